@@ -87,7 +87,6 @@ function viewsByRequest(inputs: SeenInputs): (rule: Rule, resources: StackValida
     if (view === undefined || asked.has(rule)) {
       asked.clear();
       view = new StackView(resources.map((resource) => outputsOf(resource, inputs.get(resource.urn))));
-      inputs.clear();
     }
     asked.add(rule);
     return view;
