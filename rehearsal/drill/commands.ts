@@ -1,8 +1,11 @@
 /** `npm run drill`: arguments and help. */
+import { readdirSync } from "node:fs";
+import { basename, join } from "node:path";
 import { Argument, type Command } from "commander";
+import type { Scenario } from "./drill";
 
-const DRILLS = ["lost-node", "lost-quorum", "upgrade"] as const;
-export type DrillName = (typeof DRILLS)[number];
+const FOLDER = join(__dirname, "drills");
+export const DRILLS = readdirSync(FOLDER).map((file) => basename(file, ".ts"));
 
 export function drillCommand(program: Command): void {
   program
@@ -25,7 +28,8 @@ Exit codes:
   1  it is not
   2  could not be started (no root, a tool's error)`,
     )
-    .action(async (name: DrillName) => {
-      process.exitCode = await (require("./drill") as typeof import("./drill")).drill(name);
+    .action(async (name: string) => {
+      const { runDrill } = require("./drill") as typeof import("./drill");
+      process.exitCode = await runDrill(name, require(join(FOLDER, name)) as Scenario);
     });
 }

@@ -28,6 +28,7 @@ import { plannedCluster } from "../lab/planned-cluster";
 import { builtProgram, KUBERNETES, LabError, TALOS } from "../lab/programs";
 import { Account } from "./account";
 import { type AwsCall, type Interceptor, type Moto, type Reply, startMoto } from "./moto";
+import { quote, runInTerminal, type ShellResult } from "./terminal";
 
 /** Changes to the sample stack file, by their paths, such as "controlPlane.count". */
 export type Settings = Readonly<Record<string, unknown>>;
@@ -227,6 +228,23 @@ export class Site {
     });
     const [code] = (await once(child, "close")) as [number | null];
     return { code, stdout, said: said.replaceAll(/\s+/g, " ") };
+  }
+
+  /** Runs a runbook's commands inside the network, in the folder that has the age identities. */
+  shell(commands: string, onLine?: (line: string) => void): Promise<ShellResult> {
+    const { lab } = this.cluster;
+    const script = [
+      `cd ${quote(lab.folder)}`,
+      `npx() { ${quote(process.execPath, join(ROOT, "cli", "start.mjs"))} "\${@:2}" --config stack.yaml; }`,
+      commands.replaceAll(/npm run (?:--silent )?(\S+) --/g, "npx palisade $1"),
+    ];
+    const variables = {
+      HOME: lab.folder,
+      PATH: `${dirname(builtProgram("kubectl"))}:${process.env["PATH"]}`,
+      KUBECONFIG: this.file("kubeconfig"),
+      ...awsVariables(`http://127.0.0.1:${AWS_PORT}`),
+    };
+    return runInTerminal(lab, script.join("\n"), variables, onLine);
   }
 
   async #answer({ action, url, body }: AwsCall): Promise<Reply | undefined> {

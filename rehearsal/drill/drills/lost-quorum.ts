@@ -1,0 +1,17 @@
+import type { Drill } from "../drill";
+
+export async function run(drill: Drill): Promise<void> {
+  const { site, writer } = drill;
+  const { error } = await site.call("etcd-backup");
+  if (error !== undefined) throw new Error(error.message);
+  drill.say("function", "the scheduled backup is written");
+  await drill.pause();
+  const saved = writer.count - 1;
+  await Promise.all(["a", "b"].map((identity) => site.cluster.lab.kill(`control-plane-${identity}`)));
+  drill.say("fault", "control plane nodes a and b are dead");
+  await drill.pause(10);
+  // Two members acknowledge a write, so the survivor may lack the last one.
+  drill.mayLose = [saved, writer.count];
+  await drill.follow("lost-quorum", "rebuild", { show: /^(\[\d|Reading|Done)/ });
+  await drill.waitForEtcd();
+}
