@@ -1,8 +1,8 @@
 /** `npm run kubeconfig`, and `cluster-access`, which kubeconfigs run: arguments, options and help. */
 import { type Command, InvalidArgumentError, Option } from "commander";
+import type { Place } from "../../operations/access/relay";
+import type { Route } from "../../operations/access/routes";
 import { CONFIG, type ConfigOption, ENVIRONMENT, nonEmpty, selectionOf } from "../options";
-import type { Place } from "./relay";
-import type { Route } from "./routes";
 
 export function accessCommands(program: Command): void {
   program

@@ -1,12 +1,13 @@
 /** `cluster-access credential`: kubeconfigs run it before each call to the API. */
 import { readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { EnvironmentSelection } from "../environment";
+import { openAsOperator } from "../../operations/access/operator";
+import { type EnvironmentSelection, loadEnvironment } from "../environment";
 import { ExitCode, ExpectedError } from "../exit";
 import { PROJECT_FOLDER } from "../root";
 import { PRIVATE_FILE } from "../system";
+import { createListener } from "./listener";
 import { AccessLog, FOLDER, logFile } from "./log";
-import { openAsOperator } from "./operator";
 
 /** client-go gives a request 32 s, and that includes this command. */
 const LONGEST_SECONDS = 20;
@@ -17,7 +18,10 @@ export async function credential(selection: EnvironmentSelection): Promise<numbe
   if (refusal !== undefined) throw new ExpectedError(refusal);
   const log = new AccessLog(environment, "credential");
   try {
-    const { client, until } = await Promise.race([openAsOperator(selection, log), timeout(environment)]);
+    const { client, until } = await Promise.race([
+      openAsOperator(loadEnvironment(selection), createListener(selection.environment, log)),
+      timeout(environment),
+    ]);
     process.stdout.write(
       `${JSON.stringify({
         apiVersion: "client.authentication.k8s.io/v1",

@@ -1,100 +1,28 @@
-/** A deployed environment as this machine sees it: its functions, and the way to its nodes. */
-
-import { GetFunctionCommand, InvokeCommand, LambdaClient } from "@aws-sdk/client-lambda";
-import {
-  CLUSTER_TARGET_VARIABLE,
-  type ClusterTarget,
-  ClusterTargetError,
-  parseClusterTarget,
-} from "../../model/cluster-target";
+/** Connects a deployed environment to this process' terminal and signals. */
 import type { Plan } from "../../model/plan";
-import { nameOf } from "../../operations/aws-failure";
+import { invokeFunction, openDeployed } from "../../operations/access/deployed";
 import type { Deployed } from "../../operations/deployed";
 import type { Log } from "../../operations/log";
-import { AwsCloud } from "../../operations/reconcile/aws-cloud";
-import { Session } from "../../operations/reconcile/session";
-import { retryUntilVisible } from "../aws/error";
-import { callDeployed, requireAccount } from "../aws/identity";
 import type { LoadedEnvironment } from "../environment";
-import { ExpectedError } from "../exit";
 import { cleanUpOnSignal } from "../run-command";
 import { tell } from "../terminal";
-import { openReach } from "./reach";
-import { API_PORT } from "./routes";
 
-/** A node that can't be reached counts as silent, because it may be the one that is down. `log` gets the reason once. */
+export { deployedTarget, FunctionFailure } from "../../operations/access/deployed";
+
 export async function withDeployed<T>(
   loaded: LoadedEnvironment,
   log: Log,
   work: (deployed: Deployed) => Promise<T>,
 ): Promise<T> {
-  const { plan } = loaded;
-  const target = await deployedTarget(plan);
-  if (target.markerBucket !== plan.reconcile.target.markerBucket) {
-    throw new ExpectedError(
-      `the credentials are not for account ${plan.account.id}; check aws sts get-caller-identity`,
-    );
-  }
-  const way = openReach(loaded);
-  const told = new Set<string>();
-  const reach = (host: string, port: number) =>
-    (port === API_PORT ? way.api() : way.reach(host, port)).catch(({ message }: Error) => {
-      if (!told.has(message)) log({ step: "connect", what: `a node is down, or ${message}` });
-      told.add(message);
-      return { host, port };
-    });
-  const dependencies = { cloud: new AwsCloud(target), reach, log };
-  cleanUpOnSignal(way.close);
+  const deployed = await openDeployed(loaded, log, tell);
+  cleanUpOnSignal(deployed.close);
   try {
-    return await work({
-      ...loaded,
-      target,
-      dependencies,
-      session: () => Session.open(target, dependencies),
-      invoke: (name, payload) => invoke(plan, name, payload),
-    });
+    return await work(deployed);
   } finally {
-    await way.close();
+    await deployed.close();
   }
 }
 
-/** The plan of the last `pulumi up`. */
-export async function deployedTarget({ account, reconcile: { name } }: Plan): Promise<ClusterTarget> {
-  const lambda = new LambdaClient({ region: account.region, maxAttempts: 2 });
-  const { Configuration } = await callDeployed(
-    account,
-    `lambda:GetFunction of ${name}`,
-    lambda.send(new GetFunctionCommand({ FunctionName: name })),
-  );
-  requireAccount(account.id, Configuration?.FunctionArn);
-  try {
-    return parseClusterTarget(Configuration?.Environment?.Variables?.[CLUSTER_TARGET_VARIABLE]);
-  } catch (error) {
-    throw error instanceof ClusterTargetError ? new ExpectedError(`${name}: ${error.message}`) : error;
-  }
-}
-
-/** The function ran, and failed. */
-export class FunctionFailure extends ExpectedError {}
-
-/** Calls a function once, and waits for its answer. */
-export async function invoke({ account }: Plan, name: string, payload: object = {}): Promise<unknown> {
-  const lambda = new LambdaClient({ region: account.region, maxAttempts: 1 });
-  const command = new InvokeCommand({ FunctionName: name, Payload: JSON.stringify(payload) });
-  let isWaiting = false;
-  // Lambda rejects calls, without running them, while it reactivates a function that was idle for weeks.
-  const isInactive = (error: unknown): boolean => {
-    if (!["ResourceNotReadyException", "ResourceConflictException"].includes(nameOf(error))) return false;
-    if (!isWaiting) tell(`Waiting for Lambda to activate ${name}, which can take minutes.`);
-    isWaiting = true;
-    return true;
-  };
-  const { FunctionError, Payload } = await callDeployed(
-    account,
-    `lambda:InvokeFunction of ${name}`,
-    retryUntilVisible(() => lambda.send(command), isInactive, 600),
-  );
-  const answer: unknown = JSON.parse(Payload?.transformToString() ?? "null");
-  if (FunctionError === undefined) return answer;
-  throw new FunctionFailure(`${name}: ${(answer as { readonly errorMessage: string }).errorMessage}`);
+export function invoke(plan: Plan, name: string, payload: object = {}): Promise<unknown> {
+  return invokeFunction(plan, name, payload, tell);
 }

@@ -1,10 +1,11 @@
 /** `cluster-access listen`: the process that keeps the connection to the API open. `credential` starts it, and it runs on after that. */
+
+import { Relay } from "../../operations/access/relay";
+import { type Route, upstreamOf } from "../../operations/access/routes";
 import { ExitCode } from "../exit";
 import { cleanUpOnSignal } from "../run-command";
 import { codeOf } from "../system";
 import { AccessLog } from "./log";
-import { Relay } from "./relay";
-import { type Route, upstreamOf } from "./routes";
 
 /** The one message that this process sends to its parent. `taken`: another process already listens on the port. */
 export type Started = { readonly state: "open" | "taken" } | { readonly state: "failed"; readonly problem: string };

@@ -1,99 +1,23 @@
 /** `pulumi up` runs `check` before it creates anything, and `wait` before the first Kubernetes object. */
-import { request } from "node:https";
-import { setTimeout as pause } from "node:timers/promises";
-import type { StackConfig } from "../../config/schema";
-import type { Plan } from "../../model/plan";
+import { openAsOperator } from "../../operations/access/operator";
+import { checkAccess, waitForApi } from "../../operations/access/readiness";
 import { type EnvironmentSelection, loadEnvironment } from "../environment";
-import { ExitCode, ExpectedError } from "../exit";
-import { AwsLookups } from "./aws-lookups";
+import { ExitCode } from "../exit";
+import { createListener } from "./listener";
 import { AccessLog } from "./log";
-import { type Operator, openAsOperator } from "./operator";
-import { findRoute, waysBesidesBastion } from "./routes";
-import { missingTools } from "./session";
 
-/** Rejects with ExpectedError if this machine can never reach the API, however long it waits. */
 export async function check(selection: EnvironmentSelection): Promise<number> {
   const { config, plan } = loadEnvironment(selection);
-  const hasBastion = plan.access.bastion !== undefined;
-  const missing = missingTools();
-  if (hasBastion && missing.length === 0) return ExitCode.passed;
-  const install = `install ${missing.join(" and ")}`;
-  const others = waysBesidesBastion(plan);
-  const hasVpn = plan.access.clientVpn !== undefined;
-  if ((hasBastion || hasVpn) && others.length === 0 && !(await isInside(config, plan))) {
-    const fix = hasBastion ? install : "set access.bastion, since a pipeline cannot use the Client VPN";
-    throw new ExpectedError(
-      `this machine will not reach the Kubernetes API, which it needs to install the add-ons; ${fix}`,
-    );
-  }
-  // Whether one of the others works can't be known before the network exists.
-  if (others.length > 0) {
-    const ways = [...others, ...(hasBastion ? [install] : [])].join(", or ");
-    process.stdout.write(`This machine must reach the Kubernetes API to install the add-ons: ${ways}.\n`);
-  }
+  await checkAccess(config, plan, print);
   return ExitCode.passed;
 }
 
-/** A runner inside the VPC needs no tools. */
-async function isInside(config: StackConfig, plan: Plan): Promise<boolean> {
-  const aws = new AwsLookups(config);
-  try {
-    return "direct" in (await findRoute(plan, aws, (await aws.bundle()).certs.k8s.crt));
-  } catch (error) {
-    if (error instanceof ExpectedError) return false;
-    throw error;
-  }
-}
-
-const PAUSE_MILLISECONDS = 5_000;
-
-/** Waits until the API tells this machine that it is ready. Prints the reason for the wait each time it changes. */
 export async function wait(selection: EnvironmentSelection, minutes: number): Promise<number> {
-  const log = new AccessLog(selection.environment, "credential");
-  const end = Date.now() + minutes * 60_000;
-  let told = "";
-  for (;;) {
-    const problem = await problemOf(selection, log);
-    if (problem === undefined) return ExitCode.passed;
-    if (Date.now() > end) throw new ExpectedError(`${problem} (waited ${minutes} minutes)`);
-    if (problem !== told) process.stdout.write(`Waiting for the Kubernetes API: ${problem}\n`);
-    told = problem;
-    await pause(PAUSE_MILLISECONDS);
-  }
+  const listener = createListener(selection.environment, new AccessLog(selection.environment, "credential"));
+  await waitForApi(() => openAsOperator(loadEnvironment(selection), listener), minutes, print);
+  return ExitCode.passed;
 }
 
-async function problemOf(selection: EnvironmentSelection, log: AccessLog): Promise<string | undefined> {
-  try {
-    const status = await readiness(await openAsOperator(selection, log));
-    return status === 200 ? undefined : `/readyz returned ${status}; check the control planes`;
-  } catch (error) {
-    if (error instanceof ExpectedError) return error.message;
-    throw error;
-  }
-}
-
-function readiness({ plan, authority, client }: Operator): Promise<number | undefined> {
-  const { localPort, serverName } = plan.access.kubernetes;
-  return new Promise((resolve, reject) => {
-    const asked = request({
-      host: "127.0.0.1",
-      port: localPort,
-      path: "/readyz",
-      servername: serverName,
-      ca: authority,
-      cert: client.crt,
-      key: client.key,
-      agent: false,
-      timeout: PAUSE_MILLISECONDS,
-    });
-    asked.once("response", (response) => {
-      response.resume();
-      resolve(response.statusCode);
-    });
-    asked.once("timeout", () => asked.destroy(new Error("no answer in time")));
-    asked.once("error", ({ message }) =>
-      reject(new ExpectedError(`the connection to the API failed: ${message}; the API may still be starting`)),
-    );
-    asked.end();
-  });
+function print(line: string): void {
+  process.stdout.write(`${line}\n`);
 }

@@ -1,12 +1,12 @@
 /** `npm run kubeconfig`: a kubeconfig for people, with the credential plugin that `pulumi up` uses too. */
 import { join } from "node:path";
 import { credentialCommand, kubeconfig } from "../../model/kubeconfig";
+import { AwsLookups } from "../../operations/access/aws-lookups";
 import { type EnvironmentSelection, loadEnvironment } from "../environment";
 import { ExitCode } from "../exit";
 import { writeOutputFile } from "../output-files";
 import { callersPath, PROJECT_FOLDER, ROOT } from "../root";
 import { shellWord } from "../terminal";
-import { AwsLookups } from "./aws-lookups";
 
 export function locateKubeconfig(environment: string): string {
   return join(PROJECT_FOLDER, ".palisade", "cluster-access", `${environment}.kubeconfig`);

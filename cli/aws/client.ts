@@ -1,6 +1,6 @@
 /** AWS clients for the commands that set up an account. Their calls reject with AwsError. */
 import { defined } from "../../model/defined";
-import { AwsError } from "./error";
+import { AwsError } from "../../operations/aws-error";
 
 export interface Credentials {
   readonly accessKeyId: string;

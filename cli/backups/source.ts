@@ -2,11 +2,11 @@
 import type { StackConfig } from "../../config/schema";
 import { defined } from "../../model/defined";
 import { bucketName } from "../../model/names";
+import { callDeployed } from "../../operations/aws-identity";
 import { DamagedError } from "../../operations/backup/snapshot-check";
 import { ageOf, NoBackupError, type Source } from "../../operations/backup/source";
 import { type Backup, BackupStore } from "../../operations/backup/store";
 import { AgeError, decrypterFor } from "../../pki/age";
-import { callDeployed } from "../aws/identity";
 import { ExpectedError } from "../exit";
 import type { ConfigOption } from "../options";
 import { readIdentities } from "../secrets/bundle-file";

@@ -2,8 +2,8 @@
 import { gunzipSync } from "node:zlib";
 import { S3 } from "@aws-sdk/client-s3";
 import type { StackConfig } from "../../config/schema";
+import { AwsError, ignoreMissing } from "../../operations/aws-error";
 import { type Credentials, connect } from "../aws/client";
-import { AwsError, ignoreMissing } from "../aws/error";
 import { ExpectedError } from "../exit";
 import { projectName } from "../project";
 

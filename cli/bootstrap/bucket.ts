@@ -1,7 +1,7 @@
 /** The state bucket and its key. Settings that exist are kept, and missing ones are added. */
 import type { BucketLocationConstraint, LifecycleRule } from "@aws-sdk/client-s3";
 import type { StackConfig } from "../../config/schema";
-import { AwsError, ignoreMissing } from "../aws/error";
+import { AwsError, ignoreMissing } from "../../operations/aws-error";
 import { ExpectedError } from "../exit";
 import type { Backend } from "./backend";
 import { buildBucketStatements, parseDocument } from "./documents";

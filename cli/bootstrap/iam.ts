@@ -3,9 +3,9 @@ import { IAM, paginateListAttachedRolePolicies } from "@aws-sdk/client-iam";
 import type { StackConfig } from "../../config/schema";
 import { deployRoleArns } from "../../model/arns";
 import { physicalName } from "../../model/names";
+import { ignoreMissing } from "../../operations/aws-error";
+import type { Caller } from "../../operations/aws-identity";
 import { collect, connect } from "../aws/client";
-import { ignoreMissing } from "../aws/error";
-import type { Caller } from "../aws/identity";
 import { ExpectedError } from "../exit";
 import {
   buildTrustStatement,

@@ -3,8 +3,8 @@ import { type KeyMetadata, KMS, paginateListAliases, paginateListKeys } from "@a
 import type { StackConfig } from "../../config/schema";
 import { ENVIRONMENT_TAG } from "../../model/deploy-role/grant";
 import { baseTags, physicalName } from "../../model/names";
+import { ignoreMissing, isFailure } from "../../operations/aws-error";
 import { collect, connect } from "../aws/client";
-import { ignoreMissing, isFailure } from "../aws/error";
 import { ExpectedError } from "../exit";
 import { buildDecryptionLimit, type Document, isEquivalent, parseDocument, type Statement } from "./documents";
 import { planIf, type Step } from "./step";

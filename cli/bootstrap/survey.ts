@@ -1,7 +1,7 @@
 /** Compares the account with what an environment needs before its first `up`. It only reads; `doctor` uses it too. */
 import { IAM } from "@aws-sdk/client-iam";
+import { ignoreMissing } from "../../operations/aws-error";
 import { connect } from "../aws/client";
-import { ignoreMissing } from "../aws/error";
 import type { LoadedEnvironment } from "../environment";
 import { ExpectedError } from "../exit";
 import { initializeStack } from "../up/pulumi";

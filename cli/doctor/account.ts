@@ -8,8 +8,8 @@ import { Lambda, paginateListFunctions } from "@aws-sdk/client-lambda";
 import { S3 } from "@aws-sdk/client-s3";
 import { S3Control } from "@aws-sdk/client-s3-control";
 import type { Plan } from "../../model/plan";
+import { AwsError, ignoreMissing } from "../../operations/aws-error";
 import { collect, connect } from "../aws/client";
-import { AwsError, ignoreMissing } from "../aws/error";
 import { gather, type Results, report } from "./result";
 
 /** Ids and names in the stack's state. It is read only if something exists. */

@@ -1,7 +1,7 @@
 /** `palisade doctor`: runs the checks concurrently, and prints their results. */
 import { visible } from "../../config/visible-text";
+import { type Caller, requireCaller } from "../../operations/aws-identity";
 import { messageOf } from "../../operations/step-error";
-import { type Caller, requireCaller } from "../aws/identity";
 import { Backend } from "../bootstrap/backend";
 import { preparePolicies } from "../bootstrap/documents";
 import { StackText } from "../bootstrap/stack-text";

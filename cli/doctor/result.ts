@@ -1,6 +1,7 @@
 /** What a check of `doctor` has found. Anything but a pass names its fix. */
+
+import { AwsError } from "../../operations/aws-error";
 import { messageOf } from "../../operations/step-error";
-import { AwsError } from "../aws/error";
 import { ExpectedError } from "../exit";
 
 export interface Result {

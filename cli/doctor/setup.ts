@@ -2,10 +2,10 @@
 import { IAM } from "@aws-sdk/client-iam";
 import type { StackConfig } from "../../config/schema";
 import type { Plan } from "../../model/plan";
-import { waysBesidesBastion } from "../access/routes";
-import { missingTools } from "../access/session";
+import { waysBesidesBastion } from "../../operations/access/routes";
+import { missingTools } from "../../operations/access/session";
+import type { Caller } from "../../operations/aws-identity";
 import { connect } from "../aws/client";
-import type { Caller } from "../aws/identity";
 import { type Backend, describeUnfinished } from "../bootstrap/backend";
 import type { RenderPolicies } from "../bootstrap/documents";
 import { planIam } from "../bootstrap/iam";

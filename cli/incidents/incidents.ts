@@ -1,11 +1,11 @@
 /** Connects the procedures of operations/incidents to stack files, local files and the terminal. */
 
 import { defined } from "../../model/defined";
+import { AwsLookups } from "../../operations/access/aws-lookups";
 import { type IsolateOptions as IsolateChoices, planIsolation } from "../../operations/incidents/isolate";
 import { planRebuild } from "../../operations/incidents/rebuild";
 import { type RebuildOptions as RebuildChoices, SURVIVOR } from "../../operations/incidents/rebuild-source";
 import { planRevocation } from "../../operations/incidents/revoke";
-import { AwsLookups } from "../access/aws-lookups";
 import { firstSound, type SourceOptions } from "../backups/source";
 import { loadEnvironment } from "../environment";
 import { ExitCode, ExpectedError } from "../exit";

@@ -1,7 +1,7 @@
 /** What `init` must know: from its options, from the caller's AWS settings, or by asking. */
 import { REGIONS } from "../../config/regions";
 import { visible } from "../../config/visible-text";
-import { identifyCaller, requireCaller } from "../aws/identity";
+import { identifyCaller, requireCaller } from "../../operations/aws-identity";
 import { ExpectedError } from "../exit";
 import { ask } from "../prompt";
 import { withProgress } from "../terminal";

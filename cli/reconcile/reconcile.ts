@@ -3,14 +3,14 @@
 import { visible } from "../../config/visible-text";
 import type { ClusterStatus, ClusterTarget } from "../../model/cluster-target";
 import type { Plan } from "../../model/plan";
+import { openReach } from "../../operations/access/reach";
+import { API_PORT } from "../../operations/access/routes";
 import type { LogEntry } from "../../operations/log";
 import { lineOf } from "../../operations/log";
 import { AwsCloud } from "../../operations/reconcile/aws-cloud";
 import { isAsPlanned } from "../../operations/reconcile/cluster-status";
 import { look, reconcile } from "../../operations/reconcile/reconcile";
 import { deployedTarget } from "../access/deployed";
-import { openReach } from "../access/reach";
-import { API_PORT } from "../access/routes";
 import { type EnvironmentSelection, loadEnvironment } from "../environment";
 import { ExitCode, ExpectedError } from "../exit";
 import { table } from "../terminal";

@@ -1,9 +1,9 @@
 /** `npm run status`. It asks the reconcile function, so it needs no connection to the VPC. */
 import { visible } from "../../config/visible-text";
+import { requireCaller } from "../../operations/aws-identity";
 import type { Health } from "../../operations/reconcile/health";
 import { listRefreshes, readStatus } from "../../operations/status";
 import { invoke } from "../access/deployed";
-import { requireCaller } from "../aws/identity";
 import { listBackups, storeOf } from "../backups/source";
 import { loadEnvironment } from "../environment";
 import { ExitCode } from "../exit";

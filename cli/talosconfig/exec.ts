@@ -2,9 +2,9 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import type { Writable } from "node:stream";
+import { openReach } from "../../operations/access/reach";
 import { TALOS_PORT } from "../../operations/talos/client";
 import { renderTalosconfig, type TalosContext } from "../../pki/talosconfig";
-import { openReach } from "../access/reach";
 import type { LoadedEnvironment } from "../environment";
 import { ExitCode } from "../exit";
 import { callersPath } from "../root";

@@ -2,8 +2,8 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import type { StackConfig } from "../../config/schema";
+import { AwsError, isFailure, retryUntilVisible } from "../../operations/aws-error";
 import { messageOf } from "../../operations/step-error";
-import { AwsError, isFailure, retryUntilVisible } from "../aws/error";
 import type { Backend } from "../bootstrap/backend";
 import { ExpectedError } from "../exit";
 import { codeOf } from "../system";

@@ -1,7 +1,7 @@
 /** `palisade shell`: gives kubectl, Pulumi and the commands for a running cluster the session that `up` uses. */
 import { existsSync } from "node:fs";
+import { requireCaller } from "../../operations/aws-identity";
 import { locateKubeconfig } from "../access/write-kubeconfig";
-import { requireCaller } from "../aws/identity";
 import { Backend } from "../bootstrap/backend";
 import { loadEnvironment } from "../environment";
 import { ExpectedError } from "../exit";

@@ -1,8 +1,8 @@
 /** `palisade up`: assumes the deploy role, selects backend and stack, and runs `pulumi up` with the policy pack. */
 import { relative } from "node:path";
 import { render } from "../../config/secret-text";
-import { isFailure, retryUntilVisible } from "../aws/error";
-import { requireCaller } from "../aws/identity";
+import { isFailure, retryUntilVisible } from "../../operations/aws-error";
+import { requireCaller } from "../../operations/aws-identity";
 import { Backend, describeUnfinished } from "../bootstrap/backend";
 import { StackText } from "../bootstrap/stack-text";
 import { loadEnvironment } from "../environment";

@@ -1,29 +1,9 @@
 /** `npm run verify`: the policies judge what is planned, and this asks the cluster itself. */
-import { randomBytes } from "node:crypto";
 import { visible } from "../../config/visible-text";
-import { KUBE_BENCH_IMAGE } from "../../model/add-ons/pins";
-import { WARNING_DAYS } from "../../model/talos-access";
-import { type Finding, inspect } from "../../operations/certificates/inspect";
-import type { Deployed } from "../../operations/deployed";
-import { remove } from "../../operations/kubernetes/api";
-import { messageOf } from "../../operations/step-error";
-import {
-  anonymous,
-  auditLines,
-  create,
-  defaultDeny,
-  encryptedSecrets,
-  type Outcome,
-  oldTls,
-  privilegedPods,
-  type Subject,
-} from "../../operations/verify/checks";
-import { clientCertificate } from "../../pki/client-certificate";
-import { authoritiesOf } from "../../pki/issuer";
-import { AwsLookups } from "../access/aws-lookups";
+import { verifyCluster } from "../../operations/verify/verify";
 import { withDeployed } from "../access/deployed";
 import { loadEnvironment } from "../environment";
-import { ExitCode, ExpectedError } from "../exit";
+import { ExitCode } from "../exit";
 import { type ConfigOption, selectionOf } from "../options";
 import { cleanUpOnSignal } from "../run-command";
 import { table, tell, withProgress } from "../terminal";
@@ -32,14 +12,6 @@ export interface VerifyOptions extends ConfigOption {
   readonly image?: string;
   readonly seconds: number;
   readonly json?: true;
-}
-
-export interface Row {
-  /** Of the checklist. */
-  readonly id: string;
-  readonly check: string;
-  readonly result: "pass" | "FAIL" | "unknown";
-  readonly seen: string;
 }
 
 const COLUMNS = [
@@ -55,96 +27,10 @@ export async function verify(environment: string, options: VerifyOptions): Promi
   const rows = await withDeployed(
     loaded,
     ({ what }) => tell(what),
-    (deployed) => withProgress(inOwnNamespace(deployed, options)),
+    (deployed) => withProgress(verifyCluster(deployed, { ...options, tell, cleanUpOnSignal })),
   );
   const cells = rows.map(({ id, check, result, seen }) => [id, check, result, visible(seen)]);
   process.stdout.write(`${options.json ? JSON.stringify(rows, null, 2) : table(COLUMNS, cells)}\n`);
   if (rows.some(({ result }) => result === "FAIL")) return ExitCode.failed;
   return rows.every(({ result }) => result === "pass") ? ExitCode.passed : ExitCode.notJudged;
-}
-
-async function inOwnNamespace(
-  deployed: Deployed,
-  { image = KUBE_BENCH_IMAGE, seconds }: VerifyOptions,
-): Promise<readonly Row[]> {
-  const session = await deployed.session();
-  const api = await session.readyKubernetes();
-  if (api === undefined)
-    throw new ExpectedError("the Kubernetes API does not answer; check it with the command reconcile --look");
-  const namespace = `palisade-verify-${randomBytes(4).toString("hex")}`;
-  const cleanUp = () =>
-    remove(api, `/api/v1/namespaces/${namespace}`).catch(() =>
-      tell(`Could not delete the namespace ${namespace}; delete it with kubectl.`),
-    );
-  cleanUpOnSignal(cleanUp);
-  try {
-    // Without labels, so that the cluster's own defaults are tried.
-    await create(api, "/api/v1/namespaces", { metadata: { name: namespace } });
-    return await rowsOf({ config: deployed.config, session, api, namespace, image, seconds }, findingsOf(deployed));
-  } finally {
-    await cleanUp();
-  }
-}
-
-function rowsOf(subject: Subject, findings: Promise<readonly Finding[]>): Promise<readonly Row[]> {
-  const found = async (kind: Finding["about"], summary: (all: readonly Finding[]) => string): Promise<Outcome> => {
-    const all = (await findings).filter(({ about }) => about === kind);
-    if (all.length === 0) throw new Error("no node could be asked");
-    const problems = all.filter(({ isFine }) => !isFine).map(({ text }) => text);
-    return [problems.length === 0, [...new Set(problems)].join("; ") || summary(all)];
-  };
-  return Promise.all([
-    row("K8S-01", "anonymous requests refused", anonymous(subject)),
-    row("K8S-04", "TLS 1.2 refused", oldTls(subject)),
-    row("K8S-06", "secrets encrypted in etcd", encryptedSecrets(subject)),
-    row("K8S-08", "privileged pods refused", privilegedPods(subject)),
-    row("INF-20", "default deny holds", defaultDeny(subject)),
-    row("MON-05", "audit lines arrive", auditLines(subject)),
-    row(
-      "CRT-07",
-      `${WARNING_DAYS} days left`,
-      found("expiry", (all) => `the first ends in ${Math.min(...all.map(({ days = 0 }) => days))} days`),
-    ),
-    row(
-      "CRT-08",
-      "issuers as pinned",
-      found("issuer", () => "of each node, and of the API"),
-    ),
-    row(
-      "MON-06",
-      "clocks and etcd healthy",
-      found("health", () => "clocks in sync, members vote"),
-    ),
-  ]);
-}
-
-function row(id: string, check: string, outcome: Promise<Outcome>): Promise<Row> {
-  return outcome.then(
-    ([holds, seen]): Row => ({ id, check, result: holds ? "pass" : "FAIL", seen }),
-    (error: unknown): Row => ({ id, check, result: "unknown", seen: messageOf(error) }),
-  );
-}
-
-async function findingsOf({
-  config,
-  target: { environment, region },
-  dependencies: { reach },
-}: Deployed): Promise<readonly Finding[]> {
-  const bundle = await new AwsLookups(config).bundle();
-  const client = await clientCertificate({
-    authority: bundle.certs.os,
-    commonName: "palisade-verify",
-    organizations: ["os:reader"],
-    now: new Date(),
-    hours: 1,
-  });
-  return await inspect({
-    environment,
-    region,
-    reach,
-    client,
-    authorities: authoritiesOf(bundle),
-    warningDays: WARNING_DAYS,
-    isBalanced: true,
-  });
 }

@@ -1,5 +1,5 @@
 /**
- * What cli/access needs to reach the cluster. The provider's credential plugin runs as the deploy role, and so do an
+ * What operations/access needs to reach the cluster. The provider's credential plugin runs as the deploy role, and so do an
  * administrator's kubectl and `npm run reconcile`.
  */
 

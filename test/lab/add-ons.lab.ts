@@ -5,8 +5,8 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Row } from "../../cli/verify/verify";
 import { namespaceObjects } from "../../model/kubernetes/namespace";
+import type { Row } from "../../operations/verify/verify";
 import { Site } from "../../rehearsal/drill/site";
 import { capture } from "../../rehearsal/lab/capture";
 import { readState, writeState } from "../../rehearsal/lab/lab-state";

@@ -5,9 +5,9 @@
 import { X509Certificate } from "node:crypto";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { type Document, parse, parseAllDocuments } from "yaml";
-import type { Row } from "../../cli/verify/verify";
 import { used } from "../../operations/reconcile/session";
 import { TalosClient } from "../../operations/talos/client";
+import type { Row } from "../../operations/verify/verify";
 import { encryptFor } from "../../pki/age";
 import { renderBundle } from "../../pki/bundle-yaml";
 import { certificateAuthority } from "../../pki/certificate-authority";

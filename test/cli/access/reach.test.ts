@@ -2,9 +2,9 @@ import { copyFileSync, mkdtempSync, rmSync } from "node:fs";
 import { createServer, type Server } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { openReach, type Reach } from "../../../cli/access/reach";
 import { loadEnvironment } from "../../../cli/environment";
 import { ROOT } from "../../../cli/root";
+import { openReach, type Reach } from "../../../operations/access/reach";
 import { AwsCli } from "./aws-cli";
 import { AwsServices } from "./aws-services";
 

@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
 import { setTimeout as pause } from "node:timers/promises";
-import { type Place, Relay, tellCaller, tellEnd, type Upstream } from "../../../cli/access/relay";
+import { type Place, Relay, tellCaller, tellEnd, type Upstream } from "../../../operations/access/relay";
 
 const servers: Server[] = [];
 

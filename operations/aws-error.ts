@@ -1,9 +1,8 @@
 /** A failed call to AWS as a message for the user, and the failures that a caller expects. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { visible } from "../../config/visible-text";
-import { type AwsFailure, diagnose, nameOf } from "../../operations/aws-failure";
-import { messageOf } from "../../operations/step-error";
-import { ExpectedError } from "../exit";
+import { type AwsFailure, diagnose, nameOf } from "./aws-failure";
+import { ExpectedError } from "./expected-error";
+import { messageOf } from "./step-error";
 
 /** Only for calls that send no secret: it quotes AWS' message where the error's name doesn't tell the cause. */
 export class AwsError extends ExpectedError {
@@ -13,7 +12,8 @@ export class AwsError extends ExpectedError {
 
   constructor(action: string, error: unknown) {
     const { kind, cause, next } = diagnose(action, error);
-    const detail = kind === "other" ? `: ${visible(messageOf(error).split("\n")[0] ?? "")}` : "";
+    // Ends at the first line break, or at any other character that could control a terminal.
+    const detail = kind === "other" ? `: ${messageOf(error).split(/[\p{C}\p{Zl}\p{Zp}]/u)[0]}` : "";
     super(`${cause}${detail}; ${next}`);
     this.kind = kind;
     this.code = nameOf(error);

@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { delimiter, join } from "node:path";
-import { ExpectedError } from "../exit";
+import { ExpectedError } from "../expected-error";
 import type { Place } from "./relay";
 
 export interface SessionTarget {

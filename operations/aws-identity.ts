@@ -1,11 +1,11 @@
 /** Who the caller is, and whether that explains a failure. */
 
-import { defined } from "../../model/defined";
-import { LIMITS } from "../../operations/aws-call";
-import { nameOf } from "../../operations/aws-failure";
-import { StepError } from "../../operations/step-error";
-import { ExpectedError } from "../exit";
-import { AwsError } from "./error";
+import { defined } from "../model/defined";
+import { LIMITS } from "./aws-call";
+import { AwsError } from "./aws-error";
+import { nameOf } from "./aws-failure";
+import { ExpectedError } from "./expected-error";
+import { StepError } from "./step-error";
 
 export interface Caller {
   readonly account: string;

@@ -1,7 +1,7 @@
 /** Connects this machine to any address of an environment, directly or through the bastion, for commands that talk to nodes. */
 import { connect } from "node:net";
-import type { LoadedEnvironment } from "../environment";
-import { ExpectedError } from "../exit";
+import type { Deployed } from "../deployed";
+import { ExpectedError } from "../expected-error";
 import { AwsLookups } from "./aws-lookups";
 import type { Place } from "./relay";
 import { API_PORT, tunnelTo } from "./routes";
@@ -18,7 +18,7 @@ export interface Reach {
 
 const DIRECT_MILLISECONDS = 1_000;
 
-export function openReach({ config, plan }: LoadedEnvironment): Reach {
+export function openReach({ config, plan }: Pick<Deployed, "config" | "plan">): Reach {
   const aws = new AwsLookups(config);
   const sessions = new Map<string, Promise<Session>>();
   let bastion: Promise<string | undefined> | undefined;

@@ -2,10 +2,9 @@
 import type { Plan } from "../../model/plan";
 import type { CertificateAndKey } from "../../pki/bundle";
 import { clientCertificate } from "../../pki/client-certificate";
-import { type EnvironmentSelection, loadEnvironment } from "../environment";
+import type { Deployed } from "../deployed";
 import { AwsLookups } from "./aws-lookups";
-import { openLocalPort } from "./local-port";
-import type { AccessLog } from "./log";
+import { type Listener, openLocalPort } from "./local-port";
 
 /** Longer than any run, because client-go closes every connection when it gets a new certificate. */
 const HOURS = 12;
@@ -18,9 +17,11 @@ export interface Operator {
   readonly until: Date;
 }
 
-/** Rejects with ExpectedError (or ConfigError, which is one) if this machine can't call the API. */
-export async function openAsOperator(selection: EnvironmentSelection, log: AccessLog): Promise<Operator> {
-  const { config, plan } = loadEnvironment(selection);
+/** Rejects with ExpectedError if this machine can't call the API. */
+export async function openAsOperator(
+  { config, plan }: Pick<Deployed, "config" | "plan">,
+  listener: Listener,
+): Promise<Operator> {
   const aws = new AwsLookups(config);
   const { k8s } = (await aws.bundle()).certs;
   const now = new Date();
@@ -33,7 +34,7 @@ export async function openAsOperator(selection: EnvironmentSelection, log: Acces
       now,
       hours: HOURS,
     }),
-    openLocalPort({ plan, aws, authority: k8s.crt, log }),
+    openLocalPort({ plan, aws, authority: k8s.crt, listener }),
   ]);
   return { plan, authority: k8s.crt, client, until: new Date(now.getTime() + HOURS * 3_600_000) };
 }

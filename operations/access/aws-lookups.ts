@@ -6,8 +6,8 @@ import type { Plan } from "../../model/plan";
 import { BUNDLE_SECRET } from "../../model/secrets";
 import type { SecretsBundle } from "../../pki/bundle";
 import { readBundle } from "../../pki/bundle-yaml";
-import { callDeployed, NOT_DEPLOYED, requireAccount, ruleOutOtherAccount } from "../aws/identity";
-import { ExpectedError } from "../exit";
+import { callDeployed, NOT_DEPLOYED, requireAccount, ruleOutOtherAccount } from "../aws-identity";
+import { ExpectedError } from "../expected-error";
 
 /** Firewalls drop packets without an answer, so a blocked request would wait for minutes. */
 const TIMEOUTS = { connectionTimeout: 2_000, requestTimeout: 5_000 };

@@ -1,6 +1,6 @@
 /** A local port that forwards to the API for as long as a caller may need it. */
 import { createServer, connect as dial, type Server, type Socket } from "node:net";
-import { isRunning } from "../system";
+import { isRunning } from "../processes";
 
 export interface Place {
   readonly host: string;

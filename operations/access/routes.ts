@@ -1,6 +1,6 @@
 /** How this machine reaches the API: directly at its load balancers, or through the bastion. */
 import type { Plan } from "../../model/plan";
-import { ExpectedError } from "../exit";
+import { ExpectedError } from "../expected-error";
 import type { AwsLookups } from "./aws-lookups";
 import { answerOf } from "./handshake";
 import type { Place, Upstream } from "./relay";

@@ -1,0 +1,124 @@
+/** Runs the checks of a live cluster in a temporary namespace. */
+import { randomBytes } from "node:crypto";
+import { KUBE_BENCH_IMAGE } from "../../model/add-ons/pins";
+import { WARNING_DAYS } from "../../model/talos-access";
+import { clientCertificate } from "../../pki/client-certificate";
+import { authoritiesOf } from "../../pki/issuer";
+import { AwsLookups } from "../access/aws-lookups";
+import { type Finding, inspect } from "../certificates/inspect";
+import type { Deployed } from "../deployed";
+import { ExpectedError } from "../expected-error";
+import { remove } from "../kubernetes/api";
+import { messageOf } from "../step-error";
+import {
+  anonymous,
+  auditLines,
+  create,
+  defaultDeny,
+  encryptedSecrets,
+  type Outcome,
+  oldTls,
+  privilegedPods,
+  type Subject,
+} from "./checks";
+
+export interface Row {
+  /** Of the checklist. */
+  readonly id: string;
+  readonly check: string;
+  readonly result: "pass" | "FAIL" | "unknown";
+  readonly seen: string;
+}
+
+export interface VerifyArgs {
+  readonly image?: string;
+  readonly seconds: number;
+  tell(text: string): void;
+  cleanUpOnSignal(cleanUp: () => Promise<void>): void;
+}
+
+export async function verifyCluster(
+  deployed: Deployed,
+  { image = KUBE_BENCH_IMAGE, seconds, tell, cleanUpOnSignal }: VerifyArgs,
+): Promise<readonly Row[]> {
+  const session = await deployed.session();
+  const api = await session.readyKubernetes();
+  if (api === undefined)
+    throw new ExpectedError("the Kubernetes API does not answer; check it with the command reconcile --look");
+  const namespace = `palisade-verify-${randomBytes(4).toString("hex")}`;
+  const cleanUp = () =>
+    remove(api, `/api/v1/namespaces/${namespace}`).catch(() =>
+      tell(`Could not delete the namespace ${namespace}; delete it with kubectl.`),
+    );
+  cleanUpOnSignal(cleanUp);
+  try {
+    // Without labels, so that the cluster's own defaults are tried.
+    await create(api, "/api/v1/namespaces", { metadata: { name: namespace } });
+    return await rowsOf({ config: deployed.config, session, api, namespace, image, seconds }, findingsOf(deployed));
+  } finally {
+    await cleanUp();
+  }
+}
+
+function rowsOf(subject: Subject, findings: Promise<readonly Finding[]>): Promise<readonly Row[]> {
+  const found = async (kind: Finding["about"], summary: (all: readonly Finding[]) => string): Promise<Outcome> => {
+    const all = (await findings).filter(({ about }) => about === kind);
+    if (all.length === 0) throw new Error("no node could be asked");
+    const problems = all.filter(({ isFine }) => !isFine).map(({ text }) => text);
+    return [problems.length === 0, [...new Set(problems)].join("; ") || summary(all)];
+  };
+  return Promise.all([
+    row("K8S-01", "anonymous requests refused", anonymous(subject)),
+    row("K8S-04", "TLS 1.2 refused", oldTls(subject)),
+    row("K8S-06", "secrets encrypted in etcd", encryptedSecrets(subject)),
+    row("K8S-08", "privileged pods refused", privilegedPods(subject)),
+    row("INF-20", "default deny holds", defaultDeny(subject)),
+    row("MON-05", "audit lines arrive", auditLines(subject)),
+    row(
+      "CRT-07",
+      `${WARNING_DAYS} days left`,
+      found("expiry", (all) => `the first ends in ${Math.min(...all.map(({ days = 0 }) => days))} days`),
+    ),
+    row(
+      "CRT-08",
+      "issuers as pinned",
+      found("issuer", () => "of each node, and of the API"),
+    ),
+    row(
+      "MON-06",
+      "clocks and etcd healthy",
+      found("health", () => "clocks in sync, members vote"),
+    ),
+  ]);
+}
+
+function row(id: string, check: string, outcome: Promise<Outcome>): Promise<Row> {
+  return outcome.then(
+    ([holds, seen]): Row => ({ id, check, result: holds ? "pass" : "FAIL", seen }),
+    (error: unknown): Row => ({ id, check, result: "unknown", seen: messageOf(error) }),
+  );
+}
+
+async function findingsOf({
+  config,
+  target: { environment, region },
+  dependencies: { reach },
+}: Deployed): Promise<readonly Finding[]> {
+  const bundle = await new AwsLookups(config).bundle();
+  const client = await clientCertificate({
+    authority: bundle.certs.os,
+    commonName: "palisade-verify",
+    organizations: ["os:reader"],
+    now: new Date(),
+    hours: 1,
+  });
+  return await inspect({
+    environment,
+    region,
+    reach,
+    client,
+    authorities: authoritiesOf(bundle),
+    warningDays: WARNING_DAYS,
+    isBalanced: true,
+  });
+}
