@@ -58,18 +58,19 @@ Exit codes:
     .argument("<node>", "the node's name, such as control-plane-a")
     .addHelpText("after", "\nExample:\n  npm run lab -- console control-plane-a")
     .action((node: string) => load().printConsole(node));
-  lab
-    .command("kill")
-    .description("cut a node's power and keep its disk")
-    .argument("<node>", "the node's name, such as control-plane-a")
-    .addHelpText("after", "\nExample:\n  npm run lab -- kill control-plane-a")
-    .action(async (node: string) => await load().kill(node));
-  lab
-    .command("power-on")
-    .description("start a node that was killed")
-    .argument("<node>", "the node's name, such as control-plane-a")
-    .addHelpText("after", "\nExample:\n  npm run lab -- power-on control-plane-a")
-    .action(async (node: string) => await load().powerOn(node));
+  for (const [name, change, description] of [
+    ["kill", "kill", "cut a node's power and keep its disk"],
+    ["power-on", "powerOn", "start a node that was killed"],
+    ["reboot", "reboot", "shut a node down and start it with its disk"],
+    ["hang", "hang", "freeze a node until it is killed or rebooted"],
+  ] as const) {
+    lab
+      .command(name)
+      .description(description)
+      .argument("<node>", "the node's name, such as control-plane-a")
+      .addHelpText("after", `\nExample:\n  npm run lab -- ${name} control-plane-a`)
+      .action(async (node: string) => await load().changePower(node, change));
+  }
   lab
     .command("replace")
     .description("replace a node by a new instance with an empty disk")

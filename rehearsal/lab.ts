@@ -50,12 +50,8 @@ export function printConsole(node: string): void {
   process.stdout.write(running(node).lab.console(node));
 }
 
-export async function kill(node: string): Promise<void> {
-  await running(node).lab.kill(node);
-}
-
-export async function powerOn(node: string): Promise<void> {
-  await running(node).lab.powerOn(node);
+export async function changePower(node: string, change: "kill" | "powerOn" | "reboot" | "hang"): Promise<void> {
+  await running(node).lab[change](node);
 }
 
 export async function replace(node: string): Promise<number> {

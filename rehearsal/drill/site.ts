@@ -28,6 +28,7 @@ import { plannedCluster } from "../lab/planned-cluster";
 import { builtProgram, KUBERNETES, LabError, TALOS } from "../lab/programs";
 import { Account } from "./account";
 import { type AwsCall, type Interceptor, type Moto, type Reply, startMoto } from "./moto";
+import { applyPowerCall } from "./power";
 import { quote, runInTerminal, type ShellResult } from "./terminal";
 
 /** Changes to the sample stack file, by their paths, such as "controlPlane.count". */
@@ -247,7 +248,9 @@ export class Site {
     return runInTerminal(lab, script.join("\n"), variables, onLine);
   }
 
-  async #answer({ action, url, body }: AwsCall): Promise<Reply | undefined> {
+  async #answer(call: AwsCall): Promise<Reply | undefined> {
+    const { action, url, body } = call;
+    await applyPowerCall(this.cluster.lab, this.instances, call);
     const [service, name] = action.split(":");
     if (service === "lambda") return await this.#lambda(url, body);
     if (service !== "ec2" && service !== "autoscaling") return undefined;

@@ -123,16 +123,17 @@ export class Lab {
     await this.powerOn(name);
   }
 
-  /** Starts a node again that was killed, with its disk. */
+  /** Starts a node with its disk, unless it runs already. */
   async powerOn(name: string): Promise<void> {
     const state = readState(this.folder);
     const place = state.nodes[name];
     if (place === undefined) throw new LabError(`the lab has no node ${name}`);
+    if (this.hasPower(name)) return;
     const folder = this.nodeFolder(name);
     const options = {
       image: (await nodeFiles(state.realAddOns)).image,
       folder,
-      group: join(this.folder, "cgroup", this.group, name),
+      group: this.nodeGroup(name),
       hostname: hostname(place.address, state),
       address: place.address,
       pods: place.pods,
@@ -164,8 +165,35 @@ export class Lab {
     const file = join(this.nodeFolder(name), "pid");
     if (!existsSync(file)) return;
     await this.run("kill", ["-KILL", readFileSync(file, "utf8")]);
+    // lab-node, which removes the file, is frozen with a hung node.
+    await this.freeze(name, false);
     if (!(await until(() => !existsSync(file), 10)))
       throw new LabError(`the node ${name} still runs after it was killed`);
+  }
+
+  /** Lets Talos stop its pods and services. As on EC2, the power is cut if it does not react. */
+  async shutDown(name: string): Promise<void> {
+    if (!this.hasPower(name)) return;
+    const earlier = this.console(name).length;
+    await this.run("kill", ["-TERM", readFileSync(join(this.nodeFolder(name), "pid"), "utf8")]);
+    const hasLogged = (text: string) => () => !this.hasPower(name) || this.console(name).includes(text, earlier);
+    if (await until(hasLogged("shutdown via SIGTERM"), 5)) await until(hasLogged("phase shutdown"), 90);
+    await this.kill(name);
+  }
+
+  /** The phases of `talosctl reboot`, which Talos itself rejects in a container. Configuration and etcd's data stay. */
+  async reboot(name: string): Promise<void> {
+    await this.shutDown(name);
+    await this.powerOn(name);
+  }
+
+  /** Freezes every process until the node loses power. Its ports still accept connections, but nothing answers. */
+  async hang(name: string): Promise<void> {
+    if (this.hasPower(name)) await this.freeze(name, true);
+  }
+
+  hasPower(name: string): boolean {
+    return existsSync(join(this.nodeFolder(name), "pid"));
   }
 
   /** Removes the instance together with its disk. */
@@ -257,6 +285,17 @@ export class Lab {
     } catch {
       return false;
     }
+  }
+
+  private async freeze(name: string, isFrozen: boolean): Promise<void> {
+    const file = join(this.nodeGroup(name), "cgroup.freeze");
+    const { code, stderr } = await this.run("tee", [file], { input: String(Number(isFrozen)) });
+    if (code !== 0) throw new LabError(`the control group of ${name} cannot be changed: ${stderr}`);
+  }
+
+  /** Mounted only inside the lab. */
+  private nodeGroup(name: string): string {
+    return join(this.folder, "cgroup", this.group, name);
   }
 
   private nodeFolder(name: string): string {

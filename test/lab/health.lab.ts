@@ -63,6 +63,20 @@ test("a day later, its node lacks both agents", async () => {
   });
 });
 
+test.each(["running", "hung"])("a %s node reboots with its configuration and data", async (state) => {
+  const [name = ""] = Object.keys(cluster.lab.nodes);
+  expect((await cluster.kubectl(["create", "configmap", state])).stderr).toBe("");
+  if (state === "hung") {
+    await cluster.lab.hang(name);
+    expect((await check()).metrics).toMatchObject({ MissingVoters: 1, ApiDown: 1 });
+  }
+  const earlier = cluster.lab.console(name).length;
+  await cluster.lab.reboot(name);
+  expect(cluster.lab.console(name).includes("stopAllPods", earlier)).toBe(state === "running");
+  const isKept = async () => (await cluster.kubectl(["get", "configmap", state, "--request-timeout=5s"])).code === 0;
+  if (!(await until(isKept, 150, 2))) throw new Error(cluster.lab.console(name).slice(-6000));
+});
+
 test("a full etcd is degraded, also after a defragmentation", async () => {
   expect(await until(async () => (await write(1_000_000)).includes("database space exceeded"), 120, 0.1)).toBe(true);
   await runTalosctl("etcd", "defrag");
