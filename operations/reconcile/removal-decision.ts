@@ -1,0 +1,52 @@
+/** Decides whether etcd can spare a control plane node's disk right now. Pure. */
+import { FULL_ETCD_RUNBOOK } from "../../model/health";
+import { type EtcdMember, hasLeader, isFull } from "../talos/machine-service";
+import { addressOf, isChanging, isVoting, type Observation } from "./observation";
+
+export type RemovalDecision =
+  | { readonly do: "refuse"; readonly reason: string; readonly next: string }
+  /** The node is known not to be a member. */
+  | { readonly do: "nothing" }
+  /** `leave`: the member votes, and leaves by itself. `evict`: it doesn't, and the member at `via` removes it. */
+  | { readonly do: "leave" | "evict"; readonly member: EtcdMember; readonly via: string };
+
+const WAIT = "check the cluster with npx palisade status, and try again when every member votes";
+
+export function decideRemoval(observation: Observation, address: string): RemovalDecision {
+  const { nodes, extra, members, hadMembers, start } = observation;
+  const node = nodes.find(({ target }) => target.address === address);
+  if (node?.instance?.isIsolated === true)
+    return refuse("it is isolated, and its disk is evidence", "first run npx palisade isolate --end");
+  if (members === undefined) {
+    if (!hadMembers && start === undefined && nodes.every(({ etcd }) => etcd === undefined)) return { do: "nothing" };
+    return refuse("etcd has no quorum, so its disk may have the newest data", "follow docs/runbooks/lost-quorum.md");
+  }
+  const member = members.find((one) => addressOf(one) === address);
+  if (member !== undefined && members.length === 1)
+    return refuse("it is the only member of etcd", "set controlPlane.count to 3, and try again when three vote");
+
+  const voters = [
+    ...nodes.filter((one) => isVoting(one, members) && hasLeader(one.etcd)).map(({ target }) => target.address),
+    ...extra.filter(({ votes }) => votes).map((one) => one.address),
+  ];
+  const others = voters.filter((one) => one !== address);
+  const [via] = others;
+  // A member still names its leader for a moment after the quorum is gone, so the answers are counted.
+  if (via === undefined || voters.length <= members.filter(({ isLearner }) => !isLearner).length / 2)
+    return refuse(`only ${voters.length} of ${members.length} etcd members vote`, WAIT);
+  if (member === undefined) return { do: "nothing" };
+  if (!voters.includes(address)) return { do: "evict", member, via };
+
+  if (voters.length < members.length) return refuse("another etcd member does not vote", WAIT);
+  if (isChanging(observation, members)) return refuse("another node has yet to join etcd", WAIT);
+  // Only a plan with one node may leave one member.
+  if (others.length < Math.min(2, nodes.length)) return refuse("only one etcd member would remain", WAIT);
+  if (nodes.some(({ etcd }) => isFull(etcd))) return refuse("etcd is full", `follow ${FULL_ETCD_RUNBOOK}`);
+  if (node?.apiRelease !== undefined && nodes.every((one) => one === node || one.apiRelease === undefined))
+    return refuse("it has the only API server that is ready", WAIT);
+  return { do: "leave", member, via };
+}
+
+function refuse(reason: string, next: string): RemovalDecision {
+  return { do: "refuse", reason, next };
+}
