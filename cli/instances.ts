@@ -22,7 +22,11 @@ export function listInstances({ account, controlPlane, workers, access }: Plan):
   return [
     ...controlPlane.nodes.map(({ zone }) => ({ ...controlPlane, ...one, key: "controlPlane", zone })),
     ...workers.map((group) => ({ ...group, key: `workers[${group.pool}]` })),
-    ...(bastion === undefined ? [] : [{ ...bastion, ...one, key: BASTION, zone: account.region + bastion.zoneKey }]),
+    ...(bastion === undefined
+      ? []
+      : [bastion.zoneKey, bastion.standbyZoneKey ?? []]
+          .flat()
+          .map((zoneKey) => ({ ...bastion, ...one, key: BASTION, zone: account.region + zoneKey }))),
   ];
 }
 

@@ -21,34 +21,41 @@ export interface BastionArgs {
 /** A bastion behind Session Manager: it connects out to SSM and accepts no connections. Its disk holds nothing that needs to be kept. */
 export class Bastion extends Component {
   readonly instanceId: pulumi.Output<string>;
+  /** In another zone. It always runs, so that access doesn't depend on a launch while a zone is down. */
+  readonly standbyInstanceId: pulumi.Output<string> | undefined;
 
   constructor(name: string, args: BastionArgs, opts?: pulumi.ComponentResourceOptions) {
     super("palisade:aws:Bastion", name, opts);
     const { bastion } = args;
-    const tags = tagged(args.tags, bastion.name, { "palisade:role": "bastion" });
-    const instance = new ec2.Instance(
-      name,
-      {
-        ami: resolveImage(bastion.image, undefined, { parent: this }),
-        instanceType: bastion.instanceType,
-        subnetId: subnetOf(args.subnetIds, "management", bastion.zoneKey),
-        vpcSecurityGroupIds: [args.securityGroupId],
-        associatePublicIpAddress: false,
-        iamInstanceProfile: args.instanceProfileName,
-        metadataOptions: INSTANCE_METADATA,
-        monitoring: true,
-        rootBlockDevice: {
-          volumeType: "gp3",
-          encrypted: true,
-          kmsKeyId: args.volumesKeyArn,
-          deleteOnTermination: true,
+    const ami = resolveImage(bastion.image, undefined, { parent: this });
+    const createInstance = (suffix: string, zoneKey: string): ec2.Instance => {
+      const tags = tagged(args.tags, bastion.name + suffix, { "palisade:role": "bastion" });
+      return new ec2.Instance(
+        name + suffix,
+        {
+          ami,
+          instanceType: bastion.instanceType,
+          subnetId: subnetOf(args.subnetIds, "management", zoneKey),
+          vpcSecurityGroupIds: [args.securityGroupId],
+          associatePublicIpAddress: false,
+          iamInstanceProfile: args.instanceProfileName,
+          metadataOptions: INSTANCE_METADATA,
+          monitoring: true,
+          rootBlockDevice: {
+            volumeType: "gp3",
+            encrypted: true,
+            kmsKeyId: args.volumesKeyArn,
+            deleteOnTermination: true,
+            tags,
+          },
           tags,
         },
-        tags,
-      },
-      this.child({ dependsOn: [...args.after] }),
-    );
-    this.instanceId = instance.id;
+        this.child({ dependsOn: [...args.after] }),
+      );
+    };
+    const { zoneKey, standbyZoneKey } = bastion;
+    this.instanceId = createInstance("", zoneKey).id;
+    this.standbyInstanceId = standbyZoneKey === undefined ? undefined : createInstance("-standby", standbyZoneKey).id;
     for (const document of bastion.sessionDocuments) {
       new ssm.Document(
         `${name}-${document.key}`,

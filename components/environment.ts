@@ -59,7 +59,7 @@ export class Environment extends Component {
   readonly alarmTopicArn: pulumi.Output<string>;
   /** DNS names of the API's load balancers: `internal`, and `public` if there is an allow-list. */
   readonly apiLoadBalancers: Readonly<Record<string, pulumi.Output<string>>>;
-  /** IDs of the ways in that exist: `bastionInstanceId`, `clientVpnEndpointId`. */
+  /** IDs of the ways in that exist: `bastionInstanceId`, `standbyBastionInstanceId`, `clientVpnEndpointId`. */
   readonly waysIn: Readonly<Record<string, pulumi.Output<string>>>;
   /** Machine configurations without their secrets, by name. */
   readonly machineConfigs: Machines["redacted"];
@@ -168,7 +168,7 @@ export class Environment extends Component {
     this.clusterReady = Promise.resolve(nodes).then(({ ready }) => ready);
     const [bastion, clientVpn] = [this.bastion(waysToAws), this.clientVpn()];
     this.waysIn = {
-      ...(bastion && { bastionInstanceId: bastion.instanceId }),
+      ...defined({ bastionInstanceId: bastion?.instanceId, standbyBastionInstanceId: bastion?.standbyInstanceId }),
       ...(clientVpn && { clientVpnEndpointId: clientVpn.endpointId }),
     };
     const kubernetes = this.kubernetes(machines, args, bastion);
@@ -404,7 +404,7 @@ export class Environment extends Component {
         ...(commands === undefined ? {} : { commands }),
         // Replacing the bastion ends every session, so the new bastion has to exist first.
         through: bastion === undefined ? [] : [bastion],
-        ready: bastion === undefined ? [] : [bastion.instanceId],
+        ready: bastion === undefined ? [] : [bastion.instanceId, bastion.standbyInstanceId ?? []].flat(),
         ...(reachKubernetes === undefined ? {} : { reach: () => this.clusterReady.then(reachKubernetes) }),
       },
       this.part(),

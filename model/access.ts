@@ -16,6 +16,8 @@ export interface BastionPlan {
   readonly name: string;
   /** Zone of its management subnet: the environment's first zone. */
   readonly zoneKey: string;
+  /** Zone of a second instance, if the environment has a second zone. */
+  readonly standbyZoneKey?: string;
   readonly instanceType: string;
   readonly image: Image;
   readonly sessionDocuments: readonly SessionDocumentPlan[];
@@ -79,11 +81,12 @@ function localPort(config: StackConfig): number {
 function planBastion(config: StackConfig, network: NetworkPlan): BastionPlan | undefined {
   const { bastion } = config.access;
   if (bastion === undefined) return undefined;
-  const [subnet] = segmentOf(network, "management").subnets;
+  const [subnet, standby] = segmentOf(network, "management").subnets;
   if (subnet === undefined) throw new Error("account.zones is empty");
   return {
     name: physicalName(config, "bastion"),
     zoneKey: subnet.zoneKey,
+    ...defined({ standbyZoneKey: standby?.zoneKey }),
     instanceType: bastion.instanceType,
     image: bastion.image,
     sessionDocuments: planSessionDocuments(config, network),

@@ -31,7 +31,7 @@ export interface ClusterOutputs {
   readonly alarmTopicArn: pulumi.Output<string>;
   /** DNS names of the load balancers: what callers use who cannot resolve the API's own name. */
   readonly apiLoadBalancers: Readonly<Record<string, pulumi.Output<string>>>;
-  /** Ids of the ways in that there are: `bastionInstanceId`, `clientVpnEndpointId`. */
+  /** Ids of the ways in that there are: `bastionInstanceId`, `standbyBastionInstanceId`, `clientVpnEndpointId`. */
   readonly waysIn: Readonly<Record<string, pulumi.Output<string>>>;
   /** SHA-256 of the CA certificates that the daily check holds nodes to: `talos`, `kubernetes`. */
   readonly caFingerprints: pulumi.Output<Readonly<Record<string, string>>>;

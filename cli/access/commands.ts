@@ -76,7 +76,7 @@ Prints an ExecCredential with a private key and a certificate that is valid for
     .argument("<environment>", "name of the stack, which names the log file")
     .requiredOption("--port <port>", "local port to listen on", port)
     .requiredOption("--to <host:port>", "address of the API", place)
-    .option("--bastion <instance>", "instance id of the bastion to connect through")
+    .option("--bastion <instance>", "instance ids of the bastions, separated by commas")
     .option("--region <region>", "region of the bastion")
     .option("--document <name>", "Session Manager document for the tunnel")
     .addHelpText("after", "\nExample:\n  npm run cluster-access -- listen staging --port 20565 --to 10.20.0.5:6443")
@@ -107,7 +107,7 @@ function place(text: string): Place {
 
 function routeOf({ to, bastion, region, document }: ListenOptions, command: Command): Route {
   if (bastion !== undefined && region !== undefined && document !== undefined) {
-    return { session: { ...to, bastion, region, document } };
+    return { session: { ...to, bastions: bastion.split(","), region, document } };
   }
   if (bastion ?? region ?? document) return command.error("error: --bastion, --region and --document go together");
   return { direct: to };

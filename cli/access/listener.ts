@@ -44,6 +44,6 @@ function argumentsOf(route: Route): readonly string[] {
   const { host, port } = "direct" in route ? route.direct : route.session;
   const to = ["--to", `${host}:${port}`];
   if ("direct" in route) return to;
-  const { bastion, region, document } = route.session;
-  return [...to, "--bastion", bastion, "--region", region, "--document", document];
+  const { bastions, region, document } = route.session;
+  return [...to, "--bastion", bastions.join(","), "--region", region, "--document", document];
 }

@@ -82,7 +82,7 @@ export function contentsOf(plan: Plan, segment: SegmentName, zoneKey: string): r
       return network.natZoneKeys.includes(zoneKey) ? ["NAT gateway"] : [];
     case "management":
       return [
-        ...(access.bastion?.zoneKey === zoneKey ? ["bastion"] : []),
+        ...([access.bastion?.zoneKey, access.bastion?.standbyZoneKey].includes(zoneKey) ? ["bastion"] : []),
         ...(access.clientVpn?.zoneKeys.includes(zoneKey) ? ["VPN"] : []),
       ];
     case "endpoints":

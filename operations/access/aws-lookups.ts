@@ -79,8 +79,8 @@ export class AwsLookups {
     return addresses.filter((address) => address !== undefined);
   }
 
-  /** Id of the running bastion, if there is one. */
-  async bastion(): Promise<string | undefined> {
+  /** Ids of the running bastions. EC2 may still report one in a lost zone as running. */
+  async bastions(): Promise<readonly string[]> {
     const { DescribeInstancesCommand } = require("@aws-sdk/client-ec2") as typeof import("@aws-sdk/client-ec2");
     const { Reservations = [] } = await callDeployed(
       this.config.account,
@@ -95,7 +95,7 @@ export class AwsLookups {
         }),
       ),
     );
-    return Reservations.flatMap(({ Instances = [] }) => Instances)[0]?.InstanceId;
+    return Reservations.flatMap(({ Instances = [] }) => Instances).flatMap(({ InstanceId }) => InstanceId ?? []);
   }
 
   private client(): EC2Client {

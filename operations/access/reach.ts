@@ -21,17 +21,17 @@ const DIRECT_MILLISECONDS = 1_000;
 export function openReach({ config, plan }: Pick<Deployed, "config" | "plan">): Reach {
   const aws = new AwsLookups(config);
   const sessions = new Map<string, Promise<Session>>();
-  let bastion: Promise<string | undefined> | undefined;
+  let bastions: Promise<readonly string[]> | undefined;
   let balancers: Promise<readonly string[]> | undefined;
 
   async function open(host: string, port: number): Promise<Session> {
-    bastion ??= aws.bastion();
-    const instance = await bastion;
+    bastions ??= aws.bastions();
+    const instances = await bastions;
     const missing = missingTools();
-    if (instance !== undefined && missing.length === 0) {
-      return await Session.open(tunnelTo(plan, instance, host, port));
+    if (instances.length > 0 && missing.length === 0) {
+      return await Session.open(tunnelTo(plan, instances, host, port));
     }
-    const fix = instance === undefined ? "run this from inside its network" : `install ${missing.join(" and ")}`;
+    const fix = instances.length === 0 ? "run this from inside its network" : `install ${missing.join(" and ")}`;
     throw new ExpectedError(`this machine cannot reach ${host}:${port}; ${fix}`);
   }
 

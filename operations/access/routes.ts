@@ -15,17 +15,17 @@ export const API_PORT = 6443;
 
 /** Rejects with ExpectedError if there is no route. */
 export async function findRoute(plan: Plan, aws: AwsLookups, authority: string): Promise<Route> {
-  const [addresses, bastion] = await Promise.all([aws.balancerAddresses(plan), aws.bastion()]);
+  const [addresses, bastions] = await Promise.all([aws.balancerAddresses(plan), aws.bastions()]);
   const direct = await firstApi(plan, addresses, authority);
   if (direct !== undefined) return { direct };
   if (addresses.length === 0) {
     throw new ExpectedError("the Kubernetes API has no load balancer yet; run pulumi up");
   }
   const missing = missingTools();
-  if (bastion !== undefined && missing.length === 0) {
-    return { session: tunnelTo(plan, bastion, plan.access.kubernetes.serverName, API_PORT) };
+  if (bastions.length > 0 && missing.length === 0) {
+    return { session: tunnelTo(plan, bastions, plan.access.kubernetes.serverName, API_PORT) };
   }
-  const ways = waysIn(plan, bastion, missing).join(", or ");
+  const ways = waysIn(plan, bastions, missing).join(", or ");
   throw new ExpectedError(`this machine cannot reach the Kubernetes API; ${ways}`);
 }
 
@@ -39,8 +39,8 @@ async function firstApi({ access }: Plan, addresses: readonly string[], authorit
 }
 
 /** What the user can do to reach the API. */
-function waysIn(plan: Plan, bastion: string | undefined, missing: readonly string[]): readonly string[] {
-  const toBastion = bastion === undefined ? "start the bastion" : `install ${missing.join(" and ")}`;
+function waysIn(plan: Plan, bastions: readonly string[], missing: readonly string[]): readonly string[] {
+  const toBastion = bastions.length === 0 ? "start the bastion" : `install ${missing.join(" and ")}`;
   const ways = [...waysBesidesBastion(plan), ...(plan.access.bastion === undefined ? [] : [toBastion])];
   return ways.length === 0 ? ["run this from inside the VPC"] : ways;
 }
@@ -61,10 +61,10 @@ export function upstreamOf(route: Route, log: (text: string) => void): Upstream 
 }
 
 /** The session that reaches a name or an address of the environment through its bastion. */
-export function tunnelTo(plan: Plan, bastion: string, host: string, port: number): SessionTarget {
+export function tunnelTo(plan: Plan, bastions: readonly string[], host: string, port: number): SessionTarget {
   const document = plan.access.bastion?.sessionDocuments.find(({ key }) => key === "tunnel");
   if (document === undefined) throw new ExpectedError("the environment has no bastion; set access.bastion");
-  return { region: plan.account.region, bastion, document: document.name, host, port };
+  return { region: plan.account.region, bastions, document: document.name, host, port };
 }
 
 class DirectUpstream implements Upstream {
@@ -126,7 +126,7 @@ class BastionUpstream implements Upstream {
   }
 
   private async open(): Promise<Session> {
-    this.log(`opening a session through ${this.target.bastion}`);
+    this.log(`opening a session through ${this.target.bastions.join(" or ")}`);
     const session = await Session.open(this.target);
     this.log(`session open on port ${session.place.port}`);
     return session;

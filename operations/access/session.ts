@@ -2,13 +2,14 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { delimiter, join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { ExpectedError } from "../expected-error";
 import type { Place } from "./relay";
 
 export interface SessionTarget {
   readonly region: string;
-  /** Id of the bastion's instance. */
-  readonly bastion: string;
+  /** Instance ids; at least one. */
+  readonly bastions: readonly string[];
   /** Name of the environment's tunnel document. */
   readonly document: string;
   /** Name or address, as seen from the bastion. */
@@ -32,6 +33,8 @@ export function missingTools(): readonly string[] {
 
 const OPENED = /\bPort (\d+) opened for session/i;
 const OPENING_MILLISECONDS = 15_000;
+/** How long a bastion may take before the next one is tried too. */
+const HEAD_START_MILLISECONDS = 3_000;
 const ENDING_MILLISECONDS = 3_000;
 
 export class Session {
@@ -51,13 +54,29 @@ export class Session {
     return this.child.exitCode === null && this.child.signalCode === null;
   }
 
-  /** Rejects with ExpectedError, which quotes the AWS CLI. */
+  /**
+   * Uses the first bastion that opens a port: a session to one in a lost zone may hang instead of failing. Rejects with
+   * ExpectedError, which quotes the AWS CLI.
+   */
   static async open(target: SessionTarget): Promise<Session> {
+    const decided = new AbortController();
+    const attempts: Promise<Session>[] = [];
+    for (const bastion of target.bastions) {
+      if (decided.signal.aborted) break;
+      attempts.push(Session.openThrough(bastion, target, decided));
+      await Promise.race([Promise.allSettled(attempts), sleep(HEAD_START_MILLISECONDS, undefined, { ref: false })]);
+    }
+    // Waits for the other attempts to end, so that no process is left behind.
+    await Promise.allSettled(attempts);
+    return await Promise.any(attempts).catch(({ errors }: AggregateError) => Promise.reject(errors[0]));
+  }
+
+  private static async openThrough(bastion: string, target: SessionTarget, decided: AbortController): Promise<Session> {
     const parameters = { host: [target.host], portNumber: [String(target.port)], localPortNumber: ["0"] };
     const child = spawn(
       "aws",
       [
-        ...["ssm", "start-session", "--region", target.region, "--target", target.bastion],
+        ...["ssm", "start-session", "--region", target.region, "--target", bastion],
         ...["--document-name", target.document, "--parameters", JSON.stringify(parameters)],
       ],
       // In its own process group, so that the CLI and the plugin that it starts can be ended together. Jest replaces process.env, so it is passed on.
@@ -68,7 +87,10 @@ export class Session {
       child.once("error", () => resolve());
     });
     try {
-      return new Session(await openedPort(child), child, ended);
+      const port = await openedPort(child, decided.signal);
+      decided.signal.throwIfAborted();
+      decided.abort();
+      return new Session(port, child, ended);
     } catch (error) {
       await endGroup(child, ended);
       throw error;
@@ -81,7 +103,7 @@ export class Session {
 }
 
 /** The port that the plugin opened. Later output is read and dropped, because a full pipe would block the plugin. */
-function openedPort(child: ChildProcess): Promise<number> {
+function openedPort(child: ChildProcess, signal: AbortSignal): Promise<number> {
   return new Promise((resolve, reject) => {
     let printed = "";
     const fail = (what: string) => {
@@ -107,6 +129,7 @@ function openedPort(child: ChildProcess): Promise<number> {
       });
     }
     child.once("error", ({ message }) => fail(`could not be started (${message})`));
+    signal.addEventListener("abort", () => fail("was cancelled"));
     child.once("close", (code) => fail(`exited with code ${code}`));
   });
 }

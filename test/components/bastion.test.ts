@@ -43,14 +43,21 @@ describe("Bastion", () => {
     expect(recording.one(INSTANCE, "bastion").dependencies).toEqual([endpoint.urn]);
   });
 
-  it("is one instance in the management segment, without a public address or a key pair", async () => {
+  it("has no standby in an environment with one zone", async () => {
+    expect((await build(stackConfig({ letters: ["a"] }))).all(INSTANCE)).toHaveLength(1);
+  });
+
+  it.each([
+    ["bastion", "subnet-a"],
+    ["bastion-standby", "subnet-b"],
+  ])("%s is in %s, without a public address or a key pair", async (name, subnetId) => {
     const recording = await build();
-    expect(recording.all(INSTANCE)).toHaveLength(1);
-    const inputs = recording.inputs(INSTANCE, "bastion");
+    expect(recording.all(INSTANCE)).toHaveLength(2);
+    const inputs = recording.inputs(INSTANCE, name);
     expect(inputs).toMatchObject({
       ami: "ami-0123456789abcdef0",
       instanceType: "t3.micro",
-      subnetId: "subnet-a",
+      subnetId,
       vpcSecurityGroupIds: ["sg-admin"],
       associatePublicIpAddress: false,
       iamInstanceProfile: "palisade-test-bastion",

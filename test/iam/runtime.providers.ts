@@ -241,7 +241,7 @@ describe("with a control plane node", () => {
 
 test("cluster access, status, verify, and calls of functions", async () => {
   const lookups = new AwsLookups(config);
-  await Promise.all([lookups.bundle(), lookups.balancerAddresses(plan), lookups.bastion(), deployedTarget(plan)]);
+  await Promise.all([lookups.bundle(), lookups.balancerAddresses(plan), lookups.bastions(), deployedTarget(plan)]);
   for (const key of FUNCTIONS) await invoke(plan, functionName(config, key));
   await listRefreshes(plan);
   await auditLines({

@@ -18,9 +18,11 @@ const server = createServer((client) => {
   api.on("close", () => client.destroy());
   client.pipe(api).pipe(client);
 });
+if (args.includes("i-0disconnected")) process.exit(254);
 server.listen(0, "127.0.0.1", () => {
   writeFileSync(record, JSON.stringify(args));
   console.log("\\nStarting session with SessionId: stand-in");
+  if (args.includes("i-0silent")) return;
   console.log("Port " + server.address().port + " opened for sessionId stand-in.\\nWaiting for connections...");
 });
 process.on("SIGINT", () => { rmSync(record); process.exit(0); });

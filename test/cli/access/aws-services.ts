@@ -7,6 +7,7 @@ export interface AwsAnswers {
   bundle: string | undefined;
   /** Addresses of the API's load balancers. */
   balancers: readonly string[];
+  /** Instance ids, separated by commas. */
   bastion: string | undefined;
 }
 
@@ -68,8 +69,10 @@ export class AwsServices {
   private ec2(action: string): string {
     const { balancers, bastion } = this.answers;
     if (action === "DescribeInstances") {
-      const instance = `<item><instancesSet><item><instanceId>${bastion}</instanceId></item></instancesSet></item>`;
-      return `<reservationSet>${bastion === undefined ? "" : instance}</reservationSet>`;
+      const instances = (bastion?.split(",") ?? []).map(
+        (id) => `<item><instancesSet><item><instanceId>${id}</instanceId></item></instancesSet></item>`,
+      );
+      return `<reservationSet>${instances.join("")}</reservationSet>`;
     }
     const items = balancers.map((address) => `<item><privateIpAddress>${address}</privateIpAddress></item>`);
     return `<networkInterfaceSet>${items.join("")}</networkInterfaceSet>`;

@@ -61,3 +61,16 @@ it("leaves no session behind", async () => {
   await reach.close();
   expect(cli.sessions()).toEqual([]);
 });
+
+it.each(["i-0disconnected,i-0bastion", "i-0silent,i-0bastion", "i-0bastion,i-0silent"])(
+  "keeps one session, with the bastion that works, out of %s",
+  async (bastions) => {
+    aws.answers.bastion = bastions;
+    reach = openReach(loadEnvironment({ environment: "test", file: join(folder, "Pulumi.test.yaml") }));
+    await reach.reach(FAR, PORT);
+    const sessions = cli.sessions();
+    await reach.close();
+    expect(sessions.map(({ args }) => args[args.indexOf("--target") + 1])).toEqual(["i-0bastion"]);
+  },
+  20_000,
+);
