@@ -1,10 +1,18 @@
-/** Identifies the secrets that a running cluster can't change. Each is public or 256 random bits, so a digest reveals nothing. */
+/** Identifies the secrets that a running cluster can't change. Each is public or has at least 256 random bits, so a digest reveals nothing. */
 import { createHash } from "node:crypto";
 import type { SecretsBundle } from "./bundle";
 
 /** By their path in talosctl's secrets.yaml. */
 type FixedSecrets = Readonly<
-  Record<"cluster.id" | "secrets.secretboxencryptionsecret" | "certs.etcd" | "certs.k8s", unknown>
+  Record<
+    | "cluster.id"
+    | "secrets.secretboxencryptionsecret"
+    | "certs.etcd"
+    | "certs.k8s"
+    | "certs.k8saggregator"
+    | "certs.k8sserviceaccount",
+    unknown
+  >
 >;
 
 export type KeyDigests = Readonly<Record<string, string>>;
@@ -25,6 +33,8 @@ export function listChangedKeys(bundle: SecretsBundle, running: KeyDigests): rea
     "secrets.secretboxencryptionsecret": bundle.secretboxEncryptionSecret,
     "certs.etcd": bundle.certs.etcd.crt,
     "certs.k8s": bundle.certs.k8s.crt,
+    "certs.k8saggregator": bundle.certs.k8sAggregator.crt,
+    "certs.k8sserviceaccount": bundle.certs.k8sServiceAccount.key,
   });
   return Object.keys(planned).filter((path) => path in running && running[path] !== planned[path]);
 }

@@ -67,6 +67,11 @@ export function clusterIdentity(text: string, target: ClusterTarget, node: Contr
         readSecretboxKey(byKind("KubeEtcdEncryptionConfig")) ?? cluster["secretboxEncryptionSecret"],
       "certs.etcd": decodedPair(partOf(partOf(cluster, "etcd"), "ca"))?.crt,
       "certs.k8s": kubernetesAuthority.crt,
+      "certs.k8saggregator":
+        partOf(byKind("KubeAggregatorCAConfig"), "issuingCA")["cert"] ?? decode(partOf(cluster, "aggregatorCA")["crt"]),
+      "certs.k8sserviceaccount":
+        partOf(byKind("KubeServiceAccountConfig"), "issuer")["privateKey"] ??
+        decode(partOf(cluster, "serviceAccount")["key"]),
     }),
   };
 }
@@ -116,8 +121,11 @@ function partOf(part: Part, name: string): Part {
 
 /** PEM texts in base64, as the v1alpha1 document has them. */
 function decodedPair({ crt, key }: Part): CertificateAndKey | undefined {
-  const decoded = (value: unknown) => (typeof value === "string" ? Buffer.from(value, "base64").toString() : undefined);
-  return pairOf(decoded(crt), decoded(key));
+  return pairOf(decode(crt), decode(key));
+}
+
+function decode(value: unknown): string | undefined {
+  return typeof value === "string" ? Buffer.from(value, "base64").toString() : undefined;
 }
 
 function pairOf(crt: unknown, key: unknown): CertificateAndKey | undefined {

@@ -16,7 +16,7 @@ it.each(["v1.13.9", "v1.14.1"])("a configuration for Talos %s matches only its o
     ...bundle,
     cluster: { ...cluster, id: cluster.secret },
     secretboxEncryptionSecret: cluster.secret,
-    certs: { ...certs, etcd: certs.k8s, k8s: certs.etcd },
+    certs: { ...certs, etcd: certs.k8s, k8s: certs.etcd, k8sAggregator: certs.k8s, k8sServiceAccount: certs.k8s },
   };
   expect(listChangedKeys(bundle, keyDigests)).toEqual([]);
   expect(listChangedKeys(other, keyDigests)).toEqual([
@@ -24,6 +24,8 @@ it.each(["v1.13.9", "v1.14.1"])("a configuration for Talos %s matches only its o
     "secrets.secretboxencryptionsecret",
     "certs.etcd",
     "certs.k8s",
+    "certs.k8saggregator",
+    "certs.k8sserviceaccount",
   ]);
   // The function of an earlier release reports none.
   expect(listChangedKeys(other, {})).toEqual([]);
