@@ -157,6 +157,11 @@ export class TalosClient {
     }
   }
 
+  /** Does nothing unless the node's member is the leader. */
+  async forfeitEtcdLeadership(): Promise<void> {
+    await this.#call("EtcdForfeitLeadership", {}, CHANGE_SECONDS);
+  }
+
   /** The node's member leaves the cluster, and its data is deleted. */
   async leaveEtcd(): Promise<void> {
     await this.#call("EtcdLeaveCluster", {}, CHANGE_SECONDS);

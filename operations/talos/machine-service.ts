@@ -11,6 +11,7 @@ package machine;
 service MachineService {
   rpc ApplyConfiguration(ApplyConfigurationRequest) returns (Nothing);
   rpc Bootstrap(BootstrapRequest) returns (Nothing);
+  rpc EtcdForfeitLeadership(Nothing) returns (Nothing);
   rpc EtcdLeaveCluster(Nothing) returns (Nothing);
   rpc EtcdMemberList(EtcdMemberListRequest) returns (EtcdMemberListResponse);
   rpc EtcdRemoveMemberByID(EtcdRemoveMemberByIDRequest) returns (Nothing);
@@ -169,6 +170,7 @@ export interface MachineCalls {
   ];
   readonly ServiceRestart: [{ readonly id: string }, object];
   readonly Version: [object, { readonly messages: readonly { readonly version: { readonly tag: string } }[] }];
+  readonly EtcdForfeitLeadership: [object, object];
   readonly EtcdLeaveCluster: [object, object];
   readonly EtcdMemberList: [
     { readonly queryLocal: boolean },

@@ -186,6 +186,8 @@ export class TalosStandIn {
         return this.#etcd.remove(String(request["memberId"]))
           ? {}
           : { code: status.NOT_FOUND, details: "member not found" };
+      case "EtcdForfeitLeadership":
+        return {};
       case "EtcdLeaveCluster":
         this.#etcd.remove(this.member?.id ?? "");
         this.member = undefined;
@@ -197,6 +199,7 @@ export class TalosStandIn {
 const CALLS = [
   "ApplyConfiguration",
   "Bootstrap",
+  "EtcdForfeitLeadership",
   "EtcdLeaveCluster",
   "EtcdMemberList",
   "EtcdRemoveMemberByID",
