@@ -5,7 +5,7 @@
 import { randomBytes } from "node:crypto";
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type ConfigMap, LocalWorkspace, type Stack } from "@pulumi/pulumi/automation";
+import { type ConfigMap, LocalWorkspace, type Stack, type UpOptions } from "@pulumi/pulumi/automation";
 import { ExpectedError } from "../../cli/exit";
 import type { ExportedState } from "../../cli/exported-state";
 import { levelsFile } from "../../cli/policy-settings";
@@ -35,6 +35,7 @@ export interface EngineRun {
 }
 
 export interface RunOptions {
+  readonly flags?: Pick<UpOptions, "continueOnError" | "refresh" | "replace" | "target">;
   readonly interruption?: Interruption;
   /** `false` runs no policies. */
   readonly policies?: boolean;
@@ -185,6 +186,7 @@ export class EngineStack {
     const printed: string[] = [];
     const abort = new AbortController();
     const shared = {
+      ...options.flags,
       signal: abort.signal,
       onEvent: (event: Parameters<EngineLog["add"]>[0]) => {
         log.add(event);
