@@ -33,7 +33,11 @@ export function planTalosAccess(config: StackConfig): TalosAccessPlan {
       handler: "certificateMonitor",
       // Not a rate, which would run at once, before a new cluster is up.
       schedule: "cron(0 8 * * ? *)",
-      variables: { ENVIRONMENT: config.environment, WARNING_DAYS: String(WARNING_DAYS) },
+      variables: {
+        ENVIRONMENT: config.environment,
+        WARNING_DAYS: String(WARNING_DAYS),
+        CONTROL_PLANE_COUNT: String(config.controlPlane.count),
+      },
       alarm: { text: `The daily check of certificates, clocks and etcd in ${config.environment} found a problem` },
     }),
   };

@@ -19,6 +19,7 @@ export interface Inspection {
   readonly client: CertificateAndKey;
   readonly reach: Reach;
   readonly warningDays: number;
+  readonly controlPlaneCount: number;
   /** `reach` leads to the load balancer for Kubernetes, so any API server may answer. */
   readonly isBalanced?: true;
 }
@@ -33,6 +34,9 @@ export interface Finding {
 interface Node {
   readonly address: string;
   readonly isControlPlane: boolean;
+  readonly isIsolated: boolean;
+  /** As EC2 names it. */
+  readonly state: string | undefined;
   /** It may not answer yet. */
   readonly isNew: boolean;
 }
@@ -44,7 +48,14 @@ export async function inspect(work: Inspection): Promise<readonly Finding[]> {
   const findings = Object.entries(work.authorities.ends).map(([name, end]) =>
     expiry(`the ${name} CA`, end, work.warningDays),
   );
-  const nodes = await nodesOf(work);
+  const all = await nodesOf(work);
+  const count = all.filter(({ isControlPlane }) => isControlPlane).length;
+  if (count < work.controlPlaneCount)
+    findings.push(health(false, `only ${count} of ${work.controlPlaneCount} control plane nodes have an instance`));
+  for (const { address, state, isIsolated } of all)
+    if (!isIsolated && state?.startsWith("stop"))
+      findings.push(health(false, `the instance at ${address} is ${state}`));
+  const nodes = all.filter(({ state, isIsolated }) => state === "running" && !isIsolated);
   if (!nodes.some(({ isControlPlane }) => isControlPlane)) findings.push(health(false, "no control plane runs"));
   for (let at = 0; at < nodes.length; at += NODES_AT_ONCE) {
     findings.push(
@@ -58,18 +69,18 @@ async function nodesOf({ environment, region }: Inspection): Promise<readonly No
   const Filters = [
     { Name: "tag:palisade:environment", Values: [environment] },
     { Name: "tag:palisade:role", Values: ["control-plane", "worker"] },
-    { Name: "instance-state-name", Values: ["running"] },
+    { Name: "instance-state-name", Values: ["pending", "running", "stopping", "stopped"] },
   ];
   const { Reservations = [] } = await asked("find-instances", undefined, "ec2:DescribeInstances", () =>
     new EC2Client({ ...LIMITS, region }).send(new DescribeInstancesCommand({ Filters })),
   );
-  return Reservations.flatMap(({ Instances = [] }) => Instances)
-    .filter((one) => tagOf(one, ISOLATED_TAG) === undefined)
-    .map((one) => ({
-      address: one.PrivateIpAddress ?? "",
-      isControlPlane: tagOf(one, "palisade:role") === "control-plane",
-      isNew: Date.now() - (one.LaunchTime?.getTime() ?? 0) < NEW_MILLISECONDS,
-    }));
+  return Reservations.flatMap(({ Instances = [] }) => Instances).map((one) => ({
+    address: one.PrivateIpAddress ?? "",
+    isControlPlane: tagOf(one, "palisade:role") === "control-plane",
+    isIsolated: tagOf(one, ISOLATED_TAG) !== undefined,
+    state: one.State?.Name,
+    isNew: Date.now() - (one.LaunchTime?.getTime() ?? 0) < NEW_MILLISECONDS,
+  }));
 }
 
 async function inspectNode(work: Inspection, node: Node): Promise<readonly Finding[]> {

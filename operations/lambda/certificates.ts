@@ -1,14 +1,13 @@
 /** The functions talosconfig and certificate-monitor. components/talos-access.ts has their variables. */
-import { KMSClient, SignCommand } from "@aws-sdk/client-kms";
-import { certify, newClientKey, type Signer } from "../../pki/client-certificate";
-import { type Authorities, fingerprintsOf, remoteSigner } from "../../pki/issuer";
-import { asked, LIMITS } from "../aws-call";
+import type { Signer } from "../../pki/client-certificate";
+import type { Authorities } from "../../pki/issuer";
+import { runDailyCheck } from "../certificates/daily-check";
 import { provenBy } from "../certificates/identity-proof";
-import { type Finding, inspect } from "../certificates/inspect";
+import type { Finding } from "../certificates/inspect";
 import { issue } from "../certificates/issue";
+import { createKmsSigner } from "../certificates/kms-signer";
 import { toStandardOutput as log } from "../log";
 import { directly } from "../reach";
-import { StepError } from "../step-error";
 import { job, variable } from "./job";
 
 export interface Issued {
@@ -29,37 +28,20 @@ export function talosconfig(payload: unknown): Promise<Issued> {
   }));
 }
 
-/** Fails if anything is wrong, which raises its alarm. Its own certificate shows every day that the issuer works. */
 export function certificateMonitor(): Promise<readonly Finding[]> {
-  return job(async () => {
-    const authorities = knownAuthorities();
-    if (Object.values(fingerprintsOf(authorities)).join() !== variable("CA_FINGERPRINTS")) {
-      throw new StepError(
-        "target",
-        undefined,
-        "AUTHORITIES are not those of CA_FINGERPRINTS",
-        "run pulumi up --refresh",
-      );
-    }
-    const [{ publicKey, key }, signer] = [newClientKey(), kmsSigner()];
-    const crt = await certify(
-      publicKey,
-      { commonName: "palisade-monitor", organizations: ["os:reader"], now: new Date(), hours: 0.25 },
-      signer,
-    );
-    const findings = await inspect({
+  return job(() =>
+    runDailyCheck({
       environment: variable("ENVIRONMENT"),
       region: variable("AWS_REGION"),
       warningDays: Number(variable("WARNING_DAYS")),
-      authorities,
-      client: { crt: crt + signer.crt, key },
+      controlPlaneCount: Number(variable("CONTROL_PLANE_COUNT")),
+      authorities: knownAuthorities(),
+      fingerprints: variable("CA_FINGERPRINTS"),
+      signer: kmsSigner(),
       reach: directly,
-    });
-    for (const { text, isFine } of findings) log({ step: "inspect", what: text, isFine });
-    const problems = findings.filter(({ isFine }) => !isFine).map(({ text }) => text);
-    if (problems.length > 0) throw new StepError("inspect", undefined, problems.join("; "), "see docs/monitoring.md");
-    return findings;
-  });
+      log,
+    }),
+  );
 }
 
 function knownAuthorities(): Authorities {
@@ -67,14 +49,5 @@ function knownAuthorities(): Authorities {
 }
 
 function kmsSigner(): Signer {
-  return remoteSigner(variable("ISSUER"), async (Message) => {
-    const command = new SignCommand({ KeyId: variable("SIGNER_ARN"), Message, SigningAlgorithm: "ECDSA_SHA_256" });
-    const { Signature, $metadata } = await asked("issue", undefined, "kms:Sign", () =>
-      new KMSClient(LIMITS).send(command),
-    );
-    if (Signature === undefined) throw new Error("KMS answered without a signature");
-    // The trail's event has the same ID.
-    log({ step: "issue", what: "signed", kmsRequestId: $metadata.requestId });
-    return Signature;
-  });
+  return createKmsSigner(variable("ISSUER"), variable("SIGNER_ARN"), log);
 }

@@ -101,7 +101,7 @@ function row(id: string, check: string, outcome: Promise<Outcome>): Promise<Row>
 
 async function findingsOf({
   config,
-  target: { environment, region },
+  target: { environment, region, controlPlanes },
   dependencies: { reach },
 }: Deployed): Promise<readonly Finding[]> {
   const bundle = await new AwsLookups(config).bundle();
@@ -119,6 +119,7 @@ async function findingsOf({
     client,
     authorities: authoritiesOf(bundle),
     warningDays: WARNING_DAYS,
+    controlPlaneCount: controlPlanes.length,
     isBalanced: true,
   });
 }

@@ -1,0 +1,26 @@
+import { certify, newClientKey, type Signer } from "../../pki/client-certificate";
+import { fingerprintsOf } from "../../pki/issuer";
+import type { Log } from "../log";
+import { StepError } from "../step-error";
+import { type Finding, type Inspection, inspect } from "./inspect";
+
+export interface DailyCheck extends Omit<Inspection, "client"> {
+  /** Of the pinned CAs, with commas between. */
+  readonly fingerprints: string;
+  readonly signer: Signer;
+  readonly log: Log;
+}
+
+/** Fails if anything is wrong, which raises its alarm. Its own certificate shows every day that the issuer works. */
+export async function runDailyCheck({ fingerprints, signer, log, ...work }: DailyCheck): Promise<readonly Finding[]> {
+  if (Object.values(fingerprintsOf(work.authorities)).join() !== fingerprints)
+    throw new StepError("target", undefined, "AUTHORITIES are not those of CA_FINGERPRINTS", "run pulumi up --refresh");
+  const { publicKey, key } = newClientKey();
+  const subject = { commonName: "palisade-monitor", organizations: ["os:reader"], now: new Date(), hours: 0.25 };
+  const crt = await certify(publicKey, subject, signer);
+  const findings = await inspect({ ...work, client: { crt: crt + signer.crt, key } });
+  for (const { text, isFine } of findings) log({ step: "inspect", what: text, isFine });
+  const problems = findings.filter(({ isFine }) => !isFine).map(({ text }) => text);
+  if (problems.length > 0) throw new StepError("inspect", undefined, problems.join("; "), "see docs/monitoring.md");
+  return findings;
+}

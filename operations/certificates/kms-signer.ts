@@ -1,0 +1,19 @@
+import { KMSClient, SignCommand } from "@aws-sdk/client-kms";
+import type { Signer } from "../../pki/client-certificate";
+import { remoteSigner } from "../../pki/issuer";
+import { asked, LIMITS } from "../aws-call";
+import type { Log } from "../log";
+
+/** `issuer`: the certificate of the KMS key. */
+export function createKmsSigner(issuer: string, keyArn: string, log: Log): Signer {
+  return remoteSigner(issuer, async (Message) => {
+    const command = new SignCommand({ KeyId: keyArn, Message, SigningAlgorithm: "ECDSA_SHA_256" });
+    const { Signature, $metadata } = await asked("issue", undefined, "kms:Sign", () =>
+      new KMSClient(LIMITS).send(command),
+    );
+    if (Signature === undefined) throw new Error("KMS answered without a signature");
+    // The trail's event has the same ID.
+    log({ step: "issue", what: "signed", kmsRequestId: $metadata.requestId });
+    return Signature;
+  });
+}
