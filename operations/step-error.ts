@@ -6,6 +6,7 @@ export const STEPS = [
   "target",
   "look",
   "health",
+  "heal",
   "find-instances",
   "read-configuration",
   "read-console",

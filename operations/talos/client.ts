@@ -21,9 +21,11 @@ export const TALOS_PORT = 50000;
 
 /** Talos decides whether a change needs a restart. A node that waits for its configuration needs none. */
 const MODE_AUTO = 1;
+const MODE_STAGED = 3;
 
 const QUERY_SECONDS = 5;
 const CHANGE_SECONDS = 15;
+const DEFRAGMENT_SECONDS = 300;
 /** Leaves a function the time to try another control plane. */
 const SNAPSHOT_SECONDS = 400;
 /** A tunnel through the bastion carries about 1 MB a second. */
@@ -74,6 +76,11 @@ export class TalosClient {
 
   async applyConfiguration(configuration: string): Promise<void> {
     await this.#call("ApplyConfiguration", { data: Buffer.from(configuration), mode: MODE_AUTO }, CHANGE_SECONDS);
+  }
+
+  /** The node runs this configuration from its next boot on. */
+  async stageConfiguration(configuration: string): Promise<void> {
+    await this.#call("ApplyConfiguration", { data: Buffer.from(configuration), mode: MODE_STAGED }, CHANGE_SECONDS);
   }
 
   /** Creates an etcd cluster with this node as its only member: empty, or from the snapshot that was uploaded before. */
@@ -165,6 +172,16 @@ export class TalosClient {
   /** The node's member leaves the cluster, and its data is deleted. */
   async leaveEtcd(): Promise<void> {
     await this.#call("EtcdLeaveCluster", {}, CHANGE_SECONDS);
+  }
+
+  /** The member serves nothing meanwhile. */
+  async defragmentEtcd(): Promise<void> {
+    await this.#call("EtcdDefragment", {}, DEFRAGMENT_SECONDS);
+  }
+
+  /** Clears every alarm of every member. */
+  async disarmEtcd(): Promise<void> {
+    await this.#call("EtcdAlarmDisarm", {}, CHANGE_SECONDS);
   }
 
   close(): void {

@@ -12,6 +12,8 @@ service MachineService {
   rpc ApplyConfiguration(ApplyConfigurationRequest) returns (Nothing);
   rpc Bootstrap(BootstrapRequest) returns (Nothing);
   rpc EtcdForfeitLeadership(Nothing) returns (Nothing);
+  rpc EtcdAlarmDisarm(Nothing) returns (Nothing);
+  rpc EtcdDefragment(Nothing) returns (Nothing);
   rpc EtcdLeaveCluster(Nothing) returns (Nothing);
   rpc EtcdMemberList(EtcdMemberListRequest) returns (EtcdMemberListResponse);
   rpc EtcdRemoveMemberByID(EtcdRemoveMemberByIDRequest) returns (Nothing);
@@ -96,6 +98,7 @@ message EtcdStatus {
 }
 message EtcdMemberStatus {
   int64 db_size = 2;
+  int64 db_size_in_use = 3;
   uint64 leader = 4;
   uint64 raft_applied_index = 7;
   repeated string errors = 8;
@@ -138,6 +141,8 @@ export interface EtcdMemberStatus {
   readonly isLearner: boolean;
   /** Bytes of its database file, in decimal. The quota applies to this. */
   readonly dbSize: string;
+  /** What a defragmentation would leave of it. */
+  readonly dbSizeInUse?: string;
   readonly errors: readonly string[];
 }
 
@@ -171,6 +176,8 @@ export interface MachineCalls {
   readonly ServiceRestart: [{ readonly id: string }, object];
   readonly Version: [object, { readonly messages: readonly { readonly version: { readonly tag: string } }[] }];
   readonly EtcdForfeitLeadership: [object, object];
+  readonly EtcdAlarmDisarm: [object, object];
+  readonly EtcdDefragment: [object, object];
   readonly EtcdLeaveCluster: [object, object];
   readonly EtcdMemberList: [
     { readonly queryLocal: boolean },
