@@ -2,6 +2,7 @@ import * as s3 from "@pulumi/aws/s3";
 import type * as pulumi from "@pulumi/pulumi";
 import type { KeyPurpose } from "../model/arns";
 import { defined } from "../model/defined";
+import { SECOND_ACCOUNT } from "../model/second-account";
 import type { BucketPlan, StoragePlan } from "../model/storage";
 import { BackupReplica } from "./backup-replica";
 import { Bucket } from "./bucket";
@@ -37,7 +38,7 @@ export class Storage extends Component {
     const issuer = storage.buckets.find((bucket) => bucket.key === "issuer");
     if (issuer === undefined) throw new Error("storage: the plan has no issuer bucket");
     this.issuerBucket = this.bucket(issuer, undefined, args).guardedName;
-    if (storage.replicas.length > 0) this.replicate(home, args);
+    if (storage.replicas.length > 0 || storage.secondAccount !== undefined) this.replicate(home, args);
     this.registerOutputs({
       ...defined({ auditBucket: this.auditBucket }),
       backupsBucket: this.backupsBucket,
@@ -65,22 +66,41 @@ export class Storage extends Component {
       );
       return { plan: replica, copy };
     });
+    const second = storage.secondAccount;
+    const rules = [
+      ...replicas.map(({ plan, copy }) => ({
+        id: plan.region,
+        priority: plan.priority,
+        keyArn: copy.keyArn,
+        to: { bucket: plan.bucket.arn },
+      })),
+      ...(second
+        ? [
+            {
+              id: SECOND_ACCOUNT,
+              priority: replicas.length + 1,
+              keyArn: second.keyArn,
+              to: { bucket: second.bucket.arn, account: second.id },
+            },
+          ]
+        : []),
+    ];
     new s3.BucketReplicationConfig(
       `${this.name}-backups`,
       {
         bucket: home.versionedName,
         role: replicationRoleArn,
-        rules: replicas.map(({ plan, copy }) => ({
-          id: plan.region,
-          priority: plan.priority,
+        rules: rules.map(({ id, priority, keyArn, to }) => ({
+          id,
+          priority,
           status: "Enabled",
           filter: { prefix: "" },
           // A deletion in the home region must not reach the copies.
           deleteMarkerReplication: { status: "Disabled" },
           sourceSelectionCriteria: { sseKmsEncryptedObjects: { status: "Enabled" } },
           destination: {
-            bucket: plan.bucket.arn,
-            encryptionConfiguration: { replicaKmsKeyId: copy.keyArn },
+            ...to,
+            encryptionConfiguration: { replicaKmsKeyId: keyArn },
             // For the alarm on failed replication.
             metrics: { status: "Enabled" },
           },

@@ -1,6 +1,7 @@
 /** Backups of etcd, the secrets bundle and volumes. */
 import { z } from "zod";
 import { AgeError, checkRecipients } from "../pki/age";
+import { SIGNER } from "../pki/backup-signature";
 import { checked, type Fault, key } from "./key";
 import { whole } from "./text-schema";
 
@@ -41,6 +42,44 @@ export const SAMPLE_RECIPIENTS = {
   secrets: "age1dht37y0q2r56k40epa3y2q6qnvduxl6zgptdfvvtgdesdlyp9upqcq9maf",
 } as const;
 
+const MOST_SIGNERS = 4;
+
+const signers = checked(
+  z.array(
+    checked(z.string(), (text) =>
+      SIGNER.test(text)
+        ? undefined
+        : {
+            wrong: "must be ed25519- and 64 hexadecimal digits",
+            fix: "use the key that the command backups --now prints",
+          },
+    ),
+  ),
+  ({ length }) =>
+    length >= 1 && length <= MOST_SIGNERS
+      ? undefined
+      : { wrong: `must name 1 to ${MOST_SIGNERS} keys`, fix: "list the key that the command backups --now prints" },
+);
+
+const SAMPLE_KEY = "arn:aws:kms:eu-north-1:444455556666:key/1234abcd-12ab-34cd-56ef-1234567890ab";
+const secondAccount = z.strictObject({
+  keyArn: key(
+    checked(z.string(), (text) =>
+      /^arn:aws(?:-us-gov)?:kms:[a-z]{2}-[a-z-]{4,9}-\d:\d{12}:key\/[0-9a-f-]{36}$/.test(text)
+        ? undefined
+        : {
+            wrong: "must be the ARN of a KMS key",
+            fix: "use the output KeyArn of the second account's template (docs/backups.md)",
+          },
+    ),
+    {
+      meaning: "The output `KeyArn` of the template. It also names the copy's account and region.",
+      limits: "another account and another region, in the same AWS partition",
+      example: SAMPLE_KEY,
+    },
+  ),
+});
+
 const settings = z.strictObject({
   recipients: key(recipients, {
     meaning: "age recipients of etcd snapshots. The identity of any one of them restores a snapshot.",
@@ -51,6 +90,18 @@ const settings = z.strictObject({
     meaning: "age recipients of the secrets bundle, which gives full control of the cluster.",
     limits: `1 to ${MOST_RECIPIENTS}, none of \`recipients\``,
     example: [SAMPLE_RECIPIENTS.secrets],
+  }),
+  signers: key(signers.optional(), {
+    meaning: "Public keys whose [signatures](backups.md#signatures) a restore accepts.",
+    limits: `1 to ${MOST_SIGNERS}, as \`backups --now\` prints them`,
+    absent: "the bucket's first signer",
+    example: [`ed25519-${"0123456789abcdef".repeat(4)}`],
+  }),
+  secondAccount: key(secondAccount.optional(), {
+    meaning:
+      "Replicates backups to [a second account](backups.md#a-second-account), where the deploy role cannot change them.",
+    absent: "all copies are in one account",
+    example: { keyArn: SAMPLE_KEY },
   }),
   everyHours: key(whole(1, 24, "hours").default(1), {
     meaning: "Hours between two backups. A rebuild loses what was written since the last one.",

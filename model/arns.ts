@@ -186,5 +186,5 @@ export function hasOwnTrail(config: StackConfig): boolean {
 }
 
 export function hasReplicas(config: StackConfig): boolean {
-  return config.account.backupRegions.length > 0;
+  return config.account.backupRegions.length > 0 || config.backups?.secondAccount !== undefined;
 }

@@ -1,5 +1,6 @@
 /** Failures around backups in which none of our code runs, so that only AWS' own metrics show them. */
 import type { Plan } from "./plan";
+import { SECOND_ACCOUNT } from "./second-account";
 
 export interface BackupAlarmPlan {
   /** The deploy role may only manage alarms of jobs, and those that begin with "alert-". */
@@ -12,14 +13,18 @@ export interface BackupAlarmPlan {
 
 export function planBackupAlarms({ storage, backups }: Pick<Plan, "storage" | "backups">): readonly BackupAlarmPlan[] {
   const source = storage.buckets.find(({ key }) => key === "backups")?.name ?? "";
-  const replication = storage.replicas.map(
-    ({ region, bucket }): BackupAlarmPlan => ({
-      key: `alert-replication-${region}`,
+  const rules = [
+    ...storage.replicas.map(({ region, bucket }) => ({ id: region, bucket })),
+    ...(storage.secondAccount ? [{ id: SECOND_ACCOUNT, bucket: storage.secondAccount.bucket }] : []),
+  ];
+  const replication = rules.map(
+    ({ id, bucket }): BackupAlarmPlan => ({
+      key: `alert-replication-${id}`,
       alarmDescription: `S3 could not replicate a backup to ${bucket.name}.`,
       namespace: "AWS/S3",
       // The only replication metric that S3 publishes in the source's region.
       metricName: "OperationsFailedReplication",
-      dimensions: { SourceBucket: source, DestinationBucket: bucket.name, RuleId: region },
+      dimensions: { SourceBucket: source, DestinationBucket: bucket.name, RuleId: id },
     }),
   );
   if (backups === undefined) return replication;

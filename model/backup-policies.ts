@@ -1,6 +1,7 @@
 /** What the roles that write and test backups may do. */
 import type { StackConfig } from "../config/schema";
 import { BACKUPS, keyAlias, RESTORE_TEST_CONDITION } from "./arns";
+import { RESTORE_TEST_RECORD } from "./bucket-policies";
 import type { PolicyDocument, Statement } from "./iam-document";
 import { arn, bucketArn, bucketName, clusterTags, partitionOf } from "./names";
 import { allow, keyOfBuckets, policy } from "./role-policies";
@@ -15,7 +16,11 @@ export function backupWriting(config: StackConfig): PolicyDocument {
 
 /** It can open snapshots, but not the secrets bundle: Kubernetes secrets in a snapshot stay encrypted for it. */
 export function restoreTesting(config: StackConfig): PolicyDocument {
-  return policy(...inBucket(config, ["s3:GetObject"], ["kms:Decrypt"]), fileKeys(config, "kms:Decrypt"));
+  return policy(
+    ...inBucket(config, ["s3:GetObject", "s3:GetObjectVersion"], ["kms:Decrypt", "kms:GenerateDataKey"]),
+    allow("Record", ["s3:PutObject"], `${bucketArn(config, bucketName(config, "backups"))}/${RESTORE_TEST_RECORD}`),
+    fileKeys(config, "kms:Decrypt"),
+  );
 }
 
 function inBucket(
@@ -25,7 +30,7 @@ function inBucket(
 ): readonly Statement[] {
   const bucket = bucketArn(config, bucketName(config, "backups"));
   return [
-    allow("Names", ["s3:ListBucket"], bucket, { StringLike: { "s3:prefix": `${BACKUPS}*` } }),
+    allow("Names", ["s3:ListBucket", "s3:ListBucketVersions"], bucket, { StringLike: { "s3:prefix": `${BACKUPS}*` } }),
     allow("Objects", actions, `${bucket}/${BACKUPS}*`),
     allow(
       "BucketKey",

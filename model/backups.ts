@@ -31,7 +31,12 @@ export function planBackups(config: StackConfig, nodes: readonly ControlPlaneNod
   const { backups, environment } = config;
   if (backups === undefined) return undefined;
   const { everyHours } = backups;
-  const store = { BUCKET: bucketName(config, "backups"), TEST_KEY: keyAlias(config, "backups") };
+  const store = {
+    ENVIRONMENT: environment,
+    ...(backups.signers && { SIGNERS: backups.signers.join(",") }),
+    BUCKET: bucketName(config, "backups"),
+    TEST_KEY: keyAlias(config, "backups"),
+  };
   // One run may fail, as it does when its control plane is being replaced.
   const overdueHours = Math.min(2 * everyHours + 1, everyHours + 6);
   return {
@@ -42,7 +47,6 @@ export function planBackups(config: StackConfig, nodes: readonly ControlPlaneNod
       schedule: `rate(${everyHours} ${everyHours === 1 ? "hour" : "hours"})`,
       variables: {
         ...store,
-        ENVIRONMENT: environment,
         CONTROL_PLANES: nodes.map(({ address }) => address).join(","),
         TALOS_ROLE: "os:etcd:backup",
         AGE_RECIPIENTS: backups.recipients.join(","),
@@ -57,7 +61,11 @@ export function planBackups(config: StackConfig, nodes: readonly ControlPlaneNod
       handler: "restoreTest",
       // The first Tuesday of the month, so that a failure comes on a working day.
       schedule: "cron(0 9 ? * 3#1 *)",
-      variables: { ...store, ETCD_FOLDER: `etcd/etcd-v${ETCD_RELEASE.version}-linux-arm64` },
+      variables: {
+        ...store,
+        ETCD_QUOTA_BYTES: String((config.controlPlane.etcdQuotaGiB ?? 2) * 2 ** 30),
+        ETCD_FOLDER: `etcd/etcd-v${ETCD_RELEASE.version}-linux-arm64`,
+      },
       // The most that Lambda has. A restore needs the snapshot twice.
       diskMiB: 10_240,
       alarm: { text: `The newest backup of ${environment} could not be restored` },

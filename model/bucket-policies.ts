@@ -1,17 +1,20 @@
 /** Bucket policies: TLS only, this account only, and who may write. */
 
 import type { StackConfig } from "../config/schema";
-import { deployRoleArns, roleArnOf, trailArn } from "./arns";
+import { BACKUPS, deployRoleArns, roleArnOf, trailArn } from "./arns";
 import { defined } from "./defined";
 import type { ConditionBlock, PolicyDocument, Statement } from "./iam-document";
-import { bucketArn } from "./names";
+import { bucketArn, bucketName } from "./names";
 
 /** Paths of the issuer's two files. Clients expect the first, and find the second in it. */
 export const ISSUER_FILES = { configuration: ".well-known/openid-configuration", keys: "openid/v1/jwks" } as const;
 
-function deny(
+/** The outcome of the last restore test, in the backups bucket. */
+export const RESTORE_TEST_RECORD = `${BACKUPS}restore-test.json`;
+
+export function deny(
   sid: string,
-  action: string,
+  action: string | readonly string[],
   resource: string | readonly string[],
   condition?: ConditionBlock,
 ): Statement {
@@ -93,6 +96,7 @@ export function backupsBucketPolicy(config: StackConfig, bucket: string): Policy
     Version: "2012-10-17",
     Statement: [
       ...baseline(config, bucket),
+      ...restrictBackupWriters(config, bucket),
       deny("DefaultEncryptionOnly", "s3:PutObject", objects, {
         Null: { "s3:x-amz-server-side-encryption": "false" },
         // Replication names the replica's key, and its role may use no other.
@@ -103,6 +107,22 @@ export function backupsBucketPolicy(config: StackConfig, bucket: string): Policy
       }),
     ],
   };
+}
+
+/** Replication has its own actions, so a rule for s3:PutObject alone would let any other bucket replicate into this one. */
+function restrictBackupWriters(config: StackConfig, bucket: string): readonly Statement[] {
+  const allowOnly = (sid: string, keys: string, roles: readonly string[]): Statement =>
+    deny(sid, ["s3:PutObject", "s3:ReplicateObject"], `${bucketArn(config, bucket)}/${keys}`, {
+      ArnNotEquals: { "aws:PrincipalArn": roles },
+    });
+  if (bucket !== bucketName(config, "backups"))
+    return [allowOnly("NamedWritersOnly", "*", [roleArnOf(config, "backup-replication")])];
+  const functions = (["etcd-backup", "restore-test", "provisioning"] as const).map((key) => roleArnOf(config, key));
+  return [
+    // Markers and records are in this bucket too.
+    allowOnly("NamedWritersOnly", "*", [...functions, ...deployRoleArns(config)]),
+    allowOnly("BackupFunctionOnly", `${BACKUPS}*/*`, [roleArnOf(config, "etcd-backup")]),
+  ];
 }
 
 /**

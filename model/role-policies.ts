@@ -5,6 +5,7 @@ import { defined } from "./defined";
 import { planForwardings } from "./event-rules";
 import type { ConditionBlock, PolicyDocument, Statement } from "./iam-document";
 import { arn, bucketArn, bucketName } from "./names";
+import { planSecondAccount } from "./second-account";
 import { BUNDLE_SECRET, MACHINE_CONFIG_SECRET } from "./secrets";
 
 /** Actions that AWS can't limit to a resource, with the reason why each is needed. Only these may have Resource "*". */
@@ -165,6 +166,9 @@ export function replicationPolicy(config: StackConfig): PolicyDocument {
     region,
     bucket: bucketArn(config, bucketName(config, "backups", region)),
   }));
+  const second = planSecondAccount(config);
+  // With a bucket key on the replica, S3 needs kms:Decrypt too (S3 User Guide, "S3 Bucket Keys and replication").
+  const encrypt = ["kms:Decrypt", "kms:Encrypt", "kms:GenerateDataKey"];
   return policy(
     allow(
       "ReadConfiguration",
@@ -191,17 +195,22 @@ export function replicationPolicy(config: StackConfig): PolicyDocument {
     allow(
       "WriteReplicas",
       ["s3:ReplicateObject", "s3:ReplicateTags"],
-      replicas.map(({ bucket }) => `${bucket}/*`),
+      [...replicas.map(({ bucket }) => `${bucket}/*`), ...(second ? [`${second.bucket.arn}/*`] : [])],
     ),
     // One statement for all regions, because the boundary has to have room for it. Each replica's key policy names its
     // own region and bucket.
-    allow(
-      "EncryptReplicas",
-      // With a bucket key on the replica, S3 needs kms:Decrypt too (S3 User Guide, "S3 Bucket Keys and replication").
-      ["kms:Decrypt", "kms:Encrypt", "kms:GenerateDataKey"],
-      replicas.map(({ region }) => arn(config, "kms", "key/*", region)),
-      keyOfBuckets(config, replicas),
-    ),
+    ...(replicas.length === 0
+      ? []
+      : [
+          allow(
+            "EncryptReplicas",
+            encrypt,
+            replicas.map(({ region }) => arn(config, "kms", "key/*", region)),
+            keyOfBuckets(config, replicas),
+          ),
+        ]),
+    // That key's own policy limits it to S3 and the bucket.
+    ...(second ? [allow("EncryptInSecondAccount", encrypt, second.keyArn)] : []),
   );
 }
 

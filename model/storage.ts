@@ -7,6 +7,7 @@ import { defined } from "./defined";
 import type { PolicyDocument } from "./iam-document";
 import { type KeyPlan, planReplicaKey } from "./keys";
 import { bucketArn, bucketName } from "./names";
+import { planSecondAccount, type SecondAccountPlan } from "./second-account";
 
 export interface BucketPlan {
   readonly key: "audit" | "backups" | "issuer";
@@ -47,6 +48,7 @@ export interface StoragePlan {
   /** `audit` exists only if the environment has its own trail. */
   readonly buckets: readonly BucketPlan[];
   readonly replicas: readonly BackupReplicaPlan[];
+  readonly secondAccount?: SecondAccountPlan;
   /** Pulumi `protect` on keys and buckets. */
   readonly protect: boolean;
 }
@@ -78,7 +80,7 @@ function auditBucket(config: StackConfig): BucketPlan {
 /** Not a setting, because a wrong period can't be removed from objects that have it. */
 const BACKUP_LOCK_DAYS = 30;
 
-function backupsBucket(config: StackConfig, region: string): BucketPlan {
+export function backupsBucket(config: StackConfig, region: string): BucketPlan {
   const name = bucketName(config, "backups", region);
   const { backups } = config;
   const generations = backups && {
@@ -138,6 +140,7 @@ export function planStorage(config: StackConfig): StoragePlan {
       key: planReplicaKey(config, region),
       priority: index + 1,
     })),
+    ...defined({ secondAccount: planSecondAccount(config) }),
     protect: !config.protection.disposable,
   };
 }

@@ -1,15 +1,18 @@
 /** `npm run backups`: lists backups, and calls the functions that make and test them. */
+
+import { buildSecondAccountTemplate } from "../../model/second-account-template";
+import type { SavedBackup } from "../../operations/backup/backup";
 import type { RestoreResult } from "../../operations/backup/restore-test";
-import { ageOf } from "../../operations/backup/source";
-import type { Backup } from "../../operations/backup/store";
+import { ageOf, openCatalog, type Place, sizeOf, storeOf } from "../../operations/backup/source";
+import { isAccepted, type ReviewedBackup, reviewBackups } from "../../operations/backup/trust";
 import { FunctionFailure, invoke } from "../access/deployed";
 import { loadEnvironment } from "../environment";
 import { ExitCode, ExpectedError } from "../exit";
-import { selectionOf } from "../options";
+import { type ConfigOption, selectionOf } from "../options";
 import { table, tell, withProgress } from "../terminal";
-import { listBackups, type PlaceOptions, sizeOf, storeOf } from "./source";
 
-export interface BackupsOptions extends PlaceOptions {
+export interface BackupsOptions extends ConfigOption, Place {
+  readonly printTemplate?: true;
   readonly now?: true;
   readonly test?: true;
   readonly all?: true;
@@ -18,11 +21,12 @@ export interface BackupsOptions extends PlaceOptions {
 
 const SHOWN = 20;
 const COLUMNS = [
-  { title: "BACKUP", width: 24 },
-  { title: "AGE", width: 11 },
-  { title: "SIZE", width: 13 },
+  { title: "BACKUP", width: 23 },
+  { title: "AGE", width: 10 },
+  { title: "SIZE", width: 12 },
   { title: "GENERATION", width: 12 },
   { title: "STATE", width: 12 },
+  { title: "SIGNATURE", width: 11 },
 ];
 
 export async function backups(environment: string, options: BackupsOptions): Promise<number> {
@@ -31,37 +35,54 @@ export async function backups(environment: string, options: BackupsOptions): Pro
     throw new ExpectedError(`palisade:backups: is missing, so ${environment} has no backups; add it (docs/backups.md)`);
   }
   const { backup, restoreTest } = plan.backups;
-  const store = storeOf(config, options);
+  if (options.printTemplate) {
+    process.stdout.write(`${JSON.stringify(buildSecondAccountTemplate(config), null, 2)}\n`);
+    return ExitCode.passed;
+  }
+  // Rejects a wrong place before a function runs.
+  storeOf(config, options);
   try {
     if (options.now) {
       tell("Making a backup");
-      await withProgress(invoke(plan, backup.name));
+      const { signer } = (await withProgress(invoke(plan, backup.name))) as Partial<SavedBackup>;
+      if (signer !== undefined && config.backups?.signers === undefined)
+        tell(`Add the cluster's key to backups.signers in the stack file: ${signer}`);
     }
     if (options.test) {
       tell("Restoring the newest backup into a scratch etcd");
       const { id, objects, seconds } = (await withProgress(invoke(plan, restoreTest.name))) as RestoreResult;
-      tell(`${id} restores: ${objects} objects in ${seconds.toFixed(1)} s`);
+      tell(`${id} restores: ${objects} objects in ${seconds.toFixed(1)} s, and accepts a write`);
     }
   } catch (error) {
     if (!(error instanceof FunctionFailure)) throw error;
     tell(error.message);
     return ExitCode.failed;
   }
-  const all = await withProgress(listBackups(config, store, options));
+  const catalog = await withProgress(openCatalog(config, options));
+  const all = await withProgress(reviewBackups(catalog.store, catalog.all, catalog.trust, SHOWN));
+  for (const warning of catalog.warnings) tell(warning);
+  for (const { id, reason } of all.slice(0, SHOWN)) if (reason !== undefined) tell(`${id} is rejected: ${reason}`);
   process.stdout.write(
     options.json ? `${JSON.stringify(all, null, 2)}\n` : listOf(all, options.all ? all.length : SHOWN),
   );
   const hours = backup.alarm.overdueHours ?? 0;
-  if (all.some(({ isWhole, taken }) => isWhole && Date.now() - taken.getTime() < hours * 3_600_000))
+  if (all.some((one) => isAccepted(one) && Date.now() - one.taken.getTime() < hours * 3_600_000))
     return ExitCode.passed;
   tell(`No whole backup in the last ${hours} hours; add --now to make one, or to see why that fails.`);
   return ExitCode.failed;
 }
 
-function listOf(all: readonly Backup[], most: number): string {
+function listOf(all: readonly ReviewedBackup[], most: number): string {
   if (all.length === 0) return "";
   const rows = all
     .slice(0, most)
-    .map((one) => [one.id, ageOf(one), sizeOf(one), one.generation, one.isWhole ? "whole" : "incomplete"]);
+    .map((one) => [
+      one.id,
+      ageOf(one),
+      sizeOf(one),
+      one.generation,
+      one.isWhole ? "whole" : "incomplete",
+      one.signature ?? "unchecked",
+    ]);
   return `${table(COLUMNS, rows)}\n${all.length > most ? `and ${all.length - most} older ones: add --all\n` : ""}`;
 }

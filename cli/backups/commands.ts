@@ -1,14 +1,31 @@
 /** `npm run backups` and `npm run restore`: arguments, options and help. */
-import type { Command } from "commander";
+import { type Command, InvalidArgumentError } from "commander";
 import { CONFIG, ENVIRONMENT, nonEmpty } from "../options";
 import type { BackupsOptions } from "./backups";
 import type { RestoreOptions } from "./restore";
+
+const PROFILE = ["--profile <name>", "AWS profile for the bucket", nonEmpty] as const;
+
+function parseSigner(text: string): string {
+  const { SIGNER } = require("../../pki/backup-signature") as typeof import("../../pki/backup-signature");
+  if (SIGNER.test(text)) return text;
+  throw new InvalidArgumentError("Use ed25519- and 64 hexadecimal digits, as backups --now prints it.");
+}
+
+function parseTime(text: string): Date {
+  const time = new Date(text);
+  // Date accepts February 30.
+  if (/T\d\d:\d\d(?::\d\d)?Z$/.test(text) && time.toJSON()?.startsWith(text.slice(0, -1))) return time;
+  throw new InvalidArgumentError("Use a time in UTC, such as 2026-12-24T03:00Z.");
+}
 
 /** Options that say where backups are. */
 function withPlace(command: Command): Command {
   return command
     .argument(...ENVIRONMENT)
     .option("--region <region>", "read the copy in this region of account.backupRegions", nonEmpty)
+    .option("--second-account", "read the copy of backups.secondAccount")
+    .option("--signer <key>", "trust this key instead of backups.signers", parseSigner)
     .option(...CONFIG);
 }
 
@@ -16,6 +33,7 @@ function withPlace(command: Command): Command {
 export function withSource(command: Command): Command {
   return withPlace(command)
     .requiredOption("--identity <file>", "age identity of a recipient; - for standard input", nonEmpty)
+    .option("--before <time>", "ignore backups that S3 stored from this time on", parseTime)
     .option("--backup <id>", "take this backup instead of the newest whole one", nonEmpty);
 }
 
@@ -26,6 +44,8 @@ export function backupCommands(program: Command): void {
     .option("--test", "restore the newest into a scratch etcd, as happens monthly")
     .option("--all", "list every backup, and not only the newest 20")
     .option("--json", "print JSON, with every backup")
+    .option(...PROFILE)
+    .option("--print-template", "print the CloudFormation template for a second account")
     .addHelpText(
       "after",
       `
@@ -34,7 +54,7 @@ Examples:
   npm run backups -- prod --now --test
 
 Exit codes:
-  0  the newest whole backup is recent enough
+  0  the newest whole, authentic backup is recent enough
   1  it is too old, there is none, or --now or --test failed
   2  could not be checked: no permission, no connection, wrong usage`,
     )
@@ -46,11 +66,12 @@ Exit codes:
     .description("decrypt and check a backup, and write it to a file")
     .requiredOption("-o, --output <file>", "a new file, mode 0600; with --secrets also - for a pipe", nonEmpty)
     .option("--secrets", "the secrets bundle instead of etcd's snapshot")
+    .option(...PROFILE)
     .addHelpText(
       "after",
       `
-Changes no cluster: rebuild does that. If the newest backup is damaged, it says
-so and takes the one before.
+Changes no cluster: rebuild does that. If the newest backup is damaged or not
+authentic, it says so and takes the one before.
 
 Examples:
   npm run restore -- prod --identity ../snapshots.txt -o ../etcd.db

@@ -21,9 +21,7 @@ export async function restore(environment: string, options: RestoreOptions): Pro
   }
   if (!isPiped) refuseExisting(output);
   const source = await firstSound(config, options, async ({ store, backup, manifest, decrypter }) => {
-    const content = secrets
-      ? store.decrypted(backup, "secrets", decrypter)
-      : store.snapshot(backup, manifest, decrypter);
+    const content = store[secrets ? "secrets" : "snapshot"](backup, manifest, decrypter);
     if (isPiped) process.stdout.write(await textOf(content));
     else await streamToNewFile(output, content);
   });

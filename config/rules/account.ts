@@ -47,6 +47,23 @@ const backupRegions: Rule = ({ account }) =>
     ];
   });
 
+const secondAccount: Rule = ({ account, backups }) => {
+  const [, partition, , region, id] = backups?.secondAccount?.keyArn?.split(":") ?? [];
+  const home = account?.region;
+  if (id === undefined || home === undefined) return [];
+  const path = ["backups", "secondAccount", "keyArn"];
+  return [
+    ...when(id === account?.id, path, "is in the environment's own account", "deploy the template in another one"),
+    ...when(region === home, path, "is in the home region", "deploy the template in another one"),
+    ...when(
+      partition !== arnPartition(home),
+      path,
+      `is not in the AWS partition of ${home}`,
+      "use an account of the same partition",
+    ),
+  ];
+};
+
 /** `arn:<partition>:<service>:<region>:<account>:...`; an empty region or account is not compared. */
 function foreign(
   path: readonly PropertyKey[],
@@ -112,4 +129,4 @@ const arns: Rule = ({ access, account, logs }) => {
   ];
 };
 
-export const ACCOUNT_RULES: readonly Rule[] = [zones, backupRegions, arns];
+export const ACCOUNT_RULES: readonly Rule[] = [zones, backupRegions, secondAccount, arns];

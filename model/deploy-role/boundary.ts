@@ -2,7 +2,7 @@
 
 import type { StackConfig } from "../../config/schema";
 import type { Statement } from "../iam-document";
-import { arn, pathName, physicalName, roleArn } from "../names";
+import { arn, bucketArn, bucketName, pathName, physicalName, roleArn } from "../names";
 import { planRoles, type RolePlan } from "../roles";
 import { own } from "./grant";
 
@@ -73,8 +73,16 @@ function supersedes(wide: Unnamed, narrow: Unnamed): boolean {
 function shortened(config: StackConfig, statement: Unnamed): Unnamed {
   const { Effect, Action } = statement;
   const actions = [Action].flat();
+  if (statement.Resource === config.backups?.secondAccount?.keyArn) return statement;
   if (actions.every((action) => action.startsWith("kms:")))
     return { Effect, Action, Resource: arn(config, "kms", "key/*", "*"), Condition: own(config) };
+  // Nor is there room for each reader's prefix in this bucket, all of which replication reads anyway.
+  const backups = bucketArn(config, bucketName(config, "backups"));
+  if (
+    actions.every((action) => /^s3:(?:Get|List)/.test(action)) &&
+    [statement.Resource].flat().every((one) => one.startsWith(backups))
+  )
+    return { Effect, Action, Resource: [backups, `${backups}/*`] };
   if (actions.includes("logs:PutLogEvents"))
     return { Effect, Action, Resource: arn(config, "logs", `log-group:${pathName(config, "*")}`) };
   return statement;

@@ -18,8 +18,14 @@ export function incidentGrants(config: StackConfig): readonly Grant[] {
     grant(
       "Backups",
       "s3",
-      "GetObject",
+      "GetObject GetObjectVersion",
       regions.map((one) => `${bucketArn(config, bucketName(config, "backups", one))}/${BACKUPS}*`),
+    ),
+    grant(
+      "BackupVersions",
+      "s3",
+      "ListBucketVersions",
+      regions.map((one) => bucketArn(config, bucketName(config, "backups", one))),
     ),
     grant(
       "BackupKeys",

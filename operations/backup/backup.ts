@@ -1,6 +1,9 @@
-/** Writes one backup: the snapshot, the secrets bundle, and the manifest last. Nothing unencrypted reaches a disk. */
-import { randomBytes } from "node:crypto";
+/** Writes one backup: the snapshot, the secrets bundle, the signature, and the manifest last. Nothing unencrypted reaches a disk. */
+import { createHash, randomBytes } from "node:crypto";
+import { Readable } from "node:stream";
+import { buffer } from "node:stream/consumers";
 import { type Bytes, encryptedStream, type KeyService } from "../../pki/age-stream";
+import { signManifest } from "../../pki/backup-signature";
 import type { SecretsBundle } from "../../pki/bundle";
 import { renderBundle } from "../../pki/bundle-yaml";
 import type { Log } from "../log";
@@ -15,6 +18,8 @@ export interface BackupWork {
   readonly bundle: SecretsBundle;
   readonly recipients: readonly string[];
   readonly secretsRecipients: readonly string[];
+  /** `backups.signers`, or empty. */
+  readonly signers: readonly string[];
   /** Addresses of the control planes, which are tried in turn. */
   readonly controlPlanes: readonly string[];
   /** How far a member's data has come. Rejects if that member shouldn't be saved. */
@@ -26,28 +31,43 @@ export interface BackupWork {
   readonly log: Log;
 }
 
+export interface SavedBackup extends BackupName {
+  readonly bytes: number;
+  readonly signer: string;
+}
+
 /** Throws a StepError. */
-export async function saveBackup(work: BackupWork, now: Date): Promise<BackupName & { readonly bytes: number }> {
+export async function saveBackup(work: BackupWork, now: Date): Promise<SavedBackup> {
   const { store, log, bundle } = work;
   const backup = await nameOf(store, now);
   const { bytes, sha256, raftIndex } = await saveSnapshot(work, backup);
   log({ step: "secrets", what: "begins" });
-  await store.write(
-    backup,
-    "secrets",
-    encryptedStream(new Blob([renderBundle(bundle)]).stream(), work.secretsRecipients),
-  );
+  const secrets = await buffer(encryptedStream(new Blob([renderBundle(bundle)]).stream(), work.secretsRecipients));
+  await store.write(backup, "secrets", Readable.from(secrets));
   const manifest: Manifest = {
-    version: 1,
+    version: 2,
+    id: backup.id,
     ...work.about,
     cluster: clusterKey(bundle.cluster.id),
     snapshot: { bytes, raftIndex, sha256, recipients: [...work.recipients] },
-    secrets: { recipients: [...work.secretsRecipients] },
+    secrets: { sha256: createHash("sha256").update(secrets).digest("hex"), recipients: [...work.secretsRecipients] },
   };
   log({ step: "manifest", what: "begins" });
-  await store.write(backup, "manifest", JSON.stringify(manifest, null, 2));
-  log({ step: "manifest", what: "done", ...backup, bytes });
-  return { ...backup, bytes };
+  const text = JSON.stringify(manifest, null, 2);
+  const { signer, signature } = signManifest(text, bundle);
+  await store.write(backup, "signature", JSON.stringify({ signer, signature }));
+  await store.write(backup, "manifest", text);
+  log({ step: "manifest", what: "done", ...backup, bytes, signer });
+  // The data is safe by now. Failing raises the alarm, so that a wrong key is found before a restore depends on it.
+  if (work.signers.length > 0 && !work.signers.includes(signer)) {
+    throw new StepError(
+      "manifest",
+      undefined,
+      `${backup.id} is saved, but backups.signers lacks the cluster's key, so a restore would reject it`,
+      `add ${signer}, and run npx palisade up`,
+    );
+  }
+  return { ...backup, bytes, signer };
 }
 
 /** The first whole backup of a month is the monthly one. */

@@ -1,4 +1,4 @@
-/** Restores the newest snapshot with etcd's own programs, starts a scratch etcd on it, and asks it for Kubernetes' data. */
+/** Restores the newest snapshot with etcd's own programs, starts a scratch etcd on it, reads and writes. */
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { chmod, copyFile, mkdir, rm, writeFile } from "node:fs/promises";
@@ -7,12 +7,20 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import type { KeyService } from "../../pki/age-stream";
-import { StepError } from "../step-error";
-import type { BackupStore } from "./store";
+import type { Log } from "../log";
+import { messageOf, StepError } from "../step-error";
+import type { BackupStore, TestRecord } from "./store";
+import { authenticate, establishTrust } from "./trust";
 
 export interface RestoreWork {
   readonly store: BackupStore;
   readonly testKey: KeyService;
+  readonly environment: string;
+  /** `backups.signers`, or empty. */
+  readonly signers: readonly string[];
+  /** The cluster's own quota, which decides whether the restored database has room for a write. */
+  readonly quotaBytes: number;
+  readonly log: Log;
   /** Folder with `etcd` and `etcdutl`. */
   readonly programs: string;
   /** A folder for this test alone. It is removed before and after. */
@@ -30,23 +38,48 @@ export interface RestoreResult {
 const START_SECONDS = 300;
 const NEXT = "make a new backup and test it with the command backups --now --test";
 
-/** Throws a StepError. It doesn't fall back to an older backup: that the newest is bad is what people need to hear. */
-export async function testRestore({ store, testKey, programs, scratch }: RestoreWork): Promise<RestoreResult> {
+/** Records the outcome for the command status. Throws a StepError. */
+export async function testRestore(work: RestoreWork): Promise<RestoreResult> {
+  const record = (state: TestRecord["state"], detail: string): Promise<void> =>
+    work.store
+      .writeTestRecord({ at: new Date().toISOString(), state, detail })
+      .catch((error: unknown) => work.log({ step: "upload", what: "failed", reason: messageOf(error) }));
+  await record("started", "");
+  try {
+    const result = await restoreNewest(work);
+    await record("passed", `${result.id}, ${result.objects} objects`);
+    work.log({ step: "restore", what: "done", ...result });
+    return result;
+  } catch (error) {
+    await record("failed", messageOf(error));
+    throw error;
+  }
+}
+
+/** It doesn't fall back to an older backup: that the newest is bad is what people need to hear. */
+async function restoreNewest(work: RestoreWork): Promise<RestoreResult> {
+  const { store, testKey, programs, scratch } = work;
   const start = Date.now();
-  const backup = (await store.list()).find(({ isWhole }) => isWhole);
+  const all = await store.list();
+  // A backup with a future date is locked like any other, and would fail every test until it expires.
+  const backup = all.find(({ isWhole, taken }) => isWhole && taken.getTime() <= start);
   if (backup === undefined) throw new StepError("restore", undefined, `${store.bucket} has no whole backup`, NEXT);
   // Lambda keeps the disk of a run that it has stopped.
   await rm(scratch, { recursive: true, force: true });
   await mkdir(scratch, { recursive: true, mode: 0o700 });
   try {
-    const manifest = await store.manifest(backup);
+    const manifest = await authenticate(
+      store,
+      backup,
+      await establishTrust(store, all, work.environment, work.signers),
+    );
     await writeFile(join(scratch, "snapshot.db"), store.snapshot(backup, manifest, testKey));
     const etcdutl = await executable(programs, "etcdutl", scratch);
     await promisify(execFile)(etcdutl, ["snapshot", "restore", "snapshot.db", "--data-dir=data"], {
       cwd: scratch,
       env: {},
     });
-    const objects = await countObjects(await executable(programs, "etcd", scratch), scratch);
+    const objects = await probeEtcd(await executable(programs, "etcd", scratch), work);
     return { id: backup.id, bytes: manifest.snapshot.bytes, objects, seconds: (Date.now() - start) / 1000 };
   } catch (error) {
     if (error instanceof StepError) throw error;
@@ -65,14 +98,19 @@ async function executable(programs: string, name: string, scratch: string): Prom
   return copy;
 }
 
-async function countObjects(program: string, scratch: string): Promise<number> {
+/** Returns the number of Kubernetes objects. */
+async function probeEtcd(program: string, { scratch, quotaBytes }: RestoreWork): Promise<number> {
   const url = `http://127.0.0.1:${await freePort()}`;
   const urls = [
     `--listen-client-urls=${url}`,
     `--advertise-client-urls=${url}`,
     "--listen-peer-urls=http://127.0.0.1:0",
   ];
-  const etcd = spawn(program, ["--data-dir=data", "--log-level=error", ...urls], { cwd: scratch, env: {} });
+  const etcd = spawn(
+    program,
+    ["--data-dir=data", "--log-level=error", `--quota-backend-bytes=${quotaBytes}`, ...urls],
+    { cwd: scratch, env: {} },
+  );
   let said = "";
   etcd.stderr.on("data", (chunk: Buffer) => {
     said = lastLine(String(chunk));
@@ -84,7 +122,10 @@ async function countObjects(program: string, scratch: string): Promise<number> {
     while (etcd.exitCode === null && etcd.signalCode === null && Date.now() < end) {
       const namespaces = await count(url, "/registry/namespaces").catch(() => undefined);
       if (namespaces === 0) throw new Error("it has no Kubernetes namespace");
-      if (namespaces !== undefined) return await count(url, "/registry");
+      if (namespaces !== undefined) {
+        await proveWrite(url);
+        return await count(url, "/registry");
+      }
       await sleep(100);
     }
     throw new Error(`etcd does not start with it: ${said}`);
@@ -92,6 +133,21 @@ async function countObjects(program: string, scratch: string): Promise<number> {
     etcd.kill("SIGKILL");
     await ended;
   }
+}
+
+/** Alarms such as NOSPACE are part of a snapshot, and etcd still serves reads with them. */
+async function proveWrite(url: string): Promise<void> {
+  const body = JSON.stringify({ key: btoa("/palisade/restore-test"), value: btoa("written") });
+  const response = await fetch(`${url}/v3/kv/put`, { method: "POST", body, signal: AbortSignal.timeout(30_000) });
+  if (response.ok) return;
+  const { message = "" } = (await response.json()) as { readonly message?: string };
+  const next = message.includes("space exceeded") ? `follow docs/runbooks/full-etcd.md, then ${NEXT}` : NEXT;
+  throw new StepError(
+    "restore",
+    undefined,
+    `etcd starts from the newest backup, but rejects a write: ${message}`,
+    next,
+  );
 }
 
 /** Counts the keys below a path. "0" is the character after the slash. */

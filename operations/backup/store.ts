@@ -1,16 +1,30 @@
 /** Backups in a bucket. docs/backups.md describes the format. */
+import { createHash } from "node:crypto";
 import { Readable } from "node:stream";
-import { GetObjectCommand, paginateListObjectsV2, S3Client } from "@aws-sdk/client-s3";
+import { buffer } from "node:stream/consumers";
+import {
+  GetObjectCommand,
+  ListObjectVersionsCommand,
+  type ObjectVersion,
+  paginateListObjectsV2,
+  S3Client,
+} from "@aws-sdk/client-s3";
 import { Upload } from "@aws-sdk/lib-storage";
 import { z } from "zod";
 import { BACKUPS, GENERATIONS, type Generation } from "../../model/arns";
+import { RESTORE_TEST_RECORD } from "../../model/bucket-policies";
 import { AgeError, type Decrypter } from "../../pki/age";
 import { type Bytes, decryptedStream, type KeyService } from "../../pki/age-stream";
 import { asked, awsProblem } from "../aws-call";
-import { StepError } from "../step-error";
+import { diagnose, nameOf } from "../aws-failure";
 import { DamagedError, SnapshotCheck } from "./snapshot-check";
 
-export const FILES = { snapshot: "snapshot.db.age", secrets: "secrets.yaml.age", manifest: "manifest.json" } as const;
+export const FILES = {
+  snapshot: "snapshot.db.age",
+  secrets: "secrets.yaml.age",
+  signature: "signature.json",
+  manifest: "manifest.json",
+} as const;
 type File = keyof typeof FILES;
 
 export interface BackupName {
@@ -19,15 +33,26 @@ export interface BackupName {
   readonly generation: Generation;
 }
 
+interface StoredFile {
+  /** Undefined if the caller may not list versions. */
+  readonly version: string | undefined;
+  readonly bytes: number;
+  readonly stored: Date;
+}
+
 export interface Backup extends BackupName {
+  /** According to its ID. */
   readonly taken: Date;
+  /** According to S3. Replication keeps this time. */
+  readonly stored: Date;
+  readonly files: { readonly [Name in File]?: StoredFile | undefined };
   /** Of the encrypted snapshot. */
   readonly bytes: number;
-  /** Whether all its files are there. Replication may deliver them in any order. */
+  /** Whether snapshot, bundle and manifest are there. Replication may deliver them in any order. */
   readonly isWhole: boolean;
 }
 
-const manifestSchema = z.object({
+const format1 = z.object({
   version: z.literal(1),
   environment: z.string(),
   /** Digest of the cluster's ID. */
@@ -37,7 +62,25 @@ const manifestSchema = z.object({
   snapshot: z.object({ bytes: z.int(), raftIndex: z.int(), sha256: z.string(), recipients: z.array(z.string()) }),
   secrets: z.object({ recipients: z.array(z.string()) }),
 });
+const format2 = format1.extend({
+  version: z.literal(2),
+  id: z.string(),
+  /** The digest is of the encrypted file. */
+  secrets: format1.shape.secrets.extend({ sha256: z.string() }),
+});
+export const manifestSchema = z.discriminatedUnion("version", [format1, format2]);
 export type Manifest = z.infer<typeof manifestSchema>;
+
+const testRecordSchema = z.object({
+  at: z.iso.datetime(),
+  /** A run that Lambda stopped stays "started". */
+  state: z.enum(["started", "passed", "failed"]),
+  detail: z.string(),
+});
+export type TestRecord = z.infer<typeof testRecordSchema>;
+
+/** Limit for files that are read into memory. The largest, the bundle, has about 10 KiB. */
+const SMALL_FILE_BYTES = 2 ** 20;
 
 /** With four parts on their way, an upload holds about 50 MiB, and S3's 10,000 parts are ten times etcd's limit. */
 const PART_BYTES = 8 * 1024 * 1024;
@@ -53,17 +96,45 @@ export class BackupStore {
     this.#s3 = new S3Client({ ...where, requestHandler: { connectionTimeout: 5_000, socketTimeout: 120_000 } });
   }
 
-  /** Newest first. Reads only names. */
+  /** Newest first. Each file is written once, so only its first version counts: overwrites and delete markers don't. */
   async list(generation?: Generation): Promise<readonly Backup[]> {
-    const sizes = new Map<string, number>();
-    const query = { Bucket: this.bucket, Prefix: `${BACKUPS}${generation ?? ""}` };
-    await asked("list-backups", undefined, `s3:ListBucket of ${this.bucket}`, async () => {
-      for await (const { Contents = [] } of paginateListObjectsV2({ client: this.#s3 }, query)) {
-        for (const { Key = "", Size = 0 } of Contents) sizes.set(Key, Size);
+    const files = new Map<string, StoredFile>();
+    await asked("list-backups", undefined, `s3:ListBucketVersions of ${this.bucket}`, async () => {
+      // S3 lists the versions of a key from newest to oldest.
+      for await (const one of this.#listVersions(`${BACKUPS}${generation ?? ""}`)) {
+        files.set(one.Key ?? "", {
+          version: one.VersionId,
+          bytes: one.Size ?? 0,
+          stored: one.LastModified ?? new Date(),
+        });
       }
     });
-    const folders = new Set([...sizes.keys()].map((key) => key.slice(BACKUPS.length, key.lastIndexOf("/"))));
-    return [...folders].flatMap((folder) => backupIn(folder, sizes)).toSorted((a, b) => b.id.localeCompare(a.id));
+    const folders = new Set([...files.keys()].map((key) => key.slice(BACKUPS.length, key.lastIndexOf("/"))));
+    return (
+      [...folders]
+        .flatMap((folder) => backupIn(folder, files))
+        .toSorted((a, b) => b.id.localeCompare(a.id) || a.stored.getTime() - b.stored.getTime())
+        // The same goes for an ID that is used again in the other generation.
+        .filter(({ id }, index, all) => id !== all[index - 1]?.id)
+    );
+  }
+
+  async *#listVersions(Prefix: string): AsyncIterable<ObjectVersion> {
+    const query = { Bucket: this.bucket, Prefix };
+    try {
+      for (let markers = {}; ; ) {
+        const page = await this.#s3.send(new ListObjectVersionsCommand({ ...query, ...markers }));
+        yield* page.Versions ?? [];
+        if (!page.IsTruncated) return;
+        markers = { KeyMarker: page.NextKeyMarker, VersionIdMarker: page.NextVersionIdMarker };
+      }
+    } catch (error) {
+      if (diagnose("", error).kind !== "denied") throw error;
+      // A deploy role of an earlier release lacks the permission, and must still restore.
+      for await (const { Contents = [] } of paginateListObjectsV2({ client: this.#s3 }, query)) {
+        yield* Contents.map(({ Key, Size, LastModified }) => ({ Key, Size, LastModified }));
+      }
+    }
   }
 
   /** All or nothing. An error of `content` passes as it is. */
@@ -85,42 +156,77 @@ export class BackupStore {
     });
   }
 
-  async *read(backup: BackupName, file: File): Bytes {
+  async *read(backup: BackupName & Partial<Backup>, file: File): Bytes {
+    const object = { Bucket: this.bucket, Key: keyOf(backup, file), VersionId: backup.files?.[file]?.version };
     try {
-      const { Body } = await this.#s3.send(new GetObjectCommand({ Bucket: this.bucket, Key: keyOf(backup, file) }));
-      yield* Body as Readable;
+      yield* (await this.#s3.send(new GetObjectCommand(object))).Body as Readable;
     } catch (error) {
-      throw awsProblem("download", undefined, `s3:GetObject of ${keyOf(backup, file)}`, error);
+      throw awsProblem(
+        "download",
+        undefined,
+        `s3:GetObject${object.VersionId ? "Version" : ""} of ${object.Key}`,
+        error,
+      );
     }
   }
 
-  /** Throws a DamagedError. */
-  async manifest(backup: BackupName): Promise<Manifest> {
-    const value = jsonOf(await textOf(this.read(backup, "manifest")));
-    const { data: later } = z.object({ version: z.int().min(2) }).safeParse(value);
-    if (later !== undefined) {
-      throw new StepError("download", undefined, `${backup.id} has format ${later.version}`, "update Palisade");
-    }
-    const { data } = manifestSchema.safeParse(value);
-    if (data === undefined) throw new DamagedError("its manifest cannot be read");
-    return data;
+  /** Empty if the file is missing or too large. */
+  async readText(backup: Backup, file: "manifest" | "signature"): Promise<string> {
+    return String(await this.#readSmall(backup, file));
+  }
+
+  async #readSmall(backup: Backup, file: File): Promise<Buffer> {
+    return (backup.files[file]?.bytes ?? Infinity) > SMALL_FILE_BYTES
+      ? Buffer.of()
+      : await buffer(this.read(backup, file));
   }
 
   /** Throws a DamagedError, at the end at the latest, or an AgeError if the file is for somebody else. */
-  async *decrypted(backup: BackupName, file: "snapshot" | "secrets", by: Decrypter | KeyService): Bytes {
-    try {
-      yield* decryptedStream(this.read(backup, file), by);
-    } catch (error) {
-      const isDamaged = error instanceof AgeError && error.about === "file";
-      throw isDamaged ? new DamagedError(`${FILES[file]} has changed since it was written`) : error;
-    }
+  async *snapshot(backup: Backup, { snapshot }: Manifest, by: Decrypter | KeyService): Bytes {
+    const check = new SnapshotCheck();
+    yield* check.of(decrypt(this.read(backup, "snapshot"), "snapshot", by));
+    if (check.sha256 !== snapshot.sha256) throw new DamagedError("its snapshot is not the one that its manifest names");
   }
 
-  /** The same for the snapshot, which is also held to etcd's checksum and to its manifest. */
-  async *snapshot(backup: BackupName, { snapshot }: Manifest, by: Decrypter | KeyService): Bytes {
-    const check = new SnapshotCheck();
-    yield* check.of(this.decrypted(backup, "snapshot", by));
-    if (check.sha256 !== snapshot.sha256) throw new DamagedError("its snapshot is not the one that its manifest names");
+  /** The same for the secrets bundle. */
+  async *secrets(backup: Backup, manifest: Manifest, by: Decrypter): Bytes {
+    const encrypted = await this.#readSmall(backup, "secrets");
+    if (manifest.version !== 1 && createHash("sha256").update(encrypted).digest("hex") !== manifest.secrets.sha256) {
+      throw new DamagedError("its secrets bundle is not the one that its manifest names");
+    }
+    yield* decrypt(Readable.from(encrypted), "secrets", by);
+  }
+
+  async writeTestRecord(record: TestRecord): Promise<void> {
+    const params = {
+      Bucket: this.bucket,
+      Key: RESTORE_TEST_RECORD,
+      Body: JSON.stringify(record),
+      ChecksumAlgorithm: "CRC32",
+    } as const;
+    await asked("upload", undefined, `s3:PutObject of ${params.Key}`, () =>
+      new Upload({ client: this.#s3, params }).done(),
+    );
+  }
+
+  /** Undefined if no restore test has left a readable record. */
+  async readTestRecord(): Promise<TestRecord | undefined> {
+    try {
+      const { Body } = await this.#s3.send(new GetObjectCommand({ Bucket: this.bucket, Key: RESTORE_TEST_RECORD }));
+      return parseJson(testRecordSchema, await textOf(Body as Readable));
+    } catch (error) {
+      if (nameOf(error) === "NoSuchKey") return undefined;
+      throw awsProblem("download", undefined, `s3:GetObject of ${RESTORE_TEST_RECORD}`, error);
+    }
+  }
+}
+
+async function* decrypt(source: Bytes, file: File, by: Decrypter | KeyService): Bytes {
+  try {
+    yield* decryptedStream(source, by);
+  } catch (error) {
+    const isDamaged = error instanceof AgeError && error.about === "file";
+    throw isDamaged ? new DamagedError(`${FILES[file]} has changed since it was written`) : error;
   }
 }
 
@@ -137,19 +243,23 @@ function isAbort(error: unknown): boolean {
   return (error as Error).name === "AbortError";
 }
 
-function backupIn(folder: string, sizes: ReadonlyMap<string, number>): readonly Backup[] {
+function backupIn(folder: string, all: ReadonlyMap<string, StoredFile>): readonly Backup[] {
   const [first, id = ""] = folder.split("/");
   const generation = GENERATIONS.find((one) => one === first);
-  if (generation === undefined || !ID.test(id)) return [];
-  const sizeOf = (file: File) => sizes.get(keyOf({ generation, id }, file));
-  const isWhole = (["snapshot", "secrets", "manifest"] as const).every((file) => sizeOf(file) !== undefined);
   const taken = new Date(id.replace(ID, "$1-$2-$3T$4:$5:$6Z"));
-  return [{ id, generation, taken, bytes: sizeOf("snapshot") ?? 0, isWhole }];
+  if (generation === undefined || !ID.test(id) || Number.isNaN(taken.getTime())) return [];
+  const find = (file: File): StoredFile | undefined => all.get(keyOf({ generation, id }, file));
+  const required = { snapshot: find("snapshot"), secrets: find("secrets"), manifest: find("manifest") };
+  const times = Object.values(required).flatMap((file) => file?.stored.getTime() ?? []);
+  if (times.length === 0) return [];
+  const files = { ...required, signature: find("signature") };
+  const stored = new Date(Math.max(...times));
+  return [{ id, generation, taken, stored, files, bytes: files.snapshot?.bytes ?? 0, isWhole: times.length === 3 }];
 }
 
-function jsonOf(text: string): unknown {
+export function parseJson<T>(schema: z.ZodType<T>, text: string): T | undefined {
   try {
-    return JSON.parse(text);
+    return schema.parse(JSON.parse(text));
   } catch {
     return undefined;
   }

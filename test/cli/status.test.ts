@@ -36,8 +36,8 @@ function answer(service: string): string {
   if (service === "autoscaling")
     return wrap("Response DescribeInstanceRefreshesResult InstanceRefreshes member Status", aws.refresh);
   const id = new Date(Date.now() - aws.backupMinutes * 60_000).toISOString().replace(/[-:]|\.\d+/g, "");
-  const keys = Object.values(FILES).map((file) => wrap("Contents Key", `etcd/recent/${id}-abcd/${file}`));
-  return wrap("ListBucketResult", keys.join(""));
+  const keys = Object.values(FILES).map((file) => wrap("Version Key", `etcd/recent/${id}-abcd/${file}`));
+  return wrap("ListVersionsResult", keys.join(""));
 }
 
 const server = createServer(async (request, response) => {

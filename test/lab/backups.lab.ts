@@ -131,13 +131,12 @@ test("a download that is cut leaves no file, and doesn't count as damage", async
   expect(readdirSync(site.cluster.lab.folder).filter((name) => name.includes("cut.db"))).toEqual([]);
 });
 
-test("the copy is read without a call to the first region", async () => {
-  for (const Key of (["manifest", "secrets", "snapshot"] as const).map((file) => keyOf(first, file))) {
-    await site.account.s3.putObject({
-      Bucket: site.plan.storage.replicas[0]?.bucket.name,
-      Key,
-      Body: await stored(Key),
-    });
+test("the copy is read without a call to the first region, also below an overwrite and a delete marker", async () => {
+  for (const Key of (["manifest", "signature", "secrets", "snapshot"] as const).map((file) => keyOf(first, file))) {
+    const object = { Bucket: site.plan.storage.replicas[0]?.bucket.name, Key };
+    await site.account.s3.putObject({ ...object, Body: await stored(Key) });
+    await site.account.s3.putObject({ ...object, Body: "overwritten" });
+    await site.account.s3.deleteObject(object);
   }
   site.fault = ({ region }: AwsCall) => (region === REPLICA ? undefined : DENIED);
   expect(await restore("copy.db", "snapshots.txt", "--region", REPLICA)).toMatchObject({ code: 0 });
@@ -150,6 +149,8 @@ test("a corrupt newest snapshot fails the restore test, and rebuild takes the on
   expect(newest.generation).toBe("recent");
   const Key = keyOf(newest, "snapshot");
   await site.account.s3.putObject({ Bucket, Key, Body: (await stored(Key)).fill(0, 5_000_000, 5_000_016) });
+  const VersionId = (await site.account.s3.listObjectVersions({ Bucket, Prefix: Key })).Versions?.at(-1)?.VersionId;
+  await site.account.s3.deleteObject({ Bucket, Key, VersionId });
   expect((await site.call("restore-test")).error?.message).toContain(`${newest.id} cannot be restored`);
 
   // Each run is killed later than the one before. The backup of the running etcd lacks the secret, and is the newest.

@@ -42,6 +42,10 @@ function buildLargest([region = "", ...backupRegions]: readonly string[], roles:
     access: { ...prod.access, transitGatewayId: "tgw-0123456789abcdef0" },
     talos: { ...prod.talos, image: { owner: "540036508848", name: "talos" } },
     workers,
+    backups: prod.backups && {
+      ...prod.backups,
+      secondAccount: { keyArn: `arn:${partitionOf(region)}:kms:ap-southeast-4:777788889999:key/${"0".repeat(36)}` },
+    },
     applications: { ...prod.applications, domain: "d".repeat(200), hostedZoneId: "Z".repeat(32) },
     protection: { deletionProtection: false, disposable: true },
   };

@@ -175,12 +175,16 @@ describe("audit bucket policy", () => {
 
 describe("backups bucket policy", () => {
   const { policy, arn } = bucketOf(prod, "backups");
+  const as = (role: string) => ({
+    ...OURS,
+    "aws:PrincipalArn": `arn:aws:iam::111122223333:role/palisade-prod-${role}`,
+  });
   const put = (headers: Readonly<Record<string, string>>) =>
     decide(policy, {
       principal: OPERATOR,
       action: "s3:PutObject",
       resource: `${arn}/x`,
-      context: { ...OURS, ...headers },
+      context: { ...as("etcd-backup"), ...headers },
     });
 
   it("leaves a write without encryption headers to the bucket's default key", () => {
@@ -201,7 +205,7 @@ describe("backups bucket policy", () => {
       principal: OPERATOR,
       action: "s3:ReplicateObject",
       resource: `${replica?.arn}/x`,
-      context: { ...OURS, "s3:x-amz-server-side-encryption": "aws:kms" },
+      context: { ...as("backup-replication"), "s3:x-amz-server-side-encryption": "aws:kms" },
     };
     expect(decide(replica?.policy ?? { Statement: [] }, request)).toBe("not allowed");
   });

@@ -44,6 +44,7 @@ async function saved(...controlPlanes: string[]) {
       bundle: NAMED_SECRETS,
       recipients: [recipient],
       secretsRecipients: [recipient],
+      signers: [],
       controlPlanes,
       raftIndexOf: async () => 1,
       snapshotOf: (name) => (NODES[name] as () => Bytes)(),
@@ -58,7 +59,7 @@ async function saved(...controlPlanes: string[]) {
 
 it("takes the next control plane if a stream is cut, and writes the manifest last", async () => {
   const { files, decrypter } = await saved("broken", "short", "sound");
-  expect([...files.keys()]).toEqual(["snapshot", "secrets", "manifest"]);
+  expect([...files.keys()]).toEqual(["snapshot", "secrets", "signature", "manifest"]);
   expect(SNAPSHOT.equals(await decrypter.decrypt(new Uint8Array(files.get("snapshot") ?? [])))).toBe(true);
 });
 

@@ -130,13 +130,16 @@ function expectBoundary(config: StackConfig): void {
       .filter(({ key }) => key.startsWith("pod-") === isForPods)
       .flatMap(({ policies }) => policies.flatMap((policy) => policy.document.Statement));
   const [forPods, others] = [document.Statement.at(-1), document.Statement.slice(0, -1)];
-  // Keys and log groups are limited to the environment, and everything else to exactly what the roles have.
+  // Keys and log groups are limited to the environment, reads of backups to their bucket, and the rest to exactly what the roles have.
   const { account, environment } = config;
   const at = (service: string, region: string) =>
     `arn:${partitionOf(account.region)}:${service}:${region}:${account.id}`;
   const wanted = statementsOf(false).map((one) => {
     if (String(one.Action).includes("logs:PutLogEvents"))
       return { ...one, Resource: `${at("logs", account.region)}:log-group:/palisade/${environment}/*` };
+    const bucket = `arn:${partitionOf(account.region)}:s3:::palisade-${environment}-backups-${account.id}-${account.region}`;
+    if ([one.Action].flat().every((action) => /^s3:(Get|List)/.test(action)))
+      return { Effect: one.Effect, Action: one.Action, Resource: [bucket, `${bucket}/*`] };
     const Condition = { StringEquals: { "aws:ResourceTag/palisade:environment": environment } };
     return String(one.Action).startsWith("kms:") ? { ...one, Resource: `${at("kms", "*")}:key/*`, Condition } : one;
   });

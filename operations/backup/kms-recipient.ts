@@ -1,0 +1,25 @@
+import { DecryptCommand, EncryptCommand, KMSClient } from "@aws-sdk/client-kms";
+import { RESTORE_TEST_CONTEXT } from "../../model/arns";
+import type { KeyService } from "../../pki/age-stream";
+import { asked, LIMITS } from "../aws-call";
+
+/** With KMS as a recipient, the restore test needs no stored identity, and the trail shows each snapshot that it opens. */
+export function kmsKey(alias: string): KeyService {
+  const kms = new KMSClient(LIMITS);
+  const key = { KeyId: alias, EncryptionContext: RESTORE_TEST_CONTEXT };
+  const bytesOf = (bytes: Uint8Array | undefined): Uint8Array => {
+    if (bytes === undefined) throw new Error("KMS answered without a key");
+    return bytes;
+  };
+  return {
+    kind: "palisade-kms",
+    wrap: (Plaintext) =>
+      asked("snapshot", undefined, "kms:Encrypt", async () =>
+        bytesOf((await kms.send(new EncryptCommand({ ...key, Plaintext }))).CiphertextBlob),
+      ),
+    unwrap: (CiphertextBlob) =>
+      asked("restore", undefined, "kms:Decrypt", async () =>
+        bytesOf((await kms.send(new DecryptCommand({ ...key, CiphertextBlob }))).Plaintext),
+      ),
+  };
+}

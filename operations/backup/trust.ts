@@ -1,0 +1,114 @@
+/** Decides whether a backup was written by the cluster's own function. */
+import { z } from "zod";
+import { signatureSchema, verifyManifest } from "../../pki/backup-signature";
+import { StepError } from "../step-error";
+import { DamagedError } from "./snapshot-check";
+import { type Backup, type BackupStore, type Manifest, manifestSchema, parseJson } from "./store";
+
+export interface Trust {
+  readonly environment: string;
+  readonly signers: readonly string[];
+  /** Whether the user named the signers. Otherwise they come from the bucket. */
+  readonly isPinned: boolean;
+  /** Unsigned backups count only if S3 stored them before this time, in milliseconds. */
+  readonly unsignedBefore: number;
+}
+
+export class UntrustedError extends DamagedError {}
+/** The bucket has valid signatures of two keys, and nothing says which is the cluster's. */
+export class SignerConflict extends UntrustedError {}
+
+/** S3 rejects requests from a clock that is further off. */
+const CLOCK_SKEW_MS = 15 * 60_000;
+
+/** Without pinned signers, trusts the bucket's oldest signature: a writer cannot choose the time that S3 records. */
+export async function establishTrust(
+  store: BackupStore,
+  all: readonly Backup[],
+  environment: string,
+  pinned: readonly string[],
+): Promise<Trust> {
+  if (pinned.length > 0) return { environment, signers: pinned, isPinned: true, unsignedBefore: 0 };
+  const signedAt = (backup: Backup | undefined): number => backup?.files.signature?.stored.getTime() ?? Infinity;
+  const [first] = all.filter(({ files }) => files.signature).toSorted((a, b) => signedAt(a) - signedAt(b));
+  const signature = first && parseJson(signatureSchema, await store.readText(first, "signature"));
+  const signers = signature === undefined ? [] : [signature.signer];
+  return { environment, signers, isPinned: false, unsignedBefore: signedAt(first) };
+}
+
+/** Throws a DamagedError. `isNamed`: the user asked for this backup, so it may be unsigned or of another environment. */
+export async function authenticate(
+  store: BackupStore,
+  backup: Backup,
+  trust: Trust,
+  isNamed = false,
+): Promise<Manifest> {
+  const { id, taken, stored } = backup;
+  if (taken.getTime() > stored.getTime() + CLOCK_SKEW_MS) {
+    throw new UntrustedError(`it is dated after S3 stored it, at ${stored.toISOString()}`);
+  }
+  const text = await store.readText(backup, "manifest");
+  const version = parseJson(z.object({ version: z.int() }), text)?.version ?? 0;
+  // First, so that a planted version number cannot stop a restore.
+  if (version > 1) await checkSignature(store, backup, text, trust);
+  if (version > 2) throw new StepError("download", undefined, `${id} has format ${version}`, "update Palisade");
+  const manifest = parseJson(manifestSchema, text);
+  if (manifest === undefined) throw new DamagedError("its manifest cannot be read");
+  if (manifest.version === 1) {
+    if (isNamed || stored.getTime() < trust.unsignedBefore) return manifest;
+    throw new UntrustedError(
+      `it has no signature; if the cluster still wrote format 1 at ${stored.toISOString()}, name it with --backup`,
+    );
+  }
+  if (manifest.id !== id) throw new UntrustedError(`it is a copy of ${manifest.id} under another ID`);
+  // After a lost region, two environments have the same key.
+  if (manifest.environment !== trust.environment && !isNamed) {
+    throw new UntrustedError(`it is of the environment ${manifest.environment}`);
+  }
+  return manifest;
+}
+
+async function checkSignature(store: BackupStore, backup: Backup, text: string, trust: Trust): Promise<void> {
+  const signature = parseJson(signatureSchema, await store.readText(backup, "signature"));
+  if (signature === undefined || !verifyManifest(text, signature)) {
+    throw new UntrustedError("its signature is missing, or does not match its manifest");
+  }
+  if (trust.signers.includes(signature.signer)) return;
+  if (trust.isPinned) throw new UntrustedError(`its signer ${signature.signer} is not trusted`);
+  throw new SignerConflict(
+    `its signer is ${signature.signer}, but the bucket's first is ${trust.signers[0] ?? "unreadable"}`,
+  );
+}
+
+export interface ReviewedBackup extends Backup {
+  /** "none": format 1, and accepted. Absent if it was not checked. */
+  readonly signature?: "valid" | "none" | "rejected";
+  readonly reason?: string;
+}
+
+export function isAccepted({ signature }: ReviewedBackup): boolean {
+  return signature === "valid" || signature === "none";
+}
+
+/** Checks the newest `count` backups, and older ones until one is accepted. Each takes two requests. */
+export async function reviewBackups(
+  store: BackupStore,
+  all: readonly Backup[],
+  trust: Trust,
+  count: number,
+): Promise<readonly ReviewedBackup[]> {
+  const review = async (backup: Backup): Promise<ReviewedBackup> => {
+    if (!backup.isWhole) return backup;
+    try {
+      return { ...backup, signature: (await authenticate(store, backup, trust)).version === 1 ? "none" : "valid" };
+    } catch (error) {
+      if (!(error instanceof DamagedError)) throw error;
+      return { ...backup, signature: "rejected", reason: error.message };
+    }
+  };
+  const done: ReviewedBackup[] = [];
+  while (done.length < all.length && !done.some(isAccepted)) {
+    done.push(...(await Promise.all(all.slice(done.length, done.length + count).map(review))));
+  }
+  return [...done, ...all.slice(done.length)];
+}

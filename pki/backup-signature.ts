@@ -1,0 +1,37 @@
+/** Ed25519 signatures of manifests. A signer is a public key: "ed25519-" and 64 hexadecimal digits. */
+import { createPrivateKey, createPublicKey, hkdfSync, type KeyObject, sign, verify } from "node:crypto";
+import { z } from "zod";
+import type { SecretsBundle } from "./bundle";
+
+type Secrets = Pick<SecretsBundle, "secretboxEncryptionSecret">;
+
+export const SIGNER = /^ed25519-[0-9a-f]{64}$/;
+export const signatureSchema = z.object({ signer: z.string().regex(SIGNER), signature: z.base64() });
+export type Signature = z.infer<typeof signatureSchema>;
+
+/** The DER that precedes a raw key (RFC 8410). */
+const PKCS8 = Buffer.from("302e020100300506032b657004220420", "hex");
+const SPKI = "302a300506032b6570032100";
+const PREFIX = "ed25519-";
+
+/** The secretbox key is on no worker and in no snapshot, and stays the same through `revoke` and a move to a new account. */
+function deriveKey({ secretboxEncryptionSecret }: Secrets): KeyObject {
+  const seed = hkdfSync("sha256", Buffer.from(secretboxEncryptionSecret, "base64"), "", "palisade backup signer", 32);
+  return createPrivateKey({ key: Buffer.concat([PKCS8, Buffer.from(seed)]), format: "der", type: "pkcs8" });
+}
+
+export function deriveSigner(secrets: Secrets): string {
+  const der = createPublicKey(deriveKey(secrets)).export({ format: "der", type: "spki" });
+  return der.toString("hex").replace(SPKI, PREFIX);
+}
+
+export function signManifest(text: string, secrets: Secrets): Signature {
+  const signature = sign(null, Buffer.from(text), deriveKey(secrets)).toString("base64");
+  return { signer: deriveSigner(secrets), signature };
+}
+
+/** Says nothing about whether the signer is trusted. */
+export function verifyManifest(text: string, { signer, signature }: Signature): boolean {
+  const key = { key: Buffer.from(signer.replace(PREFIX, SPKI), "hex"), format: "der", type: "spki" } as const;
+  return verify(null, Buffer.from(text), key, Buffer.from(signature, "base64"));
+}

@@ -1,0 +1,120 @@
+/** Who can write, read and destroy backups, according to iam-simulate. */
+import { validateResourcePolicy } from "@cloud-copilot/iam-policy";
+import { boundaryPolicy } from "../../model/deploy-role/boundary";
+import { buildPlan } from "../../model/plan";
+import { buildSecondAccountTemplate } from "../../model/second-account-template";
+import { prod } from "../model/environments";
+import { type Document, simulate } from "../model/iam-evaluator";
+
+const [FIRST, SECOND, REGION] = [prod.account.id, "777788889999", "eu-north-1"];
+const keyArn = `arn:aws:kms:${REGION}:${SECOND}:key/1234abcd-12ab-34cd-56ef-1234567890ab`;
+const config = { ...prod, backups: prod.backups && { ...prod.backups, secondAccount: { keyArn } } };
+const { storage, roles } = buildPlan(config);
+const COPY = storage.secondAccount?.bucket.arn ?? "";
+const FILE = "etcd/recent/20260101T000000Z-0000/manifest.json";
+
+const { Resources } = JSON.parse(
+  JSON.stringify(buildSecondAccountTemplate(config)),
+  (_, value: Record<string, string>) =>
+    value["Fn::Sub"]?.replace(/\$\{AWS::AccountId\}/, SECOND).replace(/\$\{AWS::Region\}/, REGION) ?? value,
+) as {
+  readonly Resources: Record<
+    "Key" | "BucketPolicy",
+    { readonly Properties: Record<"KeyPolicy" | "PolicyDocument", Document> }
+  >;
+};
+const [keyPolicy, copyPolicy] = [Resources.Key.Properties.KeyPolicy, Resources.BucketPolicy.Properties.PolicyDocument];
+const buckets = [
+  ...storage.buckets.filter(({ key }) => key === "backups"),
+  ...storage.replicas.map(({ bucket }) => bucket),
+];
+const [HOME, REPLICA] = buckets.map(({ arn }) => arn);
+
+interface Caller {
+  readonly role: string;
+  readonly account?: string;
+  /** With its planned policies and boundary. By default it has given itself every permission. */
+  readonly isPlanned?: true;
+}
+
+/** Returns those of the actions that are allowed. */
+function listAllowed({ role, account = FIRST, isPlanned }: Caller, actions: string, resource: string): string {
+  const principal = `arn:aws:iam::${account}:role/palisade-prod-${role}`;
+  const own = buckets.find(({ arn }) => resource.startsWith(arn));
+  const context = {
+    "aws:PrincipalArn": principal,
+    "aws:PrincipalAccount": account,
+    "aws:SecureTransport": "true",
+    "kms:ViaService": `s3.${REGION}.amazonaws.com`,
+    "kms:EncryptionContext:aws:s3:arn": COPY,
+  };
+  const planned = roles.find(({ key }) => key === role)?.policies.flatMap(({ document }) => document.Statement) ?? [];
+  const policies = {
+    identity: { Statement: isPlanned ? planned : [{ Effect: "Allow", Action: "*", Resource: "*" } as const] },
+    boundary: isPlanned && boundaryPolicy(config).document,
+    resource: own?.policy ?? (resource === keyArn ? keyPolicy : copyPolicy),
+  };
+  const request = { principal, resource, context, accountId: own ? FIRST : SECOND };
+  return actions
+    .split(" ")
+    .filter((name) => simulate({ ...request, action: `${resource.split(":")[2]}:${name}` }, policies) === "allowed")
+    .join(" ");
+}
+
+it.each([
+  [HOME, "etcd-backup"],
+  [REPLICA, "backup-replication"],
+  [COPY, "backup-replication"],
+])("only the named writer can add a backup to %s", (bucket, writer) => {
+  const callers = ["administrator", "deploy", ...roles.map(({ key }) => key)];
+  expect(callers.filter((role) => listAllowed({ role }, "PutObject ReplicateObject", `${bucket}/${FILE}`))).toEqual([
+    writer,
+  ]);
+});
+
+it.each(["deploy", "administrator", "backup-replication"])(
+  "%s cannot alter or read the second account's copy",
+  (role) => {
+    for (const [resource, actions] of [
+      [
+        COPY,
+        "DeleteBucket DeleteBucketPolicy PutBucketPolicy PutBucketVersioning PutLifecycleConfiguration PutBucketObjectLockConfiguration PutEncryptionConfiguration PutBucketOwnershipControls",
+      ],
+      [
+        `${COPY}/${FILE}`,
+        "GetObject GetObjectVersion PutObject DeleteObject DeleteObjectVersion ReplicateDelete PutObjectRetention BypassGovernanceRetention",
+      ],
+      [keyArn, "ScheduleKeyDeletion DisableKey PutKeyPolicy CreateGrant"],
+    ] as const)
+      expect(listAllowed({ role }, actions, resource)).toBe("");
+  },
+);
+
+it("the backup function cannot read or delete backups", () => {
+  const actions = "PutObject GetObject GetObjectVersion DeleteObject DeleteObjectVersion";
+  expect(listAllowed({ role: "etcd-backup", isPlanned: true }, actions, `${HOME}/${FILE}`)).toBe("PutObject");
+});
+
+it("no role can bypass the lock", () => {
+  for (const { arn } of buckets)
+    expect(listAllowed({ role: "administrator" }, "BypassGovernanceRetention", `${arn}/${FILE}`)).toBe("");
+});
+
+it.each([
+  ["backup-replication", "ReplicateObject ReplicateTags", `${COPY}/${FILE}`],
+  ["backup-replication", "Decrypt Encrypt GenerateDataKey", keyArn],
+  ["restore-test", "GetObjectVersion", `${HOME}/${FILE}`],
+  ["restore-test", "PutObject", `${HOME}/etcd/restore-test.json`],
+])("%s can %s within its boundary", (role, actions, resource) => {
+  expect(listAllowed({ role, isPlanned: true }, actions, resource)).toBe(actions);
+});
+
+it("the second account can read its copy, and cannot add or delete versions", () => {
+  const owner = { role: "administrator", account: SECOND };
+  expect(listAllowed(owner, "ListBucketVersions", COPY)).toBe("ListBucketVersions");
+  expect(listAllowed(owner, "Decrypt", keyArn)).toBe("Decrypt");
+  expect(listAllowed(owner, "GetObjectVersion PutObject DeleteObjectVersion", `${COPY}/${FILE}`)).toBe(
+    "GetObjectVersion",
+  );
+  expect([keyPolicy, copyPolicy].flatMap((document) => validateResourcePolicy(document))).toEqual([]);
+});
