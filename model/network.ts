@@ -51,6 +51,17 @@ export interface TransitGatewayPlan {
   readonly segment: SegmentName;
 }
 
+/**
+ * Subnets that the reconcile function has to itself, so that a host firewall can tell it from the bastion and the VPN.
+ * They are part of the management segment, and share its route tables and network ACL. Running nodes admit that whole
+ * segment, so the function reaches nodes of earlier releases from here too.
+ */
+export interface ProvisioningPlan {
+  /** Blocks for the subnets of every zone, present and future. */
+  readonly cidrs: readonly string[];
+  readonly subnets: readonly SubnetPlan[];
+}
+
 export interface NetworkPlan {
   readonly vpcCidr: string;
   /** VPC resolver: base address + 2. */
@@ -58,6 +69,7 @@ export interface NetworkPlan {
   readonly mode: "public-egress" | "isolated";
   readonly internetGateway: boolean;
   readonly segments: readonly SegmentPlan[];
+  readonly provisioning: ProvisioningPlan;
   /** Zones that have a NAT gateway (in the public segment). */
   readonly natZoneKeys: readonly string[];
   readonly routeTables: readonly RouteTablePlan[];
@@ -90,12 +102,14 @@ export function planNetwork(config: StackConfig): NetworkPlan {
   const zoneKeys = config.account.zones.map(zoneKeyOf);
   const natZoneKeys = mode === "isolated" ? [] : config.network.nat === "single" ? zoneKeys.slice(0, 1) : zoneKeys;
   const transitGateway = planTransitGateway(config);
+  const segments = planSegments(config);
   return {
     vpcCidr: canonicalCidr(config.network.vpcCidr),
     resolver: addressAt(config.network.vpcCidr, 2),
     mode,
     internetGateway: mode === "public-egress",
-    segments: planSegments(config),
+    segments,
+    provisioning: planProvisioning(segments),
     natZoneKeys,
     routeTables: planRouteTables(config, zoneKeys, natZoneKeys),
     ...defined({ transitGateway }),
@@ -148,6 +162,30 @@ function planSegments(config: StackConfig): readonly SegmentPlan[] {
     });
     return { name, cidr, subnets };
   });
+}
+
+/** The smallest subnet that AWS allows. Lambda needs one address in it. */
+const PROVISIONING_PREFIX = 28;
+
+/**
+ * Takes the last two eighths of the management segment that no zone uses: those of g and h, unless a region has such
+ * zones. In a /20 VPC they hold only four subnets, so of a and e, or b and f, only the first zone gets one.
+ */
+function planProvisioning(segments: readonly SegmentPlan[]): ProvisioningPlan {
+  const management = segments.find(({ name }) => name === "management");
+  if (management === undefined) throw new Error("the network has no management segment");
+  const split = (cidr: string, prefix: number): readonly string[] =>
+    Array.from({ length: 2 ** (prefix - Number(cidr.split("/")[1])) }, (_, index) => subCidr(cidr, prefix, index));
+  const free = split(management.cidr, Number(management.cidr.split("/")[1]) + ZONE_BITS)
+    .filter((block) => !management.subnets.some(({ cidr }) => cidr === block))
+    .slice(-2);
+  const subnets = free
+    .flatMap((block) => split(block, PROVISIONING_PREFIX))
+    .flatMap((cidr, index, { length }) => {
+      const zone = management.subnets.find(({ zoneKey }) => "abcdefgh".indexOf(zoneKey) % length === index);
+      return zone === undefined ? [] : { ...zone, cidr };
+    });
+  return { cidrs: mergeCidrs(free), subnets };
 }
 
 function planTransitGateway(config: StackConfig): TransitGatewayPlan | undefined {
