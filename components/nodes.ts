@@ -86,6 +86,7 @@ export function makeNodes(args: NodesArgs, opts: pulumi.ComponentResourceOptions
       instanceProfileName: profile("worker"),
       serviceLinkedRoleArn: roles.autoscalingServiceRole.arn,
       after: [...controlPlane.changed, ...workersTurn],
+      disposable: plan.facts.disposable,
       waitsForReady: reconcile !== undefined,
       held: watch?.guard.holdsWorkers === true,
     },

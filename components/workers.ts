@@ -30,6 +30,8 @@ export interface WorkersArgs {
   readonly held?: boolean;
   /** Whether a new node counts only when the function reconcile has seen it Ready. */
   readonly waitsForReady?: boolean;
+  /** Shortens the time for which a terminating node waits without a heartbeat. */
+  readonly disposable?: boolean;
   readonly tags: Readonly<Record<string, string>>;
   /** Tags for the resources that the AWS cloud controller looks at. */
   readonly clusterTags?: Readonly<Record<string, string>>;
@@ -39,8 +41,8 @@ export interface WorkersArgs {
 const ROOT_DEVICE = "/dev/xvda";
 /** Seconds from launch until a node counts as healthy. Talos needs far less: it starts, installs nothing and joins. */
 const STARTUP_SECONDS = 300;
-/** Deregistration and draining can take 9 of the provider's default 10 minutes, and termination comes after them. */
-const DELETE_TIMEOUT = "20m";
+/** Time for deregistration and termination, even if nothing completes the lifecycle hook. */
+const DELETE_TIMEOUT = "45m";
 
 /** Worker groups: a launch template and an Auto Scaling group for each pool and zone. */
 export class Workers extends Component {
@@ -61,7 +63,7 @@ export class Workers extends Component {
           name: plan.name,
           autoscalingGroupName: group.name,
           lifecycleTransition: "autoscaling:EC2_INSTANCE_TERMINATING",
-          heartbeatTimeout: DRAIN_SECONDS,
+          heartbeatTimeout: args.disposable === true ? DRAIN_SECONDS.disposable : DRAIN_SECONDS.protected,
           // If nobody says that the pods have moved.
           defaultResult: "CONTINUE",
         },

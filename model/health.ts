@@ -3,7 +3,13 @@
 export const HEALTH_NAMESPACE = "Palisade";
 export const ETCD_QUOTA_ARGUMENT = "quota-backend-bytes";
 
-export type HealthMetric = "MissingVoters" | "ApiDown" | "EtcdQuotaPercent" | "NodesWithoutAgent" | "FailedChecks";
+export type HealthMetric =
+  | "MissingVoters"
+  | "ApiDown"
+  | "BlockedDrains"
+  | "EtcdQuotaPercent"
+  | "NodesWithoutAgent"
+  | "FailedChecks";
 
 export interface HealthAlarm {
   /** The deploy role may manage alarms that begin with "alert-". */
@@ -15,6 +21,7 @@ export interface HealthAlarm {
   readonly runbook: string;
 }
 
+export const BLOCKED_DRAIN_MINUTES = 30;
 export const FULL_ETCD_RUNBOOK = "docs/runbooks/full-etcd.md";
 export const REFRESH_RUNBOOK = "docs/monitoring.md#a-failed-instance-refresh";
 
@@ -46,6 +53,13 @@ export const HEALTH_ALARMS: readonly HealthAlarm[] = [
     threshold: 1,
     text: "A node has no ready log forwarder or Falco pod",
     runbook: "docs/monitoring.md#a-node-without-an-agent",
+  },
+  {
+    key: "alert-drain",
+    metric: "BlockedDrains",
+    threshold: 1,
+    text: "A terminating worker cannot be drained. Worker upgrades have stopped, and AWS holds the node for 48 hours at most",
+    runbook: "docs/upgrades.md#a-blocked-drain",
   },
   {
     key: "alert-reconcile",

@@ -69,5 +69,16 @@ export function lambdaRuntime(config: StackConfig, key: FunctionKey): PolicyDocu
 /** Tells worker groups that a new instance is Ready, or that the pods of an old one have moved. */
 export function workerDepartures(config: StackConfig): PolicyDocument {
   const groups = `autoScalingGroup:*:autoScalingGroupName/${physicalName(config, "worker")}-*`;
-  return policy(allow("Finish", ["autoscaling:CompleteLifecycleAction"], arn(config, "autoscaling", groups)));
+  return policy(
+    allow("FindGroups", ["autoscaling:DescribeAutoScalingGroups"], "*"),
+    allow(
+      "Finish",
+      [
+        "autoscaling:CancelInstanceRefresh",
+        "autoscaling:CompleteLifecycleAction",
+        "autoscaling:RecordLifecycleActionHeartbeat",
+      ],
+      arn(config, "autoscaling", groups),
+    ),
+  );
 }

@@ -1,15 +1,18 @@
 /** The function `reconcile`, which joins control planes to the cluster: what it's told, and what triggers it. */
 
 import type { StackConfig } from "../config/schema";
-import { CLUSTER_MARKERS, type EventRuleKey, eventRuleName, functionArn, functionName } from "./arns";
+import { CLUSTER_MARKERS, functionArn, functionName } from "./arns";
 import type { ClusterTarget, ControlPlaneTarget } from "./cluster-target";
 import type { ClusterPlan } from "./machine/plan";
-import { arn, bucketName } from "./names";
+import { arn, bucketName, physicalName } from "./names";
 import type { ControlPlaneNodePlan } from "./nodes";
 import type { Releases } from "./upgrade";
 
-/** How long an instance of a worker group waits for its pods to move: time for three calls of the function, with the pauses that Lambda makes between them. */
-export const DRAIN_SECONDS = 420;
+/**
+ * Heartbeat timeout of the terminating hook. AWS holds an instance for at most 100 timeouts and 48 hours. A destroy can
+ * delete the function's trigger before the groups, and then waits for one timeout.
+ */
+export const DRAIN_SECONDS = { protected: 1800, disposable: 420 } as const;
 /** How long a new worker may take to become Ready. In a new cluster it waits for the add-ons. */
 export const ARRIVAL_SECONDS = 1800;
 
@@ -20,7 +23,7 @@ export interface PlannedTarget extends Omit<ClusterTarget, "controlPlanes"> {
 
 /** An EventBridge rule that calls the function. */
 export interface TriggerPlan {
-  readonly key: EventRuleKey;
+  readonly key: `reconcile-${string}`;
   readonly name: string;
   readonly arn: string;
   readonly description: string;
@@ -68,11 +71,11 @@ export function planReconcile(
       trigger(config, "reconcile-arrivals", "A worker was launched: its group waits until it is Ready", {
         eventPattern: { source: ["aws.autoscaling"], "detail-type": ["EC2 Instance-launch Lifecycle Action"] },
       }),
-      trigger(config, "reconcile-departures", "An instance is about to go: it may be a worker, whose pods then move", {
-        eventPattern: {
-          source: ["aws.autoscaling", "aws.ec2"],
-          "detail-type": ["EC2 Instance-terminate Lifecycle Action", "EC2 Spot Instance Interruption Warning"],
-        },
+      trigger(config, "reconcile-departures", "AWS reclaims a Spot Instance: it may be a worker", {
+        eventPattern: { source: ["aws.ec2"], "detail-type": ["EC2 Spot Instance Interruption Warning"] },
+      }),
+      trigger(config, "reconcile-drains", "Drains terminating workers, one at a time", {
+        scheduleExpression: "rate(1 minute)",
       }),
       trigger(config, "reconcile-schedule", "Control planes are looked after, whatever event was missed", {
         scheduleExpression: "rate(5 minutes)",
@@ -84,7 +87,12 @@ export function planReconcile(
   };
 }
 
-function trigger(config: StackConfig, key: EventRuleKey, description: string, when: TriggerPlan["when"]): TriggerPlan {
-  const name = eventRuleName(config, key);
+function trigger(
+  config: StackConfig,
+  key: TriggerPlan["key"],
+  description: string,
+  when: TriggerPlan["when"],
+): TriggerPlan {
+  const name = physicalName(config, key);
   return { key, name, arn: arn(config, "events", `rule/${name}`), description, when };
 }

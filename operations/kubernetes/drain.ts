@@ -7,8 +7,10 @@ interface Pod {
     readonly namespace: string;
     readonly annotations?: Readonly<Record<string, string>>;
     readonly ownerReferences?: readonly { readonly kind: string }[];
+    readonly creationTimestamp: string;
     readonly deletionTimestamp?: string;
   };
+  readonly spec: { readonly tolerations?: readonly { readonly key?: string }[] };
   readonly status: { readonly phase: string };
 }
 
@@ -16,13 +18,54 @@ const PAUSE_MILLISECONDS = 1_000;
 /** A disruption budget allows no eviction now. */
 const TOO_MANY_REQUESTS = 429;
 
+export const DRAINING_SINCE = "palisade/draining-since";
+
+/** Times are in milliseconds since the epoch. */
+export interface LeavingNode {
+  readonly name: string;
+  /** Those that have to move. */
+  readonly pods: readonly string[];
+  readonly drainingSince: number | undefined;
+  readonly notReadySince: number | undefined;
+}
+
+/** Undefined if the node is unknown. */
+export async function cordonAndInspect(api: KubernetesApi, address: string): Promise<LeavingNode | undefined> {
+  const node = await findNode(api, address);
+  if (node === undefined) return undefined;
+  await cordon(api, node.name);
+  return {
+    ...node,
+    pods: (await podsOf(api, node.name, node.drainingSince)).map(({ metadata }) => fullName(metadata)),
+  };
+}
+
+export async function beginDrain(api: KubernetesApi, name: string): Promise<void> {
+  await cordon(api, name, {}, { [DRAINING_SINCE]: new Date().toISOString() });
+}
+
+async function findNode(api: KubernetesApi, address: string): Promise<Omit<LeavingNode, "pods"> | undefined> {
+  // The Node of a former instance can have the same address.
+  const nodes = await nodesAt(api, address);
+  const [node] = nodes.toSorted((one, other) =>
+    other.metadata.creationTimestamp.localeCompare(one.metadata.creationTimestamp),
+  );
+  if (node === undefined) return undefined;
+  const unready = node.status?.conditions?.find(({ type, status }) => type === "Ready" && status !== "True");
+  return {
+    name: node.metadata.name,
+    drainingSince: Date.parse(node.metadata.annotations?.[DRAINING_SINCE] ?? "") || undefined,
+    notReadySince: Date.parse(unready?.lastTransitionTime ?? "") || undefined,
+  };
+}
+
 /** Returns the names of pods that are left when the time is over; none if the node is unknown. Rejects if the API refuses. */
 export async function drain(api: KubernetesApi, address: string, end: number): Promise<readonly string[]> {
-  const [node] = await nodesAt(api, address);
+  const node = await findNode(api, address);
   if (node === undefined) return [];
-  await cordon(api, node.metadata.name);
+  await cordon(api, node.name);
   for (;;) {
-    const pods = await podsOf(api, node.metadata.name);
+    const pods = await podsOf(api, node.name, node.drainingSince);
     if (pods.length === 0 || Date.now() >= end) return pods.map(({ metadata }) => fullName(metadata));
     await Promise.all(
       pods.filter(({ metadata }) => metadata.deletionTimestamp === undefined).map((pod) => evict(api, pod)),
@@ -48,16 +91,20 @@ export async function abandon(api: KubernetesApi, address: string): Promise<void
   }
 }
 
-async function cordon(api: KubernetesApi, name: string, more: object = {}): Promise<void> {
+async function cordon(api: KubernetesApi, name: string, more: object = {}, annotations: object = {}): Promise<void> {
   const { status } = await ask(api, "PATCH", nodePath(name), {
     type: "application/merge-patch+json",
-    content: { spec: { unschedulable: true, ...more } },
+    content: { metadata: { annotations }, spec: { unschedulable: true, ...more } },
   });
   if (status !== 200) throw new Error(`cordoning ${name} failed with status ${status}`);
 }
 
 /** Those that have to move: not those of DaemonSets, which every node has, nor those that the node itself defines. */
-async function podsOf(api: KubernetesApi, node: string): Promise<readonly Pod[]> {
+async function podsOf(
+  api: KubernetesApi,
+  node: string,
+  drainingSince = Number.POSITIVE_INFINITY,
+): Promise<readonly Pod[]> {
   const { status, text } = await ask(
     api,
     "GET",
@@ -65,11 +112,17 @@ async function podsOf(api: KubernetesApi, node: string): Promise<readonly Pod[]>
   );
   if (status !== 200) throw new Error(`listing the pods of ${node} failed with status ${status}`);
   return (JSON.parse(text) as { readonly items: readonly Pod[] }).items.filter(
-    ({ metadata, status: { phase } }) =>
+    ({ metadata, spec, status: { phase } }) =>
+      // A pod that tolerates the cordon would come back after each eviction.
+      !(Date.parse(metadata.creationTimestamp) > drainingSince && spec.tolerations?.some(toleratesCordon)) &&
       !["Succeeded", "Failed"].includes(phase) &&
       metadata.annotations?.["kubernetes.io/config.mirror"] === undefined &&
       !metadata.ownerReferences?.some(({ kind }) => kind === "DaemonSet"),
   );
+}
+
+function toleratesCordon({ key }: { readonly key?: string }): boolean {
+  return key === undefined || key === "node.kubernetes.io/unschedulable";
 }
 
 async function evict(api: KubernetesApi, { metadata }: Pod): Promise<void> {

@@ -12,7 +12,7 @@ import { directly } from "../reach";
 import { admitLateArrivals, awaitArrival } from "../reconcile/arrival";
 import { AwsCloud } from "../reconcile/aws-cloud";
 import { unseen } from "../reconcile/cluster-status";
-import { letGo } from "../reconcile/departure";
+import { advanceDrains, letGo } from "../reconcile/departure";
 import { checkHealth, formatMetrics, type Health } from "../reconcile/health";
 import { refuseWithVolumes } from "../reconcile/left-volumes";
 import { look, reconcile } from "../reconcile/reconcile";
@@ -41,6 +41,10 @@ export async function handler(payload: unknown): Promise<ClusterStatus | Health 
       toStandardOutput(formatMetrics(target.environment, health, time));
       return health;
     }
+    if (request.request === "drains") {
+      await advanceDrains(target, dependencies, EVENT_SECONDS);
+      return undefined;
+    }
     if (request.request === "volumes") {
       if (request.isLast) await refuseWithVolumes(dependencies.cloud).catch(failEvent);
       return undefined;
@@ -60,7 +64,7 @@ function failEvent(error: unknown): never {
 }
 
 async function answer(
-  request: Exclude<Request, { readonly request: "arrival" | "departure" | "health" | "volumes" }>,
+  request: Exclude<Request, { readonly request: "arrival" | "departure" | "drains" | "health" | "volumes" }>,
   target: ClusterTarget,
   dependencies: Dependencies,
 ): Promise<ClusterStatus> {

@@ -82,11 +82,11 @@ export class AwsCloud implements Cloud {
     await this.#continue("admit", worker, arrivalHookOf(worker.group));
   }
 
-  async finishTermination(worker: Worker): Promise<void> {
+  async finishTermination(worker: Pick<Worker, "id" | "group">): Promise<void> {
     await this.#continue("finish-termination", worker, worker.group);
   }
 
-  async #continue(step: Step, { id, group }: Worker, hook: string): Promise<void> {
+  async #continue(step: Step, { id, group }: Pick<Worker, "id" | "group">, hook: string): Promise<void> {
     const command = new CompleteLifecycleActionCommand({
       AutoScalingGroupName: group,
       InstanceId: id,

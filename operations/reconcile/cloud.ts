@@ -35,7 +35,7 @@ export interface Cloud {
   /** Tells the group that the instance is in service. Does nothing if it isn't waiting for that. */
   admit(worker: Worker): Promise<void>;
   /** Tells the group that it may terminate the instance. Does nothing if it isn't waiting for that. */
-  finishTermination(worker: Worker): Promise<void>;
+  finishTermination(worker: Pick<Worker, "id" | "group">): Promise<void>;
   /** Volumes of this cluster that Kubernetes made. */
   claimedVolumes(): Promise<readonly ClaimedVolume[]>;
   /** What the instance has written to its console so far. */

@@ -1,10 +1,30 @@
-/** Workers that are about to go, because their group shrinks, replaces them, or loses them as spot instances: their pods move first. */
+/**
+ * Drains workers before they are terminated. Auto Scaling never takes back an instance that has entered the terminating
+ * lifecycle hook, not even if its refresh is cancelled. So a blocked node is held there for as long as AWS allows.
+ */
 import type { ClusterTarget } from "../../model/cluster-target";
-import { drain } from "../kubernetes/drain";
-import { StepError } from "../step-error";
+import { BLOCKED_DRAIN_MINUTES } from "../../model/health";
+import type { KubernetesApi } from "../kubernetes/api";
+import { beginDrain, cordonAndInspect, drain, type LeavingNode } from "../kubernetes/drain";
+import { messageOf, StepError } from "../step-error";
+import type { Worker } from "./cloud";
+import { formatMetrics } from "./health";
 import { type Dependencies, Session } from "./session";
+import { connectWorkerGroups, type WorkerGroups } from "./worker-groups";
 
-/** Drains the worker, and tells its group that it may terminate it. Throws a StepError if pods are left when the time is over. */
+/** By then Kubernetes has begun to delete the node's pods itself, and no kubelet would confirm an eviction. */
+const DEAD_MINUTES = 5;
+/** The pods of a removed pool may have nowhere to go, and Pulumi waits for the group. */
+const REMOVED_POOL_MINUTES = 15;
+
+interface Departure {
+  readonly worker: Worker;
+  readonly isRemoved: boolean;
+  /** Undefined if it never joined. */
+  readonly node: LeavingNode | undefined;
+}
+
+/** Drains a Spot Instance at once: AWS takes it after two minutes, whatever the hook does. */
 export async function letGo(
   instanceId: string,
   target: ClusterTarget,
@@ -12,20 +32,108 @@ export async function letGo(
   seconds: number,
 ): Promise<void> {
   const end = Date.now() + seconds * 1000;
-  const { cloud, log } = dependencies;
-  const [worker] = await cloud.workers(instanceId);
+  const [worker] = await dependencies.cloud.workers(instanceId);
   if (worker === undefined) return;
-  const api = await (await Session.open(target, dependencies)).readyKubernetes();
-  if (api === undefined) throw new StepError("api", undefined, "no API server is ready", LATER);
-  const left = await drain(api, worker.address, end).catch((error: unknown) => {
-    throw new StepError("drain", undefined, `draining ${instanceId}: ${String(error)}`, LATER);
-  });
-  if (left.length > 0) {
-    throw new StepError("drain", undefined, `${instanceId} still has the pods ${left.join(", ")}`, LATER);
-  }
-  await cloud.finishTermination(worker);
-  log({ step: "drain", what: "done", instance: instanceId });
+  const left = await drain(await connect(target, dependencies), worker.address, end);
+  if (left.length > 0) throw new StepError("drain", undefined, describeLeft(worker, left), "Lambda retries twice");
+  dependencies.log({ step: "drain", what: "done", instance: instanceId });
 }
 
-const LATER =
-  "Lambda calls the function again twice; the group terminates the instance after seven minutes in any case";
+/**
+ * One pass over the workers in the terminating hook. Only a schedule starts it, so passes don't compete for the turn.
+ * It reports failures in its metric and never rejects, because Lambda's retry would run beside the next pass.
+ */
+export async function advanceDrains(
+  target: ClusterTarget,
+  dependencies: Dependencies,
+  seconds: number,
+  groups: WorkerGroups = connectWorkerGroups(target),
+): Promise<void> {
+  const start = new Date();
+  const errors: string[] = [];
+  const report = (error: unknown): void => void errors.push(messageOf(error));
+  await runPass(target, dependencies, groups, start.getTime() + seconds * 1000, report).catch(report);
+  const metrics = { BlockedDrains: errors.length };
+  dependencies.log({ ...formatMetrics(target.environment, { metrics, errors }, start), step: "drain" });
+}
+
+async function runPass(
+  target: ClusterTarget,
+  dependencies: Dependencies,
+  groups: WorkerGroups,
+  end: number,
+  report: (error: unknown) => void,
+): Promise<void> {
+  const { cloud, log } = dependencies;
+  const all = await groups.list();
+  const leaving = all.flatMap(({ name, isRemoved, leaving: ids }) => ids.map((id) => ({ id, group: name, isRemoved })));
+  if (leaving.length === 0) return;
+  // First, so that no later failure lets a hook time out.
+  for (const { group, id, isRemoved } of leaving) if (!isRemoved) await groups.extendHook(group, id).catch(report);
+  const release = async (worker: Pick<Worker, "id" | "group">, reason: string): Promise<void> => {
+    await cloud.finishTermination(worker);
+    log({ step: "drain", what: "done", instance: worker.id, reason });
+  };
+
+  const workers = await cloud.workers();
+  const queue: Departure[] = [];
+  let api: KubernetesApi | undefined;
+  for (const one of leaving) {
+    const worker = workers.find(({ id }) => id === one.id);
+    if (worker === undefined) await release(one, "the instance is terminated");
+    else if (all.every(({ isRemoved }) => isRemoved)) await release(one, "all pools are being removed");
+    else {
+      api ??= await connect(target, dependencies);
+      const departure = { worker, isRemoved: one.isRemoved, node: await cordonAndInspect(api, worker.address) };
+      const reason = findReasonToRelease(departure);
+      if (reason === undefined) queue.push(departure);
+      else await release(worker, reason);
+    }
+  }
+
+  const [first] = queue.filter(({ isRemoved }) => !isRemoved).toSorted(compareTurns);
+  if (first?.node !== undefined && hasLasted(first.node.drainingSince, BLOCKED_DRAIN_MINUTES)) {
+    report(describeLeft(first.worker, first.node.pods));
+    for (const { name } of all) await groups.cancelRefresh(name).catch(report);
+  }
+  const evict = async ({ worker, node }: Departure): Promise<void> => {
+    if (api === undefined || node === undefined) return;
+    if (node.drainingSince === undefined) await beginDrain(api, node.name);
+    const left = await drain(api, worker.address, end);
+    if (left.length === 0) await release(worker, "drained");
+    else log({ step: "drain", what: "waits", reason: describeLeft(worker, left) });
+  };
+  await Promise.all(queue.filter((one) => one === first || one.isRemoved).map((one) => evict(one).catch(report)));
+}
+
+function findReasonToRelease({ node, isRemoved }: Departure): string | undefined {
+  if (node === undefined) return "it is not a node of the cluster";
+  if (node.pods.length === 0) return "drained";
+  if (hasLasted(node.notReadySince, DEAD_MINUTES)) return "the node is dead";
+  if (isRemoved && hasLasted(node.drainingSince, REMOVED_POOL_MINUTES)) return "its pool is being removed";
+  return undefined;
+}
+
+/** A drain that has begun keeps its turn. The oldest instance is next. */
+function compareTurns(one: Departure, other: Departure): number {
+  const readStart = ({ node }: Departure): number => node?.drainingSince ?? Number.MAX_SAFE_INTEGER;
+  return (
+    readStart(one) - readStart(other) ||
+    one.worker.launched.getTime() - other.worker.launched.getTime() ||
+    one.worker.id.localeCompare(other.worker.id)
+  );
+}
+
+function hasLasted(since: number | undefined, minutes: number): boolean {
+  return since !== undefined && Date.now() - since >= minutes * 60_000;
+}
+
+function describeLeft({ id, group }: Worker, pods: readonly string[]): string {
+  return `${id} of ${group} still has the pods ${pods.join(", ")}`;
+}
+
+async function connect(target: ClusterTarget, dependencies: Dependencies): Promise<KubernetesApi> {
+  const api = await (await Session.open(target, dependencies)).readyKubernetes();
+  if (api !== undefined) return api;
+  throw new StepError("api", undefined, "no API server is ready", "see docs/runbooks/lost-quorum.md");
+}

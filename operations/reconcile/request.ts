@@ -13,7 +13,8 @@ export type Request =
   | { readonly request: "volumes"; readonly isLast: boolean }
   /** Its group waits to hear that the instance is Ready. */
   | { readonly request: "arrival"; readonly instance: string }
-  /** The instance is about to go. */
+  | { readonly request: "drains" }
+  /** AWS reclaims the Spot Instance. */
   | { readonly request: "departure"; readonly instance: string };
 
 /** Lambda stops the function after a minute. */
@@ -59,8 +60,9 @@ export function parseRequest(payload: unknown, environment: string): Request {
     const instance = detail.EC2InstanceId ?? detail["instance-id"];
     if (instance !== undefined && detail.LifecycleTransition === "autoscaling:EC2_INSTANCE_LAUNCHING")
       return { request: "arrival", instance };
+    if (resources[0]?.endsWith("-reconcile-drains") || "EC2InstanceId" in detail) return { request: "drains" };
     // Only the warning that a spot instance will be taken back has an action.
-    const isLeaving = "EC2InstanceId" in detail || "instance-action" in detail;
+    const isLeaving = "instance-action" in detail;
     return instance !== undefined && isLeaving
       ? { request: "departure", instance }
       : { request: "event", ...defined({ instance }) };

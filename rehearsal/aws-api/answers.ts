@@ -21,7 +21,7 @@ export function answer(call: Call, facts: CloudFacts): Answer {
   if (call.path.startsWith("/2015-03-31/functions/")) return lambda(call, facts);
   if (call.method === "POST" && call.path === "/") {
     const form = new URLSearchParams(call.body);
-    return form.get("Action") === "CompleteLifecycleAction" ? autoScaling(form, facts) : ec2(form, facts);
+    return form.get("Version") === "2011-01-01" ? autoScaling(form, facts) : ec2(form, facts);
   }
   return s3(call, facts);
 }
@@ -65,9 +65,19 @@ function ec2(form: URLSearchParams, facts: CloudFacts): Answer {
 }
 
 function autoScaling(form: URLSearchParams, facts: CloudFacts): Answer {
-  facts.finishTermination?.(form.get("InstanceId") ?? "");
-  const result = "<CompleteLifecycleActionResult/>";
-  return xml(200, `<CompleteLifecycleActionResponse>${result}</CompleteLifecycleActionResponse>`);
+  const action = form.get("Action") ?? "";
+  const isRead = action === "DescribeAutoScalingGroups";
+  if (!isRead) facts.onScaling?.(action, form.get("InstanceId") ?? "");
+  const result = isRead ? describeGroups(facts.leaving ?? []) : `<${action}Result/>`;
+  return xml(200, `<${action}Response>${result}</${action}Response>`);
+}
+
+/** One group with these instances in its terminating lifecycle hook, a state that moto lacks. */
+export function describeGroups(leaving: readonly string[]): string {
+  const state = "<LifecycleState>Terminating:Wait</LifecycleState>";
+  const instances = leaving.map((id) => `<member><InstanceId>${id}</InstanceId>${state}</member>`).join("");
+  const group = `<AutoScalingGroupName>workers</AutoScalingGroupName><MaxSize>9</MaxSize><Instances>${instances}</Instances>`;
+  return `<DescribeAutoScalingGroupsResult><AutoScalingGroups><member>${group}</member></AutoScalingGroups></DescribeAutoScalingGroupsResult>`;
 }
 
 /** An instance matches if it has one of the values of each filter. */

@@ -27,8 +27,10 @@ export interface CloudFacts {
   variables?(functionName: string): Readonly<Record<string, string>> | undefined;
   /** Volumes by their id, with the namespace and the name of their claim. */
   volumes?(): Readonly<Record<string, readonly [namespace: string, name: string]>>;
-  /** The group may terminate the instance. */
-  finishTermination?(instanceId: string): void;
+  /** Instances that wait in the terminating lifecycle hook. */
+  readonly leaving?: readonly string[];
+  /** Hears changes in Auto Scaling, such as "CompleteLifecycleAction". */
+  onScaling?(action: string, instanceId: string): void;
   /** Whether the caller may not perform an action, such as "ec2:GetConsoleOutput". */
   refuses?(action: string): boolean;
 }

@@ -19,6 +19,7 @@ import type { SecretsBundle } from "../../pki/bundle";
 import { renderBundle } from "../../pki/bundle-yaml";
 import { authoritiesOf, fingerprintsOf, issuerCertificate } from "../../pki/issuer";
 import { newBundle } from "../../pki/new-bundle";
+import { describeGroups } from "../aws-api/answers";
 import { awsVariables } from "../aws-api/aws-api";
 import { type FunctionCall, type FunctionResult, runFunction } from "../aws-api/function-run";
 import type { LabNode, LabOptions } from "../lab/lab";
@@ -53,6 +54,8 @@ export class Site {
   fault: Interceptor | undefined;
   /** Calls to Auto Scaling, such as "CompleteLifecycleAction i-0123 workers-ready". */
   readonly scaling: string[] = [];
+  /** Instances that wait in the terminating lifecycle hook. */
+  readonly leaving: string[] = [];
   /** The log of the functions that commands have called. */
   readonly logged: string[] = [];
   /** IDs by node name. */
@@ -273,6 +276,10 @@ export class Site {
         // The lab has no security groups. To the others, a node without power looks like one that is cut off.
         if (form.has("GroupId.1")) await this.cluster.lab.kill(node);
         return undefined;
+      case "DescribeAutoScalingGroups":
+        return xml(describeGroups(this.leaving));
+      case "RecordLifecycleActionHeartbeat":
+        return xml(`<${name}Result/>`);
       case "CompleteLifecycleAction":
       case "DetachInstances":
         this.scaling.push([name, id, ...form.getAll("LifecycleHookName")].join(" "));

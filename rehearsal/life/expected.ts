@@ -249,6 +249,9 @@ export function protectionLifted(before: Plan, after: Plan): readonly ExpectedCh
     ...(locked ? [...controlPlanesUpdated(after), ...loadBalancersUpdated(after)] : []),
     ...buckets.flatMap((name): ExpectedChange[] => [`update Bucket ${name}`, `update BucketPolicy ${name}`]),
     ...secrets.map((name): ExpectedChange => `update Secret node-secrets-${name}`),
+    ...(before.storage.protect
+      ? after.workers.map(({ key }): ExpectedChange => `update LifecycleHook workers-${key}`)
+      : []),
     ...(before.storage.protect ? (["update RolePolicy roles-pod-volumes-volumes"] as const) : []),
   ];
 }

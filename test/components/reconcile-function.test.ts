@@ -76,7 +76,7 @@ describe("ReconcileFunction", () => {
       "detail-type": ["EC2 Instance State-change Notification"],
       detail: { state: ["running"] },
     });
-    expect(recording.names(RULE)).toHaveLength(5);
+    expect(recording.names(RULE)).toHaveLength(6);
     expect(recording.names(TARGET)).toEqual(recording.names(RULE));
     expect(recording.all(PERMISSION).map(({ inputs }) => [inputs["principal"], inputs["sourceArn"]])).toEqual(
       recording

@@ -23,6 +23,7 @@ import { kmsKey } from "../../operations/lambda/backup";
 import { certificateMonitor, talosconfig as issueTalosconfig } from "../../operations/lambda/certificates";
 import { bundleAt } from "../../operations/lambda/job";
 import { AwsCloud } from "../../operations/reconcile/aws-cloud";
+import { connectWorkerGroups } from "../../operations/reconcile/worker-groups";
 import { listRefreshes } from "../../operations/status";
 import { auditLines, type Subject } from "../../operations/verify/checks";
 import { renderBundle } from "../../pki/bundle-yaml";
@@ -237,6 +238,12 @@ describe("with a control plane node", () => {
     }
     expect(review("deploy")).toEqual([]);
   });
+});
+
+test("drains", async () => {
+  const groups = connectWorkerGroups(target);
+  await Promise.all([groups.list(), groups.extendHook(group, "i-0123456789abcdef0"), groups.cancelRefresh(group)]);
+  expect(review("provisioning")).toEqual([]);
 });
 
 test("cluster access, status, verify, and calls of functions", async () => {

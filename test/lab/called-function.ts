@@ -21,6 +21,9 @@ export class CalledFunction {
   readonly consoles = new Map<string, string>();
   /** Instances that their group may terminate. */
   readonly released: string[] = [];
+  readonly leaving: string[] = [];
+  /** Other changes in Auto Scaling. */
+  readonly scaling: string[] = [];
   /** How much older the instances appear. */
   minutesOlder = 0;
   /** Identities of the planned control planes. */
@@ -96,7 +99,9 @@ export class CalledFunction {
     return {
       instances: () => cluster.instances().map((instance) => this.#aged(instance)),
       console: (id) => this.consoles.get(nameOf(id) ?? "") ?? cluster.console(id),
-      finishTermination: (id) => void this.released.push(id),
+      leaving: this.leaving,
+      onScaling: (action, id) =>
+        void (action === "CompleteLifecycleAction" ? this.released.push(id) : this.scaling.push(action)),
       secret: (arn) => cluster.secret(arn),
       object: (path) => cluster.object(path),
       putObject: (path, text) => cluster.putObject(path, text),

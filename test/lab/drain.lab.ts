@@ -1,4 +1,5 @@
 /** A worker whose group is about to terminate it: a real node, with a real pod on it. */
+import { DRAINING_SINCE } from "../../operations/kubernetes/drain";
 import { BUSYBOX } from "../../rehearsal/lab/images";
 import type { LabCluster } from "../../rehearsal/lab/lab-cluster";
 import { until } from "../../rehearsal/lab/until";
@@ -57,21 +58,37 @@ beforeAll(async () => {
   expect(await until(hasPod, 180, 1)).toBe(true);
 });
 
-async function leave() {
-  const EC2InstanceId = cluster.lab.nodes[WORKER]?.instance;
-  return await called.run({ source: "aws.autoscaling", detail: { EC2InstanceId, LifecycleHookName: "drain" } });
+/** Returns the metric and the errors of one scheduled pass. */
+async function pass(): Promise<unknown> {
+  const resources = ["arn:aws:events:eu-central-1:111122223333:rule/palisade-staging-reconcile-drains"];
+  const { log, error } = await called.run({ source: "aws.events", resources, detail: {} });
+  expect(error).toBeUndefined();
+  return JSON.parse(log.findLast((line) => line.includes("BlockedDrains")) ?? "{}");
 }
 
-test("stays while a disruption budget needs its pod", async () => {
-  const { error } = await leave();
-  expect(error?.message).toMatch(/drain: i-\w+ still has the pods default\/one-/);
-  expect(called.released).toEqual([]);
-  expect((await worker())?.spec.unschedulable).toBe(true);
+test("stays, with a longer hook, while a disruption budget needs its pod", async () => {
+  called.leaving.push(cluster.lab.nodes[WORKER]?.instance ?? "");
+  expect(await pass()).toMatchObject({ BlockedDrains: 0, errors: [] });
+  expect(called.scaling.splice(0)).toEqual(["RecordLifecycleActionHeartbeat"]);
+  expect(await worker()).toMatchObject({
+    metadata: { annotations: { [DRAINING_SINCE]: expect.any(String) } },
+    spec: { unschedulable: true },
+  });
+});
+
+test("after 30 minutes the refresh is cancelled and the alarm fires, and the pod still runs", async () => {
+  const since = new Date(Date.now() - 31 * 60_000).toISOString();
+  const name = (await worker())?.metadata.name ?? "";
+  await cluster.kubectl(["annotate", "node", name, "--overwrite", `${DRAINING_SINCE}=${since}`]);
+  expect(await pass()).toMatchObject({ BlockedDrains: 1, errors: [expect.stringContaining("the pods default/one-")] });
+  expect(called.scaling.splice(0)).toEqual(["RecordLifecycleActionHeartbeat", "CancelInstanceRefresh"]);
+  expect(await hasPod()).toBe(true);
 });
 
 test("may go when its pods have left", async () => {
   await cluster.kubectl(["delete", "poddisruptionbudget", "one"]);
-  expect((await leave()).error).toBeUndefined();
-  expect(called.released).toEqual([cluster.lab.nodes[WORKER]?.instance]);
+  await pass();
+  expect(called.released).toEqual(called.leaving);
   expect(await hasPod()).toBe(false);
+  expect(await pass()).toMatchObject({ BlockedDrains: 0 });
 });

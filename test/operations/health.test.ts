@@ -39,7 +39,9 @@ beforeEach(async () => {
 afterEach(() => site.stop());
 
 test("a healthy cluster reports 0 to every alarm", async () => {
-  expect((await check()).metrics).toEqual(Object.fromEntries(HEALTH_ALARMS.map(({ metric }) => [metric, 0])));
+  expect((await check()).metrics).toEqual(
+    Object.fromEntries(HEALTH_ALARMS.filter(({ key }) => key !== "alert-drain").map(({ metric }) => [metric, 0])),
+  );
 });
 
 const setEtcd = (values: Partial<ReturnType<Environment["node"]>>) => () => Object.assign(site.node("b"), values);

@@ -32,6 +32,7 @@ export async function run(drill: Drill): Promise<void> {
 /** Sends the event of a lifecycle hook until the function completes it. */
 async function sendHook(site: Site, transition: string, EC2InstanceId: string): Promise<void> {
   const detail = { EC2InstanceId, LifecycleTransition: `autoscaling:EC2_INSTANCE_${transition}` };
+  if (transition === "TERMINATING") site.leaving.push(EC2InstanceId);
   const isContinued = async () => {
     await site.call("reconcile", { source: "aws.autoscaling", detail });
     return site.scaling.some((call) => call.includes(EC2InstanceId));
