@@ -6,6 +6,7 @@ import { createServer, type IncomingHttpHeaders, type IncomingMessage, request, 
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
+import { pipeline } from "node:stream/promises";
 import { ROOT } from "../../cli/root";
 import { LabError } from "../lab/programs";
 
@@ -23,6 +24,8 @@ export interface Reply {
   readonly status?: number;
   readonly headers?: Readonly<Record<string, string>>;
   readonly text: string | Uint8Array;
+  /** Sent in place of `text`, for a body that doesn't fit into memory. */
+  readonly stream?: AsyncIterable<Uint8Array>;
 }
 
 /** Without a reply the call goes to moto. "cut" drops the connection halfway through moto's answer. */
@@ -103,7 +106,9 @@ async function serve(
   const reply = await intercept(call);
   if (typeof reply === "object") {
     observe?.(call, { status: reply.status ?? 200, body: Buffer.from(reply.text) });
-    response.writeHead(reply.status ?? 200, reply.headers).end(reply.text);
+    response.writeHead(reply.status ?? 200, reply.headers);
+    if (reply.stream === undefined) response.end(reply.text);
+    else await pipeline(reply.stream, response);
     return;
   }
   const passed = request({ host: "127.0.0.1", port, method, path: url, headers, agent: false }).end(body);
