@@ -6,6 +6,7 @@ import (
 	"log"
 	"net"
 	"os"
+	"path/filepath"
 	"strconv"
 	"time"
 )
@@ -23,6 +24,9 @@ func serveBalancer(file settingsFile) error {
 		return err
 	}
 
+	group := &targetGroup{}
+	go group.watch(filepath.Dir(string(file)), now.Balancer.Address, now.Balancer.Port)
+
 	go func() {
 		for turn := 0; ; turn++ {
 			client, err := listener.Accept()
@@ -30,7 +34,11 @@ func serveBalancer(file settingsFile) error {
 				log.Fatal(err)
 			}
 
-			go balance(file, client, turn)
+			go func() {
+				if !group.forward(client, turn, now.Balancer.Address, now.Balancer.Port) {
+					balance(file, client, turn)
+				}
+			}()
 		}
 	}()
 
