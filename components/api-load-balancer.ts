@@ -70,8 +70,7 @@ export class ApiLoadBalancer extends Component {
         protocol: "TCP",
         port: plan.port,
         preserveClientIp: String(plan.preserveClientIp),
-        // For a control plane that is removed for good. A replaced one keeps its registration, and the load balancer
-        // closes its connections when the target becomes unhealthy, which is the default.
+        // A node is deregistered before it leaves etcd. Watches never end by themselves, so they are closed after the delay.
         connectionTermination: true,
         deregistrationDelay: 30,
         // TCP, not HTTPS on /readyz: anonymous requests are off, so the API server would answer 401 and count as unhealthy.
@@ -87,7 +86,7 @@ export class ApiLoadBalancer extends Component {
       this.child(),
     );
     for (const target of args.targets) {
-      // By planned address, so that a replaced control plane keeps its registration.
+      // By planned address, which the function `reconcile` registers again after a replacement.
       new lb.TargetGroupAttachment(
         `${this.name}-${target.identity}`,
         { targetGroupArn: group.arn, targetId: target.address, port: plan.port },

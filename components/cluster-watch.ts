@@ -169,6 +169,7 @@ export class ClusterWatch {
       if (this.isUnknown && cluster === "none" && controlPlanes.every(({ state }) => state === "waiting")) {
         throw new pulumi.RunError(NOT_FORMED);
       }
+      if (status.unregistered !== undefined) return false;
       const down = listStillDown(this.first, status);
       if (down.length === 0) return cluster === "whole" && apiReady;
       return controlPlanes.every(({ identity, state }) => state === "voting" || down.includes(identity));
@@ -189,7 +190,7 @@ export class ClusterWatch {
     );
   }
 
-  /** `--replace` overrides what holds a control plane. This ends the run before it takes the next one too. */
+  /** `--replace` overrides a hold, and the state of an earlier release has no member guard. This ends the run before it takes the next one too. */
   private async stillHeld(identity: string, instance: pulumi.Resource): Promise<pulumi.Resource> {
     const former = this.before(identity);
     if (former?.state !== "voting" || !pulumi.CustomResource.isInstance(instance)) return instance;
@@ -301,6 +302,8 @@ async function findNodes({ target }: ReconcilePlan, opts: pulumi.InvokeOptions):
 
 const UNKNOWN =
   "An earlier release of Palisade made them, and it isn't known yet whether they form a cluster. Run pulumi up again after this run";
+const UNGUARDED =
+  "This run adds the backup and quorum check that precede each replacement. Run pulumi up again after this run";
 const NOT_FORMED =
   "an earlier release of Palisade made these control planes, and they never formed a cluster. They hold no data: run pulumi up again to start one";
 
@@ -310,7 +313,11 @@ function identitiesOf({ target }: ReconcilePlan): readonly string[] {
 
 function guardFrom(answer: Answer, nodes: ExistingNodes, plan: ReconcilePlan): ReplacementGuard {
   const planned = identitiesOf(plan);
-  if (isStatus(answer)) return guardOf(answer, planned);
+  if (isStatus(answer)) {
+    const guard = guardOf(answer, planned);
+    const isUnguarded = guard.clusterExists && guard.held.size === 0 && answer.guardsMembers !== true;
+    return isUnguarded ? holdAll(planned, UNGUARDED) : guard;
+  }
   if (answer === "no-function" && nodes === "none") return NOTHING_HELD;
   if (answer === "no-function" && nodes === "unmanaged") return holdAll(planned, UNKNOWN);
   const cause = answer === "no-function" ? "does not exist" : `does not answer: ${answer.failure}`;
@@ -336,6 +343,7 @@ function progressOf(answer: Answer): string {
       ({ identity, state, apiDown }) => `${identity} ${state}${apiDown ? " without an API server" : ""}`,
     ),
     ...extraMembers.map((member) => `${member} has to leave etcd`),
+    ...(answer.unregistered ?? []).map((identity) => `${identity} is not in the load balancer yet`),
     ...(apiReady ? [] : ["the API does not answer yet"]),
   ].join(", ");
 }

@@ -11,8 +11,8 @@ export interface ReconcileFunctionArgs extends FunctionSetting {
   readonly configArns: Readonly<Record<string, pulumi.Input<string>>>;
 }
 
-/** One call works for up to 50 seconds; the rest is for the start and the answer. */
-const TIMEOUT_SECONDS = 60;
+/** The removal of an etcd member waits for a backup and the load balancers. Other calls end within a minute. */
+const TIMEOUT_SECONDS = 900;
 /** Lambda assigns processor time by memory, and most of the work is TLS and a cold start. */
 const MEMORY_MIB = 512;
 

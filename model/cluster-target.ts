@@ -40,6 +40,10 @@ export interface ClusterTarget {
   readonly markerBucket: string;
   /** Prefix of the record's key, with its slash: "cluster/". */
   readonly markerPrefix: string;
+  /** Names of the target groups of the API's load balancers. */
+  readonly targetGroups?: readonly string[];
+  /** Name of the function that backs up etcd, if the environment has backups. */
+  readonly backupFunction?: string;
 }
 
 /**
@@ -107,6 +111,10 @@ export interface ClusterStatus {
   readonly controlPlanes: readonly ControlPlaneStatus[];
   /** Names of etcd members that aren't in the plan. */
   readonly extraMembers: readonly string[];
+  /** Identities of nodes that serve the API, but are not known to be in every load balancer. */
+  readonly unregistered?: readonly string[];
+  /** The function is of a release whose stacks have components/member-guard.ts. */
+  readonly guardsMembers?: true;
   readonly problem?: ClusterProblem;
 }
 
@@ -139,6 +147,8 @@ const clusterTarget = z.strictObject({
       (nodes) => ["identity", "name", "address", "configSecret"].every((key) => isDistinct(nodes, key)),
       "must each have their own identity, name, address and secret",
     ),
+  targetGroups: z.array(words).exactOptional(),
+  backupFunction: words.exactOptional(),
   markerBucket: words,
   markerPrefix: z.string().regex(/^(?:[\w.-]+\/)+$/, "must end with a slash"),
 }) satisfies z.ZodType<ClusterTarget>;
@@ -164,6 +174,8 @@ const status = z.strictObject({
     }),
   ),
   extraMembers: z.array(z.string()),
+  unregistered: z.array(words).exactOptional(),
+  guardsMembers: z.literal(true).exactOptional(),
   problem: z
     .strictObject({ node: z.string().exactOptional(), step: words, message: words, next: words })
     .exactOptional(),

@@ -1,5 +1,6 @@
 /** What the role of the function `reconcile` may do besides reading the configurations of control planes. */
 import type { StackConfig } from "../config/schema";
+import { planApiLoadBalancers } from "./api-load-balancer";
 import { CLUSTER_MARKERS, type FunctionKey, functionArn, logGroupArn } from "./arns";
 import type { PolicyDocument, Statement } from "./iam-document";
 import { arn, bucketArn, bucketName, physicalName } from "./names";
@@ -80,5 +81,19 @@ export function workerDepartures(config: StackConfig): PolicyDocument {
       ],
       arn(config, "autoscaling", groups),
     ),
+  );
+}
+
+/** Before a member leaves etcd, the function takes a backup and deregisters the node. It registers the successor. */
+export function allowMemberRemoval(config: StackConfig): PolicyDocument {
+  const groups = planApiLoadBalancers(config).map(({ targetGroupName }) =>
+    arn(config, "elasticloadbalancing", `targetgroup/${targetGroupName}/*`),
+  );
+  return policy(
+    allow("Find", ["elasticloadbalancing:DescribeTargetGroups", "elasticloadbalancing:DescribeTargetHealth"], "*"),
+    allow("Register", ["elasticloadbalancing:DeregisterTargets", "elasticloadbalancing:RegisterTargets"], groups),
+    ...(config.backups === undefined
+      ? []
+      : [allow("BackUp", ["lambda:InvokeFunction"], functionArn(config, "etcd-backup"))]),
   );
 }

@@ -1,6 +1,7 @@
 /** The function `reconcile`, which joins control planes to the cluster: what it's told, and what triggers it. */
 
 import type { StackConfig } from "../config/schema";
+import { planApiLoadBalancers } from "./api-load-balancer";
 import { CLUSTER_MARKERS, functionArn, functionName } from "./arns";
 import type { ClusterTarget, ControlPlaneTarget } from "./cluster-target";
 import type { ClusterPlan } from "./machine/plan";
@@ -58,6 +59,8 @@ export function planReconcile(
       controlPlanes: nodes.map(({ identity, name, address }) => ({ identity, name, address })),
       markerBucket: bucketName(config, "backups"),
       markerPrefix: CLUSTER_MARKERS,
+      targetGroups: planApiLoadBalancers(config).map(({ targetGroupName }) => targetGroupName),
+      ...(config.backups === undefined ? {} : { backupFunction: functionName(config, "etcd-backup") }),
     },
     triggers: [
       trigger(config, "reconcile-instances", "An instance started: it may be a control plane", {

@@ -24,6 +24,8 @@ export const UNSCOPED_ACTIONS: Readonly<Record<string, string>> = {
   "ec2:DescribeVolumeStatus": "the EBS driver sees when a restored volume is initialized",
   "ec2:DescribeVolumes": "the EBS driver finds its volumes, and the function those that would stay behind",
   "ec2:DescribeVolumesModifications": "the EBS driver sees when a volume has grown",
+  "elasticloadbalancing:DescribeTargetGroups": "the function finds the API's target groups",
+  "elasticloadbalancing:DescribeTargetHealth": "the function sees when a control plane node has drained",
   "ssm:UpdateInstanceInformation": "the SSM agent registers the bastion",
   "ssmmessages:CreateControlChannel": "the SSM agent waits for sessions",
   "ssmmessages:CreateDataChannel": "the SSM agent carries a session",

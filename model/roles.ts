@@ -10,7 +10,13 @@ import type { PolicyDocument } from "./iam-document";
 import { scales } from "./nodes";
 import { podTrust } from "./pod-identity";
 import { autoscalerPolicy, certificatePolicy, logForwarderPolicy, volumeDriverPolicy } from "./pod-role-policies";
-import { clusterMarking, controlPlaneReading, lambdaRuntime, workerDepartures } from "./reconcile-policies";
+import {
+  allowMemberRemoval,
+  clusterMarking,
+  controlPlaneReading,
+  lambdaRuntime,
+  workerDepartures,
+} from "./reconcile-policies";
 import {
   bundleReading,
   cloudControllerPolicy,
@@ -129,6 +135,7 @@ export function planRoles(config: StackConfig): readonly RolePlan[] {
         "control-planes": controlPlaneReading(config),
         "cluster-markers": clusterMarking(config),
         departures: workerDepartures(config),
+        removals: allowMemberRemoval(config),
         runtime: lambdaRuntime(config, "reconcile"),
       },
     }),

@@ -82,7 +82,7 @@ export const REPLACED_BY: Readonly<Record<string, readonly string[]>> = {
   "aws:kms/alias:Alias": ["name"],
   "aws:kms/key:Key": ["customerMasterKeySpec", "keyUsage"],
   "aws:lambda/function:Function": ["name"],
-  "aws:lambda/invocation:Invocation": ["functionName"],
+  "aws:lambda/invocation:Invocation": ["functionName", "triggers"],
   "aws:lambda/permission:Permission": ["action", "function", "principal", "sourceArn", "statementId"],
   "aws:lb/listener:Listener": ["loadBalancerArn"],
   "aws:lb/loadBalancer:LoadBalancer": ["internal", "loadBalancerType", "name"],

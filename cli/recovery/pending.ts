@@ -55,7 +55,11 @@ function described(
   const shared = { urn, type, operation, known: [] };
   if (operation !== "creating") return { ...shared, meaning: "again", ...defined({ id }) };
   if (id !== undefined && id !== "") return { ...shared, meaning: "made", id };
-  if (resource.custom !== true || IN_STATE_ALONE.has(type.split(":")[0] ?? ""))
+  if (
+    resource.custom !== true ||
+    type === "aws:lambda/invocation:Invocation" ||
+    IN_STATE_ALONE.has(type.split(":")[0] ?? "")
+  )
     return { ...shared, meaning: "cleared" };
   const lookup = LOOKUPS[type];
   if (lookup === undefined)

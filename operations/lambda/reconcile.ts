@@ -9,6 +9,7 @@ import {
 } from "../../model/cluster-target";
 import { toStandardOutput } from "../log";
 import { directly } from "../reach";
+import { checkTargets } from "../reconcile/api-targets";
 import { admitLateArrivals, awaitArrival } from "../reconcile/arrival";
 import { AwsCloud } from "../reconcile/aws-cloud";
 import { unseen } from "../reconcile/cluster-status";
@@ -16,7 +17,8 @@ import { advanceDrains, letGo } from "../reconcile/departure";
 import { checkHealth, formatMetrics, type Health } from "../reconcile/health";
 import { refuseWithVolumes } from "../reconcile/left-volumes";
 import { look, reconcile } from "../reconcile/reconcile";
-import { parseRequest, type Request } from "../reconcile/request";
+import { releaseInstance } from "../reconcile/removal";
+import { parseMemberRequest, parseRequest, type Request } from "../reconcile/request";
 import type { Dependencies } from "../reconcile/session";
 import { StepError } from "../step-error";
 
@@ -25,6 +27,12 @@ const EVENT_SECONDS = 45;
 
 /** A request gets the problem in its answer. An event fails with it, so that Lambda counts the failure and calls again. */
 export async function handler(payload: unknown): Promise<ClusterStatus | Health | undefined> {
+  const member = parseMemberRequest(payload);
+  if (member !== undefined) {
+    // Any answer lets Pulumi delete the instance, so every problem must fail the call.
+    if (member.tf.action === "delete") await release(member.identity).catch(failEvent);
+    return undefined;
+  }
   try {
     const target = targetOfFunction();
     const request = parseRequest(payload, target.environment);
@@ -49,14 +57,20 @@ export async function handler(payload: unknown): Promise<ClusterStatus | Health 
       if (request.isLast) await refuseWithVolumes(dependencies.cloud).catch(failEvent);
       return undefined;
     }
-    const status = await answer(request, target, dependencies);
+    const seen = await answer(request, target, dependencies);
+    const status = await checkTargets(seen, target, dependencies, { register: request.request !== "look" });
     toStandardOutput({ step: "request", what: "answered", ...status });
     if (request.request === "event" && status.problem !== undefined) throw new Error(textOf(status.problem));
-    return status;
+    return { ...status, guardsMembers: true };
   } catch (error) {
     if (error instanceof StepError) return unseen(error);
     throw error;
   }
+}
+
+async function release(identity: string): Promise<void> {
+  const target = targetOfFunction();
+  await releaseInstance(identity, target, { cloud: new AwsCloud(target), reach: directly, log: toStandardOutput });
 }
 
 function failEvent(error: unknown): never {

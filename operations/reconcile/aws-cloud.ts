@@ -5,6 +5,7 @@ import {
   EC2Client,
   GetConsoleOutputCommand,
 } from "@aws-sdk/client-ec2";
+import { InvokeCommand, LambdaClient } from "@aws-sdk/client-lambda";
 import { GetObjectCommand, PutObjectCommand, S3Client } from "@aws-sdk/client-s3";
 import { GetSecretValueCommand, SecretsManagerClient } from "@aws-sdk/client-secrets-manager";
 import type { ClusterTarget } from "../../model/cluster-target";
@@ -12,12 +13,16 @@ import { arrivalHookOf, CONFIGURATION_TAG, ISOLATED_TAG } from "../../model/clus
 import { defined } from "../../model/defined";
 import { asked, LIMITS, nameOf, tagOf } from "../aws-call";
 import { type Step, StepError } from "../step-error";
+import { AwsApiTargets } from "./api-targets";
 import type { ClaimedVolume, Cloud, Instance, Worker } from "./cloud";
 
+/** Leaves a third of the function's time for what follows a backup. */
+const BACKUP_SECONDS = 600;
 /** Terminated instances keep their tags for an hour, and are left out. */
 const PRESENT = ["pending", "running", "stopping", "stopped"];
 
 export class AwsCloud implements Cloud {
+  readonly targets: AwsApiTargets;
   readonly #target: ClusterTarget;
   readonly #ec2: EC2Client;
   readonly #groups: AutoScalingClient;
@@ -27,6 +32,7 @@ export class AwsCloud implements Cloud {
   constructor(target: ClusterTarget) {
     const options = { ...LIMITS, region: target.region };
     this.#target = target;
+    this.targets = new AwsApiTargets(target);
     this.#ec2 = new EC2Client(options);
     this.#groups = new AutoScalingClient(options);
     this.#secrets = new SecretsManagerClient(options);
@@ -54,9 +60,21 @@ export class AwsCloud implements Cloud {
         isRunning: instance.State?.Name === "running",
         launched: instance.LaunchTime ?? new Date(0),
         isIsolated: tagOf(instance, ISOLATED_TAG) !== undefined,
-        ...defined({ configuration: tagOf(instance, CONFIGURATION_TAG) }),
+        ...defined({ configuration: tagOf(instance, CONFIGURATION_TAG), address: instance.PrivateIpAddress }),
       };
     });
+  }
+
+  async backUp(FunctionName: string): Promise<void> {
+    const requestHandler = { ...LIMITS.requestHandler, requestTimeout: BACKUP_SECONDS * 1000 };
+    const lambda = new LambdaClient({ region: this.#target.region, maxAttempts: 1, requestHandler });
+    const { FunctionError, Payload } = await asked("backup", undefined, "lambda:InvokeFunction", () =>
+      lambda.send(new InvokeCommand({ FunctionName, Payload: "{}" })),
+    );
+    if (FunctionError === undefined) return;
+    const { errorMessage } = JSON.parse(Payload?.transformToString() ?? "{}") as { readonly errorMessage?: string };
+    const next = `try again when npx palisade backups ${this.#target.environment} --now succeeds`;
+    throw new StepError("backup", undefined, `${FunctionName} failed (${errorMessage ?? FunctionError})`, next);
   }
 
   async workers(instanceId?: string): Promise<readonly Worker[]> {

@@ -4,6 +4,7 @@ export interface Instance {
   readonly id: string;
   /** Its `palisade:identity` tag. */
   readonly identity: string;
+  readonly address?: string;
   readonly isRunning: boolean;
   readonly launched: Date;
   readonly configuration?: string;
@@ -26,8 +27,24 @@ export interface ClaimedVolume {
   readonly claim: string;
 }
 
+export interface TargetGroup {
+  readonly arn: string;
+  /** By address: "initial", "healthy", "draining" and so on. */
+  readonly states: Readonly<Record<string, string>>;
+}
+
+/** The target groups of the API's load balancers. */
+export interface ApiTargets {
+  list(): Promise<readonly TargetGroup[]>;
+  register(arn: string, address: string): Promise<void>;
+  deregister(arn: string, address: string): Promise<void>;
+}
+
 /** Every method rejects with a StepError. */
 export interface Cloud {
+  readonly targets: ApiTargets;
+  /** Calls the backup function, and resolves when the backup is complete. */
+  backUp(functionName: string): Promise<void>;
   /** The environment's control planes that exist or are starting. */
   instances(): Promise<readonly Instance[]>;
   /** The environment's workers, or the one among them with this ID. */

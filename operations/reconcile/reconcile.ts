@@ -10,7 +10,7 @@ import { Steps } from "./steps";
 import { isEarly, stuck } from "./stuck";
 
 const PAUSE_MILLISECONDS = 500;
-/** Lambda stops the function ten seconds after the longest time that a caller may ask for. */
+/** For the step that is running when the time is over. */
 const GRACE_MILLISECONDS = 5_000;
 
 /** Changes nothing. */
@@ -22,7 +22,7 @@ export async function look(target: ClusterTarget, dependencies: Dependencies): P
   });
 }
 
-/** Answers a few seconds after the given time at the latest. If something is still running then, the answer is what it saw last. */
+/** Answers a few seconds after the given time at the latest, unless a member is leaving. If something is still running then, the answer is what it saw last. */
 export async function reconcile(
   target: ClusterTarget,
   dependencies: Dependencies,
@@ -43,6 +43,8 @@ export async function reconcile(
       const summary = summaryOf(last);
       if (summary !== seen) dependencies.log({ step: "look", what: summary });
       seen = summary;
+      // Lambda would freeze a removal halfway if the function answered on time.
+      if (decide(observation).some((action) => action.do === "leave")) clearTimeout(timer);
       const problem = (await act(session, observation)) ?? stuck(observation);
       last = clusterStatusOf(observation, problem);
       if (isAsPlanned(last) || Date.now() >= end) return last;

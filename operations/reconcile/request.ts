@@ -17,7 +17,7 @@ export type Request =
   /** AWS reclaims the Spot Instance. */
   | { readonly request: "departure"; readonly instance: string };
 
-/** Lambda stops the function after a minute. */
+/** Callers get an answer within a minute. */
 const MOST_SECONDS = 50;
 
 const asked = z.discriminatedUnion("request", [
@@ -47,6 +47,14 @@ const event = z.object({
     EC2InstanceId: z.string().exactOptional(),
   }),
 });
+
+const memberRequest = z.object({ identity: z.string().min(1), tf: z.object({ action: z.string() }) });
+
+/** A call from components/member-guard.ts, or undefined. Throws if it is malformed. */
+export function parseMemberRequest(payload: unknown): z.infer<typeof memberRequest> | undefined {
+  const { success } = z.object({ request: z.literal("member") }).safeParse(payload);
+  return success ? memberRequest.parse(payload) : undefined;
+}
 
 /** Throws a StepError for anything else. An `environment` in the request must be the function's own. */
 export function parseRequest(payload: unknown, environment: string): Request {

@@ -7,6 +7,7 @@ import { fingerprintOf, lastFingerprint } from "../talos/peer";
 import type { Instance } from "./cloud";
 import type { Action } from "./decision";
 import { isVoting, type NodeObservation, type Observation } from "./observation";
+import { removeMember } from "./removal";
 import type { Session } from "./session";
 
 /** Well below the time after which another permission can be given. */
@@ -33,7 +34,7 @@ export class Steps {
       case "remove-member":
         return await this.#removeMember(action);
       case "leave":
-        return await this.#leave(action);
+        return await removeMember(this.#session, action.extra);
     }
   }
 
@@ -132,45 +133,25 @@ export class Steps {
     );
   }
 
-  async #leave({ extra }: Extract<Action, { do: "leave" }>): Promise<void> {
-    const { address, member } = extra;
-    await this.#step(
-      "leave",
-      undefined,
-      MEMBER_NEXT,
-      () => this.#session.withTalos(address, (talos) => talos.leaveEtcd()),
-      {
-        member: member.hostname,
-        address,
-      },
-    );
-  }
-
   async #byVoter(change: (talos: TalosClient) => Promise<void>): Promise<void> {
     const { members = [], nodes } = this.#observation;
     const voter = nodes.find((node) => isVoting(node, members));
     if (voter !== undefined) await this.#session.withTalos(voter.target.address, change);
   }
 
-  async #step(
-    step: Step,
-    node: string | undefined,
-    next: string,
-    change: () => Promise<void>,
-    details: Readonly<Record<string, string>> = {},
-  ): Promise<void> {
+  async #step(step: Step, node: string | undefined, next: string, change: () => Promise<void>): Promise<void> {
     const { log } = this.#session;
-    log({ step, node, what: "begins", ...details });
+    log({ step, node, what: "begins" });
     try {
       await change();
     } catch (error) {
       const reason = reasonOf(error);
-      log({ step, node, what: "failed", reason, ...details });
+      log({ step, node, what: "failed", reason });
       // Talos restarts its API when it gets its configuration, and another call may have been faster.
       const when = codeOf(error) === status.UNAVAILABLE ? "early" : "always";
       throw new StepError(step, node, `Talos failed: ${reason}`, next, when);
     }
-    log({ step, node, what: "done", ...details });
+    log({ step, node, what: "done" });
   }
 }
 

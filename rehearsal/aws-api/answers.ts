@@ -21,6 +21,8 @@ export function answer(call: Call, facts: CloudFacts): Answer {
   if (call.path.startsWith("/2015-03-31/functions/")) return lambda(call, facts);
   if (call.method === "POST" && call.path === "/") {
     const form = new URLSearchParams(call.body);
+    if (form.get("Action") === "DescribeTargetGroups")
+      return xml(400, "<ErrorResponse><Error><Code>TargetGroupNotFound</Code></Error></ErrorResponse>");
     return form.get("Version") === "2011-01-01" ? autoScaling(form, facts) : ec2(form, facts);
   }
   return s3(call, facts);
@@ -114,6 +116,8 @@ function secretsManager(target: string, { body }: Call, facts: CloudFacts): Answ
 }
 
 function lambda({ path }: Call, facts: CloudFacts): Answer {
+  // No backup is written here. The drills run the real function.
+  if (path.endsWith("-etcd-backup/invocations")) return json(200, {});
   const name = /^\/2015-03-31\/functions\/([^/]+)$/.exec(path)?.[1] ?? "";
   if (facts.refuses?.("lambda:GetFunction")) return json(403, { __type: "AccessDeniedException" });
   const variables = facts.variables?.(name);

@@ -7,6 +7,7 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { ClusterStatus, ClusterTarget } from "../../model/cluster-target";
 import { CONFIGURATION_TAG, ISOLATED_TAG } from "../../model/cluster-target";
+import { parseMemberRequest } from "../../operations/reconcile/request";
 import type { FunctionRunner } from "./aws-model";
 import type { CloudResource } from "./cloud";
 
@@ -30,6 +31,12 @@ export class ClusterModel implements FunctionRunner {
     const { request } = JSON.parse(payload) as { readonly request: string };
     const instances = this.instances();
     const before = this.members();
+    const member = parseMemberRequest(JSON.parse(payload));
+    if (member !== undefined) {
+      if (member.tf.action === "delete")
+        writeFileSync(this.file, JSON.stringify(removeMember(before, instances, member.identity)));
+      return "null";
+    }
     const after = request === "reconcile" ? changed(before, instances, target) : before;
     if (after !== before) writeFileSync(this.file, JSON.stringify(after));
     const status = clusterStatusOf(after, instances, target);
@@ -38,7 +45,9 @@ export class ClusterModel implements FunctionRunner {
       configuration: this.readTag(node.instance, CONFIGURATION_TAG),
       ...(this.readTag(node.instance, ISOLATED_TAG) === undefined ? {} : { isolated: true }),
     }));
-    return JSON.stringify({ ...status, controlPlanes });
+    // The function of an earlier release has a target without groups.
+    const guardsMembers = target.targetGroups && true;
+    return JSON.stringify({ ...status, guardsMembers, controlPlanes });
   }
 
   private readTag(instance: string | undefined, name: string): string | undefined {
@@ -66,6 +75,17 @@ const isThere = (members: Members, instances: Members) => (identity: string) =>
 function hasMajority(members: Members, instances: Members): boolean {
   const all = Object.keys(members);
   return all.length === 0 || all.filter(isThere(members, instances)).length > all.length / 2;
+}
+
+/** Throws if etcd can't spare the node. */
+function removeMember(members: Members, instances: Members, identity: string): Members {
+  if (instances[identity] === undefined) return members;
+  if (!hasMajority(members, instances)) throw new Error("etcd has no quorum");
+  const { [identity]: _, ...others } = members;
+  if (!isThere(members, instances)(identity)) return others;
+  if (!Object.keys(others).every(isThere(members, instances))) throw new Error("another etcd member does not vote");
+  if (Object.keys(others).length < 2) throw new Error("too few etcd members would remain");
+  return others;
 }
 
 /** Removes members whose instance is gone or whose control plane left the plan, and adds every planned control plane that exists. */

@@ -29,7 +29,13 @@ export class NodeCloud implements CloudFacts {
       const tags = inputs["tags"] as Tags;
       const node = nodes[tags["Name"] ?? ""];
       if (node === undefined) return { id, state: "pending", launched: new Date(), tags };
-      return { id, state: "running", launched: new Date(node.launched), tags };
+      return {
+        id,
+        state: "running",
+        launched: new Date(node.launched),
+        address: node.address.replace(/\/.*/, ""),
+        tags,
+      };
     });
   }
 

@@ -49,7 +49,10 @@ export function providerService(model: ProviderModel): UntypedServiceImplementat
     }),
     delete: unary(async (request: proto.DeleteRequest) => {
       const known = knownOf(request, request.getOldInputs(), request.getProperties());
-      await atOperation("delete", known.urn, () => model.delete(known));
+      await atOperation("delete", known.urn, async () => {
+        await callMemberGuard(model, known);
+        await model.delete(known);
+      });
       return new Empty();
     }),
     invoke: unary(async (request: proto.InvokeRequest) =>
@@ -57,6 +60,15 @@ export function providerService(model: ProviderModel): UntypedServiceImplementat
     ),
     cancel: unary(() => new Empty()),
   };
+}
+
+/** The AWS provider calls the function when it deletes an invocation of scope CRUD. Only etcd members are modeled. */
+async function callMemberGuard(model: ProviderModel, { type, inputs }: ResourceKnown): Promise<void> {
+  if (type !== "aws:lambda/invocation:Invocation" || inputs["lifecycleScope"] !== "CRUD") return;
+  const payload = JSON.parse(String(inputs["input"])) as { readonly request?: string };
+  if (payload.request !== "member") return;
+  const input = JSON.stringify({ ...payload, tf: { action: "delete" } });
+  await model.invoke("aws:lambda/getInvocation:getInvocation", { functionName: String(inputs["functionName"]), input });
 }
 
 /** Any changed setting counts, because another region or account makes it another provider. */

@@ -16,7 +16,11 @@ const identities = (plan: Plan) => plan.controlPlane.nodes.map(({ identity }) =>
 const cidrName = (cidr: string) => cidr.replaceAll(/[./]/g, "-");
 
 export function controlPlanesReplaced(plan: Plan): readonly ExpectedChange[] {
-  return identities(plan).map((identity) => `replace Instance control-plane-${identity}` as const);
+  return identities(plan).flatMap(listNodeReplacement);
+}
+
+export function listNodeReplacement(identity: string): readonly ExpectedChange[] {
+  return [`replace Invocation member-guard-${identity}`, `replace Instance control-plane-${identity}`];
 }
 
 export function controlPlanesUpdated(plan: Plan): readonly ExpectedChange[] {
@@ -84,6 +88,7 @@ export function controlPlanesAdded(before: Plan, after: Plan): readonly Expected
     ...added.flatMap((identity): ExpectedChange[] => [
       `create NetworkInterface control-plane-${identity}`,
       `create Instance control-plane-${identity}`,
+      `create Invocation member-guard-${identity}`,
       `create Secret node-secrets-machine-config-${identity}`,
       `create SecretPolicy node-secrets-machine-config-${identity}`,
       `create SecretVersion node-secrets-machine-config-${identity}`,
@@ -140,7 +145,7 @@ export function zoneAdded(before: Plan, after: Plan, letter: string): readonly E
     ...shared.map(({ key }): ExpectedChange => `update Group workers-${key}`),
     ...moved.flatMap(({ identity }): ExpectedChange[] => [
       `replace NetworkInterface control-plane-${identity}`,
-      `replace Instance control-plane-${identity}`,
+      ...listNodeReplacement(identity),
       ...after.apiLoadBalancers.map(
         ({ key }): ExpectedChange => `replace TargetGroupAttachment api-load-balancer-${key}-${identity}`,
       ),

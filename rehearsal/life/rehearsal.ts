@@ -6,7 +6,7 @@ import type { Interruption } from "../cloud/interruption";
 import type { EngineRun, EngineStack } from "../engine/engine-stack";
 import { DRIFT, makeDrift } from "./drift";
 import { anotherImage, EDITS, type Edit, image, liftProtection, type Situation, thirdImage } from "./edits";
-import type { ExpectedChange } from "./expected";
+import { listNodeReplacement } from "./expected";
 import { recover } from "./recovery";
 import { nameOf, notHere, type StepResult, stepOf } from "./step";
 
@@ -178,9 +178,9 @@ export class Rehearsal {
     const before = this.now.plan;
     this.now = { ...this.now, ...checkedEnvironment(prepared.stackFile) };
     await this.stack.configure(prepared.stackFile);
-    const alone: ExpectedChange = `replace Instance control-plane-${SECOND}`;
-    const first = this.judged(LOST, await this.engine(LOST, "up"), { changes: [alone] });
-    const others = thirdImage.expected(before, this.now.plan).filter((change) => change !== alone);
+    const alone = listNodeReplacement(SECOND);
+    const first = this.judged(LOST, await this.engine(LOST, "up"), { changes: alone });
+    const others = thirdImage.expected(before, this.now.plan).filter((change) => !alone.includes(change));
     const rest = this.judged(LOST, await this.engine(LOST, "up"), { changes: others });
     return { ...rest, findings: [...first.findings, ...rest.findings], remark: "replaced first, the others after it" };
   }

@@ -25,6 +25,7 @@ function status(states: readonly ControlPlaneState[], more: Partial<ClusterStatu
     apiReady: true,
     controlPlanes: states.map((state, index) => ({ identity: "abc"[index] ?? "", state })),
     extraMembers: [],
+    guardsMembers: true,
     ...more,
   };
 }
@@ -117,6 +118,17 @@ describe("at the beginning", () => {
     expect(await failure(wait(watch), 0.1)).toBeUndefined();
     answers = [status(["waiting", "waiting", "waiting"], { cluster: "none" })];
     expect(await failure(wait(watch), 0.1)).toContain("run pulumi up again to start one");
+  });
+
+  it("nodes are held until the state has their member guards", async () => {
+    const { guardsMembers: _, ...released } = WHOLE;
+    answers = [released];
+    expect([...(await begin()).guard.held]).toEqual(["a", "b", "c"]);
+  });
+
+  it("a node that an interrupted run deregistered is waited for", async () => {
+    answers = [{ ...WHOLE, unregistered: ["b"] }];
+    expect(await failure(wait(await begin()), 61)).toContain("b is not in the load balancer yet");
   });
 
   it("a cluster with one control plane gets a notice, not a warning", async () => {

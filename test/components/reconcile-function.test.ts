@@ -50,6 +50,8 @@ describe("ReconcileFunction", () => {
       controlPlanes: reconcile.target.controlPlanes.map((node) => ({ ...node, configSecret: secret(node.identity) })),
       markerBucket: "palisade-prod-backups-111122223333-eu-central-1",
       markerPrefix: "cluster/",
+      targetGroups: ["palisade-prod-api"],
+      backupFunction: "palisade-prod-etcd-backup",
     });
     expect(inputs["kmsKeyArn"]).toBe(keyArn);
   });

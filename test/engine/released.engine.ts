@@ -151,8 +151,10 @@ test("production of 27369fb with an imported bundle replaces its control plane n
   succeeded(await stack.up(NO_POLICIES));
 
   installCurrent(stack, "27369fb");
+  // The first run adds the member guards.
+  expect(listLosses(await stack.up())).toEqual([]);
   // Their host firewall closes port 4244.
-  expect(listLosses(await stack.up())).toEqual(ROLLED);
+  expect(listLosses(await stack.up(NO_POLICIES))).toEqual(ROLLED);
 });
 
 test("a single-node cluster of 27369fb keeps its node, and a second run changes nothing", async () => {

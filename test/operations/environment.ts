@@ -128,6 +128,8 @@ export class Environment {
   }
 
   readonly #cloud: Cloud = {
+    targets: { list: async () => [], register: async () => {}, deregister: async () => {} },
+    backUp: async () => {},
     instances: async () => this.instances,
     claimedVolumes: async () => [],
     workers: async () => [],

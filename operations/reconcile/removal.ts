@@ -1,0 +1,101 @@
+/** Takes a control plane node out of service before its disk is destroyed. Each step may be repeated. */
+import { setTimeout as sleep } from "node:timers/promises";
+import type { ClusterTarget } from "../../model/cluster-target";
+import { type Step, StepError } from "../step-error";
+import { reasonOf } from "../talos/client";
+import type { TargetGroup } from "./cloud";
+import { observe } from "./observe";
+import { decideRemoval, type RemovalDecision } from "./removal-decision";
+import { type Dependencies, Session } from "./session";
+
+export interface LeavingNode {
+  readonly address: string;
+  /** For messages. A node that has left the plan has none. */
+  readonly identity?: string;
+}
+
+/** A Network Load Balancer may take minutes longer than the deregistration delay. */
+const BALANCER_SECONDS = 300;
+const POLL_SECONDS = 2;
+
+/** Resolves if Pulumi may delete the instance with this identity (components/member-guard.ts). Throws a StepError. */
+export async function releaseInstance(
+  identity: string,
+  target: ClusterTarget,
+  dependencies: Dependencies,
+): Promise<void> {
+  const instances = (await dependencies.cloud.instances()).filter((one) => one.identity === identity);
+  // The address is EC2's: the plan already has the new one of a node that moves to another zone.
+  for (const { id, address } of instances) {
+    if (address === undefined)
+      throw new StepError("find-instances", identity, `EC2 reports no address for ${id}`, "run pulumi up again");
+    await removeMember(await Session.open(target, dependencies), { address, identity });
+  }
+}
+
+/** Resolves when the node is no member of etcd, and the others have a quorum. Takes minutes. Throws a StepError. */
+export async function removeMember(session: Session, node: LeavingNode): Promise<void> {
+  const { cloud, target, log } = session;
+  const first = await check(session, node);
+  if (first.do === "nothing") return;
+  const { backupFunction } = target;
+  if (backupFunction === undefined) log({ step: "backup", node: node.identity, what: "skipped: backups are off" });
+  else await runStep(session, node, "backup", () => cloud.backUp(backupFunction));
+  await runStep(session, node, "deregister", () => deregister(session, node, first.do === "leave"));
+
+  // Minutes may have passed. If the node has to stay, the next `reconcile` registers it again.
+  const decision = await check(session, node);
+  if (decision.do === "nothing") return;
+  if (decision.member.id !== first.member.id || (first.do === "evict" && decision.do === "leave"))
+    throw new StepError("members", node.identity, "not removed: it has just come back", "try again if it has to go");
+  if (decision.do === "evict") {
+    await runStep(session, node, "remove-member", () =>
+      session.withTalos(decision.via, (talos) => talos.removeEtcdMember(decision.member.id)),
+    );
+    return;
+  }
+  await runStep(session, node, "leave", () =>
+    session.withTalos(node.address, async (talos) => {
+      // Otherwise writes would wait for an election.
+      await talos.forfeitEtcdLeadership();
+      await talos.leaveEtcd();
+    }),
+  );
+}
+
+async function check(session: Session, node: LeavingNode): Promise<Exclude<RemovalDecision, { do: "refuse" }>> {
+  const decision = decideRemoval(await observe(session), node.address);
+  if (decision.do !== "refuse") return decision;
+  throw new StepError("members", node.identity, `${node.address} was not removed: ${decision.reason}`, decision.next);
+}
+
+async function deregister({ cloud: { targets } }: Session, node: LeavingNode, isServing: boolean): Promise<void> {
+  const { address, identity } = node;
+  const waitFor = async (isDone: (group: TargetGroup) => boolean, problem: string): Promise<void> => {
+    for (let waited = 0; isServing && !(await targets.list()).every(isDone); waited += POLL_SECONDS) {
+      if (waited >= BALANCER_SECONDS)
+        throw new StepError("deregister", identity, problem, "check aws elbv2 describe-target-health, and try again");
+      await sleep(POLL_SECONDS * 1000);
+    }
+  };
+  await waitFor(
+    ({ states }) =>
+      states[address] !== "healthy" || Object.values(states).filter((one) => one === "healthy").length > 1,
+    `${address} is the only healthy target of a load balancer`,
+  );
+  for (const { arn, states } of await targets.list()) if (address in states) await targets.deregister(arn, address);
+  await waitFor(({ states }) => states[address]?.endsWith("draining") !== true, `${address} is still draining`);
+}
+
+async function runStep({ log }: Session, node: LeavingNode, step: Step, work: () => Promise<void>): Promise<void> {
+  const entry = { step, node: node.identity, address: node.address };
+  log({ ...entry, what: "begins" });
+  try {
+    await work();
+  } catch (error) {
+    log({ ...entry, what: "failed", reason: reasonOf(error) });
+    if (error instanceof StepError) throw error;
+    throw new StepError(step, node.identity, `Talos failed: ${reasonOf(error)}`, "check talosctl etcd status");
+  }
+  log({ ...entry, what: "done" });
+}
