@@ -254,7 +254,10 @@ export class Environment extends Component {
       {
         acls: plan.networkAcls,
         vpcId: network.vpcId,
-        subnetIdsOf: (segment) => network.subnetIdsOf(segment),
+        subnetIdsOf: (segment) => [
+          ...network.subnetIdsOf(segment),
+          ...(segment === "management" ? network.provisioningSubnetIds : []),
+        ],
         prefix: plan.prefix,
         tags: plan.tags,
       },
@@ -358,13 +361,13 @@ export class Environment extends Component {
     const role = key === "reconcile" ? "provisioning" : key;
     return {
       code: new pulumi.asset.AssetArchive(files),
-      subnetIds: this.network.subnetIdsOf("management"),
+      subnetIds: key === "reconcile" ? this.network.provisioningSubnetIds : this.network.subnetIdsOf("management"),
       securityGroupId: this.securityGroups.id("management-function"),
       roleArn: this.roleArn(role),
       rolePolicies: this.roles.policies[role] ?? [],
       logGroupName: planned(this.logGroups.names[key], `log group ${key}`),
       keyArn: this.keys.arns["machine-configs"],
-      tags: this.plan.tags,
+      tags: key === "reconcile" ? { ...this.plan.tags, "palisade:role": role } : this.plan.tags,
     };
   }
 

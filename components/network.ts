@@ -31,6 +31,8 @@ export class Network extends Component {
   readonly vpcId: pulumi.Output<string>;
   /** By "<segment>-<zoneKey>". */
   readonly subnetIds: Readonly<Record<string, pulumi.Output<string>>>;
+  /** Only for the reconcile function. They need the network ACL of the management segment. */
+  readonly provisioningSubnetIds: readonly pulumi.Output<string>[];
   /** For internet-facing load balancers: AWS refuses one in a VPC without an internet gateway. Empty when isolated. */
   readonly internetGateway: readonly ec2.InternetGateway[];
   /** Prefix list of the S3 gateway endpoint: security group rules name it, because S3's addresses change. */
@@ -47,6 +49,9 @@ export class Network extends Component {
     const subnets = this.subnets();
     this.subnetIds = Object.fromEntries(Object.entries(subnets).map(([key, subnet]) => [key, subnet.id]));
     const routeTables = this.routeTables(subnets);
+    this.provisioningSubnetIds = args.network.provisioning.subnets.map(
+      (plan) => this.createProvisioningSubnet(plan, routeTables).id,
+    );
     this.internetGateway = this.gateway();
     this.routes(routeTables);
     this.s3PrefixListId = this.s3Gateway(routeTables).prefixListId;
@@ -113,20 +118,39 @@ export class Network extends Component {
   }
 
   private subnets(): Readonly<Record<string, ec2.Subnet>> {
-    const make = (subnet: SubnetPlan) =>
-      new ec2.Subnet(
-        `${this.name}-${keyOf(subnet)}`,
-        {
-          vpcId: this.vpcId,
-          cidrBlock: subnet.cidr,
-          availabilityZone: subnet.zone,
-          mapPublicIpOnLaunch: false,
-          tags: this.tags(keyOf(subnet), { "palisade:segment": subnet.segment, ...this.balancerTags(subnet) }),
-        },
-        this.child(),
-      );
     const planned = this.args.network.segments.flatMap((segment) => segment.subnets);
-    return Object.fromEntries(planned.map((subnet) => [keyOf(subnet), make(subnet)]));
+    return Object.fromEntries(
+      planned.map((subnet) => [keyOf(subnet), this.createSubnet(keyOf(subnet), subnet, this.balancerTags(subnet))]),
+    );
+  }
+
+  private createSubnet(key: string, subnet: SubnetPlan, tags: Readonly<Record<string, string>>): ec2.Subnet {
+    return new ec2.Subnet(
+      `${this.name}-${key}`,
+      {
+        vpcId: this.vpcId,
+        cidrBlock: subnet.cidr,
+        availabilityZone: subnet.zone,
+        mapPublicIpOnLaunch: false,
+        tags: this.tags(key, { "palisade:segment": subnet.segment, ...tags }),
+      },
+      this.child(),
+    );
+  }
+
+  private createProvisioningSubnet(planned: SubnetPlan, routeTables: readonly MadeRouteTable[]): ec2.Subnet {
+    const key = `provisioning-${planned.zoneKey}`;
+    const subnet = this.createSubnet(key, planned, { "palisade:role": "provisioning" });
+    const routes = routeTables.find(
+      ({ plan }) => plan.segment === planned.segment && plan.zoneKeys.includes(planned.zoneKey),
+    );
+    if (routes === undefined) throw new Error(`network: the plan has no route table for ${key}`);
+    new ec2.RouteTableAssociation(
+      `${this.name}-${key}`,
+      { routeTableId: routes.table.id, subnetId: subnet.id },
+      this.child(),
+    );
+    return subnet;
   }
 
   /** Tells the AWS cloud controller where to put load balancers for the cluster's services: beside those of the API. */

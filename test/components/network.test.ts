@@ -43,7 +43,7 @@ describe("Network", () => {
     const { network, recording } = build();
     const planned = network.segments.flatMap((segment) => segment.subnets);
     const made = await recording;
-    expect(made.all(SUBNET)).toHaveLength(planned.length);
+    expect(made.all(SUBNET)).toHaveLength(planned.length + network.provisioning.subnets.length);
     for (const subnet of planned) {
       expect(made.inputs(SUBNET, `network-${subnet.segment}-${subnet.zoneKey}`)).toMatchObject({
         cidrBlock: subnet.cidr,
