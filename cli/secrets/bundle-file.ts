@@ -50,11 +50,15 @@ export async function readPlainBundleText(file: string): Promise<BundleText> {
 export async function readIdentities(
   file: string,
 ): Promise<{ readonly identities: string; readonly warnings: readonly string[] }> {
-  const read = await readPrivateInput(file);
+  const read = pipedIdentities.get(file) ?? (await readPrivateInput(file));
+  if (file === STANDARD_INPUT || /^\/(?:dev|proc)\//.test(file)) pipedIdentities.set(file, read);
   // An encrypted identity isn't UTF-8 text. It is passed on so that the error says what it is.
   const identities = isAgeFile(read.bytes) ? read.bytes.toString("latin1") : decoded(file, read.bytes);
   return { identities, warnings: openModeWarning(file, read) };
 }
+
+/** A pipe can be read only once, and a command may open several snapshots. */
+const pipedIdentities = new Map<string, PrivateInput>();
 
 /** Refuses text before the encrypted part. npm prints such lines if its output is redirected to a file. */
 function refuseTextBefore(file: string, { bytes }: PrivateInput): void {

@@ -146,7 +146,7 @@ export function sizeOf({ bytes }: Backup): string {
   return `${(bytes / 2 ** 20).toFixed(1)} MiB`;
 }
 
-export function ageOf({ taken }: Backup): string {
+export function ageOf({ taken }: Pick<Backup, "taken">): string {
   const minutes = Math.max(0, Math.floor((Date.now() - taken.getTime()) / 60_000));
   if (minutes < 120) return `${minutes} min`;
   return minutes < 48 * 60 ? `${Math.floor(minutes / 60)} hours` : `${Math.floor(minutes / (24 * 60))} days`;

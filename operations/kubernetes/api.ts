@@ -129,6 +129,6 @@ export async function ask(
       response.on("end", () => resolve({ status: response.statusCode ?? 0, text: Buffer.concat(chunks).toString() }));
     })
       .on("error", reject)
-      .end(body && JSON.stringify(body.content));
+      .end(body && (Buffer.isBuffer(body.content) ? body.content : JSON.stringify(body.content)));
   });
 }

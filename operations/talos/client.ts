@@ -4,7 +4,7 @@ import type { X509Certificate } from "node:crypto";
 import type { Writable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { checkServerIdentity, createSecureContext, type SecureContextOptions } from "node:tls";
-import { Client, credentials, Metadata, type ServiceError, status } from "@grpc/grpc-js";
+import { Client, compressionAlgorithms, credentials, Metadata, type ServiceError, status } from "@grpc/grpc-js";
 import { parse } from "yaml";
 import type { Bytes } from "../../pki/age-stream";
 import type { CertificateAndKey } from "../../pki/bundle";
@@ -35,17 +35,21 @@ type Verification = Parameters<typeof credentials.createFromSecureContext>[1];
 
 export class TalosClient {
   readonly #client: Client;
+  readonly #connect: (compression: compressionAlgorithms) => Client;
 
   private constructor({ host, port }: HostAndPort, context: SecureContextOptions, verification: Verification) {
     const secureContext = createSecureContext({ ...context, minVersion: "TLSv1.3" });
-    this.#client = new Client(`${host}:${port}`, credentials.createFromSecureContext(secureContext, verification), {
-      // This name isn't checked: the verification decides whether it's the right peer. An address here would make Node print a warning.
-      "grpc.ssl_target_name_override": "talos",
-      "grpc.enable_http_proxy": 0,
-      "grpc.service_config_disable_resolution": 1,
-      // A change that was sent may have been made, so it isn't sent again.
-      "grpc.enable_retries": 0,
-    });
+    this.#connect = (compression) =>
+      new Client(`${host}:${port}`, credentials.createFromSecureContext(secureContext, verification), {
+        // This name isn't checked: the verification decides whether it's the right peer. An address here would make Node print a warning.
+        "grpc.ssl_target_name_override": "talos",
+        "grpc.enable_http_proxy": 0,
+        "grpc.service_config_disable_resolution": 1,
+        // A change that was sent may have been made, so it isn't sent again.
+        "grpc.enable_retries": 0,
+        "grpc.default_compression_algorithm": compression,
+      });
+    this.#client = this.#connect(compressionAlgorithms.identity);
   }
 
   /** For a control plane that waits for its configuration. Accepts only the holder of exactly this certificate. */
@@ -88,10 +92,24 @@ export class TalosClient {
     await this.#call("Bootstrap", { recoverEtcd }, CHANGE_SECONDS);
   }
 
-  async *etcdSnapshot(): Bytes {
-    const { path, serialize, deserialize } = machineMethod("EtcdSnapshot");
-    const deadline = Date.now() + SNAPSHOT_SECONDS * 1000;
-    const call = this.#client.makeServerStreamRequest(path, serialize, deserialize, {}, { deadline });
+  etcdSnapshot(): Bytes {
+    return this.#download("EtcdSnapshot", {}, SNAPSHOT_SECONDS);
+  }
+
+  /** The same with enough time for a tunnel. */
+  downloadSnapshot(): Bytes {
+    return this.#download("EtcdSnapshot", {}, UPLOAD_SECONDS);
+  }
+
+  /** After a read error, Talos ends the stream early without reporting it. */
+  readFile(path: string): Bytes {
+    return this.#download("Read", { path }, UPLOAD_SECONDS);
+  }
+
+  async *#download(name: "EtcdSnapshot" | "Read", request: object, seconds: number): Bytes {
+    const { path, serialize, deserialize } = machineMethod(name);
+    const deadline = Date.now() + seconds * 1000;
+    const call = this.#client.makeServerStreamRequest(path, serialize, deserialize, request, { deadline });
     try {
       for await (const { bytes } of call as AsyncIterable<MachineCalls["EtcdSnapshot"][1]>) yield bytes;
     } finally {
@@ -101,12 +119,13 @@ export class TalosClient {
   }
 
   /** Talos keeps the snapshot only if all of it arrives. */
-  async uploadSnapshot(snapshot: Bytes): Promise<void> {
+  async uploadSnapshot(snapshot: Bytes, { gzip } = { gzip: false }): Promise<void> {
+    const client = this.#connect(gzip ? compressionAlgorithms.gzip : compressionAlgorithms.identity);
     const { path, serialize, deserialize } = machineMethod("EtcdRecover");
     const deadline = Date.now() + UPLOAD_SECONDS * 1000;
     await new Promise<void>((resolve, reject) => {
       const message = (bytes: Uint8Array) => serialize({ bytes });
-      const call = this.#client.makeClientStreamRequest(path, message, deserialize, { deadline }, (error) => {
+      const call = client.makeClientStreamRequest(path, message, deserialize, { deadline }, (error) => {
         if (error === null) resolve();
         else reject(error);
         call.destroy();
@@ -115,7 +134,7 @@ export class TalosClient {
         reject(error);
         call.cancel();
       });
-    });
+    }).finally(() => client.close());
   }
 
   /** The configuration that the node runs, with its secrets. */

@@ -20,6 +20,7 @@ service MachineService {
   rpc EtcdRecover(stream Data) returns (Nothing);
   rpc EtcdSnapshot(Nothing) returns (stream Data);
   rpc EtcdStatus(Nothing) returns (EtcdStatusResponse);
+  rpc Read(ReadRequest) returns (stream Data);
   rpc ServiceList(Nothing) returns (ServiceListResponse);
   rpc ServiceRestart(ServiceRestartRequest) returns (Nothing);
   rpc Version(Nothing) returns (VersionResponse);
@@ -35,6 +36,10 @@ message Data {
 
 message BootstrapRequest {
   bool recover_etcd = 1;
+}
+
+message ReadRequest {
+  string path = 1;
 }
 
 message ServiceRestartRequest {
@@ -173,6 +178,7 @@ export interface MachineCalls {
     { readonly namespace: string; readonly type: string; readonly id: string },
     { readonly resource: { readonly spec: { readonly yamlSpec: string } } },
   ];
+  readonly Read: [{ readonly path: string }, { readonly bytes: Uint8Array }];
   readonly ServiceRestart: [{ readonly id: string }, object];
   readonly Version: [object, { readonly messages: readonly { readonly version: { readonly tag: string } }[] }];
   readonly EtcdForfeitLeadership: [object, object];
