@@ -40,6 +40,8 @@ export interface Turns {
   readonly held: ReadonlySet<string>;
   /** What the first control plane node waits for. */
   readonly first?: readonly Turn[];
+  /** Whether a node is known to have no instance, not even a stopped one. */
+  isAbsent?(identity: string): boolean;
   /** Digest of the configuration that a control plane runs now. */
   running?(identity: string): string | undefined;
   /** Returns what everything after this control plane depends on: its instance and, in a running cluster, its vote. */
@@ -79,7 +81,10 @@ export class ControlPlane extends Component {
       // One at a time, so that etcd keeps its majority while one member is away. The interface waits too, because
       // replacing it replaces its instance.
       const before = changed.length === 0 ? (args.turns?.first ?? []) : changed.slice(-1);
-      const instance = this.instance(node, this.networkInterface(node, args, before), args, shared, before);
+      const networkInterface = this.networkInterface(node, args, before);
+      // EC2 would fail to create it, and workers and add-ons would wait for that.
+      if (node.isUnavailable && args.turns?.isAbsent?.(node.identity)) continue;
+      const instance = this.instance(node, networkInterface, args, shared, before);
       instances[node.identity] = instance;
       changed.push((args.turns ?? AT_ONCE).after(node.identity, instance));
     }
@@ -190,8 +195,8 @@ export class ControlPlane extends Component {
   }
 }
 
-function isHeld({ identity }: ControlPlaneNodePlan, { turns }: ControlPlaneArgs): boolean {
-  return turns?.held.has(identity) === true;
+function isHeld({ identity, isUnavailable }: ControlPlaneNodePlan, { turns }: ControlPlaneArgs): boolean {
+  return isUnavailable === true || turns?.held.has(identity) === true;
 }
 
 /** What all control planes have in common. */

@@ -100,6 +100,7 @@ function turnsOf(watch: ClusterWatch, reconcile: ReconcileFunction): Turns {
   return {
     held: watch.guard.held,
     first: watch.recheck(reconcile.function),
+    isAbsent: (identity) => watch.before(identity)?.state === "absent",
     running: (identity) => watch.before(identity)?.configuration,
     after: (identity, instance) => watch.turnAfter(identity, instance, reconcile.function),
   };

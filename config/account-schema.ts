@@ -130,6 +130,12 @@ export const accountSchema = z.strictObject({
     absent: "the pod boundary allows nothing",
     example: [{ actions: ["s3:PutObject"], resources: ["arn:aws:s3:::example-uploads/*"] }],
   }),
+  unavailableZone: key(zone.optional(), {
+    meaning: "A zone with an outage. Workers and NAT move to the others: see [a lost zone](runbooks/lost-zone.md).",
+    limits: "one of `account.zones`, but not the only one",
+    absent: "all zones are used",
+    example: "eu-central-1a",
+  }),
   stateBucket: key(bucketName.optional(), {
     meaning: "Bucket of Pulumi's state, for `bootstrap`, `doctor` and `up`. Changing it moves no state.",
     limits: "a bucket of `account.id` in `account.region`",

@@ -97,10 +97,17 @@ const LAYOUT: readonly { readonly name: SegmentName; readonly bits: number; read
 ];
 const ZONE_BITS = 3;
 
+/** A gateway in an unavailable zone stays, because it has the address that others know, and may not be deletable. */
+function planNatZones({ account, network }: StackConfig): readonly string[] {
+  if (network.mode === "isolated") return [];
+  const zoneKeys = account.zones.map(zoneKeyOf);
+  return network.nat === "single" ? zoneKeys.slice(0, account.zones[0] === account.unavailableZone ? 2 : 1) : zoneKeys;
+}
+
 export function planNetwork(config: StackConfig): NetworkPlan {
   const { mode } = config.network;
   const zoneKeys = config.account.zones.map(zoneKeyOf);
-  const natZoneKeys = mode === "isolated" ? [] : config.network.nat === "single" ? zoneKeys.slice(0, 1) : zoneKeys;
+  const natZoneKeys = planNatZones(config);
   const transitGateway = planTransitGateway(config);
   const segments = planSegments(config);
   return {
@@ -207,7 +214,7 @@ function planRouteTables(
   const nodes = transitRoutes(config, [...config.access.adminCidrs, ...nodeTransitCidrs(config)]);
   const perZone = (segment: SegmentName, routes: readonly RoutePlan[]) =>
     zoneKeys.map((zoneKey): RouteTablePlan => {
-      const nat = natZoneKeys.includes(zoneKey) ? zoneKey : natZoneKeys[0];
+      const nat = natZoneKeys.includes(zoneKey) ? zoneKey : natZoneKeys.at(-1);
       const egress: readonly RoutePlan[] =
         nat === undefined ? [] : [{ cidr: ANY_CIDR, target: { kind: "nat-gateway", zoneKey: nat } }];
       return {

@@ -13,6 +13,8 @@ export interface ControlPlaneNodePlan {
   readonly zoneKey: string;
   /** IPv4 address in the zone's control-plane subnet. It stays the same when the instance is replaced. */
   readonly address: string;
+  /** Its zone is `account.unavailableZone`. */
+  readonly isUnavailable?: true;
 }
 
 export interface ControlPlanePlan {
@@ -68,6 +70,7 @@ export function planControlPlane(config: StackConfig, network: NetworkPlan): Con
       zoneKey,
       // By identity, not by place in the subnet: a member that moves to another zone then never finds its address in use there.
       address: addressAt(cidr, FIRST_ADDRESS + index),
+      ...(zone === config.account.unavailableZone ? { isUnavailable: true } : {}),
     };
   });
   return {
@@ -100,7 +103,10 @@ function subnetOf(subnets: readonly SubnetPlan[], zone: string): SubnetPlan {
  */
 export function planWorkers(config: StackConfig, network: NetworkPlan): readonly WorkerGroupPlan[] {
   const zones = segmentOf(network, "worker").subnets.map(({ zone }) => zone);
-  return config.workers.flatMap((pool) => zones.map((zone, index) => groupOf(config, pool, zone, index, zones.length)));
+  const available = zones.filter((zone) => zone !== config.account.unavailableZone);
+  return config.workers.flatMap((pool) =>
+    zones.map((zone) => groupOf(config, pool, zone, available.indexOf(zone), available.length)),
+  );
 }
 
 function groupOf(
@@ -132,9 +138,10 @@ function groupOf(
 
 /**
  * The share of `total` for one of `parts`. Earlier zones get the remainder. A larger total never makes a share smaller,
- * so min ≤ size ≤ max holds in each zone.
+ * so min ≤ size ≤ max holds in each zone. An unavailable zone has the index -1.
  */
 function share(total: number, parts: number, index: number): number {
+  if (index < 0) return 0;
   return Math.floor(total / parts) + (index < total % parts ? 1 : 0);
 }
 

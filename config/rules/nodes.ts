@@ -109,6 +109,15 @@ const placement: Rule = ({ account, controlPlane, protection }) => {
   ];
 };
 
+const unavailableZone: Rule = ({ account }) => {
+  const { zones, unavailableZone: zone } = account ?? {};
+  if (zone === undefined || zones === undefined || zones.includes(undefined)) return [];
+  const path = ["account", "unavailableZone"];
+  return zones.includes(zone)
+    ? when(zones.length === 1, path, "is the only zone", "remove it, and follow docs/runbooks/lost-region.md")
+    : when(true, path, "is not in account.zones", `use one of ${zones.join(", ")}`);
+};
+
 /** Control planes are tainted, so a pool must take ordinary pods. Not checked if a pool is invalid. */
 const schedulable: Rule = ({ workers }) => {
   const pools = workers?.map((pool) => {
@@ -159,6 +168,7 @@ export const NODE_RULES: readonly Rule[] = [
   architectures,
   lastingControlPlane,
   placement,
+  unavailableZone,
   schedulable,
   doubleEncryption,
   discovery,
