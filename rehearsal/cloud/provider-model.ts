@@ -39,6 +39,6 @@ export interface ProviderModel {
   previewUpdate(before: ResourceKnown, inputs: PropertyMap): PropertyMap;
   /** The current resource; undefined if it doesn't exist. */
   read(known: ResourceKnown): { readonly inputs: PropertyMap; readonly outputs: PropertyMap } | undefined;
-  delete(known: ResourceKnown): void;
+  delete(known: ResourceKnown): Promise<void> | void;
   invoke(token: string, args: PropertyMap): Promise<PropertyMap> | PropertyMap;
 }

@@ -1,5 +1,6 @@
 /** The program of a simulated provider. The engine starts it as `provider-plugin.ts <name>` with its own address as last argument. */
 import { ResourceProviderService } from "@pulumi/pulumi/proto/provider_grpc_pb";
+import { createDrillModel, DRILL_SOCKET } from "../drill/provider";
 import { Lab } from "../lab/lab";
 import { AwsModel } from "./aws-model";
 import { CLOUD_FOLDER, Cloud } from "./cloud";
@@ -14,6 +15,8 @@ import { providerService } from "./provider-service";
 const MODELS: Readonly<Record<string, (version: string) => ProviderModel>> = {
   aws: (version) => {
     const cloud = new Cloud(cloudFolder());
+    const socket = process.env[DRILL_SOCKET];
+    if (socket !== undefined) return createDrillModel(version, cloud, socket);
     return new AwsModel(version, cloud, new ClusterModel(cloudFolder(), () => cloud.resources));
   },
   kubernetes: (version) => new KubernetesModel(version, new Cloud(cloudFolder())),

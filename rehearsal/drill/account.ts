@@ -12,7 +12,7 @@ export class Account {
   readonly s3: S3;
   readonly #secrets: SecretsManager;
   readonly #plan: Plan;
-  readonly #settings: Moto["settings"];
+  readonly settings: Moto["settings"];
   readonly #arns = new Map<string, string>();
   readonly #groups = new Map<string, string>();
   readonly #interfaces = new Map<string, string | undefined>();
@@ -24,7 +24,7 @@ export class Account {
     this.s3 = new S3(settings);
     this.#secrets = new SecretsManager(settings);
     this.#plan = plan;
-    this.#settings = settings;
+    this.settings = settings;
   }
 
   /** `balancer`: address of the API's load balancer. */
@@ -32,7 +32,7 @@ export class Account {
     const { storage, keys, machines, securityGroups, networkAcls, apiLoadBalancers } = this.#plan;
     for (const { name, region } of [...storage.buckets, ...storage.replicas.map(({ bucket }) => bucket)]) {
       const CreateBucketConfiguration = { LocationConstraint: region as BucketLocationConstraint };
-      await new S3({ ...this.#settings, region }).createBucket({
+      await new S3({ ...this.settings, region }).createBucket({
         Bucket: name,
         CreateBucketConfiguration,
         ObjectLockEnabledForBucket: true,

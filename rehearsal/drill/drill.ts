@@ -1,20 +1,26 @@
 /** Runs a drill: a client writes while a scenario breaks the cluster and follows a runbook. */
+import { writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { ExitCode } from "../../cli/exit";
 import { cleanUpOnSignal } from "../../cli/run-command";
 import { WIDTH, wrapped } from "../../cli/terminal";
 import { type LogEntry, lineOf } from "../../operations/log";
 import { messageOf } from "../../operations/step-error";
+import { renderBundle } from "../../pki/bundle-yaml";
 import { build } from "../lab";
+import { LabError } from "../lab/programs";
 import { until } from "../lab/until";
 import { ApiClient } from "../life/nodes/api-client";
 import { Writer } from "../life/nodes/writer";
+import { Project } from "./project";
 import { findCommand } from "./runbook";
 import { type Settings, Site } from "./site";
 
 /** The exports of a file in drills/. */
 export interface Scenario {
   readonly settings?: Settings;
+  /** If set, `pulumi up` builds the cluster, with these extra settings, and runbooks can run it again. */
+  readonly pulumi?: Settings;
   run(drill: Drill): Promise<void>;
 }
 
@@ -27,19 +33,44 @@ export interface FollowOptions {
   readonly show?: RegExp;
 }
 
+/** The lab starts a node for each group whose minimum is above zero. */
+const ONE_WORKER = { workers: [{ name: "general", instanceType: "m7i.large", size: 1, min: 1, max: 4 }] };
+const ERROR_CHARACTERS = 10_000;
+
 export async function runDrill(name: string, scenario: Scenario): Promise<number> {
   build("lab");
-  process.stderr.write("Starting the cluster, which takes about two minutes ...\n");
-  const site = await Site.start(`drill-${name}`, scenario.settings);
-  cleanUpOnSignal(() => site.stop());
+  process.stderr.write("Starting the cluster, which takes two to three minutes ...\n");
+  const site = await Site.start(`drill-${name}`, { ...ONE_WORKER, ...scenario.settings });
+  let drill: Drill | undefined;
+  const stop = () => (drill?.site ?? site).stop();
+  cleanUpOnSignal(stop);
   try {
-    await site.form();
+    const project = await Project.create(site);
+    await (scenario.pulumi === undefined ? site.form() : deploy(site, project, scenario.pulumi));
     await waitForNodes(site);
-    const { lab, planned } = site.cluster;
-    return await new Drill(site, await ApiClient.signedBy(site.secrets.certs.k8s, lab, planned.network)).run(scenario);
+    drill = new Drill(site, project, await connect(site));
+    return await drill.run(scenario);
   } finally {
-    await site.stop();
+    await stop();
   }
+}
+
+/** Skips preview and policy pack, which the runbooks' own commands run. */
+async function deploy(site: Site, project: Project, settings: Settings): Promise<void> {
+  await project.installPulumi();
+  project.configure(settings);
+  writeFileSync(project.file("bundle.yaml"), renderBundle(site.secrets), { mode: 0o600 });
+  const commands = [
+    "npx palisade bootstrap drill",
+    "pulumi config set -s drill --secret palisade:secretsBundle < bundle.yaml",
+    "pulumi up -s drill --skip-preview",
+  ];
+  const { code, output } = await project.run(commands.join("\n"));
+  if (code !== 0) throw new LabError(`the first deployment failed:\n${output.slice(-ERROR_CHARACTERS)}`);
+}
+
+function connect({ secrets, cluster }: Site): Promise<ApiClient> {
+  return ApiClient.signedBy(secrets.certs.k8s, cluster.lab, cluster.planned.network);
 }
 
 /** A node's condition comes back with a backup, so only a lease that is renewed shows a living kubelet. */
@@ -57,15 +88,18 @@ async function waitForNodes({ cluster, instances }: Site): Promise<void> {
 }
 
 export class Drill {
-  readonly site: Site;
+  site: Site;
+  project: Project;
   readonly writer: Writer;
   /** Two readings of `writer.count`. The runbook says that the writes between them may be lost. */
   mayLose: readonly [from: number, to: number] = [0, 0];
   readonly #start = Date.now();
   #steps = 0;
 
-  constructor(site: Site, api: ApiClient) {
+  constructor(site: Site, project: Project, api: ApiClient) {
     this.site = site;
+    this.project = project;
+    this.#watchFleet();
     this.writer = new Writer(api, (text) => this.say("client", text));
   }
 
@@ -90,18 +124,55 @@ export class Drill {
 
   /** Runs the runbook's first command that contains `text`, and returns its output. Several share one shell. */
   async follow(runbook: string, text: string | readonly string[], options: FollowOptions = {}): Promise<string> {
-    const commands = [text].flat().map((one) =>
-      Object.entries(options.fill ?? {})
-        .reduce((command, [from, to]) => command.replaceAll(from, to), findCommand(runbook, one))
-        .replaceAll(/\bprod(?=\d?\b)/g, "drill"),
-    );
+    const commands = [text]
+      .flat()
+      .map((one) =>
+        Object.entries(options.fill ?? {}).reduce(
+          (command, [from, to]) => command.replaceAll(from, to),
+          findCommand(runbook, one),
+        ),
+      );
     for (const command of commands) this.step(command);
-    const { code, output } = await this.site.shell(commands.join("\n"), (line) => {
+    return await this.execute(commands.join("\n"), options);
+  }
+
+  /** Runs commands that are not a runbook's, such as checks. */
+  async execute(commands: string, options: Omit<FollowOptions, "fill"> = {}): Promise<string> {
+    const { code, output } = await this.project.run(commands, (line) => {
       if (options.show?.test(line)) this.say("output", line.trim());
     });
     if (code === (options.code ?? 0)) return output;
-    process.stderr.write(output);
+    process.stderr.write(output.slice(-ERROR_CHARACTERS));
     throw new Error(`the command exited with ${code}`);
+  }
+
+  /** Invokes the backup function, as its schedule does. */
+  async backUp(): Promise<void> {
+    const { error } = await this.site.call("etcd-backup");
+    if (error !== undefined) throw new Error(error.message);
+    this.say("function", "the scheduled backup is written");
+  }
+
+  /**
+   * Continues in an empty network and account. The client keeps its CA, but nodes and functions get what the program
+   * stores. The caller stops the old Site.
+   */
+  async moveTo(environment: string, settings: Settings): Promise<void> {
+    const { secrets } = this.site;
+    this.site = await Site.start(environment, { ...ONE_WORKER, ...settings }, { environment, secrets });
+    this.project = await Project.create(this.site);
+    await this.project.installPulumi();
+    this.#watchFleet();
+  }
+
+  /** Points the client at the current Site. */
+  async reconnect(): Promise<void> {
+    this.writer.api = await connect(this.site);
+  }
+
+  #watchFleet(): void {
+    this.project.fleet.onEvent = (text) => this.say("aws", text);
+    this.project.fleet.onLog = this.log;
   }
 
   /** Invokes reconcile, as its schedule does, until every etcd member votes. */

@@ -3,18 +3,21 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { ROOT } from "../../cli/root";
 
-/** The commands in the `sh` blocks of a page. A line that ends with `\`, `|` or `&&` continues on the next. */
-export function parseCommands(page: string): readonly string[] {
-  return [...page.matchAll(/^ *```sh\n(.*?)^ *```/gms)]
-    .flatMap(([, block = ""]) => block.replaceAll(/(?: *\\|(\||&&))\n\s*/g, "$1 ").split("\n"))
-    .map((line) => line.trim())
-    .filter((line) => line !== "" && !line.startsWith("#"));
+const EXAMPLE = /\bprod(?=\d?\b)/g;
+
+/** The code blocks of docs/runbooks/RUNBOOK.md, with the drill's environment in place of `prod`. */
+export function readBlocks(runbook: string, language: string): readonly string[] {
+  const page = readFileSync(join(ROOT, "docs", "runbooks", `${runbook}.md`), "utf8");
+  return [...page.matchAll(/^ *```(\w*)\n(.*?)^ *```/gms)]
+    .filter(([, found]) => found === language)
+    .map(([, , block = ""]) => block.replaceAll(EXAMPLE, "drill"));
 }
 
-/** The first command in docs/runbooks/RUNBOOK.md that contains `text`. */
+/** The first command that contains `text`. A line that ends with `\`, `|` or `&&` continues on the next. */
 export function findCommand(runbook: string, text: string): string {
-  const file = join("docs", "runbooks", `${runbook}.md`);
-  const found = parseCommands(readFileSync(join(ROOT, file), "utf8")).find((command) => command.includes(text));
-  if (found === undefined) throw new Error(`${file} has no command that contains "${text}"`);
-  return found;
+  const found = readBlocks(runbook, "sh")
+    .flatMap((block) => block.replaceAll(/(?: *\\|(\||&&))\n\s*/g, "$1 ").split("\n"))
+    .find((command) => command.includes(text.replaceAll(EXAMPLE, "drill")));
+  if (found === undefined) throw new Error(`docs/runbooks/${runbook}.md has no command that contains "${text}"`);
+  return found.trim();
 }

@@ -30,7 +30,6 @@ import { builtProgram, KUBERNETES, LabError, TALOS } from "../lab/programs";
 import { Account } from "./account";
 import { type AwsCall, type Interceptor, type Moto, type Reply, startMoto } from "./moto";
 import { applyPowerCall } from "./power";
-import { quote, runInTerminal, type ShellResult } from "./terminal";
 
 /** Changes to the sample stack file, by their paths, such as "controlPlane.count". */
 export type Settings = Readonly<Record<string, unknown>>;
@@ -43,8 +42,12 @@ export interface CommandResult {
   readonly said: string;
 }
 
-const ENVIRONMENT = "drill";
-const AWS_PORT = "4566";
+export interface SiteOptions extends LabOptions {
+  readonly environment?: string;
+  readonly secrets?: SecretsBundle;
+}
+
+export const AWS_PORT = "4566";
 
 export class Site {
   readonly cluster: LabCluster;
@@ -68,20 +71,24 @@ export class Site {
   private constructor(cluster: LabCluster, secrets: SecretsBundle, settings: Settings, moto: Moto) {
     this.cluster = cluster;
     this.secrets = secrets;
-    this.plan = planOf(settings);
+    this.plan = planOf(settings, cluster.planned.target.environment);
     this.account = new Account(this.plan, moto);
     this.#settings = settings;
     this.#moto = moto;
   }
 
   /** No node runs yet. */
-  static async start(name: string, changes: Settings = {}, options: LabOptions = {}): Promise<Site> {
-    const [snapshots, bundle, secrets] = await Promise.all([newIdentity(), newIdentity(), newBundle(new Date())]);
+  static async start(name: string, changes: Settings = {}, options: SiteOptions = {}): Promise<Site> {
+    const [snapshots, bundle, secrets] = await Promise.all([
+      newIdentity(),
+      newIdentity(),
+      options.secrets ?? newBundle(new Date()),
+    ]);
     const settings = {
       backups: { recipients: [snapshots.recipient], secretsRecipients: [bundle.recipient] },
       ...changes,
     };
-    const plan = planOf(settings);
+    const plan = planOf(settings, options.environment);
     const cluster = await LabCluster.start(name, plan, secrets, options);
     const socket = join(cluster.lab.folder, "aws");
     const moto = await startMoto(
@@ -118,7 +125,7 @@ export class Site {
   async configure(changes: Settings): Promise<void> {
     const settings = { ...this.#settings, ...changes };
     writeFileSync(this.file("stack.yaml"), stackFileOf(settings));
-    this.plan = planOf(settings);
+    this.plan = planOf(settings, this.plan.environment);
     const { secrets, reconcile, backups, talosAccess } = this.plan;
     const configs = Object.values(plannedCluster(this.plan, this.secrets).configs);
     const controlPlanes = await Promise.all(
@@ -157,14 +164,14 @@ export class Site {
   }
 
   /** Starts a new instance for a planned node: in its place, or beside it. */
-  async launch(planned: string, beside?: Pick<LabNode, "name" | "address">): Promise<string> {
+  async launch(planned: string, changes?: Partial<LabNode>): Promise<string> {
     const node = plannedCluster(this.plan, this.secrets).nodes.find(({ name }) => name === planned);
     if (node === undefined) throw new LabError(`the cluster has no node ${planned}`);
-    const { name, address } = beside ?? node;
+    const { name, address } = { ...node, ...changes };
     await this.terminate(name);
     const id = await this.account.runInstance(address.split("/")[0] ?? "", /^control-plane-(.+)/.exec(name)?.[1]);
     this.instances.set(name, id);
-    await this.cluster.lab.startNode({ ...node, name, address });
+    await this.cluster.lab.startNode({ ...node, ...changes });
     return id;
   }
 
@@ -207,7 +214,14 @@ export class Site {
     [name = "", ...words]: readonly string[],
     onText?: (text: string, kill: () => void) => void,
   ): Promise<CommandResult> {
-    const args = [join(ROOT, "cli", "start.mjs"), name, ENVIRONMENT, "--config", this.file("stack.yaml"), ...words];
+    const args = [
+      join(ROOT, "cli", "start.mjs"),
+      name,
+      this.plan.environment,
+      "--config",
+      this.file("stack.yaml"),
+      ...words,
+    ];
     const child = spawn(...this.cluster.lab.inside(process.execPath, args), {
       env: {
         HOME: this.cluster.lab.folder,
@@ -234,27 +248,12 @@ export class Site {
     return { code, stdout, said: said.replaceAll(/\s+/g, " ") };
   }
 
-  /** Runs a runbook's commands inside the network, in the folder that has the age identities. */
-  shell(commands: string, onLine?: (line: string) => void): Promise<ShellResult> {
-    const { lab } = this.cluster;
-    const script = [
-      `cd ${quote(lab.folder)}`,
-      `npx() { ${quote(process.execPath, join(ROOT, "cli", "start.mjs"))} "\${@:2}" --config stack.yaml; }`,
-      commands.replaceAll(/npm run (?:--silent )?(\S+) --/g, "npx palisade $1"),
-    ];
-    const variables = {
-      HOME: lab.folder,
-      PATH: `${dirname(builtProgram("kubectl"))}:${process.env["PATH"]}`,
-      KUBECONFIG: this.file("kubeconfig"),
-      ...awsVariables(`http://127.0.0.1:${AWS_PORT}`),
-    };
-    return runInTerminal(lab, script.join("\n"), variables, onLine);
-  }
-
   async #answer(call: AwsCall): Promise<Reply | undefined> {
     const { action, url, body } = call;
     await applyPowerCall(this.cluster.lab, this.instances, call);
     const [service, name] = action.split(":");
+    // moto would apply the state bucket's policy, which denies plain HTTP.
+    if (action === "s3:PUT" && /\?policy=?$/.test(url)) return { text: "" };
     if (service === "lambda") return await this.#lambda(url, body);
     if (service !== "ec2" && service !== "autoscaling") return undefined;
     const form = new URLSearchParams(String(body));
@@ -315,6 +314,6 @@ function stackFileOf(settings: Settings): string {
   return String(file);
 }
 
-function planOf(settings: Settings): Plan {
-  return checkedEnvironment(parseStackFile("stack.yaml", ENVIRONMENT, stackFileOf(settings))).plan;
+function planOf(settings: Settings, environment = "drill"): Plan {
+  return checkedEnvironment(parseStackFile("stack.yaml", environment, stackFileOf(settings))).plan;
 }

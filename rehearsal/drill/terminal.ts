@@ -28,6 +28,7 @@ export async function runInTerminal(
   const child = spawn("script", ["-qec", quote(...lab.inside("bash", [file]).flat()), "/dev/null"], { env });
   let output = "";
   child.stdout.on("data", (text) => {
+    if (process.env["PALISADE_DRILL_VERBOSE"] === "1") process.stderr.write(text);
     output += String(text).replaceAll("\r", "");
     const [, answer] = /Type (\S+) to [^\n]*: $/.exec(output) ?? [];
     if (answer !== undefined) child.stdin.write(`${answer}\n`);

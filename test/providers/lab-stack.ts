@@ -1,38 +1,28 @@
 /** A stack with the real TLS, random and Kubernetes providers, whose instances are Talos nodes in the lab. AWS is a mock. */
-import { execFileSync } from "node:child_process";
 import { once } from "node:events";
-import { cpSync, existsSync, globSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, symlinkSync, writeFileSync } from "node:fs";
 import { connect, createServer } from "node:net";
-import { basename, dirname, join } from "node:path";
-import { ROOT } from "../../cli/root";
+import { join } from "node:path";
 import type { StackFile } from "../../config/stack-file";
-import { releasesOf } from "../../model/add-ons/plan";
-import { chartFile } from "../../model/add-ons/release";
 import { pathName } from "../../model/names";
-import type { Plan } from "../../model/plan";
 import { BUNDLE_SECRET } from "../../model/secrets";
 import { tellEnd } from "../../operations/access/relay";
 import { readBundle } from "../../pki/bundle-yaml";
 import { AwsApi } from "../../rehearsal/aws-api/aws-api";
 import { NodeCloud } from "../../rehearsal/cloud/node-cloud";
 import { REAL_NODES } from "../../rehearsal/cloud/node-model";
+import { writeCharts, writeCommands } from "../../rehearsal/engine/lab-project";
 import { build } from "../../rehearsal/lab";
 import { kubeconfig } from "../../rehearsal/lab/credentials";
 import { Lab } from "../../rehearsal/lab/lab";
 import { plannedNetwork } from "../../rehearsal/lab/planned-cluster";
-import { builtProgram, moduleSources } from "../../rehearsal/lab/programs";
+import { builtProgram } from "../../rehearsal/lab/programs";
 import { prepareCharts, startAwsMock } from "../../rehearsal/lab/real-add-ons";
 import { realNodes } from "../../rehearsal/life/nodes/nodes-rehearsal";
 import { onEngine, removeStacks, succeeded } from "../engine/engine-run";
 
 /** Commands expect the load balancer on port 6443, so it gets a loopback address of its own. */
 const BALANCER = "127.64.43.1";
-
-/** For charts that the lab cannot run, but whose CRDs Palisade's objects need. */
-const CRDS: Record<string, [module: string, files: string]> = {
-  "cert-manager": ["github.com/cert-manager/cert-manager", "deploy/crds/*.io_*.yaml"],
-  "snapshot-controller": ["github.com/kubernetes-csi/external-snapshotter/client/v8", "config/crd/snapshot*.yaml"],
-};
 
 export async function startLabStack(stackFile: StackFile) {
   for (const programs of ["lab", "add-ons"]) build(programs);
@@ -96,28 +86,6 @@ function writeProgram(folder: string) {
   const project = join(folder, "project");
   cpSync(join(__dirname, "shop-program.ts"), join(project, "test/providers/shop-program.ts"));
   writeFileSync(join(project, "index.ts"), 'export = require("./test/providers/shop-program").deployShop;\n');
-  const loads = ["loader/typescript.cjs", "cli/main.ts"].map(
-    (file) => `createRequire(import.meta.url)(${JSON.stringify(join(ROOT, file))});\n`,
-  );
-  writeFileSync(join(project, "cli/start.mjs"), `import { createRequire } from "node:module";\n${loads.join("")}`);
+  writeCommands(project);
   symlinkSync(process.execPath, join(folder, "bin/node"));
-}
-
-/** A chart that is not among `real` is empty except for its CRDs. */
-function writeCharts(project: string, plan: Plan, real: Readonly<Record<string, string>>) {
-  for (const { chart } of releasesOf(plan.addOns)) {
-    const { name, version } = chart;
-    const folder = real[name] ?? join(project, "empty-charts", name);
-    if (real[name] === undefined) {
-      mkdirSync(folder, { recursive: true });
-      writeFileSync(join(folder, "Chart.yaml"), JSON.stringify({ apiVersion: "v2", name, version }));
-      const source = CRDS[name];
-      const files = source === undefined ? [] : globSync(join(moduleSources("kinds", source[0]), source[1]));
-      for (const file of files) cpSync(file, join(folder, "crds", basename(file)));
-    }
-    const target = join(project, chartFile(chart));
-    if (chart.isManifest) cpSync(folder, target, { recursive: true });
-    else
-      execFileSync("tar", ["--create", "--gzip", "--file", target, "--directory", dirname(folder), basename(folder)]);
-  }
 }

@@ -10,7 +10,8 @@ const PAUSE = 200;
 const NOTICED = 2_000;
 
 export class Writer {
-  private readonly api: ApiClient;
+  /** Set it when the cluster has moved. */
+  api: ApiClient;
   private readonly acknowledged = new Map<string, string>();
   private readonly ended: Promise<void>;
   private isOver = false;

@@ -1,0 +1,19 @@
+# Like Cilium, it runs on every node, so Helm waits for the nodes of a lost zone too.
+apiVersion: apps/v1
+kind: DaemonSet
+metadata:
+  name: agent
+spec:
+  selector:
+    matchLabels: {app: agent}
+  template:
+    metadata:
+      labels: {app: agent, version: "{{ .Values.version }}"}
+    spec:
+      terminationGracePeriodSeconds: 1
+      tolerations:
+        - operator: Exists
+      containers:
+        - name: agent
+          image: lab.invalid/busybox:1
+          args: [sleep, "86400"]

@@ -1,0 +1,64 @@
+/** The mock AWS provider of a drill. It sends what affects nodes and functions to the drill's process (fleet.ts). */
+import { once } from "node:events";
+import { type IncomingMessage, request } from "node:http";
+import { text } from "node:stream/consumers";
+import type { PropertyMap } from "../../sandbox/deployment";
+import { AwsModel } from "../cloud/aws-model";
+import type { Cloud } from "../cloud/cloud";
+import type { ProviderModel, ResourceAsked } from "../cloud/provider-model";
+
+/** The environment variable with the path of that process's socket. */
+export const DRILL_SOCKET = "PALISADE_DRILL_SOCKET";
+
+export interface ResourceChange extends ResourceAsked {
+  readonly operation: "create" | "update" | "delete";
+  readonly before?: PropertyMap;
+}
+
+export type ProviderRequest =
+  | ResourceChange
+  | { readonly operation: "invoke"; readonly name: string; readonly payload: string };
+
+export function createDrillModel(version: string, cloud: Cloud, socketPath: string): ProviderModel {
+  async function send(body: ProviderRequest): Promise<string> {
+    const sent = request({ socketPath, method: "POST", agent: false }).end(JSON.stringify(body));
+    const [response] = (await once(sent, "response")) as [IncomingMessage];
+    if (response.statusCode !== 200) throw new Error(await text(response));
+    return await text(response);
+  }
+  const aws: ProviderModel = new AwsModel(version, cloud, {
+    run(variables, payload) {
+      const found = cloud.resources.find(
+        ({ inputs }) => (inputs["environment"] as PropertyMap | undefined)?.["variables"] === variables,
+      );
+      return send({ operation: "invoke", name: found?.id ?? "", payload });
+    },
+  });
+  return {
+    version,
+    configure: aws.configure.bind(aws),
+    difference: aws.difference.bind(aws),
+    previewCreate: aws.previewCreate.bind(aws),
+    previewUpdate: aws.previewUpdate.bind(aws),
+    read: aws.read.bind(aws),
+    invoke: aws.invoke.bind(aws),
+    async create(asked) {
+      const id = await send({ ...asked, operation: "create" });
+      const created = await aws.create(asked);
+      const stored = cloud.resources.find((one) => one.urn === asked.urn && one.id === created.id);
+      if (id === "" || stored === undefined) return created;
+      // The program compares instance IDs with those that the function gets from moto.
+      cloud.remove(stored);
+      cloud.put({ ...stored, id });
+      return { ...created, id };
+    },
+    async update(before, inputs) {
+      await send({ ...before, operation: "update", before: before.inputs, inputs });
+      return await aws.update(before, inputs);
+    },
+    async delete(known) {
+      await aws.delete(known);
+      await send({ ...known, operation: "delete" });
+    },
+  };
+}
