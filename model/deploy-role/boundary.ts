@@ -4,7 +4,9 @@ import type { StackConfig } from "../../config/schema";
 import type { Statement } from "../iam-document";
 import { arn, bucketArn, bucketName, pathName, physicalName, roleArn } from "../names";
 import { planRoles, type RolePlan } from "../roles";
+import { compactStatements } from "./compaction";
 import { own } from "./grant";
+import { POLICY_LIMITS } from "./policies";
 
 /**
  * What the plan's roles are allowed, in one document. A single policy bounds them all, so that the deploy
@@ -13,6 +15,12 @@ import { own } from "./grant";
  * the deploy role's own policies.
  */
 export function boundaryPolicy(config: StackConfig): BoundaryPolicy {
+  const exact = buildExactBoundary(config);
+  if (JSON.stringify(exact.document).length <= POLICY_LIMITS.characters) return exact;
+  return { ...exact, document: { ...exact.document, Statement: compactStatements(exact.document.Statement) } };
+}
+
+export function buildExactBoundary(config: StackConfig): BoundaryPolicy {
   const isForPods = ({ key }: RolePlan) => key.startsWith("pod-");
   const roles = planRoles(config);
   const statements = [

@@ -3,7 +3,8 @@
 import fc from "fast-check";
 import { checkConfig } from "../../../config/check";
 import type { StackConfig } from "../../../config/schema";
-import { boundaryPolicy } from "../../../model/deploy-role/boundary";
+import { boundaryPolicy, buildExactBoundary } from "../../../model/deploy-role/boundary";
+import { compactStatements } from "../../../model/deploy-role/compaction";
 import { deployPolicies, POLICY_LIMITS } from "../../../model/deploy-role/policies";
 import { TYPE_ACTIONS } from "../../../model/deploy-role/type-actions";
 import type { Statement } from "../../../model/iam-document";
@@ -124,7 +125,7 @@ function allowedBy(statements: readonly Omit<Statement, "Sid">[]): readonly stri
 }
 
 function expectBoundary(config: StackConfig): void {
-  const { name, document } = boundaryPolicy(config);
+  const { name, document } = buildExactBoundary(config);
   const statementsOf = (isForPods: boolean) =>
     planRoles(config)
       .filter(({ key }) => key.startsWith("pod-") === isForPods)
@@ -150,12 +151,29 @@ function expectBoundary(config: StackConfig): void {
   });
   expect(forPods?.Action).toEqual([...new Set(statementsOf(true).flatMap(({ Action }) => Action))].sort());
   expect(document.Statement.filter(({ Effect }) => Effect !== "Allow")).toEqual([]);
-  expect([name, JSON.stringify(document).length <= POLICY_LIMITS.characters]).toEqual([name, true]);
+  expect([name, JSON.stringify(boundaryPolicy(config).document).length <= POLICY_LIMITS.characters]).toEqual([
+    name,
+    true,
+  ]);
 }
 
 describe("the boundary's document", () => {
   it.each([staging, prod, disposable])("allows what the roles are allowed and nothing else: $environment", (config) => {
     expectBoundary(config);
+  });
+
+  it("gives the same decisions when it is compacted", () => {
+    const exact = buildExactBoundary(prod).document.Statement;
+    const resources = new Set(exact.flatMap(({ Resource }) => Resource));
+    const requests = [...new Set(exact.flatMap(({ Action }) => Action))].flatMap((action) =>
+      [...resources]
+        .filter((resource) => action.startsWith("ssm") || action.startsWith(resource.split(":")[2] ?? ""))
+        .map((resource) => ({ action, resource: resource.replaceAll("*", "x") })),
+    );
+    const listAllowed = (statements: typeof exact): readonly Request[] =>
+      requests.filter((request) => decide({ Statement: statements as readonly Statement[] }, request) === "allowed");
+    expect(listAllowed(exact).length).toBeGreaterThan(50);
+    expect(listAllowed(compactStatements(exact))).toEqual(listAllowed(exact));
   });
 
   it("fits IAM for generated configurations", () => {

@@ -1,0 +1,66 @@
+/** Shortens the Allow statements of a boundary that IAM would reject for its size. */
+import type { Statement } from "../iam-document";
+
+type Unnamed = Omit<Statement, "Sid">;
+
+/** The only step that allows more: related actions, on the same resources and under the same conditions. */
+const ACTION_FAMILIES = [
+  "ec2:DescribeVolume*",
+  "kms:GenerateDataKey*",
+  "kms:ReEncrypt*",
+  "s3:GetObject*",
+  "s3:ListBucket*",
+  "ssmmessages:*",
+] as const;
+
+export function compactStatements(statements: readonly Unnamed[]): readonly Unnamed[] {
+  const remaining = [...statements];
+  for (const [index, one] of statements.entries()) {
+    const others = remaining.filter((other) => other !== one && other.Condition === undefined);
+    const isImplied = (action: string): boolean =>
+      others.some(({ Action, Resource }) => covers(Action, action) && covers(Resource, one.Resource));
+    remaining[index] = { ...one, Action: [one.Action].flat().filter((action) => !isImplied(action)) };
+  }
+  const groups: Unnamed[][] = [];
+  for (const one of remaining.filter(({ Action }) => Action.length > 0)) {
+    const group = groups.find((members) => members.every((other) => areIndependent(one, other)));
+    if (group === undefined) groups.push([one]);
+    else group.push(one);
+  }
+  return groups.map((group) => ({
+    ...group[0],
+    Effect: "Allow",
+    Action: unwrap(abbreviate(group.flatMap(({ Action }) => Action))),
+    Resource: unwrap(group.flatMap(({ Resource }) => Resource)),
+  }));
+}
+
+/** The actions of one never apply to the resources of the other, so they can share a statement. */
+function areIndependent(one: Unnamed, other: Unnamed): boolean {
+  const [first, second] = [findService(one), findService(other)];
+  return first !== undefined && second !== undefined && first !== second;
+}
+
+function findService({ Action, Resource, Condition }: Unnamed): string | undefined {
+  const [service, ...more] = new Set([
+    ...[Action].flat().map((action) => action.split(":")[0]),
+    ...[Resource].flat().map((resource) => resource.split(":")[2]),
+  ]);
+  // Actions of SSM also apply to EC2 instances.
+  return Condition === undefined && more.length === 0 && service !== "ssm" ? service : undefined;
+}
+
+function abbreviate(actions: readonly string[]): readonly string[] {
+  const families = ACTION_FAMILIES.filter((family) => actions.filter((action) => covers(family, action)).length > 1);
+  return [...new Set(actions.map((action) => families.find((family) => covers(family, action)) ?? action))];
+}
+
+function covers(patterns: string | readonly string[], texts: string | readonly string[]): boolean {
+  const isMatch = (pattern: string, text: string): boolean =>
+    pattern.endsWith("*") ? text.startsWith(pattern.slice(0, -1)) : pattern === text;
+  return [texts].flat().every((text) => [patterns].flat().some((pattern) => isMatch(pattern, text)));
+}
+
+function unwrap(items: readonly string[]): string | readonly string[] {
+  return items.length === 1 ? items.join() : items;
+}
