@@ -6,6 +6,7 @@ import { accessCommands } from "./access/commands";
 import { backupCommands } from "./backups/commands";
 import { addBootstrapCommand } from "./bootstrap/commands";
 import { addDoctorCommand } from "./doctor/commands";
+import { addRaiseQuotaCommand } from "./etcd/commands";
 import { gateCommand } from "./gate/commands";
 import { incidentCommands } from "./incidents/commands";
 import { CONFIG, type ConfigOption, ENVIRONMENT, nonEmpty, OPTIONAL_ENVIRONMENT, selectionOf } from "./options";
@@ -65,6 +66,7 @@ Exit codes:
   reconcileCommand(program);
   backupCommands(program);
   incidentCommands(program);
+  addRaiseQuotaCommand(program);
   talosconfigCommand(program);
   verifyCommand(program);
   policyCommand(program);

@@ -116,6 +116,12 @@ export const controlPlaneSchema = z.strictObject({
   volume: key(volumeSchema.default({ sizeGiB: 100, iops: 4000, throughputMiBps: 250 }), {
     meaning: "System volume (gp3, encrypted). etcd stores its data there, and waits for every write.",
   }),
+  autoHeal: key(z.boolean().optional(), {
+    meaning:
+      "Start, reboot or reimage a failed control plane node while etcd has a quorum, and defragment etcd. See docs/monitoring.md.",
+    absent: "on",
+    example: false,
+  }),
   etcdQuotaGiB: key(etcdQuotaSchema.optional(), {
     meaning:
       "Database size in GiB at which etcd rejects writes. An alarm fires at 70%. A change replaces the control plane nodes. Never lower it below the database's size.",

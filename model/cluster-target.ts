@@ -40,6 +40,8 @@ export interface ClusterTarget {
   readonly markerBucket: string;
   /** Prefix of the record's key, with its slash: "cluster/". */
   readonly markerPrefix: string;
+  /** Whether the function repairs nodes and etcd by itself. */
+  readonly autoHeal?: boolean;
   /** Names of the target groups of the API's load balancers. */
   readonly targetGroups?: readonly string[];
   /** Name of the function that backs up etcd, if the environment has backups. */
@@ -151,6 +153,7 @@ const clusterTarget = z.strictObject({
   backupFunction: words.exactOptional(),
   markerBucket: words,
   markerPrefix: z.string().regex(/^(?:[\w.-]+\/)+$/, "must end with a slash"),
+  autoHeal: z.boolean().exactOptional(),
 }) satisfies z.ZodType<ClusterTarget>;
 
 const status = z.strictObject({

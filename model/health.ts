@@ -1,6 +1,7 @@
 /** The metrics that the reconcile function publishes every minute, and the alarm on each. */
 
 export const HEALTH_NAMESPACE = "Palisade";
+export const ETCD_ALARM_PERCENT = 70;
 export const ETCD_QUOTA_ARGUMENT = "quota-backend-bytes";
 
 export type HealthMetric =
@@ -43,7 +44,7 @@ export const HEALTH_ALARMS: readonly HealthAlarm[] = [
   {
     key: "alert-etcd-quota",
     metric: "EtcdQuotaPercent",
-    threshold: 70,
+    threshold: ETCD_ALARM_PERCENT,
     text: "etcd has reached 70% of its quota, or rejects writes",
     runbook: FULL_ETCD_RUNBOOK,
   },

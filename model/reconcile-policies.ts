@@ -2,11 +2,12 @@
 import type { StackConfig } from "../config/schema";
 import { planApiLoadBalancers } from "./api-load-balancer";
 import { CLUSTER_MARKERS, type FunctionKey, functionArn, logGroupArn } from "./arns";
+import { listHealingStatements } from "./healing-policy";
 import type { PolicyDocument, Statement } from "./iam-document";
 import { arn, bucketArn, bucketName, physicalName } from "./names";
 import { allow, keyOfBuckets, policy } from "./role-policies";
 
-/** Finds this environment's control planes and reads their consoles. AWS can't limit the first to a resource. */
+/** Finds this environment's control planes, reads their consoles and repairs them. AWS can't limit the first to a resource. */
 export function controlPlaneReading(config: StackConfig): PolicyDocument {
   return policy(
     // Volumes: those that would stay behind after a destroy.
@@ -17,6 +18,7 @@ export function controlPlaneReading(config: StackConfig): PolicyDocument {
         "aws:ResourceTag/palisade:role": "control-plane",
       },
     }),
+    ...listHealingStatements(config),
   );
 }
 

@@ -59,6 +59,7 @@ export function planReconcile(
       controlPlanes: nodes.map(({ identity, name, address }) => ({ identity, name, address })),
       markerBucket: bucketName(config, "backups"),
       markerPrefix: CLUSTER_MARKERS,
+      autoHeal: config.controlPlane.autoHeal ?? true,
       targetGroups: planApiLoadBalancers(config).map(({ targetGroupName }) => targetGroupName),
       ...(config.backups === undefined ? {} : { backupFunction: functionName(config, "etcd-backup") }),
     },
@@ -83,7 +84,7 @@ export function planReconcile(
       trigger(config, "reconcile-schedule", "Control planes are looked after, whatever event was missed", {
         scheduleExpression: "rate(5 minutes)",
       }),
-      trigger(config, "reconcile-health", "Publishes the metrics of the health alarms", {
+      trigger(config, "reconcile-health", "Publishes the metrics of the health alarms, and starts repairs", {
         scheduleExpression: "rate(1 minute)",
       }),
     ],

@@ -37,7 +37,13 @@ export function incidentGrants(config: StackConfig): readonly Grant[] {
     grant("Records", "s3", "PutObject", `${bucketArn(config, incidentsBucket(config))}/${INCIDENTS}*`),
     grant("Find", "ec2", "DescribeReplaceRootVolumeTasks DescribeSnapshots", "*", calledIn([region])),
     grant("Detach", "autoscaling", "DetachInstances", groups, own(config)),
-    grant("OfOwnNodes", "ec2", "CreateReplaceRootVolumeTask CreateSnapshots", of("instance"), own(config)),
+    grant(
+      "OfOwnNodes",
+      "ec2",
+      "CreateReplaceRootVolumeTask CreateSnapshots RebootInstances",
+      of("instance"),
+      own(config),
+    ),
     // Both calls are checked against their instance too. Volumes of workers don't have the environment's tag.
     grant("TheirVolumes", "ec2", "CreateSnapshots", of("volume")),
     grant("NewDisks", "ec2", "CreateReplaceRootVolumeTask", [

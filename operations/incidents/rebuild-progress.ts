@@ -30,6 +30,11 @@ export async function readProgress(machines: Machines): Promise<Progress | undef
   return isRecent && stage !== undefined && backup !== undefined ? { at, stage, backup } : undefined;
 }
 
+export function isRebuilding(instance: Instance): boolean {
+  const [time = ""] = tagOf(instance, TAG)?.split(" ") ?? [];
+  return Date.now() - Date.parse(time) < VALID_MILLISECONDS;
+}
+
 export async function recordProgress(machines: Machines, stage: Progress["stage"], backup: string): Promise<void> {
   const Value = `${new Date().toISOString()} ${stage} ${backup}`;
   await machines.ec2.createTags({ Resources: await listIds(machines), Tags: [{ Key: TAG, Value }] });

@@ -14,6 +14,7 @@ import { admitLateArrivals, awaitArrival } from "../reconcile/arrival";
 import { AwsCloud } from "../reconcile/aws-cloud";
 import { unseen } from "../reconcile/cluster-status";
 import { advanceDrains, letGo } from "../reconcile/departure";
+import { createEc2Repairs, heal } from "../reconcile/healing";
 import { checkHealth, formatMetrics, type Health } from "../reconcile/health";
 import { refuseWithVolumes } from "../reconcile/left-volumes";
 import { look, reconcile } from "../reconcile/reconcile";
@@ -47,6 +48,7 @@ export async function handler(payload: unknown): Promise<ClusterStatus | Health 
       const time = new Date();
       const health = await checkHealth(target, dependencies);
       toStandardOutput(formatMetrics(target.environment, health, time));
+      if (request.isScheduled) await heal(target, dependencies, createEc2Repairs(target));
       return health;
     }
     if (request.request === "drains") {

@@ -12,6 +12,7 @@ import type { ClusterTarget } from "../../model/cluster-target";
 import { arrivalHookOf, CONFIGURATION_TAG, ISOLATED_TAG } from "../../model/cluster-target";
 import { defined } from "../../model/defined";
 import { asked, LIMITS, nameOf, tagOf } from "../aws-call";
+import { isRebuilding } from "../incidents/rebuild-progress";
 import { type Step, StepError } from "../step-error";
 import { AwsApiTargets } from "./api-targets";
 import type { ClaimedVolume, Cloud, Instance, Worker } from "./cloud";
@@ -60,6 +61,7 @@ export class AwsCloud implements Cloud {
         isRunning: instance.State?.Name === "running",
         launched: instance.LaunchTime ?? new Date(0),
         isIsolated: tagOf(instance, ISOLATED_TAG) !== undefined,
+        isRebuilding: isRebuilding(instance),
         ...defined({ configuration: tagOf(instance, CONFIGURATION_TAG), address: instance.PrivateIpAddress }),
       };
     });

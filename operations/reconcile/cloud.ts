@@ -9,6 +9,8 @@ export interface Instance {
   readonly launched: Date;
   readonly configuration?: string;
   readonly isIsolated?: boolean;
+  /** A rebuild has begun, and can still be resumed. */
+  readonly isRebuilding?: boolean;
 }
 
 /** An instance of a worker group. */

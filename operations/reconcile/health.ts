@@ -1,20 +1,21 @@
 /** The health check behind the alarms of model/health.ts. Changes nothing. */
 import type { ClusterStatus, ClusterTarget } from "../../model/cluster-target";
 import { defined } from "../../model/defined";
-import { ETCD_QUOTA_ARGUMENT, HEALTH_NAMESPACE, type HealthMetric } from "../../model/health";
+import { HEALTH_NAMESPACE, type HealthMetric } from "../../model/health";
 import { type NodeSurvey, surveyNodes } from "../kubernetes/agents";
 import type { LogEntry } from "../log";
 import { messageOf } from "../step-error";
 import { isFull } from "../talos/machine-service";
 import { clusterStatusOf } from "./cluster-status";
-import { isVoting, type NodeObservation } from "./observation";
+import { readQuota } from "./etcd-quota";
+import { isHealthy } from "./healing-decision";
+import type { NodeObservation } from "./observation";
 import { observe } from "./observe";
 import { type Dependencies, Session } from "./session";
 import { stuck } from "./stuck";
 
 /** Time for a new instance to boot and join etcd. */
 const JOINING_MILLISECONDS = 10 * 60_000;
-const DEFAULT_QUOTA_BYTES = 2 * 2 ** 30;
 
 /** Whatever could not be read is absent. */
 export interface Health {
@@ -33,7 +34,7 @@ export async function checkHealth(target: ClusterTarget, dependencies: Dependenc
   const seen = session && (await attempt("control plane", observe(session)));
   if (session === undefined || seen === undefined) return { metrics: { FailedChecks: errors.length }, errors };
 
-  const { members = [], now } = seen;
+  const { now } = seen;
   const server = seen.nodes.find(({ apiRelease }) => apiRelease !== undefined);
   const [nodes, ...usage] = await Promise.all([
     server &&
@@ -48,7 +49,7 @@ export async function checkHealth(target: ClusterTarget, dependencies: Dependenc
     ({ instance }) => instance === undefined || now.getTime() - instance.launched.getTime() > JOINING_MILLISECONDS,
   );
   const metrics = defined({
-    MissingVoters: due.filter((node) => !isVoting(node, members)).length,
+    MissingVoters: due.filter((node) => !isHealthy(node, seen)).length,
     ApiDown: Number(server === undefined && due.length > 0),
     EtcdQuotaPercent: percents.length === 0 ? undefined : Math.max(...percents),
     NodesWithoutAgent: nodes?.isNewCluster ? 0 : nodes?.missingAgents.length,
@@ -57,18 +58,10 @@ export async function checkHealth(target: ClusterTarget, dependencies: Dependenc
   return { status: clusterStatusOf(seen, stuck(seen)), ...defined({ nodes }), metrics, errors };
 }
 
-interface EtcdSpec {
-  readonly extraArgs?: Readonly<Record<string, { readonly values: readonly string[] }>>;
-}
-
-/** Asks the node for its quota, because one that `pulumi up` has kept doesn't have the planned one. */
 async function readQuotaPercent(session: Session, { target, etcd }: NodeObservation): Promise<number | undefined> {
   if (etcd === undefined) return undefined;
   if (isFull(etcd)) return 100;
-  const { extraArgs } = (await session.withTalos(target.address, (talos) =>
-    talos.resource("etcd", "EtcdSpecs.etcd.talos.dev", "etcd"),
-  )) as EtcdSpec;
-  const quota = Number(extraArgs?.[ETCD_QUOTA_ARGUMENT]?.values.at(-1)) || DEFAULT_QUOTA_BYTES;
+  const quota = await readQuota(session, target.address);
   return Math.floor((100 * Number(etcd.dbSize)) / quota);
 }
 

@@ -4,6 +4,7 @@ import type { ClusterTarget } from "../../model/cluster-target";
 import { type Step, StepError } from "../step-error";
 import { reasonOf } from "../talos/client";
 import type { TargetGroup } from "./cloud";
+import { pauseHealing } from "./healing-journal";
 import { observe } from "./observe";
 import { decideRemoval, type RemovalDecision } from "./removal-decision";
 import { type Dependencies, Session } from "./session";
@@ -29,6 +30,7 @@ export async function releaseInstance(
   for (const { id, address } of instances) {
     if (address === undefined)
       throw new StepError("find-instances", identity, `EC2 reports no address for ${id}`, "run pulumi up again");
+    await pauseHealing({ target, ...dependencies }, `pulumi up removes ${id}`);
     await removeMember(await Session.open(target, dependencies), { address, identity });
   }
 }

@@ -5,7 +5,7 @@ import { StepError } from "../step-error";
 
 export type Request =
   | { readonly request: "look" }
-  | { readonly request: "health" }
+  | { readonly request: "health"; readonly isScheduled?: true }
   | { readonly request: "reconcile"; readonly seconds: number }
   /** From EC2 or a schedule; nobody reads the answer. */
   | { readonly request: "event"; readonly instance?: string }
@@ -64,7 +64,8 @@ export function parseRequest(payload: unknown, environment: string): Request {
     if (!parsed.success) throw refusal("is neither a request nor an EventBridge event");
     const { detail, source, resources } = parsed.data;
     // A scheduled event has the ARN of its rule.
-    if (source === "aws.events" && resources[0]?.endsWith("-reconcile-health")) return { request: "health" };
+    if (source === "aws.events" && resources[0]?.endsWith("-reconcile-health"))
+      return { request: "health", isScheduled: true };
     const instance = detail.EC2InstanceId ?? detail["instance-id"];
     if (instance !== undefined && detail.LifecycleTransition === "autoscaling:EC2_INSTANCE_LAUNCHING")
       return { request: "arrival", instance };

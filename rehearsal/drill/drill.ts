@@ -21,6 +21,8 @@ export interface Scenario {
   readonly settings?: Settings;
   /** If set, `pulumi up` builds the cluster, with these extra settings, and runbooks can run it again. */
   readonly pulumi?: Settings;
+  /** Runs before any node starts. */
+  prepare?(site: Site): Promise<void>;
   run(drill: Drill): Promise<void>;
 }
 
@@ -45,6 +47,7 @@ export async function runDrill(name: string, scenario: Scenario): Promise<number
   const stop = () => (drill?.site ?? site).stop();
   cleanUpOnSignal(stop);
   try {
+    await scenario.prepare?.(site);
     const project = await Project.create(site);
     await (scenario.pulumi === undefined ? site.form() : deploy(site, project, scenario.pulumi));
     await waitForNodes(site);

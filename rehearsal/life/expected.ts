@@ -97,6 +97,7 @@ export function controlPlanesAdded(before: Plan, after: Plan): readonly Expected
       ),
     ]),
     ...controlPlanesConfigured(before),
+    "update Function talos-access-monitor",
     "update Function reconcile",
     ...(after.backups === undefined ? [] : (["update Function backups-etcd"] as const)),
     ...(after.access.bastion === undefined ? [] : (["update Document bastion-tunnel"] as const)),

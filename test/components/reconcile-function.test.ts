@@ -43,6 +43,7 @@ describe("ReconcileFunction", () => {
     expect(Object.keys(variables)).toEqual(["PALISADE_CLUSTER"]);
     expect(parseClusterTarget(variables["PALISADE_CLUSTER"])).toEqual({
       version: 1,
+      autoHeal: true,
       environment: "prod",
       region: "eu-central-1",
       clusterName: "palisade-prod",

@@ -1,0 +1,84 @@
+/**
+ * Gives a full etcd room on its running nodes. Replacing them cannot: a new node needs a write to register. Nor can
+ * deleting objects: Kubernetes needs a write to compact their history.
+ */
+import type { ControlPlaneTarget } from "../../model/cluster-target";
+import { FULL_ETCD_RUNBOOK } from "../../model/health";
+import type { Deployed } from "../deployed";
+import { ExpectedError } from "../expected-error";
+import { readQuota, setQuota } from "../reconcile/etcd-quota";
+import { isHealthy } from "../reconcile/healing-decision";
+import { pauseHealing } from "../reconcile/healing-journal";
+import type { Observation } from "../reconcile/observation";
+import { observe } from "../reconcile/observe";
+import { Machines } from "./machines";
+import { type Procedure, waitFor } from "./procedure";
+
+const GIB = 2 ** 30;
+/** Above the largest planned quota, the restore test still handles this. */
+const HEADROOM_GIB = 0.5;
+
+export async function planQuotaRaise(deployed: Deployed): Promise<Procedure> {
+  const gib = (deployed.config.controlPlane.etcdQuotaGiB ?? 2) + HEADROOM_GIB;
+  checkQuotaRaise(await observe(await deployed.session()), gib * GIB);
+  const nodes = deployed.target.controlPlanes;
+  return {
+    situation: [
+      `etcd gets a quota of ${gib} GiB, which is ${HEADROOM_GIB} GiB more than the stack file's. No data is deleted.`,
+      "The Kubernetes API may not answer until the last step.",
+    ],
+    steps: [
+      ...nodes.map((node) => ({
+        text: `Reboot control plane node ${node.identity} with the new quota`,
+        run: () => raiseOnNode(deployed, node, gib * GIB),
+      })),
+      { text: "Disarm the NOSPACE alarm, and wait for the API", run: () => disarm(deployed, gib * GIB) },
+    ],
+    afterwards: [`A new node gets the stack file's quota, so delete data or raise that now: ${FULL_ETCD_RUNBOOK}`],
+  };
+}
+
+/** Throws ExpectedError unless it is safe to reboot a member and to disarm etcd's alarms. */
+export function checkQuotaRaise(seen: Observation, bytes: number): void {
+  const problems = seen.nodes.flatMap((node) => {
+    const name = `control plane node ${node.target.identity}`;
+    if (!isHealthy(node, seen))
+      return `${name} does not vote, so a reboot could lose the quorum; wait for it, or see docs/runbooks/lost-node.md`;
+    const other = node.etcd?.errors.find((error) => !error.includes("NOSPACE"));
+    if (other !== undefined) return `etcd on ${name} reports ${other.trim()}; see docs/runbooks/lost-node.md`;
+    if (Number(node.etcd?.dbSize) < bytes * 0.99) return [];
+    return `etcd on ${name} already fills ${bytes / GIB} GiB; raise controlPlane.etcdQuotaGiB, or see ${FULL_ETCD_RUNBOOK}`;
+  });
+  if (problems.length > 0) throw new ExpectedError(problems.join("\n"));
+}
+
+async function raiseOnNode(
+  deployed: Deployed,
+  { address, identity }: ControlPlaneTarget,
+  bytes: number,
+): Promise<void> {
+  const session = await deployed.session();
+  if ((await readQuota(session, address)) >= bytes) return;
+  await pauseHealing(session, "raise-quota");
+  const seen = await observe(session);
+  checkQuotaRaise(seen, bytes);
+  // Staged, so that the node reports the new quota only when etcd runs with it.
+  await session.withTalos(address, async (talos) =>
+    talos.stageConfiguration(setQuota(await talos.configuration(), bytes)),
+  );
+  const id = seen.nodes.find(({ target }) => target.identity === identity)?.instance?.id ?? "";
+  await new Machines(deployed.config).ec2.rebootInstances({ InstanceIds: [id] });
+  await waitFor(`${identity} to vote with the new quota; read the console of ${id}`, 12, async () => {
+    if ((await readQuota(session, address).catch(() => 0)) < bytes) return false;
+    const now = await observe(session);
+    return now.nodes.every((node) => isHealthy(node, now));
+  });
+}
+
+async function disarm(deployed: Deployed, bytes: number): Promise<void> {
+  const session = await deployed.session();
+  const seen = await observe(session);
+  checkQuotaRaise(seen, bytes);
+  await session.withTalos(seen.nodes[0]?.target.address ?? "", (talos) => talos.disarmEtcd());
+  await waitFor("an API server to be ready; run npx palisade status", 10, () => session.readyKubernetes());
+}

@@ -1,0 +1,63 @@
+/**
+ * The audit trail of automatic healing, and its lock: objects `healing/<UTC day>/<number>.json` beside the cluster's
+ * other records. They can only be created, so of two invocations that read the same history, one may add to it.
+ */
+import { z } from "zod";
+import { StepError } from "../step-error";
+import { HEALING_EVENTS, type HealingEvent, type HealingRecord } from "./healing-decision";
+import type { NodeObservation } from "./observation";
+import type { Dependencies, Session } from "./session";
+
+type Store = Pick<Session, "target"> & Pick<Dependencies, "cloud">;
+
+const schema = z.object({ at: z.coerce.date(), do: z.enum(HEALING_EVENTS), instance: z.string().optional() });
+
+export interface Journal {
+  /** Of yesterday and today, oldest first. */
+  readonly records: readonly HealingRecord[];
+  /** False if someone else has added a record since the journal was read. */
+  append(event: HealingEvent, node?: NodeObservation, reason?: string): Promise<boolean>;
+}
+
+export async function readJournal({ target, cloud }: Store): Promise<Journal> {
+  const now = Date.now();
+  const keyOf = (time: number, index: number): string =>
+    `${target.markerPrefix}healing/${new Date(time).toISOString().slice(0, 10)}/${index + 1}.json`;
+  const readDay = async (time: number): Promise<readonly HealingRecord[]> => {
+    const records: HealingRecord[] = [];
+    for (;;) {
+      const key = keyOf(time, records.length);
+      const text = await cloud.record(key);
+      if (text === undefined) return records;
+      records.push(parseRecord(key, text));
+    }
+  };
+  const [yesterday, today] = await Promise.all([readDay(now - 86_400_000), readDay(now)]);
+  return {
+    records: [...yesterday, ...today],
+    append: (event, node, reason) => {
+      const subject = { node: node?.target.identity, instance: node?.instance?.id };
+      const record = { version: 1, at: new Date(), do: event, ...subject, reason };
+      return cloud.createRecord(keyOf(now, today.length), JSON.stringify(record));
+    },
+  };
+}
+
+/** Adds a record that does not depend on the earlier ones. */
+export async function addRecord(store: Store, ...record: Parameters<Journal["append"]>): Promise<void> {
+  for (let attempt = 0; attempt < 3; attempt++) if (await (await readJournal(store)).append(...record)) return;
+  throw new StepError("heal", undefined, "others keep adding healing records", "try again");
+}
+
+/** No repair starts in the next 20 minutes. The pause ends by itself, because its caller may be killed. */
+export async function pauseHealing(store: Store, reason: string): Promise<void> {
+  if (store.target.autoHeal === true) await addRecord(store, "pause", undefined, reason);
+}
+
+function parseRecord(key: string, text: string): HealingRecord {
+  try {
+    return schema.parse(JSON.parse(text));
+  } catch {
+    throw new StepError("heal", undefined, `${key} is not a healing record`, "delete it from the backups bucket");
+  }
+}
