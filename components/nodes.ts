@@ -8,6 +8,7 @@ import { ControlPlane, type Turns } from "./control-plane";
 import { configurationDigests } from "./machine-configs";
 import type { Machines } from "./machines";
 import type { FunctionSetting } from "./management-function";
+import { MemberGuard } from "./member-guard";
 import type { Network } from "./network";
 import { ReconcileFunction } from "./reconcile-function";
 import type { Roles } from "./roles";
@@ -69,6 +70,10 @@ export function makeNodes(args: NodesArgs, opts: pulumi.ComponentResourceOptions
     },
     opts,
   );
+  if (reconcile !== undefined) {
+    const functionName = plan.reconcile.name;
+    new MemberGuard("member-guard", { controlPlane, reconcile: reconcile.function, functionName }, opts);
+  }
   const workersTurn =
     watch && reconcile
       ? [watch.turnOfWorkers(plan.machines.cluster.kubernetes, controlPlane.changed, reconcile.function)]
@@ -99,7 +104,8 @@ export function makeNodes(args: NodesArgs, opts: pulumi.ComponentResourceOptions
 function turnsOf(watch: ClusterWatch, reconcile: ReconcileFunction): Turns {
   return {
     held: watch.guard.held,
-    first: watch.recheck(reconcile.function),
+    // The function decides a removal by the new plan.
+    first: [...watch.recheck(reconcile.function), ...(watch.guard.clusterExists ? [reconcile.function] : [])],
     isAbsent: (identity) => watch.before(identity)?.state === "absent",
     running: (identity) => watch.before(identity)?.configuration,
     after: (identity, instance) => watch.turnAfter(identity, instance, reconcile.function),
