@@ -158,7 +158,7 @@ async function count(url: string, path: string): Promise<number> {
   return Number(((await response.json()) as { readonly count?: string }).count ?? 0);
 }
 
-async function freePort(): Promise<number> {
+export async function freePort(): Promise<number> {
   const server = createServer().listen(0, "127.0.0.1");
   await once(server, "listening");
   const { port } = server.address() as AddressInfo;

@@ -9,6 +9,7 @@ import { parse } from "yaml";
 import type { Bytes } from "../../pki/age-stream";
 import type { CertificateAndKey } from "../../pki/bundle";
 import type { HostAndPort } from "../reach";
+import { joinMessages } from "./batches";
 import {
   type EtcdMember,
   type EtcdMemberStatus,
@@ -26,8 +27,8 @@ const MODE_STAGED = 3;
 const QUERY_SECONDS = 5;
 const CHANGE_SECONDS = 15;
 const DEFRAGMENT_SECONDS = 300;
-/** Leaves a function the time to try another control plane. */
-const SNAPSHOT_SECONDS = 400;
+/** Leaves the function 100 s to finish. A node that stalls is given up earlier. */
+const SNAPSHOT_SECONDS = 800;
 /** A tunnel through the bastion carries about 1 MB a second. */
 const UPLOAD_SECONDS = 3 * 3600;
 
@@ -44,6 +45,8 @@ export class TalosClient {
         // This name isn't checked: the verification decides whether it's the right peer. An address here would make Node print a warning.
         "grpc.ssl_target_name_override": "talos",
         "grpc.enable_http_proxy": 0,
+        // The default lets a snapshot advance by only 64 KiB for each round trip.
+        "grpc-node.flow_control_window": 2 ** 20,
         "grpc.service_config_disable_resolution": 1,
         // A change that was sent may have been made, so it isn't sent again.
         "grpc.enable_retries": 0,
@@ -111,7 +114,7 @@ export class TalosClient {
     const deadline = Date.now() + seconds * 1000;
     const call = this.#client.makeServerStreamRequest(path, serialize, deserialize, request, { deadline });
     try {
-      for await (const { bytes } of call as AsyncIterable<MachineCalls["EtcdSnapshot"][1]>) yield bytes;
+      yield* joinMessages(call, () => call.cancel());
     } finally {
       // Cancelling reports an error, which nobody waits for any more.
       call.on("error", () => {}).cancel();

@@ -1,4 +1,4 @@
-/** Which backup a restore chooses. A mock S3 sets the times; test/providers/backups.providers.ts has moto. */
+/** Which backup a restore chooses. A mock S3 sets the times; test/lab/backups.lab.ts has moto. */
 import { createHash, randomBytes } from "node:crypto";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";

@@ -1,0 +1,34 @@
+import type { Bytes } from "../../pki/age-stream";
+
+const BATCH_BYTES = 256 * 1024;
+const STALL_SECONDS = 60;
+
+/**
+ * Joins Talos' messages of 1 KiB, because every later stage of a stream has a cost for each chunk. `cancel` must make
+ * the source fail. It is called if a batch takes a minute, which leaves a function the time to try another node.
+ */
+export async function* joinMessages(source: AsyncIterable<{ readonly bytes: Uint8Array }>, cancel: () => void): Bytes {
+  let isStalled = false;
+  const watch = (): NodeJS.Timeout =>
+    setTimeout(() => {
+      isStalled = true;
+      cancel();
+    }, STALL_SECONDS * 1000);
+  const batch: Uint8Array[] = [];
+  let [size, timer] = [0, watch()];
+  try {
+    for await (const { bytes } of source) {
+      batch.push(bytes);
+      size += bytes.length;
+      if (size < BATCH_BYTES) continue;
+      clearTimeout(timer);
+      yield Buffer.concat(batch.splice(0));
+      [size, timer] = [0, watch()];
+    }
+  } catch (error) {
+    throw isStalled ? new Error(`the download stalled for ${STALL_SECONDS} s`) : error;
+  } finally {
+    clearTimeout(timer);
+  }
+  if (size > 0) yield Buffer.concat(batch);
+}
