@@ -1,8 +1,8 @@
 /** `npm run machine-configs`: writes complete machine configurations for nodes on AWS from a stack file and a secrets bundle, without calling AWS. */
 import { visible } from "../config/visible-text";
-import { renderMachineConfig } from "../model/machine/documents";
+import { machineDocuments, renderMachineConfig } from "../model/machine/documents";
 import { allMachines } from "../model/machine/plan";
-import { encodeUserData, USER_DATA_LIMIT } from "../model/user-data";
+import { encodeUserData, renderCanonical, USER_DATA_LIMIT } from "../model/user-data";
 import { type EnvironmentSelection, loadEnvironment } from "./environment";
 import { ExitCode } from "./exit";
 import { writePrivateFolder } from "./private-folder";
@@ -33,7 +33,12 @@ export async function machineConfigs(options: MachineConfigsOptions): Promise<nu
     node.role === "control-plane" ? node.address : "-",
     String(Buffer.byteLength(text)),
     node.role === "worker"
-      ? String(Buffer.from(encodeUserData(text, `workers (${node.pool})`), "base64").length)
+      ? String(
+          Buffer.from(
+            encodeUserData(renderCanonical(machineDocuments(cluster, node, bundle)), `workers (${node.pool})`),
+            "base64",
+          ).length,
+        )
       : "never user data",
   ]);
   await waitingSignals();

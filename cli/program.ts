@@ -1,8 +1,10 @@
 /** Records the resources of the program that `pulumi up` runs, and reads its machine configurations. */
 import { gunzipSync } from "node:zlib";
+import { parseAllDocuments } from "yaml";
 import { SECRET_PLACEHOLDER } from "../config/secret-values";
 import type { StackFile } from "../config/stack-file";
 import { defined } from "../model/defined";
+import { renderDocuments } from "../model/user-data";
 import { renderBundle } from "../pki/bundle-yaml";
 import { newBundle } from "../pki/new-bundle";
 import type { Deployment, PropertyMap, PropertyValue } from "../sandbox/deployment";
@@ -61,10 +63,16 @@ export function recordedConfigs({ deployment }: Deployment): Readonly<Record<str
     if (identity !== undefined) configs[`control-plane-${identity}`] = textOf(inputs["secretString"]);
     const pool = type === LAUNCH_TEMPLATE ? (inputs["tags"] as PropertyMap)["palisade:pool"] : undefined;
     if (typeof pool === "string") {
-      configs[`worker-${pool}`] ??= gunzipSync(Buffer.from(textOf(inputs["userData"]), "base64")).toString("utf8");
+      configs[`worker-${pool}`] ??= formatUserData(textOf(inputs["userData"]));
     }
   }
   return Object.fromEntries(Object.entries(configs).map(([name, text]) => [name, NOTICE + text]));
+}
+
+/** User data is compact JSON. */
+function formatUserData(userData: string): string {
+  const documents = parseAllDocuments(gunzipSync(Buffer.from(userData, "base64")).toString("utf8"));
+  return renderDocuments(documents.map((document) => document.toJS() as object));
 }
 
 function textOf(value: PropertyValue | undefined): string {

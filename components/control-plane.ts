@@ -4,7 +4,7 @@ import { CONFIGURATION_TAG } from "../model/cluster-target";
 import { defined } from "../model/defined";
 import type { HostFirewallDocument } from "../model/host-firewall";
 import type { ControlPlaneNodePlan, ControlPlanePlan } from "../model/nodes";
-import { encodeUserData, renderDocuments } from "../model/user-data";
+import { encodeUserData, renderCanonical } from "../model/user-data";
 import { Component, planned, tagged } from "./component";
 import { INSTANCE_METADATA, resolveImage, type SubnetIds, subnetOf } from "./instance";
 
@@ -38,6 +38,8 @@ export interface ControlPlaneArgs {
 export interface Turns {
   /** Identities of the control planes that must not be replaced or stopped in this run. */
   readonly held: ReadonlySet<string>;
+  /** The only node is never replaced. It takes a new configuration, instance type and volume in place. */
+  readonly inPlace?: boolean;
   /** What the first control plane node waits for. */
   readonly first?: readonly Turn[];
   /** Whether a node is known to have no instance, not even a stopped one. */
@@ -73,7 +75,7 @@ export class ControlPlane extends Component {
     const { controlPlane } = args;
     const shared: Shared = {
       ami: resolveImage(controlPlane.image, controlPlane.architecture, { parent: this }),
-      userData: encodeUserData(renderDocuments(args.bootFirewall), "controlPlane"),
+      userData: encodeUserData(renderCanonical(args.bootFirewall), "controlPlane"),
     };
     const instances: Record<string, ec2.Instance> = {};
     const changed: Turn[] = [];
@@ -127,8 +129,6 @@ export class ControlPlane extends Component {
     before: readonly Turn[],
   ): ec2.Instance {
     const inputs = this.instanceInputs(node, networkInterface, args, shared);
-    const running = args.turns?.running?.(node.identity);
-    const disruptive = Object.keys(inputs).filter((name) => !CHANGED_IN_PLACE.includes(name));
     return new ec2.Instance(
       `${this.name}-${node.identity}`,
       inputs,
@@ -139,13 +139,7 @@ export class ControlPlane extends Component {
           ...before,
           planned(args.configs[node.identity], `machine configuration of control plane ${node.identity}`),
         ],
-        ...(isHeld(node, args) ? { ignoreChanges: [...disruptive, DIGEST] } : {}),
-        // A run without an answer from the function drops the trigger, but keeps the tag.
-        ...(running === undefined ? {} : { replaceOnChanges: [DIGEST] }),
-        // The engine replaces nothing when a trigger appears or disappears, so older stacks keep their instances.
-        ...defined({
-          replacementTrigger: isHeld(node, args) ? running : args.digests?.[node.identity],
-        }),
+        ...selectChanges(node, args, Object.keys(inputs)),
       }),
     );
   }
@@ -193,6 +187,27 @@ export class ControlPlane extends Component {
   private tags(node: ControlPlaneNodePlan, args: ControlPlaneArgs): Record<string, string> {
     return tagged(args.tags, node.name, { "palisade:role": "control-plane", "palisade:identity": node.identity });
   }
+}
+
+/** Which changes of its `inputs` an instance takes in this run, and which replace it. */
+function selectChanges(
+  node: ControlPlaneNodePlan,
+  args: ControlPlaneArgs,
+  inputs: readonly string[],
+): pulumi.CustomResourceOptions {
+  const disruptive = inputs.filter((name) => !CHANGED_IN_PLACE.includes(name));
+  if (args.turns?.inPlace === true) {
+    const replacing = disruptive.filter((name) => name !== "instanceType" && name !== "rootBlockDevice");
+    return { ignoreChanges: [...replacing, "rootBlockDevice.encrypted", "rootBlockDevice.kmsKeyId"] };
+  }
+  const running = args.turns?.running?.(node.identity);
+  return {
+    ...(isHeld(node, args) ? { ignoreChanges: [...disruptive, DIGEST] } : {}),
+    // A run without an answer from the function drops the trigger, but keeps the tag.
+    ...(running === undefined ? {} : { replaceOnChanges: [DIGEST] }),
+    // The engine replaces nothing when a trigger appears or disappears, so older stacks keep their instances.
+    ...defined({ replacementTrigger: isHeld(node, args) ? running : args.digests?.[node.identity] }),
+  };
 }
 
 function isHeld({ identity, isUnavailable }: ControlPlaneNodePlan, { turns }: ControlPlaneArgs): boolean {

@@ -4,7 +4,7 @@ import * as random from "@pulumi/random";
 import { machineDocuments, renderMachineConfig } from "../model/machine/documents";
 import { allMachines, configurationKey, type MachineNodePlan, type MachinePlan } from "../model/machine/plan";
 import { mapSecrets, NAMED_SECRETS } from "../model/machine/redaction";
-import { encodeUserData } from "../model/user-data";
+import { encodeUserData, renderCanonical } from "../model/user-data";
 import type { SecretsBundle } from "../pki/bundle";
 import { Component } from "./component";
 
@@ -55,7 +55,9 @@ export class MachineConfigs extends Component {
 
   private userData({ machines, bundle }: MachineConfigsArgs): Readonly<Record<string, pulumi.Output<string>>> {
     const userDataOf = oncePerConfiguration((node) =>
-      bundle.apply((secrets) => encodeUserData(renderMachineConfig(machines.cluster, node, secrets), node.name)),
+      bundle.apply((secrets) =>
+        encodeUserData(renderCanonical(machineDocuments(machines.cluster, node, secrets)), node.name),
+      ),
     );
     return Object.fromEntries(machines.workers.map((node) => [node.pool, userDataOf(node)]));
   }
@@ -96,7 +98,7 @@ export function configurationDigests({ cluster, controlPlanes }: MachinePlan): R
   return Object.fromEntries(
     controlPlanes.map((node) => {
       const documents = machineDocuments({ ...cluster, controlPlanes: [] }, node, NAMED_SECRETS);
-      return [node.identity, createHash("sha256").update(JSON.stringify(documents)).digest("hex").slice(0, 16)];
+      return [node.identity, createHash("sha256").update(renderCanonical(documents)).digest("hex").slice(0, 16)];
     }),
   );
 }

@@ -35,6 +35,23 @@ export function renderDocuments(documents: readonly object[]): string {
   return documents.map(textOf).join("---\n");
 }
 
+/**
+ * Renders documents for user data and digests, where other bytes replace nodes. JSON is YAML too, and with sorted keys
+ * its bytes depend only on the values: not on the order of keys, and not on a library.
+ */
+export function renderCanonical(documents: readonly object[]): string {
+  const sortKeys = (_: string, value: unknown): unknown =>
+    typeof value === "object" && value !== null && !Array.isArray(value)
+      ? Object.fromEntries(sortBy(Object.entries(value), ([key]) => key))
+      : value;
+  return documents.map((document) => `${JSON.stringify(document, sortKeys)}\n`).join("---\n");
+}
+
+/** By code units, which are the same in every locale. */
+export function sortBy<T>(items: readonly T[], getKey: (item: T) => string): T[] {
+  return items.toSorted((a, b) => Number(getKey(a) > getKey(b)) - Number(getKey(a) < getKey(b)));
+}
+
 /** Texts of documents that are still in use: the nodes of a cluster share most of theirs. */
 const texts = new WeakMap<object, string>();
 
@@ -65,7 +82,7 @@ export const SECRETS_RESERVE = 4096;
  * bytes for what isn't known yet.
  */
 export function userDataProblems(path: string, documents: readonly object[], reserve = 0): readonly Problem[] {
-  const text = renderDocuments(documents);
+  const text = renderCanonical(documents);
   // If the text fits as it is, there's no need to compress it.
   if (Buffer.byteLength(text) + reserve <= USER_DATA_LIMIT) return [];
   const length = compressed(text).length + reserve;

@@ -9,6 +9,7 @@ import type { NetworkPlan } from "../network";
 import { planControlPlane } from "../nodes";
 import type { Flow } from "../ports";
 import { issuerUrl } from "../storage";
+import { sortBy } from "../user-data";
 import { type Contract, contractOf } from "./contract";
 
 type Talos = StackConfig["talos"];
@@ -96,7 +97,7 @@ export function planMachines(config: StackConfig, network: NetworkPlan, flows: r
       name: `worker-${pool.name}`,
       pool: pool.name,
       labels: labelsOf(config, pool),
-      taints: pool.taints,
+      taints: sortBy(pool.taints, ({ key, effect }) => `${key}:${effect}`),
     })),
   };
 }
@@ -119,8 +120,12 @@ function planCluster(config: StackConfig): Omit<ClusterPlan, "controlPlanes" | "
     hostDns: talos.hostDns,
     kubeSpan: encryption.kubeSpan,
     diskKey: encryption.diskKey,
-    mirrors: config.registryMirrors.map(({ registry, endpoint }) => ({ registry, endpoint })),
-    trustedRoots: talos.trustedRoots,
+    // Lists whose order means nothing are sorted, so that reordering them replaces no node.
+    mirrors: sortBy(config.registryMirrors, ({ registry }) => registry).map(({ registry, endpoint }) => ({
+      registry,
+      endpoint,
+    })),
+    trustedRoots: sortBy(talos.trustedRoots, ({ name }) => name),
     imageVerification: talos.imageVerification,
     ...defined({ singleSignOn: config.access.singleSignOn }),
   };

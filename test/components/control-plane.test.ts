@@ -7,7 +7,7 @@ import { baseTags, clusterTags } from "../../model/names";
 import { planNetwork } from "../../model/network";
 import { planControlPlane } from "../../model/nodes";
 import { planFlows } from "../../model/ports";
-import { renderDocuments } from "../../model/user-data";
+import { renderCanonical } from "../../model/user-data";
 import { invokeAnswer } from "../../sandbox/aws-resource-model";
 import { stackConfig } from "../model/stack-config";
 import { Recording } from "./recording";
@@ -137,9 +137,9 @@ describe("ControlPlane", () => {
   it("has the host firewall as user data and nothing else, so no secret", async () => {
     for (const { inputs } of (await build()).all(INSTANCE)) {
       const text = gunzipSync(Buffer.from(String(inputs["userDataBase64"]), "base64")).toString("utf8");
-      expect(text).toBe(renderDocuments(firewall));
-      expect(new Set(text.match(/^kind: .*$/gm))).toEqual(
-        new Set(["kind: NetworkDefaultActionConfig", "kind: NetworkRuleConfig"]),
+      expect(text).toBe(renderCanonical(firewall));
+      expect(new Set(text.match(/(?<="kind":")\w+/g))).toEqual(
+        new Set(["NetworkDefaultActionConfig", "NetworkRuleConfig"]),
       );
       expect(inputs).not.toHaveProperty("userData");
     }

@@ -5,12 +5,12 @@ import { parseAllDocuments } from "yaml";
 import { MachineConfigs, type MachineConfigTexts } from "../../components/machine-configs";
 import { TalosSecrets } from "../../components/talos-secrets";
 import type { StackConfig } from "../../config/schema";
-import { renderMachineConfig } from "../../model/machine/documents";
+import { machineDocuments, renderMachineConfig } from "../../model/machine/documents";
 import { allMachines, planMachines } from "../../model/machine/plan";
 import { NAMED_SECRETS } from "../../model/machine/redaction";
 import { planNetwork } from "../../model/network";
 import { planFlows } from "../../model/ports";
-import { USER_DATA_LIMIT } from "../../model/user-data";
+import { renderCanonical, USER_DATA_LIMIT } from "../../model/user-data";
 import type { SecretsBundle } from "../../pki/bundle";
 import type { RecordOptions } from "../../sandbox/recorder";
 import { stackConfig } from "../model/stack-config";
@@ -176,7 +176,7 @@ describe.each(NAMES)("MachineConfigs of contract %s", (contract) => {
       expect(bytes.subarray(0, 2).toString("hex")).toBe("1f8b");
       expect(bytes.length).toBeLessThanOrEqual(USER_DATA_LIMIT);
       const text = fromUserData(made.workers[node.pool]);
-      expect(text === renderMachineConfig(cluster, node, bundle)).toBe(true);
+      expect(text === renderCanonical(machineDocuments(cluster, node, bundle))).toBe(true);
       expect(secretsIn(text, bundle)).toEqual(OF_WORKERS);
       expect(partsIn(text)).toEqual([...OF_WORKERS, "certs.k8s.crt", "certs.os.crt"]);
       // "PRIVATE KEY", and its base64 at each of the three offsets.
@@ -189,16 +189,8 @@ describe.each(NAMES)("MachineConfigs of contract %s", (contract) => {
     expect(batch).toBe(general);
     expect(new Set([general, labelled, tainted]).size).toBe(3);
     expect(made.compressed).toBe(3);
-    expect(
-      fromUserData(labelled)
-        .match(/^ *example\.com\/kind: .*$/m)?.[0]
-        .trim(),
-    ).toBe("example.com/kind: batch");
-    expect(
-      fromUserData(tainted)
-        .match(/^ *effect: .*$/m)?.[0]
-        .trim(),
-    ).toBe("effect: NoSchedule");
+    expect(fromUserData(labelled).includes('"example.com/kind":"batch"')).toBe(true);
+    expect(fromUserData(tainted).includes('"effect":"NoSchedule"')).toBe(true);
   });
 
   it("shows policies the configurations with names in place of the secrets", () => {
@@ -232,7 +224,7 @@ describe.each(NAMES)("MachineConfigs of contract %s", (contract) => {
     expect(Object.keys(made.redacted)).toEqual(Object.keys(complete).sort());
     for (const [name, text] of Object.entries(made.redacted)) {
       const [before, after] = [leaves(complete[name] ?? ""), leaves(text)];
-      expect([...after.keys()]).toEqual([...before.keys()]);
+      expect(new Set(after.keys())).toEqual(new Set(before.keys()));
       const changed = [...after].filter(([place, value]) => value !== before.get(place));
       expect(changed.filter(([, value]) => !new RegExp(`^${DIGEST.source}$`).test(String(value)))).toEqual([]);
       expect(changed.length).toBeGreaterThanOrEqual(name.startsWith("worker") ? 6 : 14);

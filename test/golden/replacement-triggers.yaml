@@ -1,43 +1,43 @@
 # A change here replaces nodes: say so in CHANGELOG.md.
 27aa7bf/prod/boot-firewall:
   meaning: d7e8d8efef8f2420
-  bytes: ca61112514c55e7f
+  bytes: 2f4f8acd28def790
 27aa7bf/prod/worker-general:
   meaning: 1ac9002a070d1d25
-  bytes: ee2d4b0a8113daf8
+  bytes: e4607783fc44fab1
 27aa7bf/prod/worker-ingress:
   meaning: b46975dbc090bce0
-  bytes: 35285922f0963983
+  bytes: c9aa4b57f27d0c96
 27aa7bf/prod/control-plane-a:
   meaning: d00ebcc3d4dbeb62
-  bytes: f8b937df0129def7
+  bytes: d5937e608b521f24
 27369fb/prod/boot-firewall:
   meaning: d7e8d8efef8f2420
-  bytes: ca61112514c55e7f
+  bytes: 2f4f8acd28def790
 27369fb/prod/worker-general:
   meaning: 099f13a0d9163607
-  bytes: 1be741b153388363
+  bytes: e57224df592ed0ea
 27369fb/prod/worker-ingress:
   meaning: 0f62c5c24daeae4f
-  bytes: fddc9e6688f06a0e
+  bytes: b44f135cf2dac363
 27369fb/prod/control-plane-a:
   meaning: f3f87bc3bdb5e3e5
-  bytes: 2a993fb0968e9da7
+  bytes: b4a9a788a1bdea69
 27369fb/staging/boot-firewall:
   meaning: 00b5ca12b9639d22
-  bytes: b9976ee00327bea5
+  bytes: b3019051d261c2ad
 27369fb/staging/worker-general:
   meaning: 8d8f1f7d18f3c397
-  bytes: f8e45bce8252c778
+  bytes: 2cfdebfac69a7b88
 27369fb/staging/control-plane-a:
   meaning: 8186e930f64ba840
-  bytes: b312bad0b3b0b021
+  bytes: 60672eea5f293d24
 27369fb-init/dev/boot-firewall:
   meaning: 00b5ca12b9639d22
-  bytes: b9976ee00327bea5
+  bytes: b3019051d261c2ad
 27369fb-init/dev/worker-general:
   meaning: b6ad13a080979e71
-  bytes: 4c444308ae68eedf
+  bytes: 9952f822078d80a2
 27369fb-init/dev/control-plane-a:
   meaning: "188e925776821931"
-  bytes: 9755232f583187d7
+  bytes: 964da9018de3eaaf

@@ -12,7 +12,7 @@ import { configurationDigests } from "../../../components/machine-configs";
 import { machineDocuments } from "../../../model/machine/documents";
 import { NAMED_SECRETS } from "../../../model/machine/redaction";
 import { buildPlan } from "../../../model/plan";
-import { encodeUserData, renderDocuments } from "../../../model/user-data";
+import { encodeUserData, renderCanonical } from "../../../model/user-data";
 import { readReleasedStack } from "../../released/projects";
 
 interface Trigger {
@@ -41,7 +41,7 @@ function digestMeaning(documents: readonly object[]): string {
 }
 
 function describeUserData(documents: readonly object[]): Trigger {
-  return { meaning: digestMeaning(documents), bytes: digest(encodeUserData(renderDocuments(documents), "test")) };
+  return { meaning: digestMeaning(documents), bytes: digest(encodeUserData(renderCanonical(documents), "test")) };
 }
 
 function listTriggers(): Readonly<Record<string, Trigger>> {
@@ -68,7 +68,7 @@ test("only a change of meaning replaces the nodes of released stack files", () =
   const replacedForNothing = Object.entries(triggers).filter(
     ([name, { meaning, bytes }]) => recorded[name]?.meaning === meaning && recorded[name].bytes !== bytes,
   );
-  // UPDATE_GOLDEN doesn't accept these: restore the order of keys, or keep the library's version.
+  // UPDATE_GOLDEN doesn't accept these: keep the encoding, and the version of the gzip library.
   expect(replacedForNothing).toEqual([]);
   if (process.env["UPDATE_GOLDEN"] === "1" && process.env["CI"] === undefined) {
     writeFileSync(FILE, `# A change here replaces nodes: say so in CHANGELOG.md.\n${stringify(triggers)}`);
