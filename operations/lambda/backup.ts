@@ -6,6 +6,7 @@ import { kmsKey } from "../backup/kms-recipient";
 import { connectMembers } from "../backup/members";
 import { type RestoreResult, testRestore } from "../backup/restore-test";
 import { BackupStore } from "../backup/store";
+import { readRunningVersions } from "../backup/versions";
 import { toStandardOutput } from "../log";
 import { bundleAt, job, variable } from "./job";
 
@@ -14,15 +15,13 @@ export function backup({ survivor }: { readonly survivor?: string }): ReturnType
     const now = new Date();
     const bundle = await bundleAt(variable("BUNDLE_ARN"));
     const addresses = variable("CONTROL_PLANES").split(",");
+    const planned = { talos: variable("TALOS_VERSION"), kubernetes: variable("KUBERNETES_VERSION") };
+    const versions = await readRunningVersions(addresses, bundle.certs.os, planned, toStandardOutput);
     return await saveBackup(
       {
         ...readSharedSettings(),
         ...(await connectMembers({ bundle, role: variable("TALOS_ROLE"), addresses, survivor }, now)),
-        about: {
-          environment: variable("ENVIRONMENT"),
-          talos: variable("TALOS_VERSION"),
-          kubernetes: variable("KUBERNETES_VERSION"),
-        },
+        about: { environment: variable("ENVIRONMENT"), ...versions },
         bundle,
         recipients: variable("AGE_RECIPIENTS").split(","),
         secretsRecipients: variable("SECRETS_RECIPIENTS").split(","),

@@ -1,0 +1,49 @@
+/** The versions that the control plane runs. They differ from the plan while an upgrade is pending or after it failed. */
+import { z } from "zod";
+import { byRelease } from "../../model/cluster-target";
+import type { Releases } from "../../model/upgrade";
+import type { CertificateAndKey } from "../../pki/bundle";
+import { clientCertificate } from "../../pki/client-certificate";
+import type { Log } from "../log";
+import { used } from "../reconcile/session";
+import { TALOS_PORT, TalosClient } from "../talos/client";
+
+const scheduler = z.object({ image: z.string() });
+
+/** The oldest of each, to which an upgrade can be reverted. Falls back to `planned`: a backup matters more than its label. */
+export async function readRunningVersions(
+  addresses: readonly string[],
+  authority: CertificateAndKey,
+  planned: Releases,
+  log: Log,
+): Promise<Releases> {
+  // The role for snapshots may not read versions.
+  const client = await clientCertificate({
+    authority,
+    commonName: "palisade-backup",
+    organizations: ["os:reader"],
+    now: new Date(),
+    hours: 0.25,
+  });
+  const results = await Promise.allSettled(
+    addresses.map((host) =>
+      used(TalosClient.configured({ host, port: TALOS_PORT }, host, authority.crt, client), readVersions),
+    ),
+  );
+  const found = results.flatMap((result) => (result.status === "fulfilled" ? [result.value] : []));
+  if (found.length === 0) log({ step: "manifest", what: "no node reported its versions; recording the planned ones" });
+  const pickOldest = (name: keyof Releases): string =>
+    found.map((one) => one[name]).toSorted(byRelease)[0] ?? planned[name];
+  return { talos: pickOldest("talos"), kubernetes: pickOldest("kubernetes") };
+}
+
+/** The scheduler has the API server's version. A reader can get its image, even while etcd has no quorum. */
+async function readVersions(client: TalosClient): Promise<Releases> {
+  const [talos, spec] = await Promise.all([
+    client.version(),
+    client.resource("controlplane", "SchedulerConfigs.kubernetes.talos.dev", "kube-scheduler"),
+  ]);
+  const kubernetes = /:v(\d+\.\d+\.\d+)/.exec(scheduler.parse(spec).image)?.[1];
+  if (talos === undefined || kubernetes === undefined) throw new Error("the node reports no version");
+  return { talos, kubernetes };
+}
