@@ -22,6 +22,7 @@ import { talosconfigCommand } from "./talosconfig/commands";
 import { NARROW } from "./terminal";
 import { addShellCommand, addUpCommand } from "./up/commands";
 import { verifyCommand } from "./verify/commands";
+import { addVolumeCommands } from "./volumes/commands";
 
 /** `engine`: lets `preview` run on Pulumi's own engine too. */
 export function commands(engine?: EnginePreview): Command {
@@ -63,6 +64,7 @@ Exit codes:
   secretsCommands(program);
   recoverCommand(program);
   addStatusCommand(program);
+  addVolumeCommands(program);
   reconcileCommand(program);
   backupCommands(program);
   incidentCommands(program);

@@ -4,7 +4,7 @@ import type { BackupAlarmPlan } from "../model/backup-alarms";
 import { Component, tagged } from "./component";
 
 export interface BackupAlarmsArgs {
-  readonly alarms: readonly BackupAlarmPlan[];
+  readonly alarms: readonly BackupAlarmPlan<pulumi.Input<string>>[];
   readonly topicArn: pulumi.Input<string>;
   readonly prefix: string;
   readonly tags: Readonly<Record<string, string>>;

@@ -1,10 +1,14 @@
 import * as dlm from "@pulumi/aws/dlm";
+import * as kms from "@pulumi/aws/kms";
 import * as pulumi from "@pulumi/pulumi";
 import { chartFile } from "../model/add-ons/release";
+import { planVolumeAlarms } from "../model/backup-alarms";
 import { type BackupsPlan, ETCD_RELEASE } from "../model/backups";
 import type { JobPlan } from "../model/jobs";
+import { BackupAlarms } from "./backup-alarms";
 import { Component, tagged } from "./component";
 import { Job, type JobArgs } from "./job";
+import { keyArgs } from "./keys";
 
 export interface BackupsArgs {
   readonly backups: BackupsPlan;
@@ -24,7 +28,16 @@ export class Backups extends Component {
     new Job(`${name}-etcd`, { ...args.jobArgs(backup), variables }, { parent: this });
     const etcd = new pulumi.asset.FileArchive(chartFile(ETCD_RELEASE));
     new Job(`${name}-test`, args.jobArgs(restoreTest, { etcd }), { parent: this });
-    new dlm.LifecyclePolicy(
+    const { tags } = args;
+    const { prefix, protect } = volumes;
+    const retainRule = { interval: volumes.keepDays, intervalUnit: "DAYS" };
+    const crossRegionCopyRules = volumes.copies.map(({ region, key: plan }) => {
+      const key = new kms.Key(`${name}-volumes-${region}`, { ...keyArgs(plan, tags), region }, this.child({ protect }));
+      new kms.Alias(`${name}-volumes-${region}`, { name: plan.alias, targetKeyId: key.keyId, region }, this.child());
+      return { target: region, encrypted: true, cmkArn: key.arn, copyTags: true, retainRule };
+    });
+    const hasCopies = crossRegionCopyRules.length > 0;
+    const schedule = new dlm.LifecyclePolicy(
       `${name}-volumes`,
       {
         description: volumes.name,
@@ -37,7 +50,8 @@ export class Backups extends Component {
             {
               name: "daily",
               createRule: { interval: 24, intervalUnit: "HOURS", times: "02:00" },
-              retainRule: { interval: volumes.keepDays, intervalUnit: "DAYS" },
+              retainRule,
+              ...(hasCopies ? { crossRegionCopyRules } : {}),
               // They name the claim, by which a person finds its snapshot.
               copyTags: true,
             },
@@ -46,6 +60,12 @@ export class Backups extends Component {
         tags: tagged(args.tags, volumes.name),
       },
       this.child(),
+    );
+    const alarms = planVolumeAlarms(schedule.id, hasCopies);
+    new BackupAlarms(
+      `${name}-alarms`,
+      { alarms, topicArn: args.jobArgs(backup).alarmTopicArn, prefix, tags },
+      { parent: this },
     );
     this.registerOutputs({});
   }

@@ -61,11 +61,7 @@ export type EventRuleKey =
   | "refresh-failed"
   | "account-sign-in-forwarding"
   | "key-change-forwarding"
-  | "reconcile-arrivals"
-  | "reconcile-departures"
-  | "reconcile-health"
-  | "reconcile-instances"
-  | "reconcile-schedule";
+  | "snapshots-stopped";
 
 /** Prefix of the objects in the backups bucket that record, once per cluster, that its etcd was started. */
 export const CLUSTER_MARKERS = "cluster/";

@@ -2,13 +2,29 @@
 import type { Plan } from "./plan";
 import { SECOND_ACCOUNT } from "./second-account";
 
-export interface BackupAlarmPlan {
+export const VOLUME_RUNBOOK = "docs/backups.md#a-failed-snapshot";
+
+export interface BackupAlarmPlan<Value = string> {
   /** The deploy role may only manage alarms of jobs, and those that begin with "alert-". */
   readonly key: `alert-${string}`;
   readonly alarmDescription: string;
   readonly namespace: string;
   readonly metricName: string;
-  readonly dimensions: Readonly<Record<string, string>>;
+  readonly dimensions: Readonly<Record<string, Value>>;
+}
+
+export function planVolumeAlarms<Value>(DLMPolicyId: Value, hasCopies: boolean): readonly BackupAlarmPlan<Value>[] {
+  const build = (key: BackupAlarmPlan["key"], metricName: string, verb: string): BackupAlarmPlan<Value> => ({
+    key,
+    alarmDescription: `Data Lifecycle Manager could not ${verb} a volume snapshot. Runbook: ${VOLUME_RUNBOOK}`,
+    namespace: "AWS/EBS",
+    metricName,
+    dimensions: { DLMPolicyId },
+  });
+  return [
+    build("alert-volume-snapshots", "SnapshotsCreateFailed", "create"),
+    ...(hasCopies ? [build("alert-volume-copies", "SnapshotsCopiedRegionFailed", "copy")] : []),
+  ];
 }
 
 export function planBackupAlarms({ storage, backups }: Pick<Plan, "storage" | "backups">): readonly BackupAlarmPlan[] {

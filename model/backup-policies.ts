@@ -1,6 +1,6 @@
 /** What the roles that write and test backups may do. */
 import type { StackConfig } from "../config/schema";
-import { BACKUPS, keyAlias, RESTORE_TEST_CONDITION } from "./arns";
+import { BACKUPS, keyAlias, RESTORE_TEST_CONDITION, viaService } from "./arns";
 import { RESTORE_TEST_RECORD } from "./bucket-policies";
 import type { PolicyDocument, Statement } from "./iam-document";
 import { arn, bucketArn, bucketName, clusterTags, partitionOf } from "./names";
@@ -48,10 +48,40 @@ function fileKeys(config: StackConfig, action: string): Statement {
   });
 }
 
+/** Where volume snapshots are copied to. A schedule of Data Lifecycle Manager has at most three copy rules. */
+export function listCopyRegions(config: StackConfig): readonly string[] {
+  return config.backups === undefined ? [] : config.account.backupRegions.slice(0, 3);
+}
+
 /** For Data Lifecycle Manager. Its snapshots get the tags of their volumes. */
 export function volumeSnapshotting(config: StackConfig): PolicyDocument {
-  const { region } = config.account;
-  const snapshots = `arn:${partitionOf(region)}:ec2:${region}::snapshot/*`;
+  const regions = [config.account.region, ...listCopyRegions(config)];
+  const snapshots = regions.map((region) => `arn:${partitionOf(region)}:ec2:${region}::snapshot/*`);
+  const keys = regions.map((region) => arn(config, "kms", "key/*", region));
+  const volumeKeys = { "ForAnyValue:StringEquals": { "kms:ResourceAliases": keyAlias(config, "volumes") } };
+  const copying = [
+    // A new copy has no tags to check. The keys limit what can be copied.
+    allow("Copy", ["ec2:CopySnapshot"], snapshots),
+    allow("FindKeys", ["kms:DescribeKey"], keys, volumeKeys),
+    allow(
+      "CopyKeys",
+      [
+        "kms:CreateGrant",
+        "kms:Decrypt",
+        "kms:Encrypt",
+        "kms:GenerateDataKey",
+        "kms:GenerateDataKeyWithoutPlaintext",
+        "kms:ReEncryptFrom",
+        "kms:ReEncryptTo",
+      ],
+      keys,
+      {
+        ...volumeKeys,
+        StringEquals: { "kms:ViaService": regions.map((region) => viaService(config, "ec2", region)) },
+        BoolIfExists: { "kms:GrantIsForAWSResource": "true" },
+      },
+    ),
+  ];
   const ofCluster = Object.entries(clusterTags(config)).map(([name, value]) => [`aws:ResourceTag/${name}`, value]);
   const own = { StringEquals: Object.fromEntries(ofCluster) };
   return policy(
@@ -59,5 +89,6 @@ export function volumeSnapshotting(config: StackConfig): PolicyDocument {
     allow("OfOwnVolumes", ["ec2:CreateSnapshot"], arn(config, "ec2", "volume/*"), own),
     allow("Create", ["ec2:CreateSnapshot", "ec2:CreateTags"], snapshots),
     allow("Expire", ["ec2:DeleteSnapshot"], snapshots, own),
+    ...(regions.length > 1 ? copying : []),
   );
 }

@@ -2,7 +2,9 @@
 import type { StackConfig } from "../config/schema";
 import type { Chart } from "./add-ons/release";
 import { keyAlias } from "./arns";
+import { listCopyRegions } from "./backup-policies";
 import { type JobPlan, planJob } from "./jobs";
+import { type KeyPlan, planVolumeCopyKey } from "./keys";
 import { bucketName, clusterTags, physicalName } from "./names";
 import type { ControlPlaneNodePlan } from "./nodes";
 
@@ -24,6 +26,9 @@ export interface BackupsPlan {
     /** Only volumes of claims have these tags. */
     readonly targetTags: Readonly<Record<string, string>>;
     readonly keepDays: number;
+    readonly prefix: string;
+    readonly protect: boolean;
+    readonly copies: readonly { readonly region: string; readonly key: KeyPlan }[];
   };
 }
 
@@ -70,6 +75,13 @@ export function planBackups(config: StackConfig, nodes: readonly ControlPlaneNod
       diskMiB: 10_240,
       alarm: { text: `The newest backup of ${environment} could not be restored` },
     }),
-    volumes: { name: physicalName(config, "volumes"), targetTags: clusterTags(config), keepDays: backups.keepDays },
+    volumes: {
+      name: physicalName(config, "volumes"),
+      targetTags: clusterTags(config),
+      keepDays: backups.keepDays,
+      prefix: physicalName(config),
+      protect: !config.protection.disposable,
+      copies: listCopyRegions(config).map((region) => ({ region, key: planVolumeCopyKey(config, region) })),
+    },
   };
 }

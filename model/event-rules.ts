@@ -1,6 +1,7 @@
 /** EventBridge patterns for events of AWS: what people are alerted to at once. */
 import type { StackConfig } from "../config/schema";
 import { deployRoleArns, type EventRuleKey, eventRuleName, forwardsGlobalEvents, GLOBAL_EVENTS_REGION } from "./arns";
+import { VOLUME_RUNBOOK } from "./backup-alarms";
 import { REFRESH_RUNBOOK } from "./health";
 import { arn, pathName, physicalName } from "./names";
 import { BUNDLE_SECRET, bundleReaders, MACHINE_CONFIG_SECRET, machineConfigReaders } from "./secrets";
@@ -171,6 +172,17 @@ export function planEventRules(config: StackConfig): readonly EventRulePlan[] {
       WITH_READS,
     ),
     rule(config, "threat-finding", "GuardDuty found a threat", THREATS),
+    {
+      ...rule(config, "snapshots-stopped", "A Data Lifecycle Manager policy stopped with an error", {
+        source: ["aws.dlm"],
+        "detail-type": ["DLM Policy State Change"],
+        detail: { state: ["ERROR"] },
+      }),
+      message: {
+        inputPaths: { policy: "$.detail.policy_id" },
+        inputTemplate: `"<policy> takes no more snapshots. Runbook: ${VOLUME_RUNBOOK}"`,
+      },
+    },
     {
       ...rule(config, "refresh-failed", "An instance refresh of a worker group failed", {
         source: ["aws.autoscaling"],

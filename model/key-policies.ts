@@ -98,8 +98,8 @@ function forAccount(
   };
 }
 
-function ec2Use(config: StackConfig): readonly Statement[] {
-  const throughEc2 = { "kms:ViaService": viaService(config, "ec2") };
+function ec2Use(config: StackConfig, region: string = config.account.region): readonly Statement[] {
+  const throughEc2 = { "kms:ViaService": viaService(config, "ec2", region) };
   return [
     forAccount(config, "UseThroughEc2", VOLUME_USE, { StringEquals: throughEc2 }),
     forAccount(config, "GrantThroughEc2", ["kms:CreateGrant"], {
@@ -121,6 +121,11 @@ export function signingKeyPolicy(config: StackConfig): PolicyDocument {
 /** Snapshots of isolated nodes. No role of the cluster may use it: IAM decides who investigates. */
 export function forensicsKeyPolicy(config: StackConfig): PolicyDocument {
   return keyPolicy(config, ec2Use(config));
+}
+
+/** Copies of volume snapshots in a backup region. IAM decides who restores them, so that this needs no old role. */
+export function buildVolumeCopyKeyPolicy(config: StackConfig, region: string): PolicyDocument {
+  return keyPolicy(config, ec2Use(config, region));
 }
 
 /** EBS volumes: usable by everyone who may launch instances, but only through EC2, and by the environment's own Auto Scaling role. */

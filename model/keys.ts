@@ -5,6 +5,7 @@ import type { PolicyDocument } from "./iam-document";
 import {
   alarmsKeyPolicy,
   backupsKeyPolicy,
+  buildVolumeCopyKeyPolicy,
   forensicsKeyPolicy,
   logsKeyPolicy,
   machineConfigsKeyPolicy,
@@ -45,6 +46,11 @@ function plan(config: StackConfig, purpose: KeyPurpose, policy: PolicyDocument, 
     policy,
     deletionWindowDays: DELETION_WINDOW_DAYS,
   };
+}
+
+export function planVolumeCopyKey(config: StackConfig, region: string): KeyPlan {
+  const description = `palisade ${config.environment}: Copies of volume snapshots in ${region}`;
+  return { ...plan(config, "volumes", buildVolumeCopyKeyPolicy(config, region)), description };
 }
 
 /** Keys of the home region. */

@@ -34,6 +34,10 @@ export async function runProcedure(
   tell(`Looking at ${environment} (account ${id}, ${region})`);
   return await withDeployed(loaded, withoutRepeats(), async (deployed) => {
     const procedure = await withProgress(prepare(deployed));
+    if (procedure.steps.length === 0) {
+      for (const paragraph of [...procedure.situation, "Nothing was changed."]) tell(paragraph);
+      return ExitCode.passed;
+    }
     for (const paragraph of ["", ...procedure.situation, "", "This will:"]) tell(paragraph);
     for (const [index, { text }] of procedure.steps.entries()) tell(text, `  ${index + 1}. `);
     tell("");

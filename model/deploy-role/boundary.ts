@@ -2,7 +2,7 @@
 
 import type { StackConfig } from "../../config/schema";
 import type { Statement } from "../iam-document";
-import { arn, bucketArn, bucketName, pathName, physicalName, roleArn } from "../names";
+import { arn, bucketArn, bucketName, partitionOf, pathName, physicalName, roleArn } from "../names";
 import { planRoles, type RolePlan } from "../roles";
 import { compactStatements } from "./compaction";
 import { own } from "./grant";
@@ -93,6 +93,10 @@ function shortened(config: StackConfig, statement: Unnamed): Unnamed {
     return { Effect, Action, Resource: [backups, `${backups}/*`] };
   if (actions.includes("logs:PutLogEvents"))
     return { Effect, Action, Resource: arn(config, "logs", `log-group:${pathName(config, "*")}`) };
+  // Nor is there room for the snapshots of each backup region.
+  const resources = [statement.Resource].flat();
+  if (resources.length > 2 && resources.every((resource) => resource.endsWith("::snapshot/*")))
+    return { ...statement, Resource: `arn:${partitionOf(config.account.region)}:ec2:*::snapshot/*` };
   return statement;
 }
 

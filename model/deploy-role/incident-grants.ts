@@ -35,7 +35,7 @@ export function incidentGrants(config: StackConfig): readonly Grant[] {
       own(config, { "kms:ViaService": regions.map((one) => viaService(config, "s3", one)) }),
     ),
     grant("Records", "s3", "PutObject", `${bucketArn(config, incidentsBucket(config))}/${INCIDENTS}*`),
-    grant("Find", "ec2", "DescribeReplaceRootVolumeTasks DescribeSnapshots", "*", calledIn([region])),
+    grant("Find", "ec2", "DescribeReplaceRootVolumeTasks DescribeSnapshots DescribeVolumes", "*", calledIn(regions)),
     grant("Detach", "autoscaling", "DetachInstances", groups, own(config)),
     grant(
       "OfOwnNodes",

@@ -24,6 +24,7 @@ const HOME_RULES = [
   "secret-read",
   "threat-finding",
   "refresh-failed",
+  "snapshots-stopped",
 ] as const satisfies readonly EventRuleKey[];
 
 const SESSION_DOCUMENTS = ["shell", "tunnel"] as const;

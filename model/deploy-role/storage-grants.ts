@@ -28,6 +28,7 @@ function keyGrants(config: StackConfig): readonly Grant[] {
   const aliases = [
     ...(Object.keys(KEYS) as KeyPurpose[]).map((purpose) => arn(config, "kms", keyAlias(config, purpose))),
     ...arnsIn(config, config.account.backupRegions, "kms", keyAlias(config, "backups")),
+    ...arnsIn(config, config.account.backupRegions, "kms", keyAlias(config, "volumes")),
   ];
   return [
     storage("KeyMake", "kms", "CreateKey", "*", {

@@ -4,7 +4,8 @@ import { keyAlias } from "../arns";
 import { arn } from "../names";
 import { type ObjectGroup, OURS } from "./object";
 
-const DRIVER = "ebs.csi.aws.com";
+export const EBS_DRIVER = "ebs.csi.aws.com";
+export const VOLUME_CLASS = "encrypted";
 
 /** One class, which is the default: encrypted with the environment's key. The driver's role can use no other. */
 export function volumeClasses(config: StackConfig): ObjectGroup {
@@ -16,11 +17,11 @@ export function volumeClasses(config: StackConfig): ObjectGroup {
         apiVersion: "storage.k8s.io/v1",
         kind: "StorageClass",
         metadata: {
-          name: "encrypted",
+          name: VOLUME_CLASS,
           labels: OURS,
           annotations: { "storageclass.kubernetes.io/is-default-class": "true" },
         },
-        provisioner: DRIVER,
+        provisioner: EBS_DRIVER,
         parameters: { type: "gp3", encrypted: "true", kmsKeyId: arn(config, "kms", keyAlias(config, "volumes")) },
         allowVolumeExpansion: true,
         reclaimPolicy: "Delete",
@@ -35,8 +36,9 @@ export function volumeClasses(config: StackConfig): ObjectGroup {
           labels: OURS,
           annotations: { "snapshot.storage.kubernetes.io/is-default-class": "true" },
         },
-        driver: DRIVER,
-        deletionPolicy: "Delete",
+        driver: EBS_DRIVER,
+        // Not through IAM, as for volumes: a snapshot that can't be deleted would keep its namespace in Terminating.
+        deletionPolicy: config.protection.disposable ? "Delete" : "Retain",
       },
     ],
   };

@@ -10,16 +10,17 @@ import { waitFor } from "./procedure";
 const SOURCE = "evidence-source";
 const COPY = "evidence";
 const VOLUME_TAG = "palisade:volume";
+const UUID_TAG = "palisade:machine-uuid";
 const MINUTES = 120;
 
 /** A snapshot has the data of the moment at which it begins. */
-export async function beginEvidence(machines: Machines, id: string): Promise<void> {
+export async function beginEvidence(machines: Machines, id: string, uuid = ""): Promise<void> {
   const exist = async () => (await snapshotsOf(machines, id, SOURCE, COPY)).length > 0;
   if (await exist()) return;
   await machines.ec2.createSnapshots({
     InstanceSpecification: { InstanceId: id },
     Description: `Isolated node ${id}`,
-    ...machines.tags("snapshot", { "palisade:role": SOURCE, [ISOLATED_TAG]: id }),
+    ...machines.tags("snapshot", { "palisade:role": SOURCE, [ISOLATED_TAG]: id, [UUID_TAG]: uuid }),
   });
   await waitFor(`the snapshots of ${id}`, 1, exist);
 }
@@ -46,11 +47,21 @@ export async function finishEvidence(machines: Machines, id: string): Promise<vo
         Description: `${VolumeId} of the isolated node ${id}`,
         Encrypted: true,
         KmsKeyId: keyAlias(config, "forensics"),
-        ...machines.tags("snapshot", { "palisade:role": COPY, [ISOLATED_TAG]: id, [VOLUME_TAG]: VolumeId }),
+        ...machines.tags("snapshot", {
+          "palisade:role": COPY,
+          [ISOLATED_TAG]: id,
+          [VOLUME_TAG]: VolumeId,
+          [UUID_TAG]: await findRecordedUuid(machines, id),
+        }),
       }));
     await completed(copy.SnapshotId);
     await ec2.deleteSnapshot({ SnapshotId });
   }
+}
+
+/** Empty if the snapshots have none. */
+export async function findRecordedUuid(machines: Machines, id: string): Promise<string> {
+  return (await snapshotsOf(machines, id, SOURCE, COPY)).map((one) => tagOf(one, UUID_TAG)).find(Boolean) ?? "";
 }
 
 async function snapshotsOf(machines: Machines, id: string, ...roles: readonly string[]): Promise<readonly Snapshot[]> {

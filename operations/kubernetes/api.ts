@@ -27,6 +27,7 @@ interface KubernetesNode {
       readonly status: string;
       readonly lastTransitionTime?: string;
     }[];
+    readonly nodeInfo?: { readonly systemUUID: string };
     readonly addresses?: readonly { readonly type: string; readonly address: string }[];
   };
 }

@@ -109,7 +109,12 @@ export class TalosClient {
     return this.#download("Read", { path }, UPLOAD_SECONDS);
   }
 
-  async *#download(name: "EtcdSnapshot" | "Read", request: object, seconds: number): Bytes {
+  /** A folder as a .tar.gz archive. */
+  copy(rootPath: string): Bytes {
+    return this.#download("Copy", { rootPath }, UPLOAD_SECONDS);
+  }
+
+  async *#download(name: "Copy" | "EtcdSnapshot" | "Read", request: object, seconds: number): Bytes {
     const { path, serialize, deserialize } = machineMethod(name);
     const deadline = Date.now() + seconds * 1000;
     const call = this.#client.makeServerStreamRequest(path, serialize, deserialize, request, { deadline });

@@ -11,6 +11,7 @@ package machine;
 service MachineService {
   rpc ApplyConfiguration(ApplyConfigurationRequest) returns (Nothing);
   rpc Bootstrap(BootstrapRequest) returns (Nothing);
+  rpc Copy(CopyRequest) returns (stream Data);
   rpc EtcdForfeitLeadership(Nothing) returns (Nothing);
   rpc EtcdAlarmDisarm(Nothing) returns (Nothing);
   rpc EtcdDefragment(Nothing) returns (Nothing);
@@ -32,6 +33,10 @@ message Nothing {}
 
 message Data {
   bytes bytes = 2;
+}
+
+message CopyRequest {
+  string root_path = 1;
 }
 
 message BootstrapRequest {
@@ -172,6 +177,7 @@ export interface ServiceInfo {
 export interface MachineCalls {
   readonly ApplyConfiguration: [{ readonly data: Uint8Array; readonly mode: number }, object];
   readonly Bootstrap: [{ readonly recoverEtcd: boolean }, object];
+  readonly Copy: [{ readonly rootPath: string }, { readonly bytes: Uint8Array }];
   readonly EtcdRecover: [{ readonly bytes: Uint8Array }, object];
   readonly EtcdSnapshot: [object, { readonly bytes: Uint8Array }];
   readonly Get: [

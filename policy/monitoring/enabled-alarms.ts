@@ -5,7 +5,7 @@ import { at, flag, UNKNOWN } from "../stack/value";
 import { EVENT_RULE, isOn } from "./security-alarms";
 
 /** Other policies report the disabled rule of a job or of a security event. */
-const TRIGGERS = /^(?:reconcile-.+|alarms-refresh-failed)$/;
+const TRIGGERS = /^(?:reconcile-.+|alarms-refresh-failed|alarms-snapshots-stopped)$/;
 
 export const enabledAlarms = resourceRule({
   id: "MON-07",

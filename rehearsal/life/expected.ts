@@ -258,6 +258,11 @@ export function protectionLifted(before: Plan, after: Plan): readonly ExpectedCh
     ...(before.storage.protect
       ? after.workers.map(({ key }): ExpectedChange => `update LifecycleHook workers-${key}`)
       : []),
-    ...(before.storage.protect ? (["update RolePolicy roles-pod-volumes-volumes"] as const) : []),
+    ...(before.storage.protect
+      ? ([
+          "update RolePolicy roles-pod-volumes-volumes",
+          "update VolumeSnapshotClass add-ons-volume-classes-encrypted",
+        ] as const)
+      : []),
   ];
 }

@@ -36,13 +36,22 @@ const viaS3 = (region: string): Context => ({
 const stream = (group: string, name = "one"): string =>
   arn("logs", `log-group:/palisade/prod/${group}:log-stream:${name}`);
 const SNAPSHOT = `arn:aws:ec2:${HOME}::snapshot/snap-1`;
+const COPY = "arn:aws:ec2:eu-west-1::snapshot/snap-2";
+const viaEc2 = (region: string): Context => ({
+  "kms:ViaService": `ec2.${region}.amazonaws.com`,
+  "kms:GrantIsForAWSResource": "true",
+});
 const TAGGED = { "aws:RequestTag/kubernetes.io/cluster/palisade-prod": "owned" };
 
-for (const { region, key } of [...plan.keys.map((one) => ({ region: HOME, key: one })), ...plan.storage.replicas]) {
+for (const { region, key } of [
+  ...plan.keys.map((one) => ({ region: HOME, key: one })),
+  ...plan.storage.replicas,
+  ...(plan.backups?.volumes.copies ?? []),
+]) {
   const tags = { ...plan.tags, Name: key.alias.replace("alias/", "") };
   Object.assign(audit.state.get(arn("kms", `key/${key.purpose}`, region)), { policy: key.policy, tags });
 }
-for (const owned of [SNAPSHOT, arn("ec2", "volume/vol-1")]) audit.state.get(owned).tags = plan.clusterTags;
+for (const owned of [SNAPSHOT, COPY, arn("ec2", "volume/vol-1")]) audit.state.get(owned).tags = plan.clusterTags;
 
 // biome-ignore format: a table
 const REQUESTS: readonly (readonly [role: string, service: string, actions: string, resource: string, context?: Context])[] = [
@@ -56,6 +65,11 @@ const REQUESTS: readonly (readonly [role: string, service: string, actions: stri
   ["event-forwarding", "events", "PutEvents", arn("events", "event-bus/default")],
   ["volume-snapshots", "ec2", "CreateSnapshot", arn("ec2", "volume/vol-1")],
   ["volume-snapshots", "ec2", "CreateSnapshot CreateTags DeleteSnapshot", SNAPSHOT],
+  ["volume-snapshots", "ec2", "CopySnapshot", SNAPSHOT],
+  ["volume-snapshots", "ec2", "CopySnapshot CreateTags DeleteSnapshot", COPY],
+  ["volume-snapshots", "kms", "CreateGrant Decrypt DescribeKey ReEncryptFrom", arn("kms", "key/volumes"), viaEc2(HOME)],
+  ["volume-snapshots", "kms", "CreateGrant Encrypt GenerateDataKeyWithoutPlaintext ReEncryptTo", arn("kms", "key/volumes", "eu-west-1"), viaEc2("eu-west-1")],
+  ["pod-volumes", "ec2", "CreateVolume", SNAPSHOT],
   ["provisioning", "ec2", "CreateNetworkInterface DeleteNetworkInterface", arn("ec2", "network-interface/eni-1")],
   ["provisioning", "logs", "CreateLogStream PutLogEvents", stream("reconcile")],
   ["bastion", "kms", "Decrypt", arn("kms", "key/logs"), { "kms:EncryptionContext:aws:ssm:SessionId": "one" }],
@@ -94,6 +108,15 @@ it.each([
   };
   const request = { action: "ec2:DeleteVolume", resource: arn("ec2", "volume/vol-1"), context };
   expect(new Audit({ plan: own, documents }).decide("pod-volumes", request) === "allowed").toBe(isAllowed);
+});
+
+it.each([
+  ["pod-volumes", "ec2:DeleteSnapshot", COPY],
+  ["deploy", "ec2:DeleteSnapshot", COPY],
+  ["deploy", "ec2:DeleteVolume", arn("ec2", "volume/vol-1")],
+  ["volume-snapshots", "kms:Decrypt", arn("kms", "key/forensics")],
+])("%s is denied %s on %s", (role, action, resource) => {
+  expect(audit.decide(role, { action, resource, context: viaEc2(HOME) })).not.toBe("allowed");
 });
 
 it("every identity and trust policy is valid, and names only actions that exist", () => {

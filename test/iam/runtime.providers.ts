@@ -26,6 +26,7 @@ import { AwsCloud } from "../../operations/reconcile/aws-cloud";
 import { connectWorkerGroups } from "../../operations/reconcile/worker-groups";
 import { listRefreshes } from "../../operations/status";
 import { auditLines, type Subject } from "../../operations/verify/checks";
+import { listVolumeSources } from "../../operations/volumes/sources";
 import { renderBundle } from "../../pki/bundle-yaml";
 import { authoritiesOf, fingerprintsOf, issuerCertificate } from "../../pki/issuer";
 import { newBundle } from "../../pki/new-bundle";
@@ -238,6 +239,11 @@ describe("with a control plane node", () => {
     }
     expect(review("deploy")).toEqual([]);
   });
+});
+
+test("volumes, in every region", async () => {
+  for (const one of [region, ...config.account.backupRegions]) await listVolumeSources(config, { region: one });
+  expect(review("deploy")).toEqual([]);
 });
 
 test("drains", async () => {

@@ -1,0 +1,140 @@
+/** The EBS volumes and snapshots of PVCs. They are found by their tags, so neither cluster nor Pulumi state is needed. */
+import {
+  EC2,
+  paginateDescribeSnapshots,
+  paginateDescribeVolumes,
+  type Snapshot,
+  type Volume,
+} from "@aws-sdk/client-ec2";
+import type { StackConfig } from "../../config/schema";
+import { keyAlias } from "../../model/arns";
+import { defined } from "../../model/defined";
+import { baseTags, clusterTags } from "../../model/names";
+import { asked, tagOf } from "../aws-call";
+import { ExpectedError } from "../expected-error";
+import { filters } from "../incidents/machines";
+import { waitFor } from "../incidents/procedure";
+
+/** The EBS driver sets these tags on volumes, and Data Lifecycle Manager copies them. */
+const CREATED_FOR = "kubernetes.io/created-for";
+const COPY_OF = "palisade:copy-of";
+const COPY_MINUTES = 12 * 60;
+
+export interface VolumePlace {
+  /** Another environment of the account. */
+  readonly from?: string;
+  readonly region?: string;
+  readonly profile?: string;
+}
+
+export interface VolumeSource {
+  readonly id: string;
+  readonly kind: "volume" | "snapshot";
+  /** "<namespace>/<name>". */
+  readonly pvc: string | undefined;
+  /** Tells PVCs apart that had the same name at different times. */
+  readonly persistentVolume: string | undefined;
+  /** EC2's. */
+  readonly state: string;
+  readonly sizeGiB: number;
+  readonly created: Date;
+  readonly zone?: string | undefined;
+}
+
+/** By PVC, newest first. Calls only the one region. */
+export async function listVolumeSources(config: StackConfig, place: VolumePlace): Promise<readonly VolumeSource[]> {
+  const client = connect(place.region ?? config.account.region, place.profile);
+  const query = filterByTags(clusterTags({ ...config, environment: place.from ?? config.environment }));
+  const volumes: Volume[] = [];
+  const snapshots: Snapshot[] = [];
+  await asked("find-volumes", undefined, "ec2:DescribeVolumes", async () => {
+    for await (const page of paginateDescribeVolumes({ client }, { ...query })) volumes.push(...(page.Volumes ?? []));
+  });
+  await asked("find-volumes", undefined, "ec2:DescribeSnapshots", async () => {
+    for await (const page of paginateDescribeSnapshots({ client }, { OwnerIds: ["self"], ...query }))
+      snapshots.push(...(page.Snapshots ?? []));
+  });
+  const byId = new Map(volumes.map((volume) => [volume.VolumeId, volume]));
+  return [
+    ...volumes
+      .filter((volume) => tagOf(volume, "ebs.csi.aws.com/cluster") !== undefined)
+      .map(
+        (volume): VolumeSource => ({
+          id: volume.VolumeId ?? "",
+          kind: "volume",
+          ...readOrigin(volume),
+          state: volume.State ?? "",
+          sizeGiB: volume.Size ?? 0,
+          created: volume.CreateTime ?? new Date(0),
+          zone: volume.AvailabilityZone,
+        }),
+      ),
+    ...snapshots.map(
+      (snapshot): VolumeSource => ({
+        id: snapshot.SnapshotId ?? "",
+        kind: "snapshot",
+        // That of a VolumeSnapshot doesn't have its volume's tags.
+        ...readOrigin(byId.get(snapshot.VolumeId) ?? snapshot),
+        state: snapshot.State ?? "",
+        sizeGiB: snapshot.VolumeSize ?? 0,
+        created: snapshot.StartTime ?? new Date(0),
+      }),
+    ),
+  ].toSorted(
+    (one, other) => (one.pvc ?? "").localeCompare(other.pvc ?? "") || other.created.getTime() - one.created.getTime(),
+  );
+}
+
+/**
+ * Copies a snapshot to the environment's region, with the only key and tag that its EBS driver may use, and returns the
+ * copy's ID. The copy names no PVC, or its old data would look like the newest snapshot.
+ */
+export async function importSnapshot(config: StackConfig, id: string, place: VolumePlace): Promise<string> {
+  const ec2 = connect(config.account.region, place.profile);
+  const tags = { ...clusterTags(config), [COPY_OF]: id };
+  const listCopies = (): Promise<readonly Snapshot[]> =>
+    asked(
+      "find-volumes",
+      undefined,
+      "ec2:DescribeSnapshots",
+      async () => (await ec2.describeSnapshots({ OwnerIds: ["self"], ...filterByTags(tags) })).Snapshots ?? [],
+    );
+  const Tags = Object.entries({ ...baseTags(config), ...tags }).map(([Key, Value]) => ({ Key, Value }));
+  const { SnapshotId: copy = "" } =
+    (await listCopies()).find(({ State }) => State !== "error") ??
+    (await asked("incident", undefined, "ec2:CopySnapshot", () =>
+      ec2.copySnapshot({
+        SourceRegion: place.region ?? config.account.region,
+        SourceSnapshotId: id,
+        Encrypted: true,
+        KmsKeyId: keyAlias(config, "volumes"),
+        TagSpecifications: [{ ResourceType: "snapshot", Tags }],
+      }),
+    ));
+  await waitFor(`the copy ${copy}`, COPY_MINUTES, async () => {
+    const { State, StateMessage } = (await listCopies()).find(({ SnapshotId }) => SnapshotId === copy) ?? {};
+    if (State === "error")
+      throw new ExpectedError(`the copy ${copy} failed (${StateMessage}); check that --profile may use both KMS keys`);
+    return State === "completed";
+  });
+  return copy;
+}
+
+function readOrigin(resource: Volume | Snapshot): Pick<VolumeSource, "pvc" | "persistentVolume"> {
+  const [namespace, name, persistentVolume] = ["pvc/namespace", "pvc/name", "pv/name"].map((key) =>
+    tagOf(resource, `${CREATED_FOR}/${key}`),
+  );
+  return { pvc: name && `${namespace}/${name}`, persistentVolume };
+}
+
+function filterByTags(tags: Readonly<Record<string, string>>): ReturnType<typeof filters> {
+  return filters(Object.fromEntries(Object.entries(tags).map(([key, value]) => [`tag:${key}`, value])));
+}
+
+function connect(region: string, profile: string | undefined): EC2 {
+  return new EC2({
+    region,
+    ...defined({ profile }),
+    requestHandler: { connectionTimeout: 5_000, socketTimeout: 30_000 },
+  });
+}

@@ -1,0 +1,40 @@
+import { volumeClasses } from "../../model/kubernetes/volume-classes";
+import { chooseSource } from "../../operations/volumes/restore";
+import type { VolumeSource } from "../../operations/volumes/sources";
+import { prod } from "../model/environments";
+
+function build(id: string, more: Partial<VolumeSource> = {}): VolumeSource {
+  const kind = id.startsWith("vol") ? "volume" : "snapshot";
+  const state = kind === "volume" ? "available" : "completed";
+  return { id, kind, state, pvc: "shop/data", persistentVolume: "one", sizeGiB: 1, created: new Date(0), ...more };
+}
+
+const choose = (sources: readonly VolumeSource[], wanted?: string): string =>
+  chooseSource(sources, "shop/data", wanted, ({ id }) => (id === "vol-bound" ? "is bound" : undefined)).id;
+
+test.each<[string, VolumeSource[], string | undefined]>([
+  ["vol-1", [build("snap-1"), build("vol-1")], undefined],
+  ["snap-2", [build("snap-3", { state: "pending" }), build("snap-2"), build("snap-1"), build("vol-bound")], undefined],
+  ["snap-1", [build("vol-1"), build("snap-1", { pvc: undefined })], "snap-1"],
+])("chooses %s", (expected, sources, wanted) => {
+  expect(choose(sources, wanted)).toBe(expected);
+});
+
+test.each<[string, VolumeSource[], string | undefined]>([
+  ["no kept volume", [build("snap-1", { pvc: "blog/data" })], undefined],
+  ["the newest may be empty", [build("vol-2", { persistentVolume: "two" }), build("snap-1")], undefined],
+  ["still attached", [build("snap-1"), build("vol-1", { state: "in-use" })], undefined],
+  ["is bound", [build("vol-bound")], "vol-bound"],
+  ["has the state error", [build("snap-1", { state: "error" })], "snap-1"],
+  ["was not found", [build("snap-1")], "snap-2"],
+])("rejects: %s", (message, sources, wanted) => {
+  expect(() => choose(sources, wanted)).toThrow(message);
+});
+
+test.each([
+  [false, "Retain"],
+  [true, "Delete"],
+])("with disposable %s, VolumeSnapshots have the policy %s", (disposable, deletionPolicy) => {
+  const { objects } = volumeClasses({ ...prod, protection: { ...prod.protection, disposable } });
+  expect(objects.at(-1)).toMatchObject({ kind: "VolumeSnapshotClass", deletionPolicy });
+});
