@@ -2,7 +2,7 @@
 import type { StackConfig } from "../config/schema";
 import { mergeCidrs } from "./cidr";
 import type { NetworkPlan } from "./network";
-import { isRole, peerCidrs, preservedClientFlows, ROLE_SEGMENTS } from "./peers";
+import { peerCidrs, preservedClientFlows } from "./peers";
 import { type Flow, POD_ROWS } from "./ports";
 
 export interface NetworkDefaultActionConfig {
@@ -38,7 +38,7 @@ export function planHostFirewall(config: StackConfig, network: NetworkPlan, flow
 
 /**
  * The firewall that a control plane boots with, before it has a machine configuration: it only opens the Talos API to
- * the management segment. It's user data, and changing that replaces the instance. So it contains no network that
+ * the reconcile function. It's user data, and changing that replaces the instance. So it contains no network that
  * someone may want to add on a working day.
  */
 export function planBootFirewall(
@@ -46,10 +46,11 @@ export function planBootFirewall(
   network: NetworkPlan,
   flows: readonly Flow[],
 ): readonly HostFirewallDocument[] {
-  const boot = flows.filter(
-    ({ service, from }) => service === "talos-api" && isRole(from) && ROLE_SEGMENTS[from] === "management",
+  const boot = flows.filter(({ service, from }) => service === "talos-api" && from === "management-function");
+  const ingress = network.provisioning.cidrs.map((subnet) => ({ subnet }));
+  return project(config, network, boot)["control-plane"].map((document) =>
+    document.kind === "NetworkRuleConfig" ? { ...document, ingress } : document,
   );
-  return project(config, network, boot)["control-plane"];
 }
 
 function project(config: StackConfig, network: NetworkPlan, flows: readonly Flow[]): HostFirewallPlan {

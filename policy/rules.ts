@@ -32,6 +32,7 @@ export * from "./monitoring/trail";
 export * from "./network/endpoints";
 export * from "./network/interfaces";
 export * from "./network/load-balancers";
+export * from "./network/maintenance-mode";
 export * from "./network/people-access";
 export * from "./network/reachability";
 export * from "./network/security-groups";

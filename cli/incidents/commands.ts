@@ -1,10 +1,18 @@
 /** `npm run isolate`, `revoke` and `rebuild`: arguments, options and help. */
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 import { withSource } from "../backups/commands";
 import { CONFIG, ENVIRONMENT, nonEmpty } from "../options";
-import type { IsolateOptions, RebuildOptions, RevokeOptions } from "./incidents";
+import type { IsolateOptions, RevokeOptions } from "./incidents";
+import type { RebuildOptions } from "./rebuild";
+import type { RestoreNamespaceOptions } from "./restore-namespace";
 
 const YES = ["--yes", "do not ask"] as const;
+
+function createFileOption(): Option {
+  return new Option("--file <file>", "use this etcd snapshot, db file or snapshot.db.age")
+    .argParser(nonEmpty)
+    .conflicts(["backup", "before", "from", "region", "secondAccount", "signer"]);
+}
 
 function help(runbook: string, examples: string): string {
   return `
@@ -71,6 +79,7 @@ export function incidentCommands(program: Command): void {
     .description("bring a lost cluster back from its newest whole backup")
     .option("--from <environment>", "take the backups of this other stack", nonEmpty)
     .option("--profile <name>", "AWS profile that may read those backups", nonEmpty)
+    .addOption(createFileOption())
     .option("--replace-running", "also if etcd works: back it up, then replace it")
     .option("--discard-unsaved", "also wipe nodes whose data cannot be backed up")
     .option(...YES)
@@ -81,11 +90,27 @@ export function incidentCommands(program: Command): void {
         `
   npm run rebuild -- prod --identity ../snapshots.txt
   npm run rebuild -- prod --identity ../snapshots.txt --backup survivor
+  npm run rebuild -- prod --identity ../snapshots.txt --file ../etcd.db
   npm run rebuild -- prod2 --identity ../snapshots.txt --replace-running \\
     --from prod --region eu-west-1 --profile prod`,
       ),
     )
     .action(async (environment: string, options: RebuildOptions) => {
-      process.exitCode = await (require("./incidents") as typeof import("./incidents")).rebuild(environment, options);
+      process.exitCode = await (require("./rebuild") as typeof import("./rebuild")).rebuild(environment, options);
+    });
+
+  withSource(program.command("restore-namespace"))
+    .description("create a namespace's deleted objects from a backup")
+    .argument("<namespace>", "the namespace, which need not exist", nonEmpty)
+    .addOption(createFileOption())
+    .option("--without-volumes", "restore workloads even if their PVCs are missing")
+    .option(...YES)
+    .addHelpText(
+      "after",
+      help("lost-quorum", "\n  npx palisade restore-namespace prod shop --identity ../snapshots.txt"),
+    )
+    .action(async (environment: string, namespace: string, options: RestoreNamespaceOptions) => {
+      const { restoreNamespace } = require("./restore-namespace") as typeof import("./restore-namespace");
+      process.exitCode = await restoreNamespace(environment, namespace, options);
     });
 }

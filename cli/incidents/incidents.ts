@@ -1,12 +1,8 @@
 /** Connects the procedures of operations/incidents to stack files, local files and the terminal. */
 
-import { defined } from "../../model/defined";
 import { AwsLookups } from "../../operations/access/aws-lookups";
 import { type IsolateOptions as IsolateChoices, planIsolation } from "../../operations/incidents/isolate";
-import { planRebuild } from "../../operations/incidents/rebuild";
-import { type RebuildOptions as RebuildChoices, SURVIVOR } from "../../operations/incidents/rebuild-source";
 import { planRevocation } from "../../operations/incidents/revoke";
-import { firstSound, type SourceOptions } from "../backups/source";
 import { loadEnvironment } from "../environment";
 import { ExitCode, ExpectedError } from "../exit";
 import { selectionOf } from "../options";
@@ -14,7 +10,6 @@ import { keepTalosconfig, talosconfigFile } from "../talosconfig/file";
 import { type IncidentOptions, runProcedure } from "./procedure";
 
 export type IsolateOptions = IncidentOptions & IsolateChoices;
-export type RebuildOptions = IncidentOptions & SourceOptions & RebuildChoices;
 
 export interface RevokeOptions extends IncidentOptions {
   readonly printAuthority?: true;
@@ -22,18 +17,6 @@ export interface RevokeOptions extends IncidentOptions {
 
 export function isolate(environment: string, name: string, options: IsolateOptions): Promise<number> {
   return runProcedure("isolate", environment, options, (deployed) => planIsolation(deployed, name, options));
-}
-
-export function rebuild(environment: string, options: RebuildOptions): Promise<number> {
-  if (options.backup === SURVIVOR && (options.from ?? options.region) !== undefined) {
-    throw new ExpectedError(`--backup ${SURVIVOR}: uses the environment's own bucket; omit --from and --region`);
-  }
-  return runProcedure("rebuild", environment, options, (deployed) => {
-    const { config } = options.from === undefined ? deployed : loadEnvironment({ environment: options.from });
-    return planRebuild(deployed, options, (read, backup, since) =>
-      firstSound(config, { ...options, ...defined({ backup, since }) }, read),
-    );
-  });
 }
 
 export function revoke(environment: string, options: RevokeOptions): Promise<number> {

@@ -13,7 +13,7 @@ interface Options extends ConfigOption {
 export function reconcileCommand(program: Command): void {
   program
     .command("reconcile")
-    .description("bring control planes into the cluster from this machine, as the function in AWS does")
+    .description("bring control plane nodes into the cluster now")
     .argument(...ENVIRONMENT)
     .option("--look", "change nothing, only show the cluster's condition")
     .option("--seconds <number>", "give up after this time", wholeSeconds, 300)
@@ -22,8 +22,8 @@ export function reconcileCommand(program: Command): void {
     .addHelpText(
       "after",
       `
-Calls AWS with the shell's credentials, and control planes directly or through
-the bastion. It may run at the same time as the function: docs/first-contact.md.
+Calls the Lambda function. If that fails, it runs the same code on this machine,
+which cannot configure new nodes: docs/first-contact.md.
 
 Examples:
   npm run reconcile -- staging --look

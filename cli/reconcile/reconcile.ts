@@ -1,8 +1,9 @@
-/** `npm run reconcile`: runs the function's code on this machine. The plan comes from the deployed function. */
+/** `npm run reconcile`: calls the function, or runs its code on this machine if that fails. The plan comes from the deployed function. */
 
 import { visible } from "../../config/visible-text";
 import type { ClusterStatus, ClusterTarget } from "../../model/cluster-target";
 import type { Plan } from "../../model/plan";
+import { invokeFunction } from "../../operations/access/deployed";
 import { openReach } from "../../operations/access/reach";
 import { API_PORT } from "../../operations/access/routes";
 import type { LogEntry } from "../../operations/log";
@@ -10,10 +11,11 @@ import { lineOf } from "../../operations/log";
 import { AwsCloud } from "../../operations/reconcile/aws-cloud";
 import { isAsPlanned } from "../../operations/reconcile/cluster-status";
 import { look, reconcile } from "../../operations/reconcile/reconcile";
+import { messageOf } from "../../operations/step-error";
 import { deployedTarget } from "../access/deployed";
 import { type EnvironmentSelection, loadEnvironment } from "../environment";
 import { ExitCode, ExpectedError } from "../exit";
-import { table } from "../terminal";
+import { table, tell, withProgress } from "../terminal";
 
 export interface ReconcileOptions extends EnvironmentSelection {
   /** Undefined means that nothing is changed. */
@@ -31,13 +33,31 @@ export async function reconcileFromHere({ seconds, json, ...selection }: Reconci
     log: (entry: LogEntry) => void process.stderr.write(`${lineOf(entry)}\n`),
   };
   try {
-    const status =
-      seconds === undefined ? await look(target, dependencies) : await reconcile(target, dependencies, seconds);
+    const status = await withProgress(callFunction(loaded.plan, seconds)).catch((error: unknown) => {
+      tell(
+        `${messageOf(error)}. Working from this machine, to which nodes in maintenance mode look like booting ones.`,
+      );
+      return seconds === undefined ? look(target, dependencies) : reconcile(target, dependencies, seconds);
+    });
     process.stdout.write(json ? `${JSON.stringify(status, null, 2)}\n` : textOf(status, target));
     if (status.controlPlanes.length === 0) return ExitCode.notJudged;
     return isAsPlanned(status) ? ExitCode.passed : ExitCode.failed;
   } finally {
     await way.close();
+  }
+}
+
+/** Only the function reaches nodes in maintenance mode. Rejects if it can't see the cluster. */
+async function callFunction(plan: Plan, seconds: number | undefined): Promise<ClusterStatus> {
+  const end = Date.now() + (seconds ?? 0) * 1000;
+  for (;;) {
+    const request =
+      seconds === undefined ? { request: "look" } : { request: "reconcile", seconds: Math.min(seconds, 10) };
+    const status = (await invokeFunction(plan, plan.reconcile.name, request, tell)) as ClusterStatus;
+    if (status.controlPlanes.length === 0)
+      throw new ExpectedError(`${plan.reconcile.name}: ${status.problem?.message}`);
+    if (isAsPlanned(status) || Date.now() >= end) return status;
+    tell(status.controlPlanes.map(({ identity, state }) => `${identity} ${state}`).join(", "));
   }
 }
 

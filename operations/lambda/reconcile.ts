@@ -17,6 +17,7 @@ import { advanceDrains, letGo } from "../reconcile/departure";
 import { createEc2Repairs, heal } from "../reconcile/healing";
 import { checkHealth, formatMetrics, type Health } from "../reconcile/health";
 import { refuseWithVolumes } from "../reconcile/left-volumes";
+import { takeRebuildStep } from "../reconcile/rebuild-step";
 import { look, reconcile } from "../reconcile/reconcile";
 import { releaseInstance } from "../reconcile/removal";
 import { parseMemberRequest, parseRequest, type Request } from "../reconcile/request";
@@ -84,6 +85,7 @@ async function answer(
   target: ClusterTarget,
   dependencies: Dependencies,
 ): Promise<ClusterStatus> {
+  if (request.request === "rebuild") return await takeRebuildStep(request.step, target, dependencies);
   if (request.request === "look") return await look(target, dependencies);
   if (request.request === "reconcile") return await reconcile(target, dependencies, request.seconds);
   const admitted = admitLateArrivals(target, dependencies).catch((error: Error) =>

@@ -2,8 +2,10 @@
 import { z } from "zod";
 import { defined } from "../../model/defined";
 import { StepError } from "../step-error";
+import type { RebuildStep } from "./rebuild-step";
 
 export type Request =
+  | { readonly request: "rebuild"; readonly step: RebuildStep }
   | { readonly request: "look" }
   | { readonly request: "health"; readonly isScheduled?: true }
   | { readonly request: "reconcile"; readonly seconds: number }
@@ -21,6 +23,11 @@ export type Request =
 const MOST_SECONDS = 50;
 
 const asked = z.discriminatedUnion("request", [
+  z.strictObject({
+    request: z.literal("rebuild"),
+    step: z.enum(["look", "configure", "join"]),
+    environment: z.string().exactOptional(),
+  }),
   z.strictObject({ request: z.literal("look"), environment: z.string().exactOptional() }),
   z.strictObject({ request: z.literal("health"), environment: z.string().exactOptional() }),
   z.strictObject({

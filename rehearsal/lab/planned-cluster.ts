@@ -65,7 +65,8 @@ export function plannedNetwork(plan: Plan): LabNetwork {
   const [balancer] = plan.apiLoadBalancers;
   if (balancer === undefined) throw new Error("the plan has no load balancer for the Kubernetes API");
   return {
-    management: freeAddress(plan, "management", 0),
+    // The reconcile function's, which alone reaches nodes in maintenance mode.
+    management: addressAt(plan.network.provisioning.subnets[0]?.cidr ?? "", 4),
     domain: `${plan.account.region}.compute.internal`,
     podCidr: plan.machines.cluster.podCidr,
     api: {

@@ -176,18 +176,13 @@ test("a corrupt newest snapshot fails the restore test, and rebuild takes the on
   expect((await kubectl("get", "secret", "kept", "--output=jsonpath={.data.word}")).stdout).toBe(btoa("hello"));
 });
 
-test("without the first bucket, rebuild restores the copy once it may discard what it cannot save", async () => {
+test("without the first bucket, rebuild saves to files and restores the copy", async () => {
   await site.cluster.kubectl(["delete", "secret", "kept"]);
   site.fault = ({ action, region }) => (action.startsWith("s3:") && region !== REPLICA ? DENIED : undefined);
   const words = rebuild("--replace-running", "--region", REPLICA);
   expect(await site.command(words)).toMatchObject({
-    code: 1,
-    said: expect.stringMatching(/add --discard-unsaved.*Not finished/),
-  });
-  // Only the backup of the restored cluster fails.
-  expect(await site.command([...words, "--discard-unsaved"])).toMatchObject({
-    code: 1,
-    said: expect.stringMatching(/NOT SAVED.*restored cluster.*FAILED.*Done, except/),
+    code: 0,
+    said: expect.stringMatching(/goes to a file.*restored cluster.*Done\..*Keep this encrypted copy/),
   });
   expect((await site.cluster.kubectl(["get", "secret", "kept"])).stdout).toContain("kept");
 });

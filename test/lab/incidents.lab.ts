@@ -101,7 +101,7 @@ test("revoke ends a leaked talosconfig on every node, and functions work through
   expect((await site.command(["revoke"])).said).not.toContain("interrupted");
 });
 
-test("rebuild brings a lost majority back, also if another node fails midway", async () => {
+test("rebuild brings a lost majority back from a survivor that restarted, also if another node fails midway", async () => {
   expect((await site.call("etcd-backup")).error).toBeUndefined();
   // Only the surviving member has this.
   await kubectl("create", "configmap", "saved");
@@ -109,6 +109,18 @@ test("rebuild brings a lost majority back, also if another node fails midway", a
   for (const identity of "ab") await site.cluster.lab.kill(`control-plane-${identity}`);
   const survivor = site.cluster.lab.nodes["control-plane-c"];
   await site.reconcile(({ controlPlanes }) => controlPlanes.every(({ state }) => state !== "voting"));
+  await site.cluster.lab.kill("control-plane-c");
+  await site.cluster.lab.powerOn("control-plane-c");
+  let plan = "";
+  await until(
+    async () => {
+      plan = (await site.command(rebuild().slice(0, -1))).said;
+      return plan.includes("This will");
+    },
+    180,
+    5,
+  );
+  expect(plan).toMatch(/node c is restored.*write-ahead log/);
   expect(await site.command(rebuild("secrets.txt"))).toMatchObject({
     code: 2,
     said: expect.stringContaining("does not match"),

@@ -145,7 +145,7 @@ test("every client of an API load balancer is allowed by its own address on 6443
   );
 });
 
-test("a node that waits for its configuration can be reached only from the management segment, whatever the configuration says", () => {
+test("a node that waits for its configuration can be reached only from the provisioning subnets, whatever the configuration says", () => {
   fc.assert(
     fc.property(switches, (on) => {
       const { config, network, flows } = planOf(on);
@@ -154,10 +154,18 @@ test("a node that waits for its configuration can be reached only from the manag
         kind: "NetworkRuleConfig",
         name: "talos-api",
         portSelector: { ports: [50000], protocol: "tcp" },
-        ingress: [{ subnet: segmentOf(network, "management").cidr }],
+        ingress: network.provisioning.cidrs.map((subnet) => ({ subnet })),
       };
       const expected = [{ apiVersion: "v1alpha1", kind: "NetworkDefaultActionConfig", ingress: "block" }, rule];
       expect(planBootFirewall(config, network, flows)).toEqual(expected);
+      const isAdmitted = ({ cidr }: { readonly cidr: string }): boolean =>
+        rule.ingress.some(({ subnet }) => cidrContains(subnet, cidr) || cidrContains(cidr, subnet));
+      expect(network.segments.flatMap(({ subnets }) => subnets).filter(isAdmitted)).toEqual([]);
+      expect(new Set(network.provisioning.subnets.map(isAdmitted))).toEqual(new Set([true]));
+      // Running nodes of earlier releases admit the function only from there.
+      expect(rule.ingress.every(({ subnet }) => cidrContains(segmentOf(network, "management").cidr, subnet))).toBe(
+        true,
+      );
     }),
     { numRuns: 30 },
   );

@@ -2,7 +2,6 @@ import { parse, stringify } from "yaml";
 import type { Deployed } from "../../operations/deployed";
 import { hasQuorumWithout } from "../../operations/incidents/isolate";
 import type { Machine } from "../../operations/incidents/machines";
-import { refuseUnfit } from "../../operations/incidents/rebuild";
 import { atStage, type Stage } from "../../operations/incidents/rotation";
 import { ask, type KubernetesApi } from "../../operations/kubernetes/api";
 import { drain } from "../../operations/kubernetes/drain";
@@ -78,17 +77,6 @@ describe("isolate", () => {
     expect(await hasQuorumWithout(mockDeployed(inside), { identity: "a", address: "127.0.0.1" } as Machine)).toBe(
       expected,
     );
-  });
-});
-
-describe("rebuild", () => {
-  it.each([
-    ["absent isolated absent", "fails", "no control plane has an instance"],
-    ["survivor stopped absent", "fails", "i-b: not running"],
-    ["silent silent silent", "fails", "may be healthy"],
-    ["empty silent silent", "empty voter voter", "b, c: does not answer this machine"],
-  ])("rejects %s (inside: %s)", async (nodes, inside, message) => {
-    await expect(refuseUnfit(mockDeployed(inside), createObservation(nodes))).rejects.toThrow(message);
   });
 });
 

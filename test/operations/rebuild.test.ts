@@ -1,132 +1,119 @@
-/** The real procedure on a mock cluster whose data is one word. test/lab runs it on real nodes. */
-import { NoBackupError, type Source } from "../../operations/backup/source";
-import type { Deployed } from "../../operations/deployed";
-import { Machines } from "../../operations/incidents/machines";
-import { planRebuild } from "../../operations/incidents/rebuild";
-import type { FindBackup, RebuildOptions } from "../../operations/incidents/rebuild-source";
-import { ask } from "../../operations/kubernetes/api";
+/** The real decisions on a mock cluster whose data is one word. test/lab runs them on real nodes. */
+import { NoBackupError } from "../../operations/backup/source";
+import { planRebuild, type RebuildEffects } from "../../operations/incidents/rebuild";
+import { ensureMarker, mergeViews } from "../../operations/incidents/rebuild-effects";
+import { type Progress, readProgress } from "../../operations/incidents/rebuild-progress";
+import type { RebuildOptions, Snapshot } from "../../operations/incidents/rebuild-source";
 import { clusterStatusOf } from "../../operations/reconcile/cluster-status";
-import { observe } from "../../operations/reconcile/observe";
-import { Session } from "../../operations/reconcile/session";
-import { Steps } from "../../operations/reconcile/steps";
+import type { NodeObservation } from "../../operations/reconcile/observation";
 import { createObservation } from "./observations";
-
-jest.mock("../../operations/reconcile/aws-cloud", () => ({ AwsCloud: class {} }));
-jest.mock("../../operations/incidents/machines", () => ({ Machines: jest.fn() }));
-jest.mock("../../operations/reconcile/observe", () => ({ observe: jest.fn() }));
-jest.mock("../../operations/reconcile/session", () => ({ Session: { open: jest.fn() } }));
-jest.mock("../../operations/reconcile/steps", () => ({ Steps: jest.fn() }));
-jest.mock("../../operations/reconcile/reconcile", () => ({
-  reconcile: async () => ({ apiReady: true, controlPlanes: [] }),
-}));
-jest.mock("../../operations/kubernetes/api", () => ({ ask: jest.fn(), remove: jest.fn(), allNodes: async () => [] }));
-jest.mock("../../model/add-ons/plan", () => ({ releasesOf: () => [] }));
-jest.mock("node:timers/promises", () => ({ setTimeout: async (time: number) => jest.advanceTimersByTime(time) }));
 
 let nodes: string[];
 /** Newest first. The ID names the data: "old", "live", "restored", or a survivor's letter. */
-let backups: Source[];
+let backups: Snapshot[];
+let files: Snapshot[];
 let events: string[];
 let tag: string | undefined;
+let uploaded: string;
 let fails: (event: string) => boolean;
 let hadMembers: boolean;
 
 function act(event: string): void {
   jest.advanceTimersByTime(1000);
   if (fails(event)) throw new Error(`${event} failed`);
-  if (!["tag", "marker", "configure", "upload"].includes(event)) events.push(event);
+  if (!/^(?:tag|marker|configure|upload|copy)/.test(event)) events.push(event);
 }
 
-function addBackup(id: string, raftIndex: number): void {
-  const manifest = { cluster: "key", kubernetes: "1.36.2", snapshot: { raftIndex } };
-  const store = { snapshot: () => [id], manifest: async () => manifest };
-  backups.unshift({ backup: { id, taken: new Date() }, manifest, store } as unknown as Source);
+function getState(node: NodeObservation): string {
+  return nodes["abc".indexOf(node.target.identity)] ?? "";
 }
+
+function createSnapshot(node: NodeObservation | undefined): Snapshot {
+  const [state, index = 1] = node === undefined ? ["voter"] : getState(node).split(":");
+  const running = events.join().includes("restore ") ? "restored" : "live";
+  return { id: state === "voter" ? running : node?.target.identity, raftIndex: Number(index) } as Snapshot;
+}
+
+const EFFECTS: RebuildEffects = {
+  environment: "prod",
+  hasBackups: true,
+  log: () => {},
+  observe: async () => createObservation(nodes.join(" ")),
+  readProgress: () => {
+    const Reservations = [{ Instances: [{ Tags: [{ Key: "palisade:rebuild", Value: tag }] }] }];
+    return readProgress({ own: () => ({}), ec2: { describeInstances: async () => ({ Reservations }) } } as never);
+  },
+  recordProgress: async (stage: Progress["stage"], id) => {
+    act("tag");
+    tag = `${new Date().toISOString()} ${stage} ${id}`;
+  },
+  clearProgress: async () => {
+    act("tag");
+    tag = undefined;
+  },
+  load: async (wanted, since) => {
+    const found =
+      backups.find(({ id, taken = 0 }) => id === (wanted ?? id) || (since && taken > since)) ??
+      files.find(({ id }) => id === wanted);
+    if (found === undefined) throw new NoBackupError("no backup");
+    if (fails(`read ${found.id}`)) throw new Error("unreadable");
+    return found;
+  },
+  takeBackup: async (node) => {
+    const snapshot = createSnapshot(node);
+    act(`save ${snapshot.id}`);
+    backups.unshift({ ...snapshot, taken: new Date() });
+    return snapshot.id;
+  },
+  copyData: async (node) => {
+    act(`copy ${node.target.identity}`);
+    return createSnapshot(node);
+  },
+  keep: async (copy) => {
+    act(`keep ${copy.id}`);
+    files.push(copy);
+    return copy.id;
+  },
+  readStamp: async (node) => (node.isReadyForEtcd ? undefined : getState(node)),
+  ensureMarker: () =>
+    ensureMarker({
+      plan: { reconcile: {} },
+      session: async () => ({ records: { recordFirstMember: async () => act("marker") } }),
+      invoke: async () => clusterStatusOf(createObservation(nodes.join(" "), { hadMembers })),
+    } as never),
+  wipe: async (id) => {
+    act(`wipe ${id.slice(2)}`);
+    nodes["abc".indexOf(id.slice(2))] = "empty";
+  },
+  upload: async ({ id }) => {
+    act("configure");
+    if (!nodes.includes("ready")) nodes[nodes.indexOf("empty")] = "ready";
+    act("upload");
+    uploaded = id;
+    return "";
+  },
+  bootstrap: async () => {
+    act(`restore ${uploaded}`);
+    nodes.fill("voter");
+  },
+  joinOthers: async () => {},
+  restartClients: async () => [],
+  compareVolumes: async () => [],
+  proveWrite: async () => act("write"),
+};
 
 beforeEach(() => {
   jest.useFakeTimers();
-  [backups, events, tag, fails, hadMembers] = [[], [], undefined, () => false, true];
-  addBackup("old", 10);
-  let uploaded: string | undefined;
-  const talos = {
-    uploadSnapshot: async ([id]: string[]) => {
-      act("upload");
-      uploaded = id;
-    },
-    bootstrap: async () => {
-      act(`restore ${uploaded}`);
-      nodes.fill("voter");
-    },
-  };
-  jest.mocked(observe).mockImplementation(async () => createObservation(nodes.join(" ")));
-  jest.mocked(ask).mockImplementation(async () => {
-    act("write");
-    return { status: 201, text: "" };
-  });
-  jest.mocked(Session.open).mockResolvedValue({
-    clusterKey: "key",
-    log: () => {},
-    records: { recordFirstMember: async () => act("marker") },
-    readyKubernetes: async () => ({}),
-    withTalos: (_: string, use: (client: object) => unknown) => use(talos),
-  } as never);
-  jest.mocked(Steps).mockReturnValue({
-    take: async () => {
-      act("configure");
-      nodes[nodes.indexOf("empty")] = "ready";
-    },
-  } as never);
-  jest.mocked(Machines).mockReturnValue({
-    all: async () => [],
-    own: () => ({}),
-    renewDisk: async (id: string) => {
-      act(`wipe ${id.slice(2)}`);
-      nodes["abc".indexOf(id.slice(2))] = "empty";
-    },
-    ec2: {
-      describeInstances: async () => ({
-        Reservations: [{ Instances: [{ InstanceId: "i-a", Tags: [{ Key: "palisade:rebuild", Value: tag }] }] }],
-      }),
-      createTags: async ({ Tags }: { Tags: { Value: string }[] }) => {
-        act("tag");
-        tag = Tags[0]?.Value;
-      },
-      deleteTags: async () => {
-        act("tag");
-        tag = undefined;
-      },
-    },
-  } as never);
+  [files, events, tag, fails, hadMembers] = [[], [], undefined, () => false, true];
+  backups = [{ id: "old", raftIndex: 10, taken: new Date() } as Snapshot];
 });
 afterEach(() => jest.useRealTimers());
 
-const DEPLOYED = {
-  config: { environment: "prod", kubernetes: { version: "1.36.2" } },
-  plan: { reconcile: { name: "reconcile" }, backups: {} },
-  dependencies: { log: () => {} },
-  invoke: async (name: string, { survivor }: { survivor?: string } = {}) => {
-    const seen = createObservation(nodes.join(" "), { hadMembers });
-    if (name === "reconcile") return clusterStatusOf(seen);
-    const node = seen.nodes.find(({ target }) => target.address === survivor);
-    const id = node?.target.identity ?? (events.join().includes("restore ") ? "restored" : "live");
-    act(`save ${id}`);
-    addBackup(id, Number(node?.etcd?.raftAppliedIndex ?? 1));
-    return { id };
-  },
-} as unknown as Deployed;
-
 /** Returns the problems. `meanwhile` runs while the user reads the plan. */
 async function rebuild(options: RebuildOptions = {}, meanwhile = (): void => {}): Promise<string> {
-  const find: FindBackup = async (read, wanted, since) => {
-    const source = backups.find(({ backup }) => backup.id === (wanted ?? backup.id) || (since && backup.taken > since));
-    if (source === undefined) throw new NoBackupError("no backup");
-    if (fails(`read ${source.backup.id}`)) throw new Error("unreadable");
-    await read(source);
-    return source;
-  };
   const problems: string[] = [];
   try {
-    const { steps } = await planRebuild(DEPLOYED, options, find);
+    const { steps } = await planRebuild(EFFECTS, options);
     meanwhile();
     for (const { run } of steps) await run((problem) => problems.push(problem));
   } catch (error) {
@@ -145,27 +132,35 @@ it.each<[string, RebuildOptions, string, string]>([
   ["survivor:4", { backup: "old" }, "", "save a, wipe a, restore old"],
   ["survivor:11", { region: "eu-west-1" }, "", "save a, wipe a, restore old"],
   ["voter", REPLACE, "", "save live, wipe a, restore old"],
-  ["voter", { ...REPLACE, ...DISCARD }, "save live", "wipe a, restore old"],
-  ["restarted isolated", DISCARD, "", "wipe a, restore old"],
+  ["voter", { ...REPLACE, ...DISCARD }, "save live|keep live", "wipe a, restore old"],
+  ["restarted:11 absent", {}, "", "keep a, wipe a, restore a"],
+  ["restarted:11 silent", { backup: "old" }, "", "keep a, wipe a, wipe b, restore old"],
+  ["survivor:11 restarted:12", {}, "", "keep b, save a, wipe a, wipe b, restore b"],
+  ["survivor:12 restarted:11", {}, "", "save a, keep b, wipe a, wipe b, restore a"],
+  ["survivor:11", {}, "save a", "keep a, wipe a, restore a"],
+  ["restarted isolated", DISCARD, "copy a", "wipe a, restore old"],
   ["empty absent", { region: "eu-west-1" }, "marker", "restore old"],
 ])("rebuilds %s with %j (fault: %j)", async (state, options, fault, expected) => {
-  [nodes, fails] = [state.split(" "), (event) => event === fault];
+  [nodes, fails] = [state.split(" "), (event) => fault.split("|").includes(event)];
   expect(await rebuild(options)).toBe("");
   expect([events.join(", "), tag]).toEqual([`${expected}, save restored, write`, undefined]);
 });
 
 it.each<[string, RebuildOptions, string, string]>([
   ["survivor:4", {}, "", "--backup survivor or --backup old"],
-  ["survivor:11", {}, "save a", "--discard-unsaved"],
+  ["survivor:11", {}, "save a|keep a", "--discard-unsaved"],
   ["survivor:11", {}, "read a", "unreadable"],
   ["survivor:11", {}, "read old", "--backup survivor"],
-  ["voter", REPLACE, "save live", "--discard-unsaved"],
-  ["restarted absent", {}, "", "--discard-unsaved"],
-  ["restarted survivor:11", { backup: "old" }, "", "--discard-unsaved"],
+  ["voter", REPLACE, "save live|copy a", "--discard-unsaved"],
+  ["absent isolated absent", {}, "", "no control plane has an instance"],
+  ["survivor stopped absent", {}, "", "i-b: not running"],
+  ["restarted:4", {}, "", "--backup survivor or --backup old"],
+  ["restarted absent", {}, "copy a", "--discard-unsaved"],
+  ["restarted survivor:11", { backup: "old" }, "keep a", "--discard-unsaved"],
   ["silent empty", {}, "", "--discard-unsaved"],
   ["empty", { backup: "survivor" }, "", "no etcd member"],
 ])("wipes nothing of %s with %j (fault: %j)", async (state, options, fault, message) => {
-  [nodes, fails] = [state.split(" "), (event) => event === fault];
+  [nodes, fails] = [state.split(" "), (event) => fault.split("|").includes(event)];
   expect(await rebuild(options)).toContain(message);
   expect(listEvents("wipe")).toEqual([]);
 });
@@ -195,6 +190,7 @@ it("does not turn a working etcd's data into the newest backup unasked", async (
 describe.each<[string, RebuildOptions, string, number]>([
   ["voter voter", REPLACE, "old", 14],
   ["survivor:12 survivor:11", {}, "a", 13],
+  ["restarted:12 restarted:11", {}, "a", 16],
 ])("%s with %j", (state, options, id, calls) => {
   it.each(Array.from({ length: calls }, (_, index) => index))("resumes after %d calls", async (last) => {
     let [count, first] = [0, ""];
@@ -208,25 +204,50 @@ describe.each<[string, RebuildOptions, string, number]>([
     fails = () => false;
     // Nobody can tell whether a bootstrap call that failed has started etcd.
     const isUnknown = first.startsWith("restore");
-    if (isUnknown) expect(await rebuild(options)).toContain("--discard-unsaved");
-    expect(await rebuild({ ...options, ...(isUnknown ? DISCARD : {}) })).toBe("");
+    expect(await rebuild(options)).toBe("");
     expect(listEvents("wipe")).toEqual(["wipe a", "wipe b", ...(isUnknown ? ["wipe a"] : [])]);
     expect(listEvents("restore")).toEqual([`restore ${id}`]);
   });
 });
 
 it.each<[string, string, RebuildOptions, number, string[]]>([
-  ["save restored", "voter", REPLACE, 0, []],
-  ["save restored", "survivor:0", {}, 0, ["restore a"]],
-  ["save restored", "empty", {}, 0, ["restore old"]],
+  ["save restored|keep restored", "voter", REPLACE, 0, []],
+  ["save restored|keep restored", "survivor:0", {}, 0, ["restore a"]],
+  ["save restored|keep restored", "empty", {}, 0, ["restore old"]],
   ["write", "empty", {}, 0, ["restore restored"]],
   ["write", "voter", { ...REPLACE, backup: "live" }, 0, ["restore live"]],
   ["write", "voter", { ...REPLACE, backup: "old" }, 25, ["restore old"]],
 ])("after %s failed, %s with %j, %d hours later: %j", async (fault, state, options, hours, expected) => {
-  [nodes, fails] = [["voter"], (event) => event === fault];
-  expect(await rebuild(REPLACE)).toContain(`${fault} failed`);
+  [nodes, fails] = [["voter"], (event) => fault.split("|").includes(event)];
+  expect(await rebuild(REPLACE)).toContain(`${fault.split("|").at(-1)} failed`);
   [nodes, fails] = [[state], () => false];
   jest.advanceTimersByTime(hours * 3_600_000);
   expect(await rebuild(options)).toBe("");
   expect(listEvents("restore").slice(1)).toEqual(expected);
+});
+
+it("restores the copy, and saves to files, without the bucket", async () => {
+  [nodes, fails] = [["voter"], (event) => /^(?:save|marker)/.test(event)];
+  expect(await rebuild({ ...REPLACE, region: "eu-west-1" })).toBe("");
+  expect(events.join(", ")).toBe("keep live, wipe a, restore old, keep restored, write");
+});
+
+it.each(["copy a", "keep a"])("wipes nothing if a database changes during %s", async (moment) => {
+  nodes = ["restarted:11"];
+  fails = (event) => {
+    if (event === moment) nodes = ["restarted:12"];
+    return false;
+  };
+  expect(await rebuild()).toMatch(/is writing|has changed/);
+  expect(listEvents("wipe")).toEqual([]);
+});
+
+it("lets the function tell an empty node from a dead one and from a broken tunnel", () => {
+  const merge = (inside: string): string[] =>
+    mergeViews(createObservation("silent silent"), clusterStatusOf(createObservation(inside))).nodes.map(
+      ({ talos }) => talos,
+    );
+  expect(merge("empty silent")).toEqual(["waiting", "silent"]);
+  expect(() => merge("voter restarted")).toThrow("a, b: does not answer this machine");
+  expect(() => merge("empty")).toThrow("b: does not answer this machine");
 });

@@ -1,5 +1,6 @@
 /** Nodes that are changed in place, and calls to AWS that leave the VPC. */
 
+import { encodeUserData, renderDocuments } from "../../../model/user-data";
 import { templateOf } from "../../../sandbox/scaling-group";
 import { nameOf } from "../../stack/recorded-environment";
 import type { Mutation } from "./mutation";
@@ -15,8 +16,26 @@ const POLICY = "endpoint-must-have-a-narrow-policy";
 const BY_HAND = "instances-must-not-be-changed-in-place";
 const IMAGE = "image-must-be-pinned";
 const REPLACED = "changed-nodes-must-be-replaced";
+const MAINTENANCE = "maintenance-mode-must-admit-only-provisioning";
 
 export const NODE_MUTATIONS: readonly Mutation[] = [
+  {
+    rule: MAINTENANCE,
+    change: "a boot firewall that admits the bastion",
+    apply: (draft) => {
+      const target = draft.first(INSTANCE, CONTROL_PLANE);
+      const subnet = draft.named("aws:ec2/subnet:Subnet", "network-management-a").inputs?.["cidrBlock"];
+      const rule = { name: "talos-api", portSelector: { ports: [50000], protocol: "tcp" }, ingress: [{ subnet }] };
+      const documents = [
+        { apiVersion: "v1alpha1", kind: "NetworkDefaultActionConfig", ingress: "block" },
+        { apiVersion: "v1alpha1", kind: "NetworkRuleConfig", ...rule },
+      ];
+      draft.change(target, { userDataBase64: encodeUserData(renderDocuments(documents), "test") });
+      return [
+        `${MAINTENANCE} ${nameOf(target)}: NetworkRuleConfig.0.ingress.0.subnet must admit only subnets that the provisioning function has to itself`,
+      ];
+    },
+  },
   {
     rule: REACHED,
     change: "backups over the internet",

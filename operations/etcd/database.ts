@@ -1,0 +1,154 @@
+/**
+ * Reads etcd's database, from a snapshot or from a member's `member/snap/db`, so that recovery needs no etcd binary. It is
+ * a bbolt file of format 2 (go.etcd.io/bbolt, internal/common). A snapshot is that file followed by its SHA-256.
+ */
+import { createHash } from "node:crypto";
+import { parse } from "protobufjs";
+import type { Bytes } from "../../pki/age-stream";
+import { DamagedError } from "../backup/snapshot-check";
+import { createScratchFile, type ScratchFile } from "./scratch-file";
+
+/** bbolt uses the kernel's page size, which is this on Talos for both architectures. */
+const PAGE = 4096;
+/** The two meta pages. Every transaction rewrites one of them. */
+export const META_BYTES = 2 * PAGE;
+/** Size of a page's header, of each of its elements, and of a bucket's header. */
+const HEADER = 16;
+const [BRANCH, LEAF] = [1, 2];
+const MAGIC = 0xed0cdaed;
+const DIGEST = 32;
+const CHUNK = 64 * 1024;
+/** The key of a deletion has one byte more. */
+const REVISION_BYTES = 17;
+
+const KEY_VALUE = parse('syntax = "proto3"; message KeyValue { bytes key = 1; bytes value = 5; }').root.lookupType(
+  "KeyValue",
+);
+
+type Entry = readonly [key: Buffer, value: Buffer];
+
+/** Methods throw a DamagedError. Pages have no checksums, so without the SHA-256 a changed byte in a value goes unnoticed. */
+export class EtcdDatabase {
+  readonly #file: ScratchFile;
+  readonly #root: number;
+  /** Without the space that bbolt has allocated in advance. */
+  readonly bytes: number;
+  #digest: Buffer = Buffer.alloc(0);
+
+  private constructor(file: ScratchFile, meta: Buffer) {
+    this.#file = file;
+    this.#root = readNumber(meta, 16);
+    this.bytes = readNumber(meta, 40) * PAGE;
+  }
+
+  static async open(content: Bytes): Promise<EtcdDatabase> {
+    const file = await createScratchFile(content);
+    const database = new EtcdDatabase(file, findMeta(await file.read(0, META_BYTES)));
+    const hasDigest = file.size === database.bytes + DIGEST;
+    if (!hasDigest && (file.size < database.bytes || file.size % PAGE !== 0))
+      throw new DamagedError(`it has ${file.size} bytes, and its header says ${database.bytes}`);
+    const hash = createHash("sha256");
+    for await (const chunk of database.#readPages()) hash.update(chunk);
+    database.#digest = hash.digest();
+    if (hasDigest && !database.#digest.equals(await file.read(database.bytes, DIGEST)))
+      throw new DamagedError("it does not match its checksum");
+    return database;
+  }
+
+  get sha256(): string {
+    return this.#digest.toString("hex");
+  }
+
+  /** With a checksum even if the source had none, so that Talos verifies the upload. */
+  async *readSnapshot(): Bytes {
+    yield* this.#readPages();
+    yield this.#digest;
+  }
+
+  /** The last Raft entry that is applied to this file. Later ones are only in the member's WAL. */
+  async readRaftIndex(): Promise<number> {
+    for await (const [key, value] of this.#readBucket("meta")) {
+      if (String(key) === "consistent_index" && value.length === 8) return Number(value.readBigUInt64BE());
+    }
+    throw new DamagedError("it has no Raft index");
+  }
+
+  /** Current values by key. It decodes every revision of every key, and so verifies their pages. */
+  async readValues(isWanted: (key: string) => boolean): Promise<ReadonlyMap<string, Buffer>> {
+    const values = new Map<string, Buffer>();
+    for await (const [revision, record] of this.#readBucket("key")) {
+      const [key, value] = decodeRecord(record);
+      if (revision.length > REVISION_BYTES) values.delete(String(key));
+      else if (isWanted(String(key))) values.set(String(key), value);
+    }
+    return values;
+  }
+
+  async *#readPages(): Bytes {
+    for (let at = 0; at < this.bytes; at += CHUNK) yield await this.#file.read(at, Math.min(CHUNK, this.bytes - at));
+  }
+
+  async *#readBucket(name: string): AsyncIterable<Entry> {
+    const seen = new Set<number>();
+    for await (const [key, value] of this.#walk(await this.#readPage(this.#root, seen), seen)) {
+      if (String(key) !== name) continue;
+      const root = readNumber(value, 0);
+      // A small bucket has its page inline.
+      return yield* this.#walk(root === 0 ? value.subarray(HEADER) : await this.#readPage(root, seen), seen);
+    }
+    throw new DamagedError(`it has no bucket "${name}"`);
+  }
+
+  async *#walk(page: Buffer, seen: Set<number>): AsyncIterable<Entry> {
+    const kind = slice(page, 0, HEADER).readUInt16LE(8);
+    if (kind !== BRANCH && kind !== LEAF) throw new DamagedError("a page has an invalid type");
+    for (let at = HEADER; at <= page.readUInt16LE(10) * HEADER; at += HEADER) {
+      const element = slice(page, at, HEADER);
+      if (kind === BRANCH) yield* this.#walk(await this.#readPage(readNumber(element, 8), seen), seen);
+      else {
+        const start = at + element.readUInt32LE(4);
+        const key = slice(page, start, element.readUInt32LE(8));
+        yield [key, slice(page, start + key.length, element.readUInt32LE(12))];
+      }
+    }
+  }
+
+  async #readPage(id: number, seen: Set<number>): Promise<Buffer> {
+    if (seen.has(id) || id * PAGE >= this.bytes) throw new DamagedError(`a reference to page ${id} is invalid`);
+    seen.add(id);
+    const page = await this.#file.read(id * PAGE, PAGE);
+    const length = (1 + page.readUInt32LE(12)) * PAGE;
+    if (readNumber(page, 0) !== id || id * PAGE + length > this.bytes) throw new DamagedError(`page ${id} is invalid`);
+    return length === PAGE ? page : await this.#file.read(id * PAGE, length);
+  }
+}
+
+/** The valid one with the later transaction, as in bbolt. A power cut can tear the other. */
+function findMeta(pages: Buffer): Buffer {
+  const hashFnv1a = (bytes: Buffer): bigint =>
+    bytes.reduce((hash, byte) => BigInt.asUintN(64, (hash ^ BigInt(byte)) * 0x100000001b3n), 0xcbf29ce484222325n);
+  const [meta] = (pages.length < META_BYTES ? [] : [pages.subarray(HEADER), pages.subarray(PAGE + HEADER)])
+    .filter((one) => one.readUInt32LE(0) === MAGIC && one.readUInt32LE(4) === 2 && one.readUInt32LE(8) === PAGE)
+    .filter((one) => hashFnv1a(one.subarray(0, 56)) === one.readBigUInt64LE(56))
+    .toSorted((a, b) => readNumber(b, 48) - readNumber(a, 48));
+  if (meta === undefined) throw new DamagedError("it is neither an etcd snapshot nor a member's db file");
+  return meta;
+}
+
+function decodeRecord(record: Buffer): Entry {
+  try {
+    const { key, value } = KEY_VALUE.decode(record) as unknown as { readonly key: Buffer; readonly value: Buffer };
+    return [key, value];
+  } catch {
+    throw new DamagedError("a record cannot be decoded");
+  }
+}
+
+function slice(bytes: Buffer, start: number, length: number): Buffer {
+  if (start + length > bytes.length) throw new DamagedError("an entry exceeds its page");
+  return bytes.subarray(start, start + length);
+}
+
+function readNumber(bytes: Buffer, at: number): number {
+  return Number(slice(bytes, at, 8).readBigUInt64LE());
+}

@@ -1,0 +1,46 @@
+/**
+ * Random access to data that is too large for memory and too secret for a disk. The file has no name and is encrypted
+ * with a key that only this process has, so even a kill leaves nothing behind. It lasts until the process exits.
+ */
+import { createCipheriv, randomBytes, randomUUID } from "node:crypto";
+import { createWriteStream, fstatSync, openSync, read, unlinkSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { pipeline } from "node:stream/promises";
+import { promisify } from "node:util";
+import type { Bytes } from "../../pki/age-stream";
+import { ExpectedError } from "../expected-error";
+
+const BLOCK = 16;
+
+export interface ScratchFile {
+  readonly size: number;
+  /** `position` is a multiple of 16. Returns fewer bytes at the end of the file. */
+  read(position: number, length: number): Promise<Buffer>;
+}
+
+export async function createScratchFile(content: Bytes): Promise<ScratchFile> {
+  const key = randomBytes(32);
+  const createCipher = (position: number): ReturnType<typeof createCipheriv> => {
+    const counter = Buffer.alloc(BLOCK);
+    counter.writeBigUInt64BE(BigInt(position / BLOCK), 8);
+    return createCipheriv("aes-256-ctr", key, counter);
+  };
+  const path = join(tmpdir(), `palisade-${randomUUID()}`);
+  const fd = openSync(path, "wx+", 0o600);
+  unlinkSync(path);
+  await pipeline(content, createCipher(0), createWriteStream(path, { fd, autoClose: false })).catch(
+    (error: NodeJS.ErrnoException) => {
+      throw error.code === "ENOSPC"
+        ? new ExpectedError(`${tmpdir()}: has no room for etcd's data; set TMPDIR to another folder`)
+        : error;
+    },
+  );
+  return {
+    size: fstatSync(fd).size,
+    read: async (position, length) => {
+      const { buffer, bytesRead } = await promisify(read)(fd, Buffer.alloc(length), 0, length, position);
+      return createCipher(position).update(buffer.subarray(0, bytesRead));
+    },
+  };
+}

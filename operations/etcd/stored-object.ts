@@ -1,0 +1,62 @@
+/** Kubernetes objects as the API server stores them: JSON for custom resources, and otherwise protobuf, which it also accepts in requests. */
+import { xsalsa20poly1305 } from "@noble/ciphers/salsa.js";
+import { parse } from "protobufjs";
+import { ExpectedError } from "../expected-error";
+
+/** The fields that every kind has in common (k8s.io/apimachinery: runtime.Unknown and ObjectMeta). */
+const ENVELOPE = parse(`
+syntax = "proto3";
+message Envelope { TypeMeta type = 1; Content content = 2; }
+message TypeMeta { string api_version = 1; string kind = 2; }
+message Content { ObjectMeta metadata = 1; }
+message ObjectMeta { string name = 1; string namespace = 3; Time deletion_timestamp = 9; repeated Owner owner_references = 13; }
+message Time {}
+message Owner { bool controller = 6; }
+`).root.lookupType("Envelope");
+
+const PROTOBUF = "k8s\0";
+const SECRETBOX = /^k8s:enc:secretbox:v1:[^:]+:/;
+const NONCE_BYTES = 24;
+
+export interface StoredObject {
+  readonly apiVersion: string;
+  readonly kind: string;
+  readonly metadata: {
+    readonly name: string;
+    readonly namespace?: string;
+    readonly deletionTimestamp?: unknown;
+    readonly ownerReferences?: readonly { readonly controller?: boolean }[];
+  };
+  readonly body: { readonly type: string; readonly content: Buffer };
+}
+
+/** `secretboxKey` is in base64. */
+export function decodeStoredObject(key: string, value: Buffer, secretboxKey: string): StoredObject {
+  try {
+    const content = decrypt(value, secretboxKey);
+    if (content.toString("latin1", 0, PROTOBUF.length) !== PROTOBUF) {
+      const { apiVersion, kind, metadata } = JSON.parse(String(content)) as StoredObject;
+      return { apiVersion, kind, metadata, body: { type: "application/json", content } };
+    }
+    const envelope = ENVELOPE.toObject(ENVELOPE.decode(content.subarray(PROTOBUF.length))) as {
+      readonly type: Pick<StoredObject, "apiVersion" | "kind">;
+      readonly content: Pick<StoredObject, "metadata">;
+    };
+    return { ...envelope.type, ...envelope.content, body: { type: "application/vnd.kubernetes.protobuf", content } };
+  } catch {
+    // The parsers' messages quote their input.
+    throw new ExpectedError(
+      `${JSON.stringify(key)}: cannot be decoded with this environment's secrets; use a backup of this cluster`,
+    );
+  }
+}
+
+function decrypt(value: Buffer, key: string): Buffer {
+  const [prefix] = SECRETBOX.exec(value.toString("latin1", 0, 128)) ?? [];
+  if (prefix === undefined) return value;
+  const start = prefix.length + NONCE_BYTES;
+  const nonce = Uint8Array.from(value.subarray(prefix.length, start));
+  return Buffer.from(
+    xsalsa20poly1305(Uint8Array.from(Buffer.from(key, "base64")), nonce).decrypt(value.subarray(start)),
+  );
+}

@@ -1,0 +1,217 @@
+/** Carries out the decisions of a rebuild with AWS, Talos and Kubernetes. */
+import { releasesOf } from "../../model/add-ons/plan";
+import { functionName } from "../../model/arns";
+import type { ClusterStatus } from "../../model/cluster-target";
+import type { Bytes } from "../../pki/age-stream";
+import type { BackupName } from "../backup/store";
+import type { Deployed } from "../deployed";
+import { ExpectedError } from "../expected-error";
+import { addressOfNode, allNodes, ask, nodePath, remove } from "../kubernetes/api";
+import type { Observation } from "../reconcile/observation";
+import { observe } from "../reconcile/observe";
+import { CloudAssumingMarker, type RebuildStep, takeRebuildStep } from "../reconcile/rebuild-step";
+import { Session } from "../reconcile/session";
+import { messageOf } from "../step-error";
+import { reasonOf } from "../talos/client";
+import { Machines, titleOf } from "./machines";
+import { waitFor } from "./procedure";
+import type { RebuildEffects } from "./rebuild";
+import { clearProgress, readProgress, recordProgress } from "./rebuild-progress";
+import { copyData, readStamp } from "./rebuild-snapshot";
+import type { Snapshot } from "./rebuild-source";
+import { compareVolumes } from "./rebuild-volumes";
+import { restartWatchers } from "./rebuild-watchers";
+
+const UPLOAD_ATTEMPTS = 3;
+const PROGRESS_MILLISECONDS = 30_000;
+
+export function createRebuildEffects(given: Deployed, storage: Pick<RebuildEffects, "load" | "keep">): RebuildEffects {
+  const dependencies = { ...given.dependencies, cloud: new CloudAssumingMarker(given.target) };
+  const deployed = { ...given, dependencies, session: () => Session.open(given.target, dependencies) };
+  const machines = new Machines(deployed.config);
+  const log = (what: string): void => dependencies.log({ step: "look", what });
+  return {
+    ...storage,
+    environment: deployed.config.environment,
+    hasBackups: deployed.plan.backups !== undefined,
+    log,
+    observe: async () => mergeViews(await observe(await deployed.session()), await callFunction(deployed, "look")),
+    readProgress: () => readProgress(machines),
+    recordProgress: (stage, id) => recordProgress(machines, stage, id),
+    clearProgress: () => clearProgress(machines),
+    takeBackup: async (node) => {
+      const request = { survivor: node?.target.address };
+      const { id } = (await deployed.invoke(functionName(deployed.config, "etcd-backup"), request)) as BackupName;
+      log(`saved as ${id}`);
+      return id;
+    },
+    copyData: async (node) => copyData(await deployed.session(), node),
+    readStamp: async (node) => readStamp(await deployed.session(), node),
+    ensureMarker: () => ensureMarker(deployed),
+    wipe: (instance) => machines.renewDisk(instance),
+    upload: (snapshot) => upload(deployed, snapshot, log),
+    bootstrap: (address) => bootstrap(deployed, address),
+    joinOthers: () => joinOthers(deployed),
+    restartClients: (miss, isRestored) => restartClients(deployed, miss, isRestored),
+    compareVolumes: () => compareVolumes(deployed),
+    proveWrite: () => proveWrite(deployed),
+  };
+}
+
+/** Rejects if the function can't do its part. Every observation calls it, so that shows before any disk is replaced. */
+async function callFunction(
+  { invoke, plan, target, dependencies }: Deployed,
+  step: RebuildStep,
+): Promise<ClusterStatus> {
+  const answer = (await invoke(plan.reconcile.name, { request: "rebuild", step })) as ClusterStatus;
+  // The function of an earlier release doesn't know the request, and the nodes of that release admit this machine.
+  const status = answer.problem?.step === "request" ? await takeRebuildStep(step, target, dependencies) : answer;
+  if (status.problem === undefined) return status;
+  const { message, next } = status.problem;
+  if (status.controlPlanes.length === 0 && step !== "join")
+    throw new ExpectedError(`${plan.reconcile.name}: ${message}; ${next}`);
+  dependencies.log({ step: "look", what: message });
+  return status;
+}
+
+/** From this machine, a node in maintenance mode and a broken tunnel both look like a dead node. */
+export function mergeViews(seen: Observation, { controlPlanes }: ClusterStatus): Observation {
+  const unreached: string[] = [];
+  const nodes = seen.nodes.map((node) => {
+    const state = controlPlanes.find(({ identity }) => identity === node.target.identity)?.state;
+    if (node.talos !== "silent" || state === "absent" || state === "booting") return node;
+    if (state !== "waiting") unreached.push(node.target.identity);
+    return { ...node, talos: "waiting" as const };
+  });
+  if (unreached.length === 0) return { ...seen, nodes };
+  throw new ExpectedError(
+    `control plane ${unreached.join(", ")}: does not answer this machine, but may be healthy; check the way in (docs/ways-in.md), and run this again`,
+  );
+}
+
+/** Without the marker the Lambda function would start an empty etcd on empty nodes, unless the bucket fails for it too. */
+export async function ensureMarker({ session, invoke, plan }: Deployed): Promise<void> {
+  await (await session()).records.recordFirstMember([]).catch(async (error: unknown) => {
+    const { cluster } = (await invoke(plan.reconcile.name, { request: "look" })) as ClusterStatus;
+    if (cluster === "none" || cluster === "forming") throw error;
+  });
+}
+
+/** From this machine, because AWS must not get the identity that decrypts backups. Talos can't resume an upload. */
+async function upload(deployed: Deployed, snapshot: Snapshot, log: RebuildEffects["log"]): Promise<string> {
+  const { identity } = await waitFor("an empty control plane; read their consoles", 10, async () =>
+    (await callFunction(deployed, "configure")).controlPlanes.find(({ state }) => state === "configured"),
+  );
+  deployed.dependencies.log({ step: "configure", node: identity, what: "done" });
+  for (let attempt = 1; ; attempt++) {
+    const session = await deployed.session();
+    const { target } = await waitFor(
+      `control plane node ${identity} to answer this machine; see docs/ways-in.md`,
+      10,
+      async () => (await observe(session)).nodes.find(({ isReadyForEtcd }) => isReadyForEtcd),
+    );
+    try {
+      // Talos accepts gzip, but doesn't document it.
+      const options = { gzip: attempt < UPLOAD_ATTEMPTS };
+      await session.withTalos(target.address, (talos) => talos.uploadSnapshot(reportProgress(snapshot, log), options));
+      session.log({ step: "upload", node: target.identity, what: "done" });
+      return target.address;
+    } catch (error) {
+      if (attempt === UPLOAD_ATTEMPTS) throw error;
+      log(`the upload starts over: ${reasonOf(error)}`);
+    }
+  }
+}
+
+async function* reportProgress(snapshot: Snapshot, log: RebuildEffects["log"]): Bytes {
+  let [sent, reported] = [0, Date.now()];
+  for await (const chunk of snapshot.read()) {
+    yield chunk;
+    sent += chunk.length;
+    if (Date.now() - reported < PROGRESS_MILLISECONDS) continue;
+    reported = Date.now();
+    log(`uploaded ${Math.floor((100 * sent) / snapshot.bytes)} %`);
+  }
+}
+
+async function bootstrap(deployed: Deployed, address: string): Promise<void> {
+  const session = await deployed.session();
+  await session.withTalos(address, (talos) => talos.bootstrap({ recoverEtcd: true }));
+  await waitFor(
+    `etcd; read talosctl -e ${address} -n ${address} logs etcd`,
+    10,
+    async () => (await observe(session)).members,
+  );
+}
+
+async function joinOthers(deployed: Deployed): Promise<void> {
+  await waitFor("the control planes; terminate one that does not come back", 20, async () => {
+    const { apiReady, controlPlanes } = await callFunction(deployed, "join");
+    return (
+      apiReady && controlPlanes.every(({ state, isolated }) => isolated || state === "absent" || state === "voting")
+    );
+  });
+}
+
+/** A kubelet registers only at its start, and the backup doesn't know nodes that came later. Pods keep running. */
+async function restartClients(
+  deployed: Deployed,
+  miss: (problem: string) => void,
+  isRestored: boolean,
+): Promise<readonly string[]> {
+  const session = await deployed.session();
+  const api = await waitFor("the Kubernetes API", 5, () => session.readyKubernetes());
+  const nodes = await waitFor("the list of nodes", 2, () => allNodes(api).catch(() => undefined));
+  const machines = await new Machines(deployed.config).all();
+  const registered = new Set<string | undefined>();
+  for (const node of nodes) {
+    const exists = machines.some(
+      ({ id, address }) => node.spec?.providerID?.endsWith(`/${id}`) ?? addressOfNode(node) === address,
+    );
+    if (exists) registered.add(addressOfNode(node));
+    else await remove(api, nodePath(node.metadata.name));
+  }
+  for (const machine of machines.filter(({ isIsolated }) => !isIsolated)) {
+    // A control plane's kubelet is new, and a restart would interrupt its API server.
+    if (machine.identity !== undefined && registered.has(machine.address)) continue;
+    await session
+      .withTalos(machine.address, (talos) => talos.restartService("kubelet"))
+      .catch((error: unknown) => miss(`${titleOf(machine)}: ${reasonOf(error)}; reboot it`));
+  }
+  const addOns = releasesOf(deployed.plan.addOns).map(({ namespace }) => namespace);
+  const left = await restartWatchers(api, addOns, isRestored).catch((error: unknown) => {
+    miss(messageOf(error));
+    return [];
+  });
+  return [
+    `Restart what else watches the Kubernetes API: clients outside the cluster${left.length === 0 ? "." : ", and these pods:"}`,
+    ...left.map((pod) => `  ${pod}`),
+  ];
+}
+
+/** Reads prove too little: a snapshot of a full etcd carries the NOSPACE alarm, which rejects only writes. */
+async function proveWrite(deployed: Deployed): Promise<void> {
+  const session = await deployed.session();
+  const path = "/api/v1/namespaces/kube-system/configmaps";
+  const content = { metadata: { name: "palisade-rebuild" } };
+  let reason = "no API server is ready";
+  const write = async (): Promise<boolean> => {
+    const api = await session.readyKubernetes();
+    if (api === undefined) return false;
+    const { status } = await ask(api, "POST", path, { type: "application/json", content });
+    reason = `status ${status}`;
+    // Also after a conflict with what an interrupted run has left.
+    await remove(api, `${path}/${content.metadata.name}`);
+    return status === 201;
+  };
+  await waitFor("a write", 2, () =>
+    write().catch((error: unknown) => {
+      reason = messageOf(error);
+      return false;
+    }),
+  ).catch(() => {
+    throw new ExpectedError(
+      `creating a ConfigMap in kube-system failed (${reason}); check talosctl etcd alarm list, and your admission webhooks`,
+    );
+  });
+}

@@ -1,0 +1,66 @@
+import { items, type MachineConfig, within } from "../machine-config/machine-config";
+import { carriersOf } from "../machine-config/machine-config-judgement";
+import { type Check, judged, must, stackRule } from "../rule";
+import { FUNCTION, SUBNET } from "../stack/aws-types";
+import { type ResourceView, type StackView, tagOf } from "../stack/stack";
+import { type Block, blockContains, parseBlock } from "./block";
+import { interfacesOf } from "./interfaces";
+
+/**
+ * A node in maintenance mode accepts a configuration from any client, which then controls the console that the reconcile
+ * function trusts. Security groups can't tell such a node from a configured one, so the boot firewall has to.
+ */
+export const maintenanceMode = stackRule({
+  id: "INF-03",
+  name: "maintenance-mode-must-admit-only-provisioning",
+  statement: "Only the provisioning function reaches a control plane node in maintenance mode",
+  severity: "critical",
+  references: ["NSA Kubernetes Hardening Guide: network separation"],
+  remediation:
+    "Admit only the provisioning subnets in the user data, and put nothing but the reconcile function there.",
+  judge: (stack) => {
+    const nodes = new Set(stack.resources.filter((one) => hasRole(one, "control-plane")).map(({ urn }) => urn));
+    return carriersOf(stack)
+      .filter(({ urn }) => nodes.has(urn))
+      .flatMap(({ urn, configs }) => {
+        // host-firewall-must-block-by-default reports user data that is missing, unreadable or open by default.
+        const boot = configs.flatMap((one) => ("config" in one && one.config.role === undefined ? one.config : []));
+        return boot.flatMap((config) => judged(urn, checkSources(stack, config)));
+      });
+  },
+});
+
+function checkSources(stack: StackView, config: MachineConfig): readonly Check[] {
+  const shared = new Set(
+    interfacesOf(stack)
+      .filter(({ resources }) => !resources.some((one) => one.type === FUNCTION && hasRole(one, "provisioning")))
+      .flatMap(({ subnets }) => subnets.resources),
+  );
+  const vpcs = stack.ofType("aws:ec2/vpc:Vpc").flatMap(readBlock);
+  const foreign = stack
+    .ofType(SUBNET)
+    .filter((subnet) => shared.has(subnet) || !hasRole(subnet, "provisioning"))
+    .flatMap(readBlock);
+  return config
+    .all("NetworkRuleConfig")
+    .flatMap((rule) => items(within(rule, "ingress")))
+    .map((source) => {
+      const { field, value } = within(source, "subnet");
+      const block = parseBlock(value);
+      return must(
+        block !== undefined &&
+          vpcs.some((vpc) => blockContains(vpc, block)) &&
+          !foreign.some((other) => blockContains(block, other) || blockContains(other, block)),
+        `${field} must admit only subnets that the provisioning function has to itself`,
+      );
+    });
+}
+
+function hasRole(resource: ResourceView, role: string): boolean {
+  return tagOf(resource, "palisade:role") === role;
+}
+
+function readBlock({ props }: ResourceView): readonly Block[] {
+  const block = parseBlock(props["cidrBlock"]);
+  return block === undefined ? [] : [block];
+}
