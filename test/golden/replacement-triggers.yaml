@@ -1,12 +1,7 @@
 # A change here replaces nodes: say so in CHANGELOG.md.
 27aa7bf/prod/boot-firewall:
-<<<<<<< Updated upstream
-  meaning: d7e8d8efef8f2420
-  bytes: 2f4f8acd28def790
-=======
   meaning: 71be81800c71a1b8
-  bytes: 1d88644476da515a
->>>>>>> Stashed changes
+  bytes: 766a47e962046483
 27aa7bf/prod/worker-general:
   meaning: 1ac9002a070d1d25
   bytes: e4607783fc44fab1
@@ -17,13 +12,8 @@
   meaning: d00ebcc3d4dbeb62
   bytes: d5937e608b521f24
 27369fb/prod/boot-firewall:
-<<<<<<< Updated upstream
-  meaning: d7e8d8efef8f2420
-  bytes: 2f4f8acd28def790
-=======
   meaning: 71be81800c71a1b8
-  bytes: 1d88644476da515a
->>>>>>> Stashed changes
+  bytes: 766a47e962046483
 27369fb/prod/worker-general:
   meaning: 099f13a0d9163607
   bytes: e57224df592ed0ea
@@ -34,13 +24,8 @@
   meaning: f3f87bc3bdb5e3e5
   bytes: b4a9a788a1bdea69
 27369fb/staging/boot-firewall:
-<<<<<<< Updated upstream
-  meaning: 00b5ca12b9639d22
-  bytes: b3019051d261c2ad
-=======
   meaning: 79dbff0eb9413cd1
-  bytes: 72072d423b5d70f0
->>>>>>> Stashed changes
+  bytes: 5e9414fc6c8fe0d3
 27369fb/staging/worker-general:
   meaning: 8d8f1f7d18f3c397
   bytes: 2cfdebfac69a7b88
@@ -48,13 +33,8 @@
   meaning: 8186e930f64ba840
   bytes: 60672eea5f293d24
 27369fb-init/dev/boot-firewall:
-<<<<<<< Updated upstream
-  meaning: 00b5ca12b9639d22
-  bytes: b3019051d261c2ad
-=======
   meaning: 79dbff0eb9413cd1
-  bytes: 72072d423b5d70f0
->>>>>>> Stashed changes
+  bytes: 5e9414fc6c8fe0d3
 27369fb-init/dev/worker-general:
   meaning: b6ad13a080979e71
   bytes: 9952f822078d80a2
