@@ -36,7 +36,7 @@ export function planBackupAlarms({ storage, backups }: Pick<Plan, "storage" | "b
   const replication = rules.map(
     ({ id, bucket }): BackupAlarmPlan => ({
       key: `alert-replication-${id}`,
-      alarmDescription: `S3 could not replicate a backup to ${bucket.name}.`,
+      alarmDescription: `S3 could not replicate a backup to ${bucket.name}. Runbook: docs/monitoring.md#failed-replication`,
       namespace: "AWS/S3",
       // The only replication metric that S3 publishes in the source's region.
       metricName: "OperationsFailedReplication",

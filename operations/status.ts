@@ -1,10 +1,12 @@
 /** The rows of the command status. A source that cannot be read makes its rows unknown, and hides no others. */
 import { AutoScalingClient, DescribeInstanceRefreshesCommand } from "@aws-sdk/client-auto-scaling";
+import { CloudWatchClient, DescribeAlarmsCommand, type MetricAlarm } from "@aws-sdk/client-cloudwatch";
+import { planBackupAlarms } from "../model/backup-alarms";
 import { HEALTH_ALARMS, type HealthMetric, REFRESH_RUNBOOK } from "../model/health";
 import type { Plan } from "../model/plan";
 import { LIMITS } from "./aws-call";
 import { ageOf } from "./backup/source";
-import type { Backup } from "./backup/store";
+import type { Backup, TestRecord } from "./backup/store";
 import type { Health } from "./reconcile/health";
 import { messageOf } from "./step-error";
 
@@ -24,7 +26,9 @@ export interface StatusSources {
   health(): Promise<Partial<Health>>;
   /** Newest first. */
   backups(): Promise<readonly Backup[]>;
+  restoreTest(): Promise<TestRecord | undefined>;
   refreshes(): Promise<readonly Refresh[]>;
+  alarms(): Promise<readonly MetricAlarm[]>;
 }
 
 export async function readStatus(plan: Plan, sources: StatusSources): Promise<readonly StatusRow[]> {
@@ -32,7 +36,9 @@ export async function readStatus(plan: Plan, sources: StatusSources): Promise<re
   const rows = await Promise.all([
     sources.health().then(describeHealth, (error: unknown) => describeHealth({ errors: [messageOf(error)] })),
     describeBackups(plan, sources).catch(unknown("backup")),
+    plan.backups === undefined ? [] : sources.restoreTest().then(describeRestoreTest, unknown("restore test")),
     sources.refreshes().then(describeRefreshes, unknown("rollouts")),
+    sources.alarms().then((alarms) => describeAlarms(plan, alarms), unknown("alarms")),
   ]);
   return rows.flat();
 }
@@ -47,6 +53,18 @@ export async function listRefreshes({ account, workers }: Plan): Promise<readonl
     if (status !== undefined) refreshes.push({ group: key, status });
   }
   return refreshes;
+}
+
+export function listAlarmNames(plan: Plan): readonly string[] {
+  const { backups, logAlarms, prefix, talosAccess } = plan;
+  const jobs = [talosAccess.monitor, ...(backups === undefined ? [] : [backups.backup, backups.restoreTest])];
+  return [...HEALTH_ALARMS, ...jobs, ...planBackupAlarms(plan), ...logAlarms].map(({ key }) => `${prefix}-${key}`);
+}
+
+/** By name, because the deploy role may only read the environment's own alarms. */
+export async function listAlarms(plan: Plan): Promise<readonly MetricAlarm[]> {
+  const command = new DescribeAlarmsCommand({ AlarmNames: [...listAlarmNames(plan)], MaxRecords: 100 });
+  return (await new CloudWatchClient({ ...LIMITS, region: plan.account.region }).send(command)).MetricAlarms ?? [];
 }
 
 /** The function of an earlier release rejects the request, and its answer has none of these fields. */
@@ -74,7 +92,9 @@ function describeHealth({ status, nodes, metrics = {}, errors = OUTDATED }: Part
         status.apiReady ? lostNode : alarmOn("ApiDown")?.runbook,
       ),
     versions:
-      status?.talos && status.kubernetes && evaluate(true, `Talos ${status.talos}, Kubernetes ${status.kubernetes}`),
+      status?.talos &&
+      status.kubernetes &&
+      evaluate(true, describeVersions(`Talos ${status.talos}, Kubernetes ${status.kubernetes}`, nodes?.versions)),
     etcd:
       percent !== undefined && quota && evaluate(percent < quota.threshold, `${percent}% of its quota`, quota.runbook),
     nodes:
@@ -102,6 +122,42 @@ async function describeBackups({ backups }: Plan, sources: StatusSources): Promi
   const limit = (backups?.backup.alarm.overdueHours ?? 0) * 3_600_000;
   const isFresh = newest !== undefined && Date.now() - newest.taken.getTime() < limit;
   return { name: "backup", ...evaluate(isFresh, newest ? `${ageOf(newest)} old` : "none", "docs/backups.md") };
+}
+
+function describeVersions(controlPlane: string, nodes: Readonly<Record<string, number>> = {}): string {
+  const others = Object.entries(nodes).filter(([version]) => version !== controlPlane);
+  return [controlPlane, ...others.map(([version, count]) => `${count} on ${version}`)].join("; ");
+}
+
+/** Two first Tuesdays are at most five weeks apart. */
+const RESTORE_TEST_DAYS = 36;
+const LAMBDA_TIMEOUT_MINUTES = 15;
+
+function describeRestoreTest(record: TestRecord | undefined): StatusRow {
+  const name = "restore test";
+  if (record === undefined) return markUnknown(name, "none yet; run the command backups with --test");
+  const minutes = (Date.now() - Date.parse(record.at)) / 60_000;
+  if (record.state === "started" && minutes < LAMBDA_TIMEOUT_MINUTES) return markUnknown(name, "running");
+  const days = Math.floor(minutes / (24 * 60));
+  const detail = `${record.state === "started" ? "timed out" : record.state} ${days} d ago`;
+  return { name, ...evaluate(record.state === "passed" && days < RESTORE_TEST_DAYS, detail, "docs/backups.md") };
+}
+
+function describeAlarms(plan: Plan, alarms: readonly MetricAlarm[]): StatusRow {
+  const names = listAlarmNames(plan);
+  const failed: string[] = [];
+  const withoutData: string[] = [];
+  for (const name of names) {
+    const key = name.slice(plan.prefix.length + 1);
+    const alarm = alarms.find(({ AlarmName }) => AlarmName === name);
+    if (alarm === undefined) failed.push(`${key} is missing`);
+    else if (alarm.StateValue === "ALARM") failed.push(`${key} is firing`);
+    else if (!alarm.ActionsEnabled || !alarm.AlarmActions?.length) failed.push(`${key} notifies nobody`);
+    else if (alarm.StateValue !== "OK") withoutData.push(key);
+  }
+  if (failed.length === 0 && withoutData.length > 0) return markUnknown("alarms", `no data: ${abridge(withoutData)}`);
+  const detail = abridge(failed) || "none firing";
+  return { name: "alarms", ...evaluate(failed.length === 0, detail, "docs/monitoring.md") };
 }
 
 function describeRefreshes(refreshes: readonly Refresh[]): StatusRow {

@@ -6,7 +6,7 @@ import type { StatusOptions } from "./status";
 export function addStatusCommand(program: Command): void {
   program
     .command("status")
-    .description("show nodes, versions, etcd, the last backup and rollouts")
+    .description("show nodes, versions, etcd, backups, rollouts and alarms")
     .argument(...ENVIRONMENT)
     .option(...CONFIG)
     .option("--json", "print JSON")

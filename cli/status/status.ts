@@ -2,7 +2,7 @@
 import { visible } from "../../config/visible-text";
 import { requireCaller } from "../../operations/aws-identity";
 import type { Health } from "../../operations/reconcile/health";
-import { listRefreshes, readStatus } from "../../operations/status";
+import { listAlarms, listRefreshes, readStatus } from "../../operations/status";
 import { invoke } from "../access/deployed";
 import { listBackups, storeOf } from "../backups/source";
 import { loadEnvironment } from "../environment";
@@ -19,7 +19,6 @@ const COLUMNS = [
   { title: "STATE", width: 9 },
   { title: "DETAIL", width: 56, grows: true },
 ] as const;
-const NOT_READ = ["CloudWatch alarm states", "the last restore test"];
 
 export async function showStatus(environment: string, options: StatusOptions): Promise<number> {
   const { config, plan } = loadEnvironment(selectionOf(environment, options));
@@ -29,6 +28,8 @@ export async function showStatus(environment: string, options: StatusOptions): P
     readStatus(plan, {
       health: async () => (await invoke(plan, plan.reconcile.name, { request: "health" })) as Partial<Health>,
       backups: () => listBackups(config, storeOf(config, {}), {}),
+      restoreTest: () => storeOf(config, {}).readTestRecord(),
+      alarms: () => listAlarms(plan),
       refreshes: () => listRefreshes(plan),
     }),
   );
@@ -36,8 +37,8 @@ export async function showStatus(environment: string, options: StatusOptions): P
   const rows = checks.map((row) => [row.name, row.state, visible(row.detail)]);
   process.stdout.write(
     options.json
-      ? `${JSON.stringify({ environment: plan.environment, state, checks, notRead: NOT_READ }, null, 2)}\n`
-      : `${plan.environment}: ${state}\n\n${table(COLUMNS, rows)}\n\nNot read: ${NOT_READ.join(", ")}.\n`,
+      ? `${JSON.stringify({ environment: plan.environment, state, checks }, null, 2)}\n`
+      : `${plan.environment}: ${state}\n\n${table(COLUMNS, rows)}\n`,
   );
   return { ok: ExitCode.passed, failed: ExitCode.failed, unknown: ExitCode.notJudged }[state];
 }

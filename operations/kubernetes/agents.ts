@@ -15,11 +15,16 @@ interface Listed {
     readonly creationTimestamp: string;
     readonly labels?: Readonly<Record<string, string>>;
   };
+  readonly status?: { readonly nodeInfo?: { readonly osImage: string; readonly kubeletVersion: string } } & Parameters<
+    typeof isReady
+  >[0]["status"];
   readonly spec?: { readonly providerID?: string; readonly nodeName?: string; readonly unschedulable?: boolean };
 }
 
 export interface NodeSurvey {
   readonly count: number;
+  /** Number of nodes by "Talos v1.14.1, Kubernetes v1.36.2". */
+  readonly versions: Readonly<Record<string, number>>;
   readonly notReady: readonly string[];
   readonly missingAgents: readonly { readonly node: string; readonly agents: readonly string[] }[];
   readonly isNewCluster: boolean;
@@ -40,8 +45,14 @@ export async function surveyNodes(api: KubernetesApi, now: Date): Promise<NodeSu
       .map(({ metadata, spec }) => `${spec?.nodeName} ${metadata.labels?.[LABEL]}`),
   );
   const isLeaving = (node: Listed): boolean => node.spec?.unschedulable === true && !isReady(node);
+  const versions: Record<string, number> = {};
+  for (const { osImage, kubeletVersion } of nodes.flatMap(({ status }) => status?.nodeInfo ?? [])) {
+    const version = `${osImage.replaceAll(/[()]/g, "")}, Kubernetes ${kubeletVersion}`;
+    versions[version] = (versions[version] ?? 0) + 1;
+  }
   return {
     count: nodes.length,
+    versions,
     notReady: nodes.filter((node) => !isReady(node)).map(({ metadata }) => metadata.name),
     missingAgents: nodes
       .filter((node) => !isNew(node, NEW_NODE_MINUTES) && !isLeaving(node))

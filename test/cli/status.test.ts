@@ -1,4 +1,5 @@
 /** The command with the real SDK, against an AWS mock on loopback. */
+import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
@@ -7,7 +8,7 @@ import { loadEnvironment } from "../../cli/environment";
 import { selectionOf } from "../../cli/options";
 import { ROOT } from "../../cli/root";
 import { FILES } from "../../operations/backup/store";
-import type { StatusRow } from "../../operations/status";
+import { listAlarmNames, type StatusRow } from "../../operations/status";
 import { awsVariables } from "../../rehearsal/aws-api/aws-api";
 import { run } from "./command";
 
@@ -25,10 +26,21 @@ const HEALTHY = {
   backupMinutes: 20,
   refresh: "Successful",
   denied: "",
+  restore: "passed",
+  restoreDays: 3,
+  /** Changes to the first alarm. */
+  alarm: {} as object,
 };
 let aws = HEALTHY;
 
-function answer(service: string): string {
+function answer(service: string, url: string, body: string): string {
+  if (service === "monitoring") {
+    const quiet = { StateValue: "OK", ActionsEnabled: true, AlarmActions: ["topic"] };
+    const [first, ...others] = (JSON.parse(body).AlarmNames as string[]).map((AlarmName) => ({ AlarmName, ...quiet }));
+    return JSON.stringify({ MetricAlarms: [{ ...first, ...aws.alarm }, ...others] });
+  }
+  if (url.includes("restore-test.json"))
+    return JSON.stringify({ at: new Date(Date.now() - aws.restoreDays * 86_400_000), state: aws.restore, detail: "" });
   const wrap = (path: string, inner: string): string =>
     path.split(" ").reduceRight((xml, tag) => `<${tag}>${xml}</${tag}>`, inner);
   if (service === "lambda") return JSON.stringify(aws.health);
@@ -41,10 +53,10 @@ function answer(service: string): string {
 }
 
 const server = createServer(async (request, response) => {
-  await text(request);
+  const body = await text(request);
   const service = /(\w+)\/aws4_request/.exec(request.headers.authorization ?? "")?.[1] ?? "";
   if (service === aws.denied) response.writeHead(403).end();
-  else response.end(answer(service));
+  else response.end(answer(service, request.url ?? "", body));
 });
 
 beforeAll(async () => {
@@ -73,9 +85,9 @@ etcd           ok       12% of its quota
 nodes          ok       5 of 5 Ready
 agents         ok       none missing
 backup         ok       20 min old
+restore test   ok       passed 3 d ago
 rollouts       ok       none running
-
-Not read: CloudWatch alarm states, the last restore test.
+alarms         ok       none firing
 "
 `);
 });
@@ -91,7 +103,16 @@ test.each<[string, number, string, Partial<typeof HEALTHY>]>([
   ["a filling etcd", 1, "etcd", changeHealth({ metrics: { EtcdQuotaPercent: 70 } })],
   ["an old backup", 1, "backup", { backupMinutes: 3000 }],
   ["a running refresh", 0, "", { refresh: "InProgress" }],
-  ["a failed refresh and a denied bucket", 1, "backup,rollouts", { refresh: "Failed", denied: "s3" }],
+  ["a failed refresh and a denied bucket", 1, "backup,restore test,rollouts", { refresh: "Failed", denied: "s3" }],
+  ["a failed restore test", 1, "restore test", { restore: "failed" }],
+  ["a restore test that timed out", 1, "restore test", { restore: "started" }],
+  ["a running restore test", 2, "restore test", { restore: "started", restoreDays: 0 }],
+  ["an overdue restore test", 1, "restore test", { restoreDays: 37 }],
+  ["a firing alarm", 1, "alarms", { alarm: { StateValue: "ALARM" } }],
+  ["a deleted alarm", 1, "alarms", { alarm: { AlarmName: "other" } }],
+  ["a disabled alarm", 1, "alarms", { alarm: { ActionsEnabled: false } }],
+  ["an alarm without data", 2, "alarms", { alarm: { StateValue: "INSUFFICIENT_DATA" } }],
+  ["denied alarms", 2, "alarms", { denied: "monitoring" }],
   ["denied groups", 2, "rollouts", { denied: "autoscaling" }],
   ["a denied function", 2, CLUSTER, { denied: "lambda" }],
   ["the function of an earlier release", 2, CLUSTER, { health: { cluster: "degraded", controlPlanes: [] } }],
@@ -99,6 +120,18 @@ test.each<[string, number, string, Partial<typeof HEALTHY>]>([
   const { code, stdout } = await runStatus(change, "--json");
   const { checks } = JSON.parse(stdout) as { readonly checks: readonly StatusRow[] };
   expect([code, checks.flatMap(({ name, state }) => (state === "ok" ? [] : name)).join()]).toEqual([expected, names]);
+});
+
+test("nodes with other versions than the control plane are counted", async () => {
+  const versions = { "Talos v1.14.1, Kubernetes v1.36.2": 3, "Talos v1.14.0, Kubernetes v1.36.2": 2 };
+  const { stdout } = await runStatus(changeHealth({ nodes: { ...HEALTH.nodes, versions } }), "--json");
+  expect(stdout).toContain('"Talos v1.14.1, Kubernetes v1.36.2; 2 on Talos v1.14.0, Kubernetes v1.36.2"');
+});
+
+test("it reads as many alarms as the stack has", () => {
+  const urns = readFileSync(join(ROOT, "test/golden/urns/staging.txt"), "utf8");
+  const { plan } = loadEnvironment(selectionOf("staging", { config }));
+  expect(listAlarmNames(plan).length).toBe(urns.match(/:MetricAlarm::/g)?.length);
 });
 
 test("another account is rejected", async () => {

@@ -17,6 +17,8 @@ const KEY_USE: Readonly<Record<string, readonly string[]>> = {
   "lambda:UpdateFunctionConfiguration": ["CreateGrant", "Encrypt"],
   "lambda:GetFunction": ["Decrypt"],
   "ec2:RunInstances": ["CreateGrant", "GenerateDataKeyWithoutPlaintext", "ReEncryptTo"],
+  "ec2:StartInstances": ["CreateGrant"],
+  "ec2:CreateReplaceRootVolumeTask": ["CreateGrant", "GenerateDataKeyWithoutPlaintext", "ReEncryptTo"],
   "ec2:CopySnapshot": ["CreateGrant", "DescribeKey", "GenerateDataKeyWithoutPlaintext", "ReEncryptTo"],
 };
 
@@ -90,7 +92,9 @@ function findKey(
       return use(bucket.key === "audit" ? "logs" : "backups", "aws:s3:arn", bucket.bucketKey ? bucket.arn : resource);
     }
     default: {
-      const [reference] = findValues(operation, /KmsKeyId$/);
+      const [reference] = /^(?:StartInstances|CreateReplaceRoot)/.test(operation.name)
+        ? [`alias/${prefix}-volumes`]
+        : findValues(operation, /KmsKeyId$/);
       return reference === undefined ? undefined : { reference, context: { "kms:GrantIsForAWSResource": "true" } };
     }
   }

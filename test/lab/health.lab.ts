@@ -1,9 +1,10 @@
 /** The health check on a real node, with an etcd quota that is quick to fill. */
 import { surveyNodes } from "../../operations/kubernetes/agents";
+import type { LogEntry } from "../../operations/log";
 import type { Health } from "../../operations/reconcile/health";
 import { type Dependencies, Session } from "../../operations/reconcile/session";
 import type { LabCluster } from "../../rehearsal/lab/lab-cluster";
-import { builtProgram } from "../../rehearsal/lab/programs";
+import { builtProgram, KUBERNETES, TALOS } from "../../rehearsal/lab/programs";
 import { until } from "../../rehearsal/lab/until";
 import { CalledFunction } from "./called-function";
 import { stagingCluster, stagingPlan } from "./staging";
@@ -50,15 +51,20 @@ test("a new cluster breaches nothing", async () => {
   expect(metrics.EtcdQuotaPercent).toBeLessThan(70);
 });
 
-test("a day later, its node lacks both agents", async () => {
-  const session = await Session.open(called.target, {
+function openSession(): Promise<Session> {
+  return Session.open(called.target, {
     cloud: { secret: async (arn, _node) => cluster.secret(arn) },
     reach: (host, port) => cluster.lab.reach(host, port),
   } as Dependencies);
+}
+
+test("a day later, its node lacks both agents", async () => {
+  const session = await openSession();
   const survey = async () => surveyNodes(await session.kubernetes(address), new Date(Date.now() + 86_400_000));
   await until(async () => (await survey()).count > 0, 120, 1);
   expect(await survey()).toMatchObject({
     isNewCluster: false,
+    versions: { [`Talos ${TALOS}, Kubernetes ${KUBERNETES}`]: 1 },
     missingAgents: [{ agents: ["falco", "log-forwarder"] }],
   });
 });
@@ -66,7 +72,13 @@ test("a day later, its node lacks both agents", async () => {
 test.each(["running", "hung"])("a %s node reboots with its configuration and data", async (state) => {
   const [name = ""] = Object.keys(cluster.lab.nodes);
   expect((await cluster.kubectl(["create", "configmap", state])).stderr).toBe("");
-  if (state === "hung") {
+  if (state === "running") {
+    // For the tests below: Kubernetes compacts only every five minutes, and not at all while etcd is full.
+    const compacting = '$&auto-compaction-retention: "5s"\n$&';
+    await (await openSession()).withTalos(address, async (talos) =>
+      talos.stageConfiguration((await talos.configuration()).replace(/^ +(?=quota-backend-bytes)/m, compacting)),
+    );
+  } else {
     await cluster.lab.hang(name);
     expect((await check()).metrics).toMatchObject({ MissingVoters: 1, ApiDown: 1 });
   }
@@ -84,6 +96,20 @@ test("a full etcd is degraded, also after a defragmentation", async () => {
     metrics: { EtcdQuotaPercent: 100, MissingVoters: 0 },
     status: { cluster: "degraded", settled: false, problem: { next: expect.stringContaining("full-etcd.md") } },
   });
+});
+
+test("once data is deleted, the schedule defragments etcd and disarms it", async () => {
+  expect((await cluster.kubectl(["delete", "configmaps", "--all", "--wait=false"])).stderr).toBe("");
+  const repairs: string[] = [];
+  const isDisarmed = async (): Promise<boolean> => {
+    const { log } = await called.run({ source: "aws.events", resources: ["lab-reconcile-health"], detail: {} });
+    for (const { step, what } of log.map((line) => JSON.parse(line) as LogEntry))
+      if (step === "heal" && what !== "waits") repairs.push(what);
+    return repairs.includes("disarm");
+  };
+  await until(isDisarmed, 90, 10);
+  expect(repairs).toEqual(["defragment", "disarm"]);
+  expect(await write(1_000_000)).toBe("");
 });
 
 test("a dead node is a missing voter, without a value for what cannot be read", async () => {
