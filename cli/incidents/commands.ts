@@ -35,6 +35,7 @@ export function incidentCommands(program: Command): void {
     .argument("<node>", "instance ID, address, name in Kubernetes, or a control plane's letter", nonEmpty)
     .option("--lose-quorum", "also if etcd stops without this control plane")
     .option("--end", "terminate the isolated node, so that it can be replaced")
+    .option("--discard-disk", "with --end: also if its disk can never be read")
     .option(...YES)
     .option(...CONFIG)
     .addHelpText(

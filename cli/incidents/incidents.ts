@@ -1,11 +1,13 @@
 /** Connects the procedures of operations/incidents to stack files, local files and the terminal. */
 
+import { join } from "node:path";
 import { AwsLookups } from "../../operations/access/aws-lookups";
 import { type IsolateOptions as IsolateChoices, planIsolation } from "../../operations/incidents/isolate";
 import { planRevocation } from "../../operations/incidents/revoke";
 import { loadEnvironment } from "../environment";
 import { ExitCode, ExpectedError } from "../exit";
 import { selectionOf } from "../options";
+import { PROJECT_FOLDER } from "../root";
 import { keepTalosconfig, talosconfigFile } from "../talosconfig/file";
 import { type IncidentOptions, runProcedure } from "./procedure";
 
@@ -16,7 +18,9 @@ export interface RevokeOptions extends IncidentOptions {
 }
 
 export function isolate(environment: string, name: string, options: IsolateOptions): Promise<number> {
-  return runProcedure("isolate", environment, options, (deployed) => planIsolation(deployed, name, options));
+  return runProcedure("isolate", environment, options, (deployed) =>
+    planIsolation(deployed, name, options, join(PROJECT_FOLDER, ".palisade", "evidence")),
+  );
 }
 
 export function revoke(environment: string, options: RevokeOptions): Promise<number> {

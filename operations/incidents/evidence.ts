@@ -20,7 +20,7 @@ export async function beginEvidence(machines: Machines, id: string, uuid = ""): 
   await machines.ec2.createSnapshots({
     InstanceSpecification: { InstanceId: id },
     Description: `Isolated node ${id}`,
-    ...machines.tags("snapshot", { "palisade:role": SOURCE, [ISOLATED_TAG]: id, [UUID_TAG]: uuid }),
+    ...machines.tags("snapshot", { "palisade:role": SOURCE, [ISOLATED_TAG]: id, ...tagUuid(uuid) }),
   });
   await waitFor(`the snapshots of ${id}`, 1, exist);
 }
@@ -51,7 +51,7 @@ export async function finishEvidence(machines: Machines, id: string): Promise<vo
           "palisade:role": COPY,
           [ISOLATED_TAG]: id,
           [VOLUME_TAG]: VolumeId,
-          [UUID_TAG]: await findRecordedUuid(machines, id),
+          ...tagUuid(await findRecordedUuid(machines, id)),
         }),
       }));
     await completed(copy.SnapshotId);
@@ -62,6 +62,10 @@ export async function finishEvidence(machines: Machines, id: string): Promise<vo
 /** Empty if the snapshots have none. */
 export async function findRecordedUuid(machines: Machines, id: string): Promise<string> {
   return (await snapshotsOf(machines, id, SOURCE, COPY)).map((one) => tagOf(one, UUID_TAG)).find(Boolean) ?? "";
+}
+
+function tagUuid(uuid: string): Readonly<Record<string, string>> {
+  return uuid === "" ? {} : { [UUID_TAG]: uuid };
 }
 
 async function snapshotsOf(machines: Machines, id: string, ...roles: readonly string[]): Promise<readonly Snapshot[]> {

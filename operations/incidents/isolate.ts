@@ -1,5 +1,6 @@
 /** `npm run isolate`: takes a suspect node out of the cluster, and keeps it for an investigation. */
 
+import { join } from "node:path";
 import { ISOLATED_TAG } from "../../model/cluster-target";
 import type { Deployed } from "../deployed";
 import { seenFromInside } from "../deployed";
@@ -7,7 +8,8 @@ import { ExpectedError } from "../expected-error";
 import { abandon } from "../kubernetes/drain";
 import { addressOf, isVoting } from "../reconcile/observation";
 import { observe } from "../reconcile/observe";
-import { beginEvidence, finishEvidence } from "./evidence";
+import { copyFiles, readMachineUuids } from "./disk-access";
+import { beginEvidence, findRecordedUuid, finishEvidence } from "./evidence";
 import { isCalled, type Machine, Machines, type NodeNames, titleOf } from "./machines";
 import { type Procedure, type ProcedureStep, waitFor } from "./procedure";
 import { Quarantine } from "./quarantine";
@@ -15,13 +17,37 @@ import { Quarantine } from "./quarantine";
 export interface IsolateOptions {
   readonly loseQuorum?: true;
   readonly end?: true;
+  readonly discardDisk?: true;
 }
 
-export async function planIsolation(deployed: Deployed, name: string, options: IsolateOptions): Promise<Procedure> {
+/** How the node's files can be read when it is gone. */
+interface DiskAccess {
+  /** Empty if unknown. */
+  readonly uuid: string;
+  readonly note: string;
+  /** Only with a TPM key. */
+  readonly copy?: ProcedureStep;
+}
+
+/** Copies of files go below `folder`. */
+export async function planIsolation(
+  deployed: Deployed,
+  name: string,
+  options: IsolateOptions,
+  folder: string,
+): Promise<Procedure> {
   const { environment } = deployed.config;
   const machines = new Machines(deployed.config);
-  if (options.end)
-    return ending(machines, named(await new Quarantine(machines).nodes(), name, `isolated node of ${environment}`));
+  if (options.end) {
+    const isolated = named(await new Quarantine(machines).nodes(), name, `isolated node of ${environment}`);
+    if (options.discardDisk || !(await machines.all()).some(({ id }) => id === isolated.id))
+      return ending(machines, isolated);
+    const disk = await planDiskAccess(deployed, machines, isolated, folder);
+    if (disk.uuid !== "" || disk.copy !== undefined) return ending(machines, isolated, disk);
+    throw new ExpectedError(
+      `${titleOf(isolated)}: its machine UUID is unknown, so nobody could open its snapshots; start the instance and try again, or add --discard-disk`,
+    );
+  }
   const node = named(await machines.all(), name, `node of ${environment}`);
   const keepsQuorum = node.identity === undefined || (await hasQuorumWithout(deployed, node));
   if (!keepsQuorum && !options.loseQuorum) {
@@ -29,7 +55,26 @@ export async function planIsolation(deployed: Deployed, name: string, options: I
       `${titleOf(node)}: no majority of etcd answers without it, so the Kubernetes API would stop; bring the others back first, or add --lose-quorum and use the command rebuild afterwards`,
     );
   }
-  return isolation(deployed, machines, node, keepsQuorum);
+  return isolation(deployed, machines, node, keepsQuorum, await planDiskAccess(deployed, machines, node, folder));
+}
+
+async function planDiskAccess(
+  deployed: Deployed,
+  machines: Machines,
+  node: NodeNames,
+  folder: string,
+): Promise<DiskAccess> {
+  if (deployed.config.encryption.diskKey === "tpm") {
+    const own = join(folder, node.id);
+    const copy = { text: `Copy its logs and container files to ${own}`, run: () => copyFiles(deployed, node, own) };
+    return { uuid: "", copy, note: "Only its own TPM opens its disk, so snapshots of that disk can't be read." };
+  }
+  const recorded = await findRecordedUuid(machines, node.id).catch(() => "");
+  const uuid = recorded || (await readMachineUuids(deployed, node)).join(" or ");
+  return {
+    uuid,
+    note: `The machine UUID that opens its disk is ${uuid || "UNKNOWN"} (docs/incidents.md#open-a-kept-disk).`,
+  };
 }
 
 function named<T extends NodeNames>(nodes: readonly T[], name: string, kind: string): T {
@@ -49,7 +94,13 @@ export async function hasQuorumWithout(deployed: Deployed, { address, identity }
   return others.length > members.filter(({ isLearner }) => !isLearner).length / 2;
 }
 
-function isolation(deployed: Deployed, machines: Machines, node: Machine, keepsQuorum: boolean): Procedure {
+function isolation(
+  deployed: Deployed,
+  machines: Machines,
+  node: Machine,
+  keepsQuorum: boolean,
+  disk: DiskAccess,
+): Procedure {
   const quarantine = new Quarantine(machines);
   const isWorker = node.identity === undefined;
   const step = (text: string, run: ProcedureStep["run"], isNeeded = true): readonly ProcedureStep[] =>
@@ -57,6 +108,7 @@ function isolation(deployed: Deployed, machines: Machines, node: Machine, keepsQ
   return {
     situation: [
       `The node is ${titleOf(node)}. It keeps running, so its memory stays.`,
+      disk.note,
       ...(keepsQuorum ? [] : ["etcd has no majority without it: THE KUBERNETES API WILL STOP."]),
     ],
     steps: [
@@ -67,7 +119,7 @@ function isolation(deployed: Deployed, machines: Machines, node: Machine, keepsQ
         () => machines.detach(node),
         node.group !== undefined,
       ),
-      ...step("Begin snapshots of its disks", () => beginEvidence(machines, node.id)),
+      ...step("Begin snapshots of its disks", () => beginEvidence(machines, node.id, disk.uuid)),
       ...step("Remove its member from etcd", () => removeMember(deployed, node), !isWorker && keepsQuorum),
       ...step(
         "Cordon it, and delete its pods so that they start elsewhere",
@@ -75,6 +127,7 @@ function isolation(deployed: Deployed, machines: Machines, node: Machine, keepsQ
         keepsQuorum,
       ),
       ...step("Let the bastion and the VPN reach its Talos API", () => quarantine.admitAdministrators(node)),
+      ...(disk.copy === undefined ? [] : step(disk.copy.text, disk.copy.run)),
       ...step("Copy the snapshots under the forensics key (can take an hour)", () => finishEvidence(machines, node.id)),
     ],
     afterwards: [
@@ -121,14 +174,18 @@ async function movePods(deployed: Deployed, { address }: Machine): Promise<void>
   });
 }
 
-function ending(machines: Machines, node: NodeNames): Procedure {
+function ending(machines: Machines, node: NodeNames, disk?: DiskAccess): Procedure {
   const keepEvidence = async () => {
-    if ((await machines.all()).some(({ id }) => id === node.id)) await beginEvidence(machines, node.id);
+    if ((await machines.all()).some(({ id }) => id === node.id)) await beginEvidence(machines, node.id, disk?.uuid);
     await finishEvidence(machines, node.id);
   };
   return {
-    situation: [`The isolated node is ${titleOf(node)}. Its memory and its own disk will be lost. The snapshots stay.`],
+    situation: [
+      `The isolated node is ${titleOf(node)}. Its memory and its own disk will be lost. The snapshots stay.`,
+      ...(disk === undefined ? [] : [disk.note]),
+    ],
     steps: [
+      ...(disk?.copy === undefined ? [] : [disk.copy]),
       { text: "Make sure that the snapshots are complete", run: keepEvidence },
       { text: "Terminate the instance", run: () => machines.terminate(node.id) },
       {

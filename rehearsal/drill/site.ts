@@ -227,6 +227,7 @@ export class Site {
         HOME: this.cluster.lab.folder,
         PATH: `${dirname(builtProgram("kubectl"))}:${process.env["PATH"]}`,
         ...awsVariables(`http://127.0.0.1:${AWS_PORT}`),
+        AWS_SHARED_CREDENTIALS_FILE: this.file("credentials"),
       },
       stdio: ["ignore", "pipe", "pipe"],
       detached: true,
