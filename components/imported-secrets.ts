@@ -5,6 +5,7 @@ import { readAuthority } from "../pki/authority-text";
 import type { SecretsBundle } from "../pki/bundle";
 import type { BundleProblem } from "../pki/bundle-problem";
 import { readBundle } from "../pki/bundle-yaml";
+import { parseJoinTokens } from "../pki/join-tokens";
 import { type KeyDigests, listChangedKeys } from "../pki/key-digests";
 
 export interface ImportedBundle {
@@ -24,7 +25,7 @@ export function importedSecrets({ text, identity, now }: ImportedBundle): pulumi
 }
 
 export interface TalosAuthority {
-  /** The CA that `revoke` made, as `readAuthority` takes it. */
+  /** What `revoke --print-authority` prints: the CA and the join tokens. */
   readonly text?: pulumi.Output<string>;
   /** Fingerprint of the CA that the cluster has now. */
   readonly running?: string | Promise<string | undefined>;
@@ -39,9 +40,10 @@ export function withTalosAuthority(
 ): pulumi.Output<SecretsBundle> {
   return pulumi
     .all([bundle, authority.text ?? pulumi.output(""), authority.running, authority.runningKeys])
-    .apply(([secrets, given, running, runningKeys]) => {
+    .apply(([original, given, running, runningKeys]) => {
+      const secrets = { ...original, ...parseJoinTokens(given) };
       const changed = listChangedKeys(secrets, runningKeys ?? {});
-      if (changed.length > 0) {
+      if (changed.some((path) => path !== "trustdinfo.token")) {
         throw refusal(
           `palisade:secretsBundle: differs from the running cluster in ${changed.join(", ")}, so no node was changed; restore the previous value, or create a new environment for these secrets`,
         );
@@ -50,6 +52,11 @@ export function withTalosAuthority(
       if (running !== undefined && new X509Certificate(os.crt).fingerprint256 !== running) {
         throw refusal(
           "palisade:talosAuthority: the cluster has another Talos CA than this stack, so no node was changed; after the command revoke, set what revoke --print-authority prints (docs/runbooks/leaked-talosconfig.md)",
+        );
+      }
+      if (changed.length > 0) {
+        throw refusal(
+          "palisade:talosAuthority: the cluster has other join tokens than this stack, so no node was changed; set all that revoke --print-authority prints. Only the command revoke can rotate them",
         );
       }
       return { ...secrets, certs: { ...secrets.certs, os } };

@@ -58,3 +58,8 @@ export function baseTags(config: StackConfig): Readonly<Record<string, string>> 
     "palisade:managed-by": PROJECT,
   };
 }
+
+/** The domain of the private DNS names that EC2 gives instances, which are the nodes' names. */
+export function getNodeDomain(region: string): string {
+  return region === "us-east-1" ? "ec2.internal" : `${region}.compute.internal`;
+}

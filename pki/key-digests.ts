@@ -1,4 +1,4 @@
-/** Identifies the secrets that a running cluster can't change. Each is public or has at least 256 random bits, so a digest reveals nothing. */
+/** Identifies the secrets that `pulumi up` can't change. Each is public or has at least 110 random bits, so a digest reveals nothing. */
 import { createHash } from "node:crypto";
 import type { SecretsBundle } from "./bundle";
 
@@ -7,6 +7,7 @@ type FixedSecrets = Readonly<
   Record<
     | "cluster.id"
     | "secrets.secretboxencryptionsecret"
+    | "trustdinfo.token"
     | "certs.etcd"
     | "certs.k8s"
     | "certs.k8saggregator"
@@ -33,6 +34,7 @@ export function listChangedKeys(bundle: SecretsBundle, running: KeyDigests): rea
     "secrets.secretboxencryptionsecret": bundle.secretboxEncryptionSecret,
     "certs.etcd": bundle.certs.etcd.crt,
     "certs.k8s": bundle.certs.k8s.crt,
+    "trustdinfo.token": bundle.trustdToken,
     "certs.k8saggregator": bundle.certs.k8sAggregator.crt,
     "certs.k8sserviceaccount": bundle.certs.k8sServiceAccount.key,
   });

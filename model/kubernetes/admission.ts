@@ -5,13 +5,16 @@
 
 import type { StackConfig } from "../../config/schema";
 import { KUBE_BENCH_IMAGE } from "../add-ons/pins";
+import { CONTROL_PLANE } from "../add-ons/placement";
 import { TOKEN_AUDIENCE, TOKEN_FOLDER } from "./aws-identity";
 import { HOSTNAMES, REACHABLE } from "./namespace";
 import { type KubernetesObject, type ObjectGroup, OURS } from "./object";
+import { OPERATORS_PREFIX } from "./people";
 
 /** Talos' own pods and the add-ons that are a part of the nodes are there. Only administrators can make pods in it. */
 const SYSTEM = "kube-system";
 const ADMINISTRATORS = ["system:masters", "palisade:administrators"];
+const IS_ADMINISTRATOR = `request.userInfo.groups.exists(g, g in ${JSON.stringify(ADMINISTRATORS)} || g.startsWith('${OPERATORS_PREFIX}'))`;
 
 const GROUP = "admissionregistration.k8s.io/v1";
 /** The kinds that make pods, with the place of the pod's specification in each. People see a refusal at once, not in an event of a ReplicaSet. */
@@ -99,6 +102,16 @@ export function admission(config: StackConfig): ObjectGroup {
           },
         ],
       }),
+      // The label attracts the add-ons' pods with their tokens. NodeRestriction stops kubelets, but not a DaemonSet that may
+      // patch nodes. Talos sets it as system:masters.
+      ...refusal("only-administrators-label-control-plane-nodes", [rules("", ["nodes", "nodes/status"])], {
+        validations: [
+          {
+            expression: `!${hasControlPlaneLabel("object")} || (oldObject != null && ${hasControlPlaneLabel("oldObject")}) || ${IS_ADMINISTRATOR}`,
+            message: `only administrators may add the label ${CONTROL_PLANE}`,
+          },
+        ],
+      }),
       ...(domain === undefined ? [] : reserveHostnames(domain)),
       ...refusal("the-default-namespace-stays-empty", WORKLOADS, {
         matchConditions: [NEW_PODS, { name: "in-default", expression: "request.namespace == 'default'" }],
@@ -127,7 +140,7 @@ export function admission(config: StackConfig): ObjectGroup {
           ],
           validations: [
             {
-              expression: `request.userInfo.groups.exists(g, g in ${JSON.stringify(ADMINISTRATORS)})`,
+              expression: IS_ADMINISTRATOR,
               message: "only administrators change what Palisade made; add an object of your own",
             },
           ],
@@ -136,6 +149,10 @@ export function admission(config: StackConfig): ObjectGroup {
       ...(hasMutations(config) ? additions() : []),
     ],
   };
+}
+
+function hasControlPlaneLabel(node: string): string {
+  return `${node}.metadata.?labels[?'${CONTROL_PLANE}'].hasValue()`;
 }
 
 /** CEL: the entries that a request adds to a list in `spec`. Objects from before a policy can still be updated. */

@@ -12,6 +12,9 @@ export type People = "administrators" | "sre" | "developers" | "backup" | "monit
 /** Put before the names that the identity provider gives, so that none of them can be one of Kubernetes' own. */
 export const SIGN_ON_PREFIX = "sso:";
 
+/** Start of the group in the credential command's certificates. `revoke` changes the rest, and so ends them all. */
+export const OPERATORS_PREFIX = "palisade:operators:";
+
 interface Rights {
   readonly purpose: string;
   /** A role of Kubernetes' own. `view` reads everything but secrets. */

@@ -1,13 +1,18 @@
 /** An administrator's access to the API: an open connection, and a client certificate that is signed in memory with the cluster's CA. */
+import { OPERATORS_PREFIX } from "../../model/kubernetes/people";
 import type { Plan } from "../../model/plan";
-import type { CertificateAndKey } from "../../pki/bundle";
+import type { CertificateAndKey, SecretsBundle } from "../../pki/bundle";
 import { clientCertificate } from "../../pki/client-certificate";
+import { deriveControlPlaneToken, digestToken } from "../../pki/join-tokens";
 import type { Deployed } from "../deployed";
+import { ask, type KubernetesApi } from "../kubernetes/api";
 import { AwsLookups } from "./aws-lookups";
 import { type Listener, openLocalPort } from "./local-port";
 
 /** Longer than any run, because client-go closes every connection when it gets a new certificate. */
 const HOURS = 12;
+const OWNERSHIP_POLICY =
+  "/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicies/what-palisade-makes-stays-palisades";
 
 export interface Operator {
   readonly plan: Plan;
@@ -23,18 +28,35 @@ export async function openAsOperator(
   listener: Listener,
 ): Promise<Operator> {
   const aws = new AwsLookups(config);
-  const { k8s } = (await aws.bundle()).certs;
+  const bundle = await aws.bundle();
+  const authority = bundle.certs.k8s.crt;
   const now = new Date();
-  const [client] = await Promise.all([
+  await openLocalPort({ plan, aws, authority, listener });
+  const { localPort: port, serverName: name } = plan.access.kubernetes;
+  const client = await signOperator(bundle, { server: { host: "127.0.0.1", port }, name, authority }, now);
+  return { plan, authority, client, until: new Date(now.getTime() + HOURS * 3_600_000) };
+}
+
+/**
+ * Signs for the group that `revoke` can unbind, if RBAC and admission both know it. Otherwise it signs for
+ * system:masters, which needs neither but can't be revoked: for the `pulumi up` that creates, upgrades or repairs them.
+ */
+export async function signOperator(
+  bundle: SecretsBundle,
+  api: Omit<KubernetesApi, "client">,
+  now: Date,
+): Promise<CertificateAndKey> {
+  const sign = (group: string): Promise<CertificateAndKey> =>
     clientCertificate({
-      authority: k8s,
+      authority: bundle.certs.k8s,
       commonName: "palisade-operator",
-      // This group needs no RBAC binding, and none exists before the first add-ons.
-      organizations: ["system:masters"],
+      organizations: [group],
       now,
       hours: HOURS,
-    }),
-    openLocalPort({ plan, aws, authority: k8s.crt, listener }),
-  ]);
-  return { plan, authority: k8s.crt, client, until: new Date(now.getTime() + HOURS * 3_600_000) };
+    });
+  const client = await sign(OPERATORS_PREFIX + digestToken(deriveControlPlaneToken(bundle)));
+  const answer = await ask({ ...api, client }, "GET", OWNERSHIP_POLICY).catch(() => undefined);
+  return answer?.status === 200 && answer.text.includes(`'${OPERATORS_PREFIX}'`)
+    ? client
+    : await sign("system:masters");
 }

@@ -43,10 +43,12 @@ interface Node {
 
 const NEW_MILLISECONDS = 10 * 60_000;
 const NODES_AT_ONCE = 5;
+/** Only the Talos CA can be rotated. For the others, a team needs the time to move to a new environment. */
+const CA_WARNING_DAYS = 365;
 
 export async function inspect(work: Inspection): Promise<readonly Finding[]> {
   const findings = Object.entries(work.authorities.ends).map(([name, end]) =>
-    expiry(`the ${name} CA`, end, work.warningDays),
+    expiry(`the ${name} CA`, end, Math.max(work.warningDays, CA_WARNING_DAYS)),
   );
   const all = await nodesOf(work);
   const count = all.filter(({ isControlPlane }) => isControlPlane).length;

@@ -1,10 +1,12 @@
 /** A group counts a new worker only when its node is Ready. Until then a refresh keeps the old one. */
+
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ClusterTarget } from "../../model/cluster-target";
 import { ARRIVAL_SECONDS } from "../../model/reconcile";
 import { addressOfNode, allNodes, isReady } from "../kubernetes/api";
 import { StepError } from "../step-error";
 import type { Worker } from "./cloud";
+import { reconcileIdentities } from "./identities";
 import { type Dependencies, Session } from "./session";
 
 const PAUSE_MILLISECONDS = 3_000;
@@ -43,6 +45,11 @@ export async function admitLateArrivals(target: ClusterTarget, dependencies: Dep
 /** Returns how many are Ready. */
 async function admitReady(workers: readonly Worker[], session: Session): Promise<number> {
   const api = await session.readyKubernetes();
+  if (api !== undefined) {
+    await reconcileIdentities(session, api).catch(({ message }: StepError) =>
+      session.log({ step: "admit", what: "failed", reason: message }),
+    );
+  }
   const nodes = api === undefined ? [] : await allNodes(api).catch(() => []);
   const addresses = new Set(nodes.filter(isReady).map(addressOfNode));
   const ready = workers.filter(({ address }) => addresses.has(address));

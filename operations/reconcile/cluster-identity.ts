@@ -1,10 +1,13 @@
 /** What a control plane's machine configuration says about its cluster, and the certificates with which the function calls that cluster. */
+
 import { createHash } from "node:crypto";
 import { parseAllDocuments } from "yaml";
 import type { ClusterTarget, ControlPlaneTarget } from "../../model/cluster-target";
 import type { CertificateAndKey } from "../../pki/bundle";
 import { clientCertificate } from "../../pki/client-certificate";
+import { readWorkerToken } from "../../pki/join-tokens";
 import { digestKeys, type KeyDigests } from "../../pki/key-digests";
+import type { BootstrapTokens } from "../kubernetes/credentials";
 import { StepError } from "../step-error";
 
 export interface ClusterIdentity {
@@ -15,6 +18,8 @@ export interface ClusterIdentity {
   readonly acceptedAuthorities: readonly string[];
   readonly kubernetesAuthority: CertificateAndKey;
   readonly keyDigests: KeyDigests;
+  /** Undefined if all nodes share one token. */
+  readonly bootstrapTokens: BootstrapTokens | undefined;
 }
 
 /** The function's client certificates, with their keys. */
@@ -56,8 +61,10 @@ export function clusterIdentity(text: string, target: ClusterTarget, node: Contr
   if (typeof id !== "string" || talosAuthority === undefined || kubernetesAuthority === undefined) {
     throw refuse("lacks the cluster's ID, or a CA or its key");
   }
+  const worker = readWorkerToken(text);
   return {
     key: clusterKey(id),
+    bootstrapTokens: worker === undefined ? undefined : { worker, controlPlane: String(cluster["token"]) },
     talosAuthority,
     acceptedAuthorities: certificatesIn(machine["acceptedCAs"]),
     kubernetesAuthority,
@@ -67,6 +74,7 @@ export function clusterIdentity(text: string, target: ClusterTarget, node: Contr
         readSecretboxKey(byKind("KubeEtcdEncryptionConfig")) ?? cluster["secretboxEncryptionSecret"],
       "certs.etcd": decodedPair(partOf(partOf(cluster, "etcd"), "ca"))?.crt,
       "certs.k8s": kubernetesAuthority.crt,
+      "trustdinfo.token": machine["token"],
       "certs.k8saggregator":
         partOf(byKind("KubeAggregatorCAConfig"), "issuingCA")["cert"] ?? decode(partOf(cluster, "aggregatorCA")["crt"]),
       "certs.k8sserviceaccount":

@@ -1,4 +1,5 @@
-/** The health check behind the alarms of model/health.ts. Changes nothing. */
+/** The health check behind the alarms of model/health.ts. It runs every minute, so it also reconciles identities. */
+
 import type { ClusterStatus, ClusterTarget } from "../../model/cluster-target";
 import { defined } from "../../model/defined";
 import { HEALTH_NAMESPACE, type HealthMetric } from "../../model/health";
@@ -9,6 +10,7 @@ import { isFull } from "../talos/machine-service";
 import { clusterStatusOf } from "./cluster-status";
 import { readQuota } from "./etcd-quota";
 import { isHealthy } from "./healing-decision";
+import { reconcileIdentities } from "./identities";
 import type { NodeObservation } from "./observation";
 import { observe } from "./observe";
 import { type Dependencies, Session } from "./session";
@@ -36,7 +38,12 @@ export async function checkHealth(target: ClusterTarget, dependencies: Dependenc
 
   const { now } = seen;
   const server = seen.nodes.find(({ apiRelease }) => apiRelease !== undefined);
-  const [nodes, ...usage] = await Promise.all([
+  const [, nodes, ...usage] = await Promise.all([
+    server &&
+      attempt(
+        "identities",
+        session.kubernetes(server.target.address).then((api) => reconcileIdentities(session, api)),
+      ),
     server &&
       attempt(
         "nodes",

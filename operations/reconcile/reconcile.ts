@@ -1,8 +1,10 @@
 /** Observes, decides and acts until the cluster is as planned or time runs out. */
+
 import type { ClusterStatus, ClusterTarget } from "../../model/cluster-target";
 import { StepError } from "../step-error";
 import { clusterStatusOf, isAsPlanned, unseen } from "./cluster-status";
 import { decide } from "./decision";
+import { reconcileIdentities } from "./identities";
 import type { Observation } from "./observation";
 import { observe } from "./observe";
 import { type Dependencies, Session } from "./session";
@@ -45,9 +47,10 @@ export async function reconcile(
       seen = summary;
       // Lambda would freeze a removal halfway if the function answered on time.
       if (decide(observation).some((action) => action.do === "leave")) clearTimeout(timer);
-      const problem = (await act(session, observation)) ?? stuck(observation);
+      const [failed, unjoinable] = await Promise.all([act(session, observation), admitNodes(session, observation)]);
+      const problem = failed ?? stuck(observation) ?? unjoinable;
       last = clusterStatusOf(observation, problem);
-      if (isAsPlanned(last) || Date.now() >= end) return last;
+      if ((isAsPlanned(last) && unjoinable === undefined) || Date.now() >= end) return last;
       await new Promise((resolve) => setTimeout(resolve, dependencies.pause ?? PAUSE_MILLISECONDS));
     }
   });
@@ -68,6 +71,16 @@ async function act(session: Session, observation: Observation): Promise<StepErro
   return errors
     .filter((error) => error instanceof StepError)
     .find(({ when, node }) => when === "always" || !isEarly(node, observation));
+}
+
+/** As soon as an API server answers, because a restored backup brings its bootstrap tokens back. */
+async function admitNodes(session: Session, { nodes }: Observation): Promise<StepError | undefined> {
+  const server = nodes.find(({ apiRelease }) => apiRelease !== undefined);
+  if (server === undefined) return undefined;
+  return await reconcileIdentities(session, await session.kubernetes(server.target.address)).then(
+    () => undefined,
+    (error: StepError) => error,
+  );
 }
 
 /** "degraded: a voting, b learning, c waiting; API ready". */

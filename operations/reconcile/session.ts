@@ -74,6 +74,10 @@ export class Session {
     return new X509Certificate(this.#identity.talosAuthority.crt).fingerprint256;
   }
 
+  get bootstrapTokens(): ClusterIdentity["bootstrapTokens"] {
+    return this.#identity.bootstrapTokens;
+  }
+
   get keyDigests(): ClusterIdentity["keyDigests"] {
     return this.#identity.keyDigests;
   }

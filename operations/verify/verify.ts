@@ -76,7 +76,7 @@ function rowsOf(subject: Subject, findings: Promise<readonly Finding[]>): Promis
     row("MON-05", "audit lines arrive", auditLines(subject)),
     row(
       "CRT-07",
-      `${WARNING_DAYS} days left`,
+      `${WARNING_DAYS} days left, CAs a year`,
       found("expiry", (all) => `the first ends in ${Math.min(...all.map(({ days = 0 }) => days))} days`),
     ),
     row(

@@ -13,6 +13,7 @@ import { encryptFor } from "../../pki/age";
 import type { SecretsBundle } from "../../pki/bundle";
 import { readBundle, renderBundle } from "../../pki/bundle-yaml";
 import { certificateAuthority } from "../../pki/certificate-authority";
+import { deriveJoinTokens, formatJoinTokens } from "../../pki/join-tokens";
 import { stackConfig } from "../model/stack-config";
 import { sharedBundle } from "../pki/shared-bundle";
 import { keyArns } from "./key-arns";
@@ -143,9 +144,12 @@ describe("an imported bundle", () => {
   });
 });
 
-it("after a revoke, the new CA replaces the bundle's, also if its text has CRLF", async () => {
+it("after a revoke, the new CA and tokens replace the bundle's, also if their text has CRLF", async () => {
   const os = await certificateAuthority({ algorithm: "Ed25519", organization: "talos", now: NOW });
-  const text = pulumi.secret((os.crt + os.key).trim().replaceAll("\n", "\r\n"));
+  const text = pulumi.secret(
+    (os.crt + os.key + formatJoinTokens(deriveJoinTokens(os.key))).trim().replaceAll("\n", "\r\n"),
+  );
   const { bundle } = await build(undefined, { text, running: new X509Certificate(os.crt).fingerprint256 });
   expect(bundle.certs.os.crt).toBe(os.crt);
+  expect(bundle).toMatchObject(deriveJoinTokens(os.key));
 });

@@ -199,13 +199,15 @@ const NO_LINES: Site["fault"] = ({ action }) => (action === "logs:FilterLogEvent
 
 test("a network that ignores policies, missing audit lines and a CA near its end fail their checks, and no others", async () => {
   site.fault = NO_LINES;
-  const now = new Date(Date.now() - 3640 * 86_400_000);
+  const now = new Date(Date.now() - 3290 * 86_400_000);
   Object.assign(site.secrets.certs, {
     etcd: await certificateAuthority({ algorithm: "ECDSA-P256", organization: "etcd", now }),
   });
   await site.configure({});
   expect(await verified(30)).toMatchObject({ code: 1, failed: ["INF-20", "MON-05", "CRT-07"] });
-  expect((await site.call("certificate-monitor")).error?.message).toMatch(/^inspect: the etcd CA has 9 days left; see/);
+  expect((await site.call("certificate-monitor")).error?.message).toMatch(
+    /^inspect: the etcd CA has 359 days left; see/,
+  );
 });
 
 test("the other checks fail with a weakened API server, a node of another CA and a control plane that doesn't answer", async () => {

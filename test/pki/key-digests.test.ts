@@ -27,6 +27,7 @@ it.each(["v1.13.9", "v1.14.1"])("a configuration for Talos %s matches only its o
     "certs.k8saggregator",
     "certs.k8sserviceaccount",
   ]);
+  expect(listChangedKeys({ ...bundle, trustdToken: bundle.bootstrapToken }, keyDigests)).toEqual(["trustdinfo.token"]);
   // The function of an earlier release reports none.
   expect(listChangedKeys(other, {})).toEqual([]);
 });

@@ -1,0 +1,95 @@
+/** The bootstrap tokens and RBAC bindings that decide which credentials Kubernetes accepts. */
+import { isDeepStrictEqual } from "node:util";
+import { OPERATORS_PREFIX } from "../../model/kubernetes/people";
+import { digestToken } from "../../pki/join-tokens";
+import { ask, type KubernetesApi, list } from "./api";
+
+export interface BootstrapTokens {
+  readonly controlPlane: string;
+  readonly worker: string;
+}
+
+/** Talos' group. kube-controller-manager approves its CSRs for any node name. */
+export const AUTO_APPROVED_GROUP = "system:bootstrappers:nodes";
+/** May create CSRs, which only the reconcile function approves. */
+const WORKER_GROUP = "system:bootstrappers:palisade-workers";
+
+const TOKEN_TYPE = "bootstrap.kubernetes.io/token";
+const USAGE = "usage-bootstrap-authentication";
+const SECRETS = "/api/v1/namespaces/kube-system/secrets";
+const RBAC = "rbac.authorization.k8s.io";
+
+interface TokenSecret {
+  readonly metadata: { readonly name: string };
+  readonly data?: Readonly<Record<string, string>>;
+}
+
+interface Change {
+  readonly path: string;
+  readonly content: object;
+}
+
+/** Only reads. Empty unless the cluster is new, upgraded or restored, or the tokens were rotated. */
+export async function planCredentials(api: KubernetesApi, tokens: BootstrapTokens): Promise<readonly Change[]> {
+  const changes = await Promise.all([
+    planTokens(api, tokens),
+    planBinding(api, "palisade:operators", "cluster-admin", OPERATORS_PREFIX + digestToken(tokens.controlPlane)),
+    planBinding(api, "palisade:joining-workers", "system:node-bootstrapper", WORKER_GROUP),
+  ]);
+  return changes.flat();
+}
+
+export async function applyChange(api: KubernetesApi, { path, content }: Change): Promise<void> {
+  const body = { type: "application/apply-patch+yaml", content };
+  const { status } = await ask(api, "PATCH", `${path}?fieldManager=palisade-reconcile&force=true`, body);
+  if (status >= 300) throw new Error(`applying ${path} failed with status ${status}`);
+}
+
+async function planTokens(api: KubernetesApi, tokens: BootstrapTokens): Promise<readonly Change[]> {
+  const existing = await list<TokenSecret>(api, `${SECRETS}?fieldSelector=type%3D${TOKEN_TYPE}`);
+  const current = [describeToken(tokens.worker, WORKER_GROUP), describeToken(tokens.controlPlane, AUTO_APPROVED_GROUP)];
+  const find = (secrets: readonly TokenSecret[], { metadata }: TokenSecret): TokenSecret | undefined =>
+    secrets.find((one) => one.metadata.name === metadata.name);
+  // Disabled, not deleted: Talos may create a missing token again on a node whose configuration still has it.
+  const disabled = existing
+    .filter((secret) => find(current, secret) === undefined && canJoin(secret))
+    .map(({ metadata: { name }, data }) => ({ metadata: { name }, data: { ...data, [USAGE]: btoa("false") } }));
+  return [...disabled, ...current]
+    .filter((secret) =>
+      Object.entries(secret.data ?? {}).some(([key, value]) => find(existing, secret)?.data?.[key] !== value),
+    )
+    .map((secret) => ({
+      path: `${SECRETS}/${secret.metadata.name}`,
+      content: { apiVersion: "v1", kind: "Secret", type: TOKEN_TYPE, ...secret },
+    }));
+}
+
+function canJoin({ data }: TokenSecret): boolean {
+  const groups = atob(data?.["auth-extra-groups"] ?? "").split(",");
+  return groups.includes(AUTO_APPROVED_GROUP) || groups.includes(WORKER_GROUP);
+}
+
+function describeToken(token: string, group: string): TokenSecret {
+  const [id = "", secret = ""] = token.split(".");
+  return {
+    metadata: { name: `bootstrap-token-${id}` },
+    data: {
+      "token-id": btoa(id),
+      "token-secret": btoa(secret),
+      [USAGE]: btoa("true"),
+      "auth-extra-groups": btoa(group),
+    },
+  };
+}
+
+async function planBinding(api: KubernetesApi, name: string, role: string, group: string): Promise<readonly Change[]> {
+  const path = `/apis/${RBAC}/v1/clusterrolebindings/${name}`;
+  const subjects = [{ apiGroup: RBAC, kind: "Group", name: group }];
+  const { status, text } = await ask(api, "GET", path);
+  if (status === 200 && isDeepStrictEqual((JSON.parse(text) as { readonly subjects?: unknown }).subjects, subjects))
+    return [];
+  const roleRef = { apiGroup: RBAC, kind: "ClusterRole", name: role };
+  return [
+    { path, content: { apiVersion: `${RBAC}/v1`, kind: "ClusterRoleBinding", metadata: { name }, roleRef, subjects } },
+  ];
+}

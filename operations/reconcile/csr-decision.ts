@@ -1,0 +1,82 @@
+/** Decides which pending CSRs of kubelets are approved. Kubernetes' signers check usages and SAN types themselves. */
+
+import { isDeepStrictEqual } from "node:util";
+import { getNodeDomain } from "../../model/names";
+import { ARRIVAL_SECONDS } from "../../model/reconcile";
+import { loadX509 } from "../../pki/x509-library";
+import { AUTO_APPROVED_GROUP, type BootstrapTokens } from "../kubernetes/credentials";
+import type { Worker } from "./cloud";
+
+export const CLIENT_SIGNER = "kubernetes.io/kube-apiserver-client-kubelet";
+export const SERVING_SIGNER = "kubernetes.io/kubelet-serving";
+
+export interface Csr {
+  readonly metadata: { readonly name: string; readonly creationTimestamp: string };
+  /** The API server sets `username` and `groups`. */
+  readonly spec: {
+    readonly signerName: string;
+    readonly request: string;
+    readonly username: string;
+    readonly groups?: readonly string[];
+  };
+  readonly status?: { readonly conditions?: readonly object[] };
+}
+
+export interface RegisteredNode {
+  readonly metadata: { readonly name: string; readonly creationTimestamp: string };
+  readonly status?: { readonly conditions?: readonly { readonly lastHeartbeatTime?: string }[] };
+}
+
+export interface CsrFacts {
+  readonly tokens: BootstrapTokens;
+  readonly region: string;
+  readonly controlPlanes: readonly { readonly address: string }[];
+  readonly workers: readonly Pick<Worker, "address" | "launched">[];
+  readonly nodes: readonly RegisteredNode[];
+  readonly now: Date;
+}
+
+/** Undefined leaves it pending: EC2 may not list a new instance yet, and an administrator can still approve it. */
+export function decideCsr({ metadata, spec }: Csr, facts: CsrFacts): "Approved" | "Denied" | undefined {
+  const isFrom = (token: string): boolean => spec.username === `system:bootstrap:${token.split(".")[0]}`;
+  const getName = (address: string): string => `ip-${address.replaceAll(".", "-")}.${getNodeDomain(facts.region)}`;
+  if (spec.signerName === SERVING_SIGNER) {
+    const names = facts.controlPlanes.map(({ address }) => getName(address));
+    return names.some((name) => spec.username === `system:node:${name}`) ? "Approved" : undefined;
+  }
+  if (spec.signerName !== CLIENT_SIGNER || isFrom(facts.tokens.controlPlane)) return undefined;
+  // A CSR keeps the groups that its token had, so kube-controller-manager would still approve this one.
+  if (spec.groups?.includes(AUTO_APPROVED_GROUP)) return "Denied";
+  if (!isFrom(facts.tokens.worker)) return undefined;
+
+  const name = readNodeName(spec.request) ?? "";
+  const launched = facts.workers.find(({ address }) => getName(address) === name)?.launched.getTime();
+  if (launched === undefined || facts.now.getTime() - launched > ARRIVAL_SECONDS * 1000) return undefined;
+  const isSinceLaunch = (time = ""): boolean => Date.parse(time) >= launched;
+  // An earlier instance with the same address may have left its Node, which the new kubelet takes over.
+  const node = facts.nodes.find((one) => one.metadata.name === name);
+  const hasJoined =
+    isSinceLaunch(node?.metadata.creationTimestamp) ||
+    node?.status?.conditions?.some(({ lastHeartbeatTime }) => isSinceLaunch(lastHeartbeatTime));
+  return isSinceLaunch(metadata.creationTimestamp) && !hasJoined ? "Approved" : undefined;
+}
+
+/** Accepts only what a kubelet writes: with a second PEM block or common name, the signer could read another name. */
+function readNodeName(request: string): string | undefined {
+  const pem = Buffer.from(request, "base64").toString();
+  const body =
+    /^-----BEGIN CERTIFICATE REQUEST-----\n([A-Za-z0-9+/=\n]{1,4096})-----END CERTIFICATE REQUEST-----\n?$/.exec(
+      pem,
+    )?.[1];
+  if (body === undefined) return undefined;
+  const { Pkcs10CertificateRequest } = loadX509();
+  try {
+    const { subjectName } = new Pkcs10CertificateRequest(Buffer.from(body, "base64"));
+    const name = subjectName.getField("CN")[0]?.slice("system:node:".length);
+    return isDeepStrictEqual(subjectName.toJSON(), [{ O: ["system:nodes"] }, { CN: [`system:node:${name}`] }])
+      ? name
+      : undefined;
+  } catch {
+    return undefined;
+  }
+}

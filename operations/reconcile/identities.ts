@@ -1,0 +1,61 @@
+/** Keeps Kubernetes' bootstrap tokens as the stored configuration has them, and approves the CSRs of new nodes. */
+import { ask, type KubernetesApi, list } from "../kubernetes/api";
+import { applyChange, type BootstrapTokens, planCredentials } from "../kubernetes/credentials";
+import { messageOf, StepError } from "../step-error";
+import { clusterIdentity } from "./cluster-identity";
+import { CLIENT_SIGNER, type Csr, decideCsr, type RegisteredNode, SERVING_SIGNER } from "./csr-decision";
+import type { Session } from "./session";
+
+const CSRS = "/apis/certificates.k8s.io/v1/certificatesigningrequests";
+
+/** May be repeated, or run in two calls at once. Rejects with a StepError. */
+export async function reconcileIdentities(session: Session, api: KubernetesApi): Promise<void> {
+  const tokens = session.bootstrapTokens;
+  if (tokens === undefined) return;
+  try {
+    const changes = await planCredentials(api, tokens);
+    if (changes.length > 0 && (await isRotated(session, tokens))) return;
+    for (const change of changes) {
+      await applyChange(api, change);
+      session.log({ step: "admit", what: "applied", path: change.path });
+    }
+    await answerCsrs(session, api, tokens);
+  } catch (error) {
+    if (error instanceof StepError) throw error;
+    throw new StepError(
+      "admit",
+      undefined,
+      messageOf(error),
+      "new workers cannot join while this continues; check etcd and your admission webhooks",
+    );
+  }
+}
+
+/** A call that began before `revoke` must not bring the old tokens back. */
+async function isRotated(session: Session, tokens: BootstrapTokens): Promise<boolean> {
+  const [first] = session.target.controlPlanes;
+  const stored = first && clusterIdentity(await session.configuration(first), session.target, first);
+  return stored?.bootstrapTokens?.worker !== tokens.worker;
+}
+
+async function answerCsrs(session: Session, api: KubernetesApi, tokens: BootstrapTokens): Promise<void> {
+  const pending = (await list<Csr>(api, CSRS)).filter(
+    ({ spec, status }) => [CLIENT_SIGNER, SERVING_SIGNER].includes(spec.signerName) && !status?.conditions?.length,
+  );
+  if (pending.length === 0) return;
+  const [workers, nodes] = await Promise.all([session.cloud.workers(), list<RegisteredNode>(api, "/api/v1/nodes")]);
+  const { region, controlPlanes } = session.target;
+  for (const csr of pending) {
+    const type = decideCsr(csr, { tokens, region, controlPlanes, workers, nodes, now: new Date() });
+    if (type === undefined) continue;
+    const { name } = csr.metadata;
+    // With its resourceVersion, so that the answer applies only to the CSR that was read.
+    const content = { ...csr, status: { conditions: [{ type, status: "True", reason: "PalisadeReconcile" }] } };
+    const { status } = await ask(api, "PUT", `${CSRS}/${encodeURIComponent(name)}/approval`, {
+      type: "application/json",
+      content,
+    });
+    if (status === 200) session.log({ step: "admit", what: type.toLowerCase(), csr: name });
+    else if (status !== 404 && status !== 409) throw new Error(`answering a CSR failed with status ${status}`);
+  }
+}
