@@ -62,7 +62,12 @@ async function runRepair(session: Session, repair: Repair, repairs: InstanceRepa
 }
 
 export function createEc2Repairs({ region, environment }: ClusterTarget): InstanceRepairs {
-  const ec2 = new EC2Client({ ...LIMITS, region });
+  // Patient, because the retry of a slow call would reboot twice.
+  const ec2 = new EC2Client({
+    ...LIMITS,
+    region,
+    requestHandler: { ...LIMITS.requestHandler, requestTimeout: 60_000 },
+  });
   // The deploy role may only change volumes with the environment's tag.
   const Tags = [
     { Key: "palisade:environment", Value: environment },

@@ -6,9 +6,10 @@ import type { Drill } from "./drill";
 import type { Site } from "./site";
 
 /** Neither alarms nor healing apply to a new instance, so EC2 reports launch times an hour earlier. */
-export function backdateInstances(site: Site): void {
-  site.fault = async ({ action, headers, body }) => {
-    if (action !== "ec2:DescribeInstances") return undefined;
+export function backdateInstances(site: Site, answerOthers?: Site["fault"]): void {
+  site.fault = async (call) => {
+    const { action, headers, body } = call;
+    if (action !== "ec2:DescribeInstances") return await answerOthers?.(call);
     const moto = await site.account.ec2.config.endpoint?.();
     const response = await fetch(`http://127.0.0.1:${moto?.port}`, {
       method: "POST",
