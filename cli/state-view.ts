@@ -11,6 +11,7 @@ export interface StateResource {
   readonly inputs: Readonly<Record<string, unknown>>;
   readonly outputs: Readonly<Record<string, unknown>>;
   readonly protect?: boolean;
+  readonly ignoreChanges?: readonly string[] | undefined;
   readonly parent?: string | undefined;
   readonly propertyDependencies?: Readonly<Record<string, readonly string[]>>;
 }
@@ -33,6 +34,7 @@ function viewOf(resource: StateResource, props: Properties): ResourceView {
     name: resource.urn.slice(resource.urn.lastIndexOf("::") + 2),
     props,
     protect: resource.protect === true,
+    ignoreChanges: resource.ignoreChanges,
     parent: resource.parent,
     propertyDependencies: resource.propertyDependencies ?? {},
   };

@@ -120,6 +120,7 @@ function viewOf(
     name: resource.name,
     props: properties(resource.props),
     protect: resource.opts.protect,
+    ignoreChanges: resource.opts.ignoreChanges,
     propertyDependencies,
   };
 }

@@ -76,22 +76,6 @@ export function allNodes(api: KubernetesApi): Promise<readonly KubernetesNode[]>
   return list(api, "/api/v1/nodes");
 }
 
-/** As `kubectl rollout restart` does. */
-export async function restartWorkloads(api: KubernetesApi, namespace: string): Promise<void> {
-  const annotations = { "kubectl.kubernetes.io/restartedAt": new Date().toISOString() };
-  const patch = {
-    type: "application/merge-patch+json",
-    content: { spec: { template: { metadata: { annotations } } } },
-  };
-  for (const kind of ["daemonsets", "deployments"]) {
-    const path = `/apis/apps/v1/namespaces/${namespace}/${kind}`;
-    for (const { metadata } of await list<Pick<KubernetesNode, "metadata">>(api, path)) {
-      const { status } = await ask(api, "PATCH", `${path}/${metadata.name}`, patch);
-      if (status !== 200) throw new Error(`restarting ${namespace}/${metadata.name} failed with status ${status}`);
-    }
-  }
-}
-
 export async function nodesAt(api: KubernetesApi, address: string): Promise<readonly KubernetesNode[]> {
   return (await allNodes(api)).filter((node) => addressOfNode(node) === address);
 }

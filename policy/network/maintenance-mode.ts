@@ -19,18 +19,23 @@ export const maintenanceMode = stackRule({
   remediation:
     "Admit only the provisioning subnets in the user data, and put nothing but the reconcile function there.",
   judge: (stack) => {
-    const nodes = new Set(stack.resources.filter((one) => hasRole(one, "control-plane")).map(({ urn }) => urn));
+    const nodes = new Map(stack.resources.filter((one) => hasRole(one, "control-plane")).map((one) => [one.urn, one]));
     return carriersOf(stack)
       .filter(({ urn }) => nodes.has(urn))
       .flatMap(({ urn, configs }) => {
         // host-firewall-must-block-by-default reports user data that is missing, unreadable or open by default.
         const boot = configs.flatMap((one) => ("config" in one && one.config.role === undefined ? one.config : []));
-        return boot.flatMap((config) => judged(urn, checkSources(stack, config)));
+        const isKept = nodes.get(urn)?.ignoreChanges?.includes("userDataBase64") === true;
+        return boot.flatMap((config) => judged(urn, checkSources(stack, config, isKept)));
       });
   },
 });
 
-function checkSources(stack: StackView, config: MachineConfig): readonly Check[] {
+/**
+ * An instance that must not be replaced (`isKept`) may keep the user data of an earlier release, which admits the whole
+ * management segment. Rejecting that would block every update of its stack.
+ */
+function checkSources(stack: StackView, config: MachineConfig, isKept: boolean): readonly Check[] {
   const shared = new Set(
     interfacesOf(stack)
       .filter(({ resources }) => !resources.some((one) => one.type === FUNCTION && hasRole(one, "provisioning")))
@@ -39,6 +44,7 @@ function checkSources(stack: StackView, config: MachineConfig): readonly Check[]
   const vpcs = stack.ofType("aws:ec2/vpc:Vpc").flatMap(readBlock);
   const foreign = stack
     .ofType(SUBNET)
+    .filter((subnet) => !isKept || tagOf(subnet, "palisade:segment") !== "management")
     .filter((subnet) => shared.has(subnet) || !hasRole(subnet, "provisioning"))
     .flatMap(readBlock);
   return config

@@ -7,6 +7,8 @@ export interface ResourceView {
   readonly name: string;
   readonly props: Properties;
   readonly protect: boolean;
+  /** These properties have their deployed values, whatever the program says. */
+  readonly ignoreChanges?: readonly string[] | undefined;
   /** URN of the component that made it. */
   readonly parent?: string | undefined;
   /** URNs that each property refers to, known even when the values are not. Empty in a resource policy, which doesn't get them. */

@@ -133,6 +133,8 @@ export function zoneAdded(before: Plan, after: Plan, letter: string): readonly E
     ...after.endpoints.interfaces.map(
       ({ service }): ExpectedChange => `update VpcEndpoint interface-endpoints-${service}`,
     ),
+    `create Subnet network-provisioning-${letter}`,
+    `create RouteTableAssociation network-provisioning-${letter}`,
     "update VpcEndpoint network-s3",
     // One more subnet, and new addresses of the control planes that move.
     "update Function reconcile",

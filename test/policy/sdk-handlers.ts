@@ -55,8 +55,8 @@ function wire(value: unknown): unknown {
 const struct = (properties: Inputs) =>
   Struct.fromJavaScript(wire(properties) as Parameters<typeof Struct.fromJavaScript>[0]);
 
-function options({ protect }: StateResource): proto.AnalyzerResourceOptions {
-  return new proto.AnalyzerResourceOptions().setProtect(protect === true);
+function options({ protect, ignoreChanges = [] }: StateResource): proto.AnalyzerResourceOptions {
+  return new proto.AnalyzerResourceOptions().setProtect(protect === true).setIgnorechangesList([...ignoreChanges]);
 }
 
 export function resourceRequest(made: StateResource): proto.AnalyzeRequest {
