@@ -11,6 +11,7 @@ import type { ReconcilePlan } from "../model/reconcile";
 import { guardOf, holdAll, NOTHING_HELD, problemText, type ReplacementGuard } from "../model/replacement-guard";
 import { isBack, listStillDown, refusalsOf } from "../model/upgrade";
 import type { Turn } from "./control-plane";
+import type { SingleNode } from "./single-node";
 
 type Question = { readonly request: "look" } | { readonly request: "reconcile"; readonly seconds: number };
 
@@ -37,6 +38,12 @@ interface InitialState {
   readonly first?: ClusterStatus | undefined;
   /** Nodes exist, but the function could not report on them. */
   readonly needsRecheck?: boolean;
+  readonly single?: SingleNode | undefined;
+}
+
+interface WatchOptions {
+  readonly skipCheck?: boolean;
+  openSingle?(status: ClusterStatus): Promise<SingleNode | undefined>;
 }
 
 export class ClusterWatch {
@@ -44,6 +51,7 @@ export class ClusterWatch {
   readonly running: ClusterStatus | undefined | Promise<ClusterStatus | undefined>;
   private resolveRunning: ((status: ClusterStatus | undefined) => void) | undefined;
   readonly guard: ReplacementGuard;
+  readonly single: SingleNode | undefined;
   private readonly plan: ReconcilePlan;
   private readonly opts: pulumi.InvokeOptions;
   /**
@@ -58,10 +66,11 @@ export class ClusterWatch {
     plan: ReconcilePlan,
     guard: ReplacementGuard,
     opts: pulumi.InvokeOptions,
-    { isUnknown = false, first, needsRecheck = false }: InitialState = {},
+    { isUnknown = false, first, needsRecheck = false, single }: InitialState = {},
   ) {
     this.plan = plan;
     this.guard = guard;
+    this.single = single;
     this.opts = opts;
     this.isUnknown = isUnknown;
     this.first = first;
@@ -76,7 +85,7 @@ export class ClusterWatch {
   static async begin(
     plan: ReconcilePlan,
     opts: pulumi.InvokeOptions,
-    { skipCheck = false } = {},
+    { skipCheck = false, openSingle }: WatchOptions = {},
   ): Promise<ClusterWatch> {
     if (pulumi.runtime.isDryRun()) return new ClusterWatch(plan, NOTHING_HELD, opts);
     if (skipCheck) {
@@ -91,12 +100,15 @@ export class ClusterWatch {
     const isUnknown = answer === "no-function" && nodes === "unmanaged";
     const needsRecheck = first === undefined && nodes === "managed";
     const guard = guardFrom(answer, nodes, plan);
-    if (guard.held.size > 0) {
+    const single = first && guard.clusterExists ? await openSingle?.(first) : undefined;
+    if (single !== undefined && guard.holdsWorkers)
+      await pulumi.log.warn(`not changed in this run: workers. ${guard.reason}`);
+    if (single === undefined && guard.held.size > 0) {
       const text = `not changed in this run: control plane ${[...guard.held].join(", ")}. ${guard.reason}`;
-      // A cluster with one control plane logs this in every run, and nothing is wrong with it.
+      // A cluster that grows from one node logs this, and nothing is wrong with it.
       await (guard.holdsWorkers ? pulumi.log.warn(text) : pulumi.log.info(text));
     }
-    return new ClusterWatch(plan, guard, opts, { isUnknown, first, needsRecheck });
+    return new ClusterWatch(plan, guard, opts, { isUnknown, first, needsRecheck, single });
   }
 
   /**
@@ -117,6 +129,11 @@ export class ClusterWatch {
       },
     );
     return [checked];
+  }
+
+  /** A preview asks no cluster, so it goes by the planned number of nodes. */
+  get changesInPlace(): boolean {
+    return pulumi.runtime.isDryRun() ? identitiesOf(this.plan).length === 1 : this.single !== undefined;
   }
 
   /** A control plane before this run. */
@@ -184,7 +201,7 @@ export class ClusterWatch {
       const before = this.before(identity);
       return before?.state === "voting" && before.instance === instance && before.configuration !== digests[identity];
     });
-    if (outdated.length === 0) return;
+    if (outdated.length === 0 || this.single !== undefined) return;
     await pulumi.log.warn(
       `control plane ${outdated.map(({ identity }) => identity).join(", ")}: was not replaced, and still runs an earlier configuration; ${REPLACING}`,
     );

@@ -38,18 +38,31 @@ export function resolveImage(
   opts: pulumi.InvokeOptions,
 ): pulumi.Input<string> {
   if ("id" in image) return image.id;
-  return ec2.getAmiOutput(
-    {
-      owners: [image.owner],
-      filters: [
-        { name: "name", values: [image.name] },
-        ...(architecture === undefined ? [] : [{ name: "architecture", values: [EC2_ARCHITECTURE[architecture]] }]),
-        { name: "state", values: ["available"] },
-      ],
-      mostRecent: false,
-      // AWS hides deprecated images from everyone but their owner. A pinned image must be found for as long as it can be launched.
-      includeDeprecated: true,
-    },
-    opts,
-  ).id;
+  return ec2.getAmiOutput(describeImage(image, architecture), opts).id;
+}
+
+/** The same, for a check before any resource is registered. */
+export async function findImage(
+  image: Image,
+  architecture: keyof typeof EC2_ARCHITECTURE,
+  opts: pulumi.InvokeOptions,
+): Promise<string> {
+  return "id" in image ? image.id : (await ec2.getAmi(describeImage(image, architecture), opts)).id;
+}
+
+function describeImage(
+  image: Exclude<Image, { readonly id: string }>,
+  architecture: keyof typeof EC2_ARCHITECTURE | undefined,
+): ec2.GetAmiArgs {
+  return {
+    owners: [image.owner],
+    filters: [
+      { name: "name", values: [image.name] },
+      ...(architecture === undefined ? [] : [{ name: "architecture", values: [EC2_ARCHITECTURE[architecture]] }]),
+      { name: "state", values: ["available"] },
+    ],
+    mostRecent: false,
+    // AWS hides deprecated images from everyone but their owner. A pinned image must be found for as long as it can be launched.
+    includeDeprecated: true,
+  };
 }

@@ -55,7 +55,7 @@ export function makeNodes(args: NodesArgs, opts: pulumi.ComponentResourceOptions
       opts,
     );
   const digests = configurationDigests(plan.machines);
-  const turns = watch && reconcile && turnsOf(watch, reconcile);
+  const turns = watch && reconcile && turnsOf(watch, reconcile, Object.values(machines.controlPlaneConfigs));
   const controlPlane = new ControlPlane(
     "control-plane",
     {
@@ -101,11 +101,15 @@ export function makeNodes(args: NodesArgs, opts: pulumi.ComponentResourceOptions
   return { controlPlane, ...defined({ reconcile }), ready: watched ?? Promise.resolve() };
 }
 
-function turnsOf(watch: ClusterWatch, reconcile: ReconcileFunction): Turns {
+function turnsOf(watch: ClusterWatch, reconcile: ReconcileFunction, configs: readonly pulumi.Resource[]): Turns {
   return {
     held: watch.guard.held,
+    inPlace: watch.changesInPlace,
     // The function decides a removal by the new plan.
-    first: [...watch.recheck(reconcile.function), ...(watch.guard.clusterExists ? [reconcile.function] : [])],
+    first: [
+      ...watch.recheck(reconcile.function),
+      ...(watch.guard.clusterExists ? [watch.single?.change(reconcile.function, configs) ?? reconcile.function] : []),
+    ],
     isAbsent: (identity) => watch.before(identity)?.state === "absent",
     running: (identity) => watch.before(identity)?.configuration,
     after: (identity, instance) => watch.turnAfter(identity, instance, reconcile.function),

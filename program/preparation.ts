@@ -3,6 +3,7 @@ import { existsSync } from "node:fs";
 import * as pulumi from "@pulumi/pulumi";
 import { ClusterWatch, SKIP_CHECK } from "../components/cluster-watch";
 import type { EnvironmentArgs } from "../components/environment";
+import { SingleNode, SKIP_BACKUP } from "../components/single-node";
 import { releasesOf } from "../model/add-ons/plan";
 import { chartFiles } from "../model/add-ons/release";
 import { ETCD_RELEASE } from "../model/backups";
@@ -25,7 +26,10 @@ export async function prepareDeployment(plan: Plan): Promise<void> {
 }
 
 export function watchCluster(plan: Plan, opts: pulumi.InvokeOptions): Promise<ClusterWatch> {
-  return ClusterWatch.begin(plan.reconcile, opts, { skipCheck: process.env[SKIP_CHECK] === "true" });
+  return ClusterWatch.begin(plan.reconcile, opts, {
+    skipCheck: process.env[SKIP_CHECK] === "true",
+    openSingle: (status) => SingleNode.open(plan, status, opts, process.env[SKIP_BACKUP] === "true"),
+  });
 }
 
 /**

@@ -74,6 +74,7 @@ export const RESOURCE_TYPES: Readonly<Record<string, TypeRow>> = {
 
   // Nodes, the roles that they use, and what the bastion's sessions need.
   "aws:ec2/getAmi:getAmi": { service: "ec2", read: "DescribeImages" },
+  "aws:ec2/getInstance:getInstance": { service: "ec2", read: "DescribeInstances DescribeInstanceAttribute DescribeInstanceCreditSpecifications DescribeInstanceTypes DescribeTags DescribeVolumes" },
   "aws:ec2/getInstances:getInstances": { service: "ec2", read: "DescribeInstances" },
   "aws:ec2/networkInterface:NetworkInterface": { service: "ec2", create: "CreateNetworkInterface CreateTags", read: "DescribeNetworkInterfaces", update: `ModifyNetworkInterfaceAttribute AssignPrivateIpAddresses UnassignPrivateIpAddresses ${TAGS}`, delete: "DetachNetworkInterface DeleteNetworkInterface" },
   "aws:ec2/instance:Instance": { service: "ec2", create: `RunInstances CreateTags MonitorInstances iam:PassRole iam:GetInstanceProfile ${VOLUME_KEY}`, read: "DescribeInstances DescribeInstanceAttribute DescribeInstanceCreditSpecifications DescribeInstanceTypes DescribeImages DescribeSubnets DescribeTags DescribeVolumes DescribeVpcs", update: `ModifyInstanceAttribute ModifyInstanceMetadataOptions MonitorInstances UnmonitorInstances StopInstances StartInstances ModifyVolume DescribeVolumesModifications DescribeIamInstanceProfileAssociations AssociateIamInstanceProfile DisassociateIamInstanceProfile ReplaceIamInstanceProfileAssociation iam:PassRole ${TAGS}`, delete: "ModifyInstanceAttribute TerminateInstances" },

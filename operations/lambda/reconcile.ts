@@ -7,6 +7,7 @@ import {
   ClusterTargetError,
   parseClusterTarget,
 } from "../../model/cluster-target";
+import type { NodeReport } from "../../model/single-node";
 import { toStandardOutput } from "../log";
 import { directly } from "../reach";
 import { checkTargets } from "../reconcile/api-targets";
@@ -22,13 +23,14 @@ import { look, reconcile } from "../reconcile/reconcile";
 import { releaseInstance } from "../reconcile/removal";
 import { parseMemberRequest, parseRequest, type Request } from "../reconcile/request";
 import type { Dependencies } from "../reconcile/session";
+import { changeSingleNode } from "../reconcile/single-node";
 import { StepError } from "../step-error";
 
 /** For an event: as long as Lambda allows. */
 const EVENT_SECONDS = 45;
 
 /** A request gets the problem in its answer. An event fails with it, so that Lambda counts the failure and calls again. */
-export async function handler(payload: unknown): Promise<ClusterStatus | Health | undefined> {
+export async function handler(payload: unknown): Promise<ClusterStatus | Health | NodeReport | undefined> {
   const member = parseMemberRequest(payload);
   if (member !== undefined) {
     // Any answer lets Pulumi delete the instance, so every problem must fail the call.
@@ -44,6 +46,7 @@ export async function handler(payload: unknown): Promise<ClusterStatus | Health 
       await wait(request.instance, target, dependencies, EVENT_SECONDS).catch(failEvent);
       return undefined;
     }
+    if (request.request === "single-node") return await changeSingleNode(request.step, target, dependencies);
     if (request.request === "health") {
       // The start, so that a slow check leaves no minute without a value.
       const time = new Date();
@@ -81,7 +84,10 @@ function failEvent(error: unknown): never {
 }
 
 async function answer(
-  request: Exclude<Request, { readonly request: "arrival" | "departure" | "drains" | "health" | "volumes" }>,
+  request: Exclude<
+    Request,
+    { readonly request: "arrival" | "departure" | "drains" | "health" | "single-node" | "volumes" }
+  >,
   target: ClusterTarget,
   dependencies: Dependencies,
 ): Promise<ClusterStatus> {

@@ -7,6 +7,7 @@ import type { RebuildStep } from "./rebuild-step";
 export type Request =
   | { readonly request: "rebuild"; readonly step: RebuildStep }
   | { readonly request: "look" }
+  | { readonly request: "single-node"; readonly step: "inspect" | "backup" | "apply" }
   | { readonly request: "health"; readonly isScheduled?: true }
   | { readonly request: "reconcile"; readonly seconds: number }
   /** From EC2 or a schedule; nobody reads the answer. */
@@ -23,6 +24,11 @@ export type Request =
 const MOST_SECONDS = 50;
 
 const asked = z.discriminatedUnion("request", [
+  z.strictObject({
+    request: z.literal("single-node"),
+    step: z.enum(["inspect", "backup", "apply"]),
+    environment: z.string().exactOptional(),
+  }),
   z.strictObject({
     request: z.literal("rebuild"),
     step: z.enum(["look", "configure", "join"]),

@@ -102,11 +102,21 @@ export class AwsModel implements ProviderModel {
   invoke(token: string, args: PropertyMap): Promise<PropertyMap> | PropertyMap {
     if (token === INVOCATION) return this.call(args);
     if (token === INSTANCES) return { ids: this.instances(args) };
+    if (token === "aws:ec2/getInstance:getInstance") return this.describeInstance(args);
     const answer = invokeAnswer(token, args);
     if (answer === undefined) {
       throw new Error(`no recorded answer for the function ${token}; add one to sandbox/aws-resource-model.ts`);
     }
     return answer;
+  }
+
+  private describeInstance({ instanceId }: PropertyMap): PropertyMap {
+    const find = (wanted: unknown): PropertyMap => this.cloud.resources.find(({ id }) => id === wanted)?.inputs ?? {};
+    const { ami, instanceType = "", rootBlockDevice = {}, primaryNetworkInterface } = find(instanceId);
+    if (ami === undefined) throw new Error("no matching EC2 Instance found");
+    const { privateIps } = find((primaryNetworkInterface as PropertyMap)["networkInterfaceId"]);
+    const [privateIp = ""] = privateIps as readonly string[];
+    return { ami, instanceType, privateIp, rootBlockDevices: [rootBlockDevice] };
   }
 
   /** Ids of the instances that match every filter. The program filters only by tags and their names. */

@@ -29,6 +29,8 @@ export class ClusterModel implements FunctionRunner {
   run(variables: Readonly<Record<string, string>>, payload: string): string {
     const target = JSON.parse(variables["PALISADE_CLUSTER"] ?? "") as ClusterTarget;
     const { request } = JSON.parse(payload) as { readonly request: string };
+    // A mock node takes its configuration at once.
+    if (request === "single-node") return JSON.stringify({ configuration: "current", apiReady: true, fixed: {} });
     const instances = this.instances();
     const before = this.members();
     const member = parseMemberRequest(JSON.parse(payload));

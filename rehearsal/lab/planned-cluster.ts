@@ -1,10 +1,10 @@
 /** Plans an environment's nodes for the lab: planned addresses, real configurations, throw-away secrets. */
 import { addressAt } from "../../model/cidr";
 import type { ClusterTarget } from "../../model/cluster-target";
-import { renderMachineConfig } from "../../model/machine/documents";
+import { machineDocuments, renderMachineConfig } from "../../model/machine/documents";
 import { type SegmentName, segmentOf } from "../../model/network";
 import type { Plan } from "../../model/plan";
-import { encodeUserData, renderDocuments } from "../../model/user-data";
+import { encodeUserData, renderCanonical } from "../../model/user-data";
 import type { SecretsBundle } from "../../pki/bundle";
 import type { LabNetwork, LabNode } from "./lab";
 
@@ -24,7 +24,7 @@ const FIRST_FREE = 20;
 
 export function plannedCluster(plan: Plan, secrets: SecretsBundle): PlannedCluster {
   const { cluster, controlPlanes, workers } = plan.machines;
-  const firewall = encodeUserData(renderDocuments(plan.bootFirewall), "controlPlane");
+  const firewall = encodeUserData(renderCanonical(plan.bootFirewall), "controlPlane");
   const arn = (name: string) => `arn:aws:secretsmanager:${plan.account.region}:${plan.account.id}:secret:lab/${name}`;
   return {
     network: plannedNetwork(plan),
@@ -37,7 +37,7 @@ export function plannedCluster(plan: Plan, secrets: SecretsBundle): PlannedClust
       ...workers.map((node, index) => ({
         name: node.name,
         address: `${freeAddress(plan, "worker", index)}/${prefixOf(plan, "worker")}`,
-        userData: encodeUserData(renderMachineConfig(cluster, node, secrets), node.name),
+        userData: encodeUserData(renderCanonical(machineDocuments(cluster, node, secrets)), node.name),
       })),
     ],
     target: {

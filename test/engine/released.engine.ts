@@ -157,7 +157,7 @@ test("production of 27369fb with an imported bundle replaces its control plane n
   expect(listLosses(await stack.up(NO_POLICIES))).toEqual(ROLLED);
 });
 
-test("a single-node cluster of 27369fb keeps its node, and a second run changes nothing", async () => {
+test("a single-node cluster of 27369fb keeps its node through updates, and rejects another image", async () => {
   const { stack } = await onEngine(readReleasedStack("27369fb-init", "dev"), { real: ["tls", "random"] });
   installRelease(stack, "27369fb-init");
   stack.edit(OWN_SUBJECT);
@@ -166,6 +166,18 @@ test("a single-node cluster of 27369fb keeps its node, and a second run changes 
   installCurrent(stack, "27369fb-init");
   expect(listLosses(await stack.up())).toEqual([]);
   expect(netChanges(succeeded(await stack.up(NO_POLICIES)).log.steps)).toEqual([]);
+
+  const resized = changed(readReleasedStack("27369fb-init", "dev"), "controlPlane", { instanceType: "m7i.large" });
+  await stack.configure(changed(resized, "talos", { image: { id: "ami-0123456789abcdef0" } }));
+  const rejected = await stack.up(NO_POLICIES);
+  expect(rejected.printed).toContain("palisade:talos.image: cannot change");
+  expect(rejected.log.changes).toEqual([]);
+
+  await stack.configure(changed(resized, "kubernetes", { version: "1.36.3" }));
+  const upgraded = await stack.up(NO_POLICIES);
+  expect(listLosses(upgraded)).toEqual([]);
+  expect(upgraded.printed).toMatch(/backing up etcd.*applying the machine configuration/s);
+  expect(findResource(stack, "Instance::control-plane-a").inputs["instanceType"]).toBe("m7i.large");
 });
 
 test("a first deployment of 27369fb that stopped at the aggregator CA is completed", async () => {

@@ -1,0 +1,90 @@
+/** The steps with which `pulumi up` changes the only control plane node in place (components/single-node.ts). */
+import { setTimeout as sleep } from "node:timers/promises";
+import { isDeepStrictEqual } from "node:util";
+import { status } from "@grpc/grpc-js";
+import { type Document, parseAllDocuments } from "yaml";
+import type { ClusterTarget } from "../../model/cluster-target";
+import type { NodeReport } from "../../model/single-node";
+import { StepError } from "../step-error";
+import { codeOf, reasonOf, type TalosClient } from "../talos/client";
+import { createEc2Repairs } from "./healing";
+import { observe } from "./observe";
+import { type Dependencies, Session } from "./session";
+
+/** Talos writes a staged configuration to disk after it has answered. */
+const PERSIST_MILLISECONDS = 2_000;
+
+/** Returns the node's state before the step. Throws a StepError. */
+export async function changeSingleNode(
+  step: "inspect" | "backup" | "apply",
+  target: ClusterTarget,
+  dependencies: Dependencies,
+): Promise<NodeReport> {
+  const session = await Session.open(target, dependencies);
+  const { nodes, extra } = await observe(session);
+  const [node] = nodes;
+  if (node?.instance === undefined || nodes.length + extra.length > 1) {
+    throw new StepError("request", undefined, "the control plane does not have exactly one node", "run pulumi up");
+  }
+  const { address, identity } = node.target;
+  const stored = await session.configuration(node.target);
+  const found = node.talos === "configured" ? await session.withTalos(address, readConfigurations).catch(() => []) : [];
+  const isCurrent = found.every((text) => isDeepStrictEqual(parseValues(text), parseValues(stored)));
+  const [active] = found;
+  if (step === "backup") {
+    if (target.backupFunction === undefined)
+      throw new StepError("backup", identity, "backups are off", "set palisade:backups");
+    await session.cloud.backUp(target.backupFunction);
+  }
+  if (step === "apply" && active === undefined) {
+    throw new StepError("connect", identity, "Talos does not answer", "see docs/runbooks/lost-node.md");
+  }
+  if (step === "apply" && !isCurrent) {
+    // Talos accepts most changes live, but etcd reads its arguments only at its start and has no restart call. After a
+    // reboot all settings are in effect, and until then the node stays outdated, so an interrupted run resumes.
+    session.log({ step: "configure", node: identity, what: "begins" });
+    await session
+      .withTalos(address, (talos) => talos.stageConfiguration(stored))
+      .catch((error: unknown) => {
+        throw new StepError("configure", identity, `Talos failed: ${reasonOf(error)}`, "correct or revert the change");
+      });
+    await sleep(dependencies.pause ?? PERSIST_MILLISECONDS);
+    await createEc2Repairs(target).reboot(node.instance.id);
+    session.log({ step: "configure", node: identity, what: "done" });
+  }
+  return {
+    configuration: active === undefined ? "unknown" : isCurrent ? "current" : "outdated",
+    apiReady: node.apiRelease !== undefined,
+    fixed: readFixedSettings(active ?? ""),
+  };
+}
+
+/** The active configuration, and the one for the next boot. */
+async function readConfigurations(talos: TalosClient): Promise<readonly string[]> {
+  const active = await talos.configuration();
+  try {
+    return [active, String(await talos.resource("config", "MachineConfigs.config.talos.dev", "persistent"))];
+  } catch (error) {
+    if (codeOf(error) === status.NOT_FOUND) return [active];
+    throw error;
+  }
+}
+
+function parseValues(text: string): readonly unknown[] {
+  return parseAllDocuments(text).map((document): unknown => document.toJS());
+}
+
+export function readFixedSettings(text: string): NodeReport["fixed"] {
+  const documents = parseAllDocuments(text) as Document[];
+  // Talos 1.14 has a document for what 1.13 keeps in `cluster.network`.
+  const readSubnet = (name: string): string | undefined =>
+    documents
+      .map((document) => document.getIn([name, 0]) ?? document.getIn(["cluster", "network", name, 0]))
+      .find((value) => typeof value === "string");
+  const volume = documents.find((document) => document.get("kind") === "VolumeConfig");
+  return {
+    "encryption.diskKey": volume && (volume.hasIn(["encryption", "keys", 0, "tpm"]) ? "tpm" : "node-id"),
+    "network.podCidr": readSubnet("podSubnets"),
+    "network.serviceCidr": readSubnet("serviceSubnets"),
+  };
+}

@@ -1,0 +1,149 @@
+import * as pulumi from "@pulumi/pulumi";
+import { checkedEnvironment } from "../../cli/environment";
+import { configurationDigests } from "../../components/machine-configs";
+import { SingleNode } from "../../components/single-node";
+import type { StackConfig } from "../../config/schema";
+import type { ClusterStatus } from "../../model/cluster-target";
+import { renderMachineConfig } from "../../model/machine/documents";
+import { NAMED_SECRETS } from "../../model/machine/redaction";
+import { buildPlan } from "../../model/plan";
+import type { NodeReport } from "../../model/single-node";
+import { readFixedSettings } from "../../operations/reconcile/single-node";
+import { full, machinesOf } from "../model/machine/clusters";
+import { readReleasedStack } from "../released/projects";
+
+const { config, plan } = checkedEnvironment(readReleasedStack("27369fb-init", "dev"));
+const { controlPlane, talos, network, encryption } = config;
+const STATUS: ClusterStatus = {
+  version: 1,
+  cluster: "whole",
+  settled: true,
+  apiReady: true,
+  talos: talos.version,
+  extraMembers: [],
+  controlPlanes: [
+    { identity: "a", state: "voting", instance: "i-a", configuration: configurationDigests(plan.machines)["a"] ?? "" },
+  ],
+};
+const UPGRADE = { kubernetes: { ...config.kubernetes, version: "1.36.3" } };
+const RESIZE = { controlPlane: { ...controlPlane, instanceType: "m7i.xlarge" } };
+
+let report: NodeReport;
+let afterReboot: Partial<NodeReport>;
+let failing: string | undefined;
+let skipBackup: boolean;
+let steps: Set<string>;
+
+function answer({ token, inputs }: pulumi.runtime.MockCallArgs): Record<string, unknown> {
+  if (token.endsWith("getAmi")) return { id: "ami-old" };
+  if (token.endsWith("getInstance")) {
+    return {
+      ami: "ami-old",
+      instanceType: controlPlane.instanceType,
+      privateIp: plan.controlPlane.nodes[0]?.address,
+      rootBlockDevices: [{ volumeSize: controlPlane.volume.sizeGiB }],
+    };
+  }
+  const { step } = JSON.parse(inputs.input) as { readonly step: string };
+  if (step !== "inspect") steps.add(step);
+  if (step === failing)
+    return { result: JSON.stringify({ ...STATUS, problem: { step, message: "denied", next: "retry" } }) };
+  if (step === "apply") report = { ...report, ...afterReboot };
+  return { result: JSON.stringify(report) };
+}
+
+/** Returns "done", or the error's message. */
+async function deploy(changes: Partial<StackConfig>, base: StackConfig = config): Promise<string> {
+  let ended = false;
+  const outcome = SingleNode.open(buildPlan({ ...base, ...changes }), STATUS, {}, skipBackup)
+    .then((single) => single?.change(new pulumi.ComponentResource("test:index:Function", "reconcile"), []))
+    .then(
+      () => "done",
+      (error: Error) => error.message,
+    )
+    .finally(() => {
+      ended = true;
+    });
+  while (!ended) await jest.advanceTimersByTimeAsync(5_000);
+  return await outcome;
+}
+
+beforeEach(async () => {
+  jest.useFakeTimers({ doNotFake: ["nextTick", "setImmediate", "queueMicrotask"] });
+  jest.spyOn(pulumi.log, "info").mockResolvedValue();
+  const fixed = { "encryption.diskKey": encryption.diskKey, "network.podCidr": network.podCidr };
+  report = { configuration: "current", apiReady: true, fixed };
+  afterReboot = { configuration: "current" };
+  failing = undefined;
+  skipBackup = false;
+  steps = new Set();
+  await pulumi.runtime.setMocks({ call: answer, newResource: ({ name }) => ({ id: name, state: {} }) });
+});
+
+afterEach(() => {
+  jest.useRealTimers();
+  jest.restoreAllMocks();
+});
+
+it.each([
+  ["no change", {}, "current", []],
+  ["a Kubernetes version", UPGRADE, "outdated", ["backup", "apply"]],
+  ["a secret, which the digest leaves out", {}, "outdated", ["backup", "apply"]],
+  ["an instance type", RESIZE, "current", ["backup"]],
+] as const)("takes the steps for %s", async (_, changes, configuration, expected) => {
+  report = { ...report, configuration };
+  expect(await deploy(changes)).toBe("done");
+  expect([...steps]).toEqual(expected);
+});
+
+it.each<[string, Partial<StackConfig>]>([
+  ["talos.version", { talos: { ...talos, version: "v1.14.2" } }],
+  ["talos.image", { talos: { ...talos, image: { id: "ami-new" } } }],
+  ["talos.architecture", { talos: { ...talos, architecture: "arm64" } }],
+  ["encryption.diskKey", { encryption: { ...encryption, diskKey: "tpm" } }],
+  ["network.podCidr", { network: { ...network, podCidr: "10.245.0.0/16" } }],
+  ["controlPlane (its address)", { account: { ...config.account, zones: [`${config.account.region}b`] } }],
+  [
+    "controlPlane.volume.sizeGiB",
+    { controlPlane: { ...controlPlane, volume: { ...controlPlane.volume, sizeGiB: 10 } } },
+  ],
+])("rejects a change of %s at the start", async (key, changes) => {
+  expect(await deploy(changes)).toContain(`nothing was changed:\n  palisade:${key}: cannot change from`);
+  expect([...steps]).toEqual([]);
+});
+
+it("changes nothing without a backup, unless told to", async () => {
+  const { backups: _, ...without } = config;
+  expect(await deploy(UPGRADE, without)).toContain("nothing was changed:\n  palisade:backups");
+  failing = "backup";
+  expect(await deploy(UPGRADE)).toMatch(/backup failed .* denied/);
+  expect([...steps]).toEqual(["backup"]);
+  skipBackup = true;
+  expect(await deploy(UPGRADE)).toBe("done");
+  report = { ...report, configuration: "unknown" };
+  expect(await deploy(RESIZE)).toBe("done");
+  expect(await deploy(UPGRADE)).toContain("was not changed: Talos does not answer");
+});
+
+it.each([{ apiReady: false }, { configuration: "outdated" }] as const)(
+  "fails if the node stays at %j",
+  async (state) => {
+    afterReboot = state;
+    expect(await deploy(UPGRADE)).toContain("did not come back");
+  },
+);
+
+it.each(["1.13", "1.14"] as const)("reads the fixed settings from a configuration of Talos %s", (contract) => {
+  const {
+    cluster,
+    controlPlanes: [node],
+  } = machinesOf(full(contract));
+  if (node === undefined) throw new Error("no control plane node");
+  for (const diskKey of ["tpm", "node-id"] as const) {
+    expect(readFixedSettings(renderMachineConfig({ ...cluster, diskKey }, node, NAMED_SECRETS))).toEqual({
+      "encryption.diskKey": diskKey,
+      "network.podCidr": cluster.podCidr,
+      "network.serviceCidr": cluster.serviceCidr,
+    });
+  }
+});
