@@ -404,6 +404,7 @@ export class Environment extends Component {
         cluster: plan.machines.cluster.name,
         access: plan.access.kubernetes,
         authority: kubernetesAuthority,
+        vpcId: this.network.vpcId,
         ...(commands === undefined ? {} : { commands }),
         // Replacing the bastion ends every session, so the new bastion has to exist first.
         through: bastion === undefined ? [] : [bastion],

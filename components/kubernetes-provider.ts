@@ -12,6 +12,11 @@ export interface KubernetesProviderArgs {
   readonly access: KubernetesAccessPlan;
   /** PEM certificate of the cluster's CA. */
   readonly authority: pulumi.Output<string>;
+  /**
+   * Unknown in the first preview, when an imported CA is known already. The provider would otherwise run the credential
+   * command again for every object, and fail each time.
+   */
+  readonly vpcId?: pulumi.Output<string>;
   /** What the connection to the API goes through. It has to exist before the first object and until the last one is deleted. */
   readonly through: readonly pulumi.Resource[];
   /** The API can be used once each of these has a value. */
@@ -40,7 +45,7 @@ export class KubernetesProvider extends Component {
       .unsecret(args.authority)
       .apply((authority) => kubeconfig({ cluster, access, authority, credential }));
     this.kubeconfig = pulumi.runtime.isDryRun()
-      ? alwaysKnown(known, unreachableKubeconfig(cluster))
+      ? alwaysKnown(known, unreachableKubeconfig(cluster), args.vpcId)
       : known.apply(async (text) => {
           await Promise.all(args.ready.map(settled));
           await args.reach?.();
@@ -67,8 +72,8 @@ function settled(output: pulumi.Output<unknown>): Promise<void> {
 }
 
 /** For a preview: the value or, if it depends on something that doesn't exist yet, the fallback. */
-function alwaysKnown(output: pulumi.Output<string>, fallback: string): pulumi.Output<string> {
+function alwaysKnown(output: pulumi.Output<string>, fallback: string, prerequisite = output): pulumi.Output<string> {
   // The SDK has this property but doesn't declare it.
-  const { isKnown } = output as unknown as { readonly isKnown: Promise<boolean> };
+  const { isKnown } = pulumi.all([output, prerequisite]) as unknown as { readonly isKnown: Promise<boolean> };
   return pulumi.output(isKnown.then((is) => (is ? output : pulumi.output(fallback))));
 }

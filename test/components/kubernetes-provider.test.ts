@@ -63,6 +63,13 @@ it("has a known kubeconfig that leads nowhere until the CA exists", async () => 
   expect(users).toEqual([{ name: "palisade-operator", user: {} }]);
 });
 
+it("runs no credential command in the first preview with an imported CA", async () => {
+  const read = async (vpcId: pulumi.Output<string>) =>
+    (await inputsOf(pulumi.secret(AUTHORITY), { vpcId }))["kubeconfig"];
+  expect(await read(unknown())).not.toContain("cluster-access");
+  expect(await read(pulumi.output("vpc-0"))).toContain("cluster-access");
+});
+
 it("doesn't connect to the API in a preview", async () => {
   const reach = jest.fn(() => Promise.resolve());
   await inputsOf(pulumi.output(AUTHORITY), { reach });
