@@ -1,0 +1,67 @@
+import { ComponentResource, type ResourceTransformation } from "@pulumi/pulumi";
+import { checkedEnvironment } from "../../cli/environment";
+import { ControlPlane } from "../../components/control-plane";
+import { configurationDigests } from "../../components/machine-configs";
+import { changed } from "../stack/changed-settings";
+import { ownStackFile } from "../stack/own-environments";
+import { Recording } from "./recording";
+
+const [A, B, C] = ["eu-central-1a", "eu-central-1b", "eu-central-1c"] as const;
+
+function plan(unavailableZone?: string, zones: readonly string[] = [A, B, C]) {
+  return checkedEnvironment(changed(ownStackFile("staging"), "account", { zones, unavailableZone })).plan;
+}
+
+it.each([
+  [undefined, "1-2 1-1 0-1", "a", "a"],
+  [A, "0-0 1-2 1-2", "ab", "b"],
+  [B, "1-2 0-0 1-2", "a", "a"],
+])("without %s, groups have the sizes %s, and NAT gateways are in %s", (zone, sizes, gateways, used) => {
+  const { workers, network, machines } = plan(zone);
+  expect(workers.map(({ min, max }) => `${min}-${max}`).join(" ")).toBe(sizes);
+  expect(network.natZoneKeys.join("")).toBe(gateways);
+  expect(network.routeTables.find(({ key }) => key === "worker-c")?.routes).toContainEqual({
+    cidr: "0.0.0.0/0",
+    target: { kind: "nat-gateway", zoneKey: used },
+  });
+  expect(configurationDigests(machines)).toEqual(configurationDigests(plan().machines));
+});
+
+it("rejects another zone, and the only one", () => {
+  expect(() => plan(C, [A, B])).toThrow("unavailableZone: is not in account.zones");
+  expect(() => plan(A, [A])).toThrow("unavailableZone: is the only zone");
+});
+
+it.each([
+  [A, true, ["b", "c"]],
+  [A, false, ["a held", "b", "c"]],
+  [undefined, true, ["a", "b", "c"]],
+])("without %s and with absent nodes %s, declares the instances %j", async (zone, isAbsent, expected) => {
+  const { controlPlane, bootFirewall } = plan(zone);
+  const declared: string[] = [];
+  const record: ResourceTransformation = ({ type, name, opts }) => {
+    if (type.endsWith(":Instance"))
+      declared.push(`${name.at(-1)}${opts.ignoreChanges?.includes("ami") ? " held" : ""}`);
+    return undefined;
+  };
+  const recording = await Recording.of(() => {
+    const config = new ComponentResource("test:index:Config", "config");
+    new ControlPlane(
+      "control-plane",
+      {
+        controlPlane,
+        bootFirewall,
+        configs: { a: config, b: config, c: config },
+        subnetIds: { "control-plane-a": "subnet-a", "control-plane-b": "subnet-b", "control-plane-c": "subnet-c" },
+        securityGroupId: "sg-0",
+        instanceProfileName: "profile",
+        volumesKeyArn: "key",
+        tags: {},
+        turns: { held: new Set(), isAbsent: () => isAbsent, after: (_, instance) => instance },
+      },
+      { transformations: [record] },
+    );
+  });
+  expect(declared).toEqual(expected);
+  expect(recording.all("aws:ec2/networkInterface:NetworkInterface")).toHaveLength(3);
+});
