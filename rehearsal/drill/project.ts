@@ -6,6 +6,7 @@ import { json } from "node:stream/consumers";
 import { IAM } from "@aws-sdk/client-iam";
 import { STS } from "@aws-sdk/client-sts";
 import { parseDocument } from "yaml";
+import { compilePolicyPack } from "../../cli/policy-pack";
 import { ROOT } from "../../cli/root";
 import { messageOf } from "../../operations/step-error";
 import { awsVariables } from "../aws-api/aws-api";
@@ -21,7 +22,7 @@ import { DRILL_SOCKET, type ProviderRequest } from "./provider";
 import { AWS_PORT, type Settings, type Site } from "./site";
 import { quote, runInTerminal, type ShellResult } from "./terminal";
 
-const PROGRAM = "rehearsal/drill/program";
+const PROGRAM = "test/drill-program";
 
 export class Project {
   readonly fleet: Fleet;
@@ -68,6 +69,7 @@ export class Project {
     writeStandIns(site.file("bin"), (await findPulumi("tools")).command.command);
     writeRealPlugins(site.file("bin"), { real: ["kubernetes"] });
     writeCharts(this.file(), site.plan);
+    compilePolicyPack({ silent: true });
     symlinkSync(join(ROOT, "policy"), this.file("policy"));
     cpSync(join(ROOT, PROGRAM), this.file(PROGRAM), { recursive: true });
     writeFileSync(this.file("index.ts"), `module.exports = require("./${PROGRAM}/index").deployDrill;\n`);

@@ -1,7 +1,7 @@
 /** The program of a drill: the cluster, and an application if the stack file sets `application:version`. */
 import { Release } from "@pulumi/kubernetes/helm/v3/release";
 import * as pulumi from "@pulumi/pulumi";
-import { deploy } from "../../../program/deploy";
+import { deploy } from "../../program/deploy";
 
 export async function deployDrill(): Promise<object> {
   // The API server gets the add-ons' workloads, but the lab has no images for their pods.
@@ -13,7 +13,7 @@ export async function deployDrill(): Promise<object> {
   const cluster = await deploy();
   const version = new pulumi.Config("application").get("version");
   if (version !== undefined) {
-    const chart = "./rehearsal/drill/program/chart";
+    const chart = "./test/drill-program/chart";
     new Release("agent", { name: "agent", namespace: "kube-system", chart, values: { version } }, cluster.kubernetes);
   }
   return cluster.outputs;
