@@ -23,6 +23,7 @@ export function policyFacts(plan: Plan): PolicyFacts {
       networks: plan.facts.networks,
       segments: plan.facts.segments,
     },
+    backupCopy: plan.storage.secondAccount,
     trail: plan.audit.trail.mode,
     machineConfigNames: allMachines(plan.machines).map(({ name }) => name),
   };

@@ -41,6 +41,8 @@ const FACTS = {
     /** By role: the tag of the subnets that its interfaces are in, or will be. */
     segments: z.record(z.string(), z.string()).readonly(),
   }),
+  /** The copy of the backups that the stack file puts into a second account. */
+  backupCopy: z.object({ id: z.string(), keyArn: z.string(), bucket: z.object({ arn: z.string() }) }).optional(),
   /** "existing": another stack has the trail, and no rule can look at it. */
   trail: z.enum(["own", "existing"]),
   /** Machine configurations that the program makes: each is shown at every preview. */
@@ -61,7 +63,7 @@ export const policyFactsOf = oncePerStack((stack): Partial<PolicyFacts> => {
   return Object.fromEntries(
     Object.entries(FACTS).flatMap(([fact, schema]) => {
       const read = schema.safeParse(environment.props[fact]);
-      return read.success ? [[fact, read.data]] : [];
+      return read.data !== undefined ? [[fact, read.data]] : [];
     }),
   );
 });

@@ -4,7 +4,7 @@ import { accountOf, accountsOf, allowedAccounts } from "./accounts";
 import { AWS_PROVIDER, SUBNET, VPC } from "./aws-types";
 import { clusterOf } from "./cluster";
 import { ENVIRONMENT, isProduction, policyFactsOf } from "./environment";
-import type { ResourceView } from "./stack";
+import type { ResourceView, StackView } from "./stack";
 import { at, isHidden, type Value } from "./value";
 
 /** A URL that is not one of AWS's own, over https. */
@@ -108,10 +108,24 @@ export const ownSecrets = stackRule({
       .filter(({ type }) => !/^(?:pulumi|palisade):/.test(type))
       .flatMap((resource) => {
         const things = Object.entries(resource.props).flatMap(([name, value]) => thingsIn(resource, value, [name]));
-        return things.length === 0 ? [] : judged(resource.urn, things.map(check));
+        return things.length === 0
+          ? []
+          : judged(
+              resource.urn,
+              things.map((thing) => (isBackupCopy(stack, resource, thing) ? PASS : check(thing))),
+            );
       });
   },
 });
+
+/** The declared second account may appear in a role's policy, and in a replication rule for its own bucket. */
+function isBackupCopy(stack: StackView, { type, props }: ResourceView, { path, name }: NamedThing): boolean {
+  const { backupCopy } = policyFactsOf(stack);
+  if (backupCopy === undefined || (name !== backupCopy.keyArn && name !== backupCopy.id)) return false;
+  if (type === "aws:iam/rolePolicy:RolePolicy") return true;
+  const rule = /^rules\.(\d+)\.destination\./.exec(path)?.[1];
+  return rule !== undefined && at(props, "rules", Number(rule), "destination", "bucket") === backupCopy.bucket.arn;
+}
 
 /** Whether a secret, key or bucket is Palisade's of another environment, which stands after "palisade". "prod-eu" cannot be told from a name of "prod". */
 function isOfAnother(own: string | undefined, name: string): boolean {

@@ -59,6 +59,25 @@ describe("own-secrets", () => {
     );
   });
 
+  test("accepts a second account only as the declared destination of backups", () => {
+    const [id, arn] = ["777788889999", "arn:aws:s3:::palisade-prod-copy"];
+    const keyArn = `arn:aws:kms:eu-north-1:${id}:key/1`;
+    const declared = environment({ environment: "prod", backupCopy: { id, keyArn, bucket: { arn } } });
+    const replicate = (bucket: string, replicaKmsKeyId = keyArn) =>
+      resource("aws:s3/bucketReplicationConfig:BucketReplicationConfig", "made", {
+        rules: [{ destination: { bucket, account: id, encryptionConfiguration: { replicaKmsKeyId } } }],
+      });
+    const role = resource("aws:iam/rolePolicy:RolePolicy", "role", reading(keyArn));
+    expect(told(ownSecrets, declared, awsProvider(), replicate(arn), role)).toEqual(PASS);
+    for (const resources of [
+      [ours, replicate(arn)],
+      [declared, replicate("arn:aws:s3:::other")],
+      [declared, replicate(arn, `${keyArn}2`)],
+      [declared, resource("aws:ebs/volume:Volume", "made", { kmsKeyId: keyArn })],
+    ])
+      expect(JSON.stringify(told(ownSecrets, awsProvider(), ...resources))).toContain("of another account");
+  });
+
   test("ignores values that name none", () => {
     expect(judged({ name: "palisade-staging", arn: "arn:aws:sns:eu-central-1:1:palisade-dev" })).toEqual(
       NOT_APPLICABLE,
