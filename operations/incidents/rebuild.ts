@@ -77,8 +77,8 @@ export async function planRebuild(effects: RebuildEffects, options: RebuildOptio
   ].toSorted((a, b) => b.raftIndex - a.raftIndex);
   const [survivor] = survivors;
   const canSave = hasQuorum || survivor !== undefined;
-  const isCovered = canSave || recorded?.stage === "wiping";
-  if (!isWiped && !isCovered && !options.discardUnsaved) rejectSilent(seen);
+  // What an earlier run saved doesn't count: etcd may have had a quorum again since.
+  if (!isWiped && !canSave && !options.discardUnsaved) rejectSilent(seen);
   const chosen = await chooseSource(effects.load, survivor, options, progress);
 
   const notes: string[] = [];
@@ -110,7 +110,7 @@ export async function planRebuild(effects: RebuildEffects, options: RebuildOptio
       if (!hasQuorum) {
         if (now.members !== undefined || getRaftIndex(findSurvivor(now)) > getRaftIndex(serving))
           throw new ExpectedError("an etcd member has come back in the meantime, so no disk was replaced");
-        if (!isCovered && !options.discardUnsaved) rejectSilent(now);
+        if (!canSave && !options.discardUnsaved) rejectSilent(now);
         await rejectChanged(effects, now, disks).catch(discardOrThrow(effects, options));
       }
       await effects.recordProgress("wiping", id);
@@ -225,11 +225,17 @@ function rejectSilent(seen: Observation): void {
   const silent = listUsable(seen).filter(({ talos }) => talos === "silent");
   if (silent.length === 0) return;
   throw new ExpectedError(
-    `${nameNodes(silent)}: may have newer data than any backup, but does not answer; reboot it (docs/runbooks/lost-quorum.md), or add --discard-unsaved`,
+    `${nameNodes(silent)}: may have newer data than any backup, but does not answer; wait if it is booting, or reboot it (docs/runbooks/lost-quorum.md), or add --discard-unsaved`,
   );
 }
 
 function rejectUnfit(environment: string, seen: Observation): void {
+  const unplanned = (seen.unplanned ?? []).flatMap(({ id, isIsolated }) => (isIsolated ? [] : id));
+  if (unplanned.length > 0) {
+    throw new ExpectedError(
+      `${unplanned.join(", ")}: left over from a scale-down, and may have etcd's newest data; set controlPlane.count back and run npx palisade up ${environment}, or terminate them: ${unplanned.map(terminating).join("; ")}`,
+    );
+  }
   const nodes = listUsable(seen);
   if (nodes.length === 0) {
     throw new ExpectedError(

@@ -41,6 +41,8 @@ export interface Observation {
   readonly members?: readonly EtcdMember[];
   /** Members whose node isn't in the plan. */
   readonly extra: readonly ExtraMember[];
+  /** Control plane instances whose identity has left the plan. */
+  readonly unplanned?: readonly Instance[];
   /** Whether a member was ever seen: the cluster has, or had, data. */
   readonly hadMembers: boolean;
   /** The latest permission to start etcd. */

@@ -23,6 +23,7 @@ export async function observe(session: Session): Promise<Observation> {
     now: new Date(),
     nodes,
     extra,
+    unplanned: instances.filter(({ identity }) => !controlPlanes.some((node) => node.identity === identity)),
     hadMembers,
     authority: session.authority,
     ...defined({ members, start }),

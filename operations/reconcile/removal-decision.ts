@@ -15,7 +15,8 @@ const WAIT = "check the cluster with npx palisade status, and try again when eve
 export function decideRemoval(observation: Observation, address: string): RemovalDecision {
   const { nodes, extra, members, hadMembers, start } = observation;
   const node = nodes.find(({ target }) => target.address === address);
-  if (node?.instance?.isIsolated === true)
+  const instance = node?.instance ?? observation.unplanned?.find((one) => one.address === address);
+  if (instance?.isIsolated === true)
     return refuse("it is isolated, and its disk is evidence", "first run npx palisade isolate --end");
   if (members === undefined) {
     if (!hadMembers && start === undefined && nodes.every(({ etcd }) => etcd === undefined)) return { do: "nothing" };

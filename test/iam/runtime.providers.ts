@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
+import { ElasticLoadBalancingV2 } from "@aws-sdk/client-elastic-load-balancing-v2";
 import { KMS } from "@aws-sdk/client-kms";
 import { deployedTarget, invoke } from "../../cli/access/deployed";
 import { listDeployDocuments } from "../../cli/deploy-role";
@@ -250,6 +251,31 @@ test("drains", async () => {
   const groups = connectWorkerGroups(target);
   await Promise.all([groups.list(), groups.extendHook(group, "i-0123456789abcdef0"), groups.cancelRefresh(group)]);
   expect(review("provisioning")).toEqual([]);
+});
+
+test("the removal of an etcd member", async () => {
+  const cloud = new AwsCloud(target);
+  expect(await cloud.targets.list()).toEqual([]);
+  const { Vpcs = [] } = await account.ec2.describeVpcs();
+  await new ElasticLoadBalancingV2({ region }).createTargetGroup({
+    Name: target.targetGroups?.[0],
+    VpcId: Vpcs[0]?.VpcId,
+    Protocol: "TCP",
+    Port: 6443,
+    TargetType: "ip",
+    Tags: Object.entries(plan.tags).map(([Key, Value]) => ({ Key, Value })),
+  });
+  finishSetup();
+  const listAddresses = async () => (await cloud.targets.list()).flatMap(({ states }) => Object.keys(states));
+  for (const role of ["provisioning", "deploy"]) {
+    await cloud.backUp(target.backupFunction ?? "");
+    const arn = (await cloud.targets.list())[0]?.arn ?? "";
+    await cloud.targets.register(arn, "10.40.16.10");
+    expect(await listAddresses()).toEqual(["10.40.16.10"]);
+    await cloud.targets.deregister(arn, "10.40.16.10");
+    expect(await listAddresses()).toEqual([]);
+    expect(review(role)).toEqual([]);
+  }
 });
 
 test("cluster access, status, verify, and calls of functions", async () => {

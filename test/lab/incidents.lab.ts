@@ -127,7 +127,9 @@ test("rebuild brings a lost majority back from a survivor that restarted, also i
   });
   expect(site.cluster.lab.nodes["control-plane-c"]).toEqual(survivor);
 
-  await killedAt(rebuild(), /\[2\/7/, "ec2:CreateReplaceRootVolumeTask", /\] Configure one/);
+  await killedAt(rebuild(), /\[2\/7/, "ec2:CreateReplaceRootVolumeTask");
+  // The survivor may be wiped by now, and the dead nodes not yet.
+  await killedAt([...rebuild(), "--discard-unsaved"], /\] Configure one/);
   const { log } = await site.call("reconcile", { request: "reconcile", seconds: 8 });
   expect(log.join()).not.toMatch(/"(?:configure|bootstrap)"/);
   await killedAt(rebuild(), /configure . done/, /upload . done/, /\] Let the others/);

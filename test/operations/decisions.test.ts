@@ -9,6 +9,7 @@ import { clusterStatusOf } from "../../operations/reconcile/cluster-status";
 import { decide } from "../../operations/reconcile/decision";
 import type { Observation } from "../../operations/reconcile/observation";
 import { observe } from "../../operations/reconcile/observe";
+import { decideRemoval } from "../../operations/reconcile/removal-decision";
 import { createMember, createObservation } from "./observations";
 
 jest.mock("../../operations/reconcile/observe", () => ({ observe: jest.fn() }));
@@ -59,6 +60,36 @@ describe("reconcile", () => {
       return "member" in action ? `${action.do} ${action.member.hostname}` : action.do;
     });
     expect(actions.join(", ")).toBe(expected);
+  });
+});
+
+describe("removal", () => {
+  const { nodes: healthy } = createObservation("voter voter voter");
+  const change = (more: object): Partial<Observation> => ({
+    nodes: healthy.map((node, index) => (index === 0 ? { ...node, ...more } : node)),
+  });
+  const second = { member: createMember(0), address: "127.0.0.1", votes: true, isGone: false };
+  it.each<[string, string, Partial<Observation>]>([
+    ["voter voter voter", "leave", {}],
+    ["silent voter voter", "evict", {}],
+    ["learner voter voter", "evict", {}],
+    ["new voter voter", "nothing", {}],
+    ["empty empty empty", "nothing", { hadMembers: false }],
+    ["empty empty empty", "no quorum", {}],
+    ["survivor silent silent", "no quorum", { hadMembers: false }],
+    ["silent voter silent", "only 1 of 3", {}],
+    ["voter voter silent", "does not vote", {}],
+    ["voter voter survivor", "does not vote", {}],
+    ["voter voter voter ready", "yet to join", { members: [0, 1, 2].map((index) => createMember(index)) }],
+    ["voter voter new", "only one", {}],
+    ["voter voter", "leave", { nodes: healthy.slice(1, 2), extra: [second] }],
+    ["voter", "only member", {}],
+    ["isolated voter voter", "isolated", {}],
+    ["voter voter voter", "only API server", change({ apiRelease: "v1.36.2" })],
+    ["voter voter voter", "full", change({ etcd: { ...healthy[0]?.etcd, errors: ["NOSPACE"] } })],
+  ])("%#: of the first of %s: %s", (nodes, expected, more) => {
+    const decision = decideRemoval(createObservation(nodes, more), "127.0.0.1");
+    expect(decision.do === "refuse" ? decision.reason : decision.do).toContain(expected);
   });
 });
 
