@@ -27,10 +27,10 @@ export const POLICY_LIMITS = { characters: IAM_LIMITS.managed, perRole: 10 } as 
 
 /** What the program looks up. These aren't resources, so no recording contains them. */
 export const DATA_SOURCES = [
-  "aws:ec2/getInstance:getInstance",
   "aws:ec2/getInstances:getInstances",
   "aws:lambda/getInvocation:getInvocation",
   "aws:ec2/getAmi:getAmi",
+  "aws:ec2/getInstance:getInstance",
   "aws:kms/getPublicKey:getPublicKey",
 ] as const;
 
