@@ -6,6 +6,7 @@ import { allMachines, configurationKey, type MachineNodePlan, type MachinePlan }
 import { mapSecrets, NAMED_SECRETS } from "../model/machine/redaction";
 import { encodeUserData, renderCanonical } from "../model/user-data";
 import type { SecretsBundle } from "../pki/bundle";
+import { separateTokens } from "../pki/join-tokens";
 import { Component } from "./component";
 
 export interface MachineConfigsArgs {
@@ -35,7 +36,7 @@ export class MachineConfigs extends Component {
     this.controlPlanes = Object.fromEntries(
       machines.controlPlanes.map((node) => [
         node.identity,
-        bundle.apply((secrets) => renderMachineConfig(cluster, node, secrets)),
+        bundle.apply((secrets) => separateTokens(secrets, (own) => renderMachineConfig(cluster, node, own))),
       ]),
     );
     this.workers = this.userData(args);

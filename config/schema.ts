@@ -130,7 +130,7 @@ export const SECRET_KEY_MEANINGS: Readonly<Record<SecretKey, string>> = {
     "Talos secrets of an existing cluster, for a migration or a rebuild. In talosctl's format (secrets.yaml), plain or encrypted with age. Optional: without it Pulumi creates new secrets. Never remove it later, because that would replace every key of the cluster.",
   secretsBundleIdentity: "age identity that decrypts `secretsBundle`. Only for an encrypted bundle.",
   talosAuthority:
-    "CA of the Talos API that replaces the one in the bundle. Set it after the command `revoke`, as that says, and never remove it.",
+    "CA of the Talos API and join tokens that replace those in the bundle. Set it after the command `revoke`, as that says, and never remove it.",
 };
 
 export type Image = z.infer<typeof imageSchema>;

@@ -57,9 +57,9 @@ export function incidentCommands(program: Command): void {
 
   program
     .command("revoke")
-    .description("replace the CA of the Talos API, which ends every talosconfig")
+    .description("revoke all talosconfigs, kubectl certificates and join tokens")
     .argument(...ENVIRONMENT)
-    .option("--print-authority", "change nothing, and print the CA for the stack file")
+    .option("--print-authority", "only print the CA and tokens for the stack file")
     .option(...YES)
     .option(...CONFIG)
     .addHelpText(

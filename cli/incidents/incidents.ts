@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { AwsLookups } from "../../operations/access/aws-lookups";
 import { type IsolateOptions as IsolateChoices, planIsolation } from "../../operations/incidents/isolate";
 import { planRevocation } from "../../operations/incidents/revoke";
+import { formatJoinTokens } from "../../pki/join-tokens";
 import { loadEnvironment } from "../environment";
 import { ExitCode, ExpectedError } from "../exit";
 import { selectionOf } from "../options";
@@ -39,7 +40,7 @@ async function printAuthority(environment: string, options: RevokeOptions): Prom
       "--print-authority: would show a key on the screen; pipe it into pulumi config set --secret palisade:talosAuthority",
     );
   }
-  const { certs } = await new AwsLookups(loadEnvironment(selectionOf(environment, options)).config).bundle();
-  process.stdout.write(certs.os.crt + certs.os.key);
+  const bundle = await new AwsLookups(loadEnvironment(selectionOf(environment, options)).config).bundle();
+  process.stdout.write(`${bundle.certs.os.crt}${bundle.certs.os.key.trimEnd()}\n${formatJoinTokens(bundle)}`);
   return ExitCode.passed;
 }

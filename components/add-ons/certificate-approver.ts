@@ -137,6 +137,8 @@ export class CertificateApprover extends Component {
                     "-metrics-bind-address=0",
                     `-provider-regex=${names}`,
                     `-provider-ip-prefixes=${networks.join(",")}`,
+                    // Leaves the CSRs of control plane nodes to the reconcile function.
+                    "-skip-deny-step",
                   ],
                   env: [...API_ON_LOOPBACK],
                   livenessProbe: { httpGet: { path: "/healthz", ...HEALTH } },

@@ -1,5 +1,7 @@
 /** Approves the serving certificates of kubelets. Nothing in Kubernetes does that, and without it logs, exec and metrics fail. */
+
 import type { StackConfig } from "../../config/schema";
+import { getNodeDomain } from "../names";
 import { type NetworkPlan, segmentOf } from "../network";
 import { CERTIFICATE_APPROVER } from "./pins";
 import { replicasOf } from "./placement";
@@ -12,7 +14,10 @@ export interface CertificateApproverPlan {
   readonly replicas: number;
   /** Regular expression for the names that a certificate may contain. */
   readonly names: string;
-  /** Networks that the addresses in a certificate must belong to. */
+  /**
+   * Networks that the addresses in a certificate must belong to. The approver gives any node any of these addresses if
+   * its CSR has no DNS name (regex_ip_checks.go), so the reconcile function approves control plane nodes instead.
+   */
   readonly networks: readonly string[];
 }
 
@@ -25,12 +30,12 @@ export function planCertificateApprover(config: StackConfig, network: NetworkPla
     image: CERTIFICATE_APPROVER.image,
     replicas: replicasOf(config),
     names: nodeNames(config.account.region),
-    networks: (["control-plane", "worker"] as const).map((segment) => segmentOf(network, segment).cidr),
+    networks: [segmentOf(network, "worker").cidr],
   };
 }
 
 /** The names that EC2 gives instances by their address: "ip-10-20-16-10.eu-central-1.compute.internal". */
 function nodeNames(region: string): string {
-  const domain = region === "us-east-1" ? "ec2.internal" : `${region}.compute.internal`;
+  const domain = getNodeDomain(region);
   return `^ip(-[0-9]{1,3}){4}\\.${domain.replaceAll(".", "\\.")}$`;
 }

@@ -1,14 +1,17 @@
-/** `npm run revoke`: Talos has no list of revoked certificates, so the CA that signed them is replaced. */
+/** `npm run revoke`: Talos has no list of revoked certificates, so the CA that signed them is replaced. The join tokens change with it. */
 
+import { setTimeout as sleep } from "node:timers/promises";
 import { SecretsManager } from "@aws-sdk/client-secrets-manager";
 import type { CertificateAndKey, SecretsBundle } from "../../pki/bundle";
 import { renderBundle } from "../../pki/bundle-yaml";
 import { certificateAuthority } from "../../pki/certificate-authority";
 import { clientCertificate } from "../../pki/client-certificate";
+import { deriveJoinTokens, separateTokens, setToken } from "../../pki/join-tokens";
 import { renderTalosconfig } from "../../pki/talosconfig";
 import { asked, LIMITS, nameOf } from "../aws-call";
 import type { Deployed } from "../deployed";
 import { ExpectedError } from "../expected-error";
+import { reconcileIdentities } from "../reconcile/identities";
 import { used } from "../reconcile/session";
 import { messageOf } from "../step-error";
 import { reasonOf, TALOS_PORT, TalosClient } from "../talos/client";
@@ -36,18 +39,26 @@ export async function planRevocation(
   const work = await Revocation.open(deployed, stored);
   return {
     situation: [
-      `Every talosconfig of ${environment} will stop working. No node restarts, and Kubernetes is not affected.`,
+      `Every talosconfig of ${environment}, both join tokens and the certificates that kubectl got from Palisade will stop working. No node or pod restarts.`,
+      "Isolate a compromised node first, or it gets the new trustd token.",
       ...(work.isBegun ? ["An earlier run was interrupted. This one goes on with its CA."] : []),
     ],
     steps: [
       { text: "Keep a new CA in Secrets Manager", run: () => work.begin() },
       { text: "Let every node accept the new CA", run: (miss) => work.advance("accept", miss) },
-      { text: "Give every node a certificate from it", run: (miss) => work.advance("issue", miss) },
-      { text: "Drop the old CA, and check that every node refuses it", run: (miss) => work.advance("drop", miss) },
+      {
+        text: "Give every node a certificate from it, and a new trustd token",
+        run: (miss) => work.advance("issue", miss),
+      },
+      { text: "Drop the old CA, and close open connections to every node", run: (miss) => work.advance("drop", miss) },
+      {
+        text: "Revoke the bootstrap token and kubectl's certificates",
+        run: (miss) => revokeInKubernetes(deployed, miss),
+      },
       { text: `Write a talosconfig for one hour to ${file.path}`, run: () => work.end(file) },
     ],
     afterwards: [
-      "Now put the CA into the stack file, and commit that. Until then new workers get the old one, and so does the command talosconfig.",
+      "Now put the CA and tokens into the stack file, and commit that. Until then NEW WORKERS CANNOT JOIN, and the command talosconfig uses the old CA.",
       `  npm run --silent revoke -- ${environment} --print-authority |`,
       `    pulumi config set -s ${environment} --secret palisade:talosAuthority`,
       `  pulumi up -s ${environment} --policy-pack policy`,
@@ -55,6 +66,15 @@ export async function planRevocation(
       "os:admin can read every key of the cluster. If somebody used such a talosconfig, go on with docs/runbooks/compromised-cluster.md.",
     ],
   };
+}
+
+async function revokeInKubernetes(deployed: Deployed, miss: (problem: string) => void): Promise<void> {
+  try {
+    const session = await deployed.session();
+    await reconcileIdentities(session, await waitFor("the Kubernetes API", 0.5, () => session.readyKubernetes()));
+  } catch (error) {
+    miss(`${messageOf(error)}; the reconcile function tries this step again every minute`);
+  }
 }
 
 interface Stored {
@@ -108,9 +128,16 @@ class Revocation {
   /** Stored configurations first, so that the function always trusts the nodes. Workers last: they get their certificates from control planes. */
   async advance(stage: Stage, miss: (problem: string) => void): Promise<void> {
     const { target, dependencies, config } = this.#deployed;
+    const { arn, bundle } = this.#stored;
+    const { next } = this.#rotation;
+    const rotated = { ...bundle, ...deriveJoinTokens(next.key), certs: { ...bundle.certs, os: next } };
     for (const { configSecret, identity } of target.controlPlanes) {
       const text = await dependencies.cloud.secret(configSecret, identity);
-      const changed = atStage(text, this.#rotation, stage, "control-plane");
+      const staged = this.#rotate(text, stage, "control-plane");
+      const changed =
+        stage === "accept"
+          ? staged
+          : separateTokens(rotated, ({ bootstrapToken }) => setToken(staged, "cluster", bootstrapToken));
       if (changed !== text) await this.#put(configSecret, changed);
     }
     const nodes = (await new Machines(config).all()).filter(
@@ -121,9 +148,7 @@ class Revocation {
         throw new ExpectedError(`${titleOf(node)}: ${messageOf(error)}; start it, or isolate it`);
       });
     }
-    const { arn, bundle } = this.#stored;
-    if (stage === "issue")
-      await this.#put(arn, renderBundle({ ...bundle, certs: { ...bundle.certs, os: this.#rotation.next } }));
+    if (stage === "issue") await this.#put(arn, renderBundle(rotated));
     const workers = nodes.filter(({ identity }) => identity === undefined).values();
     const takeTurns = async () => {
       for (const node of workers) {
@@ -158,6 +183,17 @@ class Revocation {
     );
   }
 
+  /**
+   * The trustd token changes with the issuer, so the old one never gets a certificate from the new CA. Running nodes
+   * keep their old bootstrap token: they have joined, and a change would restart their Kubernetes components.
+   */
+  #rotate(text: string, stage: Stage, role: "control-plane" | "worker"): string {
+    const staged = atStage(text, this.#rotation, stage, role);
+    return stage === "accept"
+      ? staged
+      : setToken(staged, "machine", deriveJoinTokens(this.#rotation.next.key).trustdToken);
+  }
+
   /** Changes the configuration that the node runs, which may be older than the stored one. */
   async #advanceNode(node: Machine, stage: Stage): Promise<void> {
     const { old, next } = this.#rotation;
@@ -167,22 +203,26 @@ class Revocation {
         () => true,
         () => false,
       );
-    const signer = await waitFor("Talos to answer", 0.25, async () =>
+    const signer = await waitFor("Talos to answer", 0.5, async () =>
       (await accepts(next)) ? next : (await accepts(old)) && old,
     );
     await this.#call(node, signer, both, async (talos) => {
       const text = await talos.configuration();
-      const changed = atStage(text, this.#rotation, stage, node.identity === undefined ? "worker" : "control-plane");
+      const changed = this.#rotate(text, stage, node.identity === undefined ? "worker" : "control-plane");
       if (changed !== text) await talos.applyConfiguration(changed);
     }).catch((error: unknown) => {
       throw new ExpectedError(`Talos failed: ${reasonOf(error)}`);
     });
-    await waitFor(
-      "the change to take effect",
-      2,
-      async () =>
-        (await accepts(next, stage === "accept" ? both : next.crt)) && !(stage === "drop" && (await accepts(old))),
-    );
+    const isInEffect = async (): Promise<boolean> =>
+      (await accepts(next, stage === "accept" ? both : next.crt)) && !(stage === "drop" && (await accepts(old)));
+    await waitFor("the change to take effect", 2, isInEffect);
+    if (stage === "drop") {
+      // Talos checks a certificate only at the handshake.
+      await this.#call(node, next, next.crt, (talos) => talos.restartApi());
+      // By then the old process accepts no connection, so an answer comes from its successor.
+      await sleep(2_000);
+      await waitFor("the Talos API to restart", 2, isInEffect);
+    }
     this.#deployed.dependencies.log({ step: "look", what: titleOf(node) });
   }
 

@@ -165,6 +165,11 @@ export class TalosClient {
     await this.#call("ServiceRestart", { id }, CHANGE_SECONDS);
   }
 
+  /** Talos rejects ServiceRestart for apid. This sends SIGTERM: apid closes every connection within 10 s, and starts again. */
+  async restartApi(): Promise<void> {
+    await this.#call("Restart", { namespace: "system", id: "apid" }, CHANGE_SECONDS);
+  }
+
   async services(): Promise<readonly ServiceInfo[]> {
     const { messages } = await this.#call("ServiceList", {}, QUERY_SECONDS);
     return messages.flatMap(({ services }) => services);

@@ -22,6 +22,7 @@ service MachineService {
   rpc EtcdSnapshot(Nothing) returns (stream Data);
   rpc EtcdStatus(Nothing) returns (EtcdStatusResponse);
   rpc Read(ReadRequest) returns (stream Data);
+  rpc Restart(RestartRequest) returns (Nothing);
   rpc ServiceList(Nothing) returns (ServiceListResponse);
   rpc ServiceRestart(ServiceRestartRequest) returns (Nothing);
   rpc Version(Nothing) returns (VersionResponse);
@@ -45,6 +46,11 @@ message BootstrapRequest {
 
 message ReadRequest {
   string path = 1;
+}
+
+message RestartRequest {
+  string namespace = 1;
+  string id = 2;
 }
 
 message ServiceRestartRequest {
@@ -185,6 +191,7 @@ export interface MachineCalls {
     { readonly resource: { readonly spec: { readonly yamlSpec: string } } },
   ];
   readonly Read: [{ readonly path: string }, { readonly bytes: Uint8Array }];
+  readonly Restart: [{ readonly namespace: string; readonly id: string }, object];
   readonly ServiceRestart: [{ readonly id: string }, object];
   readonly Version: [object, { readonly messages: readonly { readonly version: { readonly tag: string } }[] }];
   readonly EtcdForfeitLeadership: [object, object];

@@ -1,11 +1,14 @@
 /** Plans an environment's nodes for the lab: planned addresses, real configurations, throw-away secrets. */
+
 import { addressAt } from "../../model/cidr";
 import type { ClusterTarget } from "../../model/cluster-target";
 import { machineDocuments, renderMachineConfig } from "../../model/machine/documents";
+import { getNodeDomain } from "../../model/names";
 import { type SegmentName, segmentOf } from "../../model/network";
 import type { Plan } from "../../model/plan";
 import { encodeUserData, renderCanonical } from "../../model/user-data";
 import type { SecretsBundle } from "../../pki/bundle";
+import { separateTokens } from "../../pki/join-tokens";
 import type { LabNetwork, LabNode } from "./lab";
 
 /** Plain data, with secrets in it. */
@@ -56,7 +59,10 @@ export function plannedCluster(plan: Plan, secrets: SecretsBundle): PlannedClust
       markerPrefix: "cluster/",
     },
     configs: Object.fromEntries(
-      controlPlanes.map((node) => [arn(node.name), renderMachineConfig(cluster, node, secrets)]),
+      controlPlanes.map((node) => [
+        arn(node.name),
+        separateTokens(secrets, (own) => renderMachineConfig(cluster, node, own)),
+      ]),
     ),
   };
 }
@@ -67,7 +73,7 @@ export function plannedNetwork(plan: Plan): LabNetwork {
   return {
     // The reconcile function's, which alone reaches nodes in maintenance mode.
     management: addressAt(plan.network.provisioning.subnets[0]?.cidr ?? "", 4),
-    domain: `${plan.account.region}.compute.internal`,
+    domain: getNodeDomain(plan.account.region),
     podCidr: plan.machines.cluster.podCidr,
     api: {
       name: plan.dns.apiName,

@@ -12,6 +12,7 @@ import { planNetwork } from "../../model/network";
 import { planFlows } from "../../model/ports";
 import { renderCanonical, USER_DATA_LIMIT } from "../../model/user-data";
 import type { SecretsBundle } from "../../pki/bundle";
+import { separateTokens } from "../../pki/join-tokens";
 import type { RecordOptions } from "../../sandbox/recorder";
 import { stackConfig } from "../model/stack-config";
 import { sharedBundle } from "../pki/shared-bundle";
@@ -162,9 +163,10 @@ describe.each(NAMES)("MachineConfigs of contract %s", (contract) => {
     const { cluster, controlPlanes } = planOf(contract);
     for (const node of controlPlanes) {
       const text = made.controlPlanes[node.identity] ?? "";
-      expect(text === renderMachineConfig(cluster, node, bundle)).toBe(true);
+      expect(text === separateTokens(bundle, (own) => renderMachineConfig(cluster, node, own))).toBe(true);
       expect(secretsIn(text, bundle)).toEqual(secretPaths(bundle));
-      expect(partsIn(text)).toEqual(Object.keys(partsOf(bundle)));
+      // Talos must not get the workers' token as a setting.
+      expect(partsIn(text)).toEqual(Object.keys(partsOf(bundle)).filter((path) => path !== "secrets.bootstraptoken"));
       expect(text).toContain(`${node.address}/32`);
     }
   });

@@ -114,8 +114,8 @@ describe("the approver of kubelet certificates", () => {
     expect(approves("eu-central-1").test(name)).toBe(false);
   });
 
-  it("accepts only addresses of nodes", () => {
-    const segments = planNetwork(config).segments.filter(({ name }) => name === "control-plane" || name === "worker");
+  it("accepts only addresses of workers", () => {
+    const segments = planNetwork(config).segments.filter(({ name }) => name === "worker");
     expect(plan(config).certificateApprover.networks).toEqual(segments.map(({ cidr }) => cidr));
   });
 });

@@ -1,0 +1,47 @@
+/** Which of an environment's roles iam-simulate allows each step that leads to the cluster's keys. */
+import { boundaryPolicy } from "../../model/deploy-role/boundary";
+import { buildPodBoundary } from "../../model/deploy-role/pod-boundary";
+import { deployPolicies } from "../../model/deploy-role/policies";
+import { buildPlan } from "../../model/plan";
+import { BACKEND } from "../model/deploy-role/backend";
+import { TYPES } from "../model/deploy-role/decision";
+import { prod } from "../model/environments";
+import { Audit } from "./audit";
+
+const plan = buildPlan(prod);
+const policies = deployPolicies(prod, TYPES, { ...BACKEND, project: "platform" });
+const audit = new Audit({
+  plan,
+  documents: { policies, boundary: boundaryPolicy(prod), podBoundary: buildPodBoundary(prod) },
+});
+const { id, region } = plan.account;
+
+function listAllowed(action: string, resource: string): readonly string[] {
+  audit.state.get(resource).tags = plan.tags;
+  return ["deploy", ...plan.roles.map(({ key }) => key)].filter(
+    (role) => audit.decide(role, { action, resource, context: {} }) === "allowed",
+  );
+}
+
+it("only three roles read the CA keys", () => {
+  const listReaders = (prefix = ""): readonly string[] =>
+    listAllowed("secretsmanager:GetSecretValue", `arn:aws:secretsmanager:${region}:${id}:secret:${prefix}1-AbCdEf`);
+  expect(listReaders(plan.secrets.bundle.namePrefix)).toEqual(["deploy", "etcd-backup"]);
+  expect(listReaders(plan.secrets.machineConfigs["a"]?.namePrefix)).toEqual(["deploy", "provisioning"]);
+  expect(listAllowed("s3:GetObject", `arn:aws:s3:::${BACKEND.bucket}/.pulumi/stacks/platform/prod.json`)).toEqual([
+    "deploy",
+  ]);
+});
+
+it("only the deploy role changes a function or user data", () => {
+  expect(listAllowed("lambda:UpdateFunctionCode", plan.reconcile.arn)).toEqual(["deploy"]);
+  expect(listAllowed("ec2:ModifyInstanceAttribute", `arn:aws:ec2:${region}:${id}:instance/i-1`)).toEqual(["deploy"]);
+});
+
+it("no role becomes os:admin or os:operator without MFA", () => {
+  for (const name of ["admin", "operator"]) {
+    const role = `arn:aws:iam::${id}:role/${plan.prefix}-talos-${name}`;
+    expect(listAllowed("sts:AssumeRole", role)).toEqual([]);
+  }
+  expect(listAllowed("sts:AssumeRole", `arn:aws:iam::${id}:role/${plan.prefix}-talos-reader`)).toEqual(["deploy"]);
+});
