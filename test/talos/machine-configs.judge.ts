@@ -9,7 +9,7 @@ import { machineDocuments, renderMachineConfig } from "../../model/machine/docum
 import { allMachines, type MachineNodePlan, type MachinePlan } from "../../model/machine/plan";
 import { mapSecrets, NAMED_SECRETS } from "../../model/machine/redaction";
 import { buildPlan, planProblems } from "../../model/plan";
-import { renderDocuments } from "../../model/user-data";
+import { renderCanonical, renderDocuments } from "../../model/user-data";
 import type { SecretsBundle } from "../../pki/bundle";
 import { newBundle } from "../../pki/new-bundle";
 import { environmentName, flat, validConfig } from "../config/arbitrary";
@@ -76,6 +76,11 @@ describe("goldens", () => {
     const input = renderMachineConfig(machines.cluster, node, bundle);
     const { code, stdout } = talosctl(["validate", "--strict", "-m", "cloud", "-c", "/dev/stdin"], { input });
     expect({ code, stdout }).toEqual({ code: 0, stdout: expect.stringContaining("is valid for cloud mode") });
+  });
+
+  it.each(all.filter(({ node }) => node.role === "worker"))("$file is accepted as user data", ({ machines, node }) => {
+    const config = renderCanonical(machineDocuments(machines.cluster, node, bundle));
+    expect(judge(contractOf(machines), [{ op: "validate", config }])).toEqual([{ ...ACCEPTED, machineType: "worker" }]);
   });
 
   it("are refused after a change that makes them invalid", () => {
