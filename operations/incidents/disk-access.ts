@@ -1,9 +1,10 @@
 /** What keeps the evidence on a node's LUKS volumes readable after its instance is terminated. */
 import { createWriteStream, existsSync } from "node:fs";
-import { mkdir, rename } from "node:fs/promises";
+import { mkdir, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { setTimeout as sleep } from "node:timers/promises";
+import type { Bytes } from "../../pki/age-stream";
 import type { Deployed } from "../deployed";
 import { ExpectedError } from "../expected-error";
 import { nodesAt } from "../kubernetes/api";
@@ -37,6 +38,16 @@ export async function readMachineUuids(deployed: Deployed, { address }: NodeName
   return [...new Set(answers.map(String).filter((uuid) => /^[0-9a-f-]{32,36}$/i.test(uuid)))];
 }
 
+/** Talos ends a complete archive with an error if it left out a socket or a file that vanished (pkg/archiver). */
+async function* noteSkipped(archive: Bytes, file: string): Bytes {
+  try {
+    yield* archive;
+  } catch (error) {
+    if (!/errors? occurred: \* skipping /.test(reasonOf(error))) throw error;
+    await writeFile(file, String(error), { mode: 0o600 });
+  }
+}
+
 /** For `diskKey: tpm`, whose key ends with the instance. Not /var/lib/kubelet, where PVCs of any size are mounted. */
 export async function copyFiles(deployed: Deployed, node: NodeNames, folder: string): Promise<void> {
   await mkdir(folder, { recursive: true, mode: 0o700 });
@@ -46,7 +57,7 @@ export async function copyFiles(deployed: Deployed, node: NodeNames, folder: str
     const session = await deployed.session();
     await session
       .withTalos(node.address, (talos) =>
-        pipeline(talos.copy(path), createWriteStream(`${file}.part`, { mode: 0o600 })),
+        pipeline(noteSkipped(talos.copy(path), `${file}.skipped`), createWriteStream(`${file}.part`, { mode: 0o600 })),
       )
       .catch((error: unknown) => {
         throw new ExpectedError(

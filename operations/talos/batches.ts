@@ -26,6 +26,8 @@ export async function* joinMessages(source: AsyncIterable<{ readonly bytes: Uint
       [size, timer] = [0, watch()];
     }
   } catch (error) {
+    // An archive can be complete although its call fails.
+    if (size > 0 && !isStalled) yield Buffer.concat(batch);
     throw isStalled ? new Error(`the download stalled for ${STALL_SECONDS} s`) : error;
   } finally {
     clearTimeout(timer);
