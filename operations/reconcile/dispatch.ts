@@ -1,0 +1,102 @@
+/** Routes the requests and events of the reconcile function (docs/first-contact.md). */
+import type { ClusterStatus, ClusterTarget } from "../../model/cluster-target";
+import type { NodeReport } from "../../model/single-node";
+import { StepError } from "../step-error";
+import { checkTargets } from "./api-targets";
+import { admitLateArrivals, awaitArrival } from "./arrival";
+import { unseen } from "./cluster-status";
+import { advanceDrains, letGo } from "./departure";
+import { createEc2Repairs, heal } from "./healing";
+import { checkHealth, formatMetrics, type Health } from "./health";
+import { refuseWithVolumes } from "./left-volumes";
+import { takeRebuildStep } from "./rebuild-step";
+import { look, reconcile } from "./reconcile";
+import { releaseInstance } from "./removal";
+import { parseMemberRequest, parseRequest, type Request } from "./request";
+import type { Dependencies } from "./session";
+import { changeSingleNode } from "./single-node";
+
+export type Answer = ClusterStatus | Health | NodeReport | undefined;
+type Context = readonly [target: ClusterTarget, dependencies: Dependencies];
+
+/** Less than the shortest schedule's minute. */
+const EVENT_SECONDS = 45;
+
+/**
+ * A request gets the problem in its answer. An event fails with it, so that Lambda counts the failure and calls again.
+ * `connect` may throw a StepError too.
+ */
+export async function dispatch(payload: unknown, connect: () => Context): Promise<Answer> {
+  const member = parseMemberRequest(payload);
+  try {
+    if (member === undefined) {
+      const [target, dependencies] = connect();
+      return await route(parseRequest(payload, target.environment), target, dependencies);
+    }
+    if (member.tf.action === "delete") await releaseInstance(member.identity, ...connect());
+    return undefined;
+  } catch (error) {
+    // Any answer lets Pulumi delete a member's instance, so every problem must fail that call.
+    return member === undefined && error instanceof StepError ? unseen(error) : failEvent(error);
+  }
+}
+
+async function route(request: Request, ...context: Context): Promise<Answer> {
+  const [target, dependencies] = context;
+  const report = async (seen: ClusterStatus): Promise<ClusterStatus> => {
+    const status = await checkTargets(seen, ...context, { register: request.request !== "look" });
+    dependencies.log({ step: "request", what: "answered", ...status });
+    if (request.request === "event" && status.problem !== undefined) throw new Error(textOf(status.problem));
+    return { ...status, guardsMembers: true };
+  };
+  switch (request.request) {
+    case "look":
+      return await report(await look(...context));
+    case "reconcile":
+      return await report(await reconcile(...context, request.seconds));
+    case "rebuild":
+      return await report(await takeRebuildStep(request.step, ...context));
+    case "single-node":
+      return await changeSingleNode(request.step, ...context);
+    case "event": {
+      const admitted = admitLateArrivals(...context).catch((error: Error) =>
+        dependencies.log({ step: "admit", what: "failed", reason: error.message }),
+      );
+      const [status] = await Promise.all([reconcile(...context, EVENT_SECONDS), admitted]);
+      return await report(status);
+    }
+    case "health": {
+      // The start, so that a slow check leaves no minute without a value.
+      const time = new Date();
+      const health = await checkHealth(...context);
+      dependencies.log(formatMetrics(target.environment, health, time));
+      if (request.isScheduled) await heal(...context, createEc2Repairs(target));
+      return health;
+    }
+    case "arrival":
+      await awaitArrival(request.instance, ...context, EVENT_SECONDS).catch(failEvent);
+      return undefined;
+    case "departure":
+      await letGo(request.instance, ...context, EVENT_SECONDS).catch(failEvent);
+      return undefined;
+    case "drains":
+      await advanceDrains(...context, EVENT_SECONDS);
+      return undefined;
+    case "volumes":
+      if (request.isLast) await refuseWithVolumes(dependencies.cloud).catch(failEvent);
+      return undefined;
+  }
+}
+
+function failEvent(error: unknown): never {
+  throw error instanceof StepError ? new Error(textOf(error)) : error;
+}
+
+function textOf({
+  node,
+  step,
+  message,
+  next,
+}: Omit<NonNullable<ClusterStatus["problem"]>, "node"> & { readonly node?: string | undefined }): string {
+  return `${node === undefined ? "" : `control plane ${node}: `}${step}: ${message}; ${next}`;
+}
