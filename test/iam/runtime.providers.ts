@@ -24,8 +24,9 @@ import { kmsKey } from "../../operations/lambda/backup";
 import { certificateMonitor, talosconfig as issueTalosconfig } from "../../operations/lambda/certificates";
 import { bundleAt } from "../../operations/lambda/job";
 import { AwsCloud } from "../../operations/reconcile/aws-cloud";
+import { createEc2Repairs } from "../../operations/reconcile/healing";
 import { connectWorkerGroups } from "../../operations/reconcile/worker-groups";
-import { listRefreshes } from "../../operations/status";
+import { listAlarms, listRefreshes } from "../../operations/status";
 import { auditLines, type Subject } from "../../operations/verify/checks";
 import { listVolumeSources } from "../../operations/volumes/sources";
 import { renderBundle } from "../../pki/bundle-yaml";
@@ -203,6 +204,22 @@ describe("with a control plane node", () => {
     expect(review(role)).toEqual([]);
   });
 
+  test.each([
+    ["a control plane node", {}, 0],
+    ["an isolated node", { "palisade:isolated": "yes" }, 3],
+    ["a worker", { "palisade:role": "worker" }, 3],
+    ["another environment's node", { "palisade:environment": "other" }, 3],
+  ])("healing %s", async (_, change, denied) => {
+    const id = (await new AwsCloud(target).instances())[0]?.id ?? "";
+    const instance = audit.state.get(`arn:aws:ec2:${region}:${plan.account.id}:instance/${id}`);
+    const { tags } = instance;
+    instance.tags = { ...tags, ...change };
+    for (const repair of Object.values(createEc2Repairs(target))) await repair(id);
+    const problems = review("provisioning");
+    instance.tags = tags;
+    expect(problems).toHaveLength(denied);
+  });
+
   test("isolate and rebuild", async () => {
     const machines = new Machines(config);
     const quarantine = new Quarantine(machines);
@@ -216,6 +233,7 @@ describe("with a control plane node", () => {
     expect(await readProgress(machines)).toBeUndefined();
     for (const machine of await machines.all()) {
       audit.state.get(`arn:aws:ec2:${region}:${plan.account.id}:vpc/${machine.vpc}`).tags = plan.tags;
+      await machines.ec2.rebootInstances({ InstanceIds: [machine.id] });
       await machines.renewDisk(machine.id);
       await machines.detach({ ...machine, group });
       await quarantine.enter(machine);
@@ -283,6 +301,7 @@ test("cluster access, status, verify, and calls of functions", async () => {
   await Promise.all([lookups.bundle(), lookups.balancerAddresses(plan), lookups.bastions(), deployedTarget(plan)]);
   for (const key of FUNCTIONS) await invoke(plan, functionName(config, key));
   await listRefreshes(plan);
+  await listAlarms(plan);
   await auditLines({
     config: { ...config, logs: { ...config.logs, siem: undefined } },
     namespace: "probe",
