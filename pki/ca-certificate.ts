@@ -152,7 +152,7 @@ function validityFaults(certificate: X509Certificate, now: Date): readonly Fault
   ];
 }
 
-const SOON_DAYS = 30;
+const SOON_DAYS = 365;
 
 /** What people should know about a certificate that is still valid. */
 export function authorityWarnings({ daysLeft, notAfter }: CertificateFacts): readonly Fault[] {

@@ -25,7 +25,7 @@ export class NodeCloud implements CloudFacts {
 
   instances(): readonly InstanceFacts[] {
     const { nodes } = this.lab;
-    return this.resources(INSTANCE).map(({ id, inputs }) => {
+    const instances = this.resources(INSTANCE).map(({ id, inputs }): InstanceFacts => {
       const tags = inputs["tags"] as Tags;
       const node = nodes[tags["Name"] ?? ""];
       if (node === undefined) return { id, state: "pending", launched: new Date(), tags };
@@ -37,6 +37,27 @@ export class NodeCloud implements CloudFacts {
         tags,
       };
     });
+    // The lab names a worker after its Auto Scaling group.
+    const workers = this.resources("aws:autoscaling/group:Group").flatMap(({ inputs }): readonly InstanceFacts[] => {
+      const group = String(inputs["name"]);
+      const node = nodes[group];
+      if (node === undefined) return [];
+      const tags = {
+        "palisade:environment": instances[0]?.tags["palisade:environment"] ?? "",
+        "palisade:role": "worker",
+        "aws:autoscaling:groupName": group,
+      };
+      return [
+        {
+          id: node.instance,
+          state: "running",
+          launched: new Date(node.launched),
+          address: node.address.replace(/\/.*/, ""),
+          tags,
+        },
+      ];
+    });
+    return [...instances, ...workers];
   }
 
   console(instanceId: string): string | undefined {

@@ -37,8 +37,8 @@ export class NodeFunction {
     this.facts = facts;
   }
 
-  /** Answers like the data source aws.lambda.getInvocation. */
-  async invoke(args: PropertyMap): Promise<PropertyMap> {
+  /** Answers like the data source aws.lambda.getInvocation. The path of the code starts at `project`. */
+  async invoke(args: PropertyMap, project = "."): Promise<PropertyMap> {
     const name = String(args["functionName"]);
     const found = new Cloud(this.folder).resources.find(({ type, id }) => type === FUNCTION && id === name);
     if (found === undefined)
@@ -50,7 +50,7 @@ export class NodeFunction {
     const socket = join(this.lab.folder, `aws-${process.pid}-${this.calls}`);
     const api = await AwsApi.start(this.facts, socket);
     const { answer, error, log } = await runFunction({
-      bundle: resolve(code.assets["index.js"].path),
+      bundle: resolve(project, code.assets["index.js"].path),
       payload,
       variables: environment.variables,
       aws: socket,

@@ -254,7 +254,7 @@ describe("a bundle for other commands", () => {
     const { warnings } = await readBundleFile(at("good.yaml"), undefined, late);
     expect(warnings).toHaveLength(4);
     expect(warnings[0]).toMatch(
-      /^certs\.etcd\.crt: expires within 30 days, got \d{4}-\d\d-\d\d; rotate this CA before/,
+      /^certs\.etcd\.crt: expires within 365 days, got \d{4}-\d\d-\d\d; rotate this CA before/,
     );
   });
 

@@ -4,13 +4,15 @@
  */
 import { readFileSync } from "node:fs";
 import * as pulumi from "@pulumi/pulumi";
-import { importedSecrets } from "../../components/imported-secrets";
+import { importedSecrets, withTalosAuthority } from "../../components/imported-secrets";
 import { KubernetesProvider } from "../../components/kubernetes-provider";
 import { record } from "../../sandbox/recorder";
 
 export interface ImportCase {
   readonly text: string;
   readonly identity?: string;
+  /** Digests of the running cluster's keys. */
+  readonly keys?: Readonly<Record<string, string>>;
   /** ISO 8601. */
   readonly now: string;
 }
@@ -22,14 +24,15 @@ export interface ImportOutcome {
   readonly isRunError: boolean;
 }
 
-async function outcomeOf({ text, identity, now }: ImportCase): Promise<ImportOutcome> {
+async function outcomeOf({ text, identity, keys, now }: ImportCase): Promise<ImportOutcome> {
   try {
     await record({ project: "palisade", stack: "test" }, () => {
-      const bundle = importedSecrets({
+      const imported = importedSecrets({
         text: pulumi.secret(text),
         ...(identity === undefined ? {} : { identity: pulumi.secret(identity) }),
         now: new Date(now),
       });
+      const bundle = withTalosAuthority(imported, { runningKeys: Promise.resolve(keys) });
       // Whatever depends on it fails too, as in the real program.
       new KubernetesProvider("kubernetes", {
         environment: "test",

@@ -121,6 +121,13 @@ describe("a bundle that is bad", () => {
       [`${IDENTITY}: does not match any recipient of the file; use the identity of one of them`],
     ],
     [
+      "revoked join tokens",
+      () => ({ keys: { "trustdinfo.token": "rotated" } }),
+      [
+        "palisade:talosAuthority: the cluster has other join tokens than this stack, so no node was changed; set all that revoke --print-authority prints. Only the command revoke can rotate them",
+      ],
+    ],
+    [
       "no identity",
       () => ({ text: encrypted }),
       [`${IDENTITY}: contains no identity; use a file that age-keygen wrote`],
@@ -149,7 +156,7 @@ describe("a bundle that is bad", () => {
       ["etcd", "k8s", "k8saggregator", "os"].map((name) =>
         expect.stringMatching(
           new RegExp(
-            `palisade:secretsBundle: certs.${name}.crt expires within 30 days, got 2039-12-30; rotate this CA`,
+            `palisade:secretsBundle: certs.${name}.crt expires within 365 days, got 2039-12-30; rotate this CA`,
           ),
         ),
       ),

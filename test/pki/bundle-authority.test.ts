@@ -83,13 +83,13 @@ describe("certificates of CAs", () => {
   });
 
   it.each([
-    ["2030-01-30T23:59:59Z", 29, true],
+    ["2030-12-31T23:59:59Z", 364, true],
     ["2030-01-01T00:00:00Z", 0, true],
-    ["2030-01-31T00:00:00Z", 30, false],
+    ["2031-01-01T00:00:00Z", 365, false],
   ])("that expire %s cause a warning before that", async (until, daysLeft, told) => {
     const reading = readBundle(await withAuthority("os", { algorithm: ED25519, until: new Date(until) }), NOW);
     if ("problems" in reading) throw new Error(lines(reading.problems).join("\n"));
-    const warning = `certs.os.crt: expires within 30 days, got ${until.slice(0, 10)}; rotate this CA before then: nothing it issued is trusted afterwards`;
+    const warning = `certs.os.crt: expires within 365 days, got ${until.slice(0, 10)}; rotate this CA before then: nothing it issued is trusted afterwards`;
     expect(lines(reading.warnings)).toEqual(told ? [warning] : []);
     expect(reading.keys.at(-1)?.certificate?.daysLeft).toBe(daysLeft);
   });

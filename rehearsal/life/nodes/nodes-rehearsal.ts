@@ -1,9 +1,12 @@
 /** The life of one environment on the real engine with real nodes: the cluster starts, gets a new image, and is destroyed. */
+
 import { join } from "node:path";
 import { checkedEnvironment, type LoadedEnvironment } from "../../../cli/environment";
 import type { ClusterStatus } from "../../../model/cluster-target";
 import type { Plan } from "../../../model/plan";
+import { NodeCloud } from "../../cloud/node-cloud";
 import { keepConsole } from "../../cloud/node-consoles";
+import { NodeFunction } from "../../cloud/node-function";
 import { REAL_NODES, type RealNodes } from "../../cloud/node-model";
 import type { EngineRun, EngineStack } from "../../engine/engine-stack";
 import { Lab, type LabNetwork } from "../../lab/lab";
@@ -65,6 +68,19 @@ export class NodesRehearsal {
     await lab.stop();
   }
 
+  /** In place of EventBridge's calls, in which the function approves a new worker's CSR. */
+  private async admitWorkers(): Promise<void> {
+    const lab = await this.starting;
+    if (lab === undefined) return;
+    await new NodeFunction(this.cloudFolder, lab, new NodeCloud(this.cloudFolder, lab)).invoke(
+      {
+        functionName: this.now.plan.reconcile.name,
+        input: JSON.stringify({ request: "reconcile", seconds: 10 }),
+      },
+      join(this.stack.folder, "project"),
+    );
+  }
+
   private async up(): Promise<readonly StepResult[]> {
     const start = Date.now();
     const run = await this.engine("up", "up");
@@ -83,11 +99,12 @@ export class NodesRehearsal {
     let registered = 0;
     const areThere = await until(
       async () => {
+        await this.admitWorkers();
         registered = (await api.list("/api/v1/nodes"))?.length ?? 0;
         return registered === nodes;
       },
       REGISTRATION,
-      1,
+      3,
     );
     return [
       result,

@@ -119,7 +119,9 @@ it("functions see running nodes, their consoles, secrets and objects", async () 
   const { id } = await controlPlane(CONTROL_PLANE);
   await created("aws:secretsmanager/secretVersion:SecretVersion", { secretId: "arn:a", secretString: "kind: Some\n" });
   const facts = new NodeCloud(folder, lab);
-  expect(facts.instances()).toEqual([{ id, state: "running", launched: new Date(LAUNCHED), tags: CONTROL_PLANE }]);
+  expect(facts.instances()).toEqual([
+    { id, state: "running", launched: new Date(LAUNCHED), address: "10.0.4.10", tags: CONTROL_PLANE },
+  ]);
   expect(facts.console(id)).toBe("console of control-plane-a");
   expect(facts.console("i-none")).toBeUndefined();
   expect(facts.secret("arn:a")).toContain("kind: Some");
