@@ -7,8 +7,6 @@ import { readIdentities } from "../secrets/bundle-file";
 import { refusal } from "../secrets/private-input";
 import { tell, withProgress } from "../terminal";
 
-export { listBackups, storeOf } from "../../operations/backup/source";
-
 export interface SourceOptions extends ConfigOption, Place, Choice {
   readonly identity: string;
   readonly secrets?: true;

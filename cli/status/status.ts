@@ -1,10 +1,11 @@
 /** `npm run status`. It asks the reconcile function, so it needs no connection to the VPC. */
 import { visible } from "../../config/visible-text";
 import { requireCaller } from "../../operations/aws-identity";
+import { openCatalog, storeOf } from "../../operations/backup/source";
+import { isAccepted, reviewBackups } from "../../operations/backup/trust";
 import type { Health } from "../../operations/reconcile/health";
 import { listAlarms, listRefreshes, readStatus } from "../../operations/status";
 import { invoke } from "../access/deployed";
-import { listBackups, storeOf } from "../backups/source";
 import { loadEnvironment } from "../environment";
 import { ExitCode } from "../exit";
 import { type ConfigOption, selectionOf } from "../options";
@@ -27,7 +28,10 @@ export async function showStatus(environment: string, options: StatusOptions): P
   const checks = await withProgress(
     readStatus(plan, {
       health: async () => (await invoke(plan, plan.reconcile.name, { request: "health" })) as Partial<Health>,
-      backups: () => listBackups(config, storeOf(config, {}), {}),
+      backups: async () => {
+        const { store, all, trust } = await openCatalog(config, {});
+        return (await reviewBackups(store, all, trust, 4)).filter(isAccepted);
+      },
       restoreTest: () => storeOf(config, {}).readTestRecord(),
       alarms: () => listAlarms(plan),
       refreshes: () => listRefreshes(plan),

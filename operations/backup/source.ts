@@ -70,7 +70,7 @@ export function storeOf(config: StackConfig, place: Place): BackupStore {
 }
 
 /** Newest first, and not authenticated. */
-export function listBackups(
+function listBackups(
   { account }: StackConfig,
   store: BackupStore,
   { region = account.region, profile, secondAccount }: Place,

@@ -1,4 +1,6 @@
 /** The command with the real SDK, against an AWS mock on loopback. */
+
+import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -9,6 +11,7 @@ import { selectionOf } from "../../cli/options";
 import { ROOT } from "../../cli/root";
 import { FILES } from "../../operations/backup/store";
 import { listAlarmNames, type StatusRow } from "../../operations/status";
+import { signManifest } from "../../pki/backup-signature";
 import { awsVariables } from "../../rehearsal/aws-api/aws-api";
 import { run } from "./command";
 
@@ -31,6 +34,8 @@ const HEALTHY = {
   /** Changes to the first alarm. */
   alarm: {} as object,
 };
+const START = Date.now();
+const secretboxEncryptionSecret = randomBytes(32).toString("base64");
 let aws = HEALTHY;
 
 function answer(service: string, url: string, body: string): string {
@@ -47,7 +52,12 @@ function answer(service: string, url: string, body: string): string {
   if (service === "sts") return wrap("Response GetCallerIdentityResult Arn", `arn:aws:iam::${aws.account}:user/me`);
   if (service === "autoscaling")
     return wrap("Response DescribeInstanceRefreshesResult InstanceRefreshes member Status", aws.refresh);
-  const id = new Date(Date.now() - aws.backupMinutes * 60_000).toISOString().replace(/[-:]|\.\d+/g, "");
+  const id = new Date(START - aws.backupMinutes * 60_000).toISOString().replace(/[-:]|\.\d+/g, "");
+  const part = { bytes: 1, raftIndex: 1, sha256: "", recipients: [] };
+  const about = { environment: "staging", cluster: "", talos: "", kubernetes: "" };
+  const manifest = JSON.stringify({ version: 2, id: `${id}-abcd`, ...about, snapshot: part, secrets: part });
+  if (url.includes(FILES.manifest)) return manifest;
+  if (url.includes(FILES.signature)) return JSON.stringify(signManifest(manifest, { secretboxEncryptionSecret }));
   const keys = Object.values(FILES).map((file) => wrap("Version Key", `etcd/recent/${id}-abcd/${file}`));
   return wrap("ListVersionsResult", keys.join(""));
 }
@@ -101,6 +111,7 @@ test.each<[string, number, string, Partial<typeof HEALTHY>]>([
   ["a lost node", 1, "control plane,api", changeHealth({ status: lost })],
   ["a hung worker", 1, "nodes,agents", changeHealth({ nodes: sick })],
   ["a filling etcd", 1, "etcd", changeHealth({ metrics: { EtcdQuotaPercent: 70 } })],
+  ["a backup with a future date", 1, "backup", { backupMinutes: -60 }],
   ["an old backup", 1, "backup", { backupMinutes: 3000 }],
   ["a running refresh", 0, "", { refresh: "InProgress" }],
   ["a failed refresh and a denied bucket", 1, "backup,restore test,rollouts", { refresh: "Failed", denied: "s3" }],
