@@ -51,5 +51,3 @@ function readSharedSettings(): Pick<BackupWork, "store" | "testKey" | "signers" 
     log: toStandardOutput,
   };
 }
-
-export { kmsKey };

@@ -15,12 +15,12 @@ import { CLUSTER_MARKERS, FUNCTIONS, functionName, keyAlias } from "../../model/
 import { CLUSTER_TARGET_VARIABLE, type ClusterTarget } from "../../model/cluster-target";
 import { SIGNING } from "../../model/talos-access";
 import { AwsLookups } from "../../operations/access/aws-lookups";
+import { kmsKey } from "../../operations/backup/kms-recipient";
 import { BackupStore } from "../../operations/backup/store";
 import { beginEvidence, finishEvidence } from "../../operations/incidents/evidence";
 import { filters, Machines } from "../../operations/incidents/machines";
 import { Quarantine } from "../../operations/incidents/quarantine";
 import { clearProgress, readProgress, recordProgress } from "../../operations/incidents/rebuild-progress";
-import { kmsKey } from "../../operations/lambda/backup";
 import { certificateMonitor, talosconfig as issueTalosconfig } from "../../operations/lambda/certificates";
 import { bundleAt } from "../../operations/lambda/job";
 import { AwsCloud } from "../../operations/reconcile/aws-cloud";
@@ -175,7 +175,8 @@ test("etcd-backup writes, and restore-test and the commands read", async () => {
   await store.write(BACKUP, "snapshot", Readable.from([part]));
   await store.write(BACKUP, "manifest", "{}");
   expect(review("etcd-backup")).toEqual([]);
-  const read = (from: BackupStore) => Promise.all([from.list(), buffer(from.read(BACKUP, "manifest"))]);
+  const read = async (from: BackupStore) => buffer(from.read((await from.list())[0] ?? BACKUP, "manifest"));
+  await store.writeTestRecord({ at: new Date().toISOString(), state: "started", detail: "" });
   await Promise.all([read(store), key.unwrap(wrapped)]);
   expect(review("restore-test")).toEqual([]);
   await read(store);
@@ -185,6 +186,7 @@ test("etcd-backup writes, and restore-test and the commands read", async () => {
     await copy.write(BACKUP, "manifest", "{}");
     finishSetup();
     await read(copy);
+    await store.readTestRecord();
     expect(review("deploy")).toEqual([]);
   }
 });
