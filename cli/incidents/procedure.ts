@@ -3,6 +3,7 @@ import { randomBytes } from "node:crypto";
 import { PutObjectCommand, S3Client } from "@aws-sdk/client-s3";
 import { GetCallerIdentityCommand, STSClient } from "@aws-sdk/client-sts";
 import type { StackConfig } from "../../config/schema";
+import { visible } from "../../config/visible-text";
 import { INCIDENTS, incidentsBucket } from "../../model/arns";
 import { LIMITS, nameOf } from "../../operations/aws-call";
 import type { Deployed } from "../../operations/deployed";
@@ -75,7 +76,7 @@ async function take({ steps, afterwards }: Procedure, record: IncidentRecord): P
   else {
     tell(isWhole ? "Done." : "Done, except for what FAILED above.");
     for (const line of afterwards) {
-      if (line.startsWith(" ")) process.stderr.write(`${line}\n`);
+      if (line.startsWith(" ")) process.stderr.write(`${visible(line)}\n`);
       else tell(line);
     }
   }

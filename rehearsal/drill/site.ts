@@ -22,10 +22,11 @@ import { newBundle } from "../../pki/new-bundle";
 import { describeGroups } from "../aws-api/answers";
 import { awsVariables } from "../aws-api/aws-api";
 import { type FunctionCall, type FunctionResult, runFunction } from "../aws-api/function-run";
-import type { LabNode, LabOptions } from "../lab/lab";
+import { addHost } from "../lab/host";
+import type { Lab, LabNode, LabOptions } from "../lab/lab";
 import { LabCluster } from "../lab/lab-cluster";
 import { labConfig } from "../lab/lab-config";
-import { plannedCluster } from "../lab/planned-cluster";
+import { freeAddress, plannedCluster } from "../lab/planned-cluster";
 import { builtProgram, KUBERNETES, LabError, TALOS } from "../lab/programs";
 import { Account } from "./account";
 import { type AwsCall, type Interceptor, type Moto, type Reply, startMoto } from "./moto";
@@ -63,12 +64,21 @@ export class Site {
   readonly logged: string[] = [];
   /** IDs by node name. */
   readonly instances = new Map<string, string>();
+  /** Runs a program from a user's address, which reaches no node in maintenance mode. */
+  readonly bastion: Lab["inside"];
   readonly account: Account;
   readonly #moto: Moto;
   readonly #settings: Settings;
   readonly #functions = new Map<string, Pick<FunctionCall, "handler" | "variables">>();
 
-  private constructor(cluster: LabCluster, secrets: SecretsBundle, settings: Settings, moto: Moto) {
+  private constructor(
+    cluster: LabCluster,
+    secrets: SecretsBundle,
+    settings: Settings,
+    moto: Moto,
+    bastion: Lab["inside"],
+  ) {
+    this.bastion = bastion;
     this.cluster = cluster;
     this.secrets = secrets;
     this.plan = planOf(settings, cluster.planned.target.environment);
@@ -90,18 +100,21 @@ export class Site {
     };
     const plan = planOf(settings, options.environment);
     const cluster = await LabCluster.start(name, plan, secrets, options);
+    const bastion = await addHost(cluster.lab, freeAddress(plan, "management", 0));
     const socket = join(cluster.lab.folder, "aws");
     const moto = await startMoto(
       plan.account,
       socket,
       async (call) => (await site.fault?.(call)) ?? (await site.#answer(call)),
     );
-    const site: Site = new Site(cluster, secrets, settings, moto);
+    const site: Site = new Site(cluster, secrets, settings, moto, bastion);
     const files = { "snapshots.txt": snapshots.file, "secrets.txt": bundle.file, "functions.js": functionsBundle() };
     for (const [file, text] of Object.entries(files)) writeFileSync(site.file(file), text, { mode: 0o600 });
-    spawn(...cluster.lab.inside(process.execPath, [join(__dirname, "relay.cjs"), AWS_PORT, socket]), {
-      stdio: "ignore",
-    }).unref();
+    for (const inside of [cluster.lab.inside.bind(cluster.lab), site.bastion]) {
+      spawn(...inside(process.execPath, [join(__dirname, "relay.cjs"), AWS_PORT, socket]), {
+        stdio: "ignore",
+      }).unref();
+    }
     try {
       await site.account.create(cluster.planned.network.api.address);
       await site.configure({});
@@ -222,7 +235,7 @@ export class Site {
       this.file("stack.yaml"),
       ...words,
     ];
-    const child = spawn(...this.cluster.lab.inside(process.execPath, args), {
+    const child = spawn(...this.bastion(process.execPath, args), {
       env: {
         HOME: this.cluster.lab.folder,
         PATH: `${dirname(builtProgram("kubectl"))}:${process.env["PATH"]}`,

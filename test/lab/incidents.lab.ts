@@ -105,7 +105,8 @@ test("rebuild brings a lost majority back from a survivor that restarted, also i
   expect((await site.call("etcd-backup")).error).toBeUndefined();
   // Only the surviving member has this.
   await kubectl("create", "configmap", "saved");
-  await kubectl("get", "configmap", "saved");
+  // A member records that an entry is committed only together with a later one.
+  for (const name of ["later", "last"]) await kubectl("create", "configmap", name);
   for (const identity of "ab") await site.cluster.lab.kill(`control-plane-${identity}`);
   const survivor = site.cluster.lab.nodes["control-plane-c"];
   await site.reconcile(({ controlPlanes }) => controlPlanes.every(({ state }) => state !== "voting"));
