@@ -1,7 +1,7 @@
 /** The rows of the command status. A source that cannot be read makes its rows unknown, and hides no others. */
 import { AutoScalingClient, DescribeInstanceRefreshesCommand } from "@aws-sdk/client-auto-scaling";
 import { CloudWatchClient, DescribeAlarmsCommand, type MetricAlarm } from "@aws-sdk/client-cloudwatch";
-import { planBackupAlarms } from "../model/backup-alarms";
+import { planBackupAlarms, planVolumeAlarms } from "../model/backup-alarms";
 import { HEALTH_ALARMS, type HealthMetric, REFRESH_RUNBOOK } from "../model/health";
 import type { Plan } from "../model/plan";
 import { LIMITS } from "./aws-call";
@@ -58,7 +58,10 @@ export async function listRefreshes({ account, workers }: Plan): Promise<readonl
 export function listAlarmNames(plan: Plan): readonly string[] {
   const { backups, logAlarms, prefix, talosAccess } = plan;
   const jobs = [talosAccess.monitor, ...(backups === undefined ? [] : [backups.backup, backups.restoreTest])];
-  return [...HEALTH_ALARMS, ...jobs, ...planBackupAlarms(plan), ...logAlarms].map(({ key }) => `${prefix}-${key}`);
+  const volumes = backups === undefined ? [] : planVolumeAlarms("", backups.volumes.copies.length > 0);
+  return [...HEALTH_ALARMS, ...jobs, ...volumes, ...planBackupAlarms(plan), ...logAlarms].map(
+    ({ key }) => `${prefix}-${key}`,
+  );
 }
 
 /** By name, because the deploy role may only read the environment's own alarms. */
