@@ -13,7 +13,8 @@ export function addStatusCommand(program: Command): void {
     .addHelpText(
       "after",
       `
-Changes nothing. Needs the deploy role, but no connection to the cluster.
+Runs the health check, which also admits waiting nodes, but repairs no node.
+Needs the deploy role, but no connection to the cluster.
 
 Example:
   npm run status -- prod
