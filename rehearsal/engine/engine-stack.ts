@@ -35,7 +35,7 @@ export interface EngineRun {
 }
 
 export interface RunOptions {
-  readonly flags?: Pick<UpOptions, "continueOnError" | "refresh" | "replace" | "target">;
+  readonly flags?: Pick<UpOptions, "refresh" | "replace" | "target">;
   readonly interruption?: Interruption;
   /** `false` runs no policies. */
   readonly policies?: boolean;

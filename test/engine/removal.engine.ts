@@ -32,10 +32,10 @@ it("removes the member before --target-replace deletes its instance", async () =
   expect(listDeletions(run)).toEqual(["Invocation member-guard-b", "Instance control-plane-b"]);
 });
 
-it("keeps a node that etcd can't spare, also with --replace and --continue-on-error", async () => {
+it("keeps a node that etcd can't spare, also with --replace", async () => {
   const { id, urn } = findNode("b");
   stack.cloud().remove(findNode("c"));
-  const run = await up({ flags: { replace: [urn], continueOnError: true } });
+  const run = await up({ flags: { replace: [urn] } });
   expect(run.printed).toContain("another etcd member does not vote");
   expect([run.succeeded, findNode("b").id]).toEqual([false, id]);
 });
