@@ -43,9 +43,14 @@ export class Project {
     cpSync(site.file("stack.yaml"), project.stackFile);
     for (const name of ["snapshots.txt", "secrets.txt"]) cpSync(site.file(name), project.file(name));
     mkdirSync(site.file("bin"));
-    const npx = `#!/bin/sh\nshift\nexec ${quote(process.execPath, project.file("cli/start.mjs"))} "$@"\n`;
-    writeFileSync(site.file("bin/npx"), npx, { mode: 0o700 });
-    symlinkSync(process.execPath, site.file("bin/node"));
+    const [node, start] = [quote(process.execPath), quote(project.file("cli/start.mjs"))];
+    const scripts = {
+      npx: `shift\nexec ${node} ${start} "$@"`,
+      // A kubeconfig names the checkout's start file, which would read the checkout's stack files.
+      node: `[ "$1" = ${quote(join(ROOT, "cli/start.mjs"))} ] && exec npx "$@"\nexec ${node} "$@"`,
+    };
+    for (const [name, text] of Object.entries(scripts))
+      writeFileSync(site.file(`bin/${name}`), `#!/bin/sh\n${text}\n`, { mode: 0o700 });
     const { settings } = site.account;
     const { Role } = await new IAM(settings).createRole({ RoleName: "admin", AssumeRolePolicyDocument: "{}" });
     const { Credentials } = await new STS(settings).assumeRole({ RoleArn: Role?.Arn, RoleSessionName: "drill" });
@@ -102,7 +107,7 @@ export class Project {
     const script = `cd ${quote(this.file())}\n${commands.replaceAll(/npm run (?:--silent )?(\S+) --/g, "npx palisade $1")}`;
     const variables = {
       HOME: site.cluster.lab.folder,
-      PATH: [site.file("bin"), dirname(builtProgram("kubectl")), process.env["PATH"]].join(":"),
+      PATH: [site.file("bin"), dirname(process.execPath), dirname(builtProgram("kubectl")), process.env["PATH"]].join(":"),
       KUBECONFIG: site.file("kubeconfig"),
       NODE_COMPILE_CACHE: process.env["NODE_COMPILE_CACHE"],
       ...awsVariables(`http://127.0.0.1:${AWS_PORT}`),
