@@ -16,7 +16,7 @@ const door = createServer((client) => {
 
 door.listen(0, "127.0.0.1", async () => {
   const url = `http://127.0.0.1:${door.address().port}`;
-  for (const service of ["", "_EC2", "_SECRETS_MANAGER", "_S3"]) process.env[`AWS_ENDPOINT_URL${service}`] = url;
+  for (const key of Object.keys(process.env)) if (key.startsWith("AWS_ENDPOINT_URL")) process.env[key] = url;
   try {
     const handler = require(bundle)[name];
     end({ answer: await handler(JSON.parse(readFileSync(0, "utf8")), {}) });
