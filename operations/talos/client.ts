@@ -26,6 +26,8 @@ const MODE_STAGED = 3;
 
 const QUERY_SECONDS = 5;
 const CHANGE_SECONDS = 15;
+/** Talos retries the removal every ten seconds, and then waits for etcd to stop. */
+const LEAVE_SECONDS = 60;
 const DEFRAGMENT_SECONDS = 300;
 /** Leaves the function 100 s to finish. A node that stalls is given up earlier. */
 const SNAPSHOT_SECONDS = 800;
@@ -203,7 +205,7 @@ export class TalosClient {
 
   /** The node's member leaves the cluster, and its data is deleted. */
   async leaveEtcd(): Promise<void> {
-    await this.#call("EtcdLeaveCluster", {}, CHANGE_SECONDS);
+    await this.#call("EtcdLeaveCluster", {}, LEAVE_SECONDS);
   }
 
   /** The member serves nothing meanwhile. */
