@@ -7,6 +7,9 @@ const { readFileSync, writeSync } = require("node:fs");
 
 const [, , bundle, socket, name] = process.argv;
 
+// Lambda keeps a function loaded between calls. Here each call would compile the bundle again.
+require("node:module").enableCompileCache?.(`${bundle}.cache`);
+
 const door = createServer((client) => {
   const server = connect(socket);
   client.pipe(server).pipe(client);
