@@ -43,7 +43,7 @@ export async function bench(options: { readonly runs: string; readonly only?: Be
     },
     policies: () => policiesReport(runs),
     reachability: async () => reachabilityReport(runs),
-    backups: () => backupsReport(runs),
+    backups: backupsReport,
     engine: async () => engineReport(await engineTimes(runs)),
   };
   for (const part of options.only === undefined ? BENCH_PARTS : [options.only]) {

@@ -1,88 +1,182 @@
-/** A snapshot through age to a local S3: the function's own way, and the age program in its place. */
-import { createHash, randomBytes } from "node:crypto";
-import { once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
-import { writeFile } from "node:fs/promises";
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+/** Backup and restore of a large etcd on a lab node, beside talosctl, age and etcdutl. */
+import { createReadStream, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpus, loadavg } from "node:os";
+import { dirname, join } from "node:path";
+import { ExpectedError } from "../../cli/exit";
+import { ROOT } from "../../cli/root";
 import { cleanUpOnSignal } from "../../cli/run-command";
-import { heading, progress, table } from "../../cli/terminal";
+import { heading, table, tell } from "../../cli/terminal";
+import type { SavedBackup } from "../../operations/backup/backup";
+import { FILES } from "../../operations/backup/store";
+import type { Bytes } from "../../pki/age-stream";
+import { renderBundle } from "../../pki/bundle-yaml";
+import { clientCertificate } from "../../pki/client-certificate";
 import { awsVariables } from "../../rehearsal/aws-api/aws-api";
+import { runFunction } from "../../rehearsal/aws-api/function-run";
+import type { AwsCall, Reply } from "../../rehearsal/drill/moto";
+import { Site } from "../../rehearsal/drill/site";
 import { build } from "../../rehearsal/lab";
-import type { Measured } from "./backup-upload";
-import { processRun, spreadOf } from "./process-run";
+import { builtProgram } from "../../rehearsal/lab/programs";
+import type { Filling } from "./fill-etcd";
 
-const SUBJECTS = [
-  { title: "Palisade, with etcd's checksum", way: "own", mib: 2048 },
-  { title: "the age program, into the same upload", way: "age", mib: 2048 },
-  { title: "the age program alone, without an upload", way: "age-alone", mib: 2048 },
-  { title: "Palisade, reading 64 KiB in place of 1 MiB", way: "own-small-reads", mib: 2048 },
-  { title: "Palisade, a smaller snapshot", way: "own", mib: 512 },
-] as const;
+const NODE = "control-plane-a";
+const LAMBDA_SECONDS = 900;
+const COLUMNS = [
+  { title: "WHAT", width: 36 },
+  { title: "MIB", width: 7 },
+  { title: "WALL S", width: 8 },
+  { title: "CPU S", width: 7 },
+  { title: "PEAK MIB", width: 10 },
+  { title: "GOAL", width: 8 },
+];
 
-export async function backupsReport(runs: number): Promise<string> {
-  build("age");
-  const folder = mkdtempSync(join(tmpdir(), "palisade-bench-"));
-  const remove = async () => rmSync(folder, { recursive: true, force: true });
-  cleanUpOnSignal(remove);
-  // Stands in for S3, and keeps nothing. moto is slower than either way, and would hide their difference.
-  const s3 = createServer((request, response) => {
-    request
-      .resume()
-      .on("end", () =>
-        response
-          .writeHead(200, { etag: '"0"' })
-          .end(request.method === "POST" ? "<Result><UploadId>1</UploadId></Result>" : ""),
-      );
+export async function backupsReport(): Promise<string> {
+  if (process.platform !== "linux" || process.getuid?.() !== 0)
+    return "Backups: NOT MEASURED, because the lab needs root on Linux (docs/lab.md).\n";
+  const given = process.env["PALISADE_BENCH_MIB"] ?? "512,2048";
+  const sizes = given
+    .split(",")
+    .map(Number)
+    .toSorted((a, b) => a - b);
+  if (!sizes.every((mib) => mib >= 16 && mib <= 4000)) {
+    throw new ExpectedError(
+      `PALISADE_BENCH_MIB: must list sizes from 16 to 4000, got ${JSON.stringify(given)}; write for example 512,2048`,
+    );
+  }
+  for (const programs of ["lab", "talosctl"]) build(programs);
+  tell("Starting a control plane node");
+  const site = await Site.start("bench", {
+    "controlPlane.count": 1,
+    "controlPlane.etcdQuotaGiB": 4,
+    protection: { disposable: true },
   });
+  cleanUpOnSignal(() => site.stop());
   try {
-    await once(s3.listen(0, "127.0.0.1"), "listening");
-    const variables = awsVariables(`http://127.0.0.1:${(s3.address() as AddressInfo).port}`);
-    for (const mib of new Set(SUBJECTS.map((one) => one.mib)))
-      await writeFile(join(folder, String(mib)), snapshot(mib));
-    const measured = SUBJECTS.map((subject) => ({ ...subject, results: [] as Measured[] }));
-    for (let round = 1; round <= runs; round++) {
-      for (const { title, way, mib, results } of measured) {
-        progress(`round ${round} of ${runs}: ${title} ...`);
-        const args = [
-          "--require",
-          "./loader/typescript.cjs",
-          "dev/bench/backup-upload.ts",
-          way,
-          join(folder, String(mib)),
-        ];
-        results.push((await processRun(args, variables)).output as Measured);
-      }
+    await site.launch(NODE);
+    await site.reconcile();
+    const rows: string[][] = [];
+    for (const [index, mib] of sizes.entries()) {
+      tell(`Filling etcd to ${mib} MiB`);
+      await fill(site, mib - (sizes[index - 1] ?? 0));
+      rows.push(...(await measure(site)));
     }
-    const speeds = measured.map(({ mib, results }) => mib / spreadOf(results.map(({ seconds }) => seconds)).median);
-    const rows = measured.map(({ title, mib, way, results }, index) => [
-      title,
-      String(mib),
-      speeds[index]?.toFixed(0) ?? "",
-      way.startsWith("own") ? Math.max(...results.map(({ peakMiB }) => peakMiB)).toFixed(0) : "",
-    ]);
-    const [own = 0, age = 1] = speeds;
-    return `${heading(`Backups, median of ${runs} runs`)}\n${table(COLUMNS, rows)}\nPalisade has ${Math.round((100 * own) / age)} % of the age program's speed to S3.\n`;
+    return `${heading("Backups, one run")}\n${table(COLUMNS, rows)}
+Goal: wall and CPU time under ${LAMBDA_SECONDS / 2} s. A function has one vCPU.
+${cpus()[0]?.model.trim()}, ${cpus().length} cores, load average ${loadavg()[1]?.toFixed(1)}\n`;
   } finally {
-    s3.close();
-    await remove();
+    await site.stop();
   }
 }
 
-const COLUMNS = [
-  { title: "WAY", width: 44 },
-  { title: "MIB", width: 8 },
-  { title: "MIB/S", width: 8 },
-  { title: "PEAK MEMORY, MIB", width: 18 },
-];
+async function run(site: Site, [program = "", ...args]: readonly string[], input = ""): Promise<void> {
+  const { code, stderr } = await site.cluster.lab.run(program, args, { input, timeout: 1_800_000 });
+  if (code !== 0) throw new ExpectedError(`${program} exited with ${code}: ${stderr.slice(-2000)}`);
+}
 
-function* snapshot(mib: number): Iterable<Buffer> {
-  const [block, hash] = [randomBytes(2 ** 20), createHash("sha256")];
-  for (let count = 0; count < mib; count++) {
-    hash.update(block);
-    yield block;
+async function fill(site: Site, mib: number): Promise<void> {
+  const authority = site.secrets.certs.etcd;
+  const client = await clientCertificate({
+    authority,
+    commonName: "bench",
+    organizations: [],
+    now: new Date(),
+    hours: 1,
+  });
+  const pid = readFileSync(site.file(`nodes/${NODE}/pid`), "utf8").trim();
+  const script = ["--require", join(ROOT, "loader/typescript.cjs"), join(__dirname, "fill-etcd.ts")];
+  const filling: Filling = { ...client, ca: authority.crt, mib };
+  await run(site, ["nsenter", `--target=${pid}`, "--net", process.execPath, ...script], JSON.stringify(filling));
+}
+
+async function measure(site: Site): Promise<string[][]> {
+  const [parts, work, usage] = [site.file("parts"), site.file("work"), site.file("usage.json")];
+  const empty = (folder: string): void => {
+    rmSync(folder, { recursive: true, force: true });
+    mkdirSync(folder);
+  };
+  for (const folder of [parts, work]) empty(folder);
+  const meter = [join(__dirname, "usage.py"), usage];
+  // rebuild backs up before and after its work. Those two backups are left out, because the first row has their time.
+  site.fault = (call) =>
+    call.url.includes("etcd-backup/invocations") ? { text: JSON.stringify(saved) } : serveSnapshot(site, parts, call);
+  const saved = (await callFunction(site, "backup", meter)) as SavedBackup;
+  const rows: string[][] = [];
+  const record = (title: string): void => {
+    const { wall, cpu, peak } = JSON.parse(readFileSync(usage, "utf8")) as Record<"wall" | "cpu" | "peak", number>;
+    const goal = Math.max(wall, cpu) < LAMBDA_SECONDS / 2 ? "met" : "MISSED";
+    rows.push([
+      title,
+      ...[saved.bytes / 2 ** 20, wall, cpu, peak].map((one) => one.toFixed(0)),
+      title.startsWith("Palisade") ? goal : "",
+    ]);
+    tell(`${title}: ${wall.toFixed(0)} s, ${cpu.toFixed(0)} s CPU, ${peak.toFixed(0)} MiB`);
+  };
+  const variables = Object.entries({
+    ...awsVariables("http://127.0.0.1:4566"),
+    HOME: work,
+    PATH: `${dirname(builtProgram("age"))}:${process.env["PATH"]}`,
+    TALOSCONFIG: site.file("talosconfig"),
+  }).map((pair) => pair.join("="));
+  const shell = async (title: string, line: string, ...args: readonly string[]): Promise<void> => {
+    await run(site, ["python3", ...meter, "env", "-i", ...variables, "sh", "-ec", `cd; ${line}`, "sh", ...args]);
+    record(title);
+  };
+  record("Palisade's backup function");
+  await shell(
+    "talosctl etcd snapshot, age",
+    'talosctl -n "$1" etcd snapshot db; age -e -i ../snapshots.txt -o db.age db; rm db',
+    site.plan.controlPlane.nodes[0]?.address ?? "",
+  );
+  await callFunction(site, "restoreTest", meter);
+  record("Palisade's restore test, with etcd");
+  await shell(
+    "age -d, etcdutl snapshot restore",
+    "age -d -i ../snapshots.txt -o db db.age; rm db.age; etcdutl snapshot restore db",
+  );
+  empty(work);
+  await shell(
+    "Palisade's rebuild, without backups",
+    '"$@" rebuild drill --config ../stack.yaml --identity ../snapshots.txt --replace-running --yes',
+    process.execPath,
+    join(ROOT, "cli/start.mjs"),
+  );
+  return rows;
+}
+
+async function callFunction(site: Site, handler: "backup" | "restoreTest", meter: readonly string[]): Promise<unknown> {
+  const { plan, cluster } = site;
+  const { answer, error } = await runFunction({
+    handler,
+    variables: {
+      ...plan.backups?.[handler].variables,
+      BUNDLE_ARN: await site.account.store(plan.secrets.bundle.namePrefix, renderBundle(site.secrets)),
+      ETCD_FOLDER: dirname(builtProgram("etcdutl")),
+      AWS_REGION: plan.account.region,
+      TMPDIR: cluster.lab.folder,
+    },
+    bundle: site.file("functions.js"),
+    aws: site.file("aws"),
+    payload: {},
+    timeout: LAMBDA_SECONDS,
+    inside: (program, args) => cluster.lab.inside("python3", [...meter, program, ...args]),
+  });
+  if (error !== undefined) throw new ExpectedError(`${handler}: ${error.message}`);
+  return answer;
+}
+
+/** Keeps the snapshot's parts in files. moto would hold them in memory, and be the slowest step. */
+async function serveSnapshot(site: Site, folder: string, { method, url, body }: AwsCall): Promise<Reply | undefined> {
+  if (!url.includes(FILES.snapshot)) return undefined;
+  async function* readParts(): Bytes {
+    for (const part of readdirSync(folder).sort())
+      yield* createReadStream(join(folder, part), { highWaterMark: 2 ** 20 });
   }
-  yield hash.digest();
+  if (method === "GET") return { text: "", stream: readParts() };
+  if (method === "PUT") {
+    writeFileSync(join(folder, (/partNumber=(\d+)/.exec(url)?.[1] ?? "").padStart(5, "0")), body);
+    return { text: "", headers: { etag: '"0"' } };
+  }
+  const [, Bucket, Key] = /^\/([^/]+)\/([^?]+)/.exec(url) ?? [];
+  await site.account.s3.putObject({ Bucket, Key, Body: "listed" });
+  return { text: "<Result><UploadId>1</UploadId></Result>" };
 }

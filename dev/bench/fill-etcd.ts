@@ -1,0 +1,44 @@
+/** Runs in a lab node's network, and adds random values to its etcd. The API server would keep them all in memory. */
+import { randomBytes, randomUUID } from "node:crypto";
+import { json } from "node:stream/consumers";
+import { Client, credentials } from "@grpc/grpc-js";
+import { Writer } from "protobufjs";
+
+export interface Filling {
+  readonly ca: string;
+  readonly crt: string;
+  readonly key: string;
+  readonly mib: number;
+}
+
+/** With its key and bbolt's headers, a value then takes 1 MiB. */
+const VALUE_BYTES = 2 ** 20 - 1024;
+
+async function fill(): Promise<void> {
+  const { ca, crt, key, mib } = (await json(process.stdin)) as Filling;
+  const tls = credentials.createSsl(Buffer.from(ca), Buffer.from(key), Buffer.from(crt));
+  const client = new Client("127.0.0.1:2379", tls, {
+    "grpc.ssl_target_name_override": "localhost",
+    "grpc.enable_http_proxy": 0,
+  });
+  for (let count = 0; count < mib; count++) {
+    // Fields 1 and 2 of etcd's PutRequest.
+    const request = Writer.create()
+      .uint32(10)
+      .string(`/bench/${randomUUID()}`)
+      .uint32(18)
+      .bytes(randomBytes(VALUE_BYTES));
+    await new Promise<void>((resolve, reject) =>
+      client.makeUnaryRequest(
+        "/etcdserverpb.KV/Put",
+        () => Buffer.from(request.finish()),
+        String,
+        {},
+        (error) => (error ? reject(error) : resolve()),
+      ),
+    );
+  }
+  client.close();
+}
+
+void fill();
