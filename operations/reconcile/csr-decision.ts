@@ -51,7 +51,7 @@ export function decideCsr({ metadata, spec }: Csr, facts: CsrFacts): "Approved" 
 
   const name = readNodeName(spec.request) ?? "";
   const launched = facts.workers.find(({ address }) => getName(address) === name)?.launched.getTime();
-  if (launched === undefined || facts.now.getTime() - launched > ARRIVAL_SECONDS * 1000) return undefined;
+  if (launched === undefined || !isArriving(launched, facts)) return undefined;
   const isSinceLaunch = (time = ""): boolean => Date.parse(time) >= launched;
   // An earlier instance with the same address may have left its Node, which the new kubelet takes over.
   const node = facts.nodes.find((one) => one.metadata.name === name);
@@ -59,6 +59,15 @@ export function decideCsr({ metadata, spec }: Csr, facts: CsrFacts): "Approved" 
     isSinceLaunch(node?.metadata.creationTimestamp) ||
     node?.status?.conditions?.some(({ lastHeartbeatTime }) => isSinceLaunch(lastHeartbeatTime));
   return isSinceLaunch(metadata.creationTimestamp) && !hasJoined ? "Approved" : undefined;
+}
+
+/**
+ * The first workers may wait hours for the control plane, so their time starts with the cluster's oldest Node. They can
+ * be launched before their group's lifecycle hook exists, and then nothing replaces them.
+ */
+function isArriving(launched: number, { nodes, now }: CsrFacts): boolean {
+  const [oldest = 0] = nodes.map(({ metadata }) => Date.parse(metadata.creationTimestamp)).toSorted((a, b) => a - b);
+  return now.getTime() - Math.max(launched, oldest) <= ARRIVAL_SECONDS * 1000;
 }
 
 /** Accepts only what a kubelet writes: with a second PEM block or common name, the signer could read another name. */

@@ -35,6 +35,13 @@ function register(created: number, heartbeat: number): Case {
   };
 }
 
+function startCluster(minute: number, now: number): Case {
+  const nodes = [minute, now].map((created) => ({
+    metadata: { name: CONTROL_PLANE, creationTimestamp: atMinute(created).toISOString() },
+  }));
+  return { minute: now, facts: { nodes, now: atMinute(now) } };
+}
+
 const groups = ["system:bootstrappers:nodes"];
 
 // biome-ignore format: a table
@@ -46,6 +53,9 @@ it.each<[string, string, Case]>([
   ["a worker that has registered", "Pending", register(2, -1)],
   ["a registered worker in another domain", "Pending", { ...register(2, 2), name: "ip-10-0-1-5.ec2.internal" }],
   ["an old instance", "Pending", { facts: { now: atMinute(31) } }],
+  ["an old instance that waited for the control plane", "Approved", startCluster(120, 125)],
+  ["an old instance in an old cluster with a new node", "Pending", startCluster(120, 151)],
+  ["a new worker in an old cluster", "Approved", startCluster(-120, 5)],
   ["a CSR from before the instance", "Pending", { minute: -1 }],
   ["no instance", "Pending", { facts: { workers: [] } }],
   ["a control plane node's name", "Pending", { name: CONTROL_PLANE }],
