@@ -67,6 +67,8 @@ export async function deployedTarget({ account, reconcile: { name } }: Plan): Pr
   }
 }
 
+const THROTTLED_MILLISECONDS = 60_000;
+
 /** The function ran, and failed. */
 export class FunctionFailure extends ExpectedError {}
 
@@ -81,7 +83,10 @@ export async function invokeFunction(
   const command = new InvokeCommand({ FunctionName: name, Payload: JSON.stringify(payload) });
   let isWaiting = false;
   // Lambda rejects calls, without running them, while it reactivates a function that was idle for weeks.
-  const isInactive = (error: unknown): boolean => {
+  // It does the same while the account's concurrency is used up. A reserved concurrency of 0 never ends, so that wait is short.
+  const start = Date.now();
+  const shouldWait = (error: unknown): boolean => {
+    if (nameOf(error) === "TooManyRequestsException") return Date.now() - start < THROTTLED_MILLISECONDS;
     if (!["ResourceNotReadyException", "ResourceConflictException"].includes(nameOf(error))) return false;
     if (!isWaiting) tell(`Waiting for Lambda to activate ${name}, which can take minutes.`);
     isWaiting = true;
@@ -90,7 +95,7 @@ export async function invokeFunction(
   const { FunctionError, Payload } = await callDeployed(
     account,
     `lambda:InvokeFunction of ${name}`,
-    retryUntilVisible(() => lambda.send(command), isInactive, 600),
+    retryUntilVisible(() => lambda.send(command), shouldWait, 600),
   );
   const answer: unknown = JSON.parse(Payload?.transformToString() ?? "null");
   if (FunctionError === undefined) return answer;

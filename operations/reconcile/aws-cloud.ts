@@ -12,6 +12,7 @@ import type { ClusterTarget } from "../../model/cluster-target";
 import { arrivalHookOf, CONFIGURATION_TAG, ISOLATED_TAG } from "../../model/cluster-target";
 import { defined } from "../../model/defined";
 import { asked, LIMITS, nameOf, tagOf } from "../aws-call";
+import { retryUntilVisible } from "../aws-error";
 import { isRebuilding } from "../incidents/rebuild-progress";
 import { type Step, StepError } from "../step-error";
 import { AwsApiTargets } from "./api-targets";
@@ -19,6 +20,8 @@ import type { ClaimedVolume, Cloud, Instance, Worker } from "./cloud";
 
 /** Leaves a third of the function's time for what follows a backup. */
 const BACKUP_SECONDS = 600;
+/** Lambda runs nothing for a throttled call, and most calls that hold the concurrency end within this time. */
+const THROTTLED_SECONDS = 60;
 /** Terminated instances keep their tags for an hour, and are left out. */
 const PRESENT = ["pending", "running", "stopping", "stopped"];
 
@@ -71,7 +74,11 @@ export class AwsCloud implements Cloud {
     const requestHandler = { ...LIMITS.requestHandler, requestTimeout: BACKUP_SECONDS * 1000 };
     const lambda = new LambdaClient({ region: this.#target.region, maxAttempts: 1, requestHandler });
     const { FunctionError, Payload } = await asked("backup", undefined, "lambda:InvokeFunction", () =>
-      lambda.send(new InvokeCommand({ FunctionName, Payload: "{}" })),
+      retryUntilVisible(
+        () => lambda.send(new InvokeCommand({ FunctionName, Payload: "{}" })),
+        (error) => nameOf(error) === "TooManyRequestsException",
+        THROTTLED_SECONDS,
+      ),
     );
     if (FunctionError === undefined) return;
     const { errorMessage } = JSON.parse(Payload?.transformToString() ?? "{}") as { readonly errorMessage?: string };

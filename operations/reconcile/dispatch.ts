@@ -59,6 +59,7 @@ async function route(request: Request, ...context: Context): Promise<Answer> {
     case "single-node":
       return await changeSingleNode(request.step, ...context);
     case "event": {
+      if (await isOtherInstance(request.instance, dependencies).catch(failEvent)) return undefined;
       const admitted = admitLateArrivals(...context).catch((error: Error) =>
         dependencies.log({ step: "admit", what: "failed", reason: error.message }),
       );
@@ -86,6 +87,11 @@ async function route(request: Request, ...context: Context): Promise<Answer> {
       if (request.isLast) await refuseWithVolumes(dependencies.cloud).catch(failEvent);
       return undefined;
   }
+}
+
+/** EC2 reports every instance in the region. While the cluster is degraded, each event would hold a concurrent call. */
+async function isOtherInstance(instance: string | undefined, { cloud }: Dependencies): Promise<boolean> {
+  return instance !== undefined && !(await cloud.instances()).some(({ id }) => id === instance);
 }
 
 function failEvent(error: unknown): never {

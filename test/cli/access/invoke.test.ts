@@ -3,6 +3,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { invoke } from "../../../cli/access/deployed";
 import { buildPlan } from "../../../model/plan";
+import { AwsCloud } from "../../../operations/reconcile/aws-cloud";
 import { awsVariables } from "../../../rehearsal/aws-api/aws-api";
 import { staging } from "../../model/environments";
 
@@ -26,7 +27,21 @@ it.each(["ResourceNotReadyException", "ResourceConflictException"])("waits for a
   write.mockRestore();
 });
 
-it("does not repeat a call that may have run", async () => {
-  errors.push("ServiceException");
-  await expect(invoke(buildPlan(staging), "idle")).rejects.toThrow("ServiceException");
+describe.each<[string, () => Promise<unknown>]>([
+  ["a command", () => invoke(buildPlan(staging), "busy")],
+  [
+    "a removal's backup",
+    () => new AwsCloud({ ...buildPlan(staging).reconcile.target, controlPlanes: [] }).backUp("busy"),
+  ],
+])("%s", (_, call) => {
+  it("repeats a throttled call", async () => {
+    errors.push("TooManyRequestsException");
+    await call();
+    expect(errors).toEqual([]);
+  });
+
+  it("does not repeat a call that may have run", async () => {
+    errors.push("ServiceException");
+    await expect(call()).rejects.toThrow("ServiceException");
+  });
 });

@@ -1,0 +1,27 @@
+import type { ClusterTarget } from "../../model/cluster-target";
+import { dispatch } from "../../operations/reconcile/dispatch";
+import { reconcile } from "../../operations/reconcile/reconcile";
+import type { Dependencies } from "../../operations/reconcile/session";
+import { StepError } from "../../operations/step-error";
+
+jest.mock("../../operations/reconcile/reconcile", () => ({ reconcile: jest.fn() }));
+
+function send(detail: object, instances = async () => [{ id: "i-a" }]): Promise<unknown> {
+  const context = [{ controlPlanes: [] }, { cloud: { instances, workers: async () => [] }, log: () => {} }];
+  return dispatch({ source: "aws.ec2", detail }, () => context as unknown as [ClusterTarget, Dependencies]);
+}
+
+it.each([
+  ["a control plane instance", 1, { "instance-id": "i-a" }],
+  ["another instance", 0, { "instance-id": "i-other" }],
+  ["the schedule", 1, {}],
+])("an event of %s reconciles %i times", async (_, times, detail) => {
+  (reconcile as jest.Mock).mockReset().mockResolvedValue({ controlPlanes: [] });
+  await send(detail);
+  expect(reconcile).toHaveBeenCalledTimes(times);
+});
+
+it("fails the event if EC2 does not answer, so that Lambda retries it", async () => {
+  const fail = () => Promise.reject(new StepError("find-instances", undefined, "throttled", "try again"));
+  await expect(send({ "instance-id": "i-a" }, fail)).rejects.toThrow("throttled");
+});
