@@ -28,14 +28,17 @@ export class Bastion extends Component {
     super("palisade:aws:Bastion", name, opts);
     const { bastion } = args;
     const ami = resolveImage(bastion.image, undefined, { parent: this });
-    const createInstance = (suffix: string, zoneKey: string): ec2.Instance => {
+    const createInstance = (suffix: string, zoneKey: string, otherZoneKey = zoneKey): ec2.Instance => {
+      // EC2 may be unable to change an instance there, or to create one, and the Kubernetes provider would wait for it.
+      // So an existing one stays as it is, and a terminated one is created in the other zone.
+      const isUnavailable = zoneKey === bastion.unavailableZoneKey;
       const tags = tagged(args.tags, bastion.name + suffix, { "palisade:role": "bastion" });
       return new ec2.Instance(
         name + suffix,
         {
           ami,
           instanceType: bastion.instanceType,
-          subnetId: subnetOf(args.subnetIds, "management", zoneKey),
+          subnetId: subnetOf(args.subnetIds, "management", isUnavailable ? otherZoneKey : zoneKey),
           vpcSecurityGroupIds: [args.securityGroupId],
           associatePublicIpAddress: false,
           iamInstanceProfile: args.instanceProfileName,
@@ -50,12 +53,16 @@ export class Bastion extends Component {
           },
           tags,
         },
-        this.child({ dependsOn: [...args.after] }),
+        this.child({
+          dependsOn: [...args.after],
+          ...(isUnavailable ? { ignoreChanges: ["ami", "instanceType", "subnetId"] } : {}),
+        }),
       );
     };
     const { zoneKey, standbyZoneKey } = bastion;
-    this.instanceId = createInstance("", zoneKey).id;
-    this.standbyInstanceId = standbyZoneKey === undefined ? undefined : createInstance("-standby", standbyZoneKey).id;
+    this.instanceId = createInstance("", zoneKey, standbyZoneKey).id;
+    this.standbyInstanceId =
+      standbyZoneKey === undefined ? undefined : createInstance("-standby", standbyZoneKey, zoneKey).id;
     for (const document of bastion.sessionDocuments) {
       new ssm.Document(
         `${name}-${document.key}`,

@@ -61,6 +61,8 @@ export class ClusterWatch {
   private readonly isUnknown: boolean;
   /** The cluster before this run. */
   private readonly first: ClusterStatus | undefined;
+  /** The same from `recheck`, if the function could not report at first. */
+  private rechecked: ClusterStatus | undefined;
 
   private constructor(
     plan: ReconcilePlan,
@@ -121,6 +123,7 @@ export class ClusterWatch {
     const checked = this.observe([reconcile]).then(
       (status) => {
         checkStatus(status, plan, UNCHANGED);
+        this.rechecked = status;
         resolveRunning(selectRunning(status, plan));
         return reconcile;
       },
@@ -187,12 +190,12 @@ export class ClusterWatch {
         throw new pulumi.RunError(NOT_FORMED);
       }
       if (status.unregistered !== undefined) return false;
-      const down = listStillDown(this.first, status);
+      const down = listStillDown(this.first ?? this.rechecked, status);
       if (down.length === 0) return cluster === "whole" && apiReady;
       return controlPlanes.every(({ identity, state }) => state === "voting" || down.includes(identity));
     };
     const last = await this.until(isReady, "the cluster", instances.length, [...instances, reconcile]);
-    for (const identity of listStillDown(this.first, last)) {
+    for (const identity of listStillDown(this.first ?? this.rechecked, last)) {
       await pulumi.log.warn(
         `control plane ${identity}: is still down. etcd has a quorum, so the run continues; see docs/runbooks/lost-node.md`,
       );

@@ -18,6 +18,8 @@ export interface BastionPlan {
   readonly zoneKey: string;
   /** Zone of a second instance, if the environment has a second zone. */
   readonly standbyZoneKey?: string;
+  /** The one of these two zones that is `account.unavailableZone`. */
+  readonly unavailableZoneKey?: string;
   readonly instanceType: string;
   readonly image: Image;
   readonly sessionDocuments: readonly SessionDocumentPlan[];
@@ -83,10 +85,11 @@ function planBastion(config: StackConfig, network: NetworkPlan): BastionPlan | u
   if (bastion === undefined) return undefined;
   const [subnet, standby] = segmentOf(network, "management").subnets;
   if (subnet === undefined) throw new Error("account.zones is empty");
+  const unavailable = [subnet, standby].find((one) => one?.zone === config.account.unavailableZone);
   return {
     name: physicalName(config, "bastion"),
     zoneKey: subnet.zoneKey,
-    ...defined({ standbyZoneKey: standby?.zoneKey }),
+    ...defined({ standbyZoneKey: standby?.zoneKey, unavailableZoneKey: unavailable?.zoneKey }),
     instanceType: bastion.instanceType,
     image: bastion.image,
     sessionDocuments: planSessionDocuments(config, network),

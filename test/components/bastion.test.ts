@@ -1,4 +1,5 @@
 import * as ec2 from "@pulumi/aws/ec2";
+import type { ComponentResourceOptions, ResourceTransformation } from "@pulumi/pulumi";
 import { Bastion } from "../../components/bastion";
 import type { StackConfig } from "../../config/schema";
 import { planAccess } from "../../model/access";
@@ -21,18 +22,22 @@ function bastionOf(from: StackConfig) {
   return bastion;
 }
 
-function build(from: StackConfig = config, withEndpoint = false): Promise<Recording> {
+function build(from: StackConfig = config, withEndpoint = false, opts?: ComponentResourceOptions): Promise<Recording> {
   return Recording.of(() => {
     const after = withEndpoint ? [new ec2.VpcEndpoint("endpoint", { vpcId: "vpc-1", serviceName: "ssm" })] : [];
-    new Bastion("bastion", {
-      bastion: bastionOf(from),
-      subnetIds: { "management-a": "subnet-a", "management-b": "subnet-b", "management-c": "subnet-c" },
-      securityGroupId: "sg-admin",
-      instanceProfileName: "palisade-test-bastion",
-      volumesKeyArn: keyArn,
-      after,
-      tags,
-    });
+    new Bastion(
+      "bastion",
+      {
+        bastion: bastionOf(from),
+        subnetIds: { "management-a": "subnet-a", "management-b": "subnet-b", "management-c": "subnet-c" },
+        securityGroupId: "sg-admin",
+        instanceProfileName: "palisade-test-bastion",
+        volumesKeyArn: keyArn,
+        after,
+        tags,
+      },
+      opts,
+    );
   });
 }
 
@@ -41,6 +46,22 @@ describe("Bastion", () => {
     const recording = await build(config, true);
     const endpoint = recording.one("aws:ec2/vpcEndpoint:VpcEndpoint", "endpoint");
     expect(recording.one(INSTANCE, "bastion").dependencies).toEqual([endpoint.urn]);
+  });
+
+  it.each([
+    ["a", ["subnet-b unless it exists", "subnet-b"]],
+    ["b", ["subnet-a", "subnet-a unless it exists"]],
+    ["c", ["subnet-a", "subnet-b"]],
+  ])("while zone %s is unavailable, the instances are in %j", async (letter, expected) => {
+    const declared: string[] = [];
+    const record: ResourceTransformation = ({ type, props, opts }) => {
+      if (type === INSTANCE)
+        declared.push(`${props["subnetId"]}${opts.ignoreChanges?.includes("subnetId") ? " unless it exists" : ""}`);
+      return undefined;
+    };
+    const account = { ...config.account, unavailableZone: `eu-central-1${letter}` };
+    await build({ ...config, account }, false, { transformations: [record] });
+    expect(declared).toEqual(expected);
   });
 
   it("has no standby in an environment with one zone", async () => {

@@ -174,6 +174,14 @@ describe.each([
     expect(questions).toEqual(Array(4).fill({ request: "look" }));
   });
 
+  it("the run does not wait for a node that was already down", async () => {
+    answers = [status(["absent", "voting", "voting"])];
+    await recheck(0.1);
+    const done = jest.fn();
+    await failure(wait(watch).then(done), 0.2);
+    expect(done).toHaveBeenCalled();
+  });
+
   it("an interrupted first run continues, with any CA", async () => {
     answers = [status(["waiting", "absent", "absent"], { cluster: "none", authority: "AB" })];
     expect(await recheck(0.1)).toBeUndefined();
