@@ -52,9 +52,12 @@ let audit: Audit;
 let account: Account;
 let target: ClusterTarget;
 let bundleArn: string;
+let deniesVersions = false;
 
 /** What moto lacks, or would need much more setup for. Only the requests matter here. */
-function answer({ action, method }: AwsCall): Reply | undefined {
+function answer({ action, method, url }: AwsCall): Reply | undefined {
+  if (deniesVersions && /[?&]versions/.test(url))
+    return { status: 403, text: "<Error><Code>AccessDenied</Code></Error>" };
   const [service, name = ""] = action.split(":");
   const task = "<replaceRootVolumeTaskId>replacevol-0</replaceRootVolumeTaskId><taskState>succeeded</taskState>";
   const Variables = { [CLUSTER_TARGET_VARIABLE]: JSON.stringify(target) };
@@ -189,6 +192,14 @@ test("etcd-backup writes, and restore-test and the commands read", async () => {
     await store.readTestRecord();
     expect(review("deploy")).toEqual([]);
   }
+});
+
+test("a deploy role of an earlier release lists backups without versions", async () => {
+  deniesVersions = true;
+  const listed = await new BackupStore(target.markerBucket, { region }).list();
+  deniesVersions = false;
+  expect(listed).toMatchObject([BACKUP]);
+  expect(review("deploy")).toEqual([]);
 });
 
 describe("with a control plane node", () => {
