@@ -16,8 +16,15 @@ import { POLICY_LIMITS } from "./policies";
  */
 export function boundaryPolicy(config: StackConfig): BoundaryPolicy {
   const exact = buildExactBoundary(config);
-  if (JSON.stringify(exact.document).length <= POLICY_LIMITS.characters) return exact;
-  return { ...exact, document: { ...exact.document, Statement: compactStatements(exact.document.Statement) } };
+  const { Statement } = exact.document;
+  const compact = (statements: readonly Unnamed[]): BoundaryPolicy => ({
+    ...exact,
+    document: { ...exact.document, Statement: compactStatements(statements) },
+  });
+  return (
+    [exact, compact(Statement)].find(({ document }) => JSON.stringify(document).length <= POLICY_LIMITS.characters) ??
+    compact(Statement.map((one) => widenSnapshots(config, one)))
+  );
 }
 
 export function buildExactBoundary(config: StackConfig): BoundaryPolicy {
@@ -93,7 +100,11 @@ function shortened(config: StackConfig, statement: Unnamed): Unnamed {
     return { Effect, Action, Resource: [backups, `${backups}/*`] };
   if (actions.includes("logs:PutLogEvents"))
     return { Effect, Action, Resource: arn(config, "logs", `log-group:${pathName(config, "*")}`) };
-  // Nor is there room for the snapshots of each backup region.
+  return statement;
+}
+
+/** The last resort, if there is no room for the snapshots of each backup region. */
+function widenSnapshots(config: StackConfig, statement: Unnamed): Unnamed {
   const resources = [statement.Resource].flat();
   if (resources.length > 2 && resources.every((resource) => resource.endsWith("::snapshot/*")))
     return { ...statement, Resource: `arn:${partitionOf(config.account.region)}:ec2:*::snapshot/*` };
