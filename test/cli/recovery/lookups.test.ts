@@ -57,7 +57,10 @@ describe.each(ENVIRONMENTS)("%s", (environment) => {
   });
 
   it("each resource of a type has a unique identity", () => {
-    const texts = resources.map(({ type, inputs }) => `${type} ${identityText(inputs, LOOKUPS[type]?.identity ?? [])}`);
+    // An invocation leaves nothing in AWS, so `recover` never looks one up.
+    const texts = resources
+      .filter(({ type }) => type !== "aws:lambda/invocation:Invocation")
+      .map(({ type, inputs }) => `${type} ${identityText(inputs, LOOKUPS[type]?.identity ?? [])}`);
     expect(texts.filter((text, index) => texts.indexOf(text) !== index)).toEqual([]);
   });
 
