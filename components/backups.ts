@@ -21,11 +21,13 @@ export interface BackupsArgs {
 
 /** Backups of etcd, their monthly test, and daily snapshots of the volumes of claims. */
 export class Backups extends Component {
+  readonly function: pulumi.Resource;
+
   constructor(name: string, args: BackupsArgs, opts?: pulumi.ComponentResourceOptions) {
     super("palisade:aws:Backups", name, opts);
     const { backup, restoreTest, volumes } = args.backups;
     const variables = { BUNDLE_ARN: args.bundleSecretArn };
-    new Job(`${name}-etcd`, { ...args.jobArgs(backup), variables }, { parent: this });
+    this.function = new Job(`${name}-etcd`, { ...args.jobArgs(backup), variables }, { parent: this }).function;
     const etcd = new pulumi.asset.FileArchive(chartFile(ETCD_RELEASE));
     new Job(`${name}-test`, args.jobArgs(restoreTest, { etcd }), { parent: this });
     const { tags } = args;

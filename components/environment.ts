@@ -82,6 +82,7 @@ export class Environment extends Component {
   private readonly network: Network;
   private readonly securityGroups: SecurityGroups;
   private readonly lastChildren: unknown;
+  private backups: Backups | undefined;
 
   constructor(name: string, given: EnvironmentArgs, opts?: pulumi.ComponentResourceOptions) {
     const args = completeArgs(given, () => ({ parent: this }));
@@ -160,6 +161,8 @@ export class Environment extends Component {
           securityGroups: this.securityGroups,
           keyArns: this.keys.arns,
           roles: this.roles,
+          // Set further down: the backup schedule waits for the nodes.
+          backupFunction: Promise.resolve().then(() => this.backups?.function),
           ...defined({ reconcileSetting, watch, targetGroupArn: web?.targetGroupArn }),
         },
         this.part(),
@@ -388,7 +391,7 @@ export class Environment extends Component {
     new TalosAccess("talos-access", { access, bundle, issuer, monitor: jobArgs(access.monitor) }, this.part());
     if (backups === undefined) return;
     const volumesRoleArn = this.roleArn("volume-snapshots");
-    new Backups("backups", { backups, jobArgs, bundleSecretArn, volumesRoleArn, tags }, this.part());
+    this.backups = new Backups("backups", { backups, jobArgs, bundleSecretArn, volumesRoleArn, tags }, this.part());
   }
 
   private kubernetes(

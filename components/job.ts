@@ -22,6 +22,8 @@ const HOUR = 3600;
 
 /** A function with its schedule and its alarm. */
 export class Job extends Component {
+  readonly function: lambda.Function;
+
   constructor(name: string, args: JobArgs, opts?: pulumi.ComponentResourceOptions) {
     super("palisade:aws:Job", name, opts);
     const { job, tags } = args;
@@ -40,6 +42,7 @@ export class Job extends Component {
       },
       this.child({ dependsOn: [...args.rolePolicies] }),
     );
+    this.function = work;
     const rule = {
       name: job.name,
       arn: job.ruleArn,

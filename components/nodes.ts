@@ -28,6 +28,8 @@ export interface NodesArgs {
   readonly targetGroupArn?: pulumi.Input<string>;
   /** Asks that function about the cluster, to keep etcd's majority while control planes change. */
   readonly watch?: ClusterWatch;
+  /** Called before a control plane node changes, so the run must create or update it first. */
+  readonly backupFunction: Promise<pulumi.Resource | undefined>;
 }
 
 export interface Nodes {
@@ -55,7 +57,7 @@ export function makeNodes(args: NodesArgs, opts: pulumi.ComponentResourceOptions
       opts,
     );
   const digests = configurationDigests(plan.machines);
-  const turns = watch && reconcile && turnsOf(watch, reconcile, Object.values(machines.controlPlaneConfigs));
+  const turns = watch && reconcile && turnsOf(watch, reconcile, args);
   const controlPlane = new ControlPlane(
     "control-plane",
     {
@@ -101,15 +103,16 @@ export function makeNodes(args: NodesArgs, opts: pulumi.ComponentResourceOptions
   return { controlPlane, ...defined({ reconcile }), ready: watched ?? Promise.resolve() };
 }
 
-function turnsOf(watch: ClusterWatch, reconcile: ReconcileFunction, configs: readonly pulumi.Resource[]): Turns {
+function turnsOf(watch: ClusterWatch, reconcile: ReconcileFunction, args: NodesArgs): Turns {
+  const backup = args.backupFunction.then((created) => created ?? reconcile.function);
+  const configs = Object.values(args.machines.controlPlaneConfigs);
+  const prepare = async (): Promise<pulumi.Resource> =>
+    watch.single?.change(reconcile.function, [...configs, await backup]) ?? reconcile.function;
   return {
     held: watch.guard.held,
     inPlace: watch.changesInPlace,
     // The function decides a removal by the new plan.
-    first: [
-      ...watch.recheck(reconcile.function),
-      ...(watch.guard.clusterExists ? [watch.single?.change(reconcile.function, configs) ?? reconcile.function] : []),
-    ],
+    first: [...watch.recheck(reconcile.function), ...(watch.guard.clusterExists ? [backup, prepare()] : [])],
     isAbsent: (identity) => watch.before(identity)?.state === "absent",
     running: (identity) => watch.before(identity)?.configuration,
     after: (identity, instance) => watch.turnAfter(identity, instance, reconcile.function),

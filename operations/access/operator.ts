@@ -38,8 +38,8 @@ export async function openAsOperator(
 }
 
 /**
- * Signs for the group that `revoke` can unbind, if RBAC and admission both know it. Otherwise it signs for
- * system:masters, which needs neither but can't be revoked: for the `pulumi up` that creates, upgrades or repairs them.
+ * Signs for the group that `revoke` can unbind. Only if the API answers that RBAC or admission doesn't know that group,
+ * it signs for system:masters, which can't be revoked: for the `pulumi up` that creates, upgrades or repairs them.
  */
 export async function signOperator(
   bundle: SecretsBundle,
@@ -56,7 +56,7 @@ export async function signOperator(
     });
   const client = await sign(OPERATORS_PREFIX + digestToken(deriveControlPlaneToken(bundle)));
   const answer = await ask({ ...api, client }, "GET", OWNERSHIP_POLICY).catch(() => undefined);
-  return answer?.status === 200 && answer.text.includes(`'${OPERATORS_PREFIX}'`)
-    ? client
-    : await sign("system:masters");
+  const lacksGroup =
+    answer?.status === 200 ? !answer.text.includes(`'${OPERATORS_PREFIX}'`) : [403, 404].includes(answer?.status ?? 0);
+  return lacksGroup ? await sign("system:masters") : client;
 }

@@ -18,7 +18,10 @@ const READ_MILLISECONDS = 15_000;
  * With the key type nodeID, Talos derives the passphrases from the machine's UUID (internal/pkg/encryption/keys).
  * Kubernetes knows it even of a dead node. Returns both answers if they differ, and none if neither can be read.
  */
-export async function readMachineUuids(deployed: Deployed, { address }: NodeNames): Promise<readonly string[]> {
+export async function readMachineUuids(
+  deployed: Pick<Deployed, "session">,
+  { address }: Pick<NodeNames, "address">,
+): Promise<readonly string[]> {
   const opened = deployed.session();
   const fromTalos = opened.then(async (session) => {
     const spec = await session.withTalos(address, (talos) =>
@@ -36,6 +39,17 @@ export async function readMachineUuids(deployed: Deployed, { address }: NodeName
   );
   // They come from a suspect node, and go into tags and onto the screen.
   return [...new Set(answers.map(String).filter((uuid) => /^[0-9a-f-]{32,36}$/i.test(uuid)))];
+}
+
+/** Returns lines for the user. An instance keeps its UUID with a new root volume, so even a node that hung can tell it. */
+export async function describeKeptDisks(deployed: Deployed, nodes: readonly NodeNames[]): Promise<readonly string[]> {
+  if (deployed.config.encryption.diskKey === "tpm") return [];
+  const describe = async (node: NodeNames): Promise<string> =>
+    `  ${node.id}  ${(await readMachineUuids(deployed, node)).join(" or ") || "UNKNOWN"}`;
+  return [
+    "Keep these machine UUIDs, which open the old disks (docs/incidents.md):",
+    ...(await Promise.all(nodes.map(describe))),
+  ];
 }
 
 /** Talos ends a complete archive with an error if it left out a socket or a file that vanished (pkg/archiver). */

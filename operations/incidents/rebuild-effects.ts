@@ -13,6 +13,7 @@ import { CloudAssumingMarker, type RebuildStep, takeRebuildStep } from "../recon
 import { Session } from "../reconcile/session";
 import { messageOf } from "../step-error";
 import { reasonOf } from "../talos/client";
+import { describeKeptDisks } from "./disk-access";
 import { Machines, titleOf } from "./machines";
 import { waitFor } from "./procedure";
 import type { RebuildEffects } from "./rebuild";
@@ -183,7 +184,9 @@ async function restartClients(
     miss(messageOf(error));
     return [];
   });
+  const wiped = machines.filter(({ identity, isIsolated }) => identity !== undefined && !isIsolated);
   return [
+    ...(isRestored ? await describeKeptDisks(deployed, wiped) : []),
     `Restart what else watches the Kubernetes API: clients outside the cluster${left.length === 0 ? "." : ", and these pods:"}`,
     ...left.map((pod) => `  ${pod}`),
   ];

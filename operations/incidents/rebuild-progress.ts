@@ -6,6 +6,8 @@ import type { Machines } from "./machines";
 const TAG = "palisade:rebuild";
 /** An abandoned rebuild must not choose the backup for a later incident. */
 const VALID_MILLISECONDS = 24 * 3_600_000;
+/** Longer than a rebuild waits for new disks. */
+const WIPE_MILLISECONDS = 20 * 60_000;
 
 /**
  * - `chosen`: the backup is selected, so a later run doesn't take the one that saves the unwanted data
@@ -33,6 +35,11 @@ export async function readProgress(machines: Machines): Promise<Progress | undef
 export function isRebuilding(instance: Instance): boolean {
   const [time = ""] = tagOf(instance, TAG)?.split(" ") ?? [];
   return Date.now() - Date.parse(time) < VALID_MILLISECONDS;
+}
+
+export function isWiping(instance: Instance): boolean {
+  const [time = "", stage] = tagOf(instance, TAG)?.split(" ") ?? [];
+  return stage === "wiping" && Date.now() - Date.parse(time) < WIPE_MILLISECONDS;
 }
 
 export async function recordProgress(machines: Machines, stage: Progress["stage"], backup: string): Promise<void> {

@@ -58,6 +58,15 @@ export async function planNamespaceRestore(
     const session = await deployed.session();
     return await waitFor("the Kubernetes API", 1, () => session.readyKubernetes());
   };
+  const live = JSON.parse(
+    (await get(await connect(), `/api/v1/namespaces/${namespace}`)) ?? "{}",
+  ) as Partial<StoredObject>;
+  // Its objects would count as existing, and vanish a moment later.
+  if (live.metadata?.deletionTimestamp !== undefined) {
+    throw new ExpectedError(
+      `namespace ${namespace}: is still being deleted; run this again when it is gone (kubectl describe namespace ${namespace} shows what is left)`,
+    );
+  }
   const missing = await findMissing(await connect(), objects);
   const claims = withoutVolumes ? [] : missing.filter(({ kind }) => kind === PVC);
   const passive = missing.filter(({ apiVersion, kind }) => PASSIVE.test(apiVersion) && kind !== PVC);

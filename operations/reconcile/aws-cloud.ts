@@ -13,7 +13,7 @@ import { arrivalHookOf, CONFIGURATION_TAG, ISOLATED_TAG } from "../../model/clus
 import { defined } from "../../model/defined";
 import { asked, LIMITS, nameOf, tagOf } from "../aws-call";
 import { retryUntilVisible } from "../aws-error";
-import { isRebuilding } from "../incidents/rebuild-progress";
+import { isRebuilding, isWiping } from "../incidents/rebuild-progress";
 import { type Step, StepError } from "../step-error";
 import { AwsApiTargets } from "./api-targets";
 import type { ClaimedVolume, Cloud, Instance, Worker } from "./cloud";
@@ -65,6 +65,7 @@ export class AwsCloud implements Cloud {
         launched: instance.LaunchTime ?? new Date(0),
         isIsolated: tagOf(instance, ISOLATED_TAG) !== undefined,
         isRebuilding: isRebuilding(instance),
+        isWiping: isWiping(instance),
         ...defined({ configuration: tagOf(instance, CONFIGURATION_TAG), address: instance.PrivateIpAddress }),
       };
     });

@@ -11,6 +11,8 @@ export interface Instance {
   readonly isIsolated?: boolean;
   /** A rebuild has begun, and can still be resumed. */
   readonly isRebuilding?: boolean;
+  /** A rebuild is replacing the disks right now. */
+  readonly isWiping?: boolean;
 }
 
 /** An instance of a worker group. */

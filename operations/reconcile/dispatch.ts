@@ -59,7 +59,7 @@ async function route(request: Request, ...context: Context): Promise<Answer> {
     case "single-node":
       return await changeSingleNode(request.step, ...context);
     case "event": {
-      if (await isOtherInstance(request.instance, dependencies).catch(failEvent)) return undefined;
+      if (await skipsEvent(request.instance, dependencies).catch(failEvent)) return undefined;
       const admitted = admitLateArrivals(...context).catch((error: Error) =>
         dependencies.log({ step: "admit", what: "failed", reason: error.message }),
       );
@@ -89,9 +89,12 @@ async function route(request: Request, ...context: Context): Promise<Answer> {
   }
 }
 
-/** EC2 reports every instance in the region. While the cluster is degraded, each event would hold a concurrent call. */
-async function isOtherInstance(instance: string | undefined, { cloud }: Dependencies): Promise<boolean> {
-  return instance !== undefined && !(await cloud.instances()).some(({ id }) => id === instance);
+async function skipsEvent(instance: string | undefined, { cloud }: Dependencies): Promise<boolean> {
+  const instances = await cloud.instances();
+  // The first node with an empty disk would rejoin the old etcd while the others still have a quorum.
+  if (instances.some(({ isWiping }) => isWiping)) return true;
+  // EC2 reports every instance in the region. While the cluster is degraded, each event would hold a concurrent call.
+  return instance !== undefined && !instances.some(({ id }) => id === instance);
 }
 
 function failEvent(error: unknown): never {

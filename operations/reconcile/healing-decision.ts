@@ -61,9 +61,18 @@ export function decideHealing(
   const limit = RATE_LIMITS.find(
     ({ events, count, hours }) =>
       events.some((event) => event === decision.do) &&
-      within(hours * 60).filter((record) => events.includes(record.do)).length >= count,
+      omitUnstarted(within(hours * 60)).filter((record) => events.includes(record.do)).length >= count,
   );
   return limit ? wait(`${decision.do} is limited to ${limit.count} in ${limit.hours} hours`) : decision;
+}
+
+/** Such a reimage replaced no disk. The limit on reboots, one of which precedes each attempt, bounds its retries. */
+function omitUnstarted(records: readonly HealingRecord[]): readonly HealingRecord[] {
+  return records.filter(
+    (record, index) =>
+      record.do !== "reimage" ||
+      records.slice(index + 1).find(({ instance }) => instance === record.instance)?.do !== "failed",
+  );
 }
 
 function findObstacle(seen: Observation, recent: readonly HealingRecord[]): string | undefined {

@@ -7,6 +7,7 @@ import {
 } from "@aws-sdk/client-ec2";
 import type { ClusterTarget } from "../../model/cluster-target";
 import { asked, LIMITS } from "../aws-call";
+import { readMachineUuids } from "../incidents/disk-access";
 import { messageOf } from "../step-error";
 import { readQuota } from "./etcd-quota";
 import { decideHealing, type Repair } from "./healing-decision";
@@ -57,7 +58,14 @@ async function runRepair(session: Session, repair: Repair, repairs: InstanceRepa
   if (instance === undefined || repair.do === "down" || repair.do === "recovered") return;
   if (repair.do === "defragment") return await session.withTalos(target.address, (talos) => talos.defragmentEtcd());
   if (repair.do === "disarm") return await session.withTalos(target.address, (talos) => talos.disarmEtcd());
-  if (repair.do === "reimage") await removeMember(session, target);
+  if (repair.do === "reimage") {
+    const machineUuids = await readMachineUuids({ session: async () => session }, target);
+    session.log({ step: "heal", node: target.identity, what: "keeps the disk", instance: instance.id, machineUuids });
+    await removeMember(session, target).catch(async (error: unknown) => {
+      await addRecord(session, "failed", repair.node, messageOf(error));
+      throw error;
+    });
+  }
   await repairs[repair.do](instance.id);
 }
 

@@ -1,5 +1,4 @@
 /** The steps with which `pulumi up` changes the only control plane node in place (components/single-node.ts). */
-import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import { status } from "@grpc/grpc-js";
 import { type Document, parseAllDocuments } from "yaml";
@@ -10,9 +9,6 @@ import { codeOf, reasonOf, type TalosClient } from "../talos/client";
 import { createEc2Repairs } from "./healing";
 import { observe } from "./observe";
 import { type Dependencies, Session } from "./session";
-
-/** Talos writes a staged configuration to disk after it has answered. */
-const PERSIST_MILLISECONDS = 2_000;
 
 /** Returns the node's state before the step. Throws a StepError. */
 export async function changeSingleNode(
@@ -48,7 +44,6 @@ export async function changeSingleNode(
       .catch((error: unknown) => {
         throw new StepError("configure", identity, `Talos failed: ${reasonOf(error)}`, "correct or revert the change");
       });
-    await sleep(dependencies.pause ?? PERSIST_MILLISECONDS);
     await createEc2Repairs(target).reboot(node.instance.id);
     session.log({ step: "configure", node: identity, what: "done" });
   }

@@ -3,6 +3,7 @@
 import type { X509Certificate } from "node:crypto";
 import type { Writable } from "node:stream";
 import { pipeline } from "node:stream/promises";
+import { setTimeout as sleep } from "node:timers/promises";
 import { checkServerIdentity, createSecureContext, type SecureContextOptions } from "node:tls";
 import { Client, compressionAlgorithms, credentials, Metadata, type ServiceError, status } from "@grpc/grpc-js";
 import { parse } from "yaml";
@@ -26,6 +27,7 @@ const MODE_STAGED = 3;
 
 const QUERY_SECONDS = 5;
 const CHANGE_SECONDS = 15;
+const PERSIST_MILLISECONDS = 2_000;
 /** Talos retries the removal every ten seconds, and then waits for etcd to stop. */
 const LEAVE_SECONDS = 60;
 const DEFRAGMENT_SECONDS = 300;
@@ -90,6 +92,8 @@ export class TalosClient {
   /** The node runs this configuration from its next boot on. */
   async stageConfiguration(configuration: string): Promise<void> {
     await this.#call("ApplyConfiguration", { data: Buffer.from(configuration), mode: MODE_STAGED }, CHANGE_SECONDS);
+    // Talos writes it to disk after it has answered, and callers reboot next.
+    await sleep(PERSIST_MILLISECONDS);
   }
 
   /** Creates an etcd cluster with this node as its only member: empty, or from the snapshot that was uploaded before. */

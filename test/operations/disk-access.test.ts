@@ -1,4 +1,5 @@
 import type { Deployed } from "../../operations/deployed";
+import { describeKeptDisks } from "../../operations/incidents/disk-access";
 import { findRecordedUuid } from "../../operations/incidents/evidence";
 import { planIsolation } from "../../operations/incidents/isolate";
 import { Machines } from "../../operations/incidents/machines";
@@ -11,6 +12,12 @@ jest.mock("../../operations/kubernetes/api");
 
 const NODE = { id: "i-1", address: "10.0.0.1", identity: undefined, vpc: "", group: undefined, isIsolated: true };
 const [A, B] = ["ec2aaaaa-1111-2222-3333-444455556666", "ec2bbbbb-1111-2222-3333-444455556666"] as const;
+
+test("a rebuild names the UUID of each kept disk", async () => {
+  const session = { withTalos: async () => ({ uuid: A }), readyKubernetes: async () => undefined };
+  const deployed = { config: prod, session: async () => session } as unknown as Deployed;
+  expect(await describeKeptDisks(deployed, [NODE])).toContain(`  i-1  ${A}`);
+});
 
 test.each<[string, { recorded?: string; talos?: string; kubernetes?: string }, object, string]>([
   ["both agree", { talos: A, kubernetes: A }, {}, `is ${A} (`],

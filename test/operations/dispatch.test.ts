@@ -1,4 +1,5 @@
 import type { ClusterTarget } from "../../model/cluster-target";
+import { isWiping } from "../../operations/incidents/rebuild-progress";
 import { dispatch } from "../../operations/reconcile/dispatch";
 import { reconcile } from "../../operations/reconcile/reconcile";
 import type { Dependencies } from "../../operations/reconcile/session";
@@ -24,4 +25,15 @@ it.each([
 it("fails the event if EC2 does not answer, so that Lambda retries it", async () => {
   const fail = () => Promise.reject(new StepError("find-instances", undefined, "throttled", "try again"));
   await expect(send({ "instance-id": "i-a" }, fail)).rejects.toThrow("throttled");
+});
+
+it.each([
+  ["wiping", 1, 0],
+  ["wiping", 21, 1],
+  ["started", 1, 1],
+])("with a rebuild at %s for %i minutes, the schedule reconciles %i times", async (stage, minutes, times) => {
+  (reconcile as jest.Mock).mockReset().mockResolvedValue({ controlPlanes: [] });
+  const Value = `${new Date(Date.now() - minutes * 60_000).toISOString()} ${stage} backup`;
+  await send({}, async () => [{ id: "i-a", isWiping: isWiping({ Tags: [{ Key: "palisade:rebuild", Value }] }) }]);
+  expect(reconcile).toHaveBeenCalledTimes(times);
 });

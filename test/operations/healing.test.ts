@@ -38,7 +38,7 @@ describe("with a hung node", () => {
 
   test.each([
     ["nothing", "reboot backup reimage", "down reboot reimage"],
-    ["backup", "reboot backup", "down reboot reimage"],
+    ["backup", "reboot backup", "down reboot reimage failed"],
     ["reboot", "reboot reboot", "down reboot failed reboot failed"],
   ])("if %s fails, the calls are: %s", async (name, expected, journal) => {
     failing = name;
@@ -46,6 +46,15 @@ describe("with a hung node", () => {
     expect(calls.join(" ")).toBe(expected);
     expect(site.done.includes("remove-member b")).toBe(name === "nothing");
     expect([...site.objects.values()].map((text) => JSON.parse(text).do).join(" ")).toBe(journal);
+  });
+
+  test("a failed backup does not use up the day's reimage", async () => {
+    failing = "backup";
+    for (const minutes of [5, 10]) await runAfter(minutes);
+    failing = "";
+    for (const minutes of [5, 10]) await runAfter(minutes);
+    expect(calls.join(" ")).toBe("reboot backup reboot backup reimage");
+    expect(site.log).toContainEqual(expect.objectContaining({ node: "b", machineUuids: expect.any(Array) }));
   });
 
   test("concurrent invocations reboot once", async () => {

@@ -1,0 +1,20 @@
+import { StringAsset } from "@pulumi/pulumi/asset";
+import { ClusterWatch } from "../../components/cluster-watch";
+import { Environment } from "../../components/environment";
+import { buildPlan } from "../../model/plan";
+import { staging } from "../model/environments";
+import { Recording } from "./recording";
+
+test("in a running cluster, the backup function changes before the first control plane node", async () => {
+  const plan = buildPlan(staging);
+  const recording = await Recording.of(async () => {
+    const watch = await ClusterWatch.begin(plan.reconcile, {});
+    // The recording is a preview, which asks no cluster.
+    Object.assign(watch, { guard: { ...watch.guard, clusterExists: true } });
+    const functionCode = new StringAsset("code");
+    new Environment("staging", { plan, watch, functionCode, now: new Date(), reachKubernetes: async () => {} });
+  });
+  expect(recording.one("aws:ec2/instance:Instance", "control-plane-a").dependencies).toContain(
+    recording.one("aws:lambda/function:Function", "backups-etcd").urn,
+  );
+}, 120_000);
