@@ -1,5 +1,5 @@
 /** The project folder and the shell of the person in a drill, inside the network of a Site. */
-import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { dirname, join } from "node:path";
 import { json } from "node:stream/consumers";
@@ -75,7 +75,11 @@ export class Project {
     writeRealPlugins(site.file("bin"), { real: ["kubernetes"] });
     writeCharts(this.file(), site.plan);
     compilePolicyPack({ silent: true });
-    symlinkSync(join(ROOT, "policy"), this.file("policy"));
+    // A folder of its own, for the project's suppressions.
+    mkdirSync(this.file("policy/dist"), { recursive: true });
+    for (const name of ["policy/PulumiPolicy.yaml", "policy/package.json"]) cpSync(join(ROOT, name), this.file(name));
+    const [pack, folder] = [join(ROOT, "policy/dist/start"), this.file("policy")].map((path) => JSON.stringify(path));
+    writeFileSync(this.file("policy/dist/index.js"), `require(${pack}).startPolicyPack(${folder});\n`);
     cpSync(join(ROOT, PROGRAM), this.file(PROGRAM), { recursive: true });
     writeFileSync(this.file("index.ts"), `module.exports = require("./${PROGRAM}/index").deployDrill;\n`);
     const server = createServer(async (request, response) => {
@@ -107,7 +111,9 @@ export class Project {
     const script = `cd ${quote(this.file())}\n${commands.replaceAll(/npm run (?:--silent )?(\S+) --/g, "npx palisade $1")}`;
     const variables = {
       HOME: site.cluster.lab.folder,
-      PATH: [site.file("bin"), dirname(process.execPath), dirname(builtProgram("kubectl")), process.env["PATH"]].join(":"),
+      PATH: [site.file("bin"), dirname(process.execPath), dirname(builtProgram("kubectl")), process.env["PATH"]].join(
+        ":",
+      ),
       KUBECONFIG: site.file("kubeconfig"),
       NODE_COMPILE_CACHE: process.env["NODE_COMPILE_CACHE"],
       ...awsVariables(`http://127.0.0.1:${AWS_PORT}`),

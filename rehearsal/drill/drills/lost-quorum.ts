@@ -1,10 +1,10 @@
 import type { Drill } from "../drill";
 
+export const pulumi = {};
+
 export async function run(drill: Drill): Promise<void> {
   const { site, writer } = drill;
-  const { error } = await site.call("etcd-backup");
-  if (error !== undefined) throw new Error(error.message);
-  drill.say("function", "the scheduled backup is written");
+  await drill.backUp();
   await drill.pause();
   const saved = writer.count - 1;
   await Promise.all(["a", "b"].map((identity) => site.cluster.lab.kill(`control-plane-${identity}`)));
@@ -13,5 +13,5 @@ export async function run(drill: Drill): Promise<void> {
   // Two members acknowledge a write, so the survivor may lack the last one.
   drill.mayLose = [saved, writer.count];
   await drill.follow("lost-quorum", "rebuild", { show: /^(\[\d|Reading|Done)/ });
-  await drill.waitForEtcd();
+  await drill.follow("lost-quorum", "--refresh");
 }

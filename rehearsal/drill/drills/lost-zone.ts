@@ -1,0 +1,37 @@
+import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { dayOf, SUPPRESSIONS_FILE } from "../../../policy/suppressions";
+import type { Drill } from "../drill";
+
+const ZONE = "eu-central-1a";
+
+/** The policy pack can't see into the application's Helm release, so a team has to accept that. */
+const SUPPRESSION = {
+  id: "K8S-10",
+  policy: "kubernetes-objects-must-be-in-the-stack",
+  urn: "urn:pulumi:drill::palisade::pulumi:pulumi:Stack::palisade-drill",
+  reason: "The chart has one DaemonSet, which sleeps.",
+  owner: "drill",
+  created: dayOf(new Date()),
+  expires: dayOf(new Date(Date.now() + 86_400_000)),
+};
+
+export const settings = { "account.zones": [ZONE, "eu-central-1b", "eu-central-1c"] };
+export const pulumi = { "application:version": "old" };
+
+export async function run(drill: Drill): Promise<void> {
+  const { project } = drill;
+  writeFileSync(project.file(SUPPRESSIONS_FILE), JSON.stringify({ suppressions: [SUPPRESSION] }));
+  await project.fleet.loseZone(ZONE);
+  drill.say("fault", `${ZONE} is gone, with control plane node a and the only worker`);
+  await drill.follow("lost-zone", ["kubeconfig", "get nodes"]);
+  await drill.follow("lost-zone", "delete nodes");
+  await drill.follow("lost-zone", "config set");
+  drill.say("team", "commits a new version of its application");
+  project.configure({ "application:version": "new" });
+  await drill.follow("lost-zone", "palisade up");
+  await drill.execute("kubectl -n kube-system rollout status daemonset/agent --timeout=3m");
+  const pods = await drill.execute("kubectl -n kube-system get pods -l app=agent,version=new");
+  assert.equal(pods.match(/Running/g)?.length, 3, pods);
+  drill.say("cluster", "the new version runs on b, c and the new worker");
+}
