@@ -31,6 +31,9 @@ export interface Image {
 /** For pods in tests. */
 export const BUSYBOX = "lab.invalid/busybox:1";
 
+/** A second tag of the same Kubernetes binaries, so that a drill can change `kubernetes.version`. */
+export const PREVIOUS_KUBERNETES = KUBERNETES.replace(/\d+$/, (patch) => String(Math.max(0, Number(patch) - 1)));
+
 const SHELL = { "bin/sh": { link: "busybox" } } as const;
 
 export function labImages(): readonly Image[] {
@@ -112,8 +115,12 @@ export function writeArchive({ name, files, env = [], complete }: Image, folder:
     rootfs: { type: "layers", diff_ids: [packedLayer.digest] },
   });
   const manifest = putJson(`${OCI}.manifest.v1+json`, { ...MANIFEST, config, layers: [packedLayer] });
-  const annotations = { "io.containerd.image.name": name };
-  const index = { schemaVersion: 2, manifests: [{ ...manifest, platform: PLATFORM, annotations }] };
+  const manifests = [...new Set([name, name.replace(`:${KUBERNETES}`, `:${PREVIOUS_KUBERNETES}`)])].map((tagged) => ({
+    ...manifest,
+    platform: PLATFORM,
+    annotations: { "io.containerd.image.name": tagged },
+  }));
+  const index = { schemaVersion: 2, manifests };
   writeFileSync(join(layout, "index.json"), JSON.stringify(index));
   writeFileSync(join(layout, "oci-layout"), JSON.stringify({ imageLayoutVersion: "1.0.0" }));
   const archive = join(folder, "image.tar");
