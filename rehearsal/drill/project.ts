@@ -115,6 +115,8 @@ export class Project {
         ":",
       ),
       KUBECONFIG: site.file("kubeconfig"),
+      // Trades memory for CPU time, which the engine takes from the nodes.
+      GOGC: "400",
       NODE_COMPILE_CACHE: process.env["NODE_COMPILE_CACHE"],
       ...awsVariables(`http://127.0.0.1:${AWS_PORT}`),
       AWS_ACCESS_KEY_ID: undefined,
