@@ -79,9 +79,8 @@ describe("from a tarball", () => {
     ];
     const paths = packed.files.map(({ path }) => path);
     expect(paths).toEqual(expect.arrayContaining(["dist/cli/start.mjs", "dist/program/deploy.d.ts"]));
-    expect(
-      paths.filter((path) => !/^(?:README\.md|package\.json|dist\/.*\.(?:js|cjs|mjs|d\.ts|css|yaml))$/.test(path)),
-    ).toEqual([]);
+    const shipped = /^(?:LICENSE|README\.md|package\.json|dist\/.*\.(?:js|cjs|mjs|d\.ts|css|yaml))$/;
+    expect(paths.filter((path) => !shipped.test(path))).toEqual([]);
     done(run(team, ["npm", "install", join(folder, packed.filename)]));
   });
 
@@ -171,7 +170,8 @@ it("is the same from git, which builds it", () => {
   const team = emptyFolder("from-git");
   done(run(team, ["npm", "install", `git+file://${ROOT}`]));
   expect(existsSync(join(team, "node_modules", "palisade", "dist", "operations", "functions.bundle.js"))).toBe(true);
-  expect(readdirSync(join(team, "node_modules", "palisade")).sort()).toEqual(["README.md", "dist", "package.json"]);
+  const installed = readdirSync(join(team, "node_modules", "palisade")).sort();
+  expect(installed).toEqual(["LICENSE", "README.md", "dist", "package.json"]);
   done(run(team, INIT));
   expect(done(run(team, ["npx", "palisade", "preview", "dev"]))).toContain("PASSED dev");
 });
