@@ -198,7 +198,7 @@ function ending(machines: Machines, node: NodeNames, disk?: DiskAccess): Procedu
         ? ["The stack file needs no change."]
         : [
             "The stack file needs no change. Replace the control plane:",
-            `  pulumi up -s ${machines.config.environment} --refresh --policy-pack policy`,
+            `  npx palisade up ${machines.config.environment} --refresh`,
           ],
   };
 }

@@ -239,7 +239,7 @@ function rejectUnfit(environment: string, seen: Observation): void {
   const nodes = listUsable(seen);
   if (nodes.length === 0) {
     throw new ExpectedError(
-      `no control plane has an instance to restore to; make some in another terminal, and run this again when that waits for a control plane:\n  pulumi refresh -s ${environment} --target '**aws:ec2/instance:Instance::control-plane-*'\n  pulumi up -s ${environment}`,
+      `no control plane has an instance to restore to; make some in another terminal, and run this again when that waits for a control plane:\n  pulumi refresh -s ${environment} --target '**aws:ec2/instance:Instance::control-plane-*'\n  npx palisade up ${environment}`,
     );
   }
   const stopped = nodes.flatMap(({ instance }) => (instance?.isRunning === false ? instance.id : []));
@@ -295,7 +295,7 @@ function planLastSteps(effects: RebuildEffects, isRestored: boolean, notes: stri
         await effects.compareVolumes().then((lines) => notes.push(...lines), track(miss));
         notes.push(
           "The stack file needs no change. Bring back missing control planes and later changes to add-ons:",
-          `  pulumi up -s ${effects.environment} --refresh --policy-pack policy`,
+          `  npx palisade up ${effects.environment} --refresh`,
         );
         if (isComplete) await effects.clearProgress();
       },

@@ -61,7 +61,7 @@ export async function planRevocation(
       "Now put the CA and tokens into the stack file, and commit that. Until then NEW WORKERS CANNOT JOIN, and the command talosconfig uses the old CA.",
       `  npm run --silent revoke -- ${environment} --print-authority |`,
       `    pulumi config set -s ${environment} --secret palisade:talosAuthority`,
-      `  pulumi up -s ${environment} --policy-pack policy`,
+      `  npx palisade up ${environment}`,
       `  npm run backups -- ${environment} --now`,
       "os:admin can read every key of the cluster. If somebody used such a talosconfig, go on with docs/runbooks/compromised-cluster.md.",
     ],

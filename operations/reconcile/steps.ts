@@ -155,7 +155,7 @@ export class Steps {
   }
 }
 
-const CONFIGURE_NEXT = "if this continues, check the configuration with npm run judge, and read the node's console";
+const CONFIGURE_NEXT = "if this continues, read the node's console";
 const BOOTSTRAP_NEXT = "if this continues, read etcd's log: talosctl logs etcd";
 const MEMBER_NEXT = "if this continues, check the members: talosctl etcd status";
 
