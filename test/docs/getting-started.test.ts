@@ -33,7 +33,11 @@ const NPM = /npm (?:run (?:--silent )?([a-z][a-z-]*)|(test)\b)([^\n`;&)]*)/g;
 
 /** Every call of an npm script in a page, in a block or between backticks. */
 function callsOf(page: string, nested: readonly string[]): readonly Call[] {
-  const text = textOf(page).replaceAll("\\\n", " ").replaceAll("\\|", "|");
+  const text = textOf(page)
+    .replaceAll("\\\n", " ")
+    .replaceAll("\\|", "|")
+    // What follows "--" or a pipe is another program's. A checkout has no script for init.
+    .replaceAll(/npx palisade (?!init)([a-z][a-z-]*)(.*?)(?: -- | \| | --exec |`|$)/gm, "npm run $1 --$2`");
   return [...text.matchAll(NPM)].flatMap(([, name = "test", , rest = ""]) => {
     const [, given = ""] = / -- (.*?)(?:\s#.*)?$/.exec(rest) ?? [];
     const words = given.split(/\s+/).map((word) => word.replace(/=.*|[,.:]$/, ""));
@@ -70,6 +74,7 @@ const { scripts } = JSON.parse(textOf("package.json")) as {
 
 /** `npm test -- -t`: all but --help goes to Jest. */
 const JEST = ["test", "judge", "engine"];
+const PASSED_TO_PULUMI = ["up --refresh", "up --replace", "up --diff"];
 
 describe.each(PAGES)("%s", (page) => {
   const calls = callsOf(page, Object.keys(optionsOf));
@@ -85,7 +90,8 @@ describe.each(PAGES)("%s", (page) => {
       .flatMap(({ command, options }) =>
         options
           .filter((option) => option !== "--help" && optionsOf[command]?.includes(option) !== true)
-          .map((option) => `${command} ${option}`),
+          .map((option) => `${command} ${option}`)
+          .filter((call) => !PASSED_TO_PULUMI.includes(call)),
       );
     expect(unknown).toEqual([]);
   });
