@@ -21,7 +21,7 @@ export function backdateInstances(site: Site, answerOthers?: Site["fault"]): voi
   };
 }
 
-/** Sends the schedule's event. Returns the metrics, and the last thing that healing logged. */
+/** Sends the schedule's event. Returns the metrics, and healing's decision or failure. */
 export async function runHealthSchedule(drill: Drill): Promise<{ metrics: Health["metrics"]; healing: string }> {
   const { site } = drill;
   const resources = site.plan.reconcile.triggers.flatMap(({ key, arn }) => (key === "reconcile-health" ? arn : []));
@@ -31,8 +31,9 @@ export async function runHealthSchedule(drill: Drill): Promise<{ metrics: Health
     for (const { key, metric, threshold } of HEALTH_ALARMS)
       if (Number(values[metric]) >= threshold) drill.say("metric", `${metric} is ${values[metric]}: breaches ${key}`);
     if (step !== "heal") return drill.log(line);
-    healing = node === undefined ? `${what}: ${reason}` : `${what} ${node}`;
-    drill.say("healing", healing);
+    const text = node === undefined ? `${what}: ${reason}` : `${what} ${node}`;
+    if (healing === "" || what === "failed") healing = text;
+    drill.say("healing", text);
   });
   if (error !== undefined) throw new Error(error.message);
   return { metrics: (answer as Health).metrics, healing };
