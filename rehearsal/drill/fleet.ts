@@ -1,4 +1,5 @@
 /** Does on a Site what AWS does for `pulumi up`: stores secrets, starts instances, and scales and refreshes groups. */
+import type { ClusterStatus } from "../../model/cluster-target";
 import type { PropertyMap } from "../../sandbox/deployment";
 import { templateOf } from "../../sandbox/scaling-group";
 import { Cloud } from "../cloud/cloud";
@@ -23,6 +24,7 @@ export class Fleet {
   readonly #zones = new Map<string, string>();
   #lostZone: string | undefined;
   #launches = 0;
+  #hasManifests = false;
 
   /** `folder`: where the mock provider keeps its resources. */
   constructor(site: Site, folder: string) {
@@ -36,6 +38,7 @@ export class Fleet {
       const key = request.name.slice(this.#site.plan.prefix.length + 1);
       const { answer, error } = await this.#site.call(key, JSON.parse(request.payload), this.onLog);
       if (error !== undefined) throw new Error(error.message);
+      if ((answer as Partial<ClusterStatus> | undefined)?.apiReady) await this.#awaitManifests();
       return JSON.stringify(answer ?? null);
     }
     if (request.type === INSTANCE) return await this.#changeInstance(request);
@@ -64,6 +67,12 @@ export class Fleet {
     await cluster.kubectl(["label", ...nodes, `topology.kubernetes.io/zone=${zone}`]);
     this.#lostZone = zone;
     for (const [name] of lost) await this.#site.terminate(name);
+  }
+
+  /** On AWS, `up` waits for add-on pods, and so for Talos' bootstrap manifests. The drills' charts have no pods. */
+  async #awaitManifests(): Promise<void> {
+    const get = ["get", "deployment/coredns", "--namespace=kube-system"];
+    this.#hasManifests ||= await until(async () => (await this.#site.cluster.kubectl(get)).code === 0, 120);
   }
 
   async #storeSecret({ operation, inputs }: ResourceChange): Promise<void> {
