@@ -154,6 +154,8 @@ function findResources(
       return [format([name, ...parameters.getAll("Qualifier")].join(":"))];
     }
   }
+  // S3 authorizes the bucket in the path. The body may name others, such as the destinations of replication.
+  if (`${service}:${type.type}` === "s3:bucket" && parameters.has("Bucket")) return [format(get("Bucket"))];
   const arns = [...parameters.values()].filter((value) => hasForm(value, service, type.type));
   if (arns.length > 0) return arns;
   return [...new Set(findValues(operation, NAMED_BY[`${service}:${type.type}`] ?? /^$/))].map((name) => format(name));

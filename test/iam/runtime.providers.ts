@@ -202,6 +202,13 @@ test("a deploy role of an earlier release lists backups without versions", async
   expect(review("deploy")).toEqual([]);
 });
 
+test("replication to another account is authorized on the source bucket", async () => {
+  const Rules = [{ Status: "Enabled" as const, Prefix: "", Destination: { Bucket: "arn:aws:s3:::other-account" } }];
+  const Role = `arn:aws:iam::${plan.account.id}:role/${plan.prefix}-backup-replication`;
+  await account.s3.putBucketReplication({ Bucket: target.markerBucket, ReplicationConfiguration: { Role, Rules } });
+  expect(review("deploy")).toEqual([]);
+});
+
 describe("with a control plane node", () => {
   beforeAll(() => account.runInstance(plan.controlPlane.nodes[0]?.address ?? "", "a"));
 
