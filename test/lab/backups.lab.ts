@@ -127,7 +127,10 @@ test("each identity opens only its own file", async () => {
 
 test("a download that is cut leaves no file, and doesn't count as damage", async () => {
   site.fault = ({ url }) => (url.includes("snapshot.db") ? "cut" : undefined);
-  expect(await restore("cut.db")).toMatchObject({ code: 2, said: expect.stringMatching(/s3:GetObject .* failed/) });
+  expect(await restore("cut.db")).toMatchObject({
+    code: 2,
+    said: expect.stringMatching(/s3:GetObjectVersion .* failed/),
+  });
   expect(readdirSync(site.cluster.lab.folder).filter((name) => name.includes("cut.db"))).toEqual([]);
 });
 
