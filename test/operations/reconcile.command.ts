@@ -80,7 +80,7 @@ test("a cluster grows from one to five, and shrinks to three one by one", async 
     extraMembers: [`ip-${addressOf("d")}`, `ip-${addressOf("e")}`],
   });
   expect(await reconcile(environment.target("abc"), environment.dependencies, SECONDS)).toMatchObject(WHOLE);
-  expect(environment.done).toEqual(["leave", "leave"]);
+  expect(environment.done).toEqual(["deregister", "leave", "deregister", "leave"]);
   expect(bootstraps()).toHaveLength(1);
 });
 
