@@ -62,7 +62,7 @@ export class NodeModel implements ProviderModel {
   }
 
   async delete(known: ResourceKnown): Promise<void> {
-    this.aws.delete(known);
+    await this.aws.delete(known);
     await this.terminate(known);
   }
 
