@@ -95,6 +95,12 @@ export class AwsModel implements ProviderModel {
         for (const hook of this.cloud.resources)
           if (hook.inputs["autoscalingGroupName"] === found.id) this.cloud.remove(hook);
       }
+      // An invocation is no resource in AWS, so one that Pulumi drops without a call leaves nothing behind.
+      if (found.type === "aws:lambda/function:Function") {
+        for (const one of this.cloud.resources)
+          if (one.type === "aws:lambda/invocation:Invocation" && one.inputs["functionName"] === found.inputs["name"])
+            this.cloud.remove(one);
+      }
     }
     this.cloud.note("delete", known, start);
   }
