@@ -52,7 +52,7 @@ export function decideHealing(
   const recent = within(EPISODE_MINUTES);
   const recovered = seen.nodes.find((node) => isHealthy(node, seen) && findOutage(node, recent) !== undefined);
   if (recovered !== undefined) return { do: "recovered", node: recovered };
-  const obstacle = findObstacle(seen, recent);
+  const obstacle = findObstacle(seen, recent, quotaBytes);
   if (obstacle !== undefined) return wait(obstacle);
 
   const decision = seen.nodes.every((node) => isHealthy(node, seen))
@@ -75,7 +75,7 @@ function omitUnstarted(records: readonly HealingRecord[]): readonly HealingRecor
   );
 }
 
-function findObstacle(seen: Observation, recent: readonly HealingRecord[]): string | undefined {
+function findObstacle(seen: Observation, recent: readonly HealingRecord[], quota?: number): string | undefined {
   const { nodes, members = [], extra } = seen;
   // Of the plan too: a member that was just removed still counts as missing.
   if (nodes.filter((node) => isHealthy(node, seen)).length <= Math.max(nodes.length, members.length) / 2)
@@ -90,7 +90,7 @@ function findObstacle(seen: Observation, recent: readonly HealingRecord[]): stri
     const last = recent.findLast(({ instance }) => instance === node.instance?.id);
     if (last === undefined || !isWithin(seen, last.at, last.do === "reimage" ? LONG_MINUTES : BOOT_MINUTES))
       return false;
-    if (last.do === "defragment") return !isHealthy(node, seen) || isFragmented(node);
+    if (last.do === "defragment") return !isHealthy(node, seen) || mayShrink(node, quota);
     return ["start", "reboot", "reimage"].includes(last.do);
   });
   return isUnderWay ? "a repair is under way" : undefined;
@@ -126,7 +126,7 @@ function decideSpace({ nodes }: Observation, recent: readonly HealingRecord[], q
   const percentOf = ({ etcd }: NodeObservation): number => (100 * Number(etcd?.dbSize)) / quota;
   const due = nodes.filter(
     (node) =>
-      isFragmented(node) &&
+      mayShrink(node, quota) &&
       percentOf(node) >= ETCD_ALARM_PERCENT / 2 &&
       !recent.some((record) => record.do === "defragment" && record.instance === node.instance?.id),
   );
@@ -143,8 +143,10 @@ export function isHealthy(node: NodeObservation, { members = [] }: Observation):
   return isVoting(node, members) && hasLeader(node.etcd);
 }
 
-function isFragmented({ etcd }: NodeObservation): boolean {
-  return Number(etcd?.dbSizeInUse) < (Number(etcd?.dbSize) * ETCD_ALARM_PERCENT) / 100;
+/** etcd counts freed pages only after further writes, so a full member reports deleted data as still in use. */
+function mayShrink({ etcd }: NodeObservation, quota = 0): boolean {
+  const [size, share] = [Number(etcd?.dbSize), ETCD_ALARM_PERCENT / 100];
+  return Number(etcd?.dbSizeInUse) < size * share || (isFull(etcd) && size >= quota * share);
 }
 
 /** The latest record of the instance, if that says that it is down. */

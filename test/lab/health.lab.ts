@@ -1,4 +1,5 @@
 /** The health check on a real node, with an etcd quota that is quick to fill. */
+import { setTimeout as sleep } from "node:timers/promises";
 import { surveyNodes } from "../../operations/kubernetes/agents";
 import type { LogEntry } from "../../operations/log";
 import type { Health } from "../../operations/reconcile/health";
@@ -100,6 +101,8 @@ test("a full etcd is degraded, also after a defragmentation", async () => {
 
 test("once data is deleted, the schedule defragments etcd and disarms it", async () => {
   expect((await cluster.kubectl(["delete", "configmaps", "--all", "--wait=false"])).stderr).toBe("");
+  // For the compaction: healing defragments a member only once an hour.
+  await sleep(15_000);
   const repairs: string[] = [];
   const isDisarmed = async (): Promise<boolean> => {
     const { log } = await called.run({ source: "aws.events", resources: ["lab-reconcile-health"], detail: {} });

@@ -86,7 +86,9 @@ test.each([
   ["20/60", "", "", "defragment a"],
   ["20/20 20/100 20/20", "NOSPACE", "", "defragment b"],
   ["69/69 69/69 69/69", "NOSPACE", "", "disarm a"],
-  ["69/69 69/70 69/69", "NOSPACE", "", "etcd is full, and defragmenting does not free enough"],
+  ["100/100 100/100 100/100", "NOSPACE", "", "defragment a"],
+  ["100/100 100/100 100/100", "NOSPACE", "defragment a 1", UNDER_WAY],
+  ["69/69 69/70 69/69", "NOSPACE", "defragment b 10", "etcd is full, and defragmenting does not free enough"],
   ["20/20", "NOSPACE", "disarm a 90, disarm a 80, disarm a 70", "disarm is limited to 3 in 6 hours"],
   ["20/20 20/20 20/20", "NOSPACE CORRUPT", "", "etcd reports an error other than NOSPACE"],
 ])("etcd at %s with [%s] after [%s]: %s", (sizes, alarms, history, expected) => {
