@@ -137,7 +137,9 @@ test("staging of 27aa7bf, which nobody bootstrapped, becomes a cluster in the se
 
   installCurrent(stack, "27aa7bf");
   expect((await stack.up(NO_POLICIES)).printed).toContain("never formed a cluster");
-  expect(listLosses(await stack.up(NO_POLICIES))).toEqual(CLIENT_DELETED);
+  // The nodes are empty, and their boot firewall still admits bastion and VPN, so they must not get the CA keys.
+  const replaced = ["a", "b", "c"].map((identity) => `replace control-plane-${identity}`);
+  expect(listLosses(await stack.up(NO_POLICIES))).toEqual([...replaced, ...CLIENT_DELETED]);
 });
 
 test("production of 27369fb with an imported bundle replaces its control plane nodes one at a time", async () => {
