@@ -52,7 +52,8 @@ export class CalledFunction {
 
   get target(): ClusterTarget {
     const { target } = this.cluster.planned;
-    return { ...target, controlPlanes: target.controlPlanes.filter(({ identity }) => this.planned.includes(identity)) };
+    const controlPlanes = target.controlPlanes.filter(({ identity }) => this.planned.includes(identity));
+    return { ...target, controlPlanes, autoHeal: true };
   }
 
   /** `killAt`: kills the process when its log has this step of a control plane, such as "configure begins". */
