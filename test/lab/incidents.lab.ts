@@ -62,7 +62,11 @@ async function denials(): Promise<number> {
 
 test("without consent, or with a wrong node, nothing changes", async () => {
   const changes: string[] = [];
-  site.fault = ({ action }) => void (/:(?:Describe|Get|List|GET)/.test(action) || changes.push(action));
+  site.fault = ({ action, body }) => {
+    // rebuild looks at the nodes through the function, whose own calls to AWS arrive here too.
+    const isLook = action === "lambda:POST" && JSON.parse(String(body)).step === "look";
+    return void (isLook || /:(?:Describe|Get|List|GET)/.test(action) || changes.push(action));
+  };
   for (const words of [["isolate", "a"], ["revoke"], rebuild().slice(0, -1)]) {
     expect(await site.command(words)).toMatchObject({
       code: 2,
