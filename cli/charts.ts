@@ -5,7 +5,7 @@ import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "
 import { dirname, join } from "node:path";
 import { CHARTS } from "../model/add-ons/pins";
 import { aroundManifest, type Chart, chartFile, chartFiles } from "../model/add-ons/release";
-import { ETCD_RELEASE } from "../model/backups";
+import { ETCD_RELEASE } from "../model/backups/backups";
 import { ExitCode, ExpectedError } from "./exit";
 import { PROJECT_FOLDER } from "./root";
 import { codeOf } from "./system";

@@ -1,9 +1,9 @@
 import * as cloudwatch from "@pulumi/aws/cloudwatch";
 import * as sns from "@pulumi/aws/sns";
 import type * as pulumi from "@pulumi/pulumi";
-import type { AuditPlan } from "../model/audit";
 import { defined } from "../model/defined";
-import type { EventForwardingPlan, EventRulePlan } from "../model/event-rules";
+import type { AuditPlan } from "../model/monitoring/audit";
+import type { EventForwardingPlan, EventRulePlan } from "../model/monitoring/event-rules";
 import { Component, tagged } from "./component";
 
 export interface AlarmsArgs {

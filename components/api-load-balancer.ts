@@ -1,6 +1,6 @@
 import * as lb from "@pulumi/aws/lb";
 import type * as pulumi from "@pulumi/pulumi";
-import type { ApiLoadBalancerPlan } from "../model/api-load-balancer";
+import type { ApiLoadBalancerPlan } from "../model/network/api-load-balancer";
 import { Component, tagged } from "./component";
 
 export interface ApiLoadBalancerArgs {

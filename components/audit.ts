@@ -1,6 +1,6 @@
 import type * as pulumi from "@pulumi/pulumi";
 import type { KeyPurpose } from "../model/arns";
-import { planBackupAlarms } from "../model/backup-alarms";
+import { planBackupAlarms } from "../model/backups/backup-alarms";
 import { defined } from "../model/defined";
 import type { Plan } from "../model/plan";
 import { Alarms } from "./alarms";

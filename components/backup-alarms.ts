@@ -1,6 +1,6 @@
 import * as cloudwatch from "@pulumi/aws/cloudwatch";
 import type * as pulumi from "@pulumi/pulumi";
-import type { BackupAlarmPlan } from "../model/backup-alarms";
+import type { BackupAlarmPlan } from "../model/backups/backup-alarms";
 import { Component, tagged } from "./component";
 
 export interface BackupAlarmsArgs {

@@ -6,10 +6,21 @@
 import * as ec2 from "@pulumi/aws/ec2";
 import * as lambda from "@pulumi/aws/lambda";
 import * as pulumi from "@pulumi/pulumi";
-import { byRelease, type ClusterStatus, type ControlPlaneStatus, parseClusterStatus } from "../model/cluster-target";
-import type { ReconcilePlan } from "../model/reconcile";
-import { guardOf, holdAll, NOTHING_HELD, problemText, type ReplacementGuard } from "../model/replacement-guard";
-import { isBack, listStillDown, refusalsOf } from "../model/upgrade";
+import {
+  byRelease,
+  type ClusterStatus,
+  type ControlPlaneStatus,
+  parseClusterStatus,
+} from "../model/control-plane/cluster-target";
+import type { ReconcilePlan } from "../model/control-plane/reconcile";
+import {
+  guardOf,
+  holdAll,
+  NOTHING_HELD,
+  problemText,
+  type ReplacementGuard,
+} from "../model/control-plane/replacement-guard";
+import { isBack, listStillDown, refusalsOf } from "../model/control-plane/upgrade";
 import type { Turn } from "./control-plane";
 import type { SingleNode } from "./single-node";
 

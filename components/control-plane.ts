@@ -1,8 +1,8 @@
 import * as ec2 from "@pulumi/aws/ec2";
 import type * as pulumi from "@pulumi/pulumi";
-import { CONFIGURATION_TAG } from "../model/cluster-target";
+import { CONFIGURATION_TAG } from "../model/control-plane/cluster-target";
 import { defined } from "../model/defined";
-import type { HostFirewallDocument } from "../model/host-firewall";
+import type { HostFirewallDocument } from "../model/network/host-firewall";
 import type { ControlPlaneNodePlan, ControlPlanePlan } from "../model/nodes";
 import { encodeUserData, renderCanonical } from "../model/user-data";
 import { Component, planned, tagged } from "./component";

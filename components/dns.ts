@@ -1,6 +1,6 @@
 import * as route53 from "@pulumi/aws/route53";
 import type * as pulumi from "@pulumi/pulumi";
-import type { DnsPlan } from "../model/dns";
+import type { DnsPlan } from "../model/network/dns";
 import { Component, tagged } from "./component";
 
 export interface DnsArgs {

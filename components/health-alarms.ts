@@ -1,6 +1,6 @@
 import * as cloudwatch from "@pulumi/aws/cloudwatch";
 import type * as pulumi from "@pulumi/pulumi";
-import { HEALTH_ALARMS, HEALTH_NAMESPACE } from "../model/health";
+import { HEALTH_ALARMS, HEALTH_NAMESPACE } from "../model/monitoring/health";
 import type { Plan } from "../model/plan";
 import { Component, tagged } from "./component";
 

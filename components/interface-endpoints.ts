@@ -1,6 +1,6 @@
 import * as ec2 from "@pulumi/aws/ec2";
 import type * as pulumi from "@pulumi/pulumi";
-import type { InterfaceEndpointPlan } from "../model/endpoints";
+import type { InterfaceEndpointPlan } from "../model/network/endpoints";
 import { Component, tagged } from "./component";
 
 export interface InterfaceEndpointsArgs {

@@ -1,6 +1,6 @@
 import * as cloudwatch from "@pulumi/aws/cloudwatch";
 import type * as pulumi from "@pulumi/pulumi";
-import type { LogAlarmPlan } from "../model/log-alarms";
+import type { LogAlarmPlan } from "../model/monitoring/log-alarms";
 import { Component, tagged } from "./component";
 
 export interface LogAlarmsArgs {

@@ -1,7 +1,7 @@
 import * as cloudwatch from "@pulumi/aws/cloudwatch";
 import type * as pulumi from "@pulumi/pulumi";
 import type { LogGroupKey } from "../model/arns";
-import type { LogGroupPlan } from "../model/audit";
+import type { LogGroupPlan } from "../model/monitoring/audit";
 import { Component, tagged } from "./component";
 
 export interface LogGroupsArgs {

@@ -2,7 +2,7 @@
 import * as cloudwatch from "@pulumi/aws/cloudwatch";
 import * as lambda from "@pulumi/aws/lambda";
 import type * as pulumi from "@pulumi/pulumi";
-import type { TriggerPlan } from "../model/reconcile";
+import type { TriggerPlan } from "../model/control-plane/reconcile";
 import { tagged } from "./component";
 
 export interface FunctionSetting {

@@ -1,9 +1,9 @@
 import * as ec2 from "@pulumi/aws/ec2";
 import * as ec2transitgateway from "@pulumi/aws/ec2transitgateway";
 import type * as pulumi from "@pulumi/pulumi";
-import { cidrKey } from "../model/cidr";
-import type { PolicyDocument } from "../model/iam-document";
-import type { NetworkPlan, RoutePlan, RouteTablePlan, SegmentName, SubnetPlan } from "../model/network";
+import type { PolicyDocument } from "../model/iam/iam-document";
+import { cidrKey } from "../model/network/cidr";
+import type { NetworkPlan, RoutePlan, RouteTablePlan, SegmentName, SubnetPlan } from "../model/network/network";
 import { Component, tagged } from "./component";
 
 export interface NetworkArgs {

@@ -2,7 +2,7 @@ import * as iam from "@pulumi/aws/iam";
 import * as pulumi from "@pulumi/pulumi";
 import { defined } from "../model/defined";
 import { findUncovered, type PodBoundary } from "../model/deploy-role/pod-boundary";
-import { IAM_LIMITS, measurePolicy } from "../model/iam-document";
+import { IAM_LIMITS, measurePolicy } from "../model/iam/iam-document";
 import { AWS_ROLE } from "../model/kubernetes/admission";
 import { type PodIdentity, podIdentityFor } from "../model/kubernetes/aws-identity";
 import { OURS } from "../model/kubernetes/object";

@@ -1,7 +1,7 @@
 import * as lambda from "@pulumi/aws/lambda";
 import * as pulumi from "@pulumi/pulumi";
-import { CLUSTER_TARGET_VARIABLE, type ClusterTarget } from "../model/cluster-target";
-import type { ReconcilePlan } from "../model/reconcile";
+import { CLUSTER_TARGET_VARIABLE, type ClusterTarget } from "../model/control-plane/cluster-target";
+import type { ReconcilePlan } from "../model/control-plane/reconcile";
 import { Component, planned, tagged } from "./component";
 import { callOnEvents, type FunctionSetting, functionInputs } from "./management-function";
 

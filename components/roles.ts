@@ -2,7 +2,7 @@ import * as iam from "@pulumi/aws/iam";
 import type * as pulumi from "@pulumi/pulumi";
 import type { RoleKey } from "../model/arns";
 import { defined } from "../model/defined";
-import type { RolePlan } from "../model/roles";
+import type { RolePlan } from "../model/iam/roles";
 import { Component, tagged } from "./component";
 
 export interface RolesArgs {

@@ -1,8 +1,8 @@
 import * as ec2 from "@pulumi/aws/ec2";
 import * as vpc from "@pulumi/aws/vpc";
 import type * as pulumi from "@pulumi/pulumi";
-import type { Role } from "../model/ports";
-import type { RulePeer, SecurityGroupPlan, SecurityGroupRulePlan } from "../model/security-groups";
+import type { Role } from "../model/network/ports";
+import type { RulePeer, SecurityGroupPlan, SecurityGroupRulePlan } from "../model/network/security-groups";
 import { Component, tagged } from "./component";
 
 export interface SecurityGroupsArgs {

@@ -5,10 +5,15 @@
 import * as ec2 from "@pulumi/aws/ec2";
 import * as lambda from "@pulumi/aws/lambda";
 import * as pulumi from "@pulumi/pulumi";
-import { type ClusterStatus, parseClusterStatus } from "../model/cluster-target";
+import { type ClusterStatus, parseClusterStatus } from "../model/control-plane/cluster-target";
+import { problemText } from "../model/control-plane/replacement-guard";
+import {
+  listUnsupportedChanges,
+  type NodeReport,
+  nodeReportSchema,
+  type RunningNode,
+} from "../model/control-plane/single-node";
 import type { Plan } from "../model/plan";
-import { problemText } from "../model/replacement-guard";
-import { listUnsupportedChanges, type NodeReport, nodeReportSchema, type RunningNode } from "../model/single-node";
 import { findImage } from "./instance";
 import { configurationDigests } from "./machine-configs";
 

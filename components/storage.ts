@@ -1,8 +1,8 @@
 import * as s3 from "@pulumi/aws/s3";
 import type * as pulumi from "@pulumi/pulumi";
 import type { KeyPurpose } from "../model/arns";
+import { SECOND_ACCOUNT } from "../model/backups/second-account";
 import { defined } from "../model/defined";
-import { SECOND_ACCOUNT } from "../model/second-account";
 import type { BucketPlan, StoragePlan } from "../model/storage";
 import { BackupReplica } from "./backup-replica";
 import { Bucket } from "./bucket";

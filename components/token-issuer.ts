@@ -1,9 +1,9 @@
 import * as iam from "@pulumi/aws/iam";
 import * as s3 from "@pulumi/aws/s3";
 import * as pulumi from "@pulumi/pulumi";
-import { ISSUER_FILES } from "../model/bucket-policies";
+import { ISSUER_FILES } from "../model/iam/bucket-policies";
+import { issuerConfiguration } from "../model/iam/pod-identity";
 import { TOKEN_AUDIENCE } from "../model/kubernetes/aws-identity";
-import { issuerConfiguration } from "../model/pod-identity";
 import { jsonWebKeys } from "../pki/json-web-keys";
 import { Component, tagged } from "./component";
 

@@ -1,6 +1,6 @@
 import * as cloudtrail from "@pulumi/aws/cloudtrail";
 import * as pulumi from "@pulumi/pulumi";
-import type { AuditPlan } from "../model/audit";
+import type { AuditPlan } from "../model/monitoring/audit";
 import { Component, tagged } from "./component";
 
 export interface TrailArgs {

@@ -1,9 +1,9 @@
 import * as autoscaling from "@pulumi/aws/autoscaling";
 import * as ec2 from "@pulumi/aws/ec2";
 import * as pulumi from "@pulumi/pulumi";
-import { arrivalHookOf } from "../model/cluster-target";
+import { arrivalHookOf } from "../model/control-plane/cluster-target";
+import { ARRIVAL_SECONDS, DRAIN_SECONDS } from "../model/control-plane/reconcile";
 import type { WorkerGroupPlan } from "../model/nodes";
-import { ARRIVAL_SECONDS, DRAIN_SECONDS } from "../model/reconcile";
 import { Component, planned, tagged } from "./component";
 import { INSTANCE_METADATA, resolveImage, type SubnetIds, subnetOf } from "./instance";
 

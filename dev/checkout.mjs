@@ -15,16 +15,16 @@ const RUN_IN_PULUMI = ["cluster-access", "charts"];
 /** Commands that run tests: Jest's configuration, and the real programs that tools/build.mjs must build first. */
 const SUITES = {
   test: { programs: [], config: "jest.config.js" },
-  commands: { programs: [], config: "jest.commands.config.js" },
-  environments: { programs: [], config: "jest.environments.config.js" },
-  judge: { programs: ["judge-1.13", "judge-1.14", "talosctl", "cilium-policy"], config: "jest.talos.config.js" },
-  engine: { programs: ["pulumi", "engine-judge"], config: "jest.engine.config.js" },
+  commands: { programs: [], config: "test/jest/commands.config.js" },
+  environments: { programs: [], config: "test/jest/environments.config.js" },
+  judge: { programs: ["judge-1.13", "judge-1.14", "talosctl", "cilium-policy"], config: "test/jest/talos.config.js" },
+  engine: { programs: ["pulumi", "engine-judge"], config: "test/jest/engine.config.js" },
   providers: { programs: ["pulumi"], config: "test/jest/providers.config.js" },
-  review: { programs: ["helm"], config: "jest.review.config.js" },
-  "package-test": { programs: ["pulumi"], config: "jest.package.config.js" },
+  review: { programs: ["helm"], config: "test/jest/review.config.js" },
+  "package-test": { programs: ["pulumi"], config: "test/jest/package.config.js" },
   "lab-test": {
     programs: ["lab", "talosctl", ...(process.env.PALISADE_LAB_PRIVILEGED === "1" ? ["add-ons", "helm"] : [])],
-    config: "jest.lab.config.js",
+    config: "test/jest/lab.config.js",
   },
 };
 

@@ -3,7 +3,7 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { ExitCode } from "../cli/exit";
 import { ROOT } from "../cli/root";
-import { portMatrixDocument } from "../model/port-table";
+import { portMatrixDocument } from "../model/network/port-table";
 import { generate as configurationDocument } from "./config-docs";
 import { hardeningDocument } from "./hardening-docs";
 import { kubeBenchDocument } from "./kube-bench-docs";

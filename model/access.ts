@@ -5,9 +5,9 @@
 import { createHash } from "node:crypto";
 import type { Image, StackConfig } from "../config/schema";
 import { defined } from "./defined";
-import { planDns } from "./dns";
 import { physicalName } from "./names";
-import { type NetworkPlan, segmentOf } from "./network";
+import { planDns } from "./network/dns";
+import { type NetworkPlan, segmentOf } from "./network/network";
 import { planSessionDocuments, type SessionDocumentPlan } from "./session-documents";
 
 export type { SessionDocumentPlan } from "./session-documents";

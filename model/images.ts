@@ -4,11 +4,11 @@ import type { Image, StackConfig } from "../config/schema";
 import { FLUENT_BIT_IMAGE, KUBE_BENCH_IMAGE } from "./add-ons/pins";
 import { type AddOnsPlan, releasesOf } from "./add-ons/plan";
 import { chartFile } from "./add-ons/release";
-import { planEndpoints } from "./endpoints";
 import { componentImage } from "./machine/api-server";
 import { kubeletImage } from "./machine/kubelet";
 import { DISCOVERY_SERVICE } from "./machine/network";
 import { discoveryOf } from "./machine/plan";
+import { planEndpoints } from "./network/endpoints";
 
 export interface ImageReference {
   readonly kind: "machine-image" | "container-image" | "endpoint" | "chart";

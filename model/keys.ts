@@ -1,7 +1,7 @@
 /** Customer-managed KMS keys, one per purpose, each with a policy for what its services really need. */
 import type { StackConfig } from "../config/schema";
 import { type KeyPurpose, keyAlias } from "./arns";
-import type { PolicyDocument } from "./iam-document";
+import type { PolicyDocument } from "./iam/iam-document";
 import {
   alarmsKeyPolicy,
   backupsKeyPolicy,
@@ -12,7 +12,7 @@ import {
   replicaKeyPolicy,
   secretsKeyPolicy,
   volumesKeyPolicy,
-} from "./key-policies";
+} from "./iam/key-policies";
 import { bucketName } from "./names";
 import { BUNDLE_SECRET, bundleReaders, MACHINE_CONFIG_SECRET, machineConfigReaders } from "./secrets";
 

@@ -1,9 +1,9 @@
 /** Control planes with fixed identities and addresses, and worker groups, one per pool and zone. */
 import type { Image, StackConfig, Volume, WorkerPool } from "../config/schema";
 import { labelsOf } from "./applications";
-import { addressAt } from "./cidr";
 import { physicalName } from "./names";
-import { type NetworkPlan, type SubnetPlan, segmentOf, zoneKeyOf } from "./network";
+import { addressAt } from "./network/cidr";
+import { type NetworkPlan, type SubnetPlan, segmentOf, zoneKeyOf } from "./network/network";
 
 export interface ControlPlaneNodePlan {
   /** "a", "b", "c", ...: fixed for life. */

@@ -1,9 +1,9 @@
 /** Secrets Manager: the cluster's secrets bundle and the configuration of each control plane, with the roles that may read them. */
 import type { StackConfig } from "../config/schema";
 import { deployRoleArns, type KeyPurpose, roleArnOf } from "./arns";
-import type { PolicyDocument } from "./iam-document";
+import type { PolicyDocument } from "./iam/iam-document";
 import { pathName } from "./names";
-import { planNetwork } from "./network";
+import { planNetwork } from "./network/network";
 import { planControlPlane } from "./nodes";
 
 /** Prefixes of names below "/palisade/<environment>/". None is a prefix of another. */

@@ -4,10 +4,10 @@
  */
 import type { StackConfig } from "../config/schema";
 import { keyAlias, logGroupName } from "./arns";
-import { addressAt, cidrSize } from "./cidr";
-import { planDns } from "./dns";
 import { arn, physicalName } from "./names";
-import { type NetworkPlan, segmentOf } from "./network";
+import { addressAt, cidrSize } from "./network/cidr";
+import { planDns } from "./network/dns";
+import { type NetworkPlan, segmentOf } from "./network/network";
 import { planControlPlane } from "./nodes";
 
 export interface SessionDocumentPlan {

@@ -2,12 +2,12 @@
 
 import type { StackConfig } from "../config/schema";
 import { BACKUPS, hasOwnTrail } from "./arns";
-import { auditBucketPolicy, backupsBucketPolicy, issuerBucketPolicy } from "./bucket-policies";
+import { planSecondAccount, type SecondAccountPlan } from "./backups/second-account";
 import { defined } from "./defined";
-import type { PolicyDocument } from "./iam-document";
+import { auditBucketPolicy, backupsBucketPolicy, issuerBucketPolicy } from "./iam/bucket-policies";
+import type { PolicyDocument } from "./iam/iam-document";
 import { type KeyPlan, planReplicaKey } from "./keys";
 import { bucketArn, bucketName } from "./names";
-import { planSecondAccount, type SecondAccountPlan } from "./second-account";
 
 export interface BucketPlan {
   readonly key: "audit" | "backups" | "issuer";

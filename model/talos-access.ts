@@ -2,11 +2,11 @@
 import type { StackConfig } from "../config/schema";
 import { deployRoleArns, functionArn, functionName } from "./arns";
 import { tunnelGrants } from "./deploy-role/access-grants";
-import type { ConditionBlock, PolicyDocument } from "./iam-document";
+import type { ConditionBlock, PolicyDocument } from "./iam/iam-document";
+import { signingKeyPolicy } from "./iam/key-policies";
+import { allow, policy, type TrustDocument } from "./iam/role-policies";
 import { type JobPlan, planJob } from "./jobs";
-import { signingKeyPolicy } from "./key-policies";
 import { arn, physicalName, rootArn } from "./names";
-import { allow, policy, type TrustDocument } from "./role-policies";
 import { TALOS_ROLES, type TalosRole } from "./talos-roles";
 
 export const WARNING_DAYS = 30;

@@ -1,8 +1,8 @@
 /** The rows of the command status. A source that cannot be read makes its rows unknown, and hides no others. */
 import { AutoScalingClient, DescribeInstanceRefreshesCommand } from "@aws-sdk/client-auto-scaling";
 import { CloudWatchClient, DescribeAlarmsCommand, type MetricAlarm } from "@aws-sdk/client-cloudwatch";
-import { planBackupAlarms, planVolumeAlarms } from "../model/backup-alarms";
-import { HEALTH_ALARMS, type HealthMetric, REFRESH_RUNBOOK } from "../model/health";
+import { planBackupAlarms, planVolumeAlarms } from "../model/backups/backup-alarms";
+import { HEALTH_ALARMS, type HealthMetric, REFRESH_RUNBOOK } from "../model/monitoring/health";
 import type { Plan } from "../model/plan";
 import { LIMITS } from "./aws-call";
 import { ageOf } from "./backup/source";

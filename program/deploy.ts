@@ -12,10 +12,10 @@ import { loadConfig, pulumiConfigSource } from "../config/load";
 import { surroundingsOf } from "../model/add-ons/plan";
 import { defined } from "../model/defined";
 import { selectPodBoundary } from "../model/deploy-role/pod-boundary";
+import { podTrust } from "../model/iam/pod-identity";
 import { hasMutations } from "../model/kubernetes/admission";
 import { roleArn } from "../model/names";
 import { buildPlan, planProblems } from "../model/plan";
-import { podTrust } from "../model/pod-identity";
 import { prepareDeployment, watchCluster } from "./preparation";
 import { failIfUnfinished } from "./unfinished";
 

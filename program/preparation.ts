@@ -6,7 +6,7 @@ import type { EnvironmentArgs } from "../components/environment";
 import { SingleNode, SKIP_BACKUP } from "../components/single-node";
 import { releasesOf } from "../model/add-ons/plan";
 import { chartFiles } from "../model/add-ons/release";
-import { ETCD_RELEASE } from "../model/backups";
+import { ETCD_RELEASE } from "../model/backups/backups";
 import { defined } from "../model/defined";
 import type { Plan } from "../model/plan";
 import { functionsBundleFile } from "../operations/bundle-file";

@@ -5,7 +5,7 @@ import { type EnvironmentSelection, loadEnvironment } from "../cli/environment";
 import { ExitCode, ExpectedError } from "../cli/exit";
 import { ROOT } from "../cli/root";
 import { cleanUpOnSignal } from "../cli/run-command";
-import type { ClusterStatus } from "../model/cluster-target";
+import type { ClusterStatus } from "../model/control-plane/cluster-target";
 import { newBundle } from "../pki/new-bundle";
 import { type Administered, LabCluster } from "./lab/lab-cluster";
 import { reconcile } from "./lab/lab-function";

@@ -1,6 +1,6 @@
 /** `npm run backups`: lists backups, and calls the functions that make and test them. */
 
-import { buildSecondAccountTemplate } from "../../model/second-account-template";
+import { buildSecondAccountTemplate } from "../../model/backups/second-account-template";
 import type { SavedBackup } from "../../operations/backup/backup";
 import type { RestoreResult } from "../../operations/backup/restore-test";
 import { ageOf, openCatalog, type Place, sizeOf, storeOf } from "../../operations/backup/source";

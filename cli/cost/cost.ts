@@ -1,6 +1,6 @@
 /** Estimates what the recorded resources cost a month at list prices, including resources that a team adds to the program. */
 import { TYPE_ACTIONS } from "../../model/deploy-role/type-actions";
-import { HEALTH_NAMESPACE } from "../../model/health";
+import { HEALTH_NAMESPACE } from "../../model/monitoring/health";
 import type { Plan } from "../../model/plan";
 import type { DeploymentResource, PropertyMap, PropertyValue } from "../../sandbox/deployment";
 import { templateOf } from "../../sandbox/scaling-group";

@@ -1,7 +1,7 @@
 /** The report as JUnit XML. Each rule is a test case, and each group of the checklist is a test suite. */
 import builder from "junit-report-builder";
+import { CHECKLIST } from "../../policy/checklist/checklist";
 import { resourceName } from "../exported-state";
-import { CHECKLIST } from "../report/checklist";
 import type { RuleResult } from "../verdict";
 import type { GateReport, ReportedFinding } from "./report";
 

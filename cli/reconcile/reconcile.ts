@@ -1,7 +1,7 @@
 /** `npm run reconcile`: calls the function, or runs its code on this machine if that fails. The plan comes from the deployed function. */
 
 import { visible } from "../../config/visible-text";
-import type { ClusterStatus, ClusterTarget } from "../../model/cluster-target";
+import type { ClusterStatus, ClusterTarget } from "../../model/control-plane/cluster-target";
 import type { Plan } from "../../model/plan";
 import { invokeFunction } from "../../operations/access/deployed";
 import { openReach } from "../../operations/access/reach";

@@ -1,5 +1,5 @@
 /** Prints the network as tables: segments with their subnets and their way out, and the nodes. */
-import type { RouteTablePlan, RouteTarget } from "../../model/network";
+import type { RouteTablePlan, RouteTarget } from "../../model/network/network";
 import type { WorkerGroupPlan } from "../../model/nodes";
 import type { Plan } from "../../model/plan";
 import { table } from "../terminal";

@@ -1,5 +1,5 @@
 /** Prints the port matrix: the open ports of each destination, and who can reach them. docs/port-matrix.md and plan.json have the reasons. */
-import type { Flow } from "../../model/ports";
+import type { Flow } from "../../model/network/ports";
 import { groupedTable, heading, paint } from "../terminal";
 import { grouped } from "./grouped";
 

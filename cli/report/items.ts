@@ -1,10 +1,10 @@
 /** The result of each item of the checklist, from its rules and the evidence that it needs. An item only passes if all its rules that apply have passed. */
 import { defined } from "../../model/defined";
 import { RULES } from "../../policy/catalogue";
+import { CHECKLIST, type ChecklistGroup, type ChecklistItem } from "../../policy/checklist/checklist";
+import { EVIDENCE, type Evidence } from "../../policy/checklist/evidence";
 import type { GateReport, ReportedFinding } from "../gate/report";
 import type { FindingSuppression, RuleResult } from "../verdict";
-import { CHECKLIST, type ChecklistGroup, type ChecklistItem } from "./checklist";
-import { EVIDENCE, type Evidence } from "./evidence";
 
 /** From worst to best. An item has the worst result of its rules. */
 export const RESULTS = [

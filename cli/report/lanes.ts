@@ -1,5 +1,5 @@
 /** Combines flows of the port matrix into lanes. In a lane, every source can reach every destination. */
-import type { ExternalPeer, Flow, Role } from "../../model/ports";
+import type { ExternalPeer, Flow, Role } from "../../model/network/ports";
 import { grouped } from "../render/grouped";
 
 export type Peer = Role | ExternalPeer;

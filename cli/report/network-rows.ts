@@ -1,8 +1,8 @@
 /** The rows of the network's picture, and the contents of each zone. */
-import type { SegmentName } from "../../model/network";
-import { ROLE_SEGMENTS } from "../../model/peers";
+import type { SegmentName } from "../../model/network/network";
+import { ROLE_SEGMENTS } from "../../model/network/peers";
+import type { Role } from "../../model/network/ports";
 import type { Plan } from "../../model/plan";
-import type { Role } from "../../model/ports";
 import { grouped } from "../render/grouped";
 import type { Peer } from "./lanes";
 

@@ -120,8 +120,8 @@ export function assessmentResults({ report, made }: ReportSubject, version: stri
             uuid: id("plan"),
             title: "Pre-production checklist",
             description:
-              "The assessed items, and how each is decided: cli/report/checklist.ts and cli/report/evidence.ts in Palisade.",
-            rlinks: [{ href: "cli/report/checklist.ts" }],
+              "The assessed items, and how each is decided: policy/checklist/checklist.ts and policy/checklist/evidence.ts in Palisade.",
+            rlinks: [{ href: "policy/checklist/checklist.ts" }],
           },
         ],
       },

@@ -1,5 +1,5 @@
 /** The section about what people still have to prove: evidence with its age limit, and accepted findings. */
-import type { Evidence } from "./evidence";
+import type { Evidence } from "../../policy/checklist/evidence";
 import { type ReportedGroup, type ReportedItem, suppressionsOf } from "./items";
 import { type Content, html, type Markup } from "./markup";
 import { counted, type Section, table } from "./section";

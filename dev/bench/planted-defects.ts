@@ -4,8 +4,8 @@
  */
 
 import type { State } from "../../cli/judge";
-import type { ItemId } from "../../cli/report/checklist";
 import type { StateResource } from "../../cli/state-view";
+import type { ItemId } from "../../policy/checklist/checklist";
 
 export interface PlantedDefect {
   readonly item: ItemId;

@@ -1,8 +1,8 @@
 /** cluster-autoscaler: adds nodes for pods that find no room, and removes nodes that nobody needs. */
 import type { StackConfig } from "../../config/schema";
-import type { NetworkPlan } from "../network";
+import { podIdentity } from "../iam/pod-identity";
+import type { NetworkPlan } from "../network/network";
 import { planWorkers } from "../nodes";
-import { podIdentity } from "../pod-identity";
 import { CLUSTER_AUTOSCALER as ACCOUNT } from "./accounts";
 import { CLUSTER_AUTOSCALER } from "./pins";
 import {

@@ -1,6 +1,6 @@
 /** cert-manager: gets the certificate of the applications' domain, and renews it. */
 import type { StackConfig } from "../../config/schema";
-import { podIdentity } from "../pod-identity";
+import { podIdentity } from "../iam/pod-identity";
 import { CERT_MANAGER as ACCOUNT } from "./accounts";
 import { CERT_MANAGER } from "./pins";
 import { ON_CONTROL_PLANES, TOLERATES_CONTROL_PLANES, WORKING_NODES } from "./placement";

@@ -2,7 +2,7 @@
 
 import type { StackConfig } from "../../config/schema";
 import { getNodeDomain } from "../names";
-import { type NetworkPlan, segmentOf } from "../network";
+import { type NetworkPlan, segmentOf } from "../network/network";
 import { CERTIFICATE_APPROVER } from "./pins";
 import { replicasOf } from "./placement";
 

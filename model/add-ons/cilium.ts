@@ -3,7 +3,7 @@ import type { StackConfig } from "../../config/schema";
 import { GATEWAY_NODES, planApplications } from "../applications";
 import { podSecurityLabels } from "../kubernetes/namespace";
 import { KUBE_PRISM_PORT } from "../machine/network";
-import { MATRIX } from "../ports";
+import { MATRIX } from "../network/ports";
 import { CILIUM, GATEWAY_API } from "./pins";
 import { ON_CONTROL_PLANES, replicasOf } from "./placement";
 import type { ReleasePlan } from "./release";

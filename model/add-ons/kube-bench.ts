@@ -9,7 +9,7 @@ import { CONTROL_PLANE, RESTRICTED_CONTAINER, RESTRICTED_POD, WORKING_NODES } fr
 const BENCHMARK = "1.12";
 const ACCOUNT = { name: "kube-bench", namespace: "kube-system", labels: OURS } as const;
 
-/** Results look like "1.2.6=FAIL". If kube-bench fails to run, all expected ones are missing. model/log-alarms.ts looks for "differs:". */
+/** Results look like "1.2.6=FAIL". If kube-bench fails to run, all expected ones are missing. model/monitoring/log-alarms.ts looks for "differs:". */
 const SCRIPT = `report=$(kube-bench run --benchmark cis-${BENCHMARK} --targets "$TARGET" --noremediations)
 echo "$report"
 found=$(echo "$report" | sed -nE 's/^\\[(FAIL|WARN)\\] ([0-9.]+) .*/\\2=\\1/p' | tr '\\n' ' ')

@@ -1,7 +1,6 @@
 /** What the stack installs in the cluster, in order: charts of others, and objects of its own. */
 
 import type { StackConfig } from "../../config/schema";
-import { hasInterfaceEndpoints } from "../endpoints";
 import { admission } from "../kubernetes/admission";
 import type { Surroundings } from "../kubernetes/allowed-traffic";
 import { POD_NETWORK, planClusterDns } from "../kubernetes/cluster-dns";
@@ -12,7 +11,8 @@ import type { ObjectGroup } from "../kubernetes/object";
 import { peoplesRights } from "../kubernetes/people";
 import { podIsolation } from "../kubernetes/pod-isolation";
 import { volumeClasses } from "../kubernetes/volume-classes";
-import { type NetworkPlan, segmentOf } from "../network";
+import { hasInterfaceEndpoints } from "../network/endpoints";
+import { type NetworkPlan, segmentOf } from "../network/network";
 import { scales } from "../nodes";
 import { CERT_MANAGER } from "./accounts";
 import { planAutoscaler } from "./autoscaler";

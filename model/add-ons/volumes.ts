@@ -1,7 +1,7 @@
 /** Volumes for pods: the driver for EBS, and the controller that takes snapshots through it. */
 import type { StackConfig } from "../../config/schema";
+import { podIdentity } from "../iam/pod-identity";
 import { physicalName } from "../names";
-import { podIdentity } from "../pod-identity";
 import { VOLUME_DRIVER as DRIVER_ACCOUNT } from "./accounts";
 import { SNAPSHOT_CONTROLLER, VOLUME_DRIVER } from "./pins";
 import {

@@ -34,7 +34,7 @@ export function accessGrants(config: StackConfig): readonly Grant[] {
 }
 
 /**
- * The same rights as the function's own (model/reconcile-policies.ts). Instances, secrets and the function are also
+ * The same rights as the function's own (model/iam/reconcile-policies.ts). Instances, secrets and the function are also
  * read by `pulumi up`, so those rights are elsewhere.
  */
 function firstContactGrants(config: StackConfig): readonly Grant[] {

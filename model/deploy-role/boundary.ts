@@ -1,9 +1,9 @@
 /** The permissions boundary of the environment's roles: whatever policies they get, they can do no more than this. */
 
 import type { StackConfig } from "../../config/schema";
-import type { Statement } from "../iam-document";
+import type { Statement } from "../iam/iam-document";
+import { planRoles, type RolePlan } from "../iam/roles";
 import { arn, bucketArn, bucketName, partitionOf, pathName, physicalName, roleArn } from "../names";
-import { planRoles, type RolePlan } from "../roles";
 import { compactStatements } from "./compaction";
 import { own } from "./grant";
 import { POLICY_LIMITS } from "./policies";

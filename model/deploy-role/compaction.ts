@@ -1,5 +1,5 @@
 /** Shortens the Allow statements of a boundary that IAM would reject for its size. */
-import type { Statement } from "../iam-document";
+import type { Statement } from "../iam/iam-document";
 
 type Unnamed = Omit<Statement, "Sid">;
 

@@ -1,7 +1,7 @@
 /** One statement of the deploy role, with actions that a configuration may not all need. */
 import type { StackConfig } from "../../config/schema";
 import { defined } from "../defined";
-import type { ConditionBlock } from "../iam-document";
+import type { ConditionBlock } from "../iam/iam-document";
 import { arn } from "../names";
 
 /** One managed policy for each subject: "palisade-<environment>-deploy-<subject>". */

@@ -2,8 +2,8 @@
 import type { StackConfig } from "../../config/schema";
 import { autoscalingRoleArn, deployRoleArns, type RoleKey, roleArnOf, roleNameOf } from "../arns";
 import { defined } from "../defined";
+import { identityProviderArn } from "../iam/pod-identity";
 import { arn, physicalName, roleArn } from "../names";
-import { identityProviderArn } from "../pod-identity";
 import { actions, type Grant, keepsTag, made } from "./grant";
 
 /** The service that a role is passed to; undefined if no resource of the program passes it. */

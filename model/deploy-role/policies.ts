@@ -2,7 +2,7 @@
 
 import type { StackConfig } from "../../config/schema";
 import { defined } from "../defined";
-import { IAM_LIMITS, measurePolicy, type PolicyDocument, type Statement } from "../iam-document";
+import { IAM_LIMITS, measurePolicy, type PolicyDocument, type Statement } from "../iam/iam-document";
 import { physicalName } from "../names";
 import { accessGrants } from "./access-grants";
 import { ec2Grants } from "./ec2-grants";

@@ -10,8 +10,8 @@ import {
   topicArn,
   trailArn,
 } from "../arns";
-import { planDns } from "../dns";
 import { arn, partitionOf, pathName, physicalName } from "../names";
+import { planDns } from "../network/dns";
 import { calledIn, type Grant, granting, made } from "./grant";
 
 /** Rules of the home region. Rules that forward events are in the regions that the events come from. */

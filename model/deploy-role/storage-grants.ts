@@ -21,7 +21,7 @@ export function storageGrants(config: StackConfig): readonly Grant[] {
   return [...keyGrants(config), ...keyUseGrants(config), ...bucketGrants(config), ...secretGrants(config)];
 }
 
-/** A key's policy leaves its administration to IAM (model/key-policies.ts), and the tag says which environment owns the key. */
+/** A key's policy leaves its administration to IAM (model/iam/key-policies.ts), and the tag says which environment owns the key. */
 function keyGrants(config: StackConfig): readonly Grant[] {
   const regions = keyRegions(config);
   const keys = arnsIn(config, regions, "kms", "key/*");

@@ -2,12 +2,12 @@
 import type { StackConfig } from "../../config/schema";
 import { labelsOf } from "../applications";
 import { defined } from "../defined";
-import { planDns } from "../dns";
-import { type HostFirewallPlan, planHostFirewall } from "../host-firewall";
 import { physicalName } from "../names";
-import type { NetworkPlan } from "../network";
+import { planDns } from "../network/dns";
+import { type HostFirewallPlan, planHostFirewall } from "../network/host-firewall";
+import type { NetworkPlan } from "../network/network";
+import type { Flow } from "../network/ports";
 import { planControlPlane } from "../nodes";
-import type { Flow } from "../ports";
 import { issuerUrl } from "../storage";
 import { sortBy } from "../user-data";
 import { type Contract, contractOf } from "./contract";

@@ -1,6 +1,6 @@
 /** The v1alpha1 document: the whole node in contract 1.13, and what has no document of its own in 1.14. */
 import type { CertificateAndKey, SecretsBundle } from "../../pki/bundle";
-import { ETCD_QUOTA_ARGUMENT } from "../health";
+import { ETCD_QUOTA_ARGUMENT } from "../monitoring/health";
 import { apiServerArguments, componentImage, POD_SECURITY, SCHEDULER_CONFIGURATION } from "./api-server";
 import { AUDIT_POLICY } from "./audit-policy";
 import { hostDns, SYSCTLS } from "./host";

@@ -6,7 +6,7 @@ import {
   type ClusterTarget,
   ClusterTargetError,
   parseClusterTarget,
-} from "../../model/cluster-target";
+} from "../../model/control-plane/cluster-target";
 import type { Plan } from "../../model/plan";
 import { retryUntilVisible } from "../aws-error";
 import { nameOf } from "../aws-failure";

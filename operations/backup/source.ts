@@ -1,8 +1,8 @@
 /** Chooses the backup for a restore. */
 import type { StackConfig } from "../../config/schema";
+import { planSecondAccount } from "../../model/backups/second-account";
 import { defined } from "../../model/defined";
 import { bucketName } from "../../model/names";
-import { planSecondAccount } from "../../model/second-account";
 import type { Decrypter } from "../../pki/age";
 import { callDeployed } from "../aws-identity";
 import { ExpectedError } from "../expected-error";

@@ -12,7 +12,7 @@ import {
 import { Upload } from "@aws-sdk/lib-storage";
 import { z } from "zod";
 import { BACKUPS, GENERATIONS, type Generation } from "../../model/arns";
-import { RESTORE_TEST_RECORD } from "../../model/bucket-policies";
+import { RESTORE_TEST_RECORD } from "../../model/iam/bucket-policies";
 import { AgeError, type Decrypter } from "../../pki/age";
 import { type Bytes, decryptedStream, type KeyService } from "../../pki/age-stream";
 import { asked, awsProblem } from "../aws-call";

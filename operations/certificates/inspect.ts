@@ -1,7 +1,7 @@
 /** Checks a running cluster's certificates, clocks and etcd. For the daily function, and for the command verify. */
 import { X509Certificate } from "node:crypto";
 import { DescribeInstancesCommand, EC2Client } from "@aws-sdk/client-ec2";
-import { ISOLATED_TAG } from "../../model/cluster-target";
+import { ISOLATED_TAG } from "../../model/control-plane/cluster-target";
 import type { CertificateAndKey } from "../../pki/bundle";
 import type { Authorities } from "../../pki/issuer";
 import { asked, LIMITS, tagOf } from "../aws-call";

@@ -1,7 +1,7 @@
 /** Snapshots of an isolated node's disks. A snapshot has its volume's key, so each is copied under the forensics key. */
 import type { Snapshot } from "@aws-sdk/client-ec2";
 import { keyAlias } from "../../model/arns";
-import { ISOLATED_TAG } from "../../model/cluster-target";
+import { ISOLATED_TAG } from "../../model/control-plane/cluster-target";
 import { tagOf } from "../aws-call";
 import { ExpectedError } from "../expected-error";
 import type { Machines } from "./machines";

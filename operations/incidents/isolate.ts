@@ -1,7 +1,7 @@
 /** `npm run isolate`: takes a suspect node out of the cluster, and keeps it for an investigation. */
 
 import { join } from "node:path";
-import { ISOLATED_TAG } from "../../model/cluster-target";
+import { ISOLATED_TAG } from "../../model/control-plane/cluster-target";
 import type { Deployed } from "../deployed";
 import { seenFromInside } from "../deployed";
 import { ExpectedError } from "../expected-error";

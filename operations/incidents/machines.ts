@@ -2,7 +2,7 @@
 import { AutoScalingClient, DetachInstancesCommand } from "@aws-sdk/client-auto-scaling";
 import { EC2, type Filter, type ResourceType, type TagSpecification } from "@aws-sdk/client-ec2";
 import type { StackConfig } from "../../config/schema";
-import { ISOLATED_TAG } from "../../model/cluster-target";
+import { ISOLATED_TAG } from "../../model/control-plane/cluster-target";
 import { baseTags } from "../../model/names";
 import { awsProblem, nameOf, tagOf } from "../aws-call";
 import { ExpectedError } from "../expected-error";

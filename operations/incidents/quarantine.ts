@@ -1,6 +1,6 @@
 /** Cuts a node off. Its own security group is made first and deleted last, and its tags say which node that was. */
 import type { IpPermission, NetworkAcl, NetworkAclEntry, SecurityGroup } from "@aws-sdk/client-ec2";
-import { ISOLATED_TAG } from "../../model/cluster-target";
+import { ISOLATED_TAG } from "../../model/control-plane/cluster-target";
 import { defined } from "../../model/defined";
 import { physicalName } from "../../model/names";
 import { tagOf } from "../aws-call";

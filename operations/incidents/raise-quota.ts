@@ -2,8 +2,8 @@
  * Gives a full etcd room on its running nodes. Replacing them cannot: a new node needs a write to register. Nor can
  * deleting objects: Kubernetes needs a write to compact their history.
  */
-import type { ControlPlaneTarget } from "../../model/cluster-target";
-import { FULL_ETCD_RUNBOOK } from "../../model/health";
+import type { ControlPlaneTarget } from "../../model/control-plane/cluster-target";
+import { FULL_ETCD_RUNBOOK } from "../../model/monitoring/health";
 import type { Deployed } from "../deployed";
 import { ExpectedError } from "../expected-error";
 import { readQuota, setQuota } from "../reconcile/etcd-quota";

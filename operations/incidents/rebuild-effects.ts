@@ -1,7 +1,7 @@
 /** Carries out the decisions of a rebuild with AWS, Talos and Kubernetes. */
 import { releasesOf } from "../../model/add-ons/plan";
 import { functionName } from "../../model/arns";
-import type { ClusterStatus } from "../../model/cluster-target";
+import type { ClusterStatus } from "../../model/control-plane/cluster-target";
 import type { Bytes } from "../../pki/age-stream";
 import type { BackupName } from "../backup/store";
 import type { Deployed } from "../deployed";

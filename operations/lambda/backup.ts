@@ -1,4 +1,4 @@
-/** The functions etcd-backup and restore-test. model/backups.ts has their variables. */
+/** The functions etcd-backup and restore-test. model/backups/backups.ts has their variables. */
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { type BackupWork, saveBackup } from "../backup/backup";

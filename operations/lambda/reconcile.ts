@@ -4,7 +4,7 @@ import {
   type ClusterTarget,
   ClusterTargetError,
   parseClusterTarget,
-} from "../../model/cluster-target";
+} from "../../model/control-plane/cluster-target";
 import { toStandardOutput } from "../log";
 import { directly } from "../reach";
 import { AwsCloud } from "../reconcile/aws-cloud";

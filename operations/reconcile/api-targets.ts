@@ -6,7 +6,7 @@ import {
   ElasticLoadBalancingV2Client,
   RegisterTargetsCommand,
 } from "@aws-sdk/client-elastic-load-balancing-v2";
-import type { ClusterStatus, ClusterTarget } from "../../model/cluster-target";
+import type { ClusterStatus, ClusterTarget } from "../../model/control-plane/cluster-target";
 import { asked, LIMITS, nameOf } from "../aws-call";
 import { StepError } from "../step-error";
 import type { ApiTargets, TargetGroup } from "./cloud";

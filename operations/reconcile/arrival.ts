@@ -1,8 +1,8 @@
 /** A group counts a new worker only when its node is Ready. Until then a refresh keeps the old one. */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import type { ClusterTarget } from "../../model/cluster-target";
-import { ARRIVAL_SECONDS } from "../../model/reconcile";
+import type { ClusterTarget } from "../../model/control-plane/cluster-target";
+import { ARRIVAL_SECONDS } from "../../model/control-plane/reconcile";
 import { addressOfNode, allNodes, isReady } from "../kubernetes/api";
 import { StepError } from "../step-error";
 import type { Worker } from "./cloud";

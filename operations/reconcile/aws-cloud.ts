@@ -8,8 +8,8 @@ import {
 import { InvokeCommand, LambdaClient } from "@aws-sdk/client-lambda";
 import { GetObjectCommand, PutObjectCommand, S3Client } from "@aws-sdk/client-s3";
 import { GetSecretValueCommand, SecretsManagerClient } from "@aws-sdk/client-secrets-manager";
-import type { ClusterTarget } from "../../model/cluster-target";
-import { arrivalHookOf, CONFIGURATION_TAG, ISOLATED_TAG } from "../../model/cluster-target";
+import type { ClusterTarget } from "../../model/control-plane/cluster-target";
+import { arrivalHookOf, CONFIGURATION_TAG, ISOLATED_TAG } from "../../model/control-plane/cluster-target";
 import { defined } from "../../model/defined";
 import { asked, LIMITS, nameOf, tagOf } from "../aws-call";
 import { retryUntilVisible } from "../aws-error";

@@ -2,7 +2,7 @@
 
 import { createHash } from "node:crypto";
 import { parseAllDocuments } from "yaml";
-import type { ClusterTarget, ControlPlaneTarget } from "../../model/cluster-target";
+import type { ClusterTarget, ControlPlaneTarget } from "../../model/control-plane/cluster-target";
 import type { CertificateAndKey } from "../../pki/bundle";
 import { clientCertificate } from "../../pki/client-certificate";
 import { readWorkerToken } from "../../pki/join-tokens";

@@ -1,7 +1,7 @@
 /** Turns an observation into the answer to a request. */
 
-import type { ClusterState, ClusterStatus, ControlPlaneState } from "../../model/cluster-target";
-import { byRelease } from "../../model/cluster-target";
+import type { ClusterState, ClusterStatus, ControlPlaneState } from "../../model/control-plane/cluster-target";
+import { byRelease } from "../../model/control-plane/cluster-target";
 import { defined } from "../../model/defined";
 import type { StepError } from "../step-error";
 import { isFull } from "../talos/machine-service";

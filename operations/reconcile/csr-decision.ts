@@ -1,8 +1,8 @@
 /** Decides which pending CSRs of kubelets are approved. Kubernetes' signers check usages and SAN types themselves. */
 
 import { isDeepStrictEqual } from "node:util";
+import { ARRIVAL_SECONDS } from "../../model/control-plane/reconcile";
 import { getNodeDomain } from "../../model/names";
-import { ARRIVAL_SECONDS } from "../../model/reconcile";
 import { loadX509 } from "../../pki/x509-library";
 import { AUTO_APPROVED_GROUP, type BootstrapTokens } from "../kubernetes/credentials";
 import type { Worker } from "./cloud";

@@ -2,8 +2,8 @@
  * Drains workers before they are terminated. Auto Scaling never takes back an instance that has entered the terminating
  * lifecycle hook, not even if its refresh is cancelled. So a blocked node is held there for as long as AWS allows.
  */
-import type { ClusterTarget } from "../../model/cluster-target";
-import { BLOCKED_DRAIN_MINUTES } from "../../model/health";
+import type { ClusterTarget } from "../../model/control-plane/cluster-target";
+import { BLOCKED_DRAIN_MINUTES } from "../../model/monitoring/health";
 import type { KubernetesApi } from "../kubernetes/api";
 import { beginDrain, cordonAndInspect, drain, type LeavingNode } from "../kubernetes/drain";
 import { messageOf, StepError } from "../step-error";

@@ -1,6 +1,6 @@
 /** Routes the requests and events of the reconcile function (docs/first-contact.md). */
-import type { ClusterStatus, ClusterTarget } from "../../model/cluster-target";
-import type { NodeReport } from "../../model/single-node";
+import type { ClusterStatus, ClusterTarget } from "../../model/control-plane/cluster-target";
+import type { NodeReport } from "../../model/control-plane/single-node";
 import { StepError } from "../step-error";
 import { checkTargets } from "./api-targets";
 import { admitLateArrivals, awaitArrival } from "./arrival";

@@ -1,6 +1,6 @@
 /** The quota of a running etcd member. */
 import { type Document, parseAllDocuments } from "yaml";
-import { ETCD_QUOTA_ARGUMENT } from "../../model/health";
+import { ETCD_QUOTA_ARGUMENT } from "../../model/monitoring/health";
 import type { Session } from "./session";
 
 const DEFAULT_QUOTA_BYTES = 2 * 2 ** 30;

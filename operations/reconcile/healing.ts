@@ -5,7 +5,7 @@ import {
   RebootInstancesCommand,
   StartInstancesCommand,
 } from "@aws-sdk/client-ec2";
-import type { ClusterTarget } from "../../model/cluster-target";
+import type { ClusterTarget } from "../../model/control-plane/cluster-target";
 import { asked, LIMITS } from "../aws-call";
 import { readMachineUuids } from "../incidents/disk-access";
 import { messageOf } from "../step-error";

@@ -1,8 +1,8 @@
-/** The health check behind the alarms of model/health.ts. It runs every minute, so it also reconciles identities. */
+/** The health check behind the alarms of model/monitoring/health.ts. It runs every minute, so it also reconciles identities. */
 
-import type { ClusterStatus, ClusterTarget } from "../../model/cluster-target";
+import type { ClusterStatus, ClusterTarget } from "../../model/control-plane/cluster-target";
 import { defined } from "../../model/defined";
-import { HEALTH_NAMESPACE, type HealthMetric } from "../../model/health";
+import { HEALTH_NAMESPACE, type HealthMetric } from "../../model/monitoring/health";
 import { type NodeSurvey, surveyNodes } from "../kubernetes/agents";
 import type { LogEntry } from "../log";
 import { messageOf } from "../step-error";

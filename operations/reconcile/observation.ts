@@ -1,5 +1,5 @@
 /** What the function sees before it decides, as plain data. */
-import type { ControlPlaneTarget } from "../../model/cluster-target";
+import type { ControlPlaneTarget } from "../../model/control-plane/cluster-target";
 import type { EtcdMember, EtcdMemberStatus } from "../talos/machine-service";
 import type { Instance } from "./cloud";
 

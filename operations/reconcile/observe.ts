@@ -1,6 +1,6 @@
 /** Looks at instances, nodes, etcd and the API. Changes nothing. */
 
-import type { ControlPlaneTarget } from "../../model/cluster-target";
+import type { ControlPlaneTarget } from "../../model/control-plane/cluster-target";
 import { defined } from "../../model/defined";
 import { readyRelease } from "../kubernetes/api";
 import type { TalosClient } from "../talos/client";

@@ -1,5 +1,5 @@
 /** The parts of a rebuild that touch nodes in maintenance mode, which only the function reaches. None of them starts etcd. */
-import type { ClusterStatus, ClusterTarget } from "../../model/cluster-target";
+import type { ClusterStatus, ClusterTarget } from "../../model/control-plane/cluster-target";
 import { StepError } from "../step-error";
 import { AwsCloud } from "./aws-cloud";
 import { clusterStatusOf } from "./cluster-status";

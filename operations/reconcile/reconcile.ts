@@ -1,6 +1,6 @@
 /** Observes, decides and acts until the cluster is as planned or time runs out. */
 
-import type { ClusterStatus, ClusterTarget } from "../../model/cluster-target";
+import type { ClusterStatus, ClusterTarget } from "../../model/control-plane/cluster-target";
 import { StepError } from "../step-error";
 import { clusterStatusOf, isAsPlanned, unseen } from "./cluster-status";
 import { decide } from "./decision";

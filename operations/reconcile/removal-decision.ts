@@ -1,5 +1,5 @@
 /** Decides whether etcd can spare a control plane node's disk right now. Pure. */
-import { FULL_ETCD_RUNBOOK } from "../../model/health";
+import { FULL_ETCD_RUNBOOK } from "../../model/monitoring/health";
 import { type EtcdMember, hasLeader, isFull } from "../talos/machine-service";
 import { addressOf, isChanging, isVoting, type Observation } from "./observation";
 

@@ -1,6 +1,6 @@
 /** Takes a control plane node out of service before its disk is destroyed. Each step may be repeated. */
 import { setTimeout as sleep } from "node:timers/promises";
-import type { ClusterTarget } from "../../model/cluster-target";
+import type { ClusterTarget } from "../../model/control-plane/cluster-target";
 import { type Step, StepError } from "../step-error";
 import { reasonOf } from "../talos/client";
 import type { TargetGroup } from "./cloud";

@@ -1,7 +1,7 @@
 /** What one call of the function knows about the cluster, and how it connects to it. */
 
 import { X509Certificate } from "node:crypto";
-import type { ClusterTarget, ControlPlaneTarget } from "../../model/cluster-target";
+import type { ClusterTarget, ControlPlaneTarget } from "../../model/control-plane/cluster-target";
 import type { KubernetesApi } from "../kubernetes/api";
 import { readyRelease } from "../kubernetes/api";
 import type { Log } from "../log";

@@ -2,8 +2,8 @@
 import { isDeepStrictEqual } from "node:util";
 import { status } from "@grpc/grpc-js";
 import { type Document, parseAllDocuments } from "yaml";
-import type { ClusterTarget } from "../../model/cluster-target";
-import type { NodeReport } from "../../model/single-node";
+import type { ClusterTarget } from "../../model/control-plane/cluster-target";
+import type { NodeReport } from "../../model/control-plane/single-node";
 import { StepError } from "../step-error";
 import { codeOf, reasonOf, type TalosClient } from "../talos/client";
 import { createEc2Repairs } from "./healing";

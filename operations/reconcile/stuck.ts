@@ -1,5 +1,5 @@
 /** Finds problems that won't go away by themselves, as far as the function can tell. */
-import { FULL_ETCD_RUNBOOK } from "../../model/health";
+import { FULL_ETCD_RUNBOOK } from "../../model/monitoring/health";
 import { StepError } from "../step-error";
 import { isFull } from "../talos/machine-service";
 import { BOOTSTRAP_SECONDS } from "./decision";

@@ -5,7 +5,7 @@ import {
   paginateDescribeAutoScalingGroups,
   RecordLifecycleActionHeartbeatCommand,
 } from "@aws-sdk/client-auto-scaling";
-import type { ClusterTarget } from "../../model/cluster-target";
+import type { ClusterTarget } from "../../model/control-plane/cluster-target";
 import { asked, LIMITS, nameOf } from "../aws-call";
 
 export interface WorkerGroup {

@@ -23,7 +23,8 @@ export const reachability = stackRule({
   statement: "The network allows exactly the flows of the port matrix",
   severity: "high",
   references: ["NSA Kubernetes Hardening Guide: Network separation and hardening"],
-  remediation: "Remove what opens the flow, or repair what blocks it; a wanted flow gets a row in model/ports.ts.",
+  remediation:
+    "Remove what opens the flow, or repair what blocks it; a wanted flow gets a row in model/network/ports.ts.",
   judge: (stack) => {
     const proof = proofOf(stack);
     const { environment, matrix } = proof;

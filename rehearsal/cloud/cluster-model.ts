@@ -5,8 +5,8 @@
 
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { ClusterStatus, ClusterTarget } from "../../model/cluster-target";
-import { CONFIGURATION_TAG, ISOLATED_TAG } from "../../model/cluster-target";
+import type { ClusterStatus, ClusterTarget } from "../../model/control-plane/cluster-target";
+import { CONFIGURATION_TAG, ISOLATED_TAG } from "../../model/control-plane/cluster-target";
 import { parseMemberRequest } from "../../operations/reconcile/request";
 import type { FunctionRunner } from "./aws-model";
 import type { CloudResource } from "./cloud";

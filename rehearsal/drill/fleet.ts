@@ -1,5 +1,5 @@
 /** Does on a Site what AWS does for `pulumi up`: stores secrets, starts instances, and scales and refreshes groups. */
-import type { ClusterStatus } from "../../model/cluster-target";
+import type { ClusterStatus } from "../../model/control-plane/cluster-target";
 import type { PropertyMap } from "../../sandbox/deployment";
 import { templateOf } from "../../sandbox/scaling-group";
 import { Cloud } from "../cloud/cloud";

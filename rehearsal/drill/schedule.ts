@@ -1,5 +1,5 @@
 /** EventBridge's health schedule for a drill. Waiting times are skipped by backdating what the function reads. */
-import { HEALTH_ALARMS } from "../../model/health";
+import { HEALTH_ALARMS } from "../../model/monitoring/health";
 import type { LogEntry } from "../../operations/log";
 import type { Health } from "../../operations/reconcile/health";
 import type { Drill } from "./drill";

@@ -11,7 +11,11 @@ import { parseDocument } from "yaml";
 import { checkedEnvironment } from "../../cli/environment";
 import { ROOT } from "../../cli/root";
 import { parseStackFile } from "../../config/stack-file";
-import { CLUSTER_TARGET_VARIABLE, type ClusterStatus, parseClusterStatus } from "../../model/cluster-target";
+import {
+  CLUSTER_TARGET_VARIABLE,
+  type ClusterStatus,
+  parseClusterStatus,
+} from "../../model/control-plane/cluster-target";
 import type { Plan } from "../../model/plan";
 import { functionsBundle } from "../../operations/bundle";
 import { newIdentity } from "../../pki/age";

@@ -6,7 +6,7 @@ import { gzipSync } from "node:zlib";
 import { parse, stringify } from "yaml";
 import { ROOT } from "../../cli/root";
 import { chartFile } from "../../model/add-ons/release";
-import { ETCD_RELEASE } from "../../model/backups";
+import { ETCD_RELEASE } from "../../model/backups/backups";
 
 /** The files that `pulumi up` reads. */
 const PROGRAM = [

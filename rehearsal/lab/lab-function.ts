@@ -2,7 +2,11 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { ExpectedError } from "../../cli/exit";
-import { CLUSTER_TARGET_VARIABLE, type ClusterStatus, parseClusterStatus } from "../../model/cluster-target";
+import {
+  CLUSTER_TARGET_VARIABLE,
+  type ClusterStatus,
+  parseClusterStatus,
+} from "../../model/control-plane/cluster-target";
 import { functionsBundle } from "../../operations/bundle";
 import { AwsApi } from "../aws-api/aws-api";
 import { runFunction } from "../aws-api/function-run";

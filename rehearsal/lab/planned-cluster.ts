@@ -1,10 +1,10 @@
 /** Plans an environment's nodes for the lab: planned addresses, real configurations, throw-away secrets. */
 
-import { addressAt } from "../../model/cidr";
-import type { ClusterTarget } from "../../model/cluster-target";
+import type { ClusterTarget } from "../../model/control-plane/cluster-target";
 import { machineDocuments, renderMachineConfig } from "../../model/machine/documents";
 import { getNodeDomain } from "../../model/names";
-import { type SegmentName, segmentOf } from "../../model/network";
+import { addressAt } from "../../model/network/cidr";
+import { type SegmentName, segmentOf } from "../../model/network/network";
 import type { Plan } from "../../model/plan";
 import { encodeUserData, renderCanonical } from "../../model/user-data";
 import type { SecretsBundle } from "../../pki/bundle";

@@ -187,7 +187,7 @@ const adminNetwork: Edit = {
 };
 
 const FLOW: SourceEdit = {
-  file: "model/ports.ts",
+  file: "model/network/ports.ts",
   find: '  { from: "control-plane", to: "endpoint", ...https,',
   replace:
     '  { from: "control-plane", to: "worker", service: "metrics", protocol: "tcp", ports: [9100, 9100], reason: "Rehearsal" },\n  { from: "control-plane", to: "endpoint", ...https,',

@@ -1,10 +1,10 @@
 import { ApiLoadBalancer } from "../../components/api-load-balancer";
 import { Dns } from "../../components/dns";
 import { InterfaceEndpoints } from "../../components/interface-endpoints";
-import { planApiLoadBalancers } from "../../model/api-load-balancer";
-import { planDns } from "../../model/dns";
-import { planEndpoints } from "../../model/endpoints";
 import { baseTags } from "../../model/names";
+import { planApiLoadBalancers } from "../../model/network/api-load-balancer";
+import { planDns } from "../../model/network/dns";
+import { planEndpoints } from "../../model/network/endpoints";
 import { stackConfig } from "../model/stack-config";
 import { Recording } from "./recording";
 

@@ -6,7 +6,7 @@ import type { ApplicationHome } from "../../components/application-home";
 import { ApplicationNamespace } from "../../components/application-namespace";
 import { PodRole } from "../../components/pod-role";
 import { selectPodBoundary } from "../../model/deploy-role/pod-boundary";
-import { podTrust } from "../../model/pod-identity";
+import { podTrust } from "../../model/iam/pod-identity";
 import { stackConfig } from "../model/stack-config";
 import { Recording } from "./recording";
 

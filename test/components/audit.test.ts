@@ -4,7 +4,7 @@ import { Alarms } from "../../components/alarms";
 import { LogGroups } from "../../components/log-groups";
 import { ThreatDetection } from "../../components/threat-detection";
 import { Trail } from "../../components/trail";
-import { planAudit } from "../../model/audit";
+import { planAudit } from "../../model/monitoring/audit";
 import { baseTags } from "../../model/names";
 import { REDACTED_SECRET } from "../../sandbox/deployment";
 import { prod } from "../model/environments";

@@ -4,9 +4,9 @@ import { Bastion } from "../../components/bastion";
 import type { StackConfig } from "../../config/schema";
 import { planAccess } from "../../model/access";
 import { baseTags } from "../../model/names";
-import { planNetwork } from "../../model/network";
-import { planFlows } from "../../model/ports";
-import { planSecurityGroups } from "../../model/security-groups";
+import { planNetwork } from "../../model/network/network";
+import { planFlows } from "../../model/network/ports";
+import { planSecurityGroups } from "../../model/network/security-groups";
 import { stackConfig } from "../model/stack-config";
 import { Recording } from "./recording";
 

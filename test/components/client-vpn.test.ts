@@ -2,7 +2,7 @@ import { ClientVpn } from "../../components/client-vpn";
 import type { StackConfig } from "../../config/schema";
 import { planAccess } from "../../model/access";
 import { baseTags } from "../../model/names";
-import { planNetwork } from "../../model/network";
+import { planNetwork } from "../../model/network/network";
 import { stackConfig } from "../model/stack-config";
 import { Recording } from "./recording";
 

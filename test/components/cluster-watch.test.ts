@@ -1,7 +1,7 @@
 /** What the program asks during a deployment, and what it does with the answers. A stand-in replaces the engine, and with it Lambda. */
 import * as pulumi from "@pulumi/pulumi";
 import { ClusterWatch } from "../../components/cluster-watch";
-import type { ClusterStatus, ControlPlaneState } from "../../model/cluster-target";
+import type { ClusterStatus, ControlPlaneState } from "../../model/control-plane/cluster-target";
 import { buildPlan } from "../../model/plan";
 import { watchCluster } from "../../program/preparation";
 import { prod } from "../model/environments";

@@ -1,11 +1,11 @@
 import * as pulumi from "@pulumi/pulumi";
 import { Network } from "../../components/network";
 import { NetworkAcls } from "../../components/network-acls";
-import { planEndpoints } from "../../model/endpoints";
 import { baseTags, clusterTags } from "../../model/names";
-import { planNetwork } from "../../model/network";
-import { planNetworkAcls } from "../../model/network-acl";
-import { planFlows } from "../../model/ports";
+import { planEndpoints } from "../../model/network/endpoints";
+import { planNetwork } from "../../model/network/network";
+import { planNetworkAcls } from "../../model/network/network-acl";
+import { planFlows } from "../../model/network/ports";
 import { type Switches, stackConfig } from "../model/stack-config";
 import { Recording } from "./recording";
 

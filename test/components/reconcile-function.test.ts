@@ -1,6 +1,6 @@
 import { asset, ComponentResource } from "@pulumi/pulumi";
 import { ReconcileFunction } from "../../components/reconcile-function";
-import { parseClusterTarget } from "../../model/cluster-target";
+import { parseClusterTarget } from "../../model/control-plane/cluster-target";
 import { baseTags } from "../../model/names";
 import { buildPlan } from "../../model/plan";
 import { prod } from "../model/environments";

@@ -1,7 +1,7 @@
 import { Roles } from "../../components/roles";
 import { autoscalingRoleSuffix } from "../../model/arns";
+import { planRoles } from "../../model/iam/roles";
 import { baseTags } from "../../model/names";
-import { planRoles } from "../../model/roles";
 import { prod } from "../model/environments";
 import { Recording } from "./recording";
 

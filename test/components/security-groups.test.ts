@@ -1,8 +1,8 @@
 import * as pulumi from "@pulumi/pulumi";
 import { SecurityGroups } from "../../components/security-groups";
 import { baseTags, clusterTags } from "../../model/names";
-import { planFlows } from "../../model/ports";
-import { planSecurityGroups } from "../../model/security-groups";
+import { planFlows } from "../../model/network/ports";
+import { planSecurityGroups } from "../../model/network/security-groups";
 import { stackConfig } from "../model/stack-config";
 import { Recording } from "./recording";
 

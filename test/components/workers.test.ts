@@ -2,7 +2,7 @@ import type { ComponentResourceOptions } from "@pulumi/pulumi";
 import { Workers } from "../../components/workers";
 import type { StackConfig } from "../../config/schema";
 import { baseTags, clusterTags } from "../../model/names";
-import { planNetwork } from "../../model/network";
+import { planNetwork } from "../../model/network/network";
 import { planWorkers } from "../../model/nodes";
 import { templateOf } from "../../sandbox/scaling-group";
 import { stackConfig } from "../model/stack-config";

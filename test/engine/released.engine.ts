@@ -4,7 +4,7 @@ import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { ROOT } from "../../cli/root";
 import { SECRET_PLACEHOLDER } from "../../config/secret-values";
-import { ISOLATED_TAG } from "../../model/cluster-target";
+import { ISOLATED_TAG } from "../../model/control-plane/cluster-target";
 import type { CloudResource } from "../../rehearsal/cloud/cloud";
 import { ClusterModel } from "../../rehearsal/cloud/cluster-model";
 import type { EngineRun, EngineStack } from "../../rehearsal/engine/engine-stack";

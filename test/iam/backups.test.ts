@@ -1,8 +1,8 @@
 /** Who can write, read and destroy backups, according to iam-simulate. */
 import { validateResourcePolicy } from "@cloud-copilot/iam-policy";
+import { buildSecondAccountTemplate } from "../../model/backups/second-account-template";
 import { boundaryPolicy } from "../../model/deploy-role/boundary";
 import { buildPlan } from "../../model/plan";
-import { buildSecondAccountTemplate } from "../../model/second-account-template";
 import { prod } from "../model/environments";
 import { type Document, simulate } from "../model/iam-evaluator";
 

@@ -12,7 +12,7 @@ import { IncidentRecord } from "../../cli/incidents/procedure";
 import { ROOT } from "../../cli/root";
 import { talosconfig } from "../../cli/talosconfig/talosconfig";
 import { CLUSTER_MARKERS, FUNCTIONS, functionName, keyAlias } from "../../model/arns";
-import { CLUSTER_TARGET_VARIABLE, type ClusterTarget } from "../../model/cluster-target";
+import { CLUSTER_TARGET_VARIABLE, type ClusterTarget } from "../../model/control-plane/cluster-target";
 import { SIGNING } from "../../model/talos-access";
 import { AwsLookups } from "../../operations/access/aws-lookups";
 import { kmsKey } from "../../operations/backup/kms-recipient";

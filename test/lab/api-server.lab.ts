@@ -4,7 +4,7 @@ import { request } from "node:https";
 import { join } from "node:path";
 import { connect, type SecureVersion } from "node:tls";
 import { parseAllDocuments } from "yaml";
-import { issuerConfiguration } from "../../model/pod-identity";
+import { issuerConfiguration } from "../../model/iam/pod-identity";
 import { jsonWebKeys } from "../../pki/json-web-keys";
 import { BUSYBOX } from "../../rehearsal/lab/images";
 import type { LabCluster } from "../../rehearsal/lab/lab-cluster";

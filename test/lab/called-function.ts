@@ -6,7 +6,7 @@ import {
   type ClusterStatus,
   type ClusterTarget,
   parseClusterStatus,
-} from "../../model/cluster-target";
+} from "../../model/control-plane/cluster-target";
 import { functionsBundle } from "../../operations/bundle";
 import { AwsApi } from "../../rehearsal/aws-api/aws-api";
 import type { CloudFacts, InstanceFacts } from "../../rehearsal/aws-api/cloud-facts";

@@ -1,8 +1,8 @@
 /** The boot firewall on a real node. The lab has no security groups, so nothing else blocks these connections. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { addressAt } from "../../model/cidr";
-import { segmentOf } from "../../model/network";
+import { addressAt } from "../../model/network/cidr";
+import { segmentOf } from "../../model/network/network";
 import { newBundle } from "../../pki/new-bundle";
 import { capture } from "../../rehearsal/lab/capture";
 import { addHost } from "../../rehearsal/lab/host";

@@ -1,6 +1,6 @@
 /** The function's steps for a change in place, on a real node and with faults. The drill single-node adds the engine. */
 
-import { nodeReportSchema } from "../../model/single-node";
+import { nodeReportSchema } from "../../model/control-plane/single-node";
 import { type Backup, keyOf, type Manifest } from "../../operations/backup/store";
 import { Site } from "../../rehearsal/drill/site";
 import { PREVIOUS_KUBERNETES } from "../../rehearsal/lab/images";

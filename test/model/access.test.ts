@@ -1,9 +1,9 @@
 import type { StackConfig } from "../../config/schema";
 import { planAccess } from "../../model/access";
-import { addressAt, cidrContains, cidrSize } from "../../model/cidr";
-import { planNetwork, segmentOf } from "../../model/network";
+import { addressAt, cidrContains, cidrSize } from "../../model/network/cidr";
+import { planNetwork, segmentOf } from "../../model/network/network";
+import { planFlows } from "../../model/network/ports";
 import { planControlPlane } from "../../model/nodes";
-import { planFlows } from "../../model/ports";
 import { prod, staging } from "./environments";
 import { PLAIN, stackConfig } from "./stack-config";
 

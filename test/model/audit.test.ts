@@ -1,4 +1,4 @@
-import { planAudit } from "../../model/audit";
+import { planAudit } from "../../model/monitoring/audit";
 import { matchesEvent } from "../../policy/monitoring/security-events";
 import { properties } from "../../policy/stack/value";
 import { disposable, prod, staging } from "./environments";

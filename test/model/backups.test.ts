@@ -1,7 +1,7 @@
 /** Who may do what with backups and evidence, and which settings are refused. */
 import { backupsSchema, SAMPLE_RECIPIENTS } from "../../config/backups-schema";
+import { planRoles } from "../../model/iam/roles";
 import { buildPlan } from "../../model/plan";
-import { planRoles } from "../../model/roles";
 import { refuseSampleRecipients } from "../../program/sample-recipients";
 import { may } from "./deploy-role/decision";
 import { prod } from "./environments";

@@ -8,7 +8,7 @@ import {
   isPrivateCidr,
   mergeCidrs,
   subCidr,
-} from "../../model/cidr";
+} from "../../model/network/cidr";
 
 const cidr = fc
   .tuple(fc.nat(0xffffffff), fc.integer({ min: 0, max: 32 }))

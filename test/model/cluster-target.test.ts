@@ -3,7 +3,7 @@ import {
   type ClusterTarget,
   parseClusterStatus,
   parseClusterTarget,
-} from "../../model/cluster-target";
+} from "../../model/control-plane/cluster-target";
 
 const target: ClusterTarget = {
   version: 1,

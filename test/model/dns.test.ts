@@ -1,4 +1,4 @@
-import { planDns } from "../../model/dns";
+import { planDns } from "../../model/network/dns";
 import { stackConfig } from "./stack-config";
 
 test("the API's name is in the environment's own zone unless another is configured", () => {

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import * as pins from "../../model/add-ons/pins";
-import { listLayerBuckets, planEndpoints } from "../../model/endpoints";
 import { planImages } from "../../model/images";
+import { listLayerBuckets, planEndpoints } from "../../model/network/endpoints";
 import { buildPlan } from "../../model/plan";
 import { prod } from "./environments";
 import { decide } from "./iam-evaluator";

@@ -1,9 +1,9 @@
 /** Environments of one account share no key, bucket, role, log group, topic or rule. */
 import type { StackConfig } from "../../config/schema";
 import { autoscalingRoleArn } from "../../model/arns";
-import { planAudit } from "../../model/audit";
+import { planRoles } from "../../model/iam/roles";
 import { planKeys } from "../../model/keys";
-import { planRoles } from "../../model/roles";
+import { planAudit } from "../../model/monitoring/audit";
 import { planStorage } from "../../model/storage";
 import { prod, staging } from "./environments";
 

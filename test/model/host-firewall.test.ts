@@ -1,9 +1,9 @@
 import fc from "fast-check";
-import { cidrContains } from "../../model/cidr";
-import { planBootFirewall, planHostFirewall } from "../../model/host-firewall";
-import { planNetwork, segmentOf } from "../../model/network";
-import { peerCidrs, ROLE_SEGMENTS } from "../../model/peers";
-import { planFlows } from "../../model/ports";
+import { cidrContains } from "../../model/network/cidr";
+import { planBootFirewall, planHostFirewall } from "../../model/network/host-firewall";
+import { planNetwork, segmentOf } from "../../model/network/network";
+import { peerCidrs, ROLE_SEGMENTS } from "../../model/network/peers";
+import { planFlows } from "../../model/network/ports";
 import { hostAllows, interestingPorts, matrixAllows, packets, parties } from "./packets";
 import { stackConfig, switches } from "./stack-config";
 

@@ -1,7 +1,7 @@
 /** Passes requests and policies to @cloud-copilot/iam-simulate. */
 import { createValidatedPolicy } from "@cloud-copilot/iam-policy";
 import { anonymousPrincipal, runUnsafeSimulation } from "@cloud-copilot/iam-simulate";
-import type { Statement } from "../../model/iam-document";
+import type { Statement } from "../../model/iam/iam-document";
 
 export interface Request {
   /** A principal ARN, a service principal, or "*" for an anonymous caller. */

@@ -4,10 +4,10 @@ import type { StackConfig } from "../../config/schema";
 import { boundaryPolicy } from "../../model/deploy-role/boundary";
 import { deployPolicies } from "../../model/deploy-role/policies";
 import { TYPE_ACTIONS } from "../../model/deploy-role/type-actions";
-import { findIamProblems } from "../../model/iam-problems";
+import { findIamProblems } from "../../model/iam/iam-problems";
+import { planRoles } from "../../model/iam/roles";
 import { partitionOf } from "../../model/names";
 import { buildPlan, planProblems } from "../../model/plan";
-import { planRoles } from "../../model/roles";
 import { ownEnvironment } from "../stack/own-environments";
 import { prod } from "./environments";
 

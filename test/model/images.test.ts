@@ -3,9 +3,9 @@ import { REQUIRED_MIRRORS } from "../../config/registry-schema";
 import type { StackConfig } from "../../config/schema";
 import { FLUENT_BIT_IMAGE, KUBE_BENCH_IMAGE } from "../../model/add-ons/pins";
 import { planAddOns, releasesOf } from "../../model/add-ons/plan";
-import { planEndpoints } from "../../model/endpoints";
 import { IMAGE_PINS, type ImageReference, pinsOf, planImages } from "../../model/images";
-import { planNetwork } from "../../model/network";
+import { planEndpoints } from "../../model/network/endpoints";
+import { planNetwork } from "../../model/network/network";
 import { stackConfig } from "./stack-config";
 
 const schematic = "0".repeat(64);

@@ -1,5 +1,5 @@
 /** What a key's own policy allows the roles that run Pulumi, whatever the account's IAM policies say. */
-import type { PolicyDocument } from "../../model/iam-document";
+import type { PolicyDocument } from "../../model/iam/iam-document";
 import { planKeys, planReplicaKey } from "../../model/keys";
 import { prod } from "./environments";
 import { decide, type Request } from "./iam-evaluator";

@@ -1,11 +1,11 @@
 import fc from "fast-check";
 import { NETWORK_ACL_ROOM } from "../../config/access-schema";
 import type { StackConfig } from "../../config/schema";
-import { cidrContains, isPrivateCidr } from "../../model/cidr";
-import { planNetwork } from "../../model/network";
-import { networkAclProblems, planNetworkAcls } from "../../model/network-acl";
-import { isRole, ROLE_SEGMENTS } from "../../model/peers";
-import { planFlows } from "../../model/ports";
+import { cidrContains, isPrivateCidr } from "../../model/network/cidr";
+import { planNetwork } from "../../model/network/network";
+import { networkAclProblems, planNetworkAcls } from "../../model/network/network-acl";
+import { isRole, ROLE_SEGMENTS } from "../../model/network/peers";
+import { planFlows } from "../../model/network/ports";
 import { aclAllows, matrixAllows, type Packet, type Party, packets, parties, STRANGER } from "./packets";
 import { ADMIN_POOL, CLIENT_POOL, stackConfig, switches } from "./stack-config";
 

@@ -1,6 +1,6 @@
 import fc from "fast-check";
-import { cidrContains } from "../../model/cidr";
-import { planNetwork, segmentOf } from "../../model/network";
+import { cidrContains } from "../../model/network/cidr";
+import { planNetwork, segmentOf } from "../../model/network/network";
 import { stackConfig, switches } from "./stack-config";
 
 test("places segments by block and subnets by zone letter", () => {

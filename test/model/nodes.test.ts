@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import type { StackConfig, WorkerPool } from "../../config/schema";
-import { cidrContains } from "../../model/cidr";
-import { planNetwork, segmentOf } from "../../model/network";
+import { cidrContains } from "../../model/network/cidr";
+import { planNetwork, segmentOf } from "../../model/network/network";
 import { planControlPlane, planWorkers } from "../../model/nodes";
 import { stackConfig } from "./stack-config";
 

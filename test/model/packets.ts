@@ -1,12 +1,12 @@
 /** Packets to test the port matrix exhaustively, and what each layer does with them. Written independently of the code for those layers. */
 import type { StackConfig } from "../../config/schema";
-import { addressAt, cidrContains } from "../../model/cidr";
-import type { HostFirewallDocument } from "../../model/host-firewall";
-import type { NetworkPlan } from "../../model/network";
-import type { NetworkAclEntry, NetworkAclPlan } from "../../model/network-acl";
-import { activeRoles, isRole, ROLE_SEGMENTS } from "../../model/peers";
-import type { ExternalPeer, Flow, Role } from "../../model/ports";
-import type { SecurityGroupPlan, SecurityGroupRulePlan } from "../../model/security-groups";
+import { addressAt, cidrContains } from "../../model/network/cidr";
+import type { HostFirewallDocument } from "../../model/network/host-firewall";
+import type { NetworkPlan } from "../../model/network/network";
+import type { NetworkAclEntry, NetworkAclPlan } from "../../model/network/network-acl";
+import { activeRoles, isRole, ROLE_SEGMENTS } from "../../model/network/peers";
+import type { ExternalPeer, Flow, Role } from "../../model/network/ports";
+import type { SecurityGroupPlan, SecurityGroupRulePlan } from "../../model/network/security-groups";
 
 /** An interface, or a machine outside the VPC: its address, and its role or its service (for S3, which security groups know by prefix list). */
 export interface Party {

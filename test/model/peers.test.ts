@@ -1,6 +1,6 @@
-import { planNetwork } from "../../model/network";
-import { activeRoles, externalCidrs, peerCidrs, preservedClientFlows, ROLE_SEGMENTS } from "../../model/peers";
-import { planFlows } from "../../model/ports";
+import { planNetwork } from "../../model/network/network";
+import { activeRoles, externalCidrs, peerCidrs, preservedClientFlows, ROLE_SEGMENTS } from "../../model/network/peers";
+import { planFlows } from "../../model/network/ports";
 import { stackConfig } from "./stack-config";
 
 test("the segment of each role", () => {

@@ -1,9 +1,9 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import fc from "fast-check";
-import { isRole } from "../../model/peers";
-import { portMatrixDocument } from "../../model/port-table";
-import { MATRIX, planFlows } from "../../model/ports";
+import { isRole } from "../../model/network/peers";
+import { portMatrixDocument } from "../../model/network/port-table";
+import { MATRIX, planFlows } from "../../model/network/ports";
 import { PLAIN, stackConfig, switches } from "./stack-config";
 
 const EVERYTHING = {

@@ -1,5 +1,5 @@
-import type { ClusterStatus, ControlPlaneState } from "../../model/cluster-target";
-import { guardOf } from "../../model/replacement-guard";
+import type { ClusterStatus, ControlPlaneState } from "../../model/control-plane/cluster-target";
+import { guardOf } from "../../model/control-plane/replacement-guard";
 
 const PLANNED = ["a", "b", "c"];
 

@@ -1,8 +1,8 @@
 import type { StackConfig } from "../../config/schema";
 import type { RoleKey } from "../../model/arns";
 import { autoscalingRoleArn } from "../../model/arns";
-import { NODE_SECRETS_READS, UNSCOPED_ACTIONS } from "../../model/role-policies";
-import { planRoles, type RolePlan } from "../../model/roles";
+import { NODE_SECRETS_READS, UNSCOPED_ACTIONS } from "../../model/iam/role-policies";
+import { planRoles, type RolePlan } from "../../model/iam/roles";
 import { disposable, prod, staging } from "./environments";
 import { type Decision, decide, type Request } from "./iam-evaluator";
 

@@ -1,5 +1,5 @@
 import { checkedEnvironment } from "../../cli/environment";
-import { planBackupAlarms } from "../../model/backup-alarms";
+import { planBackupAlarms } from "../../model/backups/backup-alarms";
 import { changed } from "../stack/changed-settings";
 import { ownEnvironment, ownStackFile } from "../stack/own-environments";
 

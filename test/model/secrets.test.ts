@@ -1,7 +1,7 @@
 import type { StackConfig } from "../../config/schema";
 import { secretArnPattern } from "../../model/arns";
+import { planRoles } from "../../model/iam/roles";
 import { planKeys } from "../../model/keys";
-import { planRoles } from "../../model/roles";
 import { BUNDLE_SECRET, MACHINE_CONFIG_SECRET, planSecrets, type SecretPlan } from "../../model/secrets";
 import { disposable, prod, staging } from "./environments";
 import { type Decision, decide } from "./iam-evaluator";

@@ -1,7 +1,7 @@
 import fc from "fast-check";
-import { planNetwork } from "../../model/network";
-import { planFlows } from "../../model/ports";
-import { planSecurityGroups } from "../../model/security-groups";
+import { planNetwork } from "../../model/network/network";
+import { planFlows } from "../../model/network/ports";
+import { planSecurityGroups } from "../../model/network/security-groups";
 import { groupsAllow, matrixAllows, packets } from "./packets";
 import { stackConfig, switches } from "./stack-config";
 

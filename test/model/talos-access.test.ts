@@ -1,6 +1,6 @@
 /** Who gets which role of Talos, and who can sign, as IAM decides it. */
-import { signingKeyPolicy } from "../../model/key-policies";
-import { planRoles } from "../../model/roles";
+import { signingKeyPolicy } from "../../model/iam/key-policies";
+import { planRoles } from "../../model/iam/roles";
 import { talosRoleTrust } from "../../model/talos-access";
 import { TALOS_ROLE_NAMES } from "../../model/talos-roles";
 import { prod } from "./environments";

@@ -1,9 +1,9 @@
 import { createHash } from "node:crypto";
 import { gunzipSync } from "node:zlib";
 import { parseAllDocuments } from "yaml";
-import { planHostFirewall } from "../../model/host-firewall";
-import { planNetwork } from "../../model/network";
-import { planFlows } from "../../model/ports";
+import { planHostFirewall } from "../../model/network/host-firewall";
+import { planNetwork } from "../../model/network/network";
+import { planFlows } from "../../model/network/ports";
 import {
   encodeUserData,
   renderDocuments,

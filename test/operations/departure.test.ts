@@ -1,4 +1,4 @@
-import type { ClusterTarget } from "../../model/cluster-target";
+import type { ClusterTarget } from "../../model/control-plane/cluster-target";
 import { beginDrain, cordonAndInspect, drain } from "../../operations/kubernetes/drain";
 import { advanceDrains, letGo } from "../../operations/reconcile/departure";
 import { parseRequest } from "../../operations/reconcile/request";

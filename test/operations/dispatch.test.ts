@@ -1,4 +1,4 @@
-import type { ClusterTarget } from "../../model/cluster-target";
+import type { ClusterTarget } from "../../model/control-plane/cluster-target";
 import { isWiping } from "../../operations/incidents/rebuild-progress";
 import { dispatch } from "../../operations/reconcile/dispatch";
 import { reconcile } from "../../operations/reconcile/reconcile";

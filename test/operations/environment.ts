@@ -1,7 +1,7 @@
 /** An environment of stand-ins for nodes, AWS and the Kubernetes API, with planned addresses. */
 import { randomBytes } from "node:crypto";
 import { stringify } from "yaml";
-import type { ClusterTarget } from "../../model/cluster-target";
+import type { ClusterTarget } from "../../model/control-plane/cluster-target";
 import type { LogEntry } from "../../operations/log";
 import type { Cloud, Instance } from "../../operations/reconcile/cloud";
 import type { Dependencies } from "../../operations/reconcile/session";

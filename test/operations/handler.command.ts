@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type ClusterStatus, parseClusterStatus } from "../../model/cluster-target";
+import { type ClusterStatus, parseClusterStatus } from "../../model/control-plane/cluster-target";
 import { functionsBundle } from "../../operations/bundle";
 import { AwsApi } from "../../rehearsal/aws-api/aws-api";
 import { type FunctionResult, runFunction } from "../../rehearsal/aws-api/function-run";

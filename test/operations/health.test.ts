@@ -1,5 +1,5 @@
-import { HEALTH_ALARMS } from "../../model/health";
-import { guardOf } from "../../model/replacement-guard";
+import { guardOf } from "../../model/control-plane/replacement-guard";
+import { HEALTH_ALARMS } from "../../model/monitoring/health";
 import { checkHealth, type Health } from "../../operations/reconcile/health";
 import { look } from "../../operations/reconcile/reconcile";
 import { Environment } from "./environment";

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { status } from "@grpc/grpc-js";
-import type { ClusterStatus } from "../../model/cluster-target";
+import type { ClusterStatus } from "../../model/control-plane/cluster-target";
 import { look, reconcile } from "../../operations/reconcile/reconcile";
 import { addressOf, Environment } from "./environment";
 

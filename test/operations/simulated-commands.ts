@@ -1,6 +1,6 @@
 /** Runs the real decisions and procedures on a SimulatedCluster. The caller routes `observe()` to `SimulatedCommands.observe`. */
-import { guardOf } from "../../model/replacement-guard";
-import { isBack, refusalsOf } from "../../model/upgrade";
+import { guardOf } from "../../model/control-plane/replacement-guard";
+import { isBack, refusalsOf } from "../../model/control-plane/upgrade";
 import { NoBackupError } from "../../operations/backup/source";
 import type { Deployed } from "../../operations/deployed";
 import { hasQuorumWithout } from "../../operations/incidents/isolate";

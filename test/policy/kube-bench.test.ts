@@ -1,11 +1,12 @@
 /** CMP-02: what is expected of kube-bench names controls that its benchmark has, once each, with a reason. */
-import { CIS_CONTROLS } from "../../cli/report/cis-controls";
+
 import {
   expectedResults,
   KUBE_BENCH,
   KUBE_BENCH_BENCHMARKS,
   type KubeBenchBenchmark,
 } from "../../model/add-ons/kube-bench-results";
+import { CIS_CONTROLS } from "../../policy/checklist/cis-controls";
 
 const CONTRACTS = ["1.13", "1.14"] as const;
 

@@ -1,6 +1,7 @@
 /** CMP-01: every rule says what it is about, and each control of CIS that it names is one. */
 
-import { CHECKLIST_ITEMS } from "../../cli/report/checklist";
+import { RULES } from "../../policy/catalogue";
+import { CHECKLIST_ITEMS } from "../../policy/checklist/checklist";
 import {
   CIS_BENCHMARKS,
   CIS_CONTROLS,
@@ -8,12 +9,11 @@ import {
   cisReference,
   LATEST_CIS_BENCHMARK,
   similarTitles,
-} from "../../cli/report/cis-controls";
-import { RULES } from "../../policy/catalogue";
+} from "../../policy/checklist/cis-controls";
 import type { RuleFacts } from "../../policy/rule";
 import { NO_SUPPRESSIONS, suppressionRule } from "../../policy/suppressions";
 
-const FORM = "CIS is named by title, without (Automated): see cli/report/cis-controls.ts";
+const FORM = "CIS is named by title, without (Automated): see policy/checklist/cis-controls.ts";
 
 /** What is wrong with a rule's references, and what may have been meant. */
 function wrongIn({ name, references }: Pick<RuleFacts, "name" | "references">): readonly string[] {

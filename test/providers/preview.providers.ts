@@ -97,7 +97,11 @@ test("every feature passes, and the providers behave as recorded", async () => {
 
 test("weakened values fail although the provider hides or defaults them", async () => {
   const stack = await createStack(readStackFile(ROOT, "staging"));
-  stack.edit({ file: "model/backups.ts", find: 'TALOS_ROLE: "os:etcd:backup"', replace: 'TALOS_ROLE: "os:admin"' });
+  stack.edit({
+    file: "model/backups/backups.ts",
+    find: 'TALOS_ROLE: "os:etcd:backup"',
+    replace: 'TALOS_ROLE: "os:admin"',
+  });
   stack.edit({ file: "model/talos-access.ts", find: "String(WARNING_DAYS)", replace: '"1"' });
   stack.edit({
     file: "components/bucket.ts",

@@ -13,7 +13,7 @@ import { stampValues } from "../../components/add-ons/add-ons";
 import { logForwarder } from "../../model/add-ons/log-forwarder";
 import { planAddOns, releasesOf } from "../../model/add-ons/plan";
 import { chartFile, type ReleasePlan } from "../../model/add-ons/release";
-import { planNetwork } from "../../model/network";
+import { planNetwork } from "../../model/network/network";
 import { everyAddOn, stackConfig } from "../model/stack-config";
 import { type Inputs, resource, stateOf } from "../policy/fixture";
 import { typeOf } from "../policy/kubernetes-fixture";

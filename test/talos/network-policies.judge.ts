@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { ROOT } from "../../cli/root";
 import { isRelease, planAddOns, surroundingsOf } from "../../model/add-ons/plan";
 import { namespaceObjects } from "../../model/kubernetes/namespace";
-import { planNetwork } from "../../model/network";
+import { planNetwork } from "../../model/network/network";
 import { everyAddOn, stackConfig } from "../model/stack-config";
 
 const config = everyAddOn(stackConfig());

@@ -1,7 +1,7 @@
 /** An administrator of the rehearsal's cluster, who connects through its load balancer as people and programs do. */
 
 import { Agent, request } from "node:https";
-import { CLUSTER_TARGET_VARIABLE, parseClusterTarget } from "../../../model/cluster-target";
+import { CLUSTER_TARGET_VARIABLE, parseClusterTarget } from "../../../model/control-plane/cluster-target";
 import { clusterIdentity } from "../../../operations/reconcile/cluster-identity";
 import type { CertificateAndKey } from "../../../pki/bundle";
 import { clientCertificate } from "../../../pki/client-certificate";

@@ -1,7 +1,7 @@
 /** When things happened in the cluster, from the journals of the simulated cloud and of its functions. Times are milliseconds since the epoch. */
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { type ClusterStatus, parseClusterStatus } from "../../../model/cluster-target";
+import { type ClusterStatus, parseClusterStatus } from "../../../model/control-plane/cluster-target";
 import type { JournalEntry } from "../../cloud/cloud";
 import { FUNCTION_CALLS, type FunctionCallEntry } from "../../cloud/node-function";
 

@@ -2,7 +2,7 @@
 
 import { join } from "node:path";
 import { checkedEnvironment, type LoadedEnvironment } from "../../../cli/environment";
-import type { ClusterStatus } from "../../../model/cluster-target";
+import type { ClusterStatus } from "../../../model/control-plane/cluster-target";
 import type { Plan } from "../../../model/plan";
 import { NodeCloud } from "../../cloud/node-cloud";
 import { keepConsole } from "../../cloud/node-consoles";

@@ -1,9 +1,9 @@
 /** Every item of the checklist is decided somehow, once, and nothing decides an item that there is not. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { CHECKLIST, CHECKLIST_ITEMS, type ItemId } from "../../../cli/report/checklist";
-import { EVIDENCE } from "../../../cli/report/evidence";
 import { RULES } from "../../../policy/catalogue";
+import { CHECKLIST, CHECKLIST_ITEMS, type ItemId } from "../../../policy/checklist/checklist";
+import { EVIDENCE } from "../../../policy/checklist/evidence";
 import { NO_SUPPRESSIONS, suppressionRule } from "../../../policy/suppressions";
 import { ACCEPTED } from "../../policy/accepted";
 

@@ -1,8 +1,8 @@
 /** An item has passed only where every rule of it has: nothing that is open, undecided or without a subject looks passed. */
 
-import { CHECKLIST_ITEMS } from "../../../cli/report/checklist";
-import { EVIDENCE } from "../../../cli/report/evidence";
 import { countsOf, RESULTS, reportedGroups } from "../../../cli/report/items";
+import { CHECKLIST_ITEMS } from "../../../policy/checklist/checklist";
+import { EVIDENCE } from "../../../policy/checklist/evidence";
 import { accepted, one, reportOf, rule } from "../gate/reports";
 
 function resultOf(id: string, ...args: Parameters<typeof reportOf>): string | undefined {

@@ -2,7 +2,7 @@ import { Provider } from "@pulumi/kubernetes/provider";
 import * as pulumi from "@pulumi/pulumi";
 import { AddOns, stampValues } from "../../../components/add-ons/add-ons";
 import { planAddOns, releasesOf } from "../../../model/add-ons/plan";
-import { planNetwork } from "../../../model/network";
+import { planNetwork } from "../../../model/network/network";
 import type { DeploymentResource } from "../../../sandbox/deployment";
 import { stackConfig } from "../../model/stack-config";
 import { Recording } from "../recording";

@@ -1,8 +1,8 @@
 import type { StackConfig } from "../../../config/schema";
 import { planAddOns, releasesOf } from "../../../model/add-ons/plan";
 import { type ChartValue, chartFile } from "../../../model/add-ons/release";
-import { planNetwork } from "../../../model/network";
-import { planFlows } from "../../../model/ports";
+import { planNetwork } from "../../../model/network/network";
+import { planFlows } from "../../../model/network/ports";
 import { everyAddOn, stackConfig } from "../stack-config";
 
 const plan = (config: StackConfig) => planAddOns(config, planNetwork(config));

@@ -7,9 +7,9 @@ import { boundaryPolicy, buildExactBoundary } from "../../../model/deploy-role/b
 import { compactStatements } from "../../../model/deploy-role/compaction";
 import { deployPolicies, POLICY_LIMITS } from "../../../model/deploy-role/policies";
 import { TYPE_ACTIONS } from "../../../model/deploy-role/type-actions";
-import type { Statement } from "../../../model/iam-document";
+import type { Statement } from "../../../model/iam/iam-document";
+import { planRoles } from "../../../model/iam/roles";
 import { partitionOf } from "../../../model/names";
-import { planRoles } from "../../../model/roles";
 import type { DeploymentResource } from "../../../sandbox/deployment";
 import { environmentName, flat, validConfig } from "../../config/arbitrary";
 import { changed } from "../../stack/changed-settings";

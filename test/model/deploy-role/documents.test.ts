@@ -5,7 +5,7 @@ import type { StackConfig } from "../../../config/schema";
 import { deployRoleArns } from "../../../model/arns";
 import { deployPolicies, POLICY_LIMITS } from "../../../model/deploy-role/policies";
 import { actionsOfTypes } from "../../../model/deploy-role/type-actions";
-import { planRoles } from "../../../model/roles";
+import { planRoles } from "../../../model/iam/roles";
 import { environmentName, flat, validConfig } from "../../config/arbitrary";
 import { disposable, prod, staging } from "../environments";
 import type { Request } from "../iam-evaluator";

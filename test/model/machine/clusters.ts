@@ -2,8 +2,8 @@
 import type { StackConfig } from "../../../config/schema";
 import { type MachinePlan, planMachines } from "../../../model/machine/plan";
 import { mapSecrets, NAMED_SECRETS } from "../../../model/machine/redaction";
-import { planNetwork } from "../../../model/network";
-import { planFlows } from "../../../model/ports";
+import { planNetwork } from "../../../model/network/network";
+import { planFlows } from "../../../model/network/ports";
 import type { SecretsBundle } from "../../../pki/bundle";
 import { stackConfig } from "../stack-config";
 

@@ -1,7 +1,7 @@
 import { CHARTS } from "../../../model/add-ons/pins";
 import { planAddOns, releasesOf } from "../../../model/add-ons/plan";
 import { chartFile } from "../../../model/add-ons/release";
-import { planNetwork } from "../../../model/network";
+import { planNetwork } from "../../../model/network/network";
 import { visibleObjects } from "../../../policy/kubernetes/kubernetes-judgement";
 import { REVIEWED_CHARTS } from "../../../policy/kubernetes/reviewed-charts";
 import { isListed } from "../../../policy/stack/image-references";

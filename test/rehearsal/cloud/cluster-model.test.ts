@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type ClusterStatus, parseClusterStatus } from "../../../model/cluster-target";
+import { type ClusterStatus, parseClusterStatus } from "../../../model/control-plane/cluster-target";
 import type { CloudResource } from "../../../rehearsal/cloud/cloud";
 import { ClusterModel } from "../../../rehearsal/cloud/cluster-model";
 

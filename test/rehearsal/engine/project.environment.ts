@@ -31,7 +31,7 @@ it("has everything that the program needs", () => {
 
 it("does not share files with the original", () => {
   copyProgram(copy());
-  const file = "model/ports.ts";
+  const file = "model/network/ports.ts";
   const before = readFileSync(join(ROOT, file), "utf8");
   const [find = ""] = /^export .*$/m.exec(before) ?? [];
   editSource(copy(), { file, find, replace: `// $& $1\n${find}` });
@@ -58,7 +58,11 @@ it("accepts every edit of a rehearsal, one after the other", () => {
     const prepared = edit.prepare({ ...loadedProd, first: loadedProd });
     return "source" in prepared && prepared.source !== undefined ? [prepared.source] : [];
   });
-  expect(sources.map(({ file }) => file)).toEqual(["model/ports.ts", "model/machine/host.ts", "model/ports.ts"]);
+  expect(sources.map(({ file }) => file)).toEqual([
+    "model/network/ports.ts",
+    "model/machine/host.ts",
+    "model/network/ports.ts",
+  ]);
   for (const source of sources) {
     editSource(copy(), source);
     expect(readFileSync(join(copy(), source.file), "utf8")).toContain(source.replace);

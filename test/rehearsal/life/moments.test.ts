@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { ClusterStatus, ControlPlaneState } from "../../../model/cluster-target";
+import type { ClusterStatus, ControlPlaneState } from "../../../model/control-plane/cluster-target";
 import type { JournalEntry } from "../../../rehearsal/cloud/cloud";
 import { FUNCTION_CALLS } from "../../../rehearsal/cloud/node-function";
 import { replacements, statuses, tooEarly } from "../../../rehearsal/life/nodes/moments";

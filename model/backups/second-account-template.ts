@@ -1,0 +1,140 @@
+/**
+ * The second account's side of the replication, for its own administrators to deploy. It is a CloudFormation template
+ * so that neither the deploy role nor Pulumi's state has any part in it.
+ */
+import type { StackConfig } from "../../config/schema";
+import { roleArnOf } from "../arns";
+import { deny } from "../iam/bucket-policies";
+import type { PolicyDocument, Statement } from "../iam/iam-document";
+import { allow, policy } from "../iam/role-policies";
+import { bucketArn, partitionOf, rootArn } from "../names";
+import { backupsBucket } from "../storage";
+import { nameCopyBucket } from "./second-account";
+
+const [ACCOUNT, REGION] = [`\${AWS::AccountId}`, `\${AWS::Region}`];
+const RETAINED = { DeletionPolicy: "Retain", UpdateReplacePolicy: "Retain" };
+
+export function buildSecondAccountTemplate(config: StackConfig): object {
+  const name = nameCopyBucket(config, ACCOUNT, REGION);
+  const arn = bucketArn(config, name);
+  const keyArn = { "Fn::GetAtt": ["Key", "Arn"] };
+  const requireOther = (what: string, Ref: string, value: string): object => ({
+    Assert: { "Fn::Not": [{ "Fn::Equals": [{ Ref }, value] }] },
+    AssertDescription: `Deploy this template in another ${what} than ${value}.`,
+  });
+  const template = {
+    AWSTemplateFormatVersion: "2010-09-09",
+    Description: `Copy of the backups of the Palisade environment ${config.environment} in account ${config.account.id}`,
+    Rules: {
+      Elsewhere: {
+        Assertions: [
+          requireOther("account", "AWS::AccountId", config.account.id),
+          requireOther("region", "AWS::Region", config.account.region),
+        ],
+      },
+    },
+    Resources: {
+      Key: {
+        Type: "AWS::KMS::Key",
+        ...RETAINED,
+        Properties: { Description: name, EnableKeyRotation: true, KeyPolicy: buildKeyPolicy(config, arn) },
+      },
+      Bucket: {
+        Type: "AWS::S3::Bucket",
+        ...RETAINED,
+        Properties: { BucketName: name, ...buildBucketSettings(config, keyArn) },
+      },
+      BucketPolicy: {
+        Type: "AWS::S3::BucketPolicy",
+        ...RETAINED,
+        Properties: { Bucket: { Ref: "Bucket" }, PolicyDocument: buildBucketPolicy(config, arn) },
+      },
+    },
+    Outputs: { KeyArn: { Description: "For backups.secondAccount.keyArn", Value: keyArn } },
+  };
+  return JSON.parse(JSON.stringify(template), (_, value: unknown) =>
+    typeof value === "string" && value.includes("${") ? { "Fn::Sub": value } : value,
+  ) as object;
+}
+
+function buildBucketSettings(config: StackConfig, keyArn: object): object {
+  const { lifecycle, lockDays } = backupsBucket(config, config.account.region);
+  const Status = "Enabled";
+  return {
+    VersioningConfiguration: { Status },
+    ObjectLockEnabled: true,
+    ObjectLockConfiguration: {
+      ObjectLockEnabled: Status,
+      Rule: { DefaultRetention: { Mode: "GOVERNANCE", Days: lockDays } },
+    },
+    // Otherwise the first account would own the replicas.
+    OwnershipControls: { Rules: [{ ObjectOwnership: "BucketOwnerEnforced" }] },
+    PublicAccessBlockConfiguration: {
+      BlockPublicAcls: true,
+      BlockPublicPolicy: true,
+      IgnorePublicAcls: true,
+      RestrictPublicBuckets: true,
+    },
+    BucketEncryption: {
+      ServerSideEncryptionConfiguration: [
+        { BucketKeyEnabled: true, ServerSideEncryptionByDefault: { SSEAlgorithm: "aws:kms", KMSMasterKeyID: keyArn } },
+      ],
+    },
+    LifecycleConfiguration: {
+      Rules: [
+        ...Object.entries(lifecycle.generations ?? {}).map(([Prefix, days]) => ({
+          Status,
+          Prefix,
+          ExpirationInDays: days,
+          // A replicated overwrite makes the real backup noncurrent, which must not shorten its life.
+          NoncurrentVersionExpiration: { NoncurrentDays: days },
+        })),
+        {
+          Status,
+          ExpiredObjectDeleteMarker: true,
+          AbortIncompleteMultipartUpload: { DaysAfterInitiation: lifecycle.abortMultipartDays },
+        },
+      ],
+    },
+  };
+}
+
+/** A condition names the role, because AWS rejects a principal that doesn't exist yet. */
+function grantReplication(config: StackConfig, statement: Statement): Statement {
+  const Condition = {
+    ...statement.Condition,
+    ArnEquals: { "aws:PrincipalArn": roleArnOf(config, "backup-replication") },
+  };
+  return { ...statement, Principal: { AWS: rootArn(config) }, Condition };
+}
+
+function buildKeyPolicy(config: StackConfig, bucket: string): PolicyDocument {
+  const owner = `arn:${partitionOf(config.account.region)}:iam::${ACCOUNT}:root`;
+  return policy(
+    { ...allow("Owner", ["kms:*"], "*"), Principal: { AWS: owner } },
+    grantReplication(
+      config,
+      allow("ReplicateThroughS3", ["kms:Decrypt", "kms:Encrypt", "kms:GenerateDataKey"], "*", {
+        StringEquals: { "kms:ViaService": `s3.${REGION}.amazonaws.com` },
+        ArnLike: { "kms:EncryptionContext:aws:s3:arn": [bucket, `${bucket}/*`] },
+      }),
+    ),
+  );
+}
+
+function buildBucketPolicy(config: StackConfig, bucket: string): PolicyDocument {
+  const objects = `${bucket}/*`;
+  return policy(
+    deny("TlsOnly", "s3:*", [bucket, objects], { Bool: { "aws:SecureTransport": "false" } }),
+    // A replica follows its source's retention, which the first account can shorten. Lifecycle rules ignore this policy.
+    deny("KeepVersions", ["s3:BypassGovernanceRetention", "s3:DeleteObjectVersion"], objects),
+    deny("NamedWritersOnly", ["s3:PutObject", "s3:ReplicateObject"], objects, {
+      ArnNotEquals: { "aws:PrincipalArn": roleArnOf(config, "backup-replication") },
+    }),
+    grantReplication(config, allow("Replicate", ["s3:ReplicateObject", "s3:ReplicateTags"], objects)),
+    grantReplication(
+      config,
+      allow("CheckBucket", ["s3:GetBucketObjectLockConfiguration", "s3:GetBucketVersioning"], bucket),
+    ),
+  );
+}

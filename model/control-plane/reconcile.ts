@@ -1,0 +1,102 @@
+/** The function `reconcile`, which joins control planes to the cluster: what it's told, and what triggers it. */
+
+import type { StackConfig } from "../../config/schema";
+import { CLUSTER_MARKERS, functionArn, functionName } from "../arns";
+import type { ClusterPlan } from "../machine/plan";
+import { arn, bucketName, physicalName } from "../names";
+import { planApiLoadBalancers } from "../network/api-load-balancer";
+import type { ControlPlaneNodePlan } from "../nodes";
+import type { ClusterTarget, ControlPlaneTarget } from "./cluster-target";
+import type { Releases } from "./upgrade";
+
+/**
+ * Heartbeat timeout of the terminating hook. AWS holds an instance for at most 100 timeouts and 48 hours. A destroy can
+ * delete the function's trigger before the groups, and then waits for one timeout.
+ */
+export const DRAIN_SECONDS = { protected: 1800, disposable: 420 } as const;
+/** How long a new worker may take to become Ready. In a new cluster it waits for the add-ons. */
+export const ARRIVAL_SECONDS = 1800;
+
+/** The target without the ARNs of secrets, because AWS chooses how those end. */
+export interface PlannedTarget extends Omit<ClusterTarget, "controlPlanes"> {
+  readonly controlPlanes: readonly Omit<ControlPlaneTarget, "configSecret">[];
+}
+
+/** An EventBridge rule that calls the function. */
+export interface TriggerPlan {
+  readonly key: `reconcile-${string}`;
+  readonly name: string;
+  readonly arn: string;
+  readonly description: string;
+  readonly when: { readonly eventPattern: Readonly<Record<string, unknown>> } | { readonly scheduleExpression: string };
+}
+
+export interface ReconcilePlan {
+  readonly name: string;
+  readonly arn: string;
+  readonly description: string;
+  readonly target: PlannedTarget;
+  readonly releases: Releases;
+  readonly triggers: readonly TriggerPlan[];
+}
+
+export function planReconcile(
+  config: StackConfig,
+  cluster: Pick<ClusterPlan, "name" | "endpoint">,
+  nodes: readonly ControlPlaneNodePlan[],
+): ReconcilePlan {
+  return {
+    name: functionName(config, "reconcile"),
+    arn: functionArn(config, "reconcile"),
+    description: "Configures control planes, starts etcd once, and replaces members that are gone",
+    releases: { talos: config.talos.version, kubernetes: config.kubernetes.version },
+    target: {
+      version: 1,
+      environment: config.environment,
+      region: config.account.region,
+      clusterName: cluster.name,
+      endpoint: cluster.endpoint,
+      controlPlanes: nodes.map(({ identity, name, address }) => ({ identity, name, address })),
+      markerBucket: bucketName(config, "backups"),
+      markerPrefix: CLUSTER_MARKERS,
+      autoHeal: config.controlPlane.autoHeal ?? true,
+      targetGroups: planApiLoadBalancers(config).map(({ targetGroupName }) => targetGroupName),
+      ...(config.backups === undefined ? {} : { backupFunction: functionName(config, "etcd-backup") }),
+    },
+    triggers: [
+      trigger(config, "reconcile-instances", "An instance started: it may be a control plane", {
+        // The event has no tags, so the function finds out whose instance it is.
+        eventPattern: {
+          source: ["aws.ec2"],
+          "detail-type": ["EC2 Instance State-change Notification"],
+          detail: { state: ["running"] },
+        },
+      }),
+      trigger(config, "reconcile-arrivals", "A worker was launched: its group waits until it is Ready", {
+        eventPattern: { source: ["aws.autoscaling"], "detail-type": ["EC2 Instance-launch Lifecycle Action"] },
+      }),
+      trigger(config, "reconcile-departures", "AWS reclaims a Spot Instance: it may be a worker", {
+        eventPattern: { source: ["aws.ec2"], "detail-type": ["EC2 Spot Instance Interruption Warning"] },
+      }),
+      trigger(config, "reconcile-drains", "Drains terminating workers, one at a time", {
+        scheduleExpression: "rate(1 minute)",
+      }),
+      trigger(config, "reconcile-schedule", "Control planes are looked after, whatever event was missed", {
+        scheduleExpression: "rate(5 minutes)",
+      }),
+      trigger(config, "reconcile-health", "Publishes the metrics of the health alarms, and starts repairs", {
+        scheduleExpression: "rate(1 minute)",
+      }),
+    ],
+  };
+}
+
+function trigger(
+  config: StackConfig,
+  key: TriggerPlan["key"],
+  description: string,
+  when: TriggerPlan["when"],
+): TriggerPlan {
+  const name = physicalName(config, key);
+  return { key, name, arn: arn(config, "events", `rule/${name}`), description, when };
+}

@@ -1,0 +1,38 @@
+/** Configurations whose IAM documents AWS would reject or ignore. */
+import type { Problem } from "../../config/error";
+import type { StackConfig } from "../../config/schema";
+import { buildPodBoundary } from "../deploy-role/pod-boundary";
+import { talosRoleTrust } from "../talos-access";
+import { TALOS_ROLE_NAMES } from "../talos-roles";
+import { IAM_LIMITS, measurePolicy } from "./iam-document";
+
+/** All other documents fit for the longest values that the schema accepts (test/model/iam-limits.test.ts). */
+export function findIamProblems(config: StackConfig): readonly Problem[] {
+  const { permissionsBoundaryArn, podBoundaryArn, podPermissions = [] } = config.account;
+  const problems: Problem[] = [];
+  const checkSize = (path: string, document: object, kind: "trust" | "managed", fix: string): void => {
+    const [size, limit] = [measurePolicy(document), IAM_LIMITS[kind]];
+    const message = `must fit into an IAM ${kind} policy of ${limit} characters`;
+    if (size > limit) problems.push({ path: `palisade:${path}`, message, got: String(size), fix });
+  };
+  for (const role of TALOS_ROLE_NAMES) {
+    const fix = "shorten the ARNs with *, or name fewer here and in account.deployRoleArns";
+    checkSize(`access.talos.${role}`, talosRoleTrust(config, role), "trust", fix);
+  }
+  checkSize("account.podPermissions", buildPodBoundary(config).document, "managed", "combine entries with *");
+  if (podBoundaryArn === undefined && podPermissions.length > 0) {
+    problems.push({
+      path: "palisade:account.podPermissions",
+      message: "has no effect without account.podBoundaryArn",
+      fix: "set that key too (docs/deploy-role.md), or remove this one",
+    });
+  }
+  if (podBoundaryArn !== undefined && [undefined, podBoundaryArn].includes(permissionsBoundaryArn)) {
+    problems.push({
+      path: "palisade:account.podBoundaryArn",
+      message: "needs a different policy in account.permissionsBoundaryArn",
+      fix: "set both keys (docs/deploy-role.md), or remove this one",
+    });
+  }
+  return problems;
+}

@@ -1,0 +1,351 @@
+/**
+ * Key policy statements. Using a key is granted to a service, through a service (ViaService) or to a named role. The
+ * account root may only administer it.
+ */
+import type { StackConfig } from "../../config/schema";
+import {
+  autoscalingRoleArn,
+  deployRoleArns,
+  functionArn,
+  hasOwnTrail,
+  type JobKey,
+  jobsOf,
+  RESTORE_TEST_CONDITION,
+  roleArnOf,
+  secretArnPattern,
+  topicArn,
+  trailArn,
+  viaService,
+} from "../arns";
+import { arn, bucketArn, pathName, rootArn } from "../names";
+import type { PolicyDocument, Statement } from "./iam-document";
+
+/**
+ * What IAM administrators of the account may do with every key: manage its whole life, but never use it. Without this,
+ * only AWS support could repair a key with a wrong policy. With kms:*, any administrator could decrypt.
+ */
+export const KEY_ADMINISTRATION = [
+  "kms:CancelKeyDeletion",
+  "kms:CreateAlias",
+  "kms:DeleteAlias",
+  "kms:DescribeKey",
+  "kms:DisableKey",
+  "kms:DisableKeyRotation",
+  "kms:EnableKey",
+  "kms:EnableKeyRotation",
+  "kms:GetKeyPolicy",
+  "kms:GetKeyRotationStatus",
+  "kms:ListGrants",
+  "kms:ListKeyPolicies",
+  "kms:ListKeyRotations",
+  "kms:ListResourceTags",
+  "kms:PutKeyPolicy",
+  "kms:RevokeGrant",
+  "kms:RotateKeyOnDemand",
+  "kms:ScheduleKeyDeletion",
+  "kms:TagResource",
+  "kms:UntagResource",
+  "kms:UpdateAlias",
+  "kms:UpdateKeyDescription",
+] as const;
+
+const VOLUME_USE = ["kms:Encrypt", "kms:Decrypt", "kms:ReEncrypt*", "kms:GenerateDataKey*", "kms:DescribeKey"] as const;
+
+/** In a key policy, "*" means this key. */
+const THIS_KEY = "*";
+
+/**
+ * The account, whose IAM policies decide, and the roles that run Pulumi by name. Their IAM policies recognise the
+ * environment's keys by a tag, but a new key's tag may take five minutes to count. If the roles weren't named here, the
+ * first `up` would be refused on the keys that it has just created.
+ */
+function accountAndProgram(config: StackConfig): NonNullable<Statement["Principal"]> {
+  return { AWS: [rootArn(config), ...deployRoleArns(config)] };
+}
+
+/** For use that `up` itself needs, such as volumes or secrets with a new key. */
+function forProgramToo(config: StackConfig, statement: Statement): Statement {
+  return { ...statement, Principal: accountAndProgram(config) };
+}
+
+function keyPolicy(config: StackConfig, use: readonly Statement[]): PolicyDocument {
+  const administration: Statement = {
+    Sid: "Administration",
+    Effect: "Allow",
+    Principal: accountAndProgram(config),
+    Action: KEY_ADMINISTRATION,
+    Resource: THIS_KEY,
+  };
+  return { Version: "2012-10-17", Statement: [administration, ...use] };
+}
+
+/** Principals of the account, limited by their own IAM policies. The account root as principal delegates to IAM. */
+function forAccount(
+  config: StackConfig,
+  sid: string,
+  actions: readonly string[],
+  condition: Omit<NonNullable<Statement["Condition"]>, "StringEquals"> & {
+    readonly StringEquals?: Readonly<Record<string, string | readonly string[]>>;
+  },
+): Statement {
+  return {
+    Sid: sid,
+    Effect: "Allow",
+    Principal: { AWS: rootArn(config) },
+    Action: actions,
+    Resource: THIS_KEY,
+    Condition: { ...condition, StringEquals: { "kms:CallerAccount": config.account.id, ...condition.StringEquals } },
+  };
+}
+
+function ec2Use(config: StackConfig, region: string = config.account.region): readonly Statement[] {
+  const throughEc2 = { "kms:ViaService": viaService(config, "ec2", region) };
+  return [
+    forAccount(config, "UseThroughEc2", VOLUME_USE, { StringEquals: throughEc2 }),
+    forAccount(config, "GrantThroughEc2", ["kms:CreateGrant"], {
+      StringEquals: throughEc2,
+      Bool: { "kms:GrantIsForAWSResource": "true" },
+    }),
+  ].map((statement) => forProgramToo(config, statement));
+}
+
+/** Signs certificates for the Talos API. Only two functions may, and the program reads its public half. */
+export function signingKeyPolicy(config: StackConfig): PolicyDocument {
+  const signers = (["talosconfig", "certificate-monitor"] as const).map((key) => roleArnOf(config, key));
+  return keyPolicy(config, [
+    forAccount(config, "Sign", ["kms:Sign"], { ArnEquals: { "aws:PrincipalArn": signers } }),
+    forProgramToo(config, forAccount(config, "PublicKey", ["kms:GetPublicKey"], {})),
+  ]);
+}
+
+/** Snapshots of isolated nodes. No role of the cluster may use it: IAM decides who investigates. */
+export function forensicsKeyPolicy(config: StackConfig): PolicyDocument {
+  return keyPolicy(config, ec2Use(config));
+}
+
+/** Copies of volume snapshots in a backup region. IAM decides who restores them, so that this needs no old role. */
+export function buildVolumeCopyKeyPolicy(config: StackConfig, region: string): PolicyDocument {
+  return keyPolicy(config, ec2Use(config, region));
+}
+
+/** EBS volumes: usable by everyone who may launch instances, but only through EC2, and by the environment's own Auto Scaling role. */
+export function volumesKeyPolicy(config: StackConfig): PolicyDocument {
+  const autoscaling = { AWS: autoscalingRoleArn(config) };
+  return keyPolicy(config, [
+    ...ec2Use(config),
+    {
+      Sid: "UseByAutoScaling",
+      Effect: "Allow",
+      Principal: autoscaling,
+      Action: VOLUME_USE,
+      Resource: THIS_KEY,
+      Condition: { StringEquals: { "kms:CallerAccount": config.account.id } },
+    },
+    {
+      Sid: "GrantByAutoScaling",
+      Effect: "Allow",
+      Principal: autoscaling,
+      Action: "kms:CreateGrant",
+      Resource: THIS_KEY,
+      Condition: {
+        StringEquals: { "kms:CallerAccount": config.account.id },
+        Bool: { "kms:GrantIsForAWSResource": "true" },
+      },
+    },
+  ]);
+}
+
+/**
+ * Secrets Manager uses this in place of a secret's ARN when it tests, with the caller's permissions, whether a new
+ * secret's key can be used.
+ */
+const KEY_TEST = "RequestToValidateKeyAccess";
+
+/** Secrets whose name starts with `secret`: only for the named roles, and only through Secrets Manager. Writing one needs both actions. */
+export function secretsKeyPolicy(config: StackConfig, secret: string, roleArns: readonly string[]): PolicyDocument {
+  return keyPolicy(config, [secretUse(config, secret, roleArns)]);
+}
+
+/**
+ * Configurations of control planes, and the variables of functions. Lambda encrypts those with
+ * the permissions of whoever deploys the function, and gives the function's role a grant to read them.
+ */
+export function machineConfigsKeyPolicy(
+  config: StackConfig,
+  secret: string,
+  roleArns: readonly string[],
+): PolicyDocument {
+  const throughLambda = { "kms:ViaService": viaService(config, "lambda") };
+  const jobs = [...jobsOf(config), "talosconfig" as const];
+  const byRoles = { ArnEquals: { "aws:PrincipalArn": [...roleArns, ...jobs.map((key) => roleArnOf(config, key))] } };
+  return keyPolicy(config, [
+    secretUse(config, secret, roleArns),
+    forProgramToo(
+      config,
+      forAccount(config, "VariablesThroughLambda", ["kms:Decrypt", "kms:Encrypt"], {
+        StringEquals: {
+          ...throughLambda,
+          "kms:EncryptionContext:aws:lambda:FunctionArn": (["reconcile", ...jobs] as const).map((key) =>
+            functionArn(config, key),
+          ),
+        },
+        ...byRoles,
+      }),
+    ),
+    forProgramToo(
+      config,
+      forAccount(config, "GrantThroughLambda", ["kms:CreateGrant"], { StringEquals: throughLambda, ...byRoles }),
+    ),
+  ]);
+}
+
+function secretUse(config: StackConfig, secret: string, roleArns: readonly string[]): Statement {
+  return forProgramToo(
+    config,
+    forAccount(config, "UseThroughSecretsManager", ["kms:Decrypt", "kms:GenerateDataKey"], {
+      StringEquals: { "kms:ViaService": viaService(config, "secretsmanager") },
+      StringLike: { "kms:EncryptionContext:SecretARN": [secretArnPattern(config, secret), KEY_TEST] },
+      ArnEquals: { "aws:PrincipalArn": roleArns },
+    }),
+  );
+}
+
+/** Log groups, the trail's files, and the data of SSM sessions. */
+export function logsKeyPolicy(config: StackConfig): PolicyDocument {
+  return keyPolicy(config, [
+    {
+      Sid: "LogGroups",
+      Effect: "Allow",
+      Principal: { Service: viaService(config, "logs") },
+      Action: ["kms:Encrypt", "kms:Decrypt", "kms:ReEncrypt*", "kms:GenerateDataKey*", "kms:DescribeKey"],
+      Resource: THIS_KEY,
+      Condition: {
+        ArnLike: { "kms:EncryptionContext:aws:logs:arn": arn(config, "logs", `log-group:${pathName(config, "*")}`) },
+      },
+    },
+    ...(hasOwnTrail(config) ? trailStatements(config) : []),
+    ...(config.access.bastion === undefined ? [] : sessionStatements(config)),
+  ]);
+}
+
+function trailStatements(config: StackConfig): readonly Statement[] {
+  const cloudTrail = { Service: "cloudtrail.amazonaws.com" };
+  const fromTrail = { "aws:SourceArn": trailArn(config) };
+  return [
+    {
+      Sid: "TrailEncrypt",
+      Effect: "Allow",
+      Principal: cloudTrail,
+      Action: "kms:GenerateDataKey*",
+      Resource: THIS_KEY,
+      Condition: { StringEquals: { ...fromTrail, "kms:EncryptionContext:aws:cloudtrail:arn": trailArn(config) } },
+    },
+    {
+      Sid: "TrailDescribeKey",
+      Effect: "Allow",
+      Principal: cloudTrail,
+      Action: "kms:DescribeKey",
+      Resource: THIS_KEY,
+      Condition: { StringEquals: fromTrail },
+    },
+    forAccount(config, "IncidentsThroughS3", ["kms:GenerateDataKey"], {
+      StringEquals: { "kms:ViaService": viaService(config, "s3") },
+      ArnEquals: { "aws:PrincipalArn": deployRoleArns(config) },
+    }),
+    forAccount(config, "TrailReadThroughS3", ["kms:Decrypt"], {
+      StringEquals: { "kms:ViaService": viaService(config, "s3") },
+    }),
+  ];
+}
+
+/**
+ * The Session Manager client requests the session's data key with the user's own credentials, and the agent on the
+ * bastion decrypts it with the role's. Both are direct calls, so ViaService can't limit them. The session ID in the
+ * encryption context does.
+ */
+function sessionStatements(config: StackConfig): readonly Statement[] {
+  const ofSession = { Null: { "kms:EncryptionContext:aws:ssm:SessionId": "false" } };
+  return [
+    forAccount(config, "SessionDataKey", ["kms:GenerateDataKey"], ofSession),
+    forAccount(config, "SessionDecryptOnBastion", ["kms:Decrypt"], {
+      ...ofSession,
+      ArnEquals: { "aws:PrincipalArn": roleArnOf(config, "bastion") },
+    }),
+  ];
+}
+
+/** Backup objects of one bucket, through S3. IAM decides who writes and who restores, and that includes the replication role. */
+export function backupsKeyPolicy(config: StackConfig, bucket: string): PolicyDocument {
+  // The one direct use: the restore test opens snapshots without a person's identity.
+  const fileKeys = (sid: string, action: string, role: JobKey) =>
+    forAccount(config, sid, [action], {
+      StringEquals: RESTORE_TEST_CONDITION,
+      ArnEquals: { "aws:PrincipalArn": roleArnOf(config, role) },
+    });
+  return keyPolicy(config, [
+    ...(config.backups === undefined
+      ? []
+      : [
+          fileKeys("WrapFileKeys", "kms:Encrypt", "etcd-backup"),
+          fileKeys("OpenFileKeys", "kms:Decrypt", "restore-test"),
+        ]),
+    forAccount(
+      config,
+      "UseThroughS3",
+      ["kms:Decrypt", "kms:GenerateDataKey"],
+      throughS3(config, bucket, config.account.region),
+    ),
+  ]);
+}
+
+/** A replica's key: only the replication role writes with it, and everyone whom IAM lets read can restore with it. */
+export function replicaKeyPolicy(config: StackConfig, bucket: string, region: string): PolicyDocument {
+  const condition = throughS3(config, bucket, region);
+  return keyPolicy(config, [
+    forAccount(config, "ReplicateThroughS3", ["kms:Encrypt", "kms:GenerateDataKey"], {
+      ...condition,
+      ArnEquals: { "aws:PrincipalArn": roleArnOf(config, "backup-replication") },
+    }),
+    forAccount(config, "RestoreThroughS3", ["kms:Decrypt"], condition),
+  ]);
+}
+
+/** The encryption context is the bucket's ARN if the bucket has a bucket key, and otherwise the object's ARN. */
+function throughS3(config: StackConfig, bucket: string, region: string) {
+  const context = [bucketArn(config, bucket), `${bucketArn(config, bucket)}/*`];
+  return {
+    StringEquals: { "kms:ViaService": viaService(config, "s3", region) },
+    ArnLike: { "kms:EncryptionContext:aws:s3:arn": context },
+  };
+}
+
+/**
+ * Messages of the alarm topic. According to AWS, neither aws:SourceAccount nor aws:SourceArn reaches KMS when
+ * EventBridge publishes to an encrypted topic, so such a condition would drop every alarm without an error. Instead,
+ * the encryption context limits the key to this topic.
+ */
+export function alarmsKeyPolicy(config: StackConfig): PolicyDocument {
+  const use = ["kms:Decrypt", "kms:GenerateDataKey*"];
+  const ofTopic = { "kms:EncryptionContext:aws:sns:topicArn": topicArn(config) };
+  return keyPolicy(config, [
+    {
+      Sid: "EventBridge",
+      Effect: "Allow",
+      Principal: { Service: "events.amazonaws.com" },
+      Action: use,
+      Resource: THIS_KEY,
+      Condition: { StringEquals: ofTopic },
+    },
+    {
+      Sid: "CloudWatchAlarms",
+      Effect: "Allow",
+      Principal: { Service: "cloudwatch.amazonaws.com" },
+      Action: use,
+      Resource: THIS_KEY,
+      Condition: { StringEquals: { ...ofTopic, "aws:SourceAccount": config.account.id } },
+    },
+    forAccount(config, "PublishThroughSns", use, {
+      StringEquals: { ...ofTopic, "kms:ViaService": viaService(config, "sns") },
+    }),
+  ]);
+}

@@ -1,0 +1,121 @@
+/** What the add-ons may do in AWS. Each has a role of its own, which only its service account can assume. */
+
+import type { StackConfig } from "../../config/schema";
+import { ALERTS, keyAlias, logGroupArn, viaService } from "../arns";
+import { arn, clusterTags, partitionOf, physicalName } from "../names";
+import type { PolicyDocument } from "./iam-document";
+import { allow, policy } from "./role-policies";
+
+/** Volumes and snapshots that the driver made, attached to this cluster's nodes only. */
+export function volumeDriverPolicy(config: StackConfig): PolicyDocument {
+  const [[tag, value] = ["", ""]] = Object.entries(clusterTags(config));
+  const requested = { StringEquals: { [`aws:RequestTag/${tag}`]: value } };
+  const owned = { StringEquals: { [`aws:ResourceTag/${tag}`]: value } };
+  const volumes = arn(config, "ec2", "volume/*");
+  // Snapshots have no account in their ARN.
+  const snapshots = `arn:${partitionOf(config.account.region)}:ec2:${config.account.region}::snapshot/*`;
+  return policy(
+    allow(
+      "Look",
+      [
+        "ec2:DescribeAvailabilityZones",
+        "ec2:DescribeInstances",
+        "ec2:DescribeInstanceTypes",
+        "ec2:DescribeSnapshots",
+        "ec2:DescribeVolumeStatus",
+        "ec2:DescribeVolumes",
+        "ec2:DescribeVolumesModifications",
+      ],
+      "*",
+    ),
+    allow("Make", ["ec2:CreateSnapshot", "ec2:CreateVolume"], [volumes, snapshots], requested),
+    // The clone. Its source is authorized by the next statement.
+    allow("Clone", ["ec2:CopyVolumes"], volumes, requested),
+    allow(
+      "Use",
+      [
+        "ec2:AttachVolume",
+        "ec2:CopyVolumes",
+        "ec2:CreateSnapshot",
+        "ec2:CreateVolume",
+        "ec2:DeleteSnapshot",
+        "ec2:DetachVolume",
+        "ec2:ModifyVolume",
+      ],
+      [volumes, snapshots, arn(config, "ec2", "instance/*")],
+      owned,
+    ),
+    // A StorageClass with `Retain` would protect neither existing volumes nor those of other classes.
+    allow("DeleteVolumes", ["ec2:DeleteVolume"], volumes, {
+      StringEquals: {
+        ...owned.StringEquals,
+        ...(config.protection.disposable ? {} : { "aws:ResourceTag/palisade:disposable": "true" }),
+      },
+    }),
+    allow("TagNew", ["ec2:CreateTags"], [volumes, snapshots], {
+      StringEquals: { "ec2:CreateAction": ["CopyVolumes", "CreateSnapshot", "CreateVolume"] },
+    }),
+    allow(
+      "Encrypt",
+      [
+        "kms:CreateGrant",
+        "kms:Decrypt",
+        "kms:DescribeKey",
+        "kms:GenerateDataKeyWithoutPlaintext",
+        "kms:ReEncryptFrom",
+        "kms:ReEncryptTo",
+      ],
+      arn(config, "kms", "key/*"),
+      {
+        StringEquals: { "kms:ViaService": viaService(config, "ec2") },
+        // Only requests for a grant have this key.
+        BoolIfExists: { "kms:GrantIsForAWSResource": "true" },
+        "ForAnyValue:StringEquals": { "kms:ResourceAliases": keyAlias(config, "volumes") },
+      },
+    ),
+  );
+}
+
+/** Sizes of this environment's worker groups. It can't read launch templates, because their user data has the nodes' tokens. */
+export function autoscalerPolicy(config: StackConfig): PolicyDocument {
+  const groups = `autoScalingGroup:*:autoScalingGroupName/${physicalName(config, "worker")}-*`;
+  return policy(
+    allow(
+      "Look",
+      [
+        "autoscaling:DescribeAutoScalingGroups",
+        "autoscaling:DescribeAutoScalingInstances",
+        "autoscaling:DescribeScalingActivities",
+        "ec2:DescribeInstanceTypes",
+      ],
+      "*",
+    ),
+    allow(
+      "Scale",
+      ["autoscaling:SetDesiredCapacity", "autoscaling:TerminateInstanceInAutoScalingGroup"],
+      arn(config, "autoscaling", groups),
+    ),
+  );
+}
+
+/** The record that proves to Let's Encrypt whose domain it is, and no other. */
+export function certificatePolicy(config: StackConfig): PolicyDocument {
+  const { domain = "", hostedZoneId = "" } = config.applications;
+  const route53 = `arn:${partitionOf(config.account.region)}:route53:::`;
+  const zone = `${route53}hostedzone/${hostedZoneId}`;
+  return policy(
+    allow("Wait", ["route53:GetChange"], `${route53}change/*`),
+    allow("Look", ["route53:ListResourceRecordSets"], zone),
+    allow("Prove", ["route53:ChangeResourceRecordSets"], zone, {
+      "ForAllValues:StringEquals": {
+        "route53:ChangeResourceRecordSetsNormalizedRecordNames": [`_acme-challenge.${domain}`],
+        "route53:ChangeResourceRecordSetsRecordTypes": ["TXT"],
+      },
+    }),
+  );
+}
+
+export function logForwarderPolicy(config: StackConfig): PolicyDocument {
+  const streams = (["nodes", "kubernetes-audit", ...ALERTS] as const).map((key) => `${logGroupArn(config, key)}:*`);
+  return policy(allow("Write", ["logs:CreateLogStream", "logs:PutLogEvents"], streams));
+}

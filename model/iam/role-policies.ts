@@ -1,0 +1,247 @@
+/** Trust policies and permissions of the environment's IAM roles. */
+import type { StackConfig } from "../../config/schema";
+import { type KeyPurpose, keyAlias, type LogGroupKey, logGroupArn, secretArnPattern, viaService } from "../arns";
+import { planSecondAccount } from "../backups/second-account";
+import { defined } from "../defined";
+import { planForwardings } from "../monitoring/event-rules";
+import { arn, bucketArn, bucketName } from "../names";
+import { BUNDLE_SECRET, MACHINE_CONFIG_SECRET } from "../secrets";
+import type { ConditionBlock, PolicyDocument, Statement } from "./iam-document";
+
+/** Actions that AWS can't limit to a resource, with the reason why each is needed. Only these may have Resource "*". */
+export const UNSCOPED_ACTIONS: Readonly<Record<string, string>> = {
+  "autoscaling:DescribeAutoScalingGroups": "the autoscaler finds the sizes of worker groups",
+  "autoscaling:DescribeAutoScalingInstances": "the autoscaler finds the group of a node",
+  "autoscaling:DescribeScalingActivities": "the autoscaler sees why a group doesn't grow",
+  "ec2:DescribeAvailabilityZones": "the AWS cloud controller labels nodes with their zone",
+  "ec2:DescribeInstanceTypes": "the autoscaler and the EBS driver learn what a node has room for",
+  "ec2:DescribeInstances": "the AWS cloud controller, the EBS driver and the function find the instance behind a node",
+  "ec2:DescribeInstanceTopology": "the AWS cloud controller labels nodes with their network topology",
+  "ec2:DescribeNetworkInterfaces": "Lambda finds the function's network interfaces",
+  "ec2:DescribeRegions": "the AWS cloud controller checks its region",
+  "ec2:DescribeSnapshots": "the EBS driver finds its snapshots",
+  "ec2:DescribeSubnets": "Lambda finds the function's subnets",
+  "ec2:DescribeVolumeStatus": "the EBS driver sees when a restored volume is initialized",
+  "ec2:DescribeVolumes": "the EBS driver finds its volumes, and the function those that would stay behind",
+  "ec2:DescribeVolumesModifications": "the EBS driver sees when a volume has grown",
+  "elasticloadbalancing:DescribeTargetGroups": "the function finds the API's target groups",
+  "elasticloadbalancing:DescribeTargetHealth": "the function sees when a control plane node has drained",
+  "ssm:UpdateInstanceInformation": "the SSM agent registers the bastion",
+  "ssmmessages:CreateControlChannel": "the SSM agent waits for sessions",
+  "ssmmessages:CreateDataChannel": "the SSM agent carries a session",
+  "ssmmessages:OpenControlChannel": "the SSM agent waits for sessions",
+  "ssmmessages:OpenDataChannel": "the SSM agent carries a session",
+};
+
+const CLOUD_CONTROLLER_READS = [
+  "ec2:DescribeAvailabilityZones",
+  "ec2:DescribeInstances",
+  "ec2:DescribeInstanceTopology",
+  "ec2:DescribeRegions",
+] as const;
+
+/** Calls that return user data or console output of nodes, or contents of Secrets Manager. */
+export const NODE_SECRETS_READS = [
+  "secretsmanager:BatchGetSecretValue",
+  "secretsmanager:GetSecretValue",
+  "ec2:DescribeInstanceAttribute",
+  "ec2:DescribeLaunchTemplateVersions",
+  "ec2:GetConsoleOutput",
+] as const;
+
+export function policy(...statements: readonly Statement[]): PolicyDocument {
+  return { Version: "2012-10-17", Statement: statements };
+}
+
+export function allow(
+  sid: string,
+  actions: readonly string[],
+  resources: string | readonly string[],
+  condition?: ConditionBlock,
+): Statement {
+  return {
+    Sid: sid,
+    Effect: "Allow",
+    Action: actions,
+    Resource: resources,
+    ...defined({ Condition: condition }),
+  };
+}
+
+/** Says who may assume a role. A trust policy has no Resource: IAM refuses one. */
+export interface TrustDocument {
+  readonly Version: "2012-10-17";
+  readonly Statement: readonly Omit<Statement, "Resource">[];
+}
+
+/**
+ * It is assumed that EC2, S3 replication and CloudTrail's delivery to CloudWatch Logs pass no aws:SourceArn or
+ * aws:SourceAccount when they assume a role, so that a condition on them would refuse the service itself (general
+ * knowledge, not run).
+ */
+export function trust(service: string, condition?: ConditionBlock): TrustDocument {
+  return {
+    Version: "2012-10-17",
+    Statement: [
+      {
+        Sid: "Assume",
+        Effect: "Allow",
+        Principal: { Service: service },
+        Action: "sts:AssumeRole",
+        ...defined({ Condition: condition }),
+      },
+    ],
+  };
+}
+
+/** Source conditions against the confused deputy problem. */
+function sourcedFrom(config: StackConfig, sourceArn: string | readonly string[]): ConditionBlock {
+  return { StringEquals: { "aws:SourceAccount": config.account.id }, ArnLike: { "aws:SourceArn": sourceArn } };
+}
+
+export function cloudControllerPolicy(): PolicyDocument {
+  return policy(allow("CloudController", CLOUD_CONTROLLER_READS, "*"));
+}
+
+/** An explicit deny, which still applies if somebody attaches a broad policy to the role later. */
+export function nodeSecretsDeny(): PolicyDocument {
+  return policy({ Sid: "NodeSecrets", Effect: "Deny", Action: NODE_SECRETS_READS, Resource: "*" });
+}
+
+/** Less than AmazonSSMManagedInstanceCore, which can also read every parameter in the account. */
+export function sessionAgentPolicy(config: StackConfig): PolicyDocument {
+  const agent = Object.keys(UNSCOPED_ACTIONS).filter((action) => action.startsWith("ssm"));
+  return policy(
+    allow("Agent", agent, "*"),
+    ...logWriting(config, "sessions"),
+    allow("SessionData", ["kms:Decrypt"], arn(config, "kms", "key/*"), {
+      "ForAnyValue:StringEquals": { "kms:ResourceAliases": keyAlias(config, "logs") },
+      Null: { "kms:EncryptionContext:aws:ssm:SessionId": "false" },
+    }),
+  );
+}
+
+/** Read access to the configurations of control planes, and to the key that encrypts them. */
+export function machineConfigReading(config: StackConfig): PolicyDocument {
+  return secretReading(config, "MachineConfigs", MACHINE_CONFIG_SECRET, "machine-configs");
+}
+
+export function bundleReading(config: StackConfig): PolicyDocument {
+  return secretReading(config, "Bundle", BUNDLE_SECRET, "secrets");
+}
+
+function secretReading(config: StackConfig, what: string, secret: string, key: KeyPurpose): PolicyDocument {
+  return policy(
+    allow(`Read${what}`, ["secretsmanager:GetSecretValue"], secretArnPattern(config, secret)),
+    allow(`Decrypt${what}`, ["kms:Decrypt"], arn(config, "kms", "key/*"), {
+      StringEquals: { "kms:ViaService": viaService(config, "secretsmanager") },
+      "ForAnyValue:StringEquals": { "kms:ResourceAliases": keyAlias(config, key) },
+    }),
+  );
+}
+
+export function flowLogPolicy(config: StackConfig): PolicyDocument {
+  return policy(...logWriting(config, "flow-logs"));
+}
+
+/** CloudTrail writes one stream per account and region, and chooses its name. */
+export function trailDeliveryPolicy(config: StackConfig): PolicyDocument {
+  const stream = `log-stream:${config.account.id}_CloudTrail_${config.account.region}*`;
+  return policy(
+    allow("Deliver", ["logs:CreateLogStream", "logs:PutLogEvents"], `${logGroupArn(config, "trail")}:${stream}`),
+  );
+}
+
+function logWriting(config: StackConfig, group: LogGroupKey): readonly Statement[] {
+  const streams = `${logGroupArn(config, group)}:*`;
+  return [
+    allow("WriteLog", ["logs:CreateLogStream", "logs:DescribeLogStreams", "logs:PutLogEvents"], streams),
+    // This lists groups: IAM checks it against all groups of the account, never against a single one.
+    allow("FindLog", ["logs:DescribeLogGroups"], arn(config, "logs", "log-group:*")),
+  ];
+}
+
+/** S3 replication: reads the home bucket and decrypts with its key, and writes to the replicas and encrypts with their keys. */
+export function replicationPolicy(config: StackConfig): PolicyDocument {
+  const source = bucketArn(config, bucketName(config, "backups"));
+  const replicas = config.account.backupRegions.map((region) => ({
+    region,
+    bucket: bucketArn(config, bucketName(config, "backups", region)),
+  }));
+  const second = planSecondAccount(config);
+  // With a bucket key on the replica, S3 needs kms:Decrypt too (S3 User Guide, "S3 Bucket Keys and replication").
+  const encrypt = ["kms:Decrypt", "kms:Encrypt", "kms:GenerateDataKey"];
+  return policy(
+    allow(
+      "ReadConfiguration",
+      ["s3:GetReplicationConfiguration", "s3:ListBucket", "s3:GetBucketObjectLockConfiguration"],
+      source,
+    ),
+    allow(
+      "ReadVersions",
+      [
+        "s3:GetObjectVersionForReplication",
+        "s3:GetObjectVersionAcl",
+        "s3:GetObjectVersionTagging",
+        "s3:GetObjectRetention",
+        "s3:GetObjectLegalHold",
+      ],
+      `${source}/*`,
+    ),
+    allow(
+      "DecryptSource",
+      ["kms:Decrypt"],
+      arn(config, "kms", "key/*"),
+      keyOfBuckets(config, [{ region: config.account.region, bucket: source }]),
+    ),
+    allow(
+      "WriteReplicas",
+      ["s3:ReplicateObject", "s3:ReplicateTags"],
+      [...replicas.map(({ bucket }) => `${bucket}/*`), ...(second ? [`${second.bucket.arn}/*`] : [])],
+    ),
+    // One statement for all regions, because the boundary has to have room for it. Each replica's key policy names its
+    // own region and bucket.
+    ...(replicas.length === 0
+      ? []
+      : [
+          allow(
+            "EncryptReplicas",
+            encrypt,
+            replicas.map(({ region }) => arn(config, "kms", "key/*", region)),
+            keyOfBuckets(config, replicas),
+          ),
+        ]),
+    // That key's own policy limits it to S3 and the bucket.
+    ...(second ? [allow("EncryptInSecondAccount", encrypt, second.keyArn)] : []),
+  );
+}
+
+/** Limits a key to S3's use for these buckets, which are given by ARN. */
+export function keyOfBuckets(
+  config: StackConfig,
+  buckets: readonly { readonly region: string; readonly bucket: string }[],
+): ConditionBlock {
+  return {
+    StringEquals: { "kms:ViaService": buckets.map(({ region }) => viaService(config, "s3", region)) },
+    // S3 names the bucket or one of its objects. A bucket's name ends with its region, so no other name starts with it.
+    ArnLike: { "kms:EncryptionContext:aws:s3:arn": buckets.map(({ bucket }) => `${bucket}*`) },
+    "ForAnyValue:StringEquals": { "kms:ResourceAliases": keyAlias(config, "backups") },
+  };
+}
+
+export function flowLogTrust(config: StackConfig): TrustDocument {
+  return trust("vpc-flow-logs.amazonaws.com", sourcedFrom(config, arn(config, "ec2", "vpc-flow-log/*")));
+}
+
+export function volumeSnapshotTrust(config: StackConfig): TrustDocument {
+  return trust("dlm.amazonaws.com", sourcedFrom(config, arn(config, "dlm", "policy/*")));
+}
+
+export function forwardingTrust(config: StackConfig): TrustDocument {
+  const rules = planForwardings(config).map(({ region, rule }) => arn(config, "events", `rule/${rule.name}`, region));
+  return trust("events.amazonaws.com", sourcedFrom(config, rules));
+}
+
+export function forwardingPolicy(config: StackConfig): PolicyDocument {
+  return policy(allow("Forward", ["events:PutEvents"], arn(config, "events", "event-bus/default")));
+}

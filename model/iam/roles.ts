@@ -1,0 +1,224 @@
+/** IAM roles of the environment. All their ARNs are known from names in the plan. */
+
+import type { StackConfig } from "../../config/schema";
+import { CERT_MANAGER, CLUSTER_AUTOSCALER, LOG_FORWARDER, VOLUME_DRIVER } from "../add-ons/accounts";
+import { hasOwnTrail, hasReplicas, type JobKey, type RoleKey, roleArnOf, roleNameOf } from "../arns";
+import { defined } from "../defined";
+import { planForwardings } from "../monitoring/event-rules";
+import { scales } from "../nodes";
+import { nodeFinding, signing, talosconfigAsking, talosRoleTrust } from "../talos-access";
+import { TALOS_ROLE_NAMES } from "../talos-roles";
+import { backupWriting, restoreTesting, volumeSnapshotting } from "./backup-policies";
+import type { PolicyDocument } from "./iam-document";
+import { podTrust } from "./pod-identity";
+import { autoscalerPolicy, certificatePolicy, logForwarderPolicy, volumeDriverPolicy } from "./pod-role-policies";
+import {
+  allowMemberRemoval,
+  clusterMarking,
+  controlPlaneReading,
+  lambdaRuntime,
+  workerDepartures,
+} from "./reconcile-policies";
+import {
+  bundleReading,
+  cloudControllerPolicy,
+  flowLogPolicy,
+  flowLogTrust,
+  forwardingPolicy,
+  forwardingTrust,
+  machineConfigReading,
+  nodeSecretsDeny,
+  replicationPolicy,
+  sessionAgentPolicy,
+  type TrustDocument,
+  trailDeliveryPolicy,
+  trust,
+  volumeSnapshotTrust,
+} from "./role-policies";
+
+export interface RolePlan {
+  readonly key: RoleKey;
+  readonly name: string;
+  readonly arn: string;
+  readonly description: string;
+  /** Who may assume the role. */
+  readonly trust: TrustDocument;
+  /** Inline policies; empty if the role may do nothing. */
+  readonly policies: readonly { readonly name: string; readonly document: PolicyDocument }[];
+  /** ARN of the managed policy that limits the role, if the configuration has one. */
+  readonly permissionsBoundary?: string;
+  /** Name of the instance profile, if instances use the role. */
+  readonly instanceProfile?: string;
+}
+
+interface RoleParts {
+  readonly description: string;
+  readonly trust: TrustDocument;
+  /** Documents by inline policy name. */
+  readonly policies: Readonly<Record<string, PolicyDocument>>;
+}
+
+function role(config: StackConfig, key: RoleKey, parts: RoleParts): RolePlan {
+  const boundary = config.account.permissionsBoundaryArn;
+  return {
+    key,
+    name: roleNameOf(config, key),
+    arn: roleArnOf(config, key),
+    description: parts.description,
+    trust: parts.trust,
+    policies: Object.entries(parts.policies).map(([name, document]) => ({ name, document })),
+    ...defined({ permissionsBoundary: boundary }),
+  };
+}
+
+function instanceRole(config: StackConfig, key: RoleKey, parts: Omit<RoleParts, "trust">): RolePlan {
+  const plan = role(config, key, { ...parts, trust: trust("ec2.amazonaws.com") });
+  return { ...plan, instanceProfile: plan.name };
+}
+
+/** Only the roles that this configuration uses. */
+export function planRoles(config: StackConfig): readonly RolePlan[] {
+  return [
+    instanceRole(config, "control-plane", {
+      description: "Control planes: what the AWS cloud controller reads, nothing that changes",
+      policies: { "cloud-controller": cloudControllerPolicy(), "node-secrets": nodeSecretsDeny() },
+    }),
+    instanceRole(config, "worker", {
+      description: "Workers: no permission at all",
+      policies: { "node-secrets": nodeSecretsDeny() },
+    }),
+    ...(config.access.bastion === undefined
+      ? []
+      : [
+          instanceRole(config, "bastion", {
+            description: "Bastion: the SSM agent and its session log",
+            policies: { "session-agent": sessionAgentPolicy(config), "node-secrets": nodeSecretsDeny() },
+          }),
+        ]),
+    role(config, "flow-logs", {
+      description: "VPC flow logs to their log group",
+      trust: flowLogTrust(config),
+      policies: { deliver: flowLogPolicy(config) },
+    }),
+    ...(hasOwnTrail(config)
+      ? [
+          role(config, "trail", {
+            description: "CloudTrail to its log group",
+            trust: trust("cloudtrail.amazonaws.com"),
+            policies: { deliver: trailDeliveryPolicy(config) },
+          }),
+        ]
+      : []),
+    ...(hasReplicas(config)
+      ? [
+          role(config, "backup-replication", {
+            description: "S3 replication of backups to the other regions",
+            trust: trust("s3.amazonaws.com"),
+            policies: { replicate: replicationPolicy(config) },
+          }),
+        ]
+      : []),
+    ...(planForwardings(config).length > 0
+      ? [
+          role(config, "event-forwarding", {
+            description: "Events of other regions to the home region: root use, and keys of replicas",
+            trust: forwardingTrust(config),
+            policies: { forward: forwardingPolicy(config) },
+          }),
+        ]
+      : []),
+    role(config, "provisioning", {
+      description: "The function that configures control planes and drains workers",
+      trust: trust("lambda.amazonaws.com"),
+      policies: {
+        "machine-configs": machineConfigReading(config),
+        "control-planes": controlPlaneReading(config),
+        "cluster-markers": clusterMarking(config),
+        departures: workerDepartures(config),
+        removals: allowMemberRemoval(config),
+        runtime: lambdaRuntime(config, "reconcile"),
+      },
+    }),
+    ...(config.backups === undefined ? [] : backupRoles(config)),
+    ...talosAccessRoles(config),
+    ...podRoles(config),
+  ];
+}
+
+function jobRole(
+  config: StackConfig,
+  key: JobKey | "talosconfig",
+  description: string,
+  policies: RoleParts["policies"],
+): RolePlan {
+  const runtime = lambdaRuntime(config, key);
+  return role(config, key, { description, trust: trust("lambda.amazonaws.com"), policies: { ...policies, runtime } });
+}
+
+function backupRoles(config: StackConfig): readonly RolePlan[] {
+  return [
+    jobRole(config, "etcd-backup", "The function that writes backups: it can neither read nor delete them", {
+      bundle: bundleReading(config),
+      write: backupWriting(config),
+    }),
+    jobRole(config, "restore-test", "The function that tests a restore", { read: restoreTesting(config) }),
+    role(config, "volume-snapshots", {
+      description: "Data Lifecycle Manager: daily snapshots of the volumes of claims",
+      trust: volumeSnapshotTrust(config),
+      policies: { snapshots: volumeSnapshotting(config) },
+    }),
+  ];
+}
+
+function talosAccessRoles(config: StackConfig): readonly RolePlan[] {
+  const sign = signing(config);
+  return [
+    jobRole(config, "certificate-monitor", "The function that checks certificates, clocks and etcd", {
+      sign,
+      nodes: nodeFinding(),
+    }),
+    jobRole(config, "talosconfig", "The function that issues short-lived talosconfigs", { sign }),
+    ...TALOS_ROLE_NAMES.map((name) =>
+      role(config, `talos-${name}`, {
+        description: `People who get a talosconfig with the role os:${name}`,
+        trust: talosRoleTrust(config, name),
+        policies: { talosconfig: talosconfigAsking(config) },
+      }),
+    ),
+  ];
+}
+
+/** Roles of add-ons: each for one service account. */
+function podRoles(config: StackConfig): readonly RolePlan[] {
+  const { namespace, name } = VOLUME_DRIVER;
+  return [
+    role(config, "pod-logs", {
+      description: "Pods of the log forwarder: they add to logs, and can neither read nor delete them",
+      trust: podTrust(config, LOG_FORWARDER.namespace, LOG_FORWARDER.name),
+      policies: { write: logForwarderPolicy(config) },
+    }),
+    role(config, "pod-volumes", {
+      description: "Pods of the EBS driver: volumes and snapshots of this cluster",
+      trust: podTrust(config, namespace, name),
+      policies: { volumes: volumeDriverPolicy(config) },
+    }),
+    ...(scales(config)
+      ? [
+          role(config, "pod-autoscaler", {
+            description: "Pods of the cluster autoscaler: sizes of worker groups",
+            trust: podTrust(config, CLUSTER_AUTOSCALER.namespace, CLUSTER_AUTOSCALER.name),
+            policies: { scale: autoscalerPolicy(config) },
+          }),
+        ]
+      : []),
+    ...(config.applications.hostedZoneId === undefined
+      ? []
+      : [
+          role(config, "pod-certificates", {
+            description: "Pods of cert-manager: proves that the domain of applications is ours",
+            trust: podTrust(config, CERT_MANAGER.namespace, CERT_MANAGER.name),
+            policies: { prove: certificatePolicy(config) },
+          }),
+        ]),
+  ];
+}

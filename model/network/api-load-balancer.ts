@@ -1,0 +1,54 @@
+/** Network load balancers for the Kubernetes API: always an internal one, plus an internet-facing one if there is an allow-list. */
+import type { StackConfig } from "../../config/schema";
+import { physicalName } from "../names";
+import type { SegmentName } from "./network";
+import { ROLE_SEGMENTS } from "./peers";
+import type { Role } from "./ports";
+
+export interface ApiLoadBalancerPlan {
+  readonly key: "internal" | "public";
+  /** At most 32 characters (limit of Elastic Load Balancing), which an environment name of 12 characters uses up exactly. */
+  readonly name: string;
+  /** At most 32 characters. */
+  readonly targetGroupName: string;
+  readonly role: Role;
+  readonly internal: boolean;
+  /** Its interfaces are in this segment's subnets in every zone. */
+  readonly segment: SegmentName;
+  readonly port: 6443;
+  /**
+   * On, so that the API server's audit log has the caller's address, not the load balancer's. A target that calls
+   * itself through the load balancer would break, but the port matrix lets no control plane call one; nodes use
+   * KubePrism.
+   */
+  readonly preserveClientIp: true;
+  readonly crossZone: true;
+  readonly deletionProtection: boolean;
+}
+
+export function planApiLoadBalancers(config: StackConfig): readonly ApiLoadBalancerPlan[] {
+  const internal = plan(config, "internal", "api-load-balancer", "api");
+  return config.access.api.exposure === "allow-list"
+    ? [internal, plan(config, "public", "api-public-load-balancer", "api-public")]
+    : [internal];
+}
+
+function plan(
+  config: StackConfig,
+  key: ApiLoadBalancerPlan["key"],
+  role: "api-load-balancer" | "api-public-load-balancer",
+  part: string,
+): ApiLoadBalancerPlan {
+  return {
+    key,
+    name: physicalName(config, part),
+    targetGroupName: physicalName(config, part),
+    role,
+    internal: key === "internal",
+    segment: ROLE_SEGMENTS[role],
+    port: 6443,
+    preserveClientIp: true,
+    crossZone: true,
+    deletionProtection: config.protection.deletionProtection,
+  };
+}

@@ -1,0 +1,197 @@
+/** VPC endpoints: which AWS services are reached privately, and what each endpoint allows. */
+import type { StackConfig } from "../../config/schema";
+import { hasOwnTrail } from "../arns";
+import type { ConditionBlock, PolicyDocument, Statement } from "../iam/iam-document";
+import { bucketArn, bucketName, partitionOf } from "../names";
+
+export interface InterfaceEndpointPlan {
+  /** Short service name, e.g. "ssmmessages". The full name is com.amazonaws.<region>.<service>. */
+  readonly service: string;
+  readonly serviceName: string;
+  readonly reason: string;
+  readonly policy: PolicyDocument;
+}
+
+export interface EndpointsPlan {
+  readonly interfaces: readonly InterfaceEndpointPlan[];
+  readonly s3: { readonly serviceName: string; readonly policy: PolicyDocument };
+}
+
+interface InterfaceService {
+  readonly service: string;
+  /** Prefix of the service's IAM actions. */
+  readonly actions: string;
+  readonly reason: string;
+  /** False if calls may legitimately reach resources of other accounts. */
+  readonly ownResources: boolean;
+}
+
+/**
+ * What nodes, the bastion and functions call. With `network.endpoints: all` the management segment has no other way to AWS, in both network modes. ECR isn't
+ * included, because its logins expire after 12 hours and Talos can't renew them. ssmmessages is enough for current Session Manager agents; older ones also
+ * need ec2messages (general knowledge, not run here).
+ */
+// biome-ignore format: one service per line, as a table
+const INTERFACE_SERVICES: readonly InterfaceService[] = [
+  // Describe calls return public images and snapshots of other accounts.
+  { service: "ec2", actions: "ec2", reason: "Nodes and functions describe instances and read console output", ownResources: false },
+  { service: "kms", actions: "kms", reason: "Functions decrypt, and sign with the environment's keys", ownResources: true },
+  { service: "secretsmanager", actions: "secretsmanager", reason: "Functions read the secrets bundle", ownResources: true },
+  { service: "logs", actions: "logs", reason: "Session logs and function logs reach their log groups", ownResources: true },
+  { service: "sts", actions: "sts", reason: "Instance and function roles prove and change their identity", ownResources: true },
+  // Session documents may belong to AWS.
+  { service: "ssm", actions: "ssm", reason: "Bastion registers with Session Manager", ownResources: false },
+  { service: "ssmmessages", actions: "ssmmessages", reason: "Bastion carries sessions over its own outbound channel", ownResources: true },
+  { service: "elasticloadbalancing", actions: "elasticloadbalancing", reason: "Functions read target health", ownResources: true },
+  { service: "autoscaling", actions: "autoscaling", reason: "Functions complete lifecycle actions of worker groups", ownResources: true },
+  { service: "lambda", actions: "lambda", reason: "Functions call each other", ownResources: true },
+  { service: "events", actions: "events", reason: "Functions put events on the bus", ownResources: true },
+  { service: "sns", actions: "sns", reason: "Functions publish alarms", ownResources: true },
+];
+
+/** Without them all that calls AWS goes through the NAT gateways. */
+export function hasInterfaceEndpoints(config: StackConfig): boolean {
+  return config.network.endpoints === "all";
+}
+
+export function planEndpoints(config: StackConfig): EndpointsPlan {
+  const { region } = config.account;
+  return {
+    interfaces: (hasInterfaceEndpoints(config) ? INTERFACE_SERVICES : []).map(
+      ({ service, actions, reason, ownResources }) => ({
+        service,
+        serviceName: `com.amazonaws.${region}.${service}`,
+        reason,
+        policy: document([
+          {
+            Sid: "OwnAccount",
+            Effect: "Allow",
+            Principal: "*",
+            Action: `${actions}:*`,
+            Resource: "*",
+            Condition: ownAccount(config, ownResources),
+          },
+          ...(service === "sts" ? [assumeRole(config)] : []),
+        ]),
+      }),
+    ),
+    s3: { serviceName: `com.amazonaws.${region}.s3`, policy: document(s3Statements(config)) },
+  };
+}
+
+function document(statements: readonly Statement[]): PolicyDocument {
+  return { Version: "2012-10-17", Statement: statements };
+}
+
+/**
+ * An endpoint policy grants nothing. It only limits what IAM grants to callers of this account. "IfExists", because
+ * calls without a resource (GetCallerIdentity, session channels) have no resource account.
+ */
+function ownAccount(config: StackConfig, ownResources: boolean): ConditionBlock {
+  const { id } = config.account;
+  return {
+    StringEquals: { "aws:PrincipalAccount": id },
+    ...(ownResources ? { StringEqualsIfExists: { "aws:ResourceAccount": id } } : {}),
+  };
+}
+
+/**
+ * Lets callers from another account (such as an identity account), or with an identity that AWS doesn't know before the
+ * call, assume roles in this account. Through the VPN or the VPC resolver, these calls reach this endpoint too. The
+ * role's own trust policy decides.
+ */
+function assumeRole(config: StackConfig): Statement {
+  return {
+    Sid: "AssumeOwnRoles",
+    Effect: "Allow",
+    Principal: "*",
+    Action: ["sts:AssumeRole", "sts:AssumeRoleWithSAML", "sts:AssumeRoleWithWebIdentity"],
+    Resource: "*",
+    Condition: { StringEquals: { "aws:ResourceAccount": config.account.id } },
+  };
+}
+
+/**
+ * All S3 traffic from nodes and functions to buckets of this region goes through this endpoint. That includes downloads
+ * that another service redirects there, so those buckets must be listed. Their names are general knowledge about AWS
+ * and the registries, not run here. The SSM agent's buckets are left out: the bastion's security group can't reach S3,
+ * and the agent is part of its image.
+ */
+function s3Statements(config: StackConfig): readonly Statement[] {
+  const { region } = config.account;
+  const purposes = [...(hasOwnTrail(config) ? ["audit"] : []), "backups"];
+  const own = purposes.map((purpose) => bucketArn(config, bucketName(config, purpose)));
+  const publicRead = (sid: string, buckets: readonly string[]): Statement => ({
+    Sid: sid,
+    Effect: "Allow",
+    Principal: "*",
+    Action: "s3:GetObject",
+    Resource: buckets.map((bucket) => `arn:${partitionOf(region)}:s3:::${bucket}/*`),
+  });
+  return [
+    {
+      Sid: "OwnBuckets",
+      Effect: "Allow",
+      Principal: "*",
+      Action: [
+        "s3:AbortMultipartUpload",
+        "s3:GetBucketLocation",
+        "s3:GetObject",
+        "s3:GetObjectRetention",
+        "s3:GetObjectVersion",
+        "s3:ListBucket",
+        "s3:ListBucketVersions",
+        "s3:ListMultipartUploadParts",
+        "s3:PutObject",
+        "s3:PutObjectRetention",
+      ],
+      Resource: own.flatMap((bucketArn) => [bucketArn, `${bucketArn}/*`]),
+      Condition: ownAccount(config, true),
+    },
+    ...workloads(config),
+    // ECR answers a pull with a signed URL for an AWS bucket. This applies in both modes, because ECR may be reached
+    // through another network's endpoints.
+    publicRead("EcrLayers", [`prod-${region}-starport-layer-bucket`]),
+    // The registry signs the URL, so a condition on the caller's account wouldn't match.
+    ...(config.network.mode === "public-egress"
+      ? [publicRead("RegistryLayers", Object.values(listLayerBuckets(region)).flat())]
+      : []),
+  ];
+}
+
+/** The S3 buckets that each registry of a planned image redirects layer downloads to, for clients in a region. */
+export function listLayerBuckets(region: string): Readonly<Record<string, readonly string[]>> {
+  return {
+    // Source: cmd/archeio/internal/app/buckets.go in kubernetes/registry.k8s.io.
+    "registry.k8s.io": [
+      `${region === "eu-west-2" ? "767373bbdcb8270361b96548387bf2a9ad0d48758c35" : "prod-registry-k8s-io"}-${region}`,
+    ],
+    // Both are in us-east-1. Other regions reach them through NAT.
+    "quay.io": ["quayio-production-s3"],
+    "docker.io": ["docker-images-prod"],
+    // Not known to redirect to S3.
+    "ghcr.io": [],
+    "factory.talos.dev": [],
+  };
+}
+
+/**
+ * Buckets that the configuration names. IAM decides what callers of this account may do with them. Reading is also open
+ * to URLs signed by other accounts, such as a company registry that redirects to its bucket.
+ */
+function workloads(config: StackConfig): readonly Statement[] {
+  const buckets = config.network.workloadBuckets.map((name) => bucketArn(config, name));
+  if (buckets.length === 0) return [];
+  const objects = buckets.map((bucket) => `${bucket}/*`);
+  return [
+    {
+      Sid: "WorkloadBuckets",
+      Effect: "Allow",
+      Principal: "*",
+      Action: "s3:*",
+      Resource: [...buckets, ...objects],
+      Condition: ownAccount(config, false),
+    },
+    { Sid: "WorkloadReads", Effect: "Allow", Principal: "*", Action: "s3:GetObject", Resource: objects },
+  ];
+}

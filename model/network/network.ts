@@ -1,0 +1,258 @@
+/** The VPC as data: segments, subnets, route tables and NAT. Each segment is one CIDR block over all zones. */
+import type { StackConfig } from "../../config/schema";
+import { defined } from "../defined";
+import { pathName } from "../names";
+import { addressAt, canonicalCidr, cidrContains, isPrivateCidr, mergeCidrs, subCidr } from "./cidr";
+import { hasInterfaceEndpoints } from "./endpoints";
+
+export type SegmentName = "public" | "control-plane" | "worker" | "management" | "endpoints" | "transit";
+
+export interface SubnetPlan {
+  readonly segment: SegmentName;
+  readonly zone: string;
+  /** Letter of the zone ("a"): the stable part of logical names. */
+  readonly zoneKey: string;
+  readonly cidr: string;
+}
+
+export interface SegmentPlan {
+  readonly name: SegmentName;
+  /** One block for the segment's subnets in every zone, present and future. */
+  readonly cidr: string;
+  readonly subnets: readonly SubnetPlan[];
+}
+
+export type RouteTarget =
+  | { readonly kind: "internet-gateway" }
+  | { readonly kind: "nat-gateway"; readonly zoneKey: string }
+  | { readonly kind: "transit-gateway"; readonly id: string };
+
+export interface RoutePlan {
+  readonly cidr: string;
+  readonly target: RouteTarget;
+}
+
+export interface RouteTablePlan {
+  /** "worker-a" or "endpoints": a stable key for logical names. */
+  readonly key: string;
+  readonly segment: SegmentName;
+  /** Zone keys of the subnets associated with this table. */
+  readonly zoneKeys: readonly string[];
+  readonly routes: readonly RoutePlan[];
+  /** Whether the S3 gateway endpoint adds its prefix-list route here. */
+  readonly s3Gateway: boolean;
+}
+
+export interface TransitGatewayPlan {
+  readonly id: string;
+  /** Every network behind it that the VPC talks to. */
+  readonly cidrs: readonly string[];
+  /** Its subnets contain the attachment's interfaces, and their network ACL sees all traffic of the gateway. */
+  readonly segment: SegmentName;
+}
+
+/**
+ * Subnets that the reconcile function has to itself, so that a host firewall can tell it from the bastion and the VPN.
+ * They are part of the management segment, and share its route tables and network ACL. Running nodes admit that whole
+ * segment, so the function reaches nodes of earlier releases from here too.
+ */
+export interface ProvisioningPlan {
+  /** Blocks for the subnets of every zone, present and future. */
+  readonly cidrs: readonly string[];
+  readonly subnets: readonly SubnetPlan[];
+}
+
+export interface NetworkPlan {
+  readonly vpcCidr: string;
+  /** VPC resolver: base address + 2. */
+  readonly resolver: string;
+  readonly mode: "public-egress" | "isolated";
+  readonly internetGateway: boolean;
+  readonly segments: readonly SegmentPlan[];
+  readonly provisioning: ProvisioningPlan;
+  /** Zones that have a NAT gateway (in the public segment). */
+  readonly natZoneKeys: readonly string[];
+  readonly routeTables: readonly RouteTablePlan[];
+  readonly transitGateway?: TransitGatewayPlan;
+  readonly flowLog: { readonly logGroup: string; readonly trafficType: "ALL"; readonly aggregationSeconds: 60 };
+}
+
+/** Every address: destination of the default route. */
+export const ANY_CIDR = "0.0.0.0/0";
+
+/**
+ * Where each segment is in the VPC: block `index` with the VPC's prefix length + `bits`. Workers use the upper half.
+ * Each other segment has a sixteenth of the VPC, in the lower half, where the last three blocks are free. `public`
+ * exists only with an internet gateway, and `transit` only with a transit gateway. Each zone has the eighth of its
+ * segment that its letter (a to h) stands for, so no subnet moves when a zone is added or removed. The smallest VPC
+ * (/20) has /27 subnets (27 usable addresses) outside the worker segment.
+ */
+const LAYOUT: readonly { readonly name: SegmentName; readonly bits: number; readonly index: number }[] = [
+  { name: "public", bits: 4, index: 0 },
+  { name: "control-plane", bits: 4, index: 1 },
+  { name: "worker", bits: 1, index: 1 },
+  { name: "management", bits: 4, index: 2 },
+  { name: "endpoints", bits: 4, index: 3 },
+  { name: "transit", bits: 4, index: 4 },
+];
+const ZONE_BITS = 3;
+
+/** A gateway in an unavailable zone stays, because it has the address that others know, and may not be deletable. */
+function planNatZones({ account, network }: StackConfig): readonly string[] {
+  if (network.mode === "isolated") return [];
+  const zoneKeys = account.zones.map(zoneKeyOf);
+  return network.nat === "single" ? zoneKeys.slice(0, account.zones[0] === account.unavailableZone ? 2 : 1) : zoneKeys;
+}
+
+export function planNetwork(config: StackConfig): NetworkPlan {
+  const { mode } = config.network;
+  const zoneKeys = config.account.zones.map(zoneKeyOf);
+  const natZoneKeys = planNatZones(config);
+  const transitGateway = planTransitGateway(config);
+  const segments = planSegments(config);
+  return {
+    vpcCidr: canonicalCidr(config.network.vpcCidr),
+    resolver: addressAt(config.network.vpcCidr, 2),
+    mode,
+    internetGateway: mode === "public-egress",
+    segments,
+    provisioning: planProvisioning(segments),
+    natZoneKeys,
+    routeTables: planRouteTables(config, zoneKeys, natZoneKeys),
+    ...defined({ transitGateway }),
+    flowLog: { logGroup: pathName(config, "flow-logs"), trafficType: "ALL", aggregationSeconds: 60 },
+  };
+}
+
+/** The segment with this name. Throws if the network doesn't have it. */
+export function segmentOf(network: NetworkPlan, name: SegmentName): SegmentPlan {
+  const segment = network.segments.find((candidate) => candidate.name === name);
+  if (segment === undefined) throw new Error(`the ${network.mode} network has no ${name} segment`);
+  return segment;
+}
+
+/** Letter of a zone: "a" of "eu-central-1a". */
+export function zoneKeyOf(zone: string): string {
+  return zone.slice(-1);
+}
+
+/** Whether packets to a network outside the cluster leave through the transit gateway: if it's private and not part of the VPC itself. */
+export function isBehindTransitGateway(config: StackConfig, cidr: string): boolean {
+  return isPrivateCidr(cidr) && !cidrContains(canonicalCidr(config.network.vpcCidr), cidr);
+}
+
+/** Networks whose people come through the transit gateway: to nodes and load balancers, or to applications only. */
+function clientCidrs({ access, applications }: StackConfig): readonly string[] {
+  return [...access.adminCidrs, ...applications.cidrs];
+}
+
+/** Networks that only nodes reach through the transit gateway: those of the log collector and of registry mirrors. */
+function nodeTransitCidrs(config: StackConfig): readonly string[] {
+  const wanted = [...(config.logs.siem?.cidrs ?? []), ...config.registryMirrors.flatMap(({ cidrs }) => cidrs)];
+  return mergeCidrs(wanted.filter((cidr) => isBehindTransitGateway(config, cidr)));
+}
+
+function planSegments(config: StackConfig): readonly SegmentPlan[] {
+  const vpcCidr = canonicalCidr(config.network.vpcCidr);
+  const prefix = Number(vpcCidr.split("/")[1]);
+  const layout = LAYOUT.filter(
+    ({ name }) =>
+      (name !== "public" || config.network.mode !== "isolated") &&
+      (name !== "transit" || config.access.transitGatewayId !== undefined),
+  );
+  return layout.map(({ name, bits, index }) => {
+    const cidr = subCidr(vpcCidr, prefix + bits, index);
+    const subnets = config.account.zones.map((zone) => {
+      const zoneKey = zoneKeyOf(zone);
+      const zoneIndex = zoneKey.charCodeAt(0) - "a".charCodeAt(0);
+      return { segment: name, zone, zoneKey, cidr: subCidr(cidr, prefix + bits + ZONE_BITS, zoneIndex) };
+    });
+    return { name, cidr, subnets };
+  });
+}
+
+/** The smallest subnet that AWS allows. Lambda needs one address in it. */
+const PROVISIONING_PREFIX = 28;
+
+/**
+ * Takes the last two eighths of the management segment that no zone uses: those of g and h, unless a region has such
+ * zones. In a /20 VPC they hold only four subnets, so of a and e, or b and f, only the first zone gets one.
+ */
+function planProvisioning(segments: readonly SegmentPlan[]): ProvisioningPlan {
+  const management = segments.find(({ name }) => name === "management");
+  if (management === undefined) throw new Error("the network has no management segment");
+  const split = (cidr: string, prefix: number): readonly string[] =>
+    Array.from({ length: 2 ** (prefix - Number(cidr.split("/")[1])) }, (_, index) => subCidr(cidr, prefix, index));
+  const free = split(management.cidr, Number(management.cidr.split("/")[1]) + ZONE_BITS)
+    .filter((block) => !management.subnets.some(({ cidr }) => cidr === block))
+    .slice(-2);
+  const subnets = free
+    .flatMap((block) => split(block, PROVISIONING_PREFIX))
+    .flatMap((cidr, index, { length }) => {
+      const zone = management.subnets.find(({ zoneKey }) => "abcdefgh".indexOf(zoneKey) % length === index);
+      return zone === undefined ? [] : { ...zone, cidr };
+    });
+  return { cidrs: mergeCidrs(free), subnets };
+}
+
+function planTransitGateway(config: StackConfig): TransitGatewayPlan | undefined {
+  const id = config.access.transitGatewayId;
+  if (id === undefined) return undefined;
+  const cidrs = mergeCidrs([...clientCidrs(config), ...nodeTransitCidrs(config)]);
+  // It has its own segment: if an attachment shares a subnet with its destination, AWS applies the subnet's ACL to only
+  // half of the packets.
+  return { id, cidrs, segment: "transit" };
+}
+
+function planRouteTables(
+  config: StackConfig,
+  zoneKeys: readonly string[],
+  natZoneKeys: readonly string[],
+): readonly RouteTablePlan[] {
+  // Administrators reach nodes (Talos API) and the load balancers. Only nodes connect to the collector and the mirrors.
+  const clients = transitRoutes(config, clientCidrs(config));
+  const nodes = transitRoutes(config, [...config.access.adminCidrs, ...nodeTransitCidrs(config)]);
+  const perZone = (segment: SegmentName, routes: readonly RoutePlan[]) =>
+    zoneKeys.map((zoneKey): RouteTablePlan => {
+      const nat = natZoneKeys.includes(zoneKey) ? zoneKey : natZoneKeys.at(-1);
+      const egress: readonly RoutePlan[] =
+        nat === undefined ? [] : [{ cidr: ANY_CIDR, target: { kind: "nat-gateway", zoneKey: nat } }];
+      return {
+        key: `${segment}-${zoneKey}`,
+        segment,
+        zoneKeys: [zoneKey],
+        routes: [...egress, ...routes],
+        s3Gateway: true,
+      };
+    });
+  const publicTables: readonly RouteTablePlan[] =
+    config.network.mode === "isolated"
+      ? []
+      : [
+          {
+            key: "public",
+            segment: "public",
+            zoneKeys,
+            routes: [{ cidr: ANY_CIDR, target: { kind: "internet-gateway" } }],
+            s3Gateway: false,
+          },
+        ];
+  return [
+    ...publicTables,
+    ...perZone("control-plane", nodes),
+    ...perZone("worker", nodes),
+    // Bastion and functions have a way out only where no interface endpoint leads to AWS.
+    ...(hasInterfaceEndpoints(config)
+      ? [{ key: "management", segment: "management" as const, zoneKeys, routes: [], s3Gateway: true }]
+      : perZone("management", [])),
+    { key: "endpoints", segment: "endpoints", zoneKeys, routes: clients, s3Gateway: false },
+    ...(config.access.transitGatewayId === undefined
+      ? []
+      : [{ key: "transit", segment: "transit" as const, zoneKeys, routes: [], s3Gateway: false }]),
+  ];
+}
+
+function transitRoutes(config: StackConfig, cidrs: readonly string[]): readonly RoutePlan[] {
+  const id = config.access.transitGatewayId;
+  return id === undefined ? [] : mergeCidrs(cidrs).map((cidr) => ({ cidr, target: { kind: "transit-gateway", id } }));
+}

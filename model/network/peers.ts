@@ -1,0 +1,81 @@
+/** Where the peers of the port matrix are: segments for roles, and address blocks for everything outside the VPC. */
+import type { StackConfig } from "../../config/schema";
+import { mergeCidrs } from "./cidr";
+import { hasInterfaceEndpoints } from "./endpoints";
+import { ANY_CIDR, type NetworkPlan, type SegmentName, segmentOf } from "./network";
+import type { ExternalPeer, Flow, Role } from "./ports";
+
+/** The segment whose subnets contain a role's network interfaces. */
+export const ROLE_SEGMENTS: Readonly<Record<Role, SegmentName>> = {
+  admin: "management",
+  "api-load-balancer": "endpoints",
+  "api-public-load-balancer": "public",
+  "web-load-balancer": "endpoints",
+  "web-public-load-balancer": "public",
+  "control-plane": "control-plane",
+  worker: "worker",
+  "management-function": "management",
+  endpoint: "endpoints",
+};
+
+export function isRole(peer: Role | ExternalPeer): peer is Role {
+  return peer in ROLE_SEGMENTS;
+}
+
+/** The roles that exist in this configuration, in a stable order. */
+export function activeRoles(config: StackConfig): readonly Role[] {
+  const { access, applications } = config;
+  const exists: Readonly<Partial<Record<Role, boolean>>> = {
+    "api-public-load-balancer": access.api.exposure === "allow-list",
+    "web-load-balancer": applications.exposure === "networks",
+    "web-public-load-balancer": applications.exposure === "internet",
+    endpoint: hasInterfaceEndpoints(config),
+  };
+  const roles = Object.keys(ROLE_SEGMENTS).filter((name): name is Role => name in ROLE_SEGMENTS);
+  return roles.filter((role) => exists[role] ?? true);
+}
+
+/** Outside peers whose address blocks come from the configuration. The internet is everywhere, and AWS chooses the addresses of S3. */
+export const NAMED_NETWORKS = ["admin-network", "api-client", "web-client", "siem", "registry-mirror"] as const;
+
+/**
+ * Address blocks of a peer outside the VPC, without overlaps. S3 has public addresses that AWS changes. Security groups
+ * refer to its prefix list instead; network ACLs can't, so they allow any address.
+ */
+export function externalCidrs(config: StackConfig, peer: ExternalPeer): readonly string[] {
+  const { access, logs } = config;
+  switch (peer) {
+    case "admin-network":
+      return mergeCidrs(access.adminCidrs);
+    case "api-client":
+      return access.api.exposure === "allow-list" ? mergeCidrs(access.api.cidrs) : [];
+    case "web-client":
+      return mergeCidrs(config.applications.cidrs);
+    case "siem":
+      return mergeCidrs(logs.siem?.cidrs ?? []);
+    case "registry-mirror":
+      return mergeCidrs(config.registryMirrors.flatMap(({ cidrs }) => cidrs));
+    case "internet":
+    case "s3":
+      return [ANY_CIDR];
+  }
+}
+
+/** Address blocks of a peer, as packets show them. A role's is its whole segment, so that all zones are treated alike. */
+export function peerCidrs(config: StackConfig, network: NetworkPlan, peer: Role | ExternalPeer): readonly string[] {
+  return isRole(peer) ? [segmentOf(network, ROLE_SEGMENTS[peer]).cidr] : externalCidrs(config, peer);
+}
+
+/**
+ * The flows as filters by address see them, because the load balancers preserve client addresses. A packet from a load
+ * balancer has the client as its source, and the target replies to that client. Security groups need no rule for this:
+ * they recognise the packet by the load balancer's group.
+ */
+export function preservedClientFlows(flows: readonly Flow[]): readonly Flow[] {
+  const forwards = flows.filter(({ from }) => from === "api-load-balancer" || from === "api-public-load-balancer");
+  return forwards.flatMap((forward) =>
+    flows
+      .filter((flow) => flow.to === forward.from)
+      .map((flow) => ({ ...forward, id: `${flow.id}-preserved`, from: flow.from, reason: flow.reason })),
+  );
+}

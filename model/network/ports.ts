@@ -1,0 +1,276 @@
+/**
+ * The port matrix: the only place where a port is opened. Everything else (security groups, network ACLs, Talos host
+ * firewall, docs) is derived from it.
+ *
+ * Some traffic has no row because neither security groups nor network ACLs filter it: the VPC resolver (base + 2 and
+ * 169.254.169.253), the time service 169.254.169.123, DHCP, and instance metadata 169.254.169.254. No row has ICMP: TCP
+ * learns the path's segment size from its peer, and only Cilium's health report depends on echo requests.
+ *
+ * No row leads from a control plane to a load balancer of the API. Nodes reach the API through KubePrism on their own loopback. So
+ * a control plane never calls itself through the load balancer, and client addresses can be preserved for the audit
+ * log.
+ */
+import type { StackConfig } from "../../config/schema";
+import { defined } from "../defined";
+
+/** Roles with a security group of their own. `admin`: people inside the VPC, through the SSM bastion or Client VPN. */
+export type Role =
+  | "admin"
+  | "api-load-balancer"
+  | "api-public-load-balancer"
+  | "web-load-balancer"
+  | "web-public-load-balancer"
+  | "control-plane"
+  | "worker"
+  | "management-function"
+  | "endpoint";
+
+/** Peers outside the VPC's security groups. */
+export type ExternalPeer =
+  | "admin-network"
+  | "api-client"
+  | "internet"
+  | "registry-mirror"
+  | "s3"
+  | "siem"
+  | "web-client";
+
+export interface Flow {
+  /** Stable key, e.g. "worker-to-control-plane-trustd": logical names are built from it. */
+  readonly id: string;
+  readonly from: Role | ExternalPeer;
+  readonly to: Role | ExternalPeer;
+  /** What listens, e.g. "trustd". A service has one protocol and one port range. */
+  readonly service: string;
+  readonly protocol: "tcp" | "udp";
+  /** Inclusive range. */
+  readonly fromPort: number;
+  readonly toPort: number;
+  /** Why it is open. This becomes the rule's description, for which AWS allows 255 characters of a limited set. */
+  readonly reason: string;
+}
+
+/** The setting that opens a row that isn't always open. */
+export type PortCondition =
+  | "admin-networks"
+  | "allow-list"
+  | "applications-internet"
+  | "applications-networks"
+  | "bastion-egress"
+  | "function-egress"
+  | "interface-endpoints"
+  | "kubespan"
+  | "public-egress"
+  | "registry-mirrors"
+  | "siem"
+  | "wireguard";
+
+export const PORT_CONDITIONS: Readonly<
+  Record<PortCondition, { readonly meaning: string; readonly holds: (config: StackConfig) => boolean }>
+> = {
+  "admin-networks": {
+    meaning: "access.adminCidrs names a network",
+    holds: (config) => config.access.adminCidrs.length > 0,
+  },
+  "allow-list": {
+    meaning: "access.api.exposure is allow-list",
+    holds: (config) => config.access.api.exposure === "allow-list",
+  },
+  "applications-internet": {
+    meaning: "applications.exposure is internet",
+    holds: (config) => config.applications.exposure === "internet",
+  },
+  "applications-networks": {
+    meaning: "applications.exposure is networks",
+    holds: (config) => config.applications.exposure === "networks",
+  },
+  "bastion-egress": {
+    meaning: "network.endpoints is s3, and access.bastion is set",
+    holds: (config) => config.network.endpoints === "s3" && config.access.bastion !== undefined,
+  },
+  "function-egress": {
+    meaning: "network.endpoints is s3",
+    holds: (config) => config.network.endpoints === "s3",
+  },
+  "interface-endpoints": {
+    meaning: "network.endpoints is all",
+    holds: (config) => config.network.endpoints === "all",
+  },
+  kubespan: {
+    meaning: "encryption.kubeSpan is true: the matrix then doesn't apply between nodes (see With KubeSpan below)",
+    holds: (config) => config.encryption.kubeSpan,
+  },
+  "public-egress": {
+    meaning: "network.mode is public-egress",
+    holds: (config) => config.network.mode === "public-egress",
+  },
+  "registry-mirrors": {
+    meaning: "an entry of registryMirrors names its cidrs",
+    holds: (config) => config.registryMirrors.some(({ cidrs }) => cidrs.length > 0),
+  },
+  siem: { meaning: "logs.siem is set", holds: (config) => config.logs.siem !== undefined },
+  wireguard: { meaning: "encryption.wireGuard is true", holds: (config) => config.encryption.wireGuard },
+};
+
+export interface MatrixRow {
+  readonly from: Role | ExternalPeer;
+  readonly to: Role | ExternalPeer;
+  readonly service: string;
+  readonly protocol: "tcp" | "udp";
+  /** Inclusive range; or the port of `logs.siem.endpoint`; or one flow for each port of the mirrors whose networks are listed. */
+  readonly ports: readonly [number, number] | "siem" | "registry-mirrors";
+  readonly reason: string;
+  /** All of them must hold. Absent: always open. */
+  readonly when?: PortCondition | readonly PortCondition[];
+}
+
+type Service = Pick<MatrixRow, "service" | "protocol" | "ports">;
+/** A service whose ports don't depend on the configuration. */
+type FixedService = Pick<PodRow, "service" | "protocol" | "ports">;
+
+const kubernetesApi: FixedService = { service: "kubernetes-api", protocol: "tcp", ports: [6443, 6443] };
+const talosApi: Service = { service: "talos-api", protocol: "tcp", ports: [50000, 50000] };
+const trustd: Service = { service: "trustd", protocol: "tcp", ports: [50001, 50001] };
+const etcd: Service = { service: "etcd", protocol: "tcp", ports: [2379, 2380] };
+const kubelet: FixedService = { service: "kubelet", protocol: "tcp", ports: [10250, 10250] };
+const ciliumHealth: Service = { service: "cilium-health", protocol: "tcp", ports: [4240, 4240] };
+const vxlan: Service = { service: "vxlan", protocol: "udp", ports: [8472, 8472] };
+const wireGuard: Service = { service: "cilium-wireguard", protocol: "udp", ports: [51871, 51871] };
+const kubeSpan: Service = { service: "kubespan", protocol: "udp", ports: [51820, 51820] };
+const https: Service = { service: "https", protocol: "tcp", ports: [443, 443] };
+/** Where the nodes of one pool listen for requests to applications; above 1023, because lower ports need a right. */
+const gateway: Service = { service: "gateway", protocol: "tcp", ports: [8443, 8443] };
+const siem: Service = { service: "siem", protocol: "tcp", ports: "siem" };
+const registryMirror: Service = { service: "registry-mirror", protocol: "tcp", ports: "registry-mirrors" };
+
+const NODE_PAIRS = [
+  ["control-plane", "control-plane"],
+  ["control-plane", "worker"],
+  ["worker", "control-plane"],
+  ["worker", "worker"],
+] as const;
+
+function betweenNodes(service: Service, reason: string, when?: PortCondition): readonly MatrixRow[] {
+  return NODE_PAIRS.map(([from, to]) => ({ from, to, ...service, reason, ...defined({ when }) }));
+}
+
+/** Every row of every configuration, in the order of the documentation. Anything without a row is closed. */
+// biome-ignore format: one row per line, as a table
+export const MATRIX: readonly MatrixRow[] = [
+  { from: "admin", to: "api-load-balancer", ...kubernetesApi, reason: "Administrators inside the VPC call the Kubernetes API by its name" },
+  { from: "admin-network", to: "api-load-balancer", ...kubernetesApi, reason: "Administrators in networks behind the transit gateway call the Kubernetes API", when: "admin-networks" },
+  { from: "worker", to: "api-load-balancer", ...kubernetesApi, reason: "Joining workers reach the cluster endpoint until KubePrism knows a control plane" },
+  { from: "api-load-balancer", to: "control-plane", ...kubernetesApi, reason: "Internal load balancer forwards to and health-checks the Kubernetes API" },
+  { from: "api-client", to: "api-public-load-balancer", ...kubernetesApi, reason: "Listed networks on the internet call the Kubernetes API", when: "allow-list" },
+  { from: "api-public-load-balancer", to: "control-plane", ...kubernetesApi, reason: "Public load balancer forwards to and health-checks the Kubernetes API", when: "allow-list" },
+  { from: "worker", to: "control-plane", ...kubernetesApi, reason: "KubePrism on workers balances over the control planes themselves" },
+  { from: "control-plane", to: "control-plane", ...kubernetesApi, reason: "KubePrism on control planes balances over the control planes themselves" },
+  { from: "management-function", to: "control-plane", ...kubernetesApi, reason: "Functions check API health and watch its certificate" },
+
+  { from: "admin", to: "control-plane", ...talosApi, reason: "Administrators inside the VPC use talosctl with the address of the node itself as endpoint" },
+  { from: "admin", to: "worker", ...talosApi, reason: "Administrators inside the VPC use talosctl with the address of the node itself as endpoint" },
+  { from: "admin-network", to: "control-plane", ...talosApi, reason: "Administrators behind the transit gateway use talosctl with the address of the node itself as endpoint", when: "admin-networks" },
+  { from: "admin-network", to: "worker", ...talosApi, reason: "Administrators behind the transit gateway use talosctl with the address of the node itself as endpoint", when: "admin-networks" },
+  { from: "management-function", to: "control-plane", ...talosApi, reason: "Functions configure, back up and watch control planes over the Talos API" },
+  { from: "management-function", to: "worker", ...talosApi, reason: "Functions drain, reset and watch workers over the Talos API" },
+  { from: "worker", to: "control-plane", ...trustd, reason: "Workers get their Talos API certificate from trustd" },
+  { from: "control-plane", to: "control-plane", ...trustd, reason: "Control planes get their Talos API certificate from trustd of another" },
+
+  { from: "control-plane", to: "control-plane", ...etcd, reason: "etcd clients and peers: control planes only" },
+  { from: "control-plane", to: "control-plane", ...kubelet, reason: "API server reads logs, exec and metrics from kubelets of control planes" },
+  { from: "control-plane", to: "worker", ...kubelet, reason: "API server reads logs, exec and metrics from kubelets of workers" },
+
+  ...betweenNodes(ciliumHealth, "Cilium agents probe the health of each other"),
+  ...betweenNodes(vxlan, "Cilium overlay carries pod traffic between nodes (VXLAN)"),
+  ...betweenNodes(wireGuard, "Cilium transparent encryption carries pod traffic between nodes (WireGuard)", "wireguard"),
+  ...betweenNodes(kubeSpan, "KubeSpan carries traffic between nodes (WireGuard)", "kubespan"),
+
+  { from: "internet", to: "web-public-load-balancer", ...https, reason: "Everybody reaches applications", when: "applications-internet" },
+  { from: "web-public-load-balancer", to: "worker", ...gateway, reason: "Internet-facing load balancer forwards requests to applications and health-checks", when: "applications-internet" },
+  // What is open to everybody is open to what has a way to the internet too.
+  { from: "control-plane", to: "web-public-load-balancer", ...https, reason: "Pods on control planes call applications by their public names", when: "applications-internet" },
+  { from: "worker", to: "web-public-load-balancer", ...https, reason: "Pods call applications by their public names", when: "applications-internet" },
+  { from: "admin", to: "web-public-load-balancer", ...https, reason: "Bastion calls applications by their public names", when: ["applications-internet", "bastion-egress"] },
+  { from: "management-function", to: "web-public-load-balancer", ...https, reason: "Functions call applications by their public names", when: ["applications-internet", "function-egress"] },
+  { from: "admin", to: "web-load-balancer", ...https, reason: "People inside the VPC reach applications", when: "applications-networks" },
+  { from: "web-client", to: "web-load-balancer", ...https, reason: "Own networks behind the transit gateway reach applications", when: "applications-networks" },
+  { from: "web-load-balancer", to: "worker", ...gateway, reason: "Internal load balancer forwards requests to applications and health-checks", when: "applications-networks" },
+
+  { from: "control-plane", to: "endpoint", ...https, reason: "Control planes call AWS services through interface endpoints", when: "interface-endpoints" },
+  { from: "worker", to: "endpoint", ...https, reason: "Workers call AWS services through interface endpoints", when: "interface-endpoints" },
+  { from: "admin", to: "endpoint", ...https, reason: "Bastion holds its Session Manager channel through interface endpoints", when: "interface-endpoints" },
+  { from: "management-function", to: "endpoint", ...https, reason: "Functions call AWS services through interface endpoints", when: "interface-endpoints" },
+  { from: "control-plane", to: "s3", ...https, reason: "Control planes read image layers through the S3 gateway endpoint" },
+  { from: "worker", to: "s3", ...https, reason: "Workers read image layers through the S3 gateway endpoint" },
+  { from: "management-function", to: "s3", ...https, reason: "Functions write and read snapshots through the S3 gateway endpoint" },
+  { from: "control-plane", to: "internet", ...https, reason: "Control planes pull from registries and the image factory and use the discovery service", when: "public-egress" },
+  { from: "worker", to: "internet", ...https, reason: "Workers pull from registries and the image factory and use the discovery service", when: "public-egress" },
+  { from: "admin", to: "internet", ...https, reason: "Bastion holds its Session Manager channel through NAT", when: "bastion-egress" },
+  { from: "management-function", to: "internet", ...https, reason: "Functions call AWS services through NAT", when: "function-egress" },
+  { from: "control-plane", to: "siem", ...siem, reason: "Control planes ship audit and system logs to the collector", when: "siem" },
+  { from: "worker", to: "siem", ...siem, reason: "Workers ship audit and system logs to the collector", when: "siem" },
+  { from: "control-plane", to: "registry-mirror", ...registryMirror, reason: "Control planes pull images from registry mirrors", when: "registry-mirrors" },
+  { from: "worker", to: "registry-mirror", ...registryMirror, reason: "Workers pull images from registry mirrors", when: "registry-mirrors" },
+];
+
+/** What a pod calls at the address of its own node. */
+export interface PodRow {
+  readonly to: "control-plane" | "worker";
+  readonly service: string;
+  readonly protocol: "tcp" | "udp";
+  readonly ports: readonly [number, number];
+  readonly reason: string;
+}
+
+/**
+ * Such a packet keeps the pod's address and never leaves the node, so only the host firewall sees it. A packet to
+ * another node has the address of the pod's own node, so the rows above apply.
+ */
+// biome-ignore format: one row per line, as a table
+export const POD_ROWS: readonly PodRow[] = [
+  { to: "control-plane", ...kubernetesApi, reason: "Pods on a control plane call the API server of their own node" },
+  { to: "control-plane", ...kubelet, reason: "Metrics server and agents read the kubelet of their own node" },
+  { to: "worker", ...kubelet, reason: "Metrics server and agents read the kubelet of their own node" },
+];
+
+/** The flows that are open for this configuration, in a stable order. */
+export function planFlows(config: StackConfig): readonly Flow[] {
+  return MATRIX.filter((row) => conditionsOf(row).every((when) => PORT_CONDITIONS[when].holds(config))).flatMap((row) =>
+    servicesOf(config, row).map(({ service, fromPort, toPort }) => {
+      const { from, to, protocol, reason } = row;
+      return { id: `${from}-to-${to}-${service}`, from, to, service, protocol, fromPort, toPort, reason };
+    }),
+  );
+}
+
+export function conditionsOf({ when = [] }: MatrixRow): readonly PortCondition[] {
+  return typeof when === "string" ? [when] : when;
+}
+
+function servicesOf(
+  config: StackConfig,
+  { ports, service }: MatrixRow,
+): readonly Pick<Flow, "service" | "fromPort" | "toPort">[] {
+  if (ports === "siem") {
+    const port = siemPort(config);
+    return [{ service, fromPort: port, toPort: port }];
+  }
+  if (ports !== "registry-mirrors") return [{ service, fromPort: ports[0], toPort: ports[1] }];
+  const mirrors = config.registryMirrors.filter(({ cidrs }) => cidrs.length > 0);
+  // A service has one port, so each port of the mirrors is a service of its own.
+  return [...new Set(mirrors.map(({ endpoint }) => mirrorPort(endpoint)))]
+    .toSorted((a, b) => a - b)
+    .map((port) => ({ service: `${service}-${port}`, fromPort: port, toPort: port }));
+}
+
+function siemPort(config: StackConfig): number {
+  const endpoint = config.logs.siem?.endpoint ?? "";
+  const port = Number(/:(\d+)\/?$/.exec(endpoint)?.[1]);
+  if (!Number.isInteger(port)) throw new Error(`logs.siem.endpoint has no port: ${endpoint}`);
+  return port;
+}
+
+/** 443 if an https URL has no port. */
+function mirrorPort(endpoint: string): number {
+  return Number(/^https:\/\/[^/:]+:(\d+)/.exec(endpoint)?.[1] ?? 443);
+}
