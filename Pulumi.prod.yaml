@@ -1,4 +1,4 @@
-# Production. The encrypted key and the ciphertext below are made up: remove them before bootstrap (docs/getting-started.md).
+# Production. The encrypted key and the ciphertext below are made up: remove them before bootstrap (docs/guides/getting-started.md).
 secretsprovider: awskms://alias/palisade-prod-config?region=eu-central-1&context_stack=prod
 encryptedkey: AQICAHhmYWtlLWtleS1mb3ItdGhlLXNhbXBsZS1zdGFjay1maWxlAXBhbGlzYWRlLWV4YW1wbGUtb25seQ==
 config:
@@ -65,7 +65,7 @@ config:
           value: ingress
           effect: NoSchedule
   palisade:backups:
-    # Nobody has the identities of these two. Make your own with age-keygen: docs/backups.md.
+    # Nobody has the identities of these two. Make your own with age-keygen: docs/guides/backups.md.
     recipients: [age1dmxue97r7f9xukfk35gf5vtpz6gcz4e3dtuwnf0e7gerlc9f4cnsh4uzd9]
     secretsRecipients: [age1dht37y0q2r56k40epa3y2q6qnvduxl6zgptdfvvtgdesdlyp9upqcq9maf]
   palisade:logs:

@@ -132,7 +132,7 @@ function told(
     "",
     out === undefined
       ? "To get the documents, use --out <folder> or --json."
-      : `Each policy is a file in ${visible(out)}. docs/deploy-role.md has the next commands.`,
+      : `Each policy is a file in ${visible(out)}. docs/guides/iam.md has the next commands.`,
     "",
   ].join("\n");
 }

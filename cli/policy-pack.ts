@@ -22,7 +22,7 @@ export function preparePolicyPack({ silent = false }: { readonly silent?: boolea
   const missing = ["PulumiPolicy.yaml", "package.json", "index.js"].filter((name) => !existsSync(join(folder, name)));
   if (missing.length > 0) {
     throw new ExpectedError(
-      `policy: ${missing.join(" and ")} ${missing.length === 1 ? "is" : "are"} missing; \`npm run init\` creates them in a new project, and docs/package.md shows them`,
+      `policy: ${missing.join(" and ")} ${missing.length === 1 ? "is" : "are"} missing; \`npm run init\` creates them in a new project, and docs/guides/getting-started.md shows them`,
     );
   }
   const problems = [

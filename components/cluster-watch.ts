@@ -37,7 +37,7 @@ const MINUTE = 60_000;
 /** For each control plane to wait for. A new one usually votes after a few minutes. */
 const LIMIT_MINUTES = 20;
 /** Where users read how a changed configuration takes effect. */
-const REPLACING = "see docs/upgrades.md";
+const REPLACING = "see docs/guides/upgrades.md";
 /** How long the same problem may last. The calls of a new function fail at first, because it has no network interface yet. */
 const PATIENCE_MINUTES = 4;
 /** Lets a run overwrite stored machine configurations that are lost or wrong. */
@@ -139,7 +139,7 @@ export class ClusterWatch {
         return reconcile;
       },
       (error: Error) => {
-        throw new pulumi.RunError(`${UNCHANGED}: ${error.message} (docs/upgrades.md#if-the-function-fails)`);
+        throw new pulumi.RunError(`${UNCHANGED}: ${error.message} (docs/guides/upgrades.md#if-the-function-fails)`);
       },
     );
     return [checked];

@@ -119,5 +119,5 @@ function findProblem(text: string, isSecret: boolean, { knownBoundary }: PodBoun
   if (uncovered.length === 0) return undefined;
   const what = isSecret ? "all of its secret policy" : uncovered.join(", ");
   const first = knownBoundary.isShared ? "set account.podBoundaryArn, " : "";
-  return `the boundary ${knownBoundary.name} does not allow ${what}; ${first}add that to account.podPermissions and update the boundary (docs/deploy-role.md)`;
+  return `the boundary ${knownBoundary.name} does not allow ${what}; ${first}add that to account.podPermissions and update the boundary (docs/guides/iam.md)`;
 }

@@ -98,7 +98,7 @@ export class SingleNode {
     await this.repeat("apply", "the machine configuration was not applied", PATIENCE_MINUTES);
     await this.repeat(
       "inspect",
-      "the control plane node did not come back (docs/upgrades.md#a-single-node)",
+      "the control plane node did not come back (docs/guides/upgrades.md#a-single-node)",
       REBOOT_MINUTES,
       describeWait,
     );

@@ -131,7 +131,7 @@ export const accountSchema = z.strictObject({
     example: [{ actions: ["s3:PutObject"], resources: ["arn:aws:s3:::example-uploads/*"] }],
   }),
   unavailableZone: key(zone.optional(), {
-    meaning: "A zone with an outage. Workers and NAT move to the others: see [a lost zone](runbooks/lost-zone.md).",
+    meaning: "A zone with an outage. Workers and NAT move to the others: see [a lost zone](../runbooks/lost-zone.md).",
     limits: "one of `account.zones`, but not the only one",
     absent: "all zones are used",
     example: "eu-central-1a",

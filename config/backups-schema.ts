@@ -69,7 +69,7 @@ const secondAccount = z.strictObject({
         ? undefined
         : {
             wrong: "must be the ARN of a KMS key",
-            fix: "use the output KeyArn of the second account's template (docs/backups.md)",
+            fix: "use the output KeyArn of the second account's template (docs/guides/backups.md)",
           },
     ),
     {
@@ -92,14 +92,14 @@ const settings = z.strictObject({
     example: [SAMPLE_RECIPIENTS.secrets],
   }),
   signers: key(signers.optional(), {
-    meaning: "Public keys whose [signatures](backups.md#signatures) a restore accepts.",
+    meaning: "Public keys whose [signatures](../guides/backups.md#signatures) a restore accepts.",
     limits: `1 to ${MOST_SIGNERS}, as \`backups --now\` prints them`,
     absent: "the bucket's first signer",
     example: [`ed25519-${"0123456789abcdef".repeat(4)}`],
   }),
   secondAccount: key(secondAccount.optional(), {
     meaning:
-      "Replicates backups to [a second account](backups.md#a-second-account), where the deploy role cannot change them.",
+      "Replicates backups to [a second account](../guides/backups.md#a-second-account), where the deploy role cannot change them.",
     absent: "all copies are in one account",
     example: { keyArn: SAMPLE_KEY },
   }),

@@ -75,9 +75,9 @@ export class IssueReader {
       const { doc } = placeAt(this.#root, this.#input, part);
       const limits = doc?.limits === undefined ? "" : ` (${doc.limits.replaceAll("`", "")})`;
       if (doc?.example !== undefined) return `${verb}, for example ${JSON.stringify(doc.example)}${limits}`;
-      if (doc !== undefined) return `${verb}${limits}, docs/configuration.md describes its keys`;
+      if (doc !== undefined) return `${verb}${limits}, docs/reference/configuration.md describes its keys`;
     }
-    return `${verb}, docs/configuration.md describes it`;
+    return `${verb}, docs/reference/configuration.md describes it`;
   }
 
   #typeFix(expected: string, value: unknown, path: Path): string {
@@ -133,7 +133,7 @@ export class IssueReader {
       this.#problem(
         path,
         `must be a map with ${forms.join(", or with ")}`,
-        "docs/configuration.md describes both forms",
+        "docs/reference/configuration.md describes both forms",
       ),
     ];
   }

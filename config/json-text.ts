@@ -11,7 +11,7 @@ export interface TextFault {
 
 export const TOO_DEEP = {
   wrong: `is nested deeper than ${DEEPEST} levels`,
-  fix: "docs/configuration.md describes its keys",
+  fix: "docs/reference/configuration.md describes its keys",
 } as const;
 
 interface Container {

@@ -118,7 +118,7 @@ export const controlPlaneSchema = z.strictObject({
   }),
   autoHeal: key(z.boolean().optional(), {
     meaning:
-      "Start, reboot or reimage a failed control plane node while etcd has a quorum, and defragment etcd. See docs/monitoring.md.",
+      "Start, reboot or reimage a failed control plane node while etcd has a quorum, and defragment etcd. See docs/guides/monitoring.md.",
     absent: "on",
     example: false,
   }),

@@ -63,6 +63,6 @@ export const singleSignOnSchema = z.strictObject({
     example: "groups",
   }),
   groups: key(signOnGroupsSchema.default({ administrators: [], sre: [], developers: [], backup: [], monitoring: [] }), {
-    meaning: "Which groups of the identity provider have which rights (docs/people.md).",
+    meaning: "Which groups of the identity provider have which rights (docs/guides/access.md).",
   }),
 });

@@ -46,7 +46,7 @@ export const talosSchema = z.strictObject({
     ).default(TALOS_IMAGE_SCHEMATIC),
     {
       meaning:
-        "Image Factory schematic that `talos.image` was built from, by default that of the official AMIs. It only names the installer in the list of images, and changes no node: system extensions need a [custom AMI](machine-config.md#custom-amis).",
+        "Image Factory schematic that `talos.image` was built from, by default that of the official AMIs. It only names the installer in the list of images, and changes no node: system extensions need a [custom AMI](../guides/nodes.md#custom-amis).",
       limits: "64 hexadecimal digits",
       example: "376567988ad370138ad8b2698212367b8edcb69b5fd68c80be1f2ec7d603b4ba",
     },

@@ -1,4 +1,4 @@
-/** docs/configuration.md, generated from the schema. */
+/** docs/reference/configuration.md, generated from the schema. */
 import { z } from "zod";
 import { type KeyDoc, keyDoc } from "../config/key";
 import { configSchema, SECRET_KEY_MEANINGS, SECRET_KEYS } from "../config/schema";

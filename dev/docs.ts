@@ -9,10 +9,10 @@ import { hardeningDocument } from "./hardening-docs";
 import { kubeBenchDocument } from "./kube-bench-docs";
 
 const PAGES: readonly (readonly [string, () => string])[] = [
-  ["docs/configuration.md", configurationDocument],
-  ["docs/hardening.md", hardeningDocument],
-  ["docs/kube-bench.md", kubeBenchDocument],
-  ["docs/port-matrix.md", portMatrixDocument],
+  ["docs/reference/configuration.md", configurationDocument],
+  ["docs/reference/checklist.md", hardeningDocument],
+  ["docs/reference/kube-bench.md", kubeBenchDocument],
+  ["docs/reference/port-matrix.md", portMatrixDocument],
 ];
 
 /** Writes the pages. With `check` it only compares them, and lists the outdated ones. */

@@ -1,4 +1,4 @@
-/** docs/hardening.md: the hardening guide, measure by measure, from the same data as the preview's table. */
+/** docs/reference/checklist.md: the hardening guide, measure by measure, from the same data as the preview's table. */
 import { HARDENING, type HardeningRow, placeText } from "../model/machine/hardening";
 
 const INTRODUCTION = `# Hardening of the nodes
@@ -8,7 +8,7 @@ const INTRODUCTION = `# Hardening of the nodes
 This page lists each measure of the hardening guide, with its document and field in the machine configuration for each Talos contract. \`v1alpha1\` is the
 document without a kind. "No setting" means that Talos does this by itself, and that setting the field would have no effect or break the node. The policies
 check these by their effective values. A measure followed by a configuration key is only there if that key turns it on. \`npm run preview -- --full\` prints the
-same table with an environment's values. The last column has the items of the pre-production checklist. [guide-corrections.md](guide-corrections.md) says why
+same table with an environment's values. The last column has the items of the pre-production checklist. [The security baseline](../design/security-baseline.md) says why
 some of the guide's examples are not used here.
 `;
 

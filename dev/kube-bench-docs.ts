@@ -1,4 +1,4 @@
-/** docs/kube-bench.md: what kube-bench reports for a Talos node, control by control, and which results to believe. */
+/** docs/reference/kube-bench.md: what kube-bench reports for a Talos node, control by control, and which results to believe. */
 import {
   type ExpectedResult,
   KUBE_BENCH,
@@ -14,7 +14,7 @@ kube-bench checks a cluster against the CIS Kubernetes Benchmark. It has no prof
 Talos sets in files. So it reports failures for correct nodes. These are the results to expect with benchmarks ${KUBE_BENCH_BENCHMARKS.join(", ")}. **Every failure that is
 not listed here is a real one.**
 
-Two CronJobs in \`kube-system\` run benchmark 1.12 daily, on one control plane and on one worker. Any other result than this page's [raises an alarm](monitoring.md).
+Two CronJobs in \`kube-system\` run benchmark 1.12 daily, on one control plane and on one worker. Any other result than this page's [raises an alarm](../guides/monitoring.md).
 FAIL means that kube-bench decided the check itself, and WARN that it leaves it to people. Sections 2, 3 and 5 aren't run: they are about an etcd that Talos
 configures, and about how the cluster is used. Palisade's rules and report answer most of those questions.
 

@@ -121,7 +121,7 @@ Exit codes:
 Uses Pulumi's plugins where they are installed. Otherwise it builds them from
 tools/ and conda-forge, which needs micromamba. It always needs Go, and Python
 3.11 for moto, which gets every AWS request. No account or login is needed.
-first-up runs Cilium, and needs root and an opt-in: see docs/lab.md.
+first-up runs Cilium, and needs root and an opt-in: see CONTRIBUTING.md.
 
 Examples:
   npm run providers

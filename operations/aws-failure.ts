@@ -50,7 +50,7 @@ export function diagnose(action: string, error: unknown): AwsFailure {
   if (DENIED.test(name)) {
     const next = /(?:service|resource) control policy/.test(message)
       ? "a policy of the AWS organization forbids it, so ask the organization's administrators"
-      : "give the caller this permission, or use a role that has it (docs/deploy-role.md)";
+      : "give the caller this permission, or use a role that has it (docs/guides/iam.md)";
     return { kind: "denied", cause: `AWS denied ${action} (${name})`, next };
   }
   if (THROTTLED.test(name)) {

@@ -124,7 +124,7 @@ async function describeBackups({ backups }: Plan, sources: StatusSources): Promi
   const newest = backups && (await sources.backups()).find(({ isWhole }) => isWhole);
   const limit = (backups?.backup.alarm.overdueHours ?? 0) * 3_600_000;
   const isFresh = newest !== undefined && Date.now() - newest.taken.getTime() < limit;
-  return { name: "backup", ...evaluate(isFresh, newest ? `${ageOf(newest)} old` : "none", "docs/backups.md") };
+  return { name: "backup", ...evaluate(isFresh, newest ? `${ageOf(newest)} old` : "none", "docs/guides/backups.md") };
 }
 
 function describeVersions(controlPlane: string, nodes: Readonly<Record<string, number>> = {}): string {
@@ -143,7 +143,7 @@ function describeRestoreTest(record: TestRecord | undefined): StatusRow {
   if (record.state === "started" && minutes < LAMBDA_TIMEOUT_MINUTES) return markUnknown(name, "running");
   const days = Math.floor(minutes / (24 * 60));
   const detail = `${record.state === "started" ? "timed out" : record.state} ${days} d ago`;
-  return { name, ...evaluate(record.state === "passed" && days < RESTORE_TEST_DAYS, detail, "docs/backups.md") };
+  return { name, ...evaluate(record.state === "passed" && days < RESTORE_TEST_DAYS, detail, "docs/guides/backups.md") };
 }
 
 function describeAlarms(plan: Plan, alarms: readonly MetricAlarm[]): StatusRow {
@@ -160,7 +160,7 @@ function describeAlarms(plan: Plan, alarms: readonly MetricAlarm[]): StatusRow {
   }
   if (failed.length === 0 && withoutData.length > 0) return markUnknown("alarms", `no data: ${abridge(withoutData)}`);
   const detail = abridge(failed) || "none firing";
-  return { name: "alarms", ...evaluate(failed.length === 0, detail, "docs/monitoring.md") };
+  return { name: "alarms", ...evaluate(failed.length === 0, detail, "docs/guides/monitoring.md") };
 }
 
 function describeRefreshes(refreshes: readonly Refresh[]): StatusRow {

@@ -77,7 +77,7 @@ export function readLevels(text: string, rules: readonly Rule[]): LevelsOrProble
     const level = LEVELS.find((one) => one === stated);
     const rule = known.get(name);
     if (rule === undefined && name !== "all")
-      problems.push(`${JSON.stringify(name)}: is no policy of the pack; docs/policies.md lists their names`);
+      problems.push(`${JSON.stringify(name)}: is no policy of the pack; docs/guides/policies.md lists their names`);
     else if (level === undefined)
       problems.push(`${name}: must be a level, got ${JSON.stringify(given)}; use ${LEVELS.join(", ")}`);
     else policies.set(name, level);

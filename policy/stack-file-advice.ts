@@ -5,9 +5,9 @@
 import { ENVIRONMENT } from "./stack/environment";
 
 const SUBSCRIBE = "Set logs.alarmEmails or the secret palisade:alarmWebhook.";
-const BACK_UP = "Set backups.recipients and backups.secretsRecipients (docs/backups.md).";
+const BACK_UP = "Set backups.recipients and backups.secretsRecipients (docs/guides/backups.md).";
 const VPN = "Set access.clientVpn.samlProviderArn and access.clientVpn.accessGroupId.";
-const NEW_CA = "Replace that CA in palisade:secretsBundle (docs/machine-config.md).";
+const NEW_CA = "Replace that CA in palisade:secretsBundle (docs/guides/nodes.md).";
 
 /** By the name of the rule. */
 export const STACK_FILE_ADVICE: Readonly<Record<string, string>> = {
@@ -23,7 +23,7 @@ export const STACK_FILE_ADVICE: Readonly<Record<string, string>> = {
   "log-groups-must-be-kept-long-enough": "Set logs.retentionDays to 365 or more.",
   "reads-of-the-authority-by-others-must-raise-an-alarm": SUBSCRIBE,
   "releases-must-be-supported":
-    "Raise kubernetes.version by one minor release at a time, and talos.version first if it needs that (docs/upgrades.md).",
+    "Raise kubernetes.version by one minor release at a time, and talos.version first if it needs that (docs/guides/upgrades.md).",
   "resources-must-have-required-tags": "Set the tag in palisade:tags.",
   "restores-must-be-tested-on-a-schedule": "Set both palisade:backups and logs.alarmEmails.",
   "secrets-bundle-must-be-copied-to-another-region": "Set both palisade:backups and account.backupRegions.",

@@ -11,6 +11,6 @@ export function refuseSampleRecipients({ account, backups }: Pick<Plan, "account
   const samples = Object.values(SAMPLE_RECIPIENTS).filter((sample) => backups.recipients.includes(sample));
   if (samples.length === 0) return;
   throw new RunError(
-    `palisade:backups: has recipients of the samples, whose identities nobody has, got ${samples.join(", ")}; make your own with age-keygen (docs/backups.md)`,
+    `palisade:backups: has recipients of the samples, whose identities nobody has, got ${samples.join(", ")}; make your own with age-keygen (docs/guides/backups.md)`,
   );
 }

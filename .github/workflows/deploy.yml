@@ -1,4 +1,4 @@
-# What is on main becomes what runs, once somebody has approved it. docs/workflows.md says how to set it up.
+# What is on main becomes what runs, once somebody has approved it. docs/guides/pull-requests.md says how to set it up.
 name: Deploy
 
 on:

@@ -1,4 +1,4 @@
-# Whether somebody changed by hand what Pulumi made: looked at every night, and changed by nothing here. docs/workflows.md says how to set it up.
+# Whether somebody changed by hand what Pulumi made: looked at every night, and changed by nothing here. docs/guides/pull-requests.md says how to set it up.
 name: Drift
 
 on:

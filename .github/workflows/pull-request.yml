@@ -1,4 +1,4 @@
-# What a pull request changes, and what stands against it: no account, no credential. docs/workflows.md says how to set it up.
+# What a pull request changes, and what stands against it: no account, no credential. docs/guides/pull-requests.md says how to set it up.
 name: Pull request
 
 on: pull_request

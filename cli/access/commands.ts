@@ -19,7 +19,7 @@ Examples:
   npm run kubeconfig -- staging --out ~/.kube/staging
 
 kubectl then connects to the API by itself, and signs a certificate for each
-call with the shell's AWS credentials. See docs/cluster-access.md.`,
+call with the shell's AWS credentials. See docs/guides/access.md.`,
     )
     .action(async (environment: string, options: ConfigOption & { readonly out?: string }) => {
       const { writeKubeconfig } = require("./write-kubeconfig") as typeof import("./write-kubeconfig");

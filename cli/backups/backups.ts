@@ -32,7 +32,9 @@ const COLUMNS = [
 export async function backups(environment: string, options: BackupsOptions): Promise<number> {
   const { config, plan } = loadEnvironment(selectionOf(environment, options));
   if (plan.backups === undefined) {
-    throw new ExpectedError(`palisade:backups: is missing, so ${environment} has no backups; add it (docs/backups.md)`);
+    throw new ExpectedError(
+      `palisade:backups: is missing, so ${environment} has no backups; add it (docs/guides/backups.md)`,
+    );
   }
   const { backup, restoreTest } = plan.backups;
   if (options.printTemplate) {

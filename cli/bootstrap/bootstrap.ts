@@ -87,7 +87,7 @@ export async function bootstrap(environment: string, options: BootstrapOptions):
   ];
   if (config.account.permissionsBoundaryArn === undefined) {
     tell(
-      "account.permissionsBoundaryArn is not set, so the deploy role can become an administrator (docs/deploy-role.md).",
+      "account.permissionsBoundaryArn is not set, so the deploy role can become an administrator (docs/guides/iam.md).",
     );
   }
   if (steps.length > 0) {

@@ -45,7 +45,7 @@ export async function planIam(
       if (PolicyArn === undefined || policies.some(({ arn }) => arn === PolicyArn)) return [];
       if (await iam.getPolicy({ PolicyArn }).catch(ignoreMissing)) return [];
       throw new ExpectedError(
-        `the boundary ${PolicyArn} does not exist; create it, or use the name from docs/deploy-role.md`,
+        `the boundary ${PolicyArn} does not exist; create it, or use the name from docs/guides/iam.md`,
       );
     }),
   ]);

@@ -36,7 +36,7 @@ export function checkImages({ config, plan }: LoadedEnvironment): Promise<Result
     ].flatMap((what) =>
       report(
         "fail",
-        `${what} has no NitroTPM; use one that has (docs/machine-config.md), or set encryption.diskKey to node-id`,
+        `${what} has no NitroTPM; use one that has (docs/guides/nodes.md), or set encryption.diskKey to node-id`,
       ),
     );
   });

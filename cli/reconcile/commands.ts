@@ -23,7 +23,7 @@ export function reconcileCommand(program: Command): void {
       "after",
       `
 Calls the Lambda function. If that fails, it runs the same code on this machine,
-which cannot configure new nodes: docs/first-contact.md.
+which cannot configure new nodes: docs/design/architecture.md.
 
 Examples:
   npm run reconcile -- staging --look

@@ -1,4 +1,4 @@
-/** Prints the port matrix: the open ports of each destination, and who can reach them. docs/port-matrix.md and plan.json have the reasons. */
+/** Prints the port matrix: the open ports of each destination, and who can reach them. docs/reference/port-matrix.md and plan.json have the reasons. */
 import type { Flow } from "../../model/network/ports";
 import { groupedTable, heading, paint } from "../terminal";
 import { grouped } from "./grouped";

@@ -108,7 +108,7 @@ async function issued(
       if (nameOf(error) !== "AccessDenied") throw new AwsError("sts:AssumeRole", error);
       const mfa = TALOS_ROLES[role].needsMfa ? "use your own sign-in with MFA, not a role behind it, and " : "";
       throw new ExpectedError(
-        `${Arn} may not assume ${RoleArn}; ${mfa}ask to be named in access.talos.${role} (docs/talosconfig.md)`,
+        `${Arn} may not assume ${RoleArn}; ${mfa}ask to be named in access.talos.${role} (docs/guides/access.md)`,
       );
     });
   // The SDK would prefer a profile.

@@ -24,14 +24,14 @@ export function findIamProblems(config: StackConfig): readonly Problem[] {
     problems.push({
       path: "palisade:account.podPermissions",
       message: "has no effect without account.podBoundaryArn",
-      fix: "set that key too (docs/deploy-role.md), or remove this one",
+      fix: "set that key too (docs/guides/iam.md), or remove this one",
     });
   }
   if (podBoundaryArn !== undefined && [undefined, podBoundaryArn].includes(permissionsBoundaryArn)) {
     problems.push({
       path: "palisade:account.podBoundaryArn",
       message: "needs a different policy in account.permissionsBoundaryArn",
-      fix: "set both keys (docs/deploy-role.md), or remove this one",
+      fix: "set both keys (docs/guides/iam.md), or remove this one",
     });
   }
   return problems;

@@ -24,7 +24,7 @@ export interface HealthAlarm {
 
 export const BLOCKED_DRAIN_MINUTES = 30;
 export const FULL_ETCD_RUNBOOK = "docs/runbooks/full-etcd.md";
-export const REFRESH_RUNBOOK = "docs/monitoring.md#a-failed-instance-refresh";
+export const REFRESH_RUNBOOK = "docs/guides/monitoring.md#a-failed-instance-refresh";
 
 export const HEALTH_ALARMS: readonly HealthAlarm[] = [
   {
@@ -53,20 +53,20 @@ export const HEALTH_ALARMS: readonly HealthAlarm[] = [
     metric: "NodesWithoutAgent",
     threshold: 1,
     text: "A node has no ready log forwarder or Falco pod",
-    runbook: "docs/monitoring.md#a-node-without-an-agent",
+    runbook: "docs/guides/monitoring.md#a-node-without-an-agent",
   },
   {
     key: "alert-drain",
     metric: "BlockedDrains",
     threshold: 1,
     text: "A terminating worker cannot be drained. Worker upgrades have stopped, and AWS holds the node for 48 hours at most",
-    runbook: "docs/upgrades.md#a-blocked-drain",
+    runbook: "docs/guides/upgrades.md#a-blocked-drain",
   },
   {
     key: "alert-reconcile",
     metric: "FailedChecks",
     threshold: 1,
     text: "The reconcile function is silent or cannot check the cluster, so other alarms may not fire",
-    runbook: "docs/monitoring.md#no-health-data",
+    runbook: "docs/guides/monitoring.md#no-health-data",
   },
 ];

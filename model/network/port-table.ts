@@ -1,7 +1,7 @@
-/** The port matrix as a page: docs/port-matrix.md. */
+/** The port matrix as a page: docs/reference/port-matrix.md. */
 import { conditionsOf, MATRIX, type MatrixRow, POD_ROWS, PORT_CONDITIONS } from "./ports";
 
-/** The whole text of docs/port-matrix.md. */
+/** The whole text of docs/reference/port-matrix.md. */
 export function portMatrixDocument(): string {
   const rows = MATRIX.map((row) => [
     row.from,

@@ -51,7 +51,7 @@ export function storeOf(config: StackConfig, place: Place): BackupStore {
   const second = place.secondAccount && planSecondAccount(config);
   if (place.secondAccount && second === undefined) {
     throw new ExpectedError(
-      `--second-account: ${config.environment} has no backups.secondAccount; omit the option, or see docs/backups.md`,
+      `--second-account: ${config.environment} has no backups.secondAccount; omit the option, or see docs/guides/backups.md`,
     );
   }
   const regions: readonly string[] = second
@@ -95,7 +95,7 @@ export async function openCatalog(config: StackConfig, place: Place): Promise<Ca
   }
   if (!trust.isPinned && trust.signers.length > 0) {
     warnings.push(
-      `backups.signers is not set (docs/backups.md#signatures), so the bucket's first signer is trusted: ${trust.signers[0]}`,
+      `backups.signers is not set (docs/guides/backups.md#signatures), so the bucket's first signer is trusted: ${trust.signers[0]}`,
     );
   }
   return { store, all, trust, warnings };

@@ -1,4 +1,4 @@
-/** Backups in a bucket. docs/backups.md describes the format. */
+/** Backups in a bucket. docs/guides/backups.md describes the format. */
 import { createHash } from "node:crypto";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";

@@ -21,6 +21,7 @@ export async function runDailyCheck({ fingerprints, signer, log, ...work }: Dail
   const findings = await inspect({ ...work, client: { crt: crt + signer.crt, key } });
   for (const { text, isFine } of findings) log({ step: "inspect", what: text, isFine });
   const problems = findings.filter(({ isFine }) => !isFine).map(({ text }) => text);
-  if (problems.length > 0) throw new StepError("inspect", undefined, problems.join("; "), "see docs/monitoring.md");
+  if (problems.length > 0)
+    throw new StepError("inspect", undefined, problems.join("; "), "see docs/guides/monitoring.md");
   return findings;
 }

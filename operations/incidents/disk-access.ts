@@ -47,7 +47,7 @@ export async function describeKeptDisks(deployed: Deployed, nodes: readonly Node
   const describe = async (node: NodeNames): Promise<string> =>
     `  ${node.id}  ${(await readMachineUuids(deployed, node)).join(" or ") || "UNKNOWN"}`;
   return [
-    "Keep these machine UUIDs, which open the old disks (docs/incidents.md):",
+    "Keep these machine UUIDs, which open the old disks (docs/runbooks/README.md):",
     ...(await Promise.all(nodes.map(describe))),
   ];
 }

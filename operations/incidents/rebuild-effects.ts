@@ -86,7 +86,7 @@ export function mergeViews(seen: Observation, { controlPlanes }: ClusterStatus):
   });
   if (unreached.length === 0) return { ...seen, nodes };
   throw new ExpectedError(
-    `control plane ${unreached.join(", ")}: does not answer this machine, but may be healthy; check the way in (docs/ways-in.md), and run this again`,
+    `control plane ${unreached.join(", ")}: does not answer this machine, but may be healthy; check the way in (docs/guides/access.md), and run this again`,
   );
 }
 
@@ -107,7 +107,7 @@ async function upload(deployed: Deployed, snapshot: Snapshot, log: RebuildEffect
   for (let attempt = 1; ; attempt++) {
     const session = await deployed.session();
     const { target } = await waitFor(
-      `control plane node ${identity} to answer this machine; see docs/ways-in.md`,
+      `control plane node ${identity} to answer this machine; see docs/guides/access.md`,
       10,
       async () => (await observe(session)).nodes.find(({ isReadyForEtcd }) => isReadyForEtcd),
     );

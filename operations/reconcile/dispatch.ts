@@ -1,4 +1,4 @@
-/** Routes the requests and events of the reconcile function (docs/first-contact.md). */
+/** Routes the requests and events of the reconcile function (docs/design/architecture.md). */
 import type { ClusterStatus, ClusterTarget } from "../../model/control-plane/cluster-target";
 import type { NodeReport } from "../../model/control-plane/single-node";
 import { StepError } from "../step-error";

@@ -1,4 +1,4 @@
-/** Decides the next automatic repair of the control plane (docs/monitoring.md#automatic-healing). Pure. */
+/** Decides the next automatic repair of the control plane (docs/guides/monitoring.md#automatic-healing). Pure. */
 import { ETCD_ALARM_PERCENT } from "../../model/monitoring/health";
 import { hasLeader, isFull } from "../talos/machine-service";
 import { isVoting, type NodeObservation, type Observation } from "./observation";

@@ -43,7 +43,7 @@ function stuckCluster({ nodes, members, hadMembers, start, now }: Observation): 
     "bootstrap",
     start.node,
     `etcd should have started on ${start.instance}, which is gone, and no member was ever seen`,
-    "if no cluster of this environment ever had data, delete the record of this start in the backups bucket (docs/first-contact.md), and call again",
+    "if no cluster of this environment ever had data, delete the record of this start in the backups bucket (docs/design/architecture.md), and call again",
   );
 }
 

@@ -44,7 +44,7 @@ interface StorageObject {
 const RESTORED_FROM = "palisade/restored-from";
 const SNAPSHOT_GROUP = "snapshot.storage.k8s.io";
 const VOLUMES = "/api/v1/persistentvolumes";
-const RUNBOOK = "docs/backups.md#restore-a-pvc";
+const RUNBOOK = "docs/guides/backups.md#restore-a-pvc";
 
 /** `pvc` is "<namespace>/<name>", with valid names. */
 export async function planVolumeRestore(

@@ -13,7 +13,8 @@ export const etcdBackup = stackRule({
   name: "etcd-must-be-saved-on-a-schedule",
   statement: "etcd is backed up at least once a day",
   severity: "high",
-  remediation: "Set palisade:backups (docs/backups.md), or run a function tagged palisade:purpose etcd-backup daily.",
+  remediation:
+    "Set palisade:backups (docs/guides/backups.md), or run a function tagged palisade:purpose etcd-backup daily.",
   judge: (stack) => judgeSchedule(stack, "etcd-backup", 24),
 });
 

@@ -47,7 +47,7 @@ export const imageSchematic = createFactRule(
     severity: "low",
     level: "advisory",
     remediation:
-      "Remove talos.schematic: it changes no node. For system extensions, set talos.image to a custom AMI (docs/machine-config.md).",
+      "Remove talos.schematic: it changes no node. For system extensions, set talos.image to a custom AMI (docs/guides/nodes.md).",
   },
   ({ nodeImages }) =>
     nodeImages && [
@@ -66,7 +66,7 @@ export const imageTpm = createFactRule(
     statement: "Nodes that seal their disk keys with a TPM do not use the official AMI, which has none",
     severity: "high",
     remediation:
-      "Set encryption.diskKey to node-id, or use a custom AMI with NitroTPM and Secure Boot (docs/machine-config.md).",
+      "Set encryption.diskKey to node-id, or use a custom AMI with NitroTPM and Secure Boot (docs/guides/nodes.md).",
   },
   ({ nodeImages }) =>
     nodeImages?.official.map((key) =>

@@ -1,4 +1,4 @@
-/** Imports point one way, and the folders keep their promises (docs/architecture.md, "Layout"). */
+/** Imports point one way, and the folders keep their promises (docs/design/architecture.md, "Layout"). */
 import { readdirSync, readFileSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import ts from "typescript";

@@ -32,7 +32,7 @@ it("prints the role and its policies as JSON, and writes the same documents", as
       roles: ["arn:aws:iam::444455556666:role/palisade-prod-deploy"],
     });
     expect(boundary.name).toBe("palisade-prod-boundary");
-    // The one that must not be attached has a name that the commands in docs/deploy-role.md leave out.
+    // The one that must not be attached has a name that the commands in docs/guides/iam.md leave out.
     expect(attached.filter(({ name }) => !name.startsWith("palisade-prod-deploy-"))).toEqual([]);
     const policies = [...attached, boundary, podBoundary];
     expect(policies.map(({ document }) => document.Version)).toEqual(policies.map(() => "2012-10-17"));

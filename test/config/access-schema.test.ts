@@ -174,13 +174,15 @@ const cases: readonly (readonly [name: string, edits: readonly Edit[], told: rea
   [
     "an API access that is no map",
     [["access.api", "private"]],
-    ['palisade:access.api: must be a map of keys, got "private"; correct it, docs/configuration.md describes its keys'],
+    [
+      'palisade:access.api: must be a map of keys, got "private"; correct it, docs/reference/configuration.md describes its keys',
+    ],
   ],
   [
     "a bastion image of nothing",
     [["access.bastion.image", {}]],
     [
-      "palisade:access.bastion.image: must be a map with id, or with owner and name, got {}; docs/configuration.md describes both forms",
+      "palisade:access.bastion.image: must be a map with id, or with owner and name, got {}; docs/reference/configuration.md describes both forms",
     ],
   ],
   [

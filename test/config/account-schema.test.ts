@@ -5,7 +5,7 @@ const cases: readonly (readonly [name: string, edits: readonly Edit[], told: rea
   [
     "a section that is missing",
     [["account", undefined]],
-    ["palisade:account: is missing; set it, docs/configuration.md describes its keys"],
+    ["palisade:account: is missing; set it, docs/reference/configuration.md describes its keys"],
   ],
   [
     "an unknown key, nearly right",

@@ -146,7 +146,7 @@ const cases: readonly (readonly [name: string, edits: readonly Edit[], told: rea
     "a pool that is no map",
     [["workers", ["general"]]],
     [
-      'palisade:workers[0]: must be a map of keys, got "general"; correct it (at least one), docs/configuration.md describes its keys',
+      'palisade:workers[0]: must be a map of keys, got "general"; correct it (at least one), docs/reference/configuration.md describes its keys',
     ],
   ],
   [

@@ -164,7 +164,7 @@ test("JSON text of any depth is reported, in a section and elsewhere", () => {
   const deep = (levels: number) => `${'{"a":['.repeat(levels / 2)}${"]}".repeat(levels / 2)}`;
   const values = { ...flat(sample()), "palisade:tags": deep(200_000), "other:x": deep(200_000) };
   expect(messagesOf(values)).toEqual([
-    "palisade:tags: is nested deeper than 32 levels; docs/configuration.md describes its keys",
+    "palisade:tags: is nested deeper than 32 levels; docs/reference/configuration.md describes its keys",
   ]);
   expect(messagesOf({ ...values, "palisade:tags": deep(32) })).toEqual([
     expect.stringMatching(/^palisade:tags\.a: must be a string, got \[\{"a":/),

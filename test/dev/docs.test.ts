@@ -4,8 +4,8 @@ import { ROOT } from "../../cli/root";
 import { generate } from "../../dev/config-docs";
 import { run } from "../cli/command";
 
-it("the checked-in docs/configuration.md matches the schema", () => {
-  expect(readFileSync(join(ROOT, "docs", "configuration.md"), "utf8")).toBe(generate());
+it("the checked-in docs/reference/configuration.md matches the schema", () => {
+  expect(readFileSync(join(ROOT, "docs", "reference", "configuration.md"), "utf8")).toBe(generate());
 });
 
 it("npm run docs -- --check passes if every page is up to date", async () => {

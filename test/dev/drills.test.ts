@@ -8,7 +8,7 @@ const read = (path: string) => readFileSync(join(ROOT, path), "utf8");
 
 it.each(DRILLS)("%s runs in CI, is documented, and finds its runbook's commands", (name) => {
   expect(read(".ci/long")).toContain(`drill --silent -- ${name}`);
-  expect(read("docs/drills.md")).toContain(`| \`${name}\``);
+  expect(read("docs/runbooks/README.md")).toContain(`| \`${name}\``);
   const calls = read(`rehearsal/drill/drills/${name}.ts`).matchAll(/follow\("([^"]+)", \[?"([^"]+)"/g);
   for (const [, runbook = "", text = ""] of calls) expect(() => findCommand(runbook, text)).not.toThrow();
 });

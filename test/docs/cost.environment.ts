@@ -1,4 +1,4 @@
-/** The small environment of docs/cost.md: what people copy passes, and costs what the page says. */
+/** The small environment of docs/reference/cost.md: what people copy passes, and costs what the page says. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -7,7 +7,7 @@ import { ROOT } from "../../cli/root";
 import { run } from "../cli/command";
 
 const NAME = "test-small";
-const PAGE = readFileSync(join(ROOT, "docs", "cost.md"), "utf8");
+const PAGE = readFileSync(join(ROOT, "docs", "reference", "cost.md"), "utf8");
 const folder = mkdtempSync(join(tmpdir(), "palisade-test-"));
 
 afterAll(() => {

@@ -7,7 +7,7 @@ import { configSchema, SECRET_KEYS } from "../../config/schema";
 import { childOf } from "../../config/schema-walk";
 
 /** Read one after the other, in one shell. */
-const GUIDES = ["docs/getting-started.md", "docs/ways-in.md", "docs/operations.md"];
+const GUIDES = ["docs/guides/getting-started.md", "docs/guides/access.md", "docs/guides/upgrades.md"];
 const PAGES = [
   "README.md",
   ...readdirSync(join(ROOT, "docs"), { recursive: true, encoding: "utf8" }).flatMap((name) =>

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
-const read = (path: string): string => readFileSync(join(__dirname, "../../docs", path), "utf8");
+const read = (path: string): string => readFileSync(join(__dirname, "../../docs/design", path), "utf8");
 const page = read("threat-model.md");
 const links = [...page.matchAll(/^\[(\w+)\]: (\S+) "(.+)"$/gm)].map(([, key, file = "", title]) => ({
   key,
@@ -18,6 +18,6 @@ it("every claim in the column Cannot links to a test", () => {
 });
 
 it.each(links)("$file has the test: $title", ({ file, title }) => {
-  expect(file).toMatch(/^\.\.\/test\/(?:lab|iam)\//);
+  expect(file).toMatch(/^\.\.\/\.\.\/test\/(?:lab|iam)\//);
   expect(read(file).includes(`"${title}",`)).toBe(true);
 });

@@ -7,9 +7,9 @@ module.exports = {
   roots: ["<rootDir>/test/lab"],
   testMatch: ["**/*.lab.ts"],
   testPathIgnorePatterns: [
-    // It needs programs that no Go module provides: docs/monitoring.md.
+    // It needs programs that no Go module provides: docs/guides/monitoring.md.
     ...(process.env.PALISADE_AGENTS === undefined ? ["/agents.lab.ts$"] : []),
-    // Opt-in: docs/lab.md. Asked for by name without the variable, it fails and says why.
+    // Opt-in: CONTRIBUTING.md. Asked for by name without the variable, it fails and says why.
     ...(process.env.PALISADE_LAB_PRIVILEGED === "1" || process.argv.includes("add-ons") ? [] : ["/add-ons.lab.ts$"]),
   ],
   // One cluster at a time: two keep each other waiting.

@@ -247,7 +247,7 @@ test("the trustd token gets no certificate that the Talos API accepts from a cli
   const call = (client: CertificateAndKey): Promise<unknown> =>
     used(TalosClient.configured(server, address, old.certs.os.crt, client), (talos) => talos.version());
   const issued = await callTrustd(old.trustdToken);
-  // The limit in docs/threat-model.md: Talos signs a server certificate for any address.
+  // The limit in docs/design/threat-model.md: Talos signs a server certificate for any address.
   expect(new X509Certificate(issued.crt)).toMatchObject({
     subject: "CN=test",
     subjectAltName: `IP Address:${address}`,

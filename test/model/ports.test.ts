@@ -132,6 +132,6 @@ test("the page says at KubeSpan's condition that the matrix doesn't apply betwee
   }
 });
 
-test("docs/port-matrix.md is current (npm run docs)", () => {
-  expect(readFileSync(join(__dirname, "../../docs/port-matrix.md"), "utf8")).toBe(portMatrixDocument());
+test("docs/reference/port-matrix.md is current (npm run docs)", () => {
+  expect(readFileSync(join(__dirname, "../../docs/reference/port-matrix.md"), "utf8")).toBe(portMatrixDocument());
 });

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { ROOT } from "../../cli/root";
 
 /** Generated from the schema. */
-const REFERENCE = readFileSync(join(ROOT, "docs", "configuration.md"), "utf8");
+const REFERENCE = readFileSync(join(ROOT, "docs", "reference", "configuration.md"), "utf8");
 
 /** Whether a text names a key of the stack file, and nothing that only looks like one. */
 export function namesKeys(advice: string): boolean {

@@ -1,4 +1,4 @@
-/** From nothing to a pod that answers, in one `pulumi up`. docs/lab.md lists what is real here. */
+/** From nothing to a pod that answers, in one `pulumi up`. CONTRIBUTING.md lists what is real here. */
 import { netChanges } from "../../rehearsal/engine/operations";
 import { until } from "../../rehearsal/lab/until";
 import { changed } from "../stack/changed-settings";

@@ -1,4 +1,4 @@
-/** A team's program: the namespace and role of docs/applications.md, a server on a worker and clients on another node. */
+/** A team's program: the namespace and role of docs/guides/applications.md, a server on a worker and clients on another node. */
 import { Deployment } from "@pulumi/kubernetes/apps/v1/deployment";
 import { Service } from "@pulumi/kubernetes/core/v1/service";
 import * as pulumi from "@pulumi/pulumi";

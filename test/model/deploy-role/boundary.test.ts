@@ -40,7 +40,7 @@ describe("with a boundary, the deploy role", () => {
     expect(may(action, { [KEY]: BOUNDARY })).toBe("allowed");
     expect(may(action)).toBe("not allowed");
     expect(may(action, { [KEY]: OTHER })).toBe("not allowed");
-    // What docs/deploy-role.md says of an environment without one.
+    // What docs/guides/iam.md says of an environment without one.
     expect(may(action, {}, prod)).toBe("allowed");
   });
 
