@@ -2,7 +2,7 @@
 import { z } from "zod";
 import { blockList } from "./access-schema";
 import { checked, key, repeated } from "./key";
-import { type CidrLimits, cidrLimits, DNS_NAME, text } from "./text-schema";
+import { type CidrLimits, cidrLimits, DNS_LABEL, DNS_NAME, text } from "./text-schema";
 
 const OWN_NETWORK: CidrLimits = {
   widest: 8,
@@ -25,6 +25,21 @@ const imageSources = checked(z.array(imageSource), (sources) =>
     ? { wrong: `must name at most ${MOST_SOURCES} sources`, fix: "name a registry instead of its single paths" }
     : repeated(sources),
 );
+
+const label = () => text(DNS_LABEL, "must be a DNS label", "use up to 63 lower-case letters, digits and dashes");
+
+const scraperSchema = z.strictObject({
+  namespace: key(label(), {
+    meaning: "Namespace of the scraper's pods.",
+    limits: "DNS label, 1 to 63 characters",
+    example: "monitoring",
+  }),
+  serviceAccount: key(label(), {
+    meaning: "Service account of the scraper's pods.",
+    limits: "DNS label, 1 to 63 characters",
+    example: "prometheus",
+  }),
+});
 
 export const applicationsSchema = z.strictObject({
   exposure: key(z.enum(["none", "networks", "internet"]).default("none"), {
@@ -79,4 +94,9 @@ export const applicationsSchema = z.strictObject({
       example: "Z0123456789ABCDEFGHIJ",
     },
   ),
+  scraper: key(scraperSchema.optional(), {
+    meaning:
+      "The one metrics scraper, such as Prometheus, that may reach kubelets (10250) and node exporters (9100) on every node, and container ports named `metrics` in application namespaces.",
+    absent: "only metrics-server reaches kubelets",
+  }),
 });
