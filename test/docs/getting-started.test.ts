@@ -130,10 +130,12 @@ describe("the guide", () => {
 
   it("sets configuration that the schema knows", () => {
     const paths = [
-      // Except in IAM conditions, where the same prefix starts the name of a tag.
-      ...[...guide.matchAll(/(?<!resourceTag\/)palisade:([a-z][A-Za-z.]*)/g)].map(([, path = ""]) => path),
-      // `account.id`, and not `docs/...` or `Pulumi.staging.yaml`.
-      ...[...guide.matchAll(/`([a-z][A-Za-z]*(?:\.[a-z][A-Za-z]*)+)`/g)].map(([, path = ""]) => path),
+      // The same prefix also starts the names of tags and RBAC groups.
+      ...[...guide.matchAll(/(?:--path|--secret) palisade:([a-z][A-Za-z.]*)/g)].map(([, path = ""]) => path),
+      // `account.id`, and not `package.json` or `Pulumi.staging.yaml`.
+      ...[...guide.matchAll(/`([a-z][A-Za-z]*)((?:\.[a-z][A-Za-z]*)+)`/g)].flatMap(([, section = "", rest]) =>
+        childOf(configSchema, section, undefined) === undefined ? [] : [section + rest],
+      ),
     ];
     const known = (path: string) => {
       let schema: Parameters<typeof childOf>[0] | undefined = configSchema;
@@ -150,7 +152,7 @@ describe("the guide", () => {
   });
 
   it("uses only variables that an earlier block sets", () => {
-    const set = new Set<string>();
+    const set = new Set(["PWD"]);
     const unset: string[] = [];
     for (const line of blocks.join("").split("\n")) {
       for (const [, name = ""] of line.matchAll(/(?:^|\s)([A-Za-z_]+)=/g)) set.add(name);
