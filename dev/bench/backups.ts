@@ -19,15 +19,18 @@ import { build } from "../../rehearsal/lab";
 import { builtProgram } from "../../rehearsal/lab/programs";
 import type { Filling } from "./fill-etcd";
 
+type Usage = Readonly<Record<"wall" | "cpu" | "peak" | "anonymous", number>>;
+
 const NODE = "control-plane-a";
 const LAMBDA_SECONDS = 900;
 const COLUMNS = [
-  { title: "WHAT", width: 36 },
+  { title: "WHAT", width: 34 },
   { title: "MIB", width: 7 },
   { title: "WALL S", width: 8 },
   { title: "CPU S", width: 7 },
-  { title: "PEAK MIB", width: 10 },
-  { title: "GOAL", width: 8 },
+  { title: "RSS MIB", width: 8 },
+  { title: "ANON MIB", width: 9 },
+  { title: "GOAL", width: 7 },
 ];
 
 export async function backupsReport(): Promise<string> {
@@ -62,6 +65,7 @@ export async function backupsReport(): Promise<string> {
     }
     return `${heading("Backups, one run")}\n${table(COLUMNS, rows)}
 Goal: wall and CPU time under ${LAMBDA_SECONDS / 2} s. A function has one vCPU.
+RSS includes mapped files, which the kernel can reclaim. ANON does not.
 ${cpus()[0]?.model.trim()}, ${cpus().length} cores, load average ${loadavg()[1]?.toFixed(1)}\n`;
   } finally {
     await site.stop();
@@ -102,11 +106,11 @@ async function measure(site: Site): Promise<string[][]> {
   const saved = (await callFunction(site, "backup", meter)) as SavedBackup;
   const rows: string[][] = [];
   const record = (title: string): void => {
-    const { wall, cpu, peak } = JSON.parse(readFileSync(usage, "utf8")) as Record<"wall" | "cpu" | "peak", number>;
+    const { wall, cpu, peak, anonymous } = JSON.parse(readFileSync(usage, "utf8")) as Usage;
     const goal = Math.max(wall, cpu) < LAMBDA_SECONDS / 2 ? "met" : "MISSED";
     rows.push([
       title,
-      ...[saved.bytes / 2 ** 20, wall, cpu, peak].map((one) => one.toFixed(0)),
+      ...[saved.bytes / 2 ** 20, wall, cpu, peak, anonymous].map((one) => one.toFixed(0)),
       title.startsWith("Palisade") ? goal : "",
     ]);
     tell(`${title}: ${wall.toFixed(0)} s, ${cpu.toFixed(0)} s CPU, ${peak.toFixed(0)} MiB`);
@@ -128,14 +132,14 @@ async function measure(site: Site): Promise<string[][]> {
     site.plan.controlPlane.nodes[0]?.address ?? "",
   );
   await callFunction(site, "restoreTest", meter);
-  record("Palisade's restore test, with etcd");
+  record("Palisade's restore test");
   await shell(
     "age -d, etcdutl snapshot restore",
     "age -d -i ../snapshots.txt -o db db.age; rm db.age; etcdutl snapshot restore db",
   );
   empty(work);
   await shell(
-    "Palisade's rebuild, without backups",
+    "Palisade's rebuild, no backups",
     '"$@" rebuild drill --config ../stack.yaml --identity ../snapshots.txt --replace-running --yes',
     process.execPath,
     join(ROOT, "cli/start.mjs"),
