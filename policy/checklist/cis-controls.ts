@@ -207,19 +207,3 @@ export function cisNumbers({ title, section }: CisReference, benchmark: CisBench
 function lettersOf(title: string): string {
   return title.toLowerCase().replace(/[^a-z0-9]/g, "");
 }
-
-/** The titles that are most similar to an unknown one, the best first. */
-export function similarTitles(title: string, count = 3): readonly string[] {
-  const words = new Set(wordsOf(title));
-  const shared = (other: string) => {
-    const own = wordsOf(other);
-    return own.filter((word) => words.has(word)).length / (own.length + words.size);
-  };
-  return [...new Set(CIS_CONTROLS.map((control) => control.title))]
-    .toSorted((a, b) => shared(b) - shared(a))
-    .slice(0, count);
-}
-
-function wordsOf(text: string): readonly string[] {
-  return text.toLowerCase().match(/[a-z0-9]+/g) ?? [];
-}

@@ -8,14 +8,13 @@ import {
   cisNumbers,
   cisReference,
   LATEST_CIS_BENCHMARK,
-  similarTitles,
 } from "../../policy/checklist/cis-controls";
 import type { RuleFacts } from "../../policy/rule";
 import { NO_SUPPRESSIONS, suppressionRule } from "../../policy/suppressions";
 
 const FORM = "CIS is named by title, without (Automated): see policy/checklist/cis-controls.ts";
 
-/** What is wrong with a rule's references, and what may have been meant. */
+/** What is wrong with a rule's references. */
 function wrongIn({ name, references }: Pick<RuleFacts, "name" | "references">): readonly string[] {
   return references.flatMap((reference) => {
     if (/\bFSBP\b/.test(reference) && !/^AWS FSBP [A-Za-z0-9]+\.\d+$/.test(reference)) {
@@ -26,7 +25,7 @@ function wrongIn({ name, references }: Pick<RuleFacts, "name" | "references">): 
     if (named === undefined)
       return [`${name}: "${reference}" has another form than "CIS Kubernetes: <title>". ${FORM}`];
     if (CIS_BENCHMARKS.some((benchmark) => cisNumbers(named, benchmark).length > 0)) return [];
-    return [`${name}: no benchmark has "${named.title}". Near it: ${similarTitles(named.title).join("; ")}. ${FORM}`];
+    return [`${name}: no benchmark has "${named.title}". ${FORM}`];
   });
 }
 
@@ -48,10 +47,10 @@ it("every control of CIS that a rule names is in a benchmark", () => {
   expect(rules.flatMap(wrongIn)).toEqual([]);
 });
 
-it("a wrong title is reported with similar ones", () => {
+it("a wrong title is reported", () => {
   const told = (reference: string) => wrongIn({ name: "x", references: [reference] }).join();
   expect(told("CIS Kubernetes: Ensure the audit log path is set")).toMatch(
-    /Near it: Ensure that the --audit-log-path argument is set;/,
+    /^x: no benchmark has "Ensure the audit log path is set"/,
   );
   expect(told("CIS 1.2.1")).toMatch(/^x: "CIS 1\.2\.1" has another form/);
   expect(told("CIS Kubernetes, scheduler: Ensure that the --anonymous-auth argument is set to false")).toContain(

@@ -94,7 +94,6 @@ export function row(
 }
 
 export const ONLY_113 = { contracts: ["1.13"] } as const;
-export const ONLY_114 = { contracts: ["1.14"] } as const;
 
 /** What is said of a setting or an argument that nobody knows to be harmless. */
 export const UNKNOWN_SETTING = "must not be set: no policy knows what it does";
