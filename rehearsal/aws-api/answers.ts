@@ -16,6 +16,7 @@ export interface Answer {
 }
 
 export function answer(call: Call, facts: CloudFacts): Answer {
+  facts.onRequest?.();
   const target = call.headers["x-amz-target"];
   if (typeof target === "string") return secretsManager(target, call, facts);
   if (call.path.startsWith("/2015-03-31/functions/")) return lambda(call, facts);
@@ -50,9 +51,14 @@ function ec2(form: URLSearchParams, facts: CloudFacts): Answer {
     );
     return xml(200, `<DescribeVolumesResponse><volumeSet>${items.join("")}</volumeSet></DescribeVolumesResponse>`);
   }
-  if (action === "DescribeNetworkInterfaces" && facts.balancerAddress !== undefined) {
-    const item = `<item><privateIpAddress>${facts.balancerAddress}</privateIpAddress></item>`;
-    return xml(200, `<${action}Response><networkInterfaceSet>${item}</networkInterfaceSet></${action}Response>`);
+  if (action === "DescribeNetworkInterfaces" && facts.listBalancerAddresses !== undefined) {
+    const items = facts
+      .listBalancerAddresses()
+      .map((one) => `<item><privateIpAddress>${one}</privateIpAddress></item>`);
+    return xml(
+      200,
+      `<${action}Response><networkInterfaceSet>${items.join("")}</networkInterfaceSet></${action}Response>`,
+    );
   }
   if (action !== "GetConsoleOutput") return fail(400, "InvalidAction");
   const id = form.get("InstanceId") ?? "";

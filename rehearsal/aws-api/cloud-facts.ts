@@ -18,8 +18,8 @@ export interface CloudFacts {
   secret(arn: string): string | undefined;
   /** ARNs of the secrets whose names begin with a prefix. */
   listSecrets?(prefix: string): readonly string[];
-  /** Address of the API's load balancer. */
-  readonly balancerAddress?: string | undefined;
+  /** Addresses of the API's load balancer. */
+  listBalancerAddresses?(): readonly string[];
   /** Content of an object, by "<bucket>/<key>". */
   object(path: string): string | undefined;
   putObject(path: string, text: string): void;
@@ -31,6 +31,8 @@ export interface CloudFacts {
   readonly leaving?: readonly string[];
   /** Hears changes in Auto Scaling, such as "CompleteLifecycleAction". */
   onScaling?(action: string, instanceId: string): void;
+  /** Called for every request. */
+  onRequest?(): void;
   /** Whether the caller may not perform an action, such as "ec2:GetConsoleOutput". */
   refuses?(action: string): boolean;
 }

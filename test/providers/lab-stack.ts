@@ -34,7 +34,9 @@ export async function startLabStack(stackFile: StackFile) {
   writeProgram(stack.folder);
   writeCharts(join(stack.folder, "project"), plan, prepareCharts(lab));
   await startAwsMock(lab, plan);
-  const cloud = Object.assign(new NodeCloud(join(stack.folder, "cloud"), lab), { balancerAddress: BALANCER });
+  const cloud = Object.assign(new NodeCloud(join(stack.folder, "cloud"), lab), {
+    listBalancerAddresses: () => [BALANCER],
+  });
   const aws = await AwsApi.start(cloud);
   const door = await lab.reach(network.api.address, network.api.port);
   const balancer = createServer((client) => {

@@ -16,7 +16,7 @@ describe("check", () => {
 
   it("prints nothing and calls no AWS service if the bastion's tools are installed", async () => {
     expect(await check()).toEqual({ code: 0, stdout: "", stderr: "" });
-    expect(cluster.aws.calls).toEqual([]);
+    expect(cluster.aws.onRequest).not.toHaveBeenCalled();
   });
 
   it("says what is missing if another way in may still work", async () => {

@@ -76,9 +76,10 @@ describe("a refusal", () => {
     const told = await refused();
     expect(told).toMatch(message);
     expect(cluster.log()).toContain(told.trim());
-    const asked = cluster.aws.calls.length;
+    expect(cluster.aws.onRequest).toHaveBeenCalled();
+    cluster.aws.onRequest.mockClear();
     expect(await refused()).toBe(told);
-    expect(cluster.aws.calls).toHaveLength(asked);
+    expect(cluster.aws.onRequest).not.toHaveBeenCalled();
   });
 
   it("says which tools are missing", async () => {

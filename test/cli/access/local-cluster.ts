@@ -10,9 +10,10 @@ import { ROOT } from "../../../cli/root";
 import type { SecretsBundle } from "../../../pki/bundle";
 import { renderBundle } from "../../../pki/bundle-yaml";
 import { newBundle } from "../../../pki/new-bundle";
+import { AwsApi } from "../../../rehearsal/aws-api/aws-api";
 import { ApiServer } from "./api-server";
 import { AwsCli } from "./aws-cli";
-import { type AwsAnswers, AwsServices } from "./aws-services";
+import { type AwsAnswers, describeAccount } from "./aws-facts";
 
 export const API_NAME = "api.staging.palisade.internal";
 
@@ -37,7 +38,7 @@ export class LocalCluster {
   readonly port: number;
   readonly folder: string;
   readonly bundle: SecretsBundle;
-  readonly aws: AwsServices;
+  readonly aws: { readonly server: AwsApi; readonly answers: AwsAnswers; readonly onRequest: jest.Mock };
   readonly cli: AwsCli;
   private readonly api: ApiServer;
   private readonly stackFile: string;
@@ -59,9 +60,10 @@ export class LocalCluster {
     const folder = mkdtempSync(join(tmpdir(), "palisade-access-"));
     const bundle = await newBundle(new Date());
     const api = await ApiServer.listen(bundle.certs.k8s, API_NAME);
-    const aws = new AwsServices(answers(bundle));
-    await aws.listen();
     const environment = `t${process.pid}`;
+    const [given, onRequest] = [answers(bundle), jest.fn()];
+    const server = await AwsApi.start({ ...describeAccount(environment, given), onRequest });
+    const aws = { server, answers: given, onRequest };
     return new LocalCluster({ environment, folder, bundle, aws, cli: new AwsCli(folder, api.port) }, api);
   }
 
@@ -82,7 +84,7 @@ export class LocalCluster {
   async stop(): Promise<void> {
     await this.endListeners();
     this.api.close();
-    this.aws.close();
+    await this.aws.server.stop();
     rmSync(this.folder, { recursive: true });
     for (const kind of ["log", "refusal", "kubeconfig"] as const) rmSync(this.file(kind), { force: true });
   }
@@ -106,7 +108,7 @@ export class LocalCluster {
   }
 
   get variables(): Readonly<Record<string, string>> {
-    return { ...this.aws.variables, PATH: `${this.cli.bin}:${process.env["PATH"]}` };
+    return { ...this.aws.server.variables, PATH: `${this.cli.bin}:${process.env["PATH"]}` };
   }
 
   async credential(): Promise<Credential> {

@@ -5,8 +5,9 @@ import { join } from "node:path";
 import { loadEnvironment } from "../../../cli/environment";
 import { ROOT } from "../../../cli/root";
 import { openReach, type Reach } from "../../../operations/access/reach";
+import { AwsApi } from "../../../rehearsal/aws-api/aws-api";
 import { AwsCli } from "./aws-cli";
-import { AwsServices } from "./aws-services";
+import { type AwsAnswers, describeAccount } from "./aws-facts";
 
 /** Two loopback addresses. Only the first has a server. */
 const [NEAR, FAR] = ["127.0.0.4", "127.0.0.5"];
@@ -14,7 +15,8 @@ const PORT = 50_000 + (process.pid % 10_000);
 
 let folder: string;
 let cli: AwsCli;
-let aws: AwsServices;
+let aws: AwsApi;
+const answers: AwsAnswers = { bundle: undefined, balancers: [], bastion: "i-0bastion" };
 let node: Server;
 let reach: Reach;
 const before = { ...process.env };
@@ -26,8 +28,7 @@ beforeAll(async () => {
   node = createServer((client) => client.destroy());
   await new Promise<void>((resolve) => node.listen(PORT, NEAR, resolve));
   cli = new AwsCli(folder, PORT);
-  aws = new AwsServices({ bundle: undefined, balancers: [], bastion: "i-0bastion" });
-  await aws.listen();
+  aws = await AwsApi.start(describeAccount("test", answers));
   Object.assign(process.env, aws.variables, { PATH: `${cli.bin}:${process.env["PATH"]}` });
   reach = openReach(loadEnvironment({ environment: "test", file }));
 });
@@ -35,7 +36,7 @@ beforeAll(async () => {
 afterAll(async () => {
   await reach.close();
   node.close();
-  aws.close();
+  await aws.stop();
   process.env = before;
   rmSync(folder, { recursive: true });
 });
@@ -65,7 +66,7 @@ it("leaves no session behind", async () => {
 it.each(["i-0disconnected,i-0bastion", "i-0silent,i-0bastion", "i-0bastion,i-0silent"])(
   "keeps one session, with the bastion that works, out of %s",
   async (bastions) => {
-    aws.answers.bastion = bastions;
+    answers.bastion = bastions;
     reach = openReach(loadEnvironment({ environment: "test", file: join(folder, "Pulumi.test.yaml") }));
     await reach.reach(FAR, PORT);
     const sessions = cli.sessions();
