@@ -117,7 +117,7 @@ export class ClusterWatch {
     if (single !== undefined && guard.holdsWorkers)
       await pulumi.log.warn(`not changed in this run: workers. ${guard.reason}`);
     if (single === undefined && guard.held.size > 0) {
-      const text = `not changed in this run: control plane ${[...guard.held].join(", ")}. ${guard.reason}`;
+      const text = `not changed in this run: control plane node ${[...guard.held].join(", ")}. ${guard.reason}`;
       // A cluster that grows from one node logs this, and nothing is wrong with it.
       await (guard.holdsWorkers ? pulumi.log.warn(text) : pulumi.log.info(text));
     }
@@ -167,7 +167,7 @@ export class ClusterWatch {
     const canSkip = (status: ClusterStatus): boolean =>
       (held.size > 0 || status.settled) && listStillDown(this.first, status).includes(identity);
     const isDone = (status: ClusterStatus): boolean => isBack(status, identity) || canSkip(status);
-    return this.until(isDone, `control plane ${identity}`, 1, [instance, reconcile]).then(() => instance);
+    return this.until(isDone, `control plane node ${identity}`, 1, [instance, reconcile]).then(() => instance);
   }
 
   /**
@@ -184,7 +184,7 @@ export class ClusterWatch {
     const { kubernetes: running } = await this.observe(await Promise.all([...controlPlanes, reconcile]));
     if (running === undefined || byRelease(running, `v${kubernetes}`) >= 0) return reconcile;
     throw new pulumi.RunError(
-      `workers not changed: the API servers run Kubernetes ${running}, and kubelets of v${kubernetes} would be newer. Replace the control planes first, so that they run the new release; ${REPLACING}`,
+      `workers not changed: the API servers run Kubernetes ${running}, and kubelets of v${kubernetes} would be newer. Replace the control plane nodes first, so that they run the new release; ${REPLACING}`,
     );
   }
 
@@ -208,7 +208,7 @@ export class ClusterWatch {
     const last = await this.until(isReady, "the cluster", instances.length, [...instances, reconcile]);
     for (const identity of listStillDown(this.first ?? this.rechecked, last)) {
       await pulumi.log.warn(
-        `control plane ${identity}: is still down. etcd has a quorum, so the run continues; see docs/runbooks/lost-node.md`,
+        `control plane node ${identity}: is still down. etcd has a quorum, so the run continues; see docs/runbooks/lost-node.md`,
       );
     }
     const outdated = last.controlPlanes.filter(({ identity, instance }) => {
@@ -217,7 +217,7 @@ export class ClusterWatch {
     });
     if (outdated.length === 0 || this.single !== undefined) return;
     await pulumi.log.warn(
-      `control plane ${outdated.map(({ identity }) => identity).join(", ")}: was not replaced, and still runs an earlier configuration; ${REPLACING}`,
+      `control plane node ${outdated.map(({ identity }) => identity).join(", ")}: was not replaced, and still runs an earlier configuration; ${REPLACING}`,
     );
   }
 
@@ -230,7 +230,7 @@ export class ClusterWatch {
     });
     if (id === former.instance) return instance;
     throw new pulumi.RunError(
-      `control plane ${identity} was replaced although etcd could not spare it, so the others were not; check the cluster with the command reconcile --look`,
+      `control plane node ${identity} was replaced although etcd could not spare it, so the others were not; check the cluster with npx palisade reconcile --look`,
     );
   }
 
@@ -336,7 +336,7 @@ const UNKNOWN =
 const UNGUARDED =
   "This run adds the backup and quorum check that precede each replacement. Run pulumi up again after this run";
 const NOT_FORMED =
-  "an earlier release of Palisade made these control planes, and they never formed a cluster. They hold no data: run pulumi up again to start one";
+  "an earlier release of Palisade created these control plane nodes, and they never formed a cluster. They hold no data: run pulumi up again to start one";
 
 function identitiesOf({ target }: ReconcilePlan): readonly string[] {
   return target.controlPlanes.map(({ identity }) => identity);

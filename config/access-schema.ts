@@ -31,14 +31,14 @@ const ADMIN: CidrLimits = {
 const API_CLIENT: CidrLimits = {
   widest: 16,
   addresses: "public",
-  reason: "an allow-list names networks of one organisation, not parts of the internet",
+  reason: "an allow-list names networks of one organization, not parts of the internet",
 };
 
 /** How many networks always fit into the control planes' ACL. `sources`: networks that connect to them; `all`: destinations too. */
 export const NETWORK_ACL_ROOM = { sources: 8, all: 12 } as const;
 
 /** The limit that the lists of networks have in common. */
-export const SHARED_ENTRIES = `at most ${NETWORK_ACL_ROOM.sources} in \`access.adminCidrs\` and \`access.api.cidrs\` together, and ${NETWORK_ACL_ROOM.all} with \`logs.siem.cidrs\` and \`registryMirrors[].cidrs\`, because the control planes' network ACL has 20 entries`;
+export const SHARED_ENTRIES = `at most ${NETWORK_ACL_ROOM.sources} in \`access.adminCidrs\` and \`access.api.cidrs\` together, and ${NETWORK_ACL_ROOM.all} with \`logs.siem.cidrs\` and \`registryMirrors[].cidrs\`, because the control plane's network ACL has 20 entries`;
 
 /** Finds blocks that overlap an earlier one. Each block becomes a rule, and AWS refuses duplicates. */
 export function sharedBlocks(blocks: readonly string[]): readonly Fault[] {
@@ -60,12 +60,11 @@ export function sharedBlocks(blocks: readonly string[]): readonly Fault[] {
 /** A list of blocks that become rules of security groups and network ACLs. A network ACL has room for 20 entries in each direction. */
 export function blockList(limits: CidrLimits, fewest: number, most: number) {
   return checked(z.array(cidr(limits)), (blocks) => {
-    if (blocks.length < fewest)
-      return { wrong: "must name at least one CIDR block", fix: "add the networks to let in" };
+    if (blocks.length < fewest) return { wrong: "must name at least one CIDR block", fix: "add the networks to allow" };
     if (blocks.length > most)
       return {
         wrong: `must name at most ${most} CIDR blocks`,
-        fix: `merge neighbouring blocks into a wider one, up to /${limits.widest}, or remove ${blocks.length - most}: each needs an entry in a network ACL, which has room for 20`,
+        fix: `merge adjacent blocks into a wider one, up to /${limits.widest}, or remove ${blocks.length - most}: each needs an entry in a network ACL, which has room for 20`,
       };
     return sharedBlocks(blocks);
   });
@@ -73,7 +72,7 @@ export function blockList(limits: CidrLimits, fewest: number, most: number) {
 
 export const clientVpnSchema = z.strictObject({
   clientCidr: key(cidr(CLIENT_VPN), {
-    meaning: "Addresses that clients get. Inside the VPC they are translated to addresses of the management segment.",
+    meaning: "Addresses that clients get. Inside the VPC they are translated to addresses of the management subnets.",
     limits: `${cidrLimits(CLIENT_VPN)}; must not overlap the other networks`,
     example: "10.30.0.0/22",
   }),
@@ -150,7 +149,7 @@ export const apiAccessSchema = z.discriminatedUnion("exposure", [
 export const accessSchema = z.strictObject({
   bastion: key(bastionSchema.optional(), {
     meaning:
-      "Bastion that people reach through SSM Session Manager, without an open port and with encrypted session logs. At least one of `bastion` and `clientVpn` is needed.",
+      "Bastion that users reach through SSM Session Manager, without an open port and with encrypted session logs. At least one of `bastion` and `clientVpn` is needed.",
     absent: "no bastion",
   }),
   clientVpn: key(clientVpnSchema.optional(), {
@@ -184,7 +183,7 @@ export const accessSchema = z.strictObject({
   }),
   singleSignOn: key(singleSignOnSchema.optional(), {
     meaning:
-      "Single sign-on for the Kubernetes API, by OpenID Connect. It is a part of the control planes' configuration, so a change replaces them one after another.",
+      "Single sign-on (OIDC) for the Kubernetes API. It is part of the machine configuration, so a change replaces the control plane nodes one at a time.",
     limits: "not when isolated, because the API server cannot reach the identity provider",
     absent: "only client certificates",
   }),

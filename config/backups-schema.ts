@@ -16,7 +16,10 @@ function recipientFault(recipient: string): Fault | undefined {
     };
   }
   if (recipient.startsWith("age1pq1")) {
-    return { wrong: "is post-quantum, and too long for a function's variables", fix: "run age-keygen without -pq" };
+    return {
+      wrong: "is post-quantum, and too long for a Lambda function's environment variables",
+      fix: "run age-keygen without -pq",
+    };
   }
   try {
     checkRecipients([recipient]);
@@ -51,14 +54,14 @@ const signers = checked(
         ? undefined
         : {
             wrong: "must be ed25519- and 64 hexadecimal digits",
-            fix: "use the key that the command backups --now prints",
+            fix: "use the key that npx palisade backups --now prints",
           },
     ),
   ),
   ({ length }) =>
     length >= 1 && length <= MOST_SIGNERS
       ? undefined
-      : { wrong: `must name 1 to ${MOST_SIGNERS} keys`, fix: "list the key that the command backups --now prints" },
+      : { wrong: `must name 1 to ${MOST_SIGNERS} keys`, fix: "list the key that npx palisade backups --now prints" },
 );
 
 const SAMPLE_KEY = "arn:aws:kms:eu-north-1:444455556666:key/1234abcd-12ab-34cd-56ef-1234567890ab";

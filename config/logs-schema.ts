@@ -22,7 +22,7 @@ export const siemSchema = z.strictObject({
   /** `tls://host:port` of the collector. */
   endpoint: key(collectorEndpoint, {
     meaning: "Collector that node and audit logs are sent to, as JSON lines. CloudWatch gets them too.",
-    limits: "`tls://host:port`; the host is a complete DNS name, or an IPv4 address in `cidrs`",
+    limits: "`tls://host:port`; the host is a fully qualified DNS name, or an IPv4 address in `cidrs`",
     example: "tls://siem.example.com:6514",
   }),
   cidrs: key(blockList(COLLECTOR, 1, 4), {
@@ -43,7 +43,7 @@ const trail = z.discriminatedUnion("mode", [
   z.strictObject({
     mode: key(z.literal("own"), {
       meaning:
-        "`own`: the environment creates a CloudTrail trail. `existing`: another trail, such as an organisation's, already records the account.",
+        "`own`: the environment creates a CloudTrail trail. `existing`: another trail, such as an organization trail, already records the account.",
       limits: "`own`, `existing`",
       example: "own",
     }),
@@ -81,7 +81,7 @@ export const logsSchema = z.strictObject({
   trail: key(trail.default({ mode: "own" }), { meaning: "CloudTrail of the account." }),
   threatDetection: key(z.enum(["existing", "own"]).default("existing"), {
     meaning:
-      "GuardDuty, whose findings raise an alarm. An account has one detector per region, which an organisation's security team often manages. `existing`: somebody else enables the detector; without one there are no findings. `own`: the environment creates it, which AWS refuses if there is one already.",
+      "GuardDuty, whose findings raise an alarm. An account has one detector per region, which an organization's security team often manages. `existing`: somebody else enables the detector; without one there are no findings. `own`: the environment creates it, which fails if one exists.",
     limits: "`existing`, `own`; `own` in at most one environment for each account and region",
     example: "own",
   }),

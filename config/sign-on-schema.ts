@@ -13,7 +13,7 @@ function groups(meaning: string) {
   );
   const names = checked(z.array(name), (list) =>
     list.length > MOST_GROUPS
-      ? { wrong: `must name at most ${MOST_GROUPS} groups`, fix: "make a group of groups at the identity provider" }
+      ? { wrong: `must name at most ${MOST_GROUPS} groups`, fix: "create a nested group at the identity provider" }
       : repeated(list),
   );
   return key(names.default([]), {
@@ -27,10 +27,10 @@ const claim = (value: string) =>
   text(/^[\w./:-]{1,200}$/, "must be the name of a claim", `write for example "${value}"`).default(value);
 
 export const signOnGroupsSchema = z.strictObject({
-  administrators: groups("Groups that may do everything."),
+  administrators: groups("Groups that get `cluster-admin`."),
   sre: groups("Groups that restart and scale workloads, drain nodes and read logs, but no secrets."),
   developers: groups("Groups that read workloads, events and logs, but no secrets."),
-  backup: groups("Groups that handle volumes and their snapshots."),
+  backup: groups("Groups that read PVCs and manage VolumeSnapshots."),
   monitoring: groups("Groups that read metrics."),
 });
 
@@ -38,17 +38,17 @@ export const singleSignOnSchema = z.strictObject({
   issuerUrl: key(
     text(
       /^https:\/\/[a-z0-9.-]+(?::443)?(?:\/[\w./~-]*)?$/,
-      "must be an https address",
+      "must be an https URL",
       'write it exactly as the identity provider\'s tokens have it in "iss"',
     ),
     {
-      meaning: "Address of the identity provider, as its tokens name it.",
+      meaning: "Issuer URL of the identity provider, as in the `iss` claim of its tokens.",
       limits: "https on port 443, without parameters",
       example: "https://login.example.com/realms/example",
     },
   ),
   clientId: key(text(/^[\w.:/@-]{1,200}$/, "must be a client id", "copy it from the identity provider"), {
-    meaning: "Client that the tokens are for. It is one for command line programs, without a secret.",
+    meaning: "Client ID, the audience of the tokens. Use a public client, without a secret.",
     limits: "1 to 200 letters, digits and _.:/@-",
     example: "palisade",
   }),
@@ -58,11 +58,11 @@ export const singleSignOnSchema = z.strictObject({
     example: "email",
   }),
   groupsClaim: key(claim("groups"), {
-    meaning: "Claim with the groups of a person.",
+    meaning: "Claim with the user's groups.",
     limits: "name of a claim",
     example: "groups",
   }),
   groups: key(signOnGroupsSchema.default({ administrators: [], sre: [], developers: [], backup: [], monitoring: [] }), {
-    meaning: "Which groups of the identity provider have which rights (docs/guides/access.md).",
+    meaning: "Maps groups of the identity provider to RBAC roles (docs/guides/access.md).",
   }),
 });

@@ -78,7 +78,7 @@ const imageRule = z.discriminatedUnion("verify", [
       example: "keyless",
     }),
     issuer: key(mirrorEndpoint, {
-      meaning: "OIDC issuer that vouches for the signer.",
+      meaning: "OIDC issuer of the signer's identity.",
       limits: "https URL",
       example: "https://token.actions.githubusercontent.com",
     }),

@@ -70,5 +70,5 @@ export function messageOf(error: unknown): string {
     if (kind !== "other" && kind !== "missing") return `${cause}; ${next}`;
   }
   if (!(error instanceof StepError)) return error instanceof Error ? error.message : String(error);
-  return `${error.node === undefined ? "" : `control plane ${error.node}: `}${error.message}; ${error.next}`;
+  return `${error.node === undefined ? "" : `control plane node ${error.node}: `}${error.message}; ${error.next}`;
 }

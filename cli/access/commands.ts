@@ -49,7 +49,7 @@ Prints an ExecCredential with a private key and a certificate that is valid for
 
   access
     .command("check")
-    .description("say what this machine needs to reach the API; pulumi up runs it first")
+    .description("show what this machine needs to reach the API; pulumi up runs it first")
     .argument(...ENVIRONMENT)
     .option(...CONFIG)
     .addHelpText("after", "\nExample:\n  npm run cluster-access -- check staging")
@@ -109,6 +109,7 @@ function routeOf({ to, bastion, region, document }: ListenOptions, command: Comm
   if (bastion !== undefined && region !== undefined && document !== undefined) {
     return { session: { ...to, bastions: bastion.split(","), region, document } };
   }
-  if (bastion ?? region ?? document) return command.error("error: --bastion, --region and --document go together");
+  if (bastion ?? region ?? document)
+    return command.error("error: --bastion, --region and --document must be used together");
   return { direct: to };
 }

@@ -45,7 +45,7 @@ export async function backups(environment: string, options: BackupsOptions): Pro
   storeOf(config, options);
   try {
     if (options.now) {
-      tell("Making a backup");
+      tell("Creating a backup");
       const { signer } = (await withProgress(invoke(plan, backup.name))) as Partial<SavedBackup>;
       if (signer !== undefined && config.backups?.signers === undefined)
         tell(`Add the cluster's key to backups.signers in the stack file: ${signer}`);
@@ -70,7 +70,7 @@ export async function backups(environment: string, options: BackupsOptions): Pro
   const hours = backup.alarm.overdueHours ?? 0;
   if (all.some((one) => isAccepted(one) && Date.now() - one.taken.getTime() < hours * 3_600_000))
     return ExitCode.passed;
-  tell(`No whole backup in the last ${hours} hours; add --now to make one, or to see why that fails.`);
+  tell(`No complete backup in the last ${hours} hours; add --now to create one, or to see why that fails.`);
   return ExitCode.failed;
 }
 

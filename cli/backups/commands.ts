@@ -34,13 +34,13 @@ export function withSource(command: Command): Command {
   return withPlace(command)
     .requiredOption("--identity <file>", "age identity of a recipient; - for standard input", nonEmpty)
     .option("--before <time>", "ignore backups that S3 stored from this time on", parseTime)
-    .option("--backup <id>", "take this backup instead of the newest whole one", nonEmpty);
+    .option("--backup <id>", "use this backup instead of the newest complete one", nonEmpty);
 }
 
 export function backupCommands(program: Command): void {
   withPlace(program.command("backups"))
-    .description("list an environment's backups, or make and test one")
-    .option("--now", "make a backup first")
+    .description("list an environment's backups, or create and test one")
+    .option("--now", "create a backup first")
     .option("--test", "restore the newest into a scratch etcd, as happens monthly")
     .option("--all", "list every backup, and not only the newest 20")
     .option("--json", "print JSON, with every backup")
@@ -54,7 +54,7 @@ Examples:
   npm run backups -- prod --now --test
 
 Exit codes:
-  0  the newest whole, authentic backup is recent enough
+  0  the newest complete, authentic backup is recent enough
   1  it is too old, there is none, or --now or --test failed
   2  could not be checked: no permission, no connection, wrong usage`,
     )
@@ -71,7 +71,7 @@ Exit codes:
       "after",
       `
 Changes no cluster: rebuild does that. If the newest backup is damaged or not
-authentic, it says so and takes the one before.
+authentic, it says so and uses the previous one.
 
 Examples:
   npm run restore -- prod --identity ../snapshots.txt -o ../etcd.db

@@ -23,19 +23,19 @@ Examples:${examples}
 
 Exit codes:
   0  done
-  1  begun, but not finished: the last lines say why
+  1  started, but not finished: the last lines say why
   2  nothing was changed`;
 }
 
 export function incidentCommands(program: Command): void {
   program
     .command("isolate")
-    .description("cut a suspect node off, and keep its disks as evidence")
+    .description("isolate a suspect node, and keep its disks as evidence")
     .argument(...ENVIRONMENT)
-    .argument("<node>", "instance ID, address, name in Kubernetes, or a control plane's letter", nonEmpty)
-    .option("--lose-quorum", "also if etcd stops without this control plane")
+    .argument("<node>", "instance ID, IP address, node name, or a control plane node's letter", nonEmpty)
+    .option("--lose-quorum", "even if etcd loses its quorum without this node")
     .option("--end", "terminate the isolated node, so that it can be replaced")
-    .option("--discard-disk", "with --end: also if its disk can never be read")
+    .option("--discard-disk", "with --end: even if its disk can never be read")
     .option(...YES)
     .option(...CONFIG)
     .addHelpText(
@@ -77,11 +77,11 @@ export function incidentCommands(program: Command): void {
     });
 
   withSource(program.command("rebuild"))
-    .description("bring a lost cluster back from its newest whole backup")
-    .option("--from <environment>", "take the backups of this other stack", nonEmpty)
+    .description("restore a lost cluster from its newest complete backup")
+    .option("--from <environment>", "use the backups of this other stack", nonEmpty)
     .option("--profile <name>", "AWS profile that may read those backups", nonEmpty)
     .addOption(createFileOption())
-    .option("--replace-running", "also if etcd works: back it up, then replace it")
+    .option("--replace-running", "even if etcd is healthy: back it up, then replace it")
     .option("--discard-unsaved", "also wipe nodes whose data cannot be backed up")
     .option(...YES)
     .addHelpText(

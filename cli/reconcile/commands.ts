@@ -13,9 +13,9 @@ interface Options extends ConfigOption {
 export function reconcileCommand(program: Command): void {
   program
     .command("reconcile")
-    .description("bring control plane nodes into the cluster now")
+    .description("join control plane nodes to the cluster now")
     .argument(...ENVIRONMENT)
-    .option("--look", "change nothing, only show the cluster's condition")
+    .option("--look", "change nothing, only show the cluster's status")
     .option("--seconds <number>", "give up after this time", wholeSeconds, 300)
     .option(...CONFIG)
     .option("--json", "print JSON")
@@ -30,7 +30,7 @@ Examples:
   npm run reconcile -- staging
 
 Exit codes:
-  0  every planned control plane votes, and the Kubernetes API is ready
+  0  every control plane node is a voting member, and the API is ready
   1  not yet: the last lines say what is missing and what to do
   2  could not be checked: no permission, no connection, wrong usage`,
     )

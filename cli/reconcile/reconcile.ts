@@ -35,7 +35,7 @@ export async function reconcileFromHere({ seconds, json, ...selection }: Reconci
   try {
     const status = await withProgress(callFunction(loaded.plan, seconds)).catch((error: unknown) => {
       tell(
-        `${messageOf(error)}. Working from this machine, to which nodes in maintenance mode look like booting ones.`,
+        `${messageOf(error)}. Continuing from this machine, which cannot tell nodes in maintenance mode from booting ones.`,
       );
       return seconds === undefined ? look(target, dependencies) : reconcile(target, dependencies, seconds);
     });
@@ -69,7 +69,7 @@ async function currentTarget(plan: Plan): Promise<ClusterTarget> {
   const deployed = target.controlPlanes.map(({ identity, address }) => `${identity} ${address}`);
   if (planned.join() === deployed.join()) return target;
   throw new ExpectedError(
-    `${name} has other control planes (${deployed.join(", ")}) than this configuration (${planned.join(", ")}); run pulumi up, which updates it`,
+    `${name} has other control plane nodes (${deployed.join(", ")}) than this configuration (${planned.join(", ")}); run pulumi up, which updates it`,
   );
 }
 

@@ -11,15 +11,15 @@ export function talosconfigCommand(program: Command): void {
   );
   program
     .command("talosconfig")
-    .description("get credentials for talosctl that last hours, for your AWS identity")
+    .description("issue short-lived talosctl credentials for your AWS identity")
     .argument(...OPTIONAL_ENVIRONMENT)
     .addOption(
       new Option("--role <role>", "role in the Talos API")
         .choices(TALOS_ROLE_NAMES.map((name) => `os:${name}`))
         .default("os:reader"),
     )
-    .option("--hours <number>", "how long they last")
-    .option("--node <node>", "a control plane's letter, or a node's address", "a")
+    .option("--hours <number>", "how long they are valid")
+    .option("--node <node>", "a control plane node's letter, or a node's address", "a")
     .addOption(
       new Option("--exec <command>", "run this in sh, and write nothing to the disk")
         .argParser(nonEmpty)
@@ -45,7 +45,7 @@ Files: .palisade/cluster-access/<environment>.talosconfig, mode 0600
 
 Exit codes:
   0  written; with --exec, the exit code is the command's
-  2  refused, no connection, wrong usage`,
+  2  denied, no connection, wrong usage`,
     )
     .action(async (environment: string, options: TalosconfigOptions) => {
       process.exitCode = await (require("./talosconfig") as typeof import("./talosconfig")).talosconfig(

@@ -71,9 +71,9 @@ function wishOf({ plan }: LoadedEnvironment, options: TalosconfigOptions): Wish 
   const address = nodes.find(({ identity }) => identity === options.node)?.address ?? options.node;
   const problems = [
     !(hours > 0 && hours <= mostHours) &&
-      `--hours: must be above 0 and at most ${mostHours} for ${options.role}, got ${JSON.stringify(options.hours)}; ask again when they are over`,
+      `--hours: must be above 0 and at most ${mostHours} for ${options.role}, got ${JSON.stringify(options.hours)}; request new credentials when they expire`,
     !isIPv4(address) &&
-      `--node: is no node, got ${JSON.stringify(address)}; use ${nodes.map(({ identity }) => identity).join(", ")} or an address`,
+      `--node: is not a node, got ${JSON.stringify(address)}; use ${nodes.map(({ identity }) => identity).join(", ")} or an address`,
     (options.mfaDevice === undefined) !== (options.mfaCode === undefined) &&
       "--mfa-device, --mfa-code: only one is given; give both",
     options.identity !== undefined &&
@@ -106,9 +106,9 @@ async function issued(
     })
     .catch((error: unknown) => {
       if (nameOf(error) !== "AccessDenied") throw new AwsError("sts:AssumeRole", error);
-      const mfa = TALOS_ROLES[role].needsMfa ? "use your own sign-in with MFA, not a role behind it, and " : "";
+      const mfa = TALOS_ROLES[role].needsMfa ? "use your own sign-in with MFA, not a role assumed from it, and " : "";
       throw new ExpectedError(
-        `${Arn} may not assume ${RoleArn}; ${mfa}ask to be named in access.talos.${role} (docs/guides/access.md)`,
+        `${Arn} may not assume ${RoleArn}; ${mfa}ask to be listed in access.talos.${role} (docs/guides/access.md)`,
       );
     });
   // The SDK would prefer a profile.

@@ -74,5 +74,5 @@ function troubleOf({ controlPlanes, problem }: ClusterStatus): string {
 }
 
 export function problemText({ node, step, message, next }: NonNullable<ClusterStatus["problem"]>): string {
-  return `${node === undefined ? "" : `control plane ${node}: `}${step}: ${message}; ${next}`;
+  return `${node === undefined ? "" : `control plane node ${node}: `}${step}: ${message}; ${next}`;
 }

@@ -15,7 +15,7 @@ export function refusalsOf(status: ClusterStatus, planned: Releases): readonly s
       .filter(({ isolated }) => isolated)
       .map(
         ({ identity }) =>
-          `control plane ${identity}: is isolated, and this run could connect it again; first use the command isolate --end (docs/runbooks/compromised-node.md)`,
+          `control plane node ${identity}: is isolated, and this run could connect it again; first run npx palisade isolate --end (docs/runbooks/compromised-node.md)`,
       ),
   ];
 }

@@ -33,7 +33,7 @@ export async function openLocalPort({ plan, aws, authority, listener }: LocalPor
     const answer = left > 0 ? await answerOf({ host: "127.0.0.1", port, serverName, authority }, left) : "silent";
     if (typeof answer === "object") {
       throw new ExpectedError(
-        `the server on port ${port} of this machine does not prove to be the cluster's API (${answer.other}); if it is another program, stop it (lsof -i :${port})`,
+        `the server on port ${port} of this machine could not be verified as the cluster's API (${answer.other}); if it is another program, stop it (lsof -i :${port})`,
       );
     }
     switch (answer) {
@@ -49,7 +49,7 @@ export async function openLocalPort({ plan, aws, authority, listener }: LocalPor
         break;
       case "silent":
         throw new ExpectedError(
-          `the Kubernetes API did not answer within ${LONGEST_MILLISECONDS / 1000} s; check that the control planes run, and try again`,
+          `the Kubernetes API did not answer within ${LONGEST_MILLISECONDS / 1000} s; check that the control plane nodes are running, and try again`,
         );
     }
   }

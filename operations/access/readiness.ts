@@ -64,7 +64,7 @@ export async function waitForApi(
 async function problemOf(open: () => Promise<Operator>): Promise<string | undefined> {
   try {
     const status = await readiness(await open());
-    return status === 200 ? undefined : `/readyz returned ${status}; check the control planes`;
+    return status === 200 ? undefined : `/readyz returned ${status}; check the control plane nodes`;
   } catch (error) {
     if (error instanceof ExpectedError) return error.message;
     throw error;

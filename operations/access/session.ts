@@ -111,7 +111,7 @@ function openedPort(child: ChildProcess, signal: AbortSignal): Promise<number> {
       const said = printed.trim().split("\n").at(-1) ?? "";
       reject(
         new ExpectedError(
-          `aws ssm start-session ${what}${said === "" ? "" : `: ${said}`}; check that the role may open sessions (docs/guides/iam.md), and that the bastion runs`,
+          `aws ssm start-session ${what}${said === "" ? "" : `: ${said}`}; check that the role may open sessions (docs/guides/iam.md), and that the bastion is running`,
         ),
       );
     };

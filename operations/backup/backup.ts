@@ -98,7 +98,7 @@ async function saveSnapshot(work: BackupWork, backup: BackupName): Promise<Omit<
   throw new StepError(
     "snapshot",
     undefined,
-    `no control plane gave a whole snapshot (${reasons.join("; ")})`,
-    "check etcd with the command reconcile --look",
+    `no control plane node returned a complete snapshot (${reasons.join("; ")})`,
+    "check etcd with npx palisade reconcile --look",
   );
 }

@@ -8,7 +8,7 @@ export function kmsKey(alias: string): KeyService {
   const kms = new KMSClient(LIMITS);
   const key = { KeyId: alias, EncryptionContext: RESTORE_TEST_CONTEXT };
   const bytesOf = (bytes: Uint8Array | undefined): Uint8Array => {
-    if (bytes === undefined) throw new Error("KMS answered without a key");
+    if (bytes === undefined) throw new Error("KMS returned no key");
     return bytes;
   };
   return {

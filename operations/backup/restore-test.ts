@@ -36,7 +36,7 @@ export interface RestoreResult {
 }
 
 const START_SECONDS = 300;
-const NEXT = "make a new backup and test it with the command backups --now --test";
+const NEXT = "create and test a new backup with npx palisade backups --now --test";
 
 /** Records the outcome for the command status. Throws a StepError. */
 export async function testRestore(work: RestoreWork): Promise<RestoreResult> {
@@ -63,7 +63,7 @@ async function restoreNewest(work: RestoreWork): Promise<RestoreResult> {
   const all = await store.list();
   // A backup with a future date is locked like any other, and would fail every test until it expires.
   const backup = all.find(({ isWhole, taken }) => isWhole && taken.getTime() <= start);
-  if (backup === undefined) throw new StepError("restore", undefined, `${store.bucket} has no whole backup`, NEXT);
+  if (backup === undefined) throw new StepError("restore", undefined, `${store.bucket} has no complete backup`, NEXT);
   // Lambda keeps the disk of a run that it has stopped.
   await rm(scratch, { recursive: true, force: true });
   await mkdir(scratch, { recursive: true, mode: 0o700 });

@@ -129,7 +129,7 @@ export async function findBackup(
       );
     }
   }
-  throw new NoBackupError(`${store.bucket}: no sound backup is left; try another --backup, or a copy with --region`);
+  throw new NoBackupError(`${store.bucket}: no valid backup is left; try another --backup, or a copy with --region`);
 }
 
 function listCandidates({ store, all }: Catalog, { backup: wanted, since, before }: Choice): readonly Backup[] {
@@ -139,7 +139,9 @@ function listCandidates({ store, all }: Catalog, { backup: wanted, since, before
   if (found.length > 0) return found;
   const which = wanted === undefined ? "" : ` ${JSON.stringify(wanted)}`;
   const when = before === undefined ? "" : ` from before ${before.toISOString()}`;
-  throw new NoBackupError(`${store.bucket}: has no whole backup${which}${when}; list them with the command backups`);
+  throw new NoBackupError(
+    `${store.bucket}: has no complete backup${which}${when}; list them with npx palisade backups`,
+  );
 }
 
 export function sizeOf({ bytes }: Backup): string {

@@ -63,7 +63,7 @@ export async function authenticate(
   if (manifest.id !== id) throw new UntrustedError(`it is a copy of ${manifest.id} under another ID`);
   // After a lost region, two environments have the same key.
   if (manifest.environment !== trust.environment && !isNamed) {
-    throw new UntrustedError(`it is of the environment ${manifest.environment}`);
+    throw new UntrustedError(`it is from the environment ${manifest.environment}`);
   }
   return manifest;
 }

@@ -58,7 +58,8 @@ export async function inspect(work: Inspection): Promise<readonly Finding[]> {
     if (!isIsolated && state?.startsWith("stop"))
       findings.push(health(false, `the instance at ${address} is ${state}`));
   const nodes = all.filter(({ state, isIsolated }) => state === "running" && !isIsolated);
-  if (!nodes.some(({ isControlPlane }) => isControlPlane)) findings.push(health(false, "no control plane runs"));
+  if (!nodes.some(({ isControlPlane }) => isControlPlane))
+    findings.push(health(false, "no control plane node is running"));
   for (let at = 0; at < nodes.length; at += NODES_AT_ONCE) {
     findings.push(
       ...(await Promise.all(nodes.slice(at, at + NODES_AT_ONCE).map((node) => inspectNode(work, node)))).flat(),

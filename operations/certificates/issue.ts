@@ -37,7 +37,7 @@ export async function issue(payload: unknown, { rolePrefix, signer, provenBy, lo
   const record: Record<string, unknown> = {};
   try {
     const { data } = requestSchema.safeParse(payload);
-    if (data === undefined) throw refusal("the request cannot be read", "use the command talosconfig");
+    if (data === undefined) throw refusal("the request cannot be read", "use npx palisade talosconfig");
     const { role, hours, publicKey } = data;
     const [person, session] = await Promise.all(
       [data.person, data.session].map((proof) => provenBy(proof, purposeOf(rolePrefix, publicKey))),
@@ -46,12 +46,14 @@ export async function issue(payload: unknown, { rolePrefix, signer, provenBy, lo
     const accessKeyId = /Credential=(\w+)/.exec(data.session.authorization)?.[1];
     Object.assign(record, { role: `os:${role}`, hours, person, session, accessKeyId });
     if (person === undefined || session === undefined)
-      throw refusal("AWS does not confirm who asks", "sign in again, and check your clock");
-    if (person.startsWith(rolePrefix)) throw refusal(`${person} is no person`, "ask with your own credentials");
+      throw refusal("STS did not confirm the caller's identity", "sign in again, and check your clock");
+    if (person.startsWith(rolePrefix))
+      throw refusal(`${person} is a Talos role, not a user`, "use your own credentials");
     if (!session.startsWith(`${rolePrefix}${role}/`))
-      throw refusal(`${session} does not stand for os:${role}`, `ask to be named in access.talos.${role}`);
+      throw refusal(`${session} does not grant os:${role}`, `ask to be listed in access.talos.${role}`);
     const { mostHours } = TALOS_ROLES[role];
-    if (hours > mostHours) throw refusal(`os:${role} lasts ${mostHours} hours at most, got ${hours}`, "ask for fewer");
+    if (hours > mostHours)
+      throw refusal(`os:${role} lasts ${mostHours} hours at most, got ${hours}`, "request fewer hours");
     // A common name has 64 characters, and an ARN ends with the person.
     const crt = await certify(
       publicKey,

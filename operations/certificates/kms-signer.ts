@@ -11,7 +11,7 @@ export function createKmsSigner(issuer: string, keyArn: string, log: Log): Signe
     const { Signature, $metadata } = await asked("issue", undefined, "kms:Sign", () =>
       new KMSClient(LIMITS).send(command),
     );
-    if (Signature === undefined) throw new Error("KMS answered without a signature");
+    if (Signature === undefined) throw new Error("KMS returned no signature");
     // The trail's event has the same ID.
     log({ step: "issue", what: "signed", kmsRequestId: $metadata.requestId });
     return Signature;

@@ -52,7 +52,7 @@ export async function planIsolation(
   const keepsQuorum = node.identity === undefined || (await hasQuorumWithout(deployed, node));
   if (!keepsQuorum && !options.loseQuorum) {
     throw new ExpectedError(
-      `${titleOf(node)}: no majority of etcd answers without it, so the Kubernetes API would stop; bring the others back first, or add --lose-quorum and use the command rebuild afterwards`,
+      `${titleOf(node)}: etcd has no quorum without it, so the Kubernetes API would stop; bring the others back first, or add --lose-quorum and run npx palisade rebuild afterwards`,
     );
   }
   return isolation(deployed, machines, node, keepsQuorum, await planDiskAccess(deployed, machines, node, folder));
@@ -81,7 +81,7 @@ function named<T extends NodeNames>(nodes: readonly T[], name: string, kind: str
   const node = nodes.find((one) => isCalled(one, name));
   if (node !== undefined) return node;
   const fix = nodes.length === 0 ? "there is none" : ["use one of:", ...nodes.map(titleOf)].join("\n  ");
-  throw new ExpectedError(`node: is no ${kind}, got ${JSON.stringify(name)}; ${fix}`);
+  throw new ExpectedError(`node: matches no ${kind}, got ${JSON.stringify(name)}; ${fix}`);
 }
 
 export async function hasQuorumWithout(deployed: Deployed, { address, identity }: Machine): Promise<boolean> {
@@ -107,19 +107,19 @@ function isolation(
     isNeeded ? [{ text, run, isIndependent: true }] : [];
   return {
     situation: [
-      `The node is ${titleOf(node)}. It keeps running, so its memory stays.`,
+      `The node is ${titleOf(node)}. It keeps running, so its memory is preserved.`,
       disk.note,
-      ...(keepsQuorum ? [] : ["etcd has no majority without it: THE KUBERNETES API WILL STOP."]),
+      ...(keepsQuorum ? [] : ["etcd has no quorum without it: THE KUBERNETES API WILL STOP."]),
     ],
     steps: [
       { text: "Move it into a security group that allows nothing", run: () => quarantine.enter(node) },
       ...step("Cut its open connections with network ACLs", (miss) => quarantine.cutConnections(node, miss)),
       ...step(
-        "Take it out of its Auto Scaling group, which starts another",
+        "Detach it from its Auto Scaling group, which launches a replacement",
         () => machines.detach(node),
         node.group !== undefined,
       ),
-      ...step("Begin snapshots of its disks", () => beginEvidence(machines, node.id, disk.uuid)),
+      ...step("Start EBS snapshots of its volumes", () => beginEvidence(machines, node.id, disk.uuid)),
       ...step("Remove its member from etcd", () => removeMember(deployed, node), !isWorker && keepsQuorum),
       ...step(
         "Cordon it, and delete its pods so that they start elsewhere",
@@ -134,8 +134,8 @@ function isolation(
       `If a pod waits for a volume that the node still has, stop the node: aws ec2 stop-instances --instance-ids ${node.id}`,
       `The snapshots have the tag ${ISOLATED_TAG}=${node.id}.`,
       isWorker
-        ? "Change every secret that its pods had."
-        : "A control plane has every key of the cluster. If an attacker was on it, go on with docs/runbooks/compromised-cluster.md.",
+        ? "Rotate every secret that its pods had."
+        : "A control plane node has every key of the cluster. If an attacker was on it, continue with docs/runbooks/compromised-cluster.md.",
       "The stack file needs no change. When the investigation is over:",
       `  npm run isolate -- ${deployed.config.environment} ${node.id} --end`,
     ],
@@ -145,7 +145,7 @@ function isolation(
 /** The node may have been the leader, and etcd refuses changes for some seconds after an election. */
 async function removeMember(deployed: Deployed, { address }: Machine): Promise<void> {
   const session = await deployed.session();
-  await waitFor("etcd to remove the member; check the others with the command reconcile --look", 1, async () => {
+  await waitFor("etcd to remove the member; check the others with npx palisade reconcile --look", 1, async () => {
     const { nodes, members = [] } = await observe(session);
     const voter = nodes.find((node) => isVoting(node, members));
     const member = members.find((one) => addressOf(one) === address);
@@ -162,7 +162,7 @@ async function removeMember(deployed: Deployed, { address }: Machine): Promise<v
 /** The load balancer sends requests to a control plane that is cut off until its health checks fail. */
 async function movePods(deployed: Deployed, { address }: Machine): Promise<void> {
   const session = await deployed.session();
-  await waitFor("the Kubernetes API; check it with the command reconcile --look", 2, async () => {
+  await waitFor("the Kubernetes API; check it with npx palisade reconcile --look", 2, async () => {
     const api = await session.readyKubernetes();
     return (
       api &&
@@ -197,7 +197,7 @@ function ending(machines: Machines, node: NodeNames, disk?: DiskAccess): Procedu
       node.identity === undefined
         ? ["The stack file needs no change."]
         : [
-            "The stack file needs no change. Replace the control plane:",
+            "The stack file needs no change. Replace the control plane node:",
             `  npx palisade up ${machines.config.environment} --refresh`,
           ],
   };

@@ -86,7 +86,7 @@ export function mergeViews(seen: Observation, { controlPlanes }: ClusterStatus):
   });
   if (unreached.length === 0) return { ...seen, nodes };
   throw new ExpectedError(
-    `control plane ${unreached.join(", ")}: does not answer this machine, but may be healthy; check the way in (docs/guides/access.md), and run this again`,
+    `control plane node ${unreached.join(", ")}: does not answer this machine, but may be healthy; check your access method (docs/guides/access.md), and run this again`,
   );
 }
 
@@ -100,7 +100,7 @@ export async function ensureMarker({ session, invoke, plan }: Deployed): Promise
 
 /** From this machine, because AWS must not get the identity that decrypts backups. Talos can't resume an upload. */
 async function upload(deployed: Deployed, snapshot: Snapshot, log: RebuildEffects["log"]): Promise<string> {
-  const { identity } = await waitFor("an empty control plane; read their consoles", 10, async () =>
+  const { identity } = await waitFor("an empty control plane node; read their consoles", 10, async () =>
     (await callFunction(deployed, "configure")).controlPlanes.find(({ state }) => state === "configured"),
   );
   deployed.dependencies.log({ step: "configure", node: identity, what: "done" });
@@ -146,7 +146,7 @@ async function bootstrap(deployed: Deployed, address: string): Promise<void> {
 }
 
 async function joinOthers(deployed: Deployed): Promise<void> {
-  await waitFor("the control planes; terminate one that does not come back", 20, async () => {
+  await waitFor("the control plane nodes; terminate one that does not come back", 20, async () => {
     const { apiReady, controlPlanes } = await callFunction(deployed, "join");
     return (
       apiReady && controlPlanes.every(({ state, isolated }) => isolated || state === "absent" || state === "voting")

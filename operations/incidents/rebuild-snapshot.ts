@@ -94,12 +94,12 @@ async function describeDatabase(database: EtcdDatabase, title: string): Promise<
 function rejectUnusable(config: StackConfig, name: string, isOwn: boolean, kubernetes: string): void {
   if (!isOwn) {
     throw new ExpectedError(
-      `${name}: is of a cluster with other secrets, so ${config.environment} could not read it; make the environment with that backup's bundle (docs/runbooks/lost-region.md)`,
+      `${name}: is from a cluster with other secrets, so ${config.environment} could not read it; create the environment with that backup's secrets bundle (docs/runbooks/lost-region.md)`,
     );
   }
   if (![0, 1].includes(minorOf(config.kubernetes.version) - minorOf(kubernetes))) {
     throw new ExpectedError(
-      `${name}: is of Kubernetes ${kubernetes}, which cannot go to ${config.kubernetes.version}; take another backup, or an environment with that release`,
+      `${name}: is from Kubernetes ${kubernetes}, which cannot be restored to ${config.kubernetes.version}; use another backup, or an environment with that version`,
     );
   }
 }

@@ -40,5 +40,5 @@ export async function compareVolumes(deployed: Deployed): Promise<readonly strin
   );
   return lines.length === 0
     ? ["No volume is missing or orphaned."]
-    : [...lines, "To bring them back: docs/runbooks/lost-quorum.md#volumes"];
+    : [...lines, "To restore them: docs/runbooks/lost-quorum.md#volumes"];
 }

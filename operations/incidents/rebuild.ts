@@ -101,7 +101,7 @@ export async function planRebuild(effects: RebuildEffects, options: RebuildOptio
     },
   };
   const wipe: ProcedureStep = {
-    text: "Restart the control planes with empty disks, and keep the old disks",
+    text: "Restart the control plane nodes with empty disks, and keep the old disks",
     run: async () => {
       const { id } = await getSource();
       await effects.ensureMarker();
@@ -122,7 +122,7 @@ export async function planRebuild(effects: RebuildEffects, options: RebuildOptio
     },
   };
   const start: ProcedureStep = {
-    text: "Configure one control plane, and start etcd there from the backup",
+    text: "Configure one control plane node, and start etcd there from the backup",
     run: async () => {
       const snapshot = await getSource();
       const address = await effects.upload(snapshot);
@@ -153,7 +153,7 @@ function describeLoss(chosen: Snapshot | undefined, survivor: Survivor | undefin
   }
   const { title, taken } = chosen;
   return [
-    `The ${title} is sound.`,
+    `The ${title} is verified.`,
     `WHAT WAS WRITTEN TO KUBERNETES AFTER ${taken === undefined ? "THAT FILE" : `${taken.toISOString()} (${ageOf({ taken })} ago)`} WILL BE LOST.`,
     ...(owner === undefined ? [] : [`The data of ${owner} is saved, but NOT restored.`]),
     "Volumes are not restored: deleted ones stay deleted, and newer ones lose their PVCs.",
@@ -239,7 +239,7 @@ function rejectUnfit(environment: string, seen: Observation): void {
   const nodes = listUsable(seen);
   if (nodes.length === 0) {
     throw new ExpectedError(
-      `no control plane has an instance to restore to; make some in another terminal, and run this again when that waits for a control plane:\n  pulumi refresh -s ${environment} --target '**aws:ec2/instance:Instance::control-plane-*'\n  npx palisade up ${environment}`,
+      `no control plane node has an instance to restore to; create them in another terminal, and run this again when that run waits for a node:\n  pulumi refresh -s ${environment} --target '**aws:ec2/instance:Instance::control-plane-*'\n  npx palisade up ${environment}`,
     );
   }
   const stopped = nodes.flatMap(({ instance }) => (instance?.isRunning === false ? instance.id : []));
@@ -294,7 +294,7 @@ function planLastSteps(effects: RebuildEffects, isRestored: boolean, notes: stri
         await effects.proveWrite();
         await effects.compareVolumes().then((lines) => notes.push(...lines), track(miss));
         notes.push(
-          "The stack file needs no change. Bring back missing control planes and later changes to add-ons:",
+          "The stack file needs no change. Restore missing control plane nodes and later changes to add-ons:",
           `  npx palisade up ${effects.environment} --refresh`,
         );
         if (isComplete) await effects.clearProgress();
@@ -312,7 +312,7 @@ function statesOf(seen: Observation): string {
     learning: "runs etcd but does not vote",
     voting: "votes",
   };
-  return `Control planes: ${clusterStatusOf(seen)
+  return `Control plane nodes: ${clusterStatusOf(seen)
     .controlPlanes.map(({ identity, state }) => `${identity} ${words[state]}`)
     .join(", ")}.`;
 }

@@ -41,10 +41,10 @@ export async function planRevocation(
     situation: [
       `Every talosconfig of ${environment}, both join tokens and the certificates that kubectl got from Palisade will stop working. No node or pod restarts.`,
       "Isolate a compromised node first, or it gets the new trustd token.",
-      ...(work.isBegun ? ["An earlier run was interrupted. This one goes on with its CA."] : []),
+      ...(work.isBegun ? ["An earlier run was interrupted. This one continues with its CA."] : []),
     ],
     steps: [
-      { text: "Keep a new CA in Secrets Manager", run: () => work.begin() },
+      { text: "Store a new CA in Secrets Manager", run: () => work.begin() },
       { text: "Let every node accept the new CA", run: (miss) => work.advance("accept", miss) },
       {
         text: "Give every node a certificate from it, and a new trustd token",
@@ -58,12 +58,12 @@ export async function planRevocation(
       { text: `Write a talosconfig for one hour to ${file.path}`, run: () => work.end(file) },
     ],
     afterwards: [
-      "Now put the CA and tokens into the stack file, and commit that. Until then NEW WORKERS CANNOT JOIN, and the command talosconfig uses the old CA.",
+      "Now put the CA and tokens into the stack file, and commit that. Until then NEW WORKERS CANNOT JOIN, and npx palisade talosconfig uses the old CA.",
       `  npm run --silent revoke -- ${environment} --print-authority |`,
       `    pulumi config set -s ${environment} --secret palisade:talosAuthority`,
       `  npx palisade up ${environment}`,
       `  npm run backups -- ${environment} --now`,
-      "os:admin can read every key of the cluster. If somebody used such a talosconfig, go on with docs/runbooks/compromised-cluster.md.",
+      "os:admin can read every key of the cluster. If somebody used such a talosconfig, continue with docs/runbooks/compromised-cluster.md.",
     ],
   };
 }

@@ -28,7 +28,7 @@ export async function awaitArrival(
         "admit",
         undefined,
         `${instanceId} is not Ready yet`,
-        "that is normal at first, and later calls look again",
+        "that is normal at first, and later calls check again",
       );
     }
     await sleep(PAUSE_MILLISECONDS);

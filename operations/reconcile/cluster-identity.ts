@@ -54,7 +54,7 @@ export function clusterIdentity(text: string, target: ClusterTarget, node: Contr
   const talosAuthority = decodedPair(partOf(machine, "ca"));
   const kubernetesAuthority = pairOf(issuing["cert"], issuing["key"]) ?? decodedPair(partOf(cluster, "ca"));
 
-  if (machine["type"] !== "controlplane") throw refuse("is not for a control plane");
+  if (machine["type"] !== "controlplane") throw refuse("is not for a control plane node");
   if (name !== target.clusterName || endpoint !== target.endpoint) {
     throw refuse(`belongs to the cluster ${String(name)} at ${String(endpoint)}, not to ${target.clusterName}`);
   }

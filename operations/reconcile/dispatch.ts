@@ -107,5 +107,5 @@ function textOf({
   message,
   next,
 }: Omit<NonNullable<ClusterStatus["problem"]>, "node"> & { readonly node?: string | undefined }): string {
-  return `${node === undefined ? "" : `control plane ${node}: `}${step}: ${message}; ${next}`;
+  return `${node === undefined ? "" : `control plane node ${node}: `}${step}: ${message}; ${next}`;
 }

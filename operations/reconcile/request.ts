@@ -100,7 +100,7 @@ export function parseRequest(payload: unknown, environment: string): Request {
   throw new StepError(
     "request",
     undefined,
-    `the request is for the environment ${JSON.stringify(other)}, and this function looks after ${environment}`,
+    `the request is for the environment ${JSON.stringify(other)}, and this function manages ${environment}`,
     "call the function of that environment",
   );
 }

@@ -51,7 +51,7 @@ export class Session {
   /** Reads the cluster's CAs from the configuration of the first control plane. */
   static async open(target: ClusterTarget, dependencies: Dependencies): Promise<Session> {
     const [first] = target.controlPlanes;
-    if (first === undefined) throw new Error("the target has no control plane");
+    if (first === undefined) throw new Error("the target has no control plane node");
     const secret = await dependencies.cloud.secret(first.configSecret, first.identity);
     const identity = clusterIdentity(secret, target, first);
     return new Session(target, dependencies, identity, await accessOf(identity, first));
@@ -64,7 +64,7 @@ export class Session {
     throw new StepError(
       "read-configuration",
       node.identity,
-      `the machine configuration in ${node.configSecret} has another cluster ID than that of control plane ${this.target.controlPlanes[0]?.identity}`,
+      `the machine configuration in ${node.configSecret} has another cluster ID than that of control plane node ${this.target.controlPlanes[0]?.identity}`,
       "run pulumi up to write both again",
     );
   }

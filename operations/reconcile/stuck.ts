@@ -33,8 +33,8 @@ function stuckCluster({ nodes, members, hadMembers, start, now }: Observation): 
     return new StepError(
       "members",
       undefined,
-      "no etcd member that votes and has a leader answers: the majority is lost or unreachable",
-      "start any stopped control planes; if they are lost, restore a backup with the command rebuild: nothing starts an empty etcd instead",
+      "no etcd member that votes and has a leader answers: the quorum is lost or unreachable",
+      "start any stopped control plane nodes; if they are lost, restore a backup with npx palisade rebuild: etcd is never restarted empty",
     );
   }
   if (start === undefined || nodes.some(({ instance }) => instance?.id === start.instance)) return undefined;
@@ -56,7 +56,7 @@ function stuckNode(node: NodeObservation, { members = [], now }: Observation): S
       "connect",
       identity,
       `${instance.id} is isolated`,
-      "when the investigation is over, use the command isolate --end",
+      "when the investigation is over, run npx palisade isolate --end",
     );
   if (talos === "silent" && isOlder(node, now, EARLY_MINUTES)) {
     return new StepError(

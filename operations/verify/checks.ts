@@ -71,7 +71,7 @@ export async function encryptedSecrets({ api, namespace, session }: Subject): Pr
     if (found?.has(plain))
       return [!found.has(hidden), `a new secret is ${found.has(hidden) ? "" : "un"}readable there`];
   }
-  throw new Error("no control plane gave a current snapshot");
+  throw new Error("no control plane node returned a current snapshot");
 }
 
 async function wordsIn(stream: Bytes, words: readonly string[]): Promise<ReadonlySet<string>> {

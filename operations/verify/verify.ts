@@ -44,7 +44,7 @@ export async function verifyCluster(
   const session = await deployed.session();
   const api = await session.readyKubernetes();
   if (api === undefined)
-    throw new ExpectedError("the Kubernetes API does not answer; check it with the command reconcile --look");
+    throw new ExpectedError("the Kubernetes API does not answer; check it with npx palisade reconcile --look");
   const namespace = `palisade-verify-${randomBytes(4).toString("hex")}`;
   const cleanUp = () =>
     remove(api, `/api/v1/namespaces/${namespace}`).catch(() =>

@@ -102,7 +102,11 @@ test("without a permission it names the missing one: exit code 2", async () => {
 
 test.each([
   ["a missing function", undefined, "(ResourceNotFoundException): the cluster does not exist yet"],
-  ["a function with another plan", target({ controlPlanes: CONTROL_PLANES.slice(0, 1) }), "has other control planes"],
+  [
+    "a function with another plan",
+    target({ controlPlanes: CONTROL_PLANES.slice(0, 1) }),
+    "has other control plane nodes",
+  ],
   ["a function without a plan", {}, "PALISADE_CLUSTER cannot be used"],
 ])("%s: exit code 2", async (_, told, message) => {
   variables = told === undefined ? undefined : { PALISADE_CLUSTER: JSON.stringify(told) };

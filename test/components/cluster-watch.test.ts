@@ -190,7 +190,7 @@ describe.each([
 
   it("an isolated node still stops the run", async () => {
     answers = [{ ...WHOLE, controlPlanes: [{ identity: "b", state: "booting", isolated: true }] }];
-    expect(await recheck(0.1)).toContain("control plane b: is isolated");
+    expect(await recheck(0.1)).toContain("control plane node b: is isolated");
     expect(released).not.toHaveBeenCalled();
   });
 
@@ -232,7 +232,7 @@ describe("an upgrade", () => {
 
   it("is refused while a control plane is isolated", async () => {
     answers = [{ ...WHOLE, controlPlanes: [{ identity: "b", state: "booting", isolated: true }] }];
-    await expect(begin()).rejects.toThrow("control plane b: is isolated");
+    await expect(begin()).rejects.toThrow("control plane node b: is isolated");
   });
 
   it("stops at a control plane that votes, but whose API server doesn't come back", async () => {
@@ -302,7 +302,7 @@ describe("while a control plane node is down", () => {
     await failure(Promise.all(waits).then(done), 0.2);
     expect(done).toHaveBeenCalledTimes(continues ? 1 : 0);
     const warnings = jest.mocked(pulumi.log.warn).mock.calls.join();
-    expect(warnings.includes("control plane b: is still down")).toBe(continues);
+    expect(warnings.includes("control plane node b: is still down")).toBe(continues);
   });
 });
 
@@ -342,7 +342,7 @@ describe("at the end", () => {
     });
     answers = [running("i-1", "i-2", "i-3"), running("i-1", "i-4", "i-3")];
     await (await begin()).asPlanned([new Made("a")], new Made("f"), { a: "new", b: "new", c: "old" });
-    expect(pulumi.log.warn).toHaveBeenCalledWith(expect.stringMatching(/^control plane a: was not replaced/));
+    expect(pulumi.log.warn).toHaveBeenCalledWith(expect.stringMatching(/^control plane node a: was not replaced/));
   });
 
   it("waits for the API too", async () => {
@@ -362,7 +362,7 @@ describe("at the end", () => {
     await jest.advanceTimersByTimeAsync(2_000);
     answers = [{ ...LEARNING, problem }];
     expect(await failure(wait(watch), 5)).toBe(
-      "waited for the cluster: control plane b: connect: Talos does not answer; read its console",
+      "waited for the cluster: control plane node b: connect: Talos does not answer; read its console",
     );
   });
 

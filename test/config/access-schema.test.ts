@@ -73,7 +73,7 @@ const cases: readonly (readonly [name: string, edits: readonly Edit[], told: rea
       ["access.transitGatewayId", "tgw-0a1b2c3d4e5f60718"],
     ],
     [
-      'palisade:access.adminCidrs: must name at most 4 CIDR blocks, got ["10.200.0.0/24","10.200.1.0/24","10.200.2.0/24","10.200.3.0/24","10.200.4.0/24"...; merge neighbouring blocks into a wider one, up to /16, or remove 1: each needs an entry in a network ACL, which has room for 20',
+      'palisade:access.adminCidrs: must name at most 4 CIDR blocks, got ["10.200.0.0/24","10.200.1.0/24","10.200.2.0/24","10.200.3.0/24","10.200.4.0/24"...; merge adjacent blocks into a wider one, up to /16, or remove 1: each needs an entry in a network ACL, which has room for 20',
     ],
   ],
   [
@@ -104,26 +104,26 @@ const cases: readonly (readonly [name: string, edits: readonly Edit[], told: rea
     "an allow-list without cidrs",
     [["access.api", { exposure: "allow-list" }]],
     [
-      `palisade:access.api.cidrs: is missing; set it, for example ["203.0.113.0/24"] (1 to 8 blocks; each public IPv4 block, /16 to /32, no bits beyond the prefix; no overlaps; at most 8 in access.adminCidrs and access.api.cidrs together, and 12 with logs.siem.cidrs and registryMirrors[].cidrs, because the control planes' network ACL has 20 entries)`,
+      `palisade:access.api.cidrs: is missing; set it, for example ["203.0.113.0/24"] (1 to 8 blocks; each public IPv4 block, /16 to /32, no bits beyond the prefix; no overlaps; at most 8 in access.adminCidrs and access.api.cidrs together, and 12 with logs.siem.cidrs and registryMirrors[].cidrs, because the control plane's network ACL has 20 entries)`,
     ],
   ],
   [
     "an allow-list with no cidr",
     [["access.api", { exposure: "allow-list", cidrs: [] }]],
-    ["palisade:access.api.cidrs: must name at least one CIDR block, got []; add the networks to let in"],
+    ["palisade:access.api.cidrs: must name at least one CIDR block, got []; add the networks to allow"],
   ],
   [
     "an allow-list of everything",
     [["access.api", { exposure: "allow-list", cidrs: ["0.0.0.0/0"] }]],
     [
-      'palisade:access.api.cidrs[0]: is wider than /16, got "0.0.0.0/0"; use a prefix from /16 to /32: an allow-list names networks of one organisation, not parts of the internet',
+      'palisade:access.api.cidrs[0]: is wider than /16, got "0.0.0.0/0"; use a prefix from /16 to /32: an allow-list names networks of one organization, not parts of the internet',
     ],
   ],
   [
     "an allow-list of half of everything",
     [["access.api", { exposure: "allow-list", cidrs: ["0.0.0.0/1"] }]],
     [
-      'palisade:access.api.cidrs[0]: is wider than /16, got "0.0.0.0/1"; use a prefix from /16 to /32: an allow-list names networks of one organisation, not parts of the internet',
+      'palisade:access.api.cidrs[0]: is wider than /16, got "0.0.0.0/1"; use a prefix from /16 to /32: an allow-list names networks of one organization, not parts of the internet',
     ],
   ],
   [
@@ -151,7 +151,7 @@ const cases: readonly (readonly [name: string, edits: readonly Edit[], told: rea
     "an allow-list of eleven",
     [["access.api", { exposure: "allow-list", cidrs: Array.from({ length: 11 }, (_, i) => `203.0.${i}.0/24`) }]],
     [
-      'palisade:access.api.cidrs: must name at most 8 CIDR blocks, got ["203.0.0.0/24","203.0.1.0/24","203.0.2.0/24","203.0.3.0/24","203.0.4.0/24","203...; merge neighbouring blocks into a wider one, up to /16, or remove 3: each needs an entry in a network ACL, which has room for 20',
+      'palisade:access.api.cidrs: must name at most 8 CIDR blocks, got ["203.0.0.0/24","203.0.1.0/24","203.0.2.0/24","203.0.3.0/24","203.0.4.0/24","203...; merge adjacent blocks into a wider one, up to /16, or remove 3: each needs an entry in a network ACL, which has room for 20',
     ],
   ],
   [

@@ -65,7 +65,7 @@ const cases: readonly (readonly [name: string, edits: readonly Edit[], told: rea
   [
     "a collector without networks",
     [["logs.siem", { endpoint: "tls://siem.example.com:6514", cidrs: [] }]],
-    ["palisade:logs.siem.cidrs: must name at least one CIDR block, got []; add the networks to let in"],
+    ["palisade:logs.siem.cidrs: must name at least one CIDR block, got []; add the networks to allow"],
   ],
   [
     "a collector everywhere",

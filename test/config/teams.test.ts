@@ -57,7 +57,7 @@ const cases: readonly (readonly [name: string, edits: readonly Edit[], told: rea
     "sign-on without TLS",
     [["access.singleSignOn", { ...signOn, issuerUrl: "http://login.example.com" }]],
     [
-      'palisade:access.singleSignOn.issuerUrl: must be an https address, got "http://login.example.com"; write it exactly as the identity provider\'s tokens have it in "iss"',
+      'palisade:access.singleSignOn.issuerUrl: must be an https URL, got "http://login.example.com"; write it exactly as the identity provider\'s tokens have it in "iss"',
     ],
   ],
   [

@@ -86,7 +86,7 @@ test("a cluster of 27369fb without its function is checked and repaired, and kee
   stack.cloud().put({ ...node, inputs: { ...node.inputs, tags } });
   const rejected = await stack.up(NO_POLICIES);
   expect(rejected.succeeded).toBe(false);
-  expect(rejected.printed).toContain("control plane b: is isolated");
+  expect(rejected.printed).toContain("control plane node b: is isolated");
   const guarded = /SecretVersion::|LaunchTemplate::|(?:Instance|Interface)::control-plane/;
   expect(rejected.log.changes.filter(({ urn, kind }) => guarded.test(urn) || kind === "delete")).toEqual([]);
 
@@ -103,7 +103,7 @@ test("a cluster of 27369fb without its function is checked and repaired, and kee
   await stack.configure(changed(larger, "applications", { images: ["registry.example.com/"] }));
   const degraded = await stack.up(NO_POLICIES);
   expect(listLosses(degraded)).toEqual([]);
-  expect(degraded.printed).toContain("control plane b: is still down");
+  expect(degraded.printed).toContain("control plane node b: is still down");
   expect(degraded.log.changes.map(({ urn }) => urn.split("::").at(-1))).toEqual(
     expect.arrayContaining(["workers-general-a", "add-ons-admission-images-need-a-known-source"]),
   );

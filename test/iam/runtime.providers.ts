@@ -144,7 +144,7 @@ afterAll(() => {
 test("certificate-monitor", async () => {
   // An environment without instances, so that it connects to no node.
   process.env["ENVIRONMENT"] = "empty";
-  await expect(certificateMonitor()).rejects.toThrow("no control plane runs");
+  await expect(certificateMonitor()).rejects.toThrow("no control plane node is running");
   expect(review("certificate-monitor")).toEqual([]);
 });
 

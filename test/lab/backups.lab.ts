@@ -57,8 +57,11 @@ async function stored(Key: string): Promise<Buffer> {
 }
 
 test("without a backup, the list and the restore test fail", async () => {
-  expect(await site.command(["backups"])).toMatchObject({ code: 1, said: expect.stringContaining("No whole backup") });
-  expect((await site.call("restore-test")).error?.message).toContain("has no whole backup");
+  expect(await site.command(["backups"])).toMatchObject({
+    code: 1,
+    said: expect.stringContaining("No complete backup"),
+  });
+  expect((await site.call("restore-test")).error?.message).toContain("has no complete backup");
 });
 
 test.each(["snapshot.db", "secrets.yaml", "manifest.json"])(

@@ -75,7 +75,7 @@ test("without consent, or with a wrong node, nothing changes", async () => {
   }
   expect(await site.command(["isolate", "z", "--yes"])).toMatchObject({
     code: 2,
-    said: expect.stringContaining("control plane c"),
+    said: expect.stringContaining("control plane node c"),
   });
   expect(changes).toEqual([]);
 });

@@ -97,8 +97,8 @@ test("rebuild accepts a snapshot and a downloaded backup, and rejects damaged an
   const [, , caLine = ""] = site.secrets.certs.k8s.crt.split("\n");
   const foreign = plain.subarray(0, -32).toString("latin1").replaceAll(caLine, "A".repeat(caLine.length));
   for (const [content, expected] of [
-    [plain, /is sound.*add --yes/],
-    [encrypted, /is sound.*add --yes/],
+    [plain, /is verified.*add --yes/],
+    [encrypted, /is verified.*add --yes/],
     [encrypted.subarray(0, -1), /is damaged/],
     [plain.subarray(0, 40_960), /its header says/],
     [Buffer.from(plain).fill(1, 9000, 9100), /checksum/],

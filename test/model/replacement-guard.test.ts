@@ -78,7 +78,7 @@ describe("control planes that a run leaves as they are", () => {
     );
     const problem = { node: "b", step: "connect", message: "Talos does not answer", next: "read its console" };
     expect(guardOf(status(["voting", "booting", "voting"], { problem }), PLANNED).reason).toBe(
-      "control plane b: connect: Talos does not answer; read its console. Run pulumi up again when every member votes",
+      "control plane node b: connect: Talos does not answer; read its console. Run pulumi up again when every member votes",
     );
   });
 });

@@ -142,7 +142,7 @@ it("skips another key's backup if the signer is pinned, and otherwise asks which
   const real = await save();
   const planted = await save({ bundle: foreign });
   expect(await choose({ signer })).toBe(real);
-  await expect(choose({ signer, backup: planted })).rejects.toThrow("no sound backup");
+  await expect(choose({ signer, backup: planted })).rejects.toThrow("no valid backup");
   await expect(choose()).rejects.toThrow(`the bucket's first is ${signer}`);
   const { store, all, trust } = await openCatalog(prod, {});
   expect((await reviewBackups(store, all, trust, 1)).map(({ signature }) => signature)).toEqual(["rejected", "valid"]);
@@ -181,7 +181,7 @@ it("restores format 1 from before the first signature, and with a pinned signer 
   expect(await choose()).toBe(old);
   await swap("snapshot");
   expect(await choose()).toBe(old);
-  await expect(choose({ signer })).rejects.toThrow("no sound backup");
+  await expect(choose({ signer })).rejects.toThrow("no valid backup");
   expect(await choose({ signer, backup: old })).toBe(old);
 });
 

@@ -73,7 +73,7 @@ test.each([
   [{ request: "reconcile" }, "cannot be read: seconds"],
   [{ request: "reconcile", seconds: 900 }, "cannot be read: seconds"],
   [{ request: "look", password: "x" }, "cannot be read"],
-  [{ request: "look", environment: "prod" }, 'is for the environment "prod", and this function looks after test'],
+  [{ request: "look", environment: "prod" }, 'is for the environment "prod", and this function manages test'],
 ])("the answer to the payload %j says what is wrong", async (payload, message) => {
   const { problem } = await answer(payload);
   expect(problem).toMatchObject({ step: "request", message: expect.stringContaining(message) });
@@ -125,9 +125,7 @@ test("a destroy is refused while there are volumes of claims, which it names", a
   expect((await ask("delete")).error).toBeUndefined();
   volumes["vol-1"] = ["shop", "data"];
   expect((await ask("create")).error).toBeUndefined();
-  expect((await ask("delete")).error?.message).toContain(
-    "would stay behind: vol-1 (claim shop/data); delete the claims",
-  );
+  expect((await ask("delete")).error?.message).toContain("would stay behind: vol-1 (PVC shop/data); delete the PVCs");
 });
 
 test("an instance that is no worker of the environment may go", async () => {

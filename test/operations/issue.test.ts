@@ -50,12 +50,12 @@ it("signs one role for the person, whose name stays text", async () => {
 });
 
 it.each([
-  ["a higher role than the session's", { role: "admin", hours: 1 }, "does not stand for os:admin"],
-  ["a role of that name in another account", { session: proof("foreign") }, "does not stand for"],
-  ["a role whose name only begins alike", { session: proof("similar") }, "does not stand for"],
-  ["proofs for another key", { publicKey: newClientKey().publicKey }, "does not confirm"],
+  ["a higher role than the session's", { role: "admin", hours: 1 }, "does not grant os:admin"],
+  ["a role of that name in another account", { session: proof("foreign") }, "does not grant"],
+  ["a role whose name only begins alike", { session: proof("similar") }, "does not grant"],
+  ["proofs for another key", { publicKey: newClientKey().publicKey }, "did not confirm"],
   ["a proof that is for anything", { session: proof("reader", "host;x-amz-date") }, "cannot be read"],
-  ["the role's session in place of the person", { person: proof("reader") }, "is no person"],
+  ["the role's session in place of the person", { person: proof("reader") }, "is a Talos role, not a user"],
   ["more hours", { hours: 25 }, "24 hours at most"],
   ["os:impersonator", { role: "impersonator" }, "cannot be read"],
 ])("refuses and records %s", async (_, change, reason) => {

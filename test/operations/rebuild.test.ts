@@ -152,7 +152,7 @@ it.each<[string, RebuildOptions, string, string]>([
   ["survivor:11", {}, "read a", "unreadable"],
   ["survivor:11", {}, "read old", "--backup survivor"],
   ["voter", REPLACE, "save live|copy a", "--discard-unsaved"],
-  ["absent isolated absent", {}, "", "no control plane has an instance"],
+  ["absent isolated absent", {}, "", "no control plane node has an instance"],
   ["survivor stopped absent", {}, "", "i-b: not running"],
   ["restarted:4", {}, "", "--backup survivor or --backup old"],
   ["restarted absent", {}, "copy a", "--discard-unsaved"],

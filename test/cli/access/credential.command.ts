@@ -100,7 +100,7 @@ describe("a refusal", () => {
     other.close();
     expect(told).toMatch(
       new RegExp(
-        `^the server on port ${cluster.port} of this machine does not prove to be the cluster's API \\([A-Z_]+\\); if`,
+        `^the server on port ${cluster.port} of this machine could not be verified as the cluster's API \\([A-Z_]+\\); if`,
       ),
     );
   });
