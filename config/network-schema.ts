@@ -1,5 +1,6 @@
 /** Addresses, access to the internet and AWS, and the private DNS zone. */
 import { z } from "zod";
+import { destinationsSchema } from "./destination-schema";
 import { checked, key, repeated } from "./key";
 import { type CidrLimits, cidr, cidrLimits, DNS_NAME, text } from "./text-schema";
 
@@ -74,6 +75,18 @@ export const networkSchema = z.strictObject({
       example: ["example-shop-images"],
     },
   ),
+  destinations: key(destinationsSchema.optional(), {
+    meaning:
+      "What pods may connect to outside the cluster. Security groups, network ACLs and routes follow from this list, and a namespace's `allow` names its entries (docs/guides/egress.md).",
+    absent: "only HTTPS to the internet and to AWS services",
+  }),
+  databaseZones: key(checked(z.array(z.string()), (zones) => repeated(zones)).optional(), {
+    meaning:
+      "Availability Zones of the database subnets. An RDS subnet group needs two, even for a Single-AZ instance.",
+    limits: "at least 2 zones of `account.region`; needs a destination with `subnets: database`",
+    absent: "`account.zones`, and if that is one zone, also the first other zone of the region",
+    example: ["eu-central-1a", "eu-central-1b"],
+  }),
   dnsZone: key(
     text(
       DNS_NAME,

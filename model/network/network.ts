@@ -1,11 +1,12 @@
 /** The VPC as data: segments, subnets, route tables and NAT. Each segment is one CIDR block over all zones. */
+import { zonesOf } from "../../config/regions";
 import type { StackConfig } from "../../config/schema";
 import { defined } from "../defined";
 import { pathName } from "../names";
 import { addressAt, canonicalCidr, cidrContains, isPrivateCidr, mergeCidrs, subCidr } from "./cidr";
 import { hasInterfaceEndpoints } from "./endpoints";
 
-export type SegmentName = "public" | "control-plane" | "worker" | "management" | "endpoints" | "transit";
+export type SegmentName = "public" | "control-plane" | "worker" | "management" | "endpoints" | "transit" | "database";
 
 export interface SubnetPlan {
   readonly segment: SegmentName;
@@ -82,19 +83,20 @@ export const ANY_CIDR = "0.0.0.0/0";
 
 /**
  * Where each segment is in the VPC: block `index` with the VPC's prefix length + `bits`. Workers use the upper half.
- * Each other segment has a sixteenth of the VPC, in the lower half, where the last three blocks are free. `public`
- * exists only with an internet gateway, and `transit` only with a transit gateway. Each zone has the eighth of its
- * segment that its letter (a to h) stands for, so no subnet moves when a zone is added or removed. The smallest VPC
- * (/20) has /27 subnets (27 usable addresses) outside the worker segment.
+ * Each other segment has a sixteenth of the VPC, in the lower half, where the last two blocks are free. `public`
+ * exists only with an internet gateway, `transit` only with a transit gateway, and `database` only with a destination
+ * in it. Each zone has the eighth of its segment that its letter (a to h) stands for, so no subnet moves when a zone is
+ * added or removed. The smallest VPC (/20) has /27 subnets (27 usable addresses) outside the worker segment.
  */
-const LAYOUT: readonly { readonly name: SegmentName; readonly bits: number; readonly index: number }[] = [
-  { name: "public", bits: 4, index: 0 },
-  { name: "control-plane", bits: 4, index: 1 },
-  { name: "worker", bits: 1, index: 1 },
-  { name: "management", bits: 4, index: 2 },
-  { name: "endpoints", bits: 4, index: 3 },
-  { name: "transit", bits: 4, index: 4 },
-];
+const LAYOUT: Readonly<Record<SegmentName, { readonly bits: number; readonly index: number }>> = {
+  public: { bits: 4, index: 0 },
+  "control-plane": { bits: 4, index: 1 },
+  worker: { bits: 1, index: 1 },
+  management: { bits: 4, index: 2 },
+  endpoints: { bits: 4, index: 3 },
+  transit: { bits: 4, index: 4 },
+  database: { bits: 4, index: 5 },
+};
 const ZONE_BITS = 3;
 
 /** A gateway in an unavailable zone stays, because it has the address that others know, and may not be deletable. */
@@ -152,20 +154,35 @@ function nodeTransitCidrs(config: StackConfig): readonly string[] {
   return mergeCidrs(wanted.filter((cidr) => isBehindTransitGateway(config, cidr)));
 }
 
+/** The block of a segment, whether or not the network has that segment. */
+export function locateSegment({ network }: StackConfig, name: SegmentName): string {
+  const { bits, index } = LAYOUT[name];
+  return subCidr(network.vpcCidr, Number(network.vpcCidr.split("/")[1]) + bits, index);
+}
+
+/** Empty if no destination is in the database subnets. */
+function listDatabaseZones({ account, network }: StackConfig): readonly string[] {
+  if (!network.destinations?.some(({ subnets }) => subnets === "database")) return [];
+  if (network.databaseZones !== undefined) return network.databaseZones;
+  // An RDS subnet group needs two zones, even for a Single-AZ instance.
+  return account.zones.length > 1
+    ? account.zones
+    : [...new Set([...account.zones, ...zonesOf(account.region)])].slice(0, 2);
+}
+
 function planSegments(config: StackConfig): readonly SegmentPlan[] {
-  const vpcCidr = canonicalCidr(config.network.vpcCidr);
-  const prefix = Number(vpcCidr.split("/")[1]);
-  const layout = LAYOUT.filter(
-    ({ name }) =>
+  const names = (Object.keys(LAYOUT) as SegmentName[]).filter(
+    (name) =>
       (name !== "public" || config.network.mode !== "isolated") &&
-      (name !== "transit" || config.access.transitGatewayId !== undefined),
+      (name !== "transit" || config.access.transitGatewayId !== undefined) &&
+      (name !== "database" || listDatabaseZones(config).length > 0),
   );
-  return layout.map(({ name, bits, index }) => {
-    const cidr = subCidr(vpcCidr, prefix + bits, index);
-    const subnets = config.account.zones.map((zone) => {
+  return names.map((name) => {
+    const cidr = locateSegment(config, name);
+    const subnets = (name === "database" ? listDatabaseZones(config) : config.account.zones).map((zone) => {
       const zoneKey = zoneKeyOf(zone);
       const zoneIndex = zoneKey.charCodeAt(0) - "a".charCodeAt(0);
-      return { segment: name, zone, zoneKey, cidr: subCidr(cidr, prefix + bits + ZONE_BITS, zoneIndex) };
+      return { segment: name, zone, zoneKey, cidr: subCidr(cidr, Number(cidr.split("/")[1]) + ZONE_BITS, zoneIndex) };
     });
     return { name, cidr, subnets };
   });

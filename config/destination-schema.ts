@@ -1,0 +1,108 @@
+/** What pods may connect to outside the cluster. rules/egress.ts compares destinations with each other and the network. */
+import { z } from "zod";
+import { checked, type Fault, key, repeated } from "./key";
+import { type CidrLimits, cidr, cidrLimits, DNS_NAME, text, whole } from "./text-schema";
+
+const NETWORK: CidrLimits = {
+  widest: 8,
+  addresses: "any",
+  reason: "no private network is wider; for the internet, use hosts",
+};
+
+/** Each destination takes at least one of the 60 egress rules of the workers' security group. */
+export const MAX_DESTINATIONS = 40;
+const MAX_ENTRIES = 20;
+
+function limitList<S extends z.ZodType>(element: S, noun: string): z.ZodArray<S> {
+  return checked(z.array(element), (values): Fault | readonly Fault[] => {
+    if (values.length === 0) return { wrong: `must name at least one ${noun}`, fix: `add a ${noun}` };
+    if (values.length <= MAX_ENTRIES) return repeated(values);
+    return { wrong: `must have at most ${MAX_ENTRIES} entries`, fix: `remove ${values.length - MAX_ENTRIES}` };
+  });
+}
+
+const host = checked(z.string(), (value) => {
+  if (DNS_NAME.test(value.replace(/^\*\./, ""))) return undefined;
+  return /^[\d.]+(?:\/\d+)?$/.test(value)
+    ? { wrong: "must be a DNS name, not an IP address", fix: "use cidrs instead of hosts" }
+    : {
+        wrong: "must be a DNS name in lower case",
+        fix: 'write it without scheme, port or path, for example "smtp.example.com" or "*.example.com"',
+      };
+});
+
+const destinationSchema = z.strictObject({
+  name: key(
+    text(
+      /^[a-z](?:[a-z0-9-]{0,38}[a-z0-9])?$/,
+      "must be a name of 1 to 40 characters",
+      "use lower-case letters, digits and dashes, a letter first and no dash at the end",
+    ),
+    {
+      meaning: "Name of the destination in `allow`, `palisade reach` and `cluster.network.destinations`.",
+      limits: "1 to 40 lower-case letters, digits and dashes; unique; not a peer of the port matrix, such as `worker`",
+      example: "orders-db",
+    },
+  ),
+  reason: key(
+    text(/^(?=.*\S)[^\p{C}]{1,200}$/u, "must be one line of 1 to 200 characters", "say why pods connect to it"),
+    {
+      meaning: "Why pods connect to it. Becomes the description of its security group rules.",
+      limits: "one line of 1 to 200 characters",
+      example: "The shop stores its orders in PostgreSQL",
+    },
+  ),
+  ports: key(limitList(whole(1, 65535, ""), "port"), {
+    meaning: "Ports that the destination listens on.",
+    limits: `1 to ${MAX_ENTRIES} ports, each from 1 to 65535`,
+    example: [5432],
+  }),
+  protocol: key(z.enum(["tcp", "udp"]).default("tcp"), {
+    meaning: "Protocol of the ports.",
+    limits: "`tcp`, `udp`",
+    example: "udp",
+  }),
+  subnets: key(z.enum(["database", "endpoints"]).optional(), {
+    meaning:
+      "For resources in this VPC: the subnets that they are in. Palisade creates a security group for them. `database`: private subnets for RDS, ElastiCache, EFS and MSK, created with the first such destination. `endpoints`: the subnets of interface endpoints and internal load balancers.",
+    limits: "`database`, `endpoints`; exactly one of `subnets`, `cidrs` and `hosts`",
+    absent: "not in this VPC",
+    example: "database",
+  }),
+  cidrs: key(limitList(cidr(NETWORK), "CIDR block").optional(), {
+    meaning:
+      "Networks outside this VPC. Private ones are routed to `peeringConnectionId`, or else to `access.transitGatewayId`. Public ones are reached through NAT.",
+    limits: `1 to ${MAX_ENTRIES} blocks; each ${cidrLimits(NETWORK)}; must not overlap the cluster's networks`,
+    absent: "no networks",
+    example: ["10.50.0.0/24"],
+  }),
+  peeringConnectionId: key(
+    text(
+      /^pcx-[0-9a-f]{8}(?:[0-9a-f]{9})?$/,
+      "must be the ID of a VPC peering connection",
+      'write "pcx-" and 8 or 17 hexadecimal digits',
+    ).optional(),
+    {
+      meaning: "Active VPC peering connection that leads to `cidrs`.",
+      limits: '"pcx-" and 8 or 17 hexadecimal digits; only with private `cidrs`',
+      absent: "the transit gateway",
+      example: "pcx-0a1b2c3d4e5f60718",
+    },
+  ),
+  hosts: key(limitList(host, "host").optional(), {
+    meaning:
+      "DNS names on the internet. Only network policies filter by name: security groups and network ACLs open the ports to every address.",
+    limits: `1 to ${MAX_ENTRIES} names in lower case, each with an optional \`*.\` in front; not when isolated`,
+    absent: "no hosts",
+    example: ["smtp.example.com"],
+  }),
+});
+
+export const destinationsSchema = checked(z.array(destinationSchema), ({ length }) =>
+  length > MAX_DESTINATIONS
+    ? {
+        wrong: `must have at most ${MAX_DESTINATIONS} entries`,
+        fix: "combine destinations that the same pods use: AWS allows 60 egress rules in a security group",
+      }
+    : undefined,
+);
