@@ -103,6 +103,8 @@ export function contentsOf(plan: Plan, segment: SegmentName, zoneKey: string): r
       ].map(([pool, groups]) => `${pool}  ${groups.reduce((sum, { size }) => sum + size, 0)}`);
     case "transit":
       return ["attachment"];
+    case "database":
+      return [];
   }
 }
 
