@@ -24,7 +24,7 @@ export interface Machine extends NodeNames {
 }
 
 export function titleOf({ id, address, identity }: NodeNames): string {
-  return `${identity === undefined ? "worker" : `control plane ${identity}`} (${id}, ${address})`;
+  return `${identity === undefined ? "worker" : `control plane node ${identity}`} (${id}, ${address})`;
 }
 
 export function isCalled({ id, address, identity }: NodeNames, name: string): boolean {
