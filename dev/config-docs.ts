@@ -19,8 +19,8 @@ function typeOf(schema: z.ZodType): string {
   if (inner instanceof z.ZodRecord) return "map of strings";
   if (inner instanceof z.ZodObject || inner instanceof z.ZodUnion) return "map";
   if (inner instanceof z.ZodEnum || inner instanceof z.ZodString || inner instanceof z.ZodStringFormat) return "string";
-  if (inner instanceof z.ZodLiteral) return typeof [...inner.values][0] === "number" ? "whole number" : "string";
-  if (inner instanceof z.ZodNumber) return "whole number";
+  if (inner instanceof z.ZodLiteral) return typeof [...inner.values][0] === "number" ? "integer" : "string";
+  if (inner instanceof z.ZodNumber) return "integer";
   return inner instanceof z.ZodBoolean ? "boolean" : inner.type;
 }
 
@@ -40,14 +40,17 @@ export function keyRows(schema: z.ZodType, path = ""): readonly KeyRow[] {
   if (inner instanceof z.ZodArray) return keyRows(inner.element as z.ZodType, `${path}[]`);
   const objects = inner instanceof z.ZodUnion ? optionsOf(inner) : inner instanceof z.ZodObject ? [inner] : [];
   const children = new Map<string, z.ZodType>();
+  const isInEveryForm = (name: string): boolean => objects.every((object) => shapeOf(object).has(name));
   for (const [name, child] of objects.flatMap((object) => [...shapeOf(object)])) {
     if (!children.has(name)) children.set(name, child);
   }
   return [...children].flatMap(([name, child]) => {
     const childPath = path === "" ? name : `${path}.${name}`;
     const doc = keyDoc(child);
+    const fallback = fallbackOf(child, doc);
+    const isAlternative = fallback === "required" && !isInEveryForm(name);
     return [
-      { path: childPath, type: typeOf(child), fallback: fallbackOf(child, doc), doc },
+      { path: childPath, type: typeOf(child), fallback: isAlternative ? "required in its form" : fallback, doc },
       ...keyRows(child, childPath),
     ];
   });
@@ -87,19 +90,23 @@ const INTRODUCTION = `# Configuration
 
 <!-- Generated from config/schema.ts by dev/config-docs.ts: do not edit. -->
 
-Each environment is a Pulumi stack with the file \`Pulumi.<environment>.yaml\`. The stack's name is the environment's name, and part of every physical name. It
-has 1 to 12 lower-case letters, digits and dashes, begins with a letter, and does not end with a dash.
+Each environment is a Pulumi stack with the stack file \`Pulumi.<environment>.yaml\`. Its name is part of every
+resource's name. It has 1 to 12 lowercase letters, digits and dashes, begins with a letter, and does not end with a
+dash.
 
-Every key below is written under \`config:\` with the prefix \`palisade:\`. Any other key with that prefix is an error. Errors in the file itself come first:
-invalid YAML, numbers that YAML reads differently than they are written (leading zeros), and duplicate keys. After that, one message lists all other problems,
-each with its path, the value and a fix.
+Write every key below under \`config:\`, with the prefix \`palisade:\`. Any other key with that prefix is an error.
+Invalid YAML, duplicate keys and numbers with leading zeros are reported first. After that, one message lists all other
+problems, each with its path, the value and a fix.
+
+Some maps have several forms, such as an image by \`id\`, or by \`owner\` and \`name\`. A key that is "required in its form"
+is needed only if you choose that form.
 
 Write identifiers that consist of digits (account ids, versions) in quotes. Paths such as \`palisade:network.vpcCidr\` work with \`pulumi config set --path\`. If
 \`aws:region\` is set, it must be the same as \`account.region\`. Keys of other namespaces are only checked for secrets.
 
 The CIDR blocks of \`network.vpcCidr\`, \`network.podCidr\`, \`network.serviceCidr\`, \`access.adminCidrs\` and \`access.clientVpn.clientCidr\` must not overlap.
 
-Anything that looks like a private key, an access key, a token, a webhook or a URL with a password is refused everywhere in the file: in keys and values of all
+Anything that looks like a private key, an access key, a token, a webhook or a URL with a password is rejected everywhere in the file: in keys and values of all
 namespaces, and in comments. So is every value of a key whose name ends with \`password\`, \`secret\`, \`token\`, \`api-key\`, \`access-key\` or similar, unless it
 is a switch (\`true\`, \`enabled\`), an ARN or a Pulumi secret. A password in a comment is not found, because nothing distinguishes it from other text.
 `;

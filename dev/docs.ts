@@ -4,14 +4,13 @@ import { join } from "node:path";
 import { ExitCode } from "../cli/exit";
 import { ROOT } from "../cli/root";
 import { portMatrixDocument } from "../model/network/port-table";
+import { renderChecklist } from "./checklist-docs";
 import { generate as configurationDocument } from "./config-docs";
-import { hardeningDocument } from "./hardening-docs";
-import { kubeBenchDocument } from "./kube-bench-docs";
+import { wrapProse } from "./wrap-prose";
 
 const PAGES: readonly (readonly [string, () => string])[] = [
   ["docs/reference/configuration.md", configurationDocument],
-  ["docs/reference/checklist.md", hardeningDocument],
-  ["docs/reference/kube-bench.md", kubeBenchDocument],
+  ["docs/reference/checklist.md", renderChecklist],
   ["docs/reference/port-matrix.md", portMatrixDocument],
 ];
 
@@ -20,8 +19,9 @@ export function generateDocs(options: { readonly check: boolean }): number {
   const stale = PAGES.filter(([page, render]) => {
     const file = join(ROOT, page);
     const current = existsSync(file) ? readFileSync(file, "utf8") : undefined;
-    if (current === render()) return false;
-    if (!options.check) writeFileSync(file, render());
+    const text = wrapProse(render());
+    if (current === text) return false;
+    if (!options.check) writeFileSync(file, text);
     return true;
   }).map(([page]) => page);
   if (!options.check) {

@@ -43,7 +43,7 @@ export const EVIDENCE: readonly Evidence[] = [
   {
     id: "CMP-02",
     kind: "run",
-    what: "test that every expected result of kube-bench has a reason and a control in its benchmark (docs/reference/kube-bench.md)",
+    what: "test that every expected result of kube-bench has a reason and a control in its benchmark (docs/reference/checklist.md#kube-bench)",
     command: "npm test -- test/policy/kube-bench",
     longestDays: 1,
   },

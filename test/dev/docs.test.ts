@@ -1,11 +1,19 @@
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
-import { ROOT } from "../../cli/root";
-import { generate } from "../../dev/config-docs";
+import { configSchema } from "../../config/schema";
+import { keyRows } from "../../dev/config-docs";
+import { wrapProse } from "../../dev/wrap-prose";
 import { run } from "../cli/command";
 
-it("the checked-in docs/reference/configuration.md matches the schema", () => {
-  expect(readFileSync(join(ROOT, "docs", "reference", "configuration.md"), "utf8")).toBe(generate());
+it("does not call every alternative of a map required", () => {
+  const defaults = new Map(keyRows(configSchema).map(({ path, fallback }) => [path, fallback]));
+  expect([defaults.get("talos.image"), defaults.get("talos.image.id")]).toEqual(["required", "required in its form"]);
+});
+
+it("wraps list items with their indent, and leaves code spans, code blocks and tables whole", () => {
+  const words = "word ".repeat(22).trim();
+  const kept = `\n\n\`\`\`sh\n${words} ${words}\n\`\`\`\n\n| ${words} | ${words} |\n`;
+  expect(wrapProse(`- ${words} \`a code span\`\n  end\n- next${kept}`)).toBe(
+    `- ${words}\n  \`a code span\` end\n- next${kept}`,
+  );
 });
 
 it("npm run docs -- --check passes if every page is up to date", async () => {

@@ -1,5 +1,3 @@
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import fc from "fast-check";
 import { isRole } from "../../model/network/peers";
 import { portMatrixDocument } from "../../model/network/port-table";
@@ -130,8 +128,4 @@ test("the page says at KubeSpan's condition that the matrix doesn't apply betwee
   for (const reason of ["before any rule", "51820/udp", "etcd", "kubelets", "Talos API", "encryption.wireGuard"]) {
     expect(section.split("\n## ")[0]).toContain(reason);
   }
-});
-
-test("docs/reference/port-matrix.md is current (npm run docs)", () => {
-  expect(readFileSync(join(__dirname, "../../docs/reference/port-matrix.md"), "utf8")).toBe(portMatrixDocument());
 });

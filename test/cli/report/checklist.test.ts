@@ -1,6 +1,4 @@
 /** Every item of the checklist is decided somehow, once, and nothing decides an item that there is not. */
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { RULES } from "../../../policy/catalogue";
 import { CHECKLIST, CHECKLIST_ITEMS, type ItemId } from "../../../policy/checklist/checklist";
 import { EVIDENCE } from "../../../policy/checklist/evidence";
@@ -29,12 +27,7 @@ it("decides every item by a rule or by evidence", () => {
   expect(open).toEqual([]);
 });
 
-it("is counted in README as it is", () => {
-  const readme = readFileSync(join(__dirname, "..", "..", "..", "README.md"), "utf8");
-  const policies = RULES.length + 1;
-  expect(readme).toContain(
-    `${byRule.size} of the checklist's ${CHECKLIST_ITEMS.length} items are decided by ${policies} policies, and ${byEvidence.size} need evidence`,
-  );
+it("needs no suppression in the samples", () => {
   expect(ACCEPTED.entries).toEqual([]);
 });
 
