@@ -1,0 +1,140 @@
+/** The commands, options, keys and links that the manual names exist. */
+import { spawnSync } from "node:child_process";
+import { existsSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { ROOT } from "../../cli/root";
+import { configSchema } from "../../config/schema";
+import { shapeOf } from "../../config/schema-walk";
+import { keyRows } from "../../dev/config-docs";
+import { DOCS, PAGES, readBlocks, readPage, readProse } from "./pages";
+
+/** By command: "secrets new" for a subcommand. */
+type Options = Readonly<Record<string, readonly string[]>>;
+
+/** In a process of its own: Jest's loader cannot load Commander, which has only ES modules. */
+const PRINT_OPTIONS = `
+  const list = (command, above = []) => command.commands.flatMap((below) => {
+    const name = [...above, below.name()];
+    return [[name.join(" "), below.options.flatMap(({ short, long }) => [short, long])], ...list(below, name)];
+  });
+  const programs = [require("./cli/commands").commands(), require("./dev/commands").allCommands()];
+  require("./cli/init/commands").initCommands(programs[0]);
+  console.log(JSON.stringify(programs.map((program) => Object.fromEntries(list(program)))));`;
+
+const [PACKAGE, CHECKOUT] = JSON.parse(
+  spawnSync(process.execPath, ["--require", "./loader/typescript.cjs", "--eval", PRINT_OPTIONS], {
+    cwd: ROOT,
+    encoding: "utf8",
+  }).stdout,
+) as readonly [Options, Options];
+
+const { scripts } = JSON.parse(readPage("package.json")) as {
+  readonly scripts: Readonly<Record<string, string>>;
+};
+
+const PASSED_TO_PULUMI = ["up --refresh", "up --replace", "up --diff"];
+const PASSES_OPTIONS_TO_JEST = ["test", "judge", "engine"];
+const KEYS = keyRows(configSchema).map(({ path }) => path.replaceAll("[]", ""));
+
+/** The commands and options in `calls` that don't exist. Each call has a command's name and its arguments. */
+function findUnknown(calls: Iterable<RegExpExecArray>, known: Options): readonly string[] {
+  return [...calls].flatMap(([, name = "", rest = ""]) => {
+    const words = rest.split(/\s+/).map((word) => word.replace(/=.*|[,.:]$/, ""));
+    const command = [`${name} ${words.find((word) => /^\w/.test(word))}`, name].find((one) => one in known);
+    if (command === undefined) return [name];
+    if (PASSES_OPTIONS_TO_JEST.includes(command)) return [];
+    return words
+      .filter((word) => /^--?[a-z]/.test(word) && word !== "--help" && known[command]?.includes(word) !== true)
+      .map((option) => `${command} ${option}`)
+      .filter((call) => !PASSED_TO_PULUMI.includes(call));
+  });
+}
+
+/** `target`: a path from the root, with or without an anchor as GitHub derives it from a heading. */
+function isPresent(target: string): boolean {
+  const [path = "", anchor] = target.split("#");
+  if (!existsSync(join(ROOT, path))) return false;
+  if (anchor === undefined) return true;
+  return [...readProse(path).matchAll(/^#+ (.*)$/gm)].some(
+    ([, heading = ""]) =>
+      heading
+        .toLowerCase()
+        .replaceAll(/[^\p{L}\p{N}\s_-]/gu, "")
+        .replaceAll(" ", "-") === anchor,
+  );
+}
+
+describe.each(PAGES)("%s", (page) => {
+  const text = readPage(page).replaceAll("\\\n", " ");
+
+  it("names palisade commands and options that exist", () => {
+    // What follows "--" or a pipe belongs to another program.
+    const calls = text.matchAll(/(?:npx |`)palisade ([a-z][a-z-]*)(.*?)(?= -- | \| | --exec | #|[`;)]|$)/gm);
+    const short = [...text.matchAll(/`([a-z][a-z-]*)( --[^`]*)`/g)].filter(([, name = ""]) => name in PACKAGE);
+    expect(findUnknown([...calls, ...short], PACKAGE)).toEqual([]);
+  });
+
+  it("names npm scripts and options that exist", () => {
+    const calls = [...text.matchAll(/npm run (?:--silent )?([a-z][a-z-]*)(.*?)(?= \| | #|[`;&)]|$)/gm)];
+    expect(calls.map(([, name = ""]) => name).filter((name) => !(name in scripts))).toEqual([]);
+    expect(findUnknown(calls, CHECKOUT)).toEqual([]);
+  });
+
+  it("names stack file keys that exist", () => {
+    const keys = [...readProse(page).matchAll(/`(?:palisade:)?((\w+)(?:(?:\[\])?\.[a-z]\w*)+)[`:]/g)]
+      .filter(([, , section = ""]) => shapeOf(configSchema).has(section))
+      .map(([, path = ""]) => path.replaceAll("[]", ""));
+    expect(keys.filter((key) => !KEYS.includes(key) && !/\.(?:md|ts|yaml|json|k8s\.io)$/.test(key))).toEqual([]);
+  });
+
+  it("links to files and headings that exist", () => {
+    const targets = [...readProse(page).matchAll(/\]\((?!https?:)([^)]*)\)/g)].map(([, link = ""]) =>
+      link.startsWith("#") ? page + link : join(dirname(page), link),
+    );
+    expect(targets.filter((target) => !isPresent(target))).toEqual([]);
+  });
+
+  it("has shell blocks that parse", () => {
+    const { stderr } = spawnSync("bash", ["-n"], { input: readBlocks(page, "sh").join("\n"), encoding: "utf8" });
+    expect(stderr).toBe("");
+  });
+});
+
+it("has at most 30 pages, each linked from the README or the list of runbooks", () => {
+  const index = readPage("README.md") + readPage("docs/runbooks/README.md").replaceAll("](", "](docs/runbooks/");
+  expect(DOCS.filter((page) => !index.includes(`](${page}`))).toEqual([]);
+  expect(DOCS.length).toBeLessThanOrEqual(30);
+});
+
+it.each(["docs/guides/getting-started.md", "docs/guides/upgrades.md", "docs/design/testing.md"])(
+  "%s uses only variables that an earlier block sets",
+  (page) => {
+    const set = new Set<string>();
+    const unset: string[] = [];
+    for (const line of readBlocks(page, "sh").join("").split("\n")) {
+      for (const [, name = ""] of line.matchAll(/(?:^|\s|for )([A-Za-z_]+)(?:=| in )/g)) set.add(name);
+      for (const [, name = ""] of line.matchAll(/\$\{?([A-Za-z_]+)/g)) if (!set.has(name)) unset.push(name);
+    }
+    expect(unset).toEqual([]);
+  },
+);
+
+it("has every page and heading that the source names", () => {
+  const pattern = String.raw`docs/[A-Za-z/-]+\.md(#[a-z0-9-]+)?`;
+  const { stdout } = spawnSync("git", ["grep", "-oE", pattern, "--", ".", ":!test/released/27*", ":!CHANGELOG.md"], {
+    cwd: ROOT,
+    encoding: "utf8",
+  });
+  const found = stdout.split("\n").filter((line) => line !== "" && !line.includes("RUNBOOK"));
+  expect(found.length).toBeGreaterThan(50);
+  expect(found.filter((line) => !isPresent(line.replace(/^.*:/, "")))).toEqual([]);
+});
+
+it("asks for the versions that the program needs", () => {
+  const guide = readPage("docs/guides/getting-started.md");
+  const node = /Node ([\d.]+) or newer/.exec(guide)?.[1]?.replace(".", ", ");
+  const tested = /Pulumi CLI \(([\d.]+)\)/.exec(readPage("docs/design/testing.md"))?.[1];
+  expect(readPage("cli/node-binary.mjs")).toContain(`const [MAJOR, MINOR] = [${node}];`);
+  expect(readPage("Pulumi.yaml")).toContain(`requiredPulumiVersion: ">=${/\) (3\.\d+) or newer/.exec(guide)?.[1]}.0"`);
+  expect(readPage("tools/pulumi/go.mod")).toContain(`pulumi/pkg/v3 v${tested}.0`);
+});
