@@ -4,6 +4,8 @@
  */
 import { createECDH, createHash, createPublicKey } from "node:crypto";
 import { crc32 } from "node:zlib";
+import { ACCOUNT_FUNCTIONS } from "./account-functions";
+import { mockDeclaredOutputs } from "./declared-outputs";
 import type { PropertyMap } from "./deployment";
 
 type IdOf = (context: { readonly inputs: PropertyMap }) => string;
@@ -213,8 +215,7 @@ const MODELS: Readonly<Record<string, Model>> = {
     outputs: arnOutput("events", (context) => `rule/${context.id}`),
   },
   "aws:sns/topic:Topic": {
-    id: (context) =>
-      `arn:${context.partition}:sns:${context.region}:${context.account}:${input(context, "name", "recorded")}`,
+    id: (context) => `arn:${context.partition}:sns:${context.region}:${context.account}:${named("name")(context)}`,
     outputs: (context) => ({ arn: context.id }),
   },
   "aws:sns/topicPolicy:TopicPolicy": { id: inputNamed("arn") },
@@ -299,13 +300,16 @@ function secretArn(context: Omit<Context, "id">): string {
   return `arn:${context.partition}:secretsmanager:${context.region}:${context.account}:secret:${name}-${context.hex.slice(-6)}`;
 }
 
-/** The id and the computed outputs that the provider would give this resource. A type that isn't modelled gets only an id. */
+/** The id and the computed outputs that the provider would give this resource. Palisade's own resources need only what is modelled. */
 export function computedOutputs(type: string, urn: string, inputs: PropertyMap, place = NOWHERE): Computed {
   const hex = createHash("sha256").update(urn).digest("hex");
   const region = input({ inputs }, "region", place.region);
-  const partition = region.startsWith("us-gov-") ? "aws-us-gov" : "aws";
-  const context = { urn, inputs, hex, region, partition, account: place.account };
+  const context = { urn, inputs, hex, region, partition: findPartition(region), account: place.account };
   const model = MODELS[type];
+  if (model === undefined && !urn.includes("::palisade:index:Environment$")) {
+    const outputs = { id: `recorded-${hex.slice(0, 17)}`, ...mockDeclaredOutputs(type, context) };
+    return { id: outputs.id, outputs };
+  }
   const id =
     model === undefined
       ? `recorded-${hex.slice(0, 17)}`
@@ -313,6 +317,10 @@ export function computedOutputs(type: string, urn: string, inputs: PropertyMap, 
         ? `${model.id}-${hex.slice(0, 17)}`
         : model.id(context);
   return { id, outputs: { id, ...model?.outputs?.({ ...context, id }) } };
+}
+
+function findPartition(region: string): string {
+  return region.startsWith("us-gov-") ? "aws-us-gov" : "aws";
 }
 
 type Invoke = (args: PropertyMap) => PropertyMap;
@@ -337,6 +345,6 @@ const INVOKES: Readonly<Record<string, Invoke>> = {
 };
 
 /** The result of a data source. Undefined for a function that isn't modelled, which the recorder then refuses. */
-export function invokeAnswer(token: string, args: PropertyMap): PropertyMap | undefined {
-  return INVOKES[token]?.(args);
+export function invokeAnswer(token: string, args: PropertyMap, place = NOWHERE): PropertyMap | undefined {
+  return (INVOKES[token] ?? ACCOUNT_FUNCTIONS[token])?.(args, { ...place, partition: findPartition(place.region) });
 }

@@ -163,9 +163,10 @@ class RecordingMonitor {
 
   invoke(request: resourceProto.ResourceInvokeRequest, callback: Callback<InvokeAnswer>): void {
     const token = request.getTok();
-    const answer = invokeAnswer(token, (request.getArgs()?.toJavaScript() ?? {}) as PropertyMap);
+    const args = (request.getArgs()?.toJavaScript() ?? {}) as PropertyMap;
+    const answer = invokeAnswer(token, args, this.placeOf(request.getProvider()));
     if (answer === undefined)
-      this.fail(`no recorded answer for the function ${token}; add one to sandbox/aws-resource-model.ts`);
+      this.fail(`the offline preview has no mock of ${token}; put the value into the stack's configuration instead`);
     callback(null, { getReturn: () => ({ toJavaScript: () => answer ?? {} }), getFailuresList: () => [] });
   }
 
@@ -251,10 +252,12 @@ class RecordingMonitor {
     ];
   }
 
-  /** A resource names its provider as "<urn>::<id>". */
+  /** A resource names its provider as "<urn>::<id>". The default provider is taken to be in the cluster's account. */
   private placeOf(provider: string): Place {
     const made = this.byUrn.get(provider.slice(0, provider.lastIndexOf("::")));
-    return made === undefined ? NOWHERE : placeOf(made.inputs);
+    if (made !== undefined) return placeOf(made.inputs);
+    const { id = NOWHERE.account, region = NOWHERE.region } = readAccount(this.options.config?.["palisade:account"]);
+    return { account: id, region };
   }
 
   private fail(message: string): void {
@@ -267,6 +270,10 @@ class RecordingMonitor {
     const qualified = parentType && parentType !== "pulumi:pulumi:Stack" ? `${parentType}$${type}` : type;
     return `urn:pulumi:${this.options.stack}::${this.options.project}::${qualified}::${name}`;
   }
+}
+
+function readAccount(text: string | undefined): { readonly id?: string; readonly region?: string } {
+  return text?.startsWith("{") ? JSON.parse(text) : {};
 }
 
 function propertyDependencies(request: resourceProto.RegisterResourceRequest): Record<string, readonly string[]> {

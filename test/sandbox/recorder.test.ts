@@ -1,7 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import * as ec2 from "@pulumi/aws/ec2";
-import { getCallerIdentity } from "@pulumi/aws/getCallerIdentity";
+import { getAvailabilityZones } from "@pulumi/aws/getAvailabilityZones";
 import * as pulumi from "@pulumi/pulumi";
 import * as tls from "@pulumi/tls";
 import { ROOT } from "../../cli/root";
@@ -120,8 +120,8 @@ describe("record", () => {
   });
 
   it("refuses a data source that is not modelled", async () => {
-    await expect(record(options, async () => await getCallerIdentity({}))).rejects.toThrow(
-      "no recorded answer for the function aws:index/getCallerIdentity:getCallerIdentity",
+    await expect(record(options, async () => await getAvailabilityZones({}))).rejects.toThrow(
+      "the offline preview has no mock of aws:index/getAvailabilityZones:getAvailabilityZones",
     );
   });
 

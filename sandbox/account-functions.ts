@@ -1,0 +1,80 @@
+/** Mocks of the AWS provider's functions that most programs call, and whose answers need no account. */
+import type { PropertyMap, PropertyValue } from "./deployment";
+
+interface Account {
+  readonly partition: string;
+  readonly region: string;
+  readonly account: string;
+}
+
+export const ACCOUNT_FUNCTIONS: Readonly<Record<string, (args: PropertyMap, account: Account) => PropertyMap>> = {
+  "aws:index/getCallerIdentity:getCallerIdentity": (_, { partition, account }) => ({
+    id: account,
+    accountId: account,
+    arn: `arn:${partition}:sts::${account}:assumed-role/mock/mock`,
+  }),
+  "aws:index/getPartition:getPartition": (_, { partition }) => ({
+    id: partition,
+    partition,
+    dnsSuffix: "amazonaws.com",
+  }),
+  "aws:index/getRegion:getRegion": (args, account) => {
+    const region = args["region"] ?? args["name"] ?? account.region;
+    return { id: region, name: region, region };
+  },
+  "aws:iam/getPolicyDocument:getPolicyDocument": (args) => {
+    const statements = listBlocks(args["statements"]).map(convertStatement);
+    const merged = mergeBySid(
+      [...readSources(args["sourcePolicyDocuments"]), ...statements],
+      args["overridePolicyDocuments"],
+    );
+    const json = JSON.stringify({ Version: args["version"] ?? "2012-10-17", Statement: merged });
+    return { json, minifiedJson: json };
+  },
+};
+
+function listBlocks(value: PropertyValue | undefined): readonly PropertyMap[] {
+  return Array.isArray(value) ? value : [];
+}
+
+function readSources(documents: PropertyValue | undefined): readonly PropertyMap[] {
+  const texts: readonly string[] = Array.isArray(documents) ? documents : [];
+  return texts.filter((text) => text !== "").flatMap((text): PropertyMap[] => JSON.parse(text).Statement ?? []);
+}
+
+/** An overriding statement replaces an earlier one with the same Sid. */
+function mergeBySid(statements: readonly PropertyMap[], overrides: PropertyValue | undefined): readonly PropertyMap[] {
+  return readSources(overrides).reduce<readonly PropertyMap[]>(
+    (merged, override) => [...merged.filter(({ Sid }) => !Sid || Sid !== override["Sid"]), override],
+    statements,
+  );
+}
+
+function convertStatement(statement: PropertyMap): PropertyMap {
+  const conditions: Record<string, PropertyMap> = {};
+  for (const { test, variable, values = [] } of listBlocks(statement["conditions"])) {
+    const known = conditions[String(test)];
+    conditions[String(test)] = { ...known, [String(variable)]: [known?.[String(variable)] ?? [], values].flat() };
+  }
+  const elements = {
+    Sid: statement["sid"],
+    Effect: statement["effect"] ?? "Allow",
+    Principal: convertPrincipals(statement["principals"]),
+    NotPrincipal: convertPrincipals(statement["notPrincipals"]),
+    Action: statement["actions"],
+    NotAction: statement["notActions"],
+    Resource: statement["resources"],
+    NotResource: statement["notResources"],
+    Condition: Object.keys(conditions).length === 0 ? undefined : conditions,
+  };
+  return Object.fromEntries(Object.entries(elements).flatMap(([name, value]) => (value ? [[name, value]] : [])));
+}
+
+function convertPrincipals(value: PropertyValue | undefined): PropertyValue | undefined {
+  const blocks = listBlocks(value);
+  if (blocks.length === 0) return undefined;
+  if (blocks.some(({ type }) => type === "*")) return "*";
+  const namesOf = (kind: PropertyValue | undefined): readonly PropertyValue[] =>
+    blocks.filter(({ type }) => type === kind).flatMap(({ identifiers = [] }) => identifiers);
+  return Object.fromEntries(blocks.map(({ type }) => [String(type), namesOf(type)]));
+}

@@ -1,0 +1,103 @@
+/**
+ * Mock outputs for the AWS types that have no model, so that a program can pass an address or an ARN to another
+ * resource. The SDK's type declarations say which outputs a type has. Optional inputs stay unset: their defaults are
+ * AWS's, and a policy must not take a made-up value for one.
+ */
+import { existsSync, readFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import type { PropertyMap } from "./deployment";
+
+export interface MockedResource {
+  readonly urn: string;
+  readonly inputs: PropertyMap;
+  /** A digest of the URN. */
+  readonly hex: string;
+  readonly partition: string;
+  readonly region: string;
+  readonly account: string;
+}
+
+interface Declared {
+  /** Strings that only AWS sets. */
+  readonly outputs: readonly string[];
+  readonly hasName: boolean;
+}
+
+const declarations = new Map<string, Declared>();
+
+/** `file`: "rds/instance". */
+function readDeclared(file: string): Declared {
+  const known = declarations.get(file);
+  if (known !== undefined) return known;
+  const path = join(dirname(require.resolve("@pulumi/aws/package.json")), `${file}.d.ts`);
+  const text = existsSync(path) ? readFileSync(path, "utf8") : "";
+  const args = /^export interface \w+Args \{$[\s\S]*?^\}$/m.exec(text)?.[0] ?? "";
+  const isInput = (name: string): boolean => new RegExp(`^ {4}${name}\\??: `, "m").test(args);
+  const strings = [...text.matchAll(/^ {4}readonly (\w+): pulumi\.Output<string>;$/gm)].map(([, name = ""]) => name);
+  const declared = { outputs: strings.filter((name) => !isInput(name)), hasName: strings.includes("name") };
+  declarations.set(file, declared);
+  return declared;
+}
+
+/** A mock of a credential would hide from the policies that the real one ends up in plain text. */
+const CREDENTIAL = /secret|password|token|privateKey/i;
+
+/** With the `id`. Empty for the types of other providers. */
+export function mockDeclaredOutputs(type: string, resource: MockedResource): PropertyMap {
+  const [, service, kind] = /^aws:([a-z0-9]+)\/(\w+):/.exec(type) ?? [];
+  if (service === undefined || kind === undefined) return {};
+  const { urn, inputs, hex, partition, region, account } = resource;
+  const { outputs, hasName } = readDeclared(`${service}/${kind}`);
+  const given = inputs["name"] ?? inputs["identifier"] ?? inputs["clusterIdentifier"];
+  // As Pulumi's auto-naming does it.
+  const name = typeof given === "string" ? given : `${urn.split("::").at(-1)}-${hex.slice(0, 7)}`;
+  const arn = `arn:${partition}:${service}:${service === "iam" ? "" : region}:${account}:${kind}/${name}`;
+  const mock = (output: string): string => (output === "arn" ? arn : `mock-${hex.slice(0, 7)}.${output}.invalid`);
+  return {
+    ...Object.fromEntries(outputs.filter((one) => !CREDENTIAL.test(one)).map((output) => [output, mock(output)])),
+    ...(hasName && inputs["name"] === undefined ? { name } : {}),
+    ...FORMS[`${service}/${kind}`]?.(resource, name),
+  };
+}
+
+/** Outputs whose form matters to IAM policies, image references and connection strings. */
+const FORMS: Readonly<Record<string, (resource: MockedResource, name: string) => PropertyMap>> = {
+  "ecr/repository": ({ account, region }, name) => ({
+    registryId: account,
+    repositoryUrl: `${account}.dkr.ecr.${region}.amazonaws.com/${name}`,
+  }),
+  "sqs/queue": ({ partition, region, account }, name) => {
+    const url = `https://sqs.${region}.amazonaws.com/${account}/${name}`;
+    return { id: url, url, arn: `arn:${partition}:sqs:${region}:${account}:${name}` };
+  },
+  "rds/instance": (resource, name) => {
+    const { host, port, outputs } = mockDatabase(resource, name, "db");
+    return { ...outputs, identifier: name, address: host, endpoint: `${host}:${port}` };
+  },
+  "rds/cluster": (resource, name) => {
+    const { host, outputs } = mockDatabase(resource, name, "cluster");
+    return { ...outputs, clusterIdentifier: name, endpoint: host };
+  },
+};
+
+function mockDatabase(
+  { inputs, hex, partition, region, account }: MockedResource,
+  name: string,
+  kind: "db" | "cluster",
+): { readonly host: string; readonly port: number | undefined; readonly outputs: PropertyMap } {
+  const engine = String(inputs["engine"]);
+  const usual = Object.entries(DATABASE_PORTS).find(([word]) => engine.includes(word))?.[1];
+  const port = typeof inputs["port"] === "number" ? inputs["port"] : usual;
+  const secretArn = `arn:${partition}:secretsmanager:${region}:${account}:secret:rds!${kind}-${hex.slice(0, 32)}`;
+  return {
+    host: `${name}.${hex.slice(0, 12)}.${region}.rds.amazonaws.com`,
+    port,
+    outputs: {
+      arn: `arn:${partition}:rds:${region}:${account}:${kind}:${name}`,
+      ...(port === undefined ? {} : { port }),
+      masterUserSecrets: inputs["manageMasterUserPassword"] === true ? [{ secretArn, secretStatus: "active" }] : [],
+    },
+  };
+}
+
+const DATABASE_PORTS = { postgres: 5432, mysql: 3306, mariadb: 3306, oracle: 1521, sqlserver: 1433 } as const;
