@@ -12,7 +12,7 @@ describe("restore-test", () => {
   });
 
   test("fails if it runs too seldom or never, or has no subscriber", () => {
-    const seldom = failed("nightly: must run at least every 744 hours, without an end date");
+    const seldom = failed("nightly: must run at least every 840 hours, without an end date");
     expect(say({ scheduleExpression: "rate(90 days)" })).toEqual(seldom);
     expect(say({ scheduleExpression: "at(2027-01-01T00:00:00)" })).toEqual(seldom);
     expect(say({ state: "DISABLED" })).toEqual(failed("nightly: is switched off"));
@@ -22,7 +22,7 @@ describe("restore-test", () => {
 
   test("is undecided if the schedule is not known, and judges nothing without a cluster", () => {
     expect(say({ scheduleExpression: UNKNOWN })).toEqual(
-      undecided("nightly: must run at least every 744 hours, without an end date; whether it is so is not known"),
+      undecided("nightly: must run at least every 840 hours, without an end date; whether it is so is not known"),
     );
     expect(told(restoreTest, ...heard)).toEqual(NOT_APPLICABLE);
   });
