@@ -1,6 +1,9 @@
 /** Every module that has rules: policy/catalogue.ts takes them from here. */
 export * from "./backups/backup-storage";
 export * from "./backups/scheduled-work";
+export * from "./exposure/encryption-at-rest";
+export * from "./exposure/public-access";
+export * from "./exposure/public-network";
 export * from "./identity/data-policies";
 export * from "./identity/node-roles";
 export * from "./identity/role-permissions";

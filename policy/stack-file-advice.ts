@@ -2,7 +2,7 @@
  * A rule's remediation says how to change a resource. Users can't edit the resources that Palisade creates, so each rule
  * that a valid stack file can fail has a second one here, which names the key.
  */
-import { ENVIRONMENT } from "./stack/environment";
+import { isFromStackFile } from "./stack/origin";
 
 const SUBSCRIBE = "Set logs.alarmEmails or the secret palisade:alarmWebhook.";
 const BACK_UP = "Set backups.recipients and backups.secretsRecipients (docs/guides/backups.md).";
@@ -36,6 +36,5 @@ export const STACK_FILE_ADVICE: Readonly<Record<string, string>> = {
 
 /** Undefined for a resource of the team's own, and for a rule without an entry. */
 export function findStackFileAdvice(policy: string, urn: string): string | undefined {
-  const types = urn.split("::")[2]?.split("$") ?? [];
-  return types.includes(ENVIRONMENT) ? STACK_FILE_ADVICE[policy] : undefined;
+  return isFromStackFile(urn) ? STACK_FILE_ADVICE[policy] : undefined;
 }

@@ -1,6 +1,8 @@
 /** Buckets of a stack with the settings beside them, and which of them hold backups. */
+
 import { customerKey } from "../keys/kms-keys";
-import { type Check, fail, inconclusive, isNotTrue, must } from "../rule";
+import { type Check, fail, inconclusive, isNotTrue, must, PASS } from "../rule";
+import { isBlockedInAccount } from "../stack/account-defaults";
 import { BUCKET, TRAIL } from "../stack/aws-types";
 import {
   oncePerStack,
@@ -60,9 +62,12 @@ export function settingOf(
 const BLOCKS = ["blockPublicAcls", "blockPublicPolicy", "ignorePublicAcls", "restrictPublicBuckets"];
 
 export function mustBePrivate(stack: StackView, bucket: ResourceView): Check {
+  // S3 applies the stricter of the account's and the bucket's setting.
+  const needed = BLOCKS.filter((name) => !isBlockedInAccount(stack, name));
+  if (needed.length === 0) return PASS;
   const block = settingOf(stack, bucket, "publicAccess");
   if (block === undefined) return fail("has no public access block");
-  const open = block === UNKNOWN ? BLOCKS : BLOCKS.filter((name) => isNotTrue(block.props[name]));
+  const open = block === UNKNOWN ? needed : needed.filter((name) => isNotTrue(block.props[name]));
   if (block === UNKNOWN || open.some((name) => isHidden(block.props[name])))
     return inconclusive("its public access block is not known");
   return must(open.length === 0, `its public access block must have ${open.join(", ")} on`);

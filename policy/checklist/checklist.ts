@@ -1,5 +1,5 @@
 /**
- * The pre-production checklist: 95 items in seven groups. Ids never change and are never removed. Rules (policy/catalogue.ts) decide most items. The others need
+ * The pre-production checklist: 97 items in seven groups. Ids never change and are never removed. Rules (policy/catalogue.ts) decide most items. The others need
  * evidence that isn't in a stack (policy/checklist/evidence.ts).
  */
 import type { RuleFacts } from "../rule";
@@ -42,6 +42,8 @@ export const CHECKLIST: readonly ChecklistGroup[] = [
     "Each Kubernetes namespace denies traffic by default, and lists what it allows",
     "Nodes reach AWS services through endpoints with policies",
     "Nodes are never changed in place: they have no SSH key, no agent and a pinned image",
+    "Nothing is exposed to the internet, except the load balancers that the stack file makes public",
+    "Every resource that stores data is encrypted at rest",
   ]),
   group("CRT", "Certificates", [
     "No private key is in plain text in an input, an output, user data or a document",

@@ -1,8 +1,12 @@
+import { auditBuckets, backupBuckets } from "../backups/buckets";
 import { type Check, fail, inconclusive, judged, must, PASS, stackRule } from "../rule";
+import { isBlockedInAccount } from "../stack/account-defaults";
 import { accountOf, accountsOf } from "../stack/accounts";
 import { BUCKET, KEY_TYPES, QUEUE, SECRET, TOPIC } from "../stack/aws-types";
-import type { ResourceView, StackView } from "../stack/stack";
+import { isAddedByTeam } from "../stack/origin";
+import { type ResourceView, type StackView, tagOf } from "../stack/stack";
 import {
+  admitsEverybody,
   type Condition,
   deniesEverybody,
   isAboutSecret,
@@ -16,11 +20,11 @@ import {
 export const dataPolicies = stackRule({
   id: "ACC-12",
   name: "data-must-refuse-plain-text-and-other-accounts",
-  statement: "Buckets and secrets deny requests without TLS, and no store, key, topic or queue admits other accounts",
+  statement: "The cluster's buckets and secrets require TLS, and no store, key, topic or queue admits other accounts",
   severity: "high",
   references: ["AWS FSBP S3.5", "AWS FSBP S3.6"],
   remediation:
-    "Add two statements to the policy that deny everybody every action: one where aws:SecureTransport is false, one where aws:PrincipalAccount is not the environment's account. Remove statements that admit another account.",
+    "Remove statements that allow everybody or another account. The cluster's stores also need two Deny statements: one where aws:SecureTransport is false, one where aws:PrincipalAccount is not the environment's account.",
   judge: (stack) => [
     ...stack.ofType(BUCKET, SECRET).flatMap((store) => judged(store.urn, checkStore(stack, store))),
     ...stack.ofType(...KEY_TYPES, TOPIC, QUEUE).flatMap((one) => judged(one.urn, [checkNamed(stack, one)])),
@@ -34,6 +38,8 @@ const NOT_KNOWN = inconclusive(
 function checkStore(stack: StackView, store: ResourceView): readonly Check[] {
   const statements = policyOn(stack, store);
   if (statements === "unknown") return [NOT_KNOWN];
+  if (isAddedByTeam(stack, store) && !isForCluster(stack, store))
+    return statements === "absent" ? [PASS] : checkTeamStore(stack, store, statements);
   if (statements === "absent")
     return [fail("must have a policy that denies requests without TLS and from other accounts")];
   const denials = statements.filter((statement) => deniesEverything(statement, store));
@@ -53,6 +59,28 @@ function checkStore(stack: StackView, store: ResourceView): readonly Check[] {
             spared.filter((value) => !/^o-[a-z0-9]+$/.test(value)),
           ),
   ];
+}
+
+function isForCluster(stack: StackView, store: ResourceView): boolean {
+  const { home, copies } = backupBuckets(stack);
+  return tagOf(store, "palisade:role") !== undefined || [...home, ...copies, ...auditBuckets(stack)].includes(store);
+}
+
+/** By default a bucket or secret admits only its own account, so an application's store needs no policy. */
+function checkTeamStore(stack: StackView, store: ResourceView, statements: readonly Statement[]): readonly Check[] {
+  const isHarmless = (statement: Statement): boolean =>
+    !admitsEverybody(statement) ||
+    (store.type === BUCKET && (opensDiscoveryOnly(statement) || isBlockedInAccount(stack, "restrictPublicBuckets")));
+  return [
+    must(statements.every(isHarmless), "its policy allows every principal (*) without a condition on the caller"),
+    checkAccounts(stack, statements.flatMap(callersOf)),
+  ];
+}
+
+/** An OIDC issuer's discovery document and signing keys are public by design. */
+function opensDiscoveryOnly(statement: Statement): boolean {
+  const isDiscovery = /\/(?:\.well-known\/openid-configuration|jwks(?:\.json)?|keys\.json)$/;
+  return opensFilesOnly(statement) && statement.resources.every((name) => isDiscovery.test(name));
 }
 
 /** Holds the public keys of an identity provider, which everybody must be able to read. */

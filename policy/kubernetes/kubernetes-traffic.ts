@@ -51,7 +51,7 @@ function check(object: KubernetesObject): readonly Check[] {
   });
 }
 
-function isPublic(object: KubernetesObject): boolean {
+export function isPublic(object: KubernetesObject): boolean {
   const spec = part(object, "spec").value;
   const given = part(object, "metadata", "annotations").value;
   const annotation = (name: string) => (isObject(given) ? given[`${ANNOTATION}${name}`] : undefined);

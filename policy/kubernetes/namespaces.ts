@@ -72,8 +72,10 @@ function checkLabels(object: KubernetesObject, reaching: KubernetesObject | unde
       ),
     ];
   }
+  // The audit and warn levels of a privileged namespace belong to the same decision, which is reported once.
+  const isMeant = isPrivileged || labels[`${PREFIX}enforce`] === "privileged";
   return MODES.flatMap((mode) => {
-    const levels = mode === "enforce" || isPrivileged ? enforced : ["restricted"];
+    const levels = mode === "enforce" ? enforced : isMeant ? ["privileged", "baseline", "restricted"] : ["restricted"];
     const label = (name: string, holds: boolean, says: string): Check => {
       if (holds || (object.partial && !Object.hasOwn(labels, name))) return PASS;
       return isHidden(labels[name])

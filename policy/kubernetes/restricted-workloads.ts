@@ -6,7 +6,14 @@ import { mustBe, mustBeOff, mustBeOn, type Section, truth, within } from "../mac
 import { type Check, fail, inconclusive, must, PASS, stackRule } from "../rule";
 import { at, elements, isHidden, isObject, type Value } from "../stack/value";
 import { judgePods } from "./kubernetes-judgement";
-import { listed, type Pod, wholeNumber } from "./kubernetes-objects";
+import {
+  isNamespace,
+  type KubernetesObject,
+  kubernetesObjects,
+  listed,
+  type Pod,
+  wholeNumber,
+} from "./kubernetes-objects";
 
 export const restrictedWorkloads = stackRule({
   id: "K8S-10",
@@ -29,8 +36,29 @@ export const restrictedWorkloads = stackRule({
   ],
   remediation:
     "Give the pod runAsNonRoot and the seccomp profile RuntimeDefault, and each container allowPrivilegeEscalation false and capabilities.drop ALL. If the workload needs the host, as a node exporter does, accept the finding for it in policy/suppressions.yaml and give its namespace the label enforce: privileged.",
-  judge: (stack) => judgePods(stack, restricted),
+  judge: (stack) => {
+    const privileged = new Set(
+      kubernetesObjects(stack).objects.flatMap((one) => (isPrivileged(one) ? [one.name] : [])),
+    );
+    return judgePods(stack, (pod) => {
+      const checks = restricted(pod);
+      return privileged.has(pod.object.namespace ?? "") ? summarize(pod, checks) : checks;
+    });
+  },
 });
+
+function isPrivileged(object: KubernetesObject): boolean {
+  const level = at(object.body, "metadata", "labels", "pod-security.kubernetes.io/enforce");
+  return isNamespace(object) && level === "privileged" && typeof object.name === "string";
+}
+
+/** The namespace's label says that this is on purpose. That is one decision to review, not one for each field. */
+function summarize({ object }: Pod, checks: readonly Check[]): readonly Check[] {
+  const open = checks.filter(({ outcome }) => outcome !== "pass");
+  if (!open.some(({ outcome }) => outcome === "fail")) return checks;
+  const fields = [...new Set(open.map(({ message }) => message.split(" ")[0]?.split(".").at(-1)))].join(", ");
+  return [fail(`${object.field || object.kind} is in a privileged namespace, and needs an exception for ${fields}`)];
+}
 
 /** What Palisade's own workloads in kube-system need of the host. Everything else is judged as usual. */
 const NEEDS: ReadonlyMap<unknown, readonly string[]> = new Map([

@@ -67,12 +67,9 @@ function checkGroup(group: ResourceView): readonly Check[] {
 }
 
 function checkBucket(stack: StackView, bucket: ResourceView): readonly Check[] {
-  return (["encryption", "lifecycle"] as const).map((setting) =>
-    must(
-      settingOf(stack, bucket, setting) !== undefined,
-      `bucket ${bucket.name} of its flow log has no ${setting} configuration`,
-    ),
-  );
+  // S3 encrypts every bucket by default.
+  const hasLifecycle = settingOf(stack, bucket, "lifecycle") !== undefined;
+  return [must(hasLifecycle, `bucket ${bucket.name} of its flow log has no lifecycle configuration`)];
 }
 
 const PRODUCTION_DAYS = 365;

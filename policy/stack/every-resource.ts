@@ -139,7 +139,9 @@ export const deletionProtection = stackRule({
 function protection(stack: StackView, resource: ResourceView): Check {
   const isWritten =
     resource.type === SECRET && stack.referrers(resource, SECRET_VERSION, "secretId").resources.length > 0;
-  return must(resource.protect || isWritten, "must have the resource option protect");
+  // RDS and DynamoDB reject the deletion themselves.
+  const isGuarded = ["deletionProtection", "deletionProtectionEnabled"].some((name) => resource.props[name] === true);
+  return must(resource.protect || isWritten || isGuarded, "must have the resource option protect");
 }
 
 const ELSEWHERE = "makes or changes resources in a form that no policy reads, so they cannot be judged";

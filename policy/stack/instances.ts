@@ -1,7 +1,9 @@
 /** What holds for every EC2 instance and launch template: metadata, images, volumes, and that a change replaces them. */
+
 import { customerKey } from "../keys/kms-keys";
 import { templatePaths } from "../network/interfaces";
 import { type Check, fail, inconclusive, isTrue, judged, must, PASS, property, resourceRule, stackRule } from "../rule";
+import { findRegionalSettings, isEbsEncryptedByDefault } from "./account-defaults";
 import { INSTANCE, LAUNCH_TEMPLATE, SCALING_GROUP } from "./aws-types";
 import { eachOf, type Path, type ResourceView, type StackView } from "./stack";
 import { at, isHidden, type Value } from "./value";
@@ -139,7 +141,7 @@ export const volumeEncryption = stackRule({
     ...stack.ofType(INSTANCE).flatMap((instance) => {
       const hasRoot = at(instance.props, "rootBlockDevice") !== undefined;
       return judged(instance.urn, [
-        ...(hasRoot ? checkVolume(stack, instance, ["rootBlockDevice"]) : [NO_ROOT]),
+        ...(hasRoot ? checkVolume(stack, instance, ["rootBlockDevice"]) : checkUnnamedRoot(stack, instance)),
         ...eachOf(instance, "ebsBlockDevices").flatMap((path) => checkVolume(stack, instance, path)),
       ]);
     }),
@@ -152,7 +154,7 @@ export const volumeEncryption = stackRule({
       const hasRoot = names.some((name) => isHidden(name) || ROOT_DEVICES.includes(name));
       return judged(template.urn, [
         ...volumes.flatMap((path) => checkVolume(stack, template, [...path, "ebs"])),
-        ...(hasRoot ? [] : [NO_ROOT]),
+        ...(hasRoot ? [] : checkUnnamedRoot(stack, template)),
       ]);
     }),
     ...stack.ofType("aws:ebs/volume:Volume").flatMap((volume) => judged(volume.urn, checkVolume(stack, volume, []))),
@@ -161,8 +163,19 @@ export const volumeEncryption = stackRule({
 
 function checkVolume(stack: StackView, resource: ResourceView, path: Path): readonly Check[] {
   const key = [...path, "kmsKeyId"];
+  const inherited = isAbsent(at(resource.props, ...key)) ? checkDefaultKey(stack, resource) : undefined;
   return [
-    property(resource, [...path, "encrypted"], isTrue, "be true"),
-    customerKey(stack, { on: resource, path: key }, key.join(".")),
+    isEbsEncryptedByDefault(stack, resource) ? PASS : property(resource, [...path, "encrypted"], isTrue, "be true"),
+    inherited ?? customerKey(stack, { on: resource, path: key }, key.join(".")),
   ];
+}
+
+function checkUnnamedRoot(stack: StackView, resource: ResourceView): readonly Check[] {
+  return [(isEbsEncryptedByDefault(stack, resource) ? checkDefaultKey(stack, resource) : undefined) ?? NO_ROOT];
+}
+
+/** Undefined if the stack sets no default key for the region's volumes. */
+function checkDefaultKey(stack: StackView, resource: ResourceView): Check | undefined {
+  const [on] = findRegionalSettings(stack, resource, "aws:ebs/defaultKmsKey:DefaultKmsKey");
+  return on === undefined ? undefined : customerKey(stack, { on, path: ["keyArn"] }, "the default key of EBS");
 }

@@ -15,6 +15,7 @@ import { NODE_MUTATIONS } from "./mutations/nodes";
 import { REACHABILITY_MUTATIONS } from "./mutations/reachability";
 import { STORAGE_MUTATIONS } from "./mutations/storage";
 import { TALOSCONFIG_MUTATIONS } from "./mutations/talosconfigs";
+import { TEAM_RESOURCE_MUTATIONS } from "./mutations/team-resources";
 import { VARIOUS_MUTATIONS } from "./mutations/various";
 
 export const MUTATIONS: readonly Mutation[] = [
@@ -30,6 +31,7 @@ export const MUTATIONS: readonly Mutation[] = [
   ...REACHABILITY_MUTATIONS,
   ...STORAGE_MUTATIONS,
   ...TALOSCONFIG_MUTATIONS,
+  ...TEAM_RESOURCE_MUTATIONS,
   ...VARIOUS_MUTATIONS,
 ];
 

@@ -8,9 +8,9 @@ import { ACCEPTED } from "../../policy/accepted";
 const byRule = new Set<ItemId>([...RULES, suppressionRule(NO_SUPPRESSIONS)].map(({ id }) => id));
 const byEvidence = new Set<ItemId>(EVIDENCE.map(({ id }) => id));
 
-it("has 95 items in seven groups", () => {
+it("has 97 items in seven groups", () => {
   expect(CHECKLIST.map(({ id, items }) => [id, items.length])).toEqual([
-    ["INF", 22],
+    ["INF", 24],
     ["CRT", 12],
     ["ACC", 12],
     ["K8S", 20],
@@ -18,8 +18,8 @@ it("has 95 items in seven groups", () => {
     ["BCK", 9],
     ["CMP", 9],
   ]);
-  expect(CHECKLIST_ITEMS).toHaveLength(95);
-  expect(new Set(CHECKLIST_ITEMS.map(({ statement }) => statement)).size).toBe(95);
+  expect(CHECKLIST_ITEMS).toHaveLength(97);
+  expect(new Set(CHECKLIST_ITEMS.map(({ statement }) => statement)).size).toBe(97);
 });
 
 it("decides every item by a rule or by evidence", () => {

@@ -74,7 +74,7 @@ describe("flow-logs", () => {
     expect(told(flowLogs, vpc, flowLog(), partial, logGroup())).toEqual(PASS);
   });
 
-  test("requires encryption and a lifecycle of a bucket", () => {
+  test("requires a lifecycle of a bucket, which S3 encrypts by default", () => {
     const bucket = resource("aws:s3/bucket:Bucket", "flows", {}, { outputs: { arn: "arn:aws:s3:::flows" } });
     const log = flowLog({ logDestination: "arn:aws:s3:::flows", logDestinationType: "s3" });
     const encryption = resource(
@@ -86,9 +86,7 @@ describe("flow-logs", () => {
       bucket: idOf("flows"),
     });
     expect(told(flowLogs, vpc, log, bucket, encryption, lifecycle)).toEqual(PASS);
-    expect(told(flowLogs, vpc, log, bucket, lifecycle)).toEqual(
-      failed("vpc: bucket flows of its flow log has no encryption configuration"),
-    );
+    expect(told(flowLogs, vpc, log, bucket, lifecycle)).toEqual(PASS);
     expect(told(flowLogs, vpc, log, bucket, encryption)).toEqual(
       failed("vpc: bucket flows of its flow log has no lifecycle configuration"),
     );

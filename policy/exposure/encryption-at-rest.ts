@@ -1,0 +1,85 @@
+/**
+ * Encryption at rest of every AWS service. Services that always encrypt, such as S3, DynamoDB and ECR, need no setting.
+ * test/policy/exposure/sdk.test.ts holds the tables against every type of @pulumi/aws.
+ */
+import { type Check, judged, PASS, stackRule } from "../rule";
+import { isEbsEncryptedByDefault } from "../stack/account-defaults";
+import type { StackView } from "../stack/stack";
+import { at, type Properties } from "../stack/value";
+import { type AwsResource, checkSettings, listAwsResources, requireSetting, type Unsafe } from "./settings";
+
+export const ENCRYPTION_SETTINGS: readonly Unsafe[] = [
+  [/(?:^|\.)(?:(?:e|storageE|cacheDataE)ncrypted|(?:atRest|\w+Volume)EncryptionEnabled)$/, /^false$/],
+  [/^(?:encryptAtRest|serverSideEncryption)\.enabled$/, /^false$/],
+  [/\.encryptionDisabled$/, /^true$/],
+  [/^(?:encryptionType|ebsEncryption)$/, /^NONE$/],
+  [/\.\w+EncryptionMode$/, /^DISABLED$/],
+];
+
+/** Types that store data unencrypted unless the program sets these. */
+export const OFF_BY_DEFAULT: Readonly<Record<string, readonly string[]>> = {
+  "appsync/apiCache": ["atRestEncryptionEnabled"],
+  "dax/cluster": ["serverSideEncryption.enabled"],
+  "docdb/cluster": ["storageEncrypted"],
+  "docdb/globalCluster": ["storageEncrypted"],
+  "ebs/snapshotCopy": ["encrypted"],
+  "ebs/snapshotImport": ["encrypted"],
+  "ec2/amiCopy": ["encrypted"],
+  "ec2/spotInstanceRequest": ["rootBlockDevice.encrypted"],
+  "efs/fileSystem": ["encrypted"],
+  "elasticache/replicationGroup": ["atRestEncryptionEnabled"],
+  "elasticsearch/domain": ["encryptAtRest.enabled"],
+  "kinesis/firehoseDeliveryStream": ["serverSideEncryption.enabled"],
+  "kinesis/stream": ["encryptionType"],
+  "neptune/cluster": ["storageEncrypted"],
+  "neptune/globalCluster": ["storageEncrypted"],
+  "opensearch/domain": ["encryptAtRest.enabled"],
+  "rds/cluster": ["storageEncrypted"],
+  "rds/globalCluster": ["storageEncrypted"],
+  "rds/instance": ["storageEncrypted"],
+  "workspaces/workspace": ["rootVolumeEncryptionEnabled", "userVolumeEncryptionEnabled"],
+};
+
+/** Cases in which a setting that is off, or not set, leaves no data unencrypted. */
+const NEEDS_NO_SETTING: Readonly<Record<string, (props: Properties) => boolean>> = {
+  "apigateway/methodSettings": (props) => !at(props, "settings", "cachingEnabled"),
+  // The setting only chooses between a KMS key and AWS's own.
+  "dynamodb/table": () => true,
+  "elasticache/replicationGroup": (props) => props["engine"] === "valkey" && !("atRestEncryptionEnabled" in props),
+  // The source stores the records, and Firehose rejects the setting.
+  "kinesis/firehoseDeliveryStream": (props) => at(props, "kinesisSourceConfiguration") !== undefined,
+  // S3 has encrypted every new object since January 2023.
+  "s3/bucket": () => true,
+  "rds/cluster": (props) => props["engineMode"] === "serverless" && !("storageEncrypted" in props),
+};
+
+/** INF-17 asks more of these. */
+const HAS_OWN_POLICY = /^(?:ec2\/(?:instance|launchTemplate)|ebs\/volume)$/;
+/** Types that create EBS volumes or snapshots. */
+const USES_EBS = /^(?:ebs\/|ec2\/(?:amiCopy|spot|launchConfiguration)|ecs\/service|imagebuilder\/)/;
+
+export const encryptionAtRest = stackRule({
+  id: "INF-24",
+  name: "data-must-be-encrypted-at-rest",
+  statement: "No AWS resource has encryption at rest turned off, by a setting or by default",
+  severity: "high",
+  references: ["AWS FSBP RDS.3", "AWS FSBP EFS.1", "AWS FSBP ElastiCache.4", "AWS FSBP Kinesis.1"],
+  remediation: "Turn the setting on. Most services replace an existing resource for that, so migrate its data first.",
+  judge: (stack) =>
+    listAwsResources(stack).flatMap((one) => {
+      const checks = checkResource(stack, one);
+      return checks.length === 0 ? [] : judged(one.resource.urn, checks);
+    }),
+});
+
+function checkResource(stack: StackView, { resource, kind, settings }: AwsResource): readonly Check[] {
+  if (HAS_OWN_POLICY.test(kind)) return [];
+  if (NEEDS_NO_SETTING[kind]?.(resource.props) === true) return [PASS];
+  const checks = [
+    ...checkSettings(settings, ENCRYPTION_SETTINGS, "turns encryption at rest off"),
+    ...(OFF_BY_DEFAULT[kind] ?? []).map((name) =>
+      requireSetting(settings, name, `is unencrypted by default; set ${name}`),
+    ),
+  ];
+  return checks.length > 0 && USES_EBS.test(kind) && isEbsEncryptedByDefault(stack, resource) ? [PASS] : checks;
+}

@@ -1,0 +1,146 @@
+/**
+ * Settings, defaults and resource policies that make an AWS resource public. test/policy/exposure/sdk.test.ts holds the
+ * tables against every type of @pulumi/aws.
+ */
+import { admitsEverybody, statementsOf } from "../identity/iam";
+import { isKind, kubernetesObjects } from "../kubernetes/kubernetes-objects";
+import { exposedServices, isPublic } from "../kubernetes/kubernetes-traffic";
+import { type Check, fail, inconclusive, type Judgement, judged, must, PASS, stackRule } from "../rule";
+import { isBlockedInAccount } from "../stack/account-defaults";
+import { isFromStackFile } from "../stack/origin";
+import type { ResourceView, StackView } from "../stack/stack";
+import { at, isHidden } from "../stack/value";
+import { type AwsResource, checkSettings, listAwsResources, requireSetting, type Unsafe } from "./settings";
+
+const ON = /^(?:true|enabled)$/i;
+
+export const PUBLIC_SETTINGS: readonly Unsafe[] = [
+  [/(?:^|\.)(?:(?:isP|p)ubliclyAccessible|publicConnectivity|endpointPublicAccess|directInternetAccess)$/, ON],
+  [/(?:^|\.)(?:(?:assign|associate|create)PublicIp(?:Address)?|enable(?:Default)?InternetAccess)$/, ON],
+  [/^allowUnauthenticatedIdentities$/, ON],
+  [/^internal$/, /^false$/],
+  [/\.publicAccess\.type$/, /^(?!DISABLED$)/],
+  [/(?:^|\.)(?:acl|cannedAcl\w*)$/, /^(?:public|authenticated)-read/],
+  [/(?:^|\.)(?:grantee|grants?)\.uri$/, /\/(?:All|Authenticated)Users$/],
+  [/^(?:endpointType|webserverAccessMode|projectVisibility)$/, /^PUBLIC/],
+  [/^visibility$/, /^GLOBAL$/],
+  [/^endpointConfiguration\.types$/, /^(?:EDGE|REGIONAL)$/],
+  [/^(?:sharedAccounts|permissions\.account_?[iI]ds)$/, /^all$/i],
+];
+
+/** Types that are public unless the program sets the setting to this value. */
+export const PUBLIC_BY_DEFAULT: Readonly<Record<string, readonly [setting: string, value: string]>> = {
+  "apigateway/restApi": ["endpointConfiguration.types", "PRIVATE"],
+  "apprunner/service": ["networkConfiguration.ingressConfiguration.isPubliclyAccessible", "false"],
+  "appsync/graphQLApi": ["visibility", "PRIVATE"],
+  "dms/instanceProfile": ["publiclyAccessible", "false"],
+  "eks/cluster": ["vpcConfig.endpointPublicAccess", "false"],
+  "elasticsearch/domain": ["vpcOptions.subnetIds", "private subnets"],
+  "elb/loadBalancer": ["internal", "true"],
+  "lb/loadBalancer": ["internal", "true"],
+  "opensearch/domain": ["vpcOptions.subnetIds", "private subnets"],
+  "sagemaker/notebookInstance": ["directInternetAccess", "Disabled"],
+  "transfer/server": ["endpointType", "VPC"],
+};
+
+/** Types whose purpose is an endpoint on the internet. */
+export const ALWAYS_PUBLIC: ReadonlySet<string> = new Set([
+  "amplify/app",
+  "apigatewayv2/api",
+  "appsync/api",
+  "cloudfront/distribution",
+  "cloudfront/multitenantDistribution",
+  "ecrpublic/repository",
+  "globalaccelerator/accelerator",
+  "globalaccelerator/customRoutingAccelerator",
+  "lightsail/containerService",
+  "lightsail/distribution",
+  "lightsail/instance",
+  "lightsail/lb",
+]);
+
+/** These have policies of their own, which would report the same. */
+const HAS_OWN_POLICY =
+  /^(?:ec2\/(?:instance|launchTemplate|vpcEndpoint(?:Policy)?)|iam\/\w+|kms\/(?:key|keyPolicy|replicaKey)|lambda\/permission|s3\/bucketPolicy|secretsmanager\/\w+|sns\/topic(?:Policy)?|sqs\/\w+)$/;
+
+export const publicAccess = stackRule({
+  id: "INF-23",
+  name: "resources-must-not-be-public",
+  statement: "No setting, default or resource policy makes an AWS resource or a Kubernetes Service public",
+  severity: "high",
+  references: ["AWS FSBP RDS.1", "AWS FSBP RDS.2", "AWS FSBP Redshift.1", "AWS FSBP EKS.1", "AWS FSBP ECS.2"],
+  remediation:
+    "Make the resource private. If it is meant to be public, suppress the finding in policy/suppressions.yaml.",
+  judge: (stack) => [
+    ...judgeServices(stack),
+    ...listAwsResources(stack)
+      .filter(({ kind }) => !HAS_OWN_POLICY.test(kind))
+      .flatMap((one) => {
+        const checks = checkResource(stack, one);
+        return checks.length === 0 ? [] : judged(one.resource.urn, checks);
+      }),
+  ],
+});
+
+function judgeServices(stack: StackView): readonly Judgement[] {
+  const reported = new Set(
+    exposedServices.judge(stack).flatMap(({ urn, outcome }) => (outcome === "fail" ? [urn] : [])),
+  );
+  return kubernetesObjects(stack)
+    .objects.filter((object) => isKind(object, "/Service") && isPublic(object) && !reported.has(object.resource.urn))
+    .flatMap(({ resource }) => judged(resource.urn, [fail("creates a load balancer that is open to the internet")]));
+}
+
+function checkResource(stack: StackView, one: AwsResource): readonly Check[] {
+  const { resource, kind, settings } = one;
+  // The stack file decides which of the cluster's load balancers are public, and INF-08 checks what they admit.
+  if (kind === "lb/loadBalancer" && isFromStackFile(resource.urn)) return [PASS];
+  // A Gateway Load Balancer has no public form.
+  if (resource.props["loadBalancerType"] === "gateway") return [PASS];
+  if (ALWAYS_PUBLIC.has(kind)) return [fail("has an endpoint on the internet")];
+  const [name, value] = PUBLIC_BY_DEFAULT[kind] ?? [];
+  const isAclIgnored = kind.startsWith("s3/") && isBlockedInAccount(stack, "ignorePublicAcls");
+  return [
+    ...(isAclIgnored ? [PASS] : checkSettings(settings, PUBLIC_SETTINGS, "makes it public")),
+    ...(name === undefined ? [] : [requireSetting(settings, name, `is public by default; set ${name} to ${value}`)]),
+    ...checkGrants(one),
+    // ACC-12 evaluates a bucket's policy. Only its VPC reaches a private domain or API, whatever the policy says.
+    ...(kind === "s3/bucket" || name !== undefined ? [] : checkPolicies(resource)),
+  ];
+}
+
+/** Permissions that are resources of their own. */
+function checkGrants({ resource: { props }, kind, settings }: AwsResource): readonly Check[] {
+  if (!kind.endsWith("Permission") || at(props, "organizationId") || at(props, "condition")) return [];
+  return checkSettings(settings, [[/^(?:principal|group)$/, /^(?:\*|all)$/]], "grants access to every AWS account");
+}
+
+/** The names that the provider gives to resource policies. */
+export const POLICY_NAMES =
+  /^(?:policy|policyDocument|accessPolic(?:y|ies)|(?:resource|repository|deliveryDestination)Policy)$/;
+/** Policies that name no principal, and those that only a VPC's own clients reach. */
+const NOT_EXPOSING =
+  /^aws:(?:ecr\/lifecyclePolicy|efs\/|eks\/|iot\/|organizations\/policy|networkmanager\/|transfer\/|(?:open|elastic)search\/domainPolicy|apigateway\/restApiPolicy)/;
+
+function checkPolicies({ type, props }: ResourceView): readonly Check[] {
+  if (NOT_EXPOSING.test(type)) return [];
+  const documents = [...Object.entries(props), ["policy", at(props, "details", "policy")] as const];
+  return documents.flatMap(([name, document]) => {
+    if (!POLICY_NAMES.test(name)) return [];
+    if (isHidden(document)) return [inconclusive(`${name} is not known`)];
+    const statements = statementsOf(document);
+    if (statements === undefined) {
+      // A Statement that can't be read has a value that is not known yet.
+      const isIncomplete = at(document, "Statement") !== undefined;
+      return isIncomplete ? [inconclusive(`${name} is not known`)] : checkNetworkPolicy(name, String(document));
+    }
+    return [
+      must(!statements.some(admitsEverybody), `${name} allows every principal (*) without a condition on the caller`),
+    ];
+  });
+}
+
+/** OpenSearch Serverless has a policy language of its own. */
+function checkNetworkPolicy(name: string, text: string): readonly Check[] {
+  return /"AllowFromPublic"\s*:\s*true/.test(text) ? [fail(`${name} makes it public`)] : [];
+}

@@ -1,0 +1,104 @@
+/** What the VPC exposes: resources in public subnets, and security groups that admit the internet. */
+import { type Block, isPrivateBlock } from "../network/block";
+import { interfacesOf } from "../network/interfaces";
+import { routesOf } from "../network/routes";
+import { type GroupRule, groupRules, listedBlocks, type Peer } from "../network/security-group-rules";
+import { opens, opensEverything, ports } from "../reachability/traffic";
+import { type Check, fail, inconclusive, judged, must, PASS, stackRule } from "../rule";
+import { SUBNET } from "../stack/aws-types";
+import { isFromStackFile } from "../stack/origin";
+import type { Path, ResourceView, StackView } from "../stack/stack";
+import { listAwsResources } from "./settings";
+
+export const SUBNET_SETTINGS = /(?:^|\.)(?:\w*[sS]ubnet(?:Ids?|Arns?)|(?:vpcS|clientS|s)ubnets)$/;
+
+/** Parts of the network itself, and types for which INF-01 or `resources-must-not-be-public` reports the same. */
+const NOT_PLACED =
+  /^(?:ec2\/(?:natGateway|\w*[nN]etworkAcl\w*|route\w*|subnet\w*|flowLog|instance|launchTemplate)|autoscaling\/group|e?lb\/loadBalancer|networkfirewall\/firewall)$/;
+
+export const privateSubnets = stackRule({
+  id: "INF-23",
+  name: "resources-must-be-in-private-subnets",
+  statement: "Only load balancers and NAT gateways are in subnets with a route to an internet gateway",
+  severity: "high",
+  references: ["AWS FSBP RDS.46"],
+  remediation: "Use private subnets, such as cluster.network.databaseSubnetIds for a database.",
+  judge: (stack) => {
+    const ofInstances = new Set(
+      interfacesOf(stack).flatMap(({ resources }) => (resources.length > 1 ? resources : [])),
+    );
+    return listAwsResources(stack).flatMap(({ resource, kind, settings }) => {
+      if (NOT_PLACED.test(kind) || ofInstances.has(resource)) return [];
+      // The engine names the subnets of a whole list, not of its elements.
+      const lists = new Map(
+        settings
+          .filter(({ name, value }) => SUBNET_SETTINGS.test(name) && value !== "")
+          .map(({ path }) => (typeof path.at(-1) === "number" ? path.slice(0, -1) : path))
+          .map((path) => [path.join("."), path]),
+      );
+      const checks = [...lists.values()].map((path) => checkSubnets(stack, resource, path));
+      return checks.length === 0 ? [] : judged(resource.urn, checks);
+    });
+  },
+});
+
+function checkSubnets(stack: StackView, resource: ResourceView, path: Path): Check {
+  const { resources, external, unknown } = stack.refer(resource, path, SUBNET);
+  const routes = resources.map((subnet) => routesOf(stack).leadsToInternet(subnet));
+  const open = resources.filter((_, index) => routes[index] === true).map(({ name }) => name);
+  if (open.length > 0) return fail(`${path.join(".")} has public subnets: ${open.sort().join(", ")}`);
+  return external || unknown || routes.includes(undefined)
+    ? inconclusive(`the stack does not show the routes of every subnet in ${path.join(".")}`)
+    : PASS;
+}
+
+/** A public network with this prefix or a longer one was chosen on purpose, such as an office's. */
+const CHOSEN_PREFIX = { 4: 24, 6: 48 } as const;
+
+/** INF-03 to INF-07 report these ports, and INF-09 reports rules for all ports. */
+const REPORTED_ELSEWHERE = [
+  ports("tcp", 2379, 2380),
+  ports("tcp", 6443, 6443),
+  ports("tcp", 10250, 10250),
+  ports("tcp", 50000, 50001),
+];
+
+export const closedSecurityGroups = stackRule({
+  id: "INF-23",
+  name: "security-groups-must-not-admit-the-internet",
+  statement: "Only the security groups of the cluster's load balancers allow ingress from the internet",
+  severity: "high",
+  references: ["AWS FSBP EC2.18", "AWS FSBP EC2.19"],
+  remediation:
+    "Make the source a security group, a private network, or a public network of /24 or smaller. If the port is meant to be public, suppress the finding in policy/suppressions.yaml.",
+  judge: (stack) => {
+    // INF-08 compares what these groups admit with the port matrix.
+    const inMatrix = new Set(
+      interfacesOf(stack)
+        .filter(({ resources }) => resources.some(({ urn }) => isFromStackFile(urn)))
+        .flatMap(({ groups }) => groups?.resources ?? []),
+    );
+    return groupRules(stack)
+      .filter(({ direction }) => direction === "ingress")
+      .flatMap((rule) => {
+        const isCovered = (rule.group !== undefined && inMatrix.has(rule.group)) || isReportedElsewhere(rule);
+        return judged(rule.resource.urn, isCovered ? [PASS] : rule.peers.map((peer) => checkSource(stack, peer)));
+      });
+  },
+});
+
+function isReportedElsewhere(rule: GroupRule): boolean {
+  return opensEverything(rule.ports) !== false || REPORTED_ELSEWHERE.some((port) => opens(rule.ports, port) !== false);
+}
+
+function checkSource(stack: StackView, peer: Peer): Check {
+  if (peer.kind === "group" || peer.kind === "external-group") return PASS;
+  const blocks =
+    peer.kind === "block" ? [peer.block] : peer.kind === "unknown" ? undefined : listedBlocks(stack, peer.list);
+  if (blocks === undefined) return inconclusive("allows ingress from networks that the stack does not show");
+  return must(!blocks.some(isInternet), "allows ingress from the internet");
+}
+
+function isInternet(block: Block): boolean {
+  return !isPrivateBlock(block) && block.prefix < CHOSEN_PREFIX[block.version];
+}

@@ -1,0 +1,195 @@
+/** What teams add beside a cluster: everything public or unencrypted is one finding, and the rest is none. */
+import { judge } from "../../../cli/judge";
+import type { StateResource } from "../../../cli/state-view";
+import { RULES } from "../../../policy/catalogue";
+import { environment, type Inputs, idOf, resource, stateOf, UNKNOWN } from "../fixture";
+import { ACCOUNT, awsProvider, document, OTHER_ACCOUNT } from "../policy-documents";
+
+const made = (kind: string, inputs: Inputs = {}, name = "made"): StateResource => {
+  const type = kind.split("/")[1] ?? "";
+  return resource(`aws:${kind}:${type[0]?.toUpperCase()}${type.slice(1)}`, name, inputs);
+};
+
+function find(ids: readonly string[], ...resources: readonly StateResource[]): readonly string[] {
+  const rules = RULES.filter(({ id }) => ids.includes(id));
+  const { findings } = judge(stateOf(environment(), awsProvider(), ...resources), rules);
+  return findings.map(({ outcome, message }) => `${outcome}: ${message}`);
+}
+
+const EVERYBODY = { Principal: "*", Action: "*", Resource: "*" };
+const OPEN = "allows every principal (*) without a condition on the caller";
+
+describe("public access", () => {
+  test.each<[string, Inputs, string]>([
+    ["rds/instance", { publiclyAccessible: true }, "the value of publiclyAccessible makes it public"],
+    [
+      "ecs/service",
+      { networkConfiguration: { assignPublicIp: true } },
+      "the value of networkConfiguration.assignPublicIp makes it public",
+    ],
+    ["s3/bucketAcl", { acl: "public-read" }, "the value of acl makes it public"],
+    ["rds/snapshot", { sharedAccounts: [ACCOUNT, "all"] }, "the value of sharedAccounts.1 makes it public"],
+    ["ec2/amiLaunchPermission", { group: "all" }, "the value of group grants access to every AWS account"],
+    ["eks/cluster", { vpcConfig: {} }, "is public by default; set vpcConfig.endpointPublicAccess to false"],
+    ["lb/loadBalancer", {}, "is public by default; set internal to true"],
+    ["opensearch/domain", {}, "is public by default; set vpcOptions.subnetIds to private subnets"],
+    ["apigatewayv2/api", {}, "has an endpoint on the internet"],
+    ["ecr/repositoryPolicy", { policy: document(EVERYBODY) }, `policy ${OPEN}`],
+    ["glacier/vault", { accessPolicy: document(EVERYBODY) }, `accessPolicy ${OPEN}`],
+    ["opensearch/serverlessSecurityPolicy", { policy: '[{"AllowFromPublic": true}]' }, "policy makes it public"],
+  ])("%s fails with %j", (kind, inputs, message) => {
+    expect(find(["INF-23"], made(kind, inputs))).toEqual([`fail: ${message}`]);
+  });
+
+  test.each<[string, Inputs]>([
+    ["rds/instance", { publiclyAccessible: false, tags: { publiclyAccessible: "true" } }],
+    ["apigateway/restApi", { endpointConfiguration: { types: "PRIVATE" }, policy: document(EVERYBODY) }],
+    ["lambda/layerVersionPermission", { principal: "*", organizationId: "o-abc123" }],
+    [
+      "ecr/repositoryPolicy",
+      { policy: document({ ...EVERYBODY, Condition: { StringEquals: { "aws:PrincipalOrgID": "o-a" } } }) },
+    ],
+    ["ecr/lifecyclePolicy", { policy: '{"rules":[]}' }],
+  ])("%s passes with %j", (kind, inputs) => {
+    expect(find(["INF-23"], made(kind, inputs))).toEqual([]);
+  });
+
+  test.each<[string, Inputs, string]>([
+    ["rds/instance", { publiclyAccessible: UNKNOWN }, "publiclyAccessible"],
+    ["eks/cluster", { vpcConfig: UNKNOWN }, "vpcConfig"],
+    ["ecr/repositoryPolicy", { policy: { Statement: [{ Principal: UNKNOWN }] } }, "policy"],
+  ])("%s is undecided with %j", (kind, inputs, name) => {
+    expect(find(["INF-23"], made(kind, inputs))).toEqual([`inconclusive: ${name} is not known`]);
+  });
+
+  test("a Service with a public load balancer is one finding, whatever its port", () => {
+    const service = (port: number, annotations: Inputs = {}): StateResource =>
+      resource("kubernetes:core/v1:Service", "made", {
+        metadata: { annotations },
+        spec: { type: "LoadBalancer", ports: [{ port }] },
+      });
+    const ids = ["INF-20", "INF-23"];
+    expect(find(ids, service(8080))).toEqual(["fail: creates a load balancer that is open to the internet"]);
+    expect(find(ids, service(5432))).toHaveLength(1);
+    expect(find(ids, service(8080, { "service.beta.kubernetes.io/aws-load-balancer-internal": "true" }))).toEqual([]);
+  });
+});
+
+describe("security groups", () => {
+  const admit = (port: number, source: Inputs): StateResource =>
+    made("vpc/securityGroupIngressRule", { ipProtocol: "tcp", fromPort: port, toPort: port, ...source });
+
+  test.each([{ cidrIpv4: "0.0.0.0/0" }, { cidrIpv4: "128.0.0.0/1" }, { cidrIpv6: "::/0" }])("fail for %j", (source) => {
+    expect(find(["INF-23"], admit(5432, source))).toEqual(["fail: allows ingress from the internet"]);
+  });
+
+  test.each([{ cidrIpv4: "10.0.0.0/8" }, { cidrIpv4: "198.51.100.0/24" }, { referencedSecurityGroupId: "sg-1" }])(
+    "pass for %j",
+    (source) => expect(find(["INF-23"], admit(5432, source))).toEqual([]),
+  );
+
+  test("an open port of the cluster is reported once", () => {
+    expect(find(["INF-04", "INF-23"], admit(6443, { cidrIpv4: "0.0.0.0/0" }))).toHaveLength(1);
+  });
+});
+
+describe("encryption at rest", () => {
+  test.each<[string, Inputs, string]>([
+    ["rds/instance", { storageEncrypted: false }, "the value of storageEncrypted turns encryption at rest off"],
+    ["rds/cluster", {}, "is unencrypted by default; set storageEncrypted"],
+    ["efs/fileSystem", {}, "is unencrypted by default; set encrypted"],
+    ["kinesis/stream", { encryptionType: "NONE" }, "the value of encryptionType turns encryption at rest off"],
+    ["redshift/cluster", { encrypted: "false" }, "the value of encrypted turns encryption at rest off"],
+    ["elasticache/replicationGroup", { engine: "redis" }, "is unencrypted by default; set atRestEncryptionEnabled"],
+    [
+      "codebuild/project",
+      { artifacts: { encryptionDisabled: true } },
+      "the value of artifacts.encryptionDisabled turns encryption at rest off",
+    ],
+  ])("%s fails with %j", (kind, inputs, message) => {
+    expect(find(["INF-24"], made(kind, inputs))).toEqual([`fail: ${message}`]);
+  });
+
+  test.each<[string, Inputs]>([
+    ["rds/instance", { storageEncrypted: true }],
+    ["dynamodb/table", { serverSideEncryption: { enabled: false } }],
+    ["elasticache/replicationGroup", { engine: "valkey" }],
+    ["s3/bucket", { tags: { encrypted: "false" } }],
+  ])("%s passes with %j", (kind, inputs) => {
+    expect(find(["INF-24"], made(kind, inputs))).toEqual([]);
+  });
+});
+
+describe("account-wide defaults", () => {
+  const here = { region: "eu-central-1" };
+  const volumes = [made("ebs/volume", here), made("ebs/snapshotCopy", here, "copy")];
+  const defaults = (place: Inputs): readonly StateResource[] => [
+    made("kms/key", {}, "key"),
+    made("ebs/encryptionByDefault", place, "on"),
+    made("ebs/defaultKmsKey", { ...place, keyArn: idOf("key") }, "default"),
+  ];
+
+  test("EBS encryption by default counts in its own region", () => {
+    const ids = ["INF-17", "INF-24"];
+    expect(find(ids, ...volumes, ...defaults(here))).toEqual([]);
+    expect(find(ids, ...volumes, ...defaults({ region: "us-east-1" }))).toHaveLength(3);
+  });
+
+  test("Block Public Access of the account counts for every bucket", () => {
+    const on = { blockPublicAcls: true, blockPublicPolicy: true, ignorePublicAcls: true, restrictPublicBuckets: true };
+    const audit = made("s3/bucket", { acl: "public-read", tags: { "palisade:role": "audit" } });
+    const about = (...more: readonly StateResource[]): readonly string[] =>
+      find(["MON-03", "INF-23"], audit, ...more).filter((finding) => finding.includes("public"));
+    expect(about()).toHaveLength(2);
+    expect(about(made("s3/accountPublicAccessBlock", on, "account"))).toEqual([]);
+  });
+});
+
+describe("an application's bucket", () => {
+  const withPolicy = (statement: Inputs): readonly string[] =>
+    find(
+      ["ACC-12", "INF-23"],
+      made("s3/bucket"),
+      made("s3/bucketPolicy", { bucket: idOf("made"), policy: document(statement) }, "policy"),
+    );
+  const read = { Principal: "*", Action: "s3:GetObject" };
+
+  test("is private and encrypted without any setting", () => {
+    expect(find(["ACC-12", "INF-23", "INF-24"], made("s3/bucket"))).toEqual([]);
+  });
+
+  test("may not admit everybody or another account", () => {
+    expect(withPolicy({ ...read, Resource: "arn:aws:s3:::b/*" })).toEqual([`fail: its policy ${OPEN}`]);
+    expect(withPolicy({ ...EVERYBODY, Principal: { AWS: OTHER_ACCOUNT } })).toEqual([
+      "fail: its policy lets in another account",
+    ]);
+  });
+
+  test("may publish the documents of an OIDC issuer", () => {
+    const Resource = ["arn:aws:s3:::b/ci/.well-known/openid-configuration", "arn:aws:s3:::b/ci/openid/v1/jwks"];
+    expect(withPolicy({ ...read, Resource })).toEqual([]);
+    expect(withPolicy({ ...read, Resource: [...Resource, "arn:aws:s3:::b/orders.csv"] })).toHaveLength(1);
+  });
+});
+
+describe("a namespace that is privileged on purpose", () => {
+  const labels = Object.fromEntries(
+    ["enforce", "audit", "warn"].flatMap((mode) => [
+      [`pod-security.kubernetes.io/${mode}`, "privileged"],
+      [`pod-security.kubernetes.io/${mode}-version`, "v1.35"],
+    ]),
+  );
+  const namespace = resource("kubernetes:core/v1:Namespace", "agents", { metadata: { name: "agents", labels } });
+  const container = { name: "agent", securityContext: { readOnlyRootFilesystem: true } };
+  const pod = resource("kubernetes:core/v1:Pod", "agent", {
+    metadata: { namespace: "agents" },
+    spec: { hostPID: true, hostNetwork: true, containers: [container] },
+  });
+
+  test("is one finding, on the workload if the stack shows it", () => {
+    expect(find(["K8S-09", "K8S-10"], namespace)).toEqual([expect.stringContaining("enforce must be")]);
+    expect(find(["K8S-09", "K8S-10"], namespace, pod)).toEqual([
+      expect.stringContaining("Pod is in a privileged namespace, and needs an exception for hostNetwork, hostPID"),
+    ]);
+  });
+});

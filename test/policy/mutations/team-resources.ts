@@ -1,0 +1,45 @@
+/** A team's database, with one thing wrong at a time. */
+import { GROUP, INGRESS_RULE } from "../openings";
+import type { Mutation } from "./mutation";
+
+const DATABASE = "aws:rds/instance:Instance";
+
+export const TEAM_RESOURCE_MUTATIONS: readonly Mutation[] = [
+  {
+    rule: "resources-must-not-be-public",
+    change: "a database with a public address",
+    apply: (draft) => {
+      draft.add(DATABASE, "orders", { deletionProtection: true, storageEncrypted: true, publiclyAccessible: true }, {});
+      return ["resources-must-not-be-public orders: the value of publiclyAccessible makes it public"];
+    },
+  },
+  {
+    rule: "data-must-be-encrypted-at-rest",
+    change: "a database with the default encryption",
+    apply: (draft) => {
+      draft.add(DATABASE, "orders", { deletionProtection: true }, {});
+      return ["data-must-be-encrypted-at-rest orders: is unencrypted by default; set storageEncrypted"];
+    },
+  },
+  {
+    rule: "resources-must-be-in-private-subnets",
+    change: "a mount target in a public subnet",
+    apply: (draft) => {
+      const subnetId = draft.first("aws:ec2/subnet:Subnet", { "palisade:segment": "public" });
+      draft.add("aws:efs/mountTarget:MountTarget", "files", {}, { subnetId });
+      return [
+        `resources-must-be-in-private-subnets files: subnetId has public subnets: ${subnetId.urn.split("::").at(-1)}`,
+      ];
+    },
+  },
+  {
+    rule: "security-groups-must-not-admit-the-internet",
+    change: "PostgreSQL for every address",
+    apply: (draft) => {
+      draft.add(GROUP, "orders", { description: "Orders" }, { vpcId: draft.first("aws:ec2/vpc:Vpc") });
+      const rule = { description: "Clients", ipProtocol: "tcp", fromPort: 5432, toPort: 5432, cidrIpv4: "0.0.0.0/0" };
+      draft.add(INGRESS_RULE, "clients", rule, { securityGroupId: draft.named(GROUP, "orders") });
+      return ["security-groups-must-not-admit-the-internet clients: allows ingress from the internet"];
+    },
+  },
+];
