@@ -1,9 +1,13 @@
 import * as pulumi from "@pulumi/pulumi";
-import type { Allowed } from "../model/kubernetes/allowed-traffic";
-import { checkNamespace, namespaceObjects, type Quota } from "../model/kubernetes/namespace";
+import type { Allowed } from "../config/allow";
+import type { Quota } from "../config/quota-schema";
+import { checkNamespace, namespaceObjects } from "../model/kubernetes/namespace";
 import { makeObjects } from "./add-ons/add-ons";
 import type { ApplicationHome } from "./application-home";
 import { Component } from "./component";
+
+const NO_INTERNET =
+  'to: "internet" is blocked by the routes of the workers\' subnets, because network.mode is isolated. It reaches only the VPC\'s endpoints; write to: "aws" for those';
 
 export interface ApplicationNamespaceArgs {
   /** What `deploy()` returned. */
@@ -30,9 +34,14 @@ export class ApplicationNamespace extends Component {
   constructor(name: string, args: ApplicationNamespaceArgs, opts?: pulumi.ComponentResourceOptions) {
     super("palisade:kubernetes:ApplicationNamespace", name, opts);
     const { cluster, ...options } = args;
-    const problems = checkNamespace({ name, ...options }).map((text) => `ApplicationNamespace ${name}: ${text}`);
-    if (problems.length > 0) throw new pulumi.RunError(problems.join("\n"));
-    const objects = namespaceObjects({ name, ...options }, cluster.applications.surroundings);
+    const { surroundings } = cluster.applications;
+    const problems = checkNamespace({ name, ...options }, surroundings);
+    if (problems !== undefined) throw new pulumi.RunError(problems);
+    // Only a warning: before "aws" existed, this was how pods of an isolated cluster reached the VPC's endpoints.
+    if (surroundings.isolated && Object.values(options.allow ?? {}).some(({ to }) => to === "internet")) {
+      void pulumi.log.warn(`ApplicationNamespace ${name}: ${NO_INTERNET}`);
+    }
+    const objects = namespaceObjects({ name, ...options }, surroundings);
     makeObjects(name, objects, this.child({ ...cluster.kubernetes }));
     this.registerOutputs({});
   }

@@ -26,19 +26,26 @@ const imageSources = checked(z.array(imageSource), (sources) =>
     : repeated(sources),
 );
 
-const label = () => text(DNS_LABEL, "must be a DNS label", "use up to 63 lower-case letters, digits and dashes");
+const label = text(DNS_LABEL, "must be a DNS label", "use up to 63 lower-case letters, digits and dashes");
 
 const scraperSchema = z.strictObject({
-  namespace: key(label(), {
+  namespace: key(label, {
     meaning: "Namespace of the scraper's pods.",
     limits: "DNS label, 1 to 63 characters",
     example: "monitoring",
   }),
-  serviceAccount: key(label(), {
-    meaning: "Service account of the scraper's pods.",
-    limits: "DNS label, 1 to 63 characters",
-    example: "prometheus",
-  }),
+  serviceAccount: key(
+    checked(label, (name) =>
+      name === "default"
+        ? { wrong: "is the account of every pod that names none", fix: "give the scraper a service account of its own" }
+        : undefined,
+    ),
+    {
+      meaning: "Service account of the scraper's pods.",
+      limits: "DNS label, 1 to 63 characters; not `default`",
+      example: "prometheus",
+    },
+  ),
 });
 
 export const applicationsSchema = z.strictObject({
@@ -96,7 +103,7 @@ export const applicationsSchema = z.strictObject({
   ),
   scraper: key(scraperSchema.optional(), {
     meaning:
-      "The one metrics scraper, such as Prometheus, that may reach kubelets (10250) and node exporters (9100) on every node, and container ports named `metrics` in application namespaces.",
+      "The one metrics scraper, such as Prometheus, that may reach kubelets (10250) and node exporters (9100) on every node, and container ports named `metrics` or `http-metrics` in all namespaces. It gets the ClusterRole `palisade:monitoring`.",
     absent: "only metrics-server reaches kubelets",
   }),
 });

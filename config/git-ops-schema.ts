@@ -1,7 +1,9 @@
 /** Git repositories of application teams, which Flux applies. */
 import { z } from "zod";
+import type { Allowed } from "./allow";
 import { checkHostnames } from "./hostnames";
 import { checked, key, repeated } from "./key";
+import { quotaSchema } from "./quota-schema";
 import { DNS_LABEL, flag, text } from "./text-schema";
 
 /** Namespaces of Kubernetes and of the add-ons. */
@@ -72,6 +74,21 @@ const repositorySchema = z.strictObject({
     limits: "at least one; no wildcards; a name without a dot is below `applications.domain`; needs `reachable`",
     absent: "the namespace's own name is reserved, and routes may use any name that no other namespace has",
     example: ["shop", "www"],
+  }),
+  // The entries are checked in config/rules/applications.ts, together with the destinations that they name.
+  allow: key(z.record(z.string(), z.custom<Allowed>()).optional(), {
+    meaning: "Traffic that the namespace's default deny lets through, by a name for each entry.",
+    limits: "each entry has `from`, `to` and `ports`, as in docs/guides/applications.md",
+    absent: "only DNS, and what the repository's own NetworkPolicies allow",
+    example: { api: { from: { app: "web" }, to: "kubernetes-api" } },
+  }),
+  quota: key(quotaSchema.optional(), {
+    meaning: "Limits for all pods of the namespace together.",
+    absent: "the defaults of its keys",
+  }),
+  wait: flag(true, {
+    meaning: "Whether the Kustomization is Ready only when everything that it applied is healthy.",
+    example: false,
   }),
 });
 

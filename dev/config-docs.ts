@@ -16,7 +16,7 @@ export interface KeyRow {
 function typeOf(schema: z.ZodType): string {
   const inner = unwrapped(schema);
   if (inner instanceof z.ZodArray) return `list of ${typeOf(inner.element as z.ZodType)}`;
-  if (inner instanceof z.ZodRecord) return "map of strings";
+  if (inner instanceof z.ZodRecord) return inner.valueType instanceof z.ZodString ? "map of strings" : "map";
   if (inner instanceof z.ZodObject || inner instanceof z.ZodUnion) return "map";
   if (inner instanceof z.ZodEnum || inner instanceof z.ZodString || inner instanceof z.ZodStringFormat) return "string";
   if (inner instanceof z.ZodLiteral) return typeof [...inner.values][0] === "number" ? "integer" : "string";

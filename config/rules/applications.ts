@@ -1,4 +1,5 @@
 /** Checks that what lets people reach applications is complete, and fits the network and the pools. */
+import { checkAllow } from "../allow";
 import { type Rule, when } from "./rule";
 
 const PATH = ["applications"];
@@ -79,4 +80,20 @@ const isolated: Rule = ({ access, applications, gitOps, network }) =>
         ),
       ];
 
-export const APPLICATION_RULES: readonly Rule[] = [complete, ownNetworks, knownPool, isolated];
+const checkRepositories: Rule = ({ gitOps, network }) => {
+  const declared = network !== undefined && !("destinations" in network) ? [] : network?.destinations;
+  const valid = declared?.flatMap((entry) =>
+    entry?.name === undefined || entry.ports === undefined
+      ? []
+      : { name: entry.name, ports: entry.ports.filter((port) => port !== undefined) },
+  );
+  const destinations = valid?.length === declared?.length ? valid : undefined;
+  return (gitOps?.repositories ?? []).flatMap((repository, index) =>
+    checkAllow(repository?.allow, { namespace: repository?.namespace, destinations }).map(({ at = [], ...fault }) => ({
+      ...fault,
+      path: ["gitOps", "repositories", index, ...at],
+    })),
+  );
+};
+
+export const APPLICATION_RULES: readonly Rule[] = [complete, ownNetworks, knownPool, isolated, checkRepositories];

@@ -11,6 +11,7 @@ import type { ObjectGroup } from "../kubernetes/object";
 import { peoplesRights } from "../kubernetes/people";
 import { podIsolation } from "../kubernetes/pod-isolation";
 import { volumeClasses } from "../kubernetes/volume-classes";
+import { planDestinations } from "../network/destinations";
 import { hasInterfaceEndpoints } from "../network/endpoints";
 import { type NetworkPlan, segmentOf } from "../network/network";
 import { scales } from "../nodes";
@@ -70,7 +71,11 @@ export function planAddOns(config: StackConfig, network: NetworkPlan): AddOnsPla
 
 /** What network policies need to know. */
 export function surroundingsOf(config: StackConfig, network: NetworkPlan): Surroundings {
-  return hasInterfaceEndpoints(config) ? { awsEndpoints: segmentOf(network, "endpoints").cidr } : {};
+  return {
+    ...(hasInterfaceEndpoints(config) ? { awsEndpoints: segmentOf(network, "endpoints").cidr } : {}),
+    destinations: planDestinations(config),
+    isolated: config.network.mode === "isolated",
+  };
 }
 
 function certManagerNamespace(surroundings: Surroundings): ObjectGroup {

@@ -2,26 +2,42 @@
  * Exceptions from a namespace's default deny. Kubernetes' own policies say what they can. They can't name the API server
  * or the gateway, whose traffic has a node's address: for those there are Cilium's.
  */
-import { type KubernetesObject, type Labels, OURS } from "./object";
-
-/** One kind of traffic. `from` and `to` select pods of the namespace by their labels; without them, all of its pods. */
-export type Allowed =
-  /** Pods call other pods of the same namespace. */
-  | { readonly from?: Labels; readonly to: Labels; readonly ports: readonly number[] }
-  /** The API server calls a webhook in pods. */
-  | { readonly from: "kubernetes-api"; readonly to?: Labels; readonly ports: readonly number[] }
-  /** Pods call HTTPS addresses on the internet, AWS services included; or the Kubernetes API; or the cluster's DNS. */
-  | { readonly from?: Labels; readonly to: "internet" | "kubernetes-api" | "dns" };
+import type { Allowed, Pods } from "../../config/allow";
+import type { DestinationPlan } from "../network/destinations";
+import { type KubernetesObject, OURS } from "./object";
 
 /** What policies need to know about the cluster. */
 export interface Surroundings {
   /** Network of the interface endpoints, if AWS services have such addresses. */
   readonly awsEndpoints?: string;
+  readonly destinations?: readonly DestinationPlan[];
+  /** The VPC has no route to the internet. */
+  readonly isolated?: boolean;
+}
+
+type Destination = Pick<DestinationPlan, "cidrs" | "hosts" | "ports" | "protocol">;
+type Metadata = KubernetesObject["metadata"];
+
+/** An entry that `checkAllow` has accepted, in the one shape that covers all of its forms. */
+interface CheckedEntry {
+  readonly from?: Pods | "kubernetes-api";
+  readonly to?: Pods | "aws" | "internet" | "kubernetes-api" | "dns";
+  readonly ports?: readonly number[];
 }
 
 /** Everything that is not on the internet: the VPC, networks behind it, pods, services, and link-local addresses such as the metadata service. */
 const NOT_INTERNET = ["10.0.0.0/8", "100.64.0.0/10", "169.254.0.0/16", "172.16.0.0/12", "192.168.0.0/16"];
-const KUBERNETES_API_PORT = 6443;
+/** By name, because these names also lead to the VPC's endpoints. "**." stands for any number of labels. */
+const AWS_SERVICES: Destination = {
+  cidrs: [],
+  hosts: ["**.amazonaws.com", "**.api.aws"],
+  ports: [443],
+  protocol: "tcp",
+};
+export const KUBERNETES_API_PORT = 6443;
+const NAMESPACE_NAME = "kubernetes.io/metadata.name";
+/** Cilium's label for a pod's namespace, which the pod can't choose. */
+export const POD_NAMESPACE = "k8s:io.kubernetes.pod.namespace";
 
 export function allowObjects(
   namespace: string,
@@ -30,46 +46,79 @@ export function allowObjects(
   surroundings: Surroundings,
 ): readonly KubernetesObject[] {
   const metadata = { name, namespace, labels: OURS };
-  const { from, to } = allowed;
+  const { from = {}, to = {}, ports }: CheckedEntry = allowed;
   if (from === "kubernetes-api") {
     // The API server may run on the pod's own node, and is then the host.
     const fromEntities = ["kube-apiserver", "remote-node", "host"];
-    return [cilium(metadata, to ?? {}, { ingress: [{ fromEntities, toPorts: ciliumPorts(allowed.ports) }] })];
+    return [cilium(metadata, to as Pods, { ingress: [{ fromEntities, toPorts: ciliumPorts(ports ?? []) }] })];
   }
-  const pods = from ?? {};
   switch (to) {
     case "kubernetes-api": {
       const rule = { toEntities: ["kube-apiserver"], toPorts: ciliumPorts([KUBERNETES_API_PORT]) };
-      return [cilium(metadata, pods, { egress: [rule] })];
+      return [cilium(metadata, from, { egress: [rule] })];
     }
     case "dns":
-      return [egress(metadata, pods, [DNS_SERVERS], [port(53, "UDP"), port(53)])];
+      return [egress(metadata, from, [DNS_SERVERS], [port(53, "UDP"), port(53)])];
+    case "aws":
+      return [allowDestination(metadata, from, AWS_SERVICES)];
     case "internet": {
       const { awsEndpoints } = surroundings;
       const blocks = [
         { ipBlock: { cidr: "0.0.0.0/0", except: NOT_INTERNET } },
         ...(awsEndpoints === undefined ? [] : [{ ipBlock: { cidr: awsEndpoints } }]),
       ];
-      return [egress(metadata, pods, blocks, [port(443)])];
+      return [egress(metadata, from, blocks, [port(443)])];
     }
     default: {
-      const ports = allowed.ports.map((number) => port(number));
-      const called = selector(to ?? {});
-      return [
-        {
-          apiVersion: "networking.k8s.io/v1",
-          kind: "NetworkPolicy",
-          metadata,
-          spec: {
-            podSelector: called,
-            policyTypes: ["Ingress"],
-            ingress: [{ from: [{ podSelector: selector(pods) }], ports }],
-          },
-        },
-        egress({ ...metadata, name: `${name}-out` }, pods, [{ podSelector: called }], ports),
-      ];
+      if (to["destination"] === undefined) return connectPods(metadata, from, to, ports ?? []);
+      const destination = surroundings.destinations?.find((candidate) => candidate.name === to["destination"]);
+      if (destination === undefined) throw new Error(`the plan has no destination ${to["destination"]}`);
+      return [allowDestination(metadata, from, { ...destination, ports: ports ?? destination.ports })];
     }
   }
+}
+
+/** A namespace opens only its own side: the other one must agree. */
+function connectPods(
+  metadata: Metadata,
+  from: Pods,
+  to: Pods,
+  numbers: readonly number[],
+): readonly KubernetesObject[] {
+  const ports = numbers.map((number) => port(number));
+  const isLocal = ({ namespace = metadata.namespace }: Pods): boolean => namespace === metadata.namespace;
+  const selectPeer = (pods: Pods): object => ({
+    ...(isLocal(pods) ? {} : { namespaceSelector: { matchLabels: { [NAMESPACE_NAME]: pods["namespace"] } } }),
+    podSelector: selector(pods),
+  });
+  if (!isLocal(to)) return [egress(metadata, from, [selectPeer(to)], ports)];
+  const spec = { podSelector: selector(to), policyTypes: ["Ingress"], ingress: [{ from: [selectPeer(from)], ports }] };
+  return [
+    { apiVersion: "networking.k8s.io/v1", kind: "NetworkPolicy", metadata, spec },
+    ...(isLocal(from) ? [egress({ ...metadata, name: `${metadata.name}-out` }, from, [selectPeer(to)], ports)] : []),
+  ];
+}
+
+function allowDestination(metadata: Metadata, pods: Pods, destination: Destination): KubernetesObject {
+  const { cidrs, hosts, ports } = destination;
+  const protocol = destination.protocol === "udp" ? "UDP" : "TCP";
+  if (hosts.length === 0) {
+    const blocks = cidrs.map((cidr) => ({ ipBlock: { cidr } }));
+    return egress(
+      metadata,
+      pods,
+      blocks,
+      ports.map((number) => port(number, protocol)),
+    );
+  }
+  // Cilium learns a host's addresses only from answers that pass its DNS proxy, which takes a rule with `rules.dns`.
+  // A narrower pattern would refuse the pod's other lookups, and with musl also its search list.
+  const lookups = {
+    toEndpoints: [{ matchLabels: { [POD_NAMESPACE]: "kube-system", ...DNS_SERVERS.podSelector.matchLabels } }],
+    toPorts: [{ ports: [{ port: "53", protocol: "ANY" }], rules: { dns: [{ matchPattern: "*" }] } }],
+  };
+  const toFQDNs = hosts.map((host) => (host.includes("*") ? { matchPattern: host } : { matchName: host }));
+  return cilium(metadata, pods, { egress: [lookups, { toFQDNs, toPorts: ciliumPorts(ports, protocol) }] });
 }
 
 /** Lets the gateway call all pods of a namespace. The namespace's routes say which it calls. */
@@ -79,16 +128,11 @@ export function allowGateway(namespace: string): KubernetesObject {
 }
 
 const DNS_SERVERS = {
-  namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": "kube-system" } },
+  namespaceSelector: { matchLabels: { [NAMESPACE_NAME]: "kube-system" } },
   podSelector: { matchLabels: { "k8s-app": "kube-dns" } },
 };
 
-function egress(
-  metadata: KubernetesObject["metadata"],
-  pods: Labels,
-  to: readonly object[],
-  ports: readonly object[],
-): KubernetesObject {
+function egress(metadata: Metadata, pods: Pods, to: readonly object[], ports: readonly object[]): KubernetesObject {
   return {
     apiVersion: "networking.k8s.io/v1",
     kind: "NetworkPolicy",
@@ -97,7 +141,7 @@ function egress(
   };
 }
 
-function cilium(metadata: KubernetesObject["metadata"], pods: Labels, rules: object): KubernetesObject {
+function cilium(metadata: Metadata, pods: Pods, rules: object): KubernetesObject {
   return {
     apiVersion: "cilium.io/v2",
     kind: "CiliumNetworkPolicy",
@@ -106,7 +150,7 @@ function cilium(metadata: KubernetesObject["metadata"], pods: Labels, rules: obj
   };
 }
 
-function selector(labels: Labels): object {
+function selector({ namespace: _, ...labels }: Pods): object {
   return Object.keys(labels).length === 0 ? {} : { matchLabels: labels };
 }
 
@@ -114,6 +158,7 @@ function port(number: number, protocol: "TCP" | "UDP" = "TCP"): object {
   return { port: number, protocol };
 }
 
-function ciliumPorts(ports: readonly number[]): readonly object[] {
-  return [{ ports: ports.map((number) => ({ port: String(number), protocol: "TCP" })) }];
+/** A string is the name of a container port. */
+export function ciliumPorts(ports: readonly (number | string)[], protocol: "TCP" | "UDP" = "TCP"): readonly object[] {
+  return [{ ports: ports.map((number) => ({ port: String(number), protocol })) }];
 }

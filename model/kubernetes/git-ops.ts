@@ -38,10 +38,7 @@ export function gitOpsNamespaces({ gitOps }: StackConfig, surroundings: Surround
     name: `repository-${repository.namespace}`,
     after: ["flux", "admission", "pod-isolation"],
     objects: [
-      ...namespaceObjects(
-        { name: repository.namespace, reachable: repository.reachable, hostnames: repository.hostnames },
-        surroundings,
-      ),
+      ...namespaceObjects({ ...repository, name: repository.namespace }, surroundings),
       ...rights(repository),
       ...source(repository),
     ],
@@ -50,7 +47,7 @@ export function gitOpsNamespaces({ gitOps }: StackConfig, surroundings: Surround
 
 /**
  * `edit` is Kubernetes' own role: workloads, their settings and network policies, but no quotas, no limits, and no
- * rights for others. It doesn't know routes.
+ * rights for others. It doesn't know routes and volume snapshots.
  */
 function rights({ namespace }: Repository): readonly KubernetesObject[] {
   const metadata = (name: string) => ({ name, namespace, labels: OURS });
@@ -61,26 +58,20 @@ function rights({ namespace }: Repository): readonly KubernetesObject[] {
     roleRef: { apiGroup: RBAC, kind, name },
     subjects: [{ kind: "ServiceAccount", name: ACCOUNT, namespace }],
   });
+  const grant = (name: string, group: string, resources: readonly string[]): readonly KubernetesObject[] => {
+    const verbs = ["get", "list", "watch", "create", "update", "patch", "delete"];
+    const rules = [{ apiGroups: [group], resources, verbs }];
+    return [{ apiVersion: `${RBAC}/v1`, kind: "Role", metadata: metadata(name), rules }, binding(name, "Role")];
+  };
   return [
     { apiVersion: "v1", kind: "ServiceAccount", metadata: metadata(ACCOUNT), automountServiceAccountToken: false },
-    {
-      apiVersion: `${RBAC}/v1`,
-      kind: "Role",
-      metadata: metadata("routes"),
-      rules: [
-        {
-          apiGroups: ["gateway.networking.k8s.io"],
-          resources: ["grpcroutes", "httproutes"],
-          verbs: ["get", "list", "watch", "create", "update", "patch", "delete"],
-        },
-      ],
-    },
     binding("edit", "ClusterRole"),
-    binding("routes", "Role"),
+    ...grant("routes", "gateway.networking.k8s.io", ["grpcroutes", "httproutes"]),
+    ...grant("snapshots", "snapshot.storage.k8s.io", ["volumesnapshots"]),
   ];
 }
 
-function source({ namespace, url, branch, path, signIn }: Repository): readonly KubernetesObject[] {
+function source({ namespace, url, branch, path, signIn, wait }: Repository): readonly KubernetesObject[] {
   const metadata = { name: "applications", namespace, labels: OURS };
   return [
     {
@@ -104,6 +95,9 @@ function source({ namespace, url, branch, path, signIn }: Repository): readonly 
         path,
         // What is no longer in the repository is deleted.
         prune: true,
+        wait,
+        // The default is the interval, for which an unhealthy rollout would hold up the commit that fixes it.
+        timeout: "5m",
         serviceAccountName: ACCOUNT,
         sourceRef: { kind: "GitRepository", name: metadata.name },
         targetNamespace: namespace,

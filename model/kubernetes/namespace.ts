@@ -1,14 +1,18 @@
 /** A namespace that is closed until something is allowed: pod security, a quota, defaults, and no traffic in either direction. */
-import { checkHostnames } from "../../config/hostnames";
-import { type Allowed, allowGateway, allowObjects, type Surroundings } from "./allowed-traffic";
+import type { Allowed } from "../../config/allow";
+import { ConfigError } from "../../config/error";
+import { checkNamespaceArgs } from "../../config/namespace-args";
+import { DEFAULT_QUOTA, type Quota } from "../../config/quota-schema";
+import { defined } from "../defined";
+import { allowGateway, allowObjects, type Surroundings } from "./allowed-traffic";
 import { type KubernetesObject, OURS } from "./object";
 
 export interface NamespaceOptions {
   readonly name: string;
   /** Traffic by name. The name is part of the policies' names. */
-  readonly allow?: Readonly<Record<string, Allowed>>;
+  readonly allow?: Readonly<Record<string, Allowed>> | undefined;
   /** Limits for all pods together, in Kubernetes' units. */
-  readonly quota?: Partial<Quota>;
+  readonly quota?: { readonly [Name in keyof Quota]?: string | undefined } | undefined;
   /** Lets routes of this namespace use the gateway, so that people outside the cluster reach its applications. */
   readonly reachable?: boolean;
   /** Host names that are reserved for its routes, which may use no others. */
@@ -16,16 +20,6 @@ export interface NamespaceOptions {
   /** Services that may have a port on every node; none by default. */
   readonly nodePorts?: number;
 }
-
-export interface Quota {
-  readonly cpu: string;
-  readonly memory: string;
-  readonly storage: string;
-  readonly pods: string;
-}
-
-/** Room for an ordinary application with a database. */
-const QUOTA: Quota = { cpu: "8", memory: "16Gi", storage: "200Gi", pods: "50" };
 
 /** The Pod Security Standards as of this release. A newer cluster would otherwise refuse pods after an upgrade. */
 export const POD_SECURITY_VERSION = "v1.35";
@@ -44,17 +38,15 @@ export function podSecurityLabels(level: "restricted" | "privileged"): Readonly<
   );
 }
 
-/** Problems of options that come from a team's program, which no schema has checked. */
-export function checkNamespace(options: NamespaceOptions): readonly string[] {
-  return checkHostnames(options).map(({ at = [], wrong, fix }) => {
-    const got = typeof at[1] === "number" ? options.hostnames?.[at[1]] : options.hostnames;
-    return `hostnames: ${wrong}, got ${JSON.stringify(got)}; ${fix}`;
-  });
+/** One message with all problems of options that come from a team's program. */
+export function checkNamespace(options: NamespaceOptions, { destinations = [] }: Surroundings): string | undefined {
+  const problems = checkNamespaceArgs(options, destinations);
+  return problems.length === 0 ? undefined : new ConfigError(`ApplicationNamespace ${options.name}`, problems).message;
 }
 
 export function namespaceObjects(options: NamespaceOptions, surroundings: Surroundings): readonly KubernetesObject[] {
   const { name: namespace, allow = {}, reachable = false, hostnames } = options;
-  const quota = { ...QUOTA, ...options.quota };
+  const quota = { ...DEFAULT_QUOTA, ...defined(options.quota ?? {}) };
   const named = (name: string) => ({ name, namespace, labels: OURS });
   return [
     {

@@ -32,6 +32,3 @@ export const PATCH_MANAGER = "pulumi.com/patchFieldManager";
 export function getResourceKind({ kind, metadata }: KubernetesObject): string {
   return metadata.annotations?.[PATCH_MANAGER] === undefined ? kind : `${kind}Patch`;
 }
-
-/** Labels select pods; without any, all pods of the namespace. */
-export type Labels = Readonly<Record<string, string>>;

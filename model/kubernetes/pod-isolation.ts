@@ -5,53 +5,80 @@
 
 import type { StackConfig } from "../../config/schema";
 import { planApplications } from "../applications";
+import { ciliumPorts, POD_NAMESPACE } from "./allowed-traffic";
 import { POD_NETWORK } from "./cluster-dns";
 import { type KubernetesObject, type ObjectGroup, OURS } from "./object";
+import { allowScraper, KUBELET_PORT, NODE_EXPORTER_PORT, POD_ACCOUNT, type Scraper } from "./scraper";
 
 const METADATA_SERVICE = "169.254.169.254/32";
 /** Talos API, trustd, and etcd with its metrics. */
 const NEVER = [50000, 50001, 2379, 2380, 2381, 2383];
-const TO_KUBELETS = [{ toEntities: ["host", "remote-node"], toPorts: portsOf([10250]) }];
-/** Reads the kubelets' metrics, from kube-system. No other pod calls a kubelet. */
+/** Reads the kubelets' metrics, from kube-system. */
 const METRICS_SERVER = "metrics-server";
-/** Cilium's label for a pod's namespace, which the pod can't choose. */
-const NAMESPACE = "k8s:io.kubernetes.pod.namespace";
+
+type Condition = readonly [key: string, operator: "In" | "NotIn", value: string];
 
 export function podIsolation(config: StackConfig): ObjectGroup {
+  const { scraper } = config.applications;
   // The gateway trusts the client address in the PROXY header, so only the load balancer may connect to it.
   const ports = NEVER.concat(planApplications(config)?.gatewayPort ?? []);
+  const kubelets = [selectNodePorts([KUBELET_PORT])];
+  const systemPods: readonly Condition[] = [
+    [POD_NAMESPACE, "In", "kube-system"],
+    ["app.kubernetes.io/name", "NotIn", METRICS_SERVER],
+  ];
   return {
     name: "pod-isolation",
     after: [POD_NETWORK],
     objects: [
-      denial("pods-reach-no-node-service", {}, [
-        { toEntities: ["host", "remote-node"], toPorts: portsOf(ports) },
-        { toCIDR: [METADATA_SERVICE] },
-      ]),
-      denial("pods-reach-no-kubelet", where([NAMESPACE, "NotIn", "kube-system"]), TO_KUBELETS),
-      denial(
-        "system-pods-reach-no-kubelet",
-        where([NAMESPACE, "In", "kube-system"], ["app.kubernetes.io/name", "NotIn", METRICS_SERVER]),
-        TO_KUBELETS,
-      ),
+      denial("pods-reach-no-node-service", [], [selectNodePorts(ports), { toCIDR: [METADATA_SERVICE] }]),
+      denial("pods-reach-no-kubelet", [[POD_NAMESPACE, "NotIn", "kube-system"]], kubelets, scraper),
+      denial("system-pods-reach-no-kubelet", systemPods, kubelets, scraper),
+      ...(scraper === undefined
+        ? []
+        : [
+            denial("pods-reach-no-node-exporter", [], [selectNodePorts([NODE_EXPORTER_PORT])], scraper),
+            ...allowScraper(scraper),
+          ]),
     ],
   };
 }
 
-function denial(name: string, endpointSelector: object, egressDeny: readonly object[]): KubernetesObject {
+function denial(
+  name: string,
+  pods: readonly Condition[],
+  egressDeny: readonly object[],
+  exempt?: Scraper,
+): KubernetesObject {
+  const deny = (...more: readonly Condition[]): object => ({
+    endpointSelector: where(...pods, ...more),
+    // Without this, pods that no other policy is about would lose all other traffic.
+    enableDefaultDeny: { ingress: false, egress: false },
+    egressDeny,
+  });
+  // A selector has no "or", and a pod is not the scraper if either its namespace or its account differs.
+  const rules =
+    exempt === undefined
+      ? { spec: deny() }
+      : {
+          specs: [
+            deny([POD_NAMESPACE, "NotIn", exempt.namespace]),
+            deny([POD_ACCOUNT, "NotIn", exempt.serviceAccount]),
+          ],
+        };
   return {
     apiVersion: "cilium.io/v2",
     kind: "CiliumClusterwideNetworkPolicy",
     metadata: { name, labels: OURS },
-    // Without this, pods that no other policy is about would lose all other traffic.
-    spec: { endpointSelector, enableDefaultDeny: { ingress: false, egress: false }, egressDeny },
+    ...rules,
   };
 }
 
-function where(...conditions: readonly (readonly [key: string, operator: "In" | "NotIn", value: string])[]): object {
-  return { matchExpressions: conditions.map(([key, operator, value]) => ({ key, operator, values: [value] })) };
+function where(...conditions: readonly Condition[]): object {
+  const matchExpressions = conditions.map(([key, operator, value]) => ({ key, operator, values: [value] }));
+  return conditions.length === 0 ? {} : { matchExpressions };
 }
 
-function portsOf(ports: readonly number[]): readonly object[] {
-  return [{ ports: ports.map((number) => ({ port: String(number), protocol: "TCP" })) }];
+function selectNodePorts(ports: readonly number[]): object {
+  return { toEntities: ["host", "remote-node"], toPorts: ciliumPorts(ports) };
 }

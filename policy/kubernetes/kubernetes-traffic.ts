@@ -15,6 +15,7 @@ import {
   part,
   wholeNumber,
 } from "./kubernetes-objects";
+import { CILIUM_POLICIES, DIRECTIONS, type Direction, NETWORK_POLICY } from "./network-policies";
 
 /** Ports on which databases, caches and queues listen by default. */
 const DATABASES: ReadonlyMap<number, string> = new Map([
@@ -65,11 +66,6 @@ export function isPublic(object: KubernetesObject): boolean {
   return at(spec, "type") === "LoadBalancer" && scheme === "internet-facing" && isOpen;
 }
 
-const KUBERNETES = "networking.k8s.io/NetworkPolicy";
-const CILIUM = ["cilium.io/CiliumNetworkPolicy", "cilium.io/CiliumClusterwideNetworkPolicy"];
-const DIRECTIONS = ["ingress", "egress"] as const;
-type Direction = (typeof DIRECTIONS)[number];
-
 export const namespaceIsolation = stackRule({
   id: "INF-20",
   name: "namespaces-must-deny-traffic-by-default",
@@ -78,14 +74,16 @@ export const namespaceIsolation = stackRule({
   references: ["CIS Kubernetes: Ensure that all Namespaces have NetworkPolicies defined"],
   remediation: "Add a NetworkPolicy with an empty podSelector for both directions, and one for each flow needed.",
   judge: (stack) => {
-    const policies = kubernetesObjects(stack).objects.filter((object) => isKind(object, KUBERNETES, ...CILIUM));
+    const policies = kubernetesObjects(stack).objects.filter((object) =>
+      isKind(object, NETWORK_POLICY, ...CILIUM_POLICIES),
+    );
     const policiesIn = byNamespace(policies);
     return judgeObjects(stack, (object) => {
       if (isNamespace(object))
         return object.partial
           ? []
           : isolation(object, [...policiesIn(object.name), ...policiesIn(undefined), ...policiesIn(UNKNOWN)]);
-      return isKind(object, KUBERNETES, ...CILIUM) ? [PASS, ...openness(object)] : [];
+      return isKind(object, NETWORK_POLICY, ...CILIUM_POLICIES) ? [PASS, ...openness(object)] : [];
     });
   },
 });
@@ -105,12 +103,12 @@ function isolation({ name }: KubernetesObject, policies: readonly KubernetesObje
 /** Directions in which the policy denies every pod of its namespace what no policy allows. Undefined: not known. */
 function refusedBy(policy: KubernetesObject): readonly Direction[] | undefined {
   if (policy.partial) return [];
-  const specs = isKind(policy, KUBERNETES) ? [part(policy, "spec")] : specsOf(policy);
+  const specs = isKind(policy, NETWORK_POLICY) ? [part(policy, "spec")] : specsOf(policy);
   if (policy.namespace === UNKNOWN || specs.some(({ value }) => hasHidden(value, 1))) return undefined;
   return DIRECTIONS.filter((direction) =>
     specs.some(({ value }) => {
       const rules = at(value, direction);
-      if (isKind(policy, KUBERNETES)) {
+      if (isKind(policy, NETWORK_POLICY)) {
         const types = texts(at(value, "policyTypes"));
         // Where no type is given, it is for incoming traffic, and for outgoing where there are rules of it.
         const isFor =
@@ -135,7 +133,7 @@ function specsOf(policy: KubernetesObject): readonly Section[] {
 
 /** Policies add up: a rule that allows everything cancels every default deny. */
 function openness(policy: KubernetesObject): readonly Check[] {
-  const isOfKubernetes = isKind(policy, KUBERNETES);
+  const isOfKubernetes = isKind(policy, NETWORK_POLICY);
   const specs = isOfKubernetes ? [part(policy, "spec")] : specsOf(policy);
   return specs.flatMap((spec) =>
     DIRECTIONS.flatMap((direction) =>

@@ -59,7 +59,27 @@ it("annotates a namespace with its host names, and rejects one that would split 
   expect((await create("www", "shop.example.com")).inputs("kubernetes:core/v1:Namespace", "shop-shop")).toMatchObject({
     metadata: { annotations: { "palisade/hostnames": "www,shop.example.com" } },
   });
-  await expect(create("www", "a,b")).rejects.toThrow(/ApplicationNamespace shop: hostnames: must be .* got "a,b"/);
+  await expect(create("www", "a,b")).rejects.toThrow(/shop has 1 problem:\n {2}hostnames\[1\]: must be .* got "a,b"/);
+});
+
+it("rejects every wrong entry of allow in one error", async () => {
+  const allow = { orders: { to: { destination: "orders-db" } }, stock: { to: { cidr: "10.50.0.0/24" }, ports: [80] } };
+  await expect(
+    Recording.of(() => void new ApplicationNamespace("shop", { cluster: home(true), allow })),
+  ).rejects.toThrow(/2 problems:\n {2}allow.orders.to.destination: .*security group.*\n {2}allow.stock.to.cidr: /);
+});
+
+it("warns that an isolated cluster has no route to the internet", async () => {
+  const warn = jest.spyOn(console, "warn").mockReturnValue();
+  for (const to of ["aws", "internet"] as const) {
+    await Recording.of(() => {
+      const base = home(true);
+      const cluster = { ...base, applications: { ...base.applications, surroundings: { isolated: true } } };
+      new ApplicationNamespace(to, { cluster, allow: { out: { to } } });
+    });
+  }
+  expect(warn.mock.calls).toEqual([[expect.stringMatching(/ApplicationNamespace internet: .* blocked by the routes/)]]);
+  warn.mockRestore();
 });
 
 it("makes a role for one service account, and tells the API server of it", async () => {

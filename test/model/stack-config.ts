@@ -129,7 +129,14 @@ export function everyAddOn(config: StackConfig): StackConfig {
     },
     gitOps: {
       repositories: [
-        { namespace: "shop", url: "https://git.example.com/shop", branch: "main", path: "./", reachable: true },
+        {
+          namespace: "shop",
+          url: "https://git.example.com/shop",
+          branch: "main",
+          path: "./",
+          reachable: true,
+          wait: true,
+        },
       ],
     },
     workers: [

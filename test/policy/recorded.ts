@@ -20,6 +20,7 @@ export async function recorded(environment: EnvironmentName, ids: (typeof IDS)[n
 export function withoutSubject(environment: EnvironmentName): readonly string[] {
   return [
     environment === "prod" ? "workloads-must-be-isolated-from-the-host" : "backups-must-be-copied-to-another-region",
+    "allowed-traffic-must-not-be-blocked",
     "certificates-must-be-short-lived",
     "isolated-nodes-must-pull-from-mirrors",
     "namespaces-must-have-a-quota",

@@ -45,6 +45,18 @@ const role = (group: string, resources: string, verb: string) =>
     {},
   );
 const allowAll = object(POLICY, "NetworkPolicy", "allow", { spec: { podSelector: {}, ingress: [{}] } });
+const allowMail = object(
+  POLICY,
+  "NetworkPolicy",
+  "allow-mail",
+  {
+    spec: {
+      podSelector: {},
+      egress: [{ to: [{ ipBlock: { cidr: "0.0.0.0/0" } }], ports: [{ port: 587, protocol: "TCP" }] }],
+    },
+  },
+  { namespace: "apps", labels: { "app.kubernetes.io/managed-by": "palisade" } },
+);
 const apps = [namespace("apps"), denyAll("apps"), quota("apps")];
 const falco = (spec: Inputs) =>
   object("apps/v1", "DaemonSet", "falco", {
@@ -245,6 +257,12 @@ const ADDED: readonly Added[] = [
     "a metrics server that believes every kubelet",
     [...apps, deployment(one({ args: ["--kubelet-insecure-tls"] }))],
     ["deployment: spec.template.spec.containers.0.args must be without --kubelet-insecure-tls"],
+  ],
+  [
+    "allowed-traffic-must-not-be-blocked",
+    "an allow for a port that the workers' security group doesn't open",
+    [...apps, allowMail],
+    ["allow-mail: 587/tcp to 0.0.0.0/0 is blocked by the egress rules of security group security-groups-worker"],
   ],
   [
     SENSOR,

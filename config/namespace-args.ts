@@ -1,0 +1,38 @@
+/** Checks the arguments of `ApplicationNamespace`. Pulumi runs a program without checking its types. */
+import { z } from "zod";
+import { type AllowContext, checkAllow } from "./allow";
+import type { Problem } from "./error";
+import { checkHostnames } from "./hostnames";
+import { IssueReader } from "./issue";
+import { quotaSchema } from "./quota-schema";
+import { placeAt } from "./schema-walk";
+import { render, renderPath } from "./secret-text";
+import { DNS_LABEL, text } from "./text-schema";
+
+const routing = { reachable: z.boolean().default(false), hostnames: z.array(z.string()).optional() };
+const routingSchema = z.object(routing);
+const argsSchema = z.strictObject({
+  name: text(DNS_LABEL, "must be a DNS label", "use up to 63 lower-case letters, digits and dashes"),
+  allow: z.unknown().optional(),
+  quota: quotaSchema.optional(),
+  ...routing,
+});
+
+export function checkNamespaceArgs(
+  args: { readonly name: string; readonly allow?: unknown },
+  destinations: AllowContext["destinations"],
+): readonly Problem[] {
+  const faults = [
+    ...checkAllow(args.allow, { namespace: args.name, destinations }),
+    ...checkHostnames(routingSchema.safeParse(args).data ?? {}),
+  ];
+  const problems = [
+    ...new IssueReader(argsSchema, args).problems(argsSchema.safeParse(args).error?.issues ?? []),
+    ...faults.map(({ at = [], wrong, fix }): Problem => {
+      const { value } = placeAt(argsSchema, args, at);
+      return { path: renderPath(at), message: wrong, ...(value === undefined ? {} : { got: render(value) }), fix };
+    }),
+  ];
+  // These are arguments, not keys of the stack file.
+  return problems.map((problem) => ({ ...problem, path: problem.path.replace(/^palisade:/, "") }));
+}

@@ -1,0 +1,44 @@
+/** What `applications.scraper` may read. model/kubernetes/pod-isolation.ts exempts it from the denials. */
+import type { StackConfig } from "../../config/schema";
+import { ciliumPorts, KUBERNETES_API_PORT, POD_NAMESPACE } from "./allowed-traffic";
+import { type KubernetesObject, OURS } from "./object";
+
+export type Scraper = NonNullable<StackConfig["applications"]["scraper"]>;
+
+export const KUBELET_PORT = 10250;
+export const NODE_EXPORTER_PORT = 9100;
+/** Cilium's label for a pod's service account. It drops a pod's own label with this key. */
+export const POD_ACCOUNT = "k8s:io.cilium.k8s.policy.serviceaccount";
+const METRICS_PORTS = ciliumPorts(["metrics", "http-metrics"]);
+const RBAC = "rbac.authorization.k8s.io";
+
+export function allowScraper({ namespace, serviceAccount }: Scraper): readonly KubernetesObject[] {
+  const scraper = { matchLabels: { [POD_NAMESPACE]: namespace, [POD_ACCOUNT]: serviceAccount } };
+  const everyPod = { matchExpressions: [{ key: POD_NAMESPACE, operator: "Exists" }] };
+  // These rules only add: a pod that no other policy selects keeps all of its traffic.
+  const enableDefaultDeny = { ingress: false, egress: false };
+  const egress = [
+    { toEntities: ["host", "remote-node"], toPorts: ciliumPorts([KUBELET_PORT, NODE_EXPORTER_PORT]) },
+    { toEntities: ["kube-apiserver"], toPorts: ciliumPorts([KUBERNETES_API_PORT]) },
+    { toEndpoints: [everyPod], toPorts: METRICS_PORTS },
+  ];
+  const ingress = [{ fromEndpoints: [scraper], toPorts: METRICS_PORTS }];
+  return [
+    {
+      apiVersion: "cilium.io/v2",
+      kind: "CiliumClusterwideNetworkPolicy",
+      metadata: { name: "scraper-reads-metrics", labels: OURS },
+      specs: [
+        { endpointSelector: scraper, enableDefaultDeny, egress },
+        { endpointSelector: everyPod, enableDefaultDeny, ingress },
+      ],
+    },
+    {
+      apiVersion: `${RBAC}/v1`,
+      kind: "ClusterRoleBinding",
+      metadata: { name: "palisade:scraper", labels: OURS },
+      roleRef: { apiGroup: RBAC, kind: "ClusterRole", name: "palisade:monitoring" },
+      subjects: [{ kind: "ServiceAccount", name: serviceAccount, namespace }],
+    },
+  ];
+}

@@ -1,0 +1,92 @@
+/** Follows each `allow` of a namespace through the layers that could still block it. */
+import type { Block } from "../network/block";
+import { networkOf } from "../reachability/proof";
+import { destinations, type End, obstacle, stepsBetween, stepText } from "../reachability/survey";
+import { NO_WAY, ports } from "../reachability/traffic";
+import { type Check, fail, PASS, stackRule } from "../rule";
+import { cached, type StackView } from "../stack/stack";
+import { at, UNKNOWN } from "../stack/value";
+import { judgeFound } from "./kubernetes-judgement";
+import { byNamespace, isKind, type KubernetesObject, kubernetesObjects } from "./kubernetes-objects";
+import { CILIUM_POLICIES, denies, type Flow, isPods, listFlows, mayAllow, NETWORK_POLICY } from "./network-policies";
+
+export const blockedTraffic = stackRule({
+  id: "INF-20",
+  name: "allowed-traffic-must-not-be-blocked",
+  statement: "No security group, network ACL, route or other network policy blocks what a namespace allows",
+  severity: "medium",
+  remediation: "Open the hop that the message names, or remove the entry from allow.",
+  judge: (stack) => {
+    const policies = kubernetesObjects(stack).objects.filter((one) => isKind(one, NETWORK_POLICY, ...CILIUM_POLICIES));
+    const policiesIn = byNamespace(policies);
+    const traced = new Map<string, string | undefined>();
+    const check = (flow: Flow): Check => {
+      const { peer, port, protocol } = flow;
+      const hop =
+        findPolicyHop(flow, policiesIn) ??
+        (isPods(peer) || peer === "kube-apiserver"
+          ? undefined
+          : cached(traced, `${namePeer(peer)} ${port} ${protocol}`, () => findNetworkHop(stack, peer, flow)));
+      const way = `${flow.direction === "egress" ? "to" : "from"} ${namePeer(peer)}`;
+      return hop === undefined ? PASS : fail(`${port}/${protocol.toLowerCase()} ${way} is blocked by ${hop}`);
+    };
+    return judgeFound(stack, (object) => (isOurs(object, /^allow-/) ? listFlows(object).map(check) : []));
+  },
+});
+
+/** Charts often allow more than a cluster has, so only policies that Palisade wrote are followed. */
+function isOurs(object: KubernetesObject, name: RegExp): boolean {
+  return (
+    name.test(String(object.name)) &&
+    isKind(object, NETWORK_POLICY, ...CILIUM_POLICIES) &&
+    at(object.body, "metadata", "labels", "app.kubernetes.io/managed-by") === "palisade"
+  );
+}
+
+function namePeer(peer: Flow["peer"]): string {
+  if (typeof peer === "string") return peer === "world" ? "the internet" : "the Kubernetes API";
+  return isPods(peer) ? `the namespace ${peer.namespace}` : peer.text;
+}
+
+function findPolicyHop(flow: Flow, policiesIn: ReturnType<typeof byNamespace>): string | undefined {
+  const listPolicies = ({ own }: Flow): readonly KubernetesObject[] => [
+    ...policiesIn(own.namespace),
+    ...policiesIn(undefined),
+  ];
+  const findDenial = (side: Flow): string | undefined => {
+    const denial = listPolicies(side).find((policy) => denies(policy, side));
+    return denial === undefined
+      ? undefined
+      : `the ${side.direction}Deny rules of ${denial.kind} ${String(denial.name)}`;
+  };
+  const { own, peer, direction, port } = flow;
+  if (!isPods(peer) || peer.namespace === own.namespace) return findDenial(flow);
+  const other = { ...flow, own: peer, peer: own, direction: direction === "egress" ? "ingress" : "egress" } as const;
+  // A namespace that Palisade didn't create here may be open, or get its policies from elsewhere.
+  const isClosed =
+    policiesIn(peer.namespace).some((policy) => isOurs(policy, /^default-deny$/)) &&
+    ![...listPolicies(other), ...policiesIn(UNKNOWN)].some((policy) => mayAllow(policy, other));
+  const entry = `{ ${direction === "egress" ? "from" : "to"}: { namespace: "${own.namespace}" }, ports: [${port}] }`;
+  const missing = `the default deny of ${peer.namespace}: add ${entry} to its allow`;
+  return findDenial(flow) ?? findDenial(other) ?? (isClosed ? missing : undefined);
+}
+
+/** Pods leave the cluster with their node's address, and may run in any workers' subnet. One open way is enough for each. */
+function findNetworkHop(stack: StackView, peer: Block | "world", { port, protocol }: Flow): string | undefined {
+  const network = networkOf(stack);
+  const traffic = ports(protocol === "UDP" ? "udp" : "tcp", port, port);
+  // HTTPS to any address includes AWS services at the VPC's endpoints.
+  const isAnywhere = peer === "world" || peer.prefix === 0;
+  const isMeant = (end: End): boolean => {
+    if (!isAnywhere) return network.addresses.has(peer, end.address);
+    return "place" in end ? end.place.kind === "endpoint" && port === 443 : end.isPublic;
+  };
+  const ends = destinations(network).filter(isMeant);
+  for (const from of network.spots.filter(({ place }) => place.role === "worker")) {
+    const ways = ends.map((to) => stepsBetween(network, { from, to, outcome: NO_WAY }, traffic));
+    if (ways.some((steps) => obstacle(steps)?.state !== "closed")) continue;
+    const furthest = obstacle(ways.toSorted((a, b) => b.length - a.length)[0] ?? []);
+    if (furthest !== undefined) return `the ${stepText(furthest)}`;
+  }
+  return undefined;
+}

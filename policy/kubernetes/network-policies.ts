@@ -1,0 +1,171 @@
+/** Reads network policies as flows, and answers whether the stack's other policies stop one of them. */
+import { type Block, blockContains, parseBlock } from "../network/block";
+import { at, hasHidden, isObject, listOf, type Value } from "../stack/value";
+import { isKind, type KubernetesObject } from "./kubernetes-objects";
+
+export type Direction = "ingress" | "egress";
+
+/** All pods of a namespace that have these labels. They may have others too. */
+export interface Pods {
+  readonly namespace: string;
+  readonly labels: Readonly<Record<string, Value>>;
+}
+
+/** One port that a policy opens between its own pods and one peer. */
+export interface Flow {
+  readonly direction: Direction;
+  readonly own: Pods;
+  /** Pods, a network, hosts named by DNS, or the API server. */
+  readonly peer: Pods | Block | "world" | "kube-apiserver";
+  readonly port: number;
+  readonly protocol: string;
+}
+
+export const NETWORK_POLICY = "networking.k8s.io/NetworkPolicy";
+export const CILIUM_POLICIES = ["cilium.io/CiliumNetworkPolicy", "cilium.io/CiliumClusterwideNetworkPolicy"];
+export const DIRECTIONS = ["ingress", "egress"] as const;
+const PEERS = { ingress: "from", egress: "to" } as const;
+const NAMESPACE_NAME = "kubernetes.io/metadata.name";
+const NAMESPACE_KEY =
+  /^io\.(?:kubernetes\.pod\.namespace|cilium\.k8s\.namespace\.labels\.kubernetes\.io\/metadata\.name)$/;
+
+export function isPods(peer: Flow["peer"]): peer is Pods {
+  return typeof peer === "object" && "namespace" in peer;
+}
+
+function listSpecs({ body }: KubernetesObject): readonly Value[] {
+  return [...listOf(body["spec"]), ...listOf(body["specs"])];
+}
+
+function readLabels(selector: Value | undefined): Pods["labels"] {
+  const labels = at(selector, "matchLabels");
+  return isObject(labels) ? labels : {};
+}
+
+function listCiliumPorts(rule: Value): readonly Value[] {
+  return listOf(at(rule, "toPorts")).flatMap((entry) => listOf(at(entry, "ports")));
+}
+
+/** Understands only what Palisade writes for an `allow`. */
+export function listFlows(policy: KubernetesObject): readonly Flow[] {
+  const namespace = String(policy.namespace);
+  const { spec } = policy.body;
+  const own = { namespace, labels: readLabels(at(spec, "podSelector") ?? at(spec, "endpointSelector")) };
+  const readPeer = (peer: Value): Flow["peer"] =>
+    parseBlock(at(peer, "ipBlock", "cidr")) ?? {
+      namespace: String(readLabels(at(peer, "namespaceSelector"))[NAMESPACE_NAME] ?? namespace),
+      labels: readLabels(at(peer, "podSelector")),
+    };
+  return DIRECTIONS.flatMap((direction) =>
+    listOf(at(spec, direction)).flatMap((rule) => {
+      const peers: readonly Flow["peer"][] = [
+        ...listOf(at(rule, PEERS[direction])).map(readPeer),
+        ...(at(rule, "toFQDNs") === undefined ? [] : ["world" as const]),
+        ...(at(rule, `${PEERS[direction]}Entities`, 0) === "kube-apiserver" ? ["kube-apiserver" as const] : []),
+      ];
+      return [...listOf(at(rule, "ports")), ...listCiliumPorts(rule)].flatMap((entry) => {
+        const [port, protocol] = [Number(at(entry, "port")), String(at(entry, "protocol"))];
+        return peers.map((peer): Flow => ({ direction, own, peer, port, protocol }));
+      });
+    }),
+  );
+}
+
+/** Undefined where that depends on labels that the pods may or may not have. */
+function matchSelector(selector: Value | undefined, read: (key: string) => Value | undefined): boolean | undefined {
+  const answers = [
+    ...Object.entries(readLabels(selector)).map(([key, value]): Value => ({ key, operator: "In", values: [value] })),
+    ...listOf(at(selector, "matchExpressions")),
+  ].map((condition) => {
+    const value = read(String(at(condition, "key")));
+    if (value === undefined || hasHidden(condition, 2)) return undefined;
+    const operator = at(condition, "operator");
+    if (operator === "Exists" || operator === "DoesNotExist") return operator === "Exists";
+    return listOf(at(condition, "values")).includes(value) === (operator === "In");
+  });
+  return answers.includes(false) ? false : answers.includes(undefined) ? undefined : true;
+}
+
+/** In a namespaced policy of Cilium, a selector that names no namespace is for the policy's own. */
+function matchEndpoints(selector: Value | undefined, pods: Pods, policy: KubernetesObject): boolean | undefined {
+  if (!isObject(selector)) return selector === undefined ? false : undefined;
+  const isLocal = policy.namespace !== undefined && !/\.namespace\b/.test(JSON.stringify(selector));
+  if (isLocal && policy.namespace !== pods.namespace) return false;
+  return matchSelector(selector, (given) => {
+    const key = given.replace(/^(?:k8s|any):/, "");
+    return NAMESPACE_KEY.test(key) ? pods.namespace : pods.labels[key];
+  });
+}
+
+/** No entry means every port. Undefined for a named port, whose number only the pod knows. */
+function matchPort(entries: readonly Value[], { port, protocol }: Flow, byDefault: string): boolean | undefined {
+  const answers = entries.map((entry) => {
+    if (hasHidden(entry, 1)) return undefined;
+    if (![protocol, "ANY"].includes(String(at(entry, "protocol") ?? byDefault))) return false;
+    const first = Number(at(entry, "port") ?? 0);
+    if (Number.isNaN(first)) return undefined;
+    return first === 0 || (first <= port && port <= Number(at(entry, "endPort") ?? first));
+  });
+  return entries.length === 0 || answers.includes(true) || (answers.includes(undefined) ? undefined : false);
+}
+
+function matchCiliumRule(rule: Value, flow: Flow, policy: KubernetesObject): boolean | undefined {
+  const { peer } = flow;
+  const list = (kind: string): readonly Value[] => listOf(at(rule, `${PEERS[flow.direction]}${kind}`));
+  const isInside = isPods(peer) || peer === "kube-apiserver";
+  const entities: readonly Value[] = [
+    "all",
+    isInside ? "cluster" : "world",
+    ...(typeof peer === "string" ? [peer] : []),
+  ];
+  const wholeSets = list("CIDRSet").filter((set) => at(set, "except") === undefined);
+  const blocks = [...list("CIDR"), ...wholeSets.map((set) => at(set, "cidr"))].flatMap(
+    (text) => parseBlock(text) ?? [],
+  );
+  const answers = [
+    // A rule with ports alone is for every peer.
+    isObject(rule) && Object.keys(rule).join() === "toPorts",
+    list("Entities").some((entity) => entities.includes(entity)),
+    typeof peer === "object" && !isPods(peer) && blocks.some((block) => blockContains(block, peer)),
+    ...(isPods(peer) ? list("Endpoints").map((selector) => matchEndpoints(selector, peer, policy)) : []),
+  ];
+  const onPort = matchPort(listCiliumPorts(rule), flow, "ANY");
+  if (onPort === false || answers.every((answer) => answer === false)) return false;
+  return (onPort && answers.includes(true)) || undefined;
+}
+
+/** Whether a deny rule of Cilium stops the flow for certain. `policy` is of the flow's own namespace, or cluster-wide. */
+export function denies(policy: KubernetesObject, flow: Flow): boolean {
+  return listSpecs(policy).some((spec) =>
+    listOf(at(spec, `${flow.direction}Deny`)).some(
+      (rule) => matchCiliumRule(rule, flow, policy) && matchEndpoints(at(spec, "endpointSelector"), flow.own, policy),
+    ),
+  );
+}
+
+/** False only if the policy certainly lets nothing of this flow between pods through. */
+export function mayAllow(policy: KubernetesObject, flow: Omit<Flow, "peer"> & { readonly peer: Pods }): boolean {
+  const { direction, own, peer } = flow;
+  const maySelect = (selector: Value | undefined, { labels }: Pods): boolean =>
+    matchSelector(selector, (key) => labels[key]) !== false;
+  const mayBePeer = (entry: Value): boolean => {
+    const namespaces = at(entry, "namespaceSelector");
+    if (namespaces === undefined || !maySelect(at(entry, "podSelector"), peer)) return false;
+    return maySelect(namespaces, { ...peer, labels: { [NAMESPACE_NAME]: peer.namespace } });
+  };
+  return listSpecs(policy).some((spec) =>
+    listOf(at(spec, direction)).some((rule) => {
+      if (hasHidden(rule, 2)) return true;
+      if (!isKind(policy, NETWORK_POLICY)) {
+        const selects = matchEndpoints(at(spec, "endpointSelector"), own, policy);
+        return selects !== false && matchCiliumRule(rule, flow, policy) !== false;
+      }
+      const peers = listOf(at(rule, PEERS[direction]));
+      return (
+        maySelect(at(spec, "podSelector"), own) &&
+        (peers.length === 0 || peers.some(mayBePeer)) &&
+        matchPort(listOf(at(rule, "ports")), flow, "TCP") !== false
+      );
+    }),
+  );
+}
