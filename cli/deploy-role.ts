@@ -3,11 +3,14 @@ import type { StackConfig } from "../config/schema";
 import { render } from "../config/secret-text";
 import { visible } from "../config/visible-text";
 import { deployRoleArns } from "../model/arns";
+import { defined } from "../model/defined";
 import { type BoundaryPolicy, boundaryPolicy } from "../model/deploy-role/boundary";
 import { buildPodBoundary } from "../model/deploy-role/pod-boundary";
 import { DATA_SOURCES, type DeployPolicy, deployPolicies, POLICY_LIMITS } from "../model/deploy-role/policies";
 import type { StateBackend } from "../model/deploy-role/state-grants";
+import { buildInlinePolicy, findUncoveredTypes } from "../model/deploy-role/team-permissions";
 import { TYPE_ACTIONS } from "../model/deploy-role/type-actions";
+import { IAM_LIMITS } from "../model/iam/iam-document";
 import { partitionOf } from "../model/names";
 import { type EnvironmentSelection, type LoadedEnvironment, loadEnvironment } from "./environment";
 import { ExitCode, ExpectedError } from "./exit";
@@ -29,27 +32,30 @@ export interface DeployRoleArgs extends EnvironmentSelection {
 export interface DeployDocuments {
   /** Attached to the deploy role. The boundaries are not. */
   readonly policies: readonly DeployPolicy[];
+  /** Of the deploy role, with `account.deployPermissions`. */
+  readonly inlinePolicy?: BoundaryPolicy;
   readonly boundary: BoundaryPolicy;
   readonly podBoundary: BoundaryPolicy;
 }
 
-/** Every managed policy that an administrator creates for an environment. */
+/** Every policy that an administrator creates for an environment. */
 export async function listDeployDocuments(
   { stackFile, config }: Pick<LoadedEnvironment, "stackFile" | "config">,
   backend: StateBackend,
 ): Promise<DeployDocuments> {
   // Only the types of the resources matter here. With unknown ids, the recording makes no keys.
   const { deployment } = await recordProgram(stackFile, "unknown");
-  const types = new Set(
-    deployment.deployment.resources.flatMap(({ custom, type }) => (custom && type.startsWith("aws:") ? [type] : [])),
-  );
-  for (const type of types) {
-    if (type in TYPE_ACTIONS) continue;
-    tell(`These policies do not cover ${visible(type)}: add its permissions to the role in an inline policy.`);
-    types.delete(type);
+  const resources = deployment.deployment.resources.filter(({ custom }) => custom);
+  const types = resources.map(({ type }) => type).filter((type) => type in TYPE_ACTIONS);
+  const uncovered = findUncoveredTypes(config, resources);
+  if (uncovered.length > 0) {
+    tell(
+      `Warning: the deploy role has no IAM permissions for your ${uncovered.map(visible).join(", ")}, so up would be denied. Add them to account.deployPermissions in Pulumi.${config.environment}.yaml, and run bootstrap (docs/guides/iam.md).`,
+    );
   }
   return {
     policies: deployPolicies(config, [...types, ...DATA_SOURCES], { project: projectName(), ...backend }),
+    ...defined({ inlinePolicy: buildInlinePolicy(config) }),
     boundary: boundaryPolicy(config),
     podBoundary: buildPodBoundary(config),
   };
@@ -58,14 +64,13 @@ export async function listDeployDocuments(
 export async function deployRole(args: DeployRoleArgs): Promise<number> {
   const { stackFile, config } = loadEnvironment(args);
   const documents = await listDeployDocuments({ stackFile, config }, backendOf(args, config));
-  const { policies, boundary, podBoundary } = documents;
+  const { policies, inlinePolicy, boundary, podBoundary } = documents;
   const roles = deployRoleArns(config);
   if (args.out !== undefined) {
     await waitingSignals();
-    const files = [...policies, boundary, podBoundary].map(({ name, document }) => [
-      `${name}.json`,
-      `${JSON.stringify(document, null, 2)}\n`,
-    ]);
+    const files = [...policies, inlinePolicy ?? [], boundary, podBoundary]
+      .flat()
+      .map(({ name, document }) => [`${name}.json`, `${JSON.stringify(document, null, 2)}\n`]);
     writePrivateFolder(args.out, Object.fromEntries(files) as Record<string, string>);
   }
   process.stdout.write(
@@ -96,7 +101,7 @@ function backendOf(args: DeployRoleArgs, config: StackConfig): StateBackend {
   };
 }
 
-function sizes(policies: readonly (DeployPolicy | BoundaryPolicy)[]): string {
+function sizes(policies: readonly (DeployPolicy | BoundaryPolicy)[], limit: number = POLICY_LIMITS.characters): string {
   return table(
     [
       { title: "POLICY", width: 48 },
@@ -106,14 +111,14 @@ function sizes(policies: readonly (DeployPolicy | BoundaryPolicy)[]): string {
     policies.map(({ name, document }) => [
       name,
       String(document.Statement.length),
-      `${JSON.stringify(document).length} of ${POLICY_LIMITS.characters}`,
+      `${JSON.stringify(document).length} of ${limit}`,
     ]),
   );
 }
 
 function told(
   config: StackConfig,
-  { policies, boundary, podBoundary }: DeployDocuments,
+  { policies, inlinePolicy, boundary, podBoundary }: DeployDocuments,
   out: string | undefined,
 ): string {
   const roles = deployRoleArns(config);
@@ -123,6 +128,7 @@ function told(
     ...roles,
     heading(`Managed policies (${policies.length}; a role can have ${POLICY_LIMITS.perRole})`),
     sizes(policies),
+    ...(inlinePolicy ? [heading("Inline policy"), sizes([inlinePolicy], IAM_LIMITS.inline)] : []),
     heading("Permissions boundary of the environment's roles"),
     sizes([boundary]),
     arn ?? "Not used, because account.permissionsBoundaryArn is not set.",

@@ -1,14 +1,15 @@
 import * as iam from "@pulumi/aws/iam";
 import * as pulumi from "@pulumi/pulumi";
 import { defined } from "../model/defined";
-import { findUncovered, type PodBoundary } from "../model/deploy-role/pod-boundary";
-import { IAM_LIMITS, measurePolicy } from "../model/iam/iam-document";
+import { IAM_LIMITS } from "../model/iam/iam-document";
+import { findPodRoleProblems } from "../model/iam/pod-role-problems";
 import { AWS_ROLE } from "../model/kubernetes/admission";
 import { type PodIdentity, podIdentityFor } from "../model/kubernetes/aws-identity";
 import { OURS } from "../model/kubernetes/object";
 import { makeObjects } from "./add-ons/add-ons";
 import type { ApplicationHome } from "./application-home";
 import { Component, tagged } from "./component";
+import { refusal } from "./imported-secrets";
 
 export interface PodRoleArgs {
   /** What `deploy()` returned. */
@@ -37,11 +38,14 @@ export class PodRole extends Component {
         `PodRole ${name}: IAM allows role names of ${IAM_LIMITS.roleName} characters, got ${roleName}; use a name of at most ${IAM_LIMITS.roleName - rolePrefix.length}`,
       );
     }
-    // The shared boundary only causes a warning, because an administrator may have extended it in IAM.
-    if (isPlain(policy) && cluster.applications.knownBoundary?.isShared !== true) {
-      const problem = findProblem(toJson(policy), false, cluster.applications);
-      if (problem !== undefined) throw new pulumi.RunError(`PodRole ${name}: ${problem}`);
-    }
+    const check = (given: string | object, isSecret: boolean): string => {
+      const text = typeof given === "string" ? given : JSON.stringify(given);
+      const problems = findPodRoleProblems(text, isSecret, cluster.applications);
+      if (problems.length > 0) throw refusal(problems.map((problem) => `PodRole ${name}: ${problem}`).join("\n"));
+      return text;
+    };
+    // Before anything is registered, if the policy is known already.
+    if (isPlain(policy)) check(policy, false);
     const inAws = this.child({ provider: cluster.aws });
     const role = new iam.Role(
       name,
@@ -60,12 +64,7 @@ export class PodRole extends Component {
       {
         name: "permissions",
         role: role.name,
-        policy: document.apply(async (given) => {
-          const problem = findProblem(toJson(given), await pulumi.isSecret(document), cluster.applications);
-          // An error from here would reach the user wrapped in a stack trace.
-          if (problem !== undefined) await pulumi.log.warn(`PodRole ${name}: ${problem}`);
-          return toJson(given);
-        }),
+        policy: document.apply(async (given) => check(given, await pulumi.isSecret(document))),
       },
       inAws,
     );
@@ -94,30 +93,7 @@ export class PodRole extends Component {
   }
 }
 
-function toJson(policy: string | object): string {
-  return typeof policy === "string" ? policy : JSON.stringify(policy);
-}
-
 function isPlain(value: unknown): boolean {
   if (pulumi.Output.isInstance(value) || value instanceof Promise) return false;
   return typeof value !== "object" || value === null || Object.values(value).every(isPlain);
-}
-
-/** IAM accepts a policy that exceeds the role's boundary, and only denies the pod's calls. */
-function findProblem(text: string, isSecret: boolean, { knownBoundary }: PodBoundary): string | undefined {
-  const size = measurePolicy(text);
-  if (size > IAM_LIMITS.inline)
-    return `IAM allows a policy of ${IAM_LIMITS.inline} characters, got ${size}; combine resources with *`;
-  if (knownBoundary === undefined) return undefined;
-  let policy: unknown;
-  try {
-    policy = JSON.parse(text);
-  } catch {
-    return "its policy is not valid JSON; pass the document as an object";
-  }
-  const uncovered = findUncovered(policy, knownBoundary);
-  if (uncovered.length === 0) return undefined;
-  const what = isSecret ? "all of its secret policy" : uncovered.join(", ");
-  const first = knownBoundary.isShared ? "set account.podBoundaryArn, " : "";
-  return `the boundary ${knownBoundary.name} does not allow ${what}; ${first}add that to account.podPermissions and update the boundary (docs/guides/iam.md)`;
 }

@@ -34,7 +34,23 @@ function requireEntries(entry: z.ZodString): z.ZodArray<z.ZodString> {
   );
 }
 
-const podPermission = z.strictObject({
+const conditionValues = z.union([z.string(), z.array(z.string())]);
+
+/** IAM rejects a policy with an unknown operator, but only when `bootstrap` writes it. */
+const OPERATOR =
+  /^(?:For(?:AllValues|AnyValue):)?(?:String(?:Not)?(?:Equals(?:IgnoreCase)?|Like)|(?:Numeric|Date)(?:(?:Not)?Equals|(?:Less|Greater)Than(?:Equals)?)|Bool|BinaryEquals|(?:Not)?IpAddress|Arn(?:Not)?(?:Equals|Like))(?:IfExists)?$|^Null$/;
+
+const condition = checked(z.record(z.string(), z.record(z.string(), conditionValues)), (block) =>
+  Object.keys(block)
+    .filter((operator) => !OPERATOR.test(operator))
+    .map((operator) => ({
+      wrong: "is not a condition operator of IAM",
+      fix: 'use one such as "StringEquals", "ArnLike" or "Bool"',
+      at: [operator],
+    })),
+);
+
+const permission = z.strictObject({
   actions: key(
     requireEntries(
       text(
@@ -59,6 +75,12 @@ const podPermission = z.strictObject({
       example: ["arn:aws:s3:::example-uploads/*"],
     },
   ),
+  condition: key(condition.optional(), {
+    meaning: "The statement's `Condition`, as IAM writes it.",
+    limits: "values are text, or lists of text",
+    absent: "no condition",
+    example: { StringEquals: { "aws:RequestedRegion": "eu-central-1" } },
+  }),
 });
 
 export const accountSchema = z.strictObject({
@@ -103,12 +125,19 @@ export const accountSchema = z.strictObject({
     }),
     {
       meaning:
-        "IAM roles that run Pulumi. Only they and the provisioning function may read the cluster's secrets. Pulumi needs that because its AWS provider reads back what it writes.",
+        "IAM roles that run Pulumi. Only they and the Lambda functions `reconcile` and `etcd-backup` may read the cluster's secrets. Pulumi needs that because its AWS provider reads back what it writes.",
       limits: "1 to 5, each once, of `account.id`",
       absent: "the role `palisade-<environment>-deploy`",
       example: ["arn:aws:iam::111122223333:role/palisade-staging-deploy"],
     },
   ),
+  deployPermissions: key(z.array(permission).optional(), {
+    meaning:
+      "More IAM permissions of the deploy role, for [your own AWS resources](../guides/iam.md#your-own-aws-resources). After a change, an administrator runs `bootstrap`.",
+    limits: "at most 10,240 characters as an IAM policy",
+    absent: "the role can create only what Palisade needs",
+    example: [{ actions: ["sqs:*"], resources: ["arn:aws:sqs:eu-central-1:111122223333:shop-*"] }],
+  }),
   permissionsBoundaryArn: key(boundaryArn.optional(), {
     meaning:
       "Permissions boundary for every role that Palisade creates. The deploy role may then only create and change roles with this boundary. `npm run deploy-role` prints its document. Set it before the first run, or in a separate change.",
@@ -123,9 +152,9 @@ export const accountSchema = z.strictObject({
     absent: "they get `account.permissionsBoundaryArn`, which allows only what Palisade's own roles need",
     example: "arn:aws:iam::111122223333:policy/palisade-staging-pod-boundary",
   }),
-  podPermissions: key(z.array(podPermission).optional(), {
+  podPermissions: key(z.array(permission).optional(), {
     meaning:
-      "The most that a `PodRole` can be allowed. It grants nothing. After a change, an administrator updates the boundary policy.",
+      "The most that a `PodRole` can be allowed. It grants nothing. After a change, an administrator runs `bootstrap`.",
     limits: "needs `account.podBoundaryArn`; at most 6,144 characters as an IAM policy",
     absent: "the pod boundary allows nothing",
     example: [{ actions: ["s3:PutObject"], resources: ["arn:aws:s3:::example-uploads/*"] }],

@@ -3,6 +3,7 @@ import type { StackConfig } from "../../config/schema";
 import { render } from "../../config/secret-text";
 import { parseStackFile } from "../../config/stack-file";
 import { deployRoleArns } from "../../model/arns";
+import { buildInlinePolicy } from "../../model/deploy-role/team-permissions";
 import { AwsError, retryUntilVisible } from "../../operations/aws-error";
 import { requireCaller } from "../../operations/aws-identity";
 import { messageOf } from "../../operations/step-error";
@@ -123,6 +124,7 @@ function printDocuments(
     roles: deployRoleArns(config),
     trustPolicy: toDocument(trusted.map((principal) => buildTrustStatement(config, principal))),
     policies,
+    inlinePolicy: buildInlinePolicy(config),
     bucketPolicy: toDocument(buildBucketStatements(config, bucket.Bucket)),
     configKeyStatement: buildDecryptionLimit(config),
   };

@@ -1,7 +1,8 @@
-/** The deploy role, its managed policies and the permissions boundaries. */
+/** The deploy role, its policies and the permissions boundaries. */
 import { IAM, paginateListAttachedRolePolicies } from "@aws-sdk/client-iam";
 import type { StackConfig } from "../../config/schema";
 import { deployRoleArns } from "../../model/arns";
+import { buildInlinePolicy, nameInlinePolicy } from "../../model/deploy-role/team-permissions";
 import { physicalName } from "../../model/names";
 import { ignoreMissing } from "../../operations/aws-error";
 import type { Caller } from "../../operations/aws-identity";
@@ -162,5 +163,30 @@ async function planRole(
         for (const PolicyArn of missing) await iam.attachRolePolicy({ RoleName, PolicyArn });
       },
     ),
+    ...(await planInlinePolicy(iam, config, RoleName)),
+  ];
+}
+
+/** Other inline policies of the role are the team's own, and stay. */
+async function planInlinePolicy(iam: IAM, config: StackConfig, RoleName: string): Promise<readonly Step[]> {
+  const target = { RoleName, PolicyName: nameInlinePolicy(config) };
+  const current = (await iam.getRolePolicy(target).catch(ignoreMissing))?.PolicyDocument;
+  const wanted = buildInlinePolicy(config)?.document;
+  const verb = current === undefined ? "Create" : "Update";
+  if (wanted === undefined) {
+    const text = `Update ${RoleName}: delete its inline policy ${target.PolicyName}`;
+    return planIf(current !== undefined, text, () => iam.deleteRolePolicy(target));
+  }
+  if (isEquivalent(parseDocument(current), wanted)) return [];
+  return [
+    {
+      text: `${verb} the inline policy ${target.PolicyName} of ${RoleName}`,
+      // In full, because whoever changed the stack file chose these, and an administrator approves them here.
+      details: wanted.Statement.map(
+        ({ Action, Resource, Condition }) =>
+          `${[Action].flat().join(", ")} on ${[Resource].flat().join(", ")}${Condition ? " (with conditions)" : ""}`,
+      ),
+      run: () => iam.putRolePolicy({ ...target, PolicyDocument: JSON.stringify(wanted) }),
+    },
   ];
 }

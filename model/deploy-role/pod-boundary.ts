@@ -2,6 +2,7 @@
 import type { StackConfig } from "../../config/schema";
 import { physicalName } from "../names";
 import { type BoundaryPolicy, boundaryPolicy } from "./boundary";
+import { toStatements } from "./team-permissions";
 
 export function buildPodBoundary(config: StackConfig): BoundaryPolicy {
   // IAM rejects a policy without statements. This action needs no permission anyway.
@@ -10,7 +11,7 @@ export function buildPodBoundary(config: StackConfig): BoundaryPolicy {
     name: physicalName(config, "pod-boundary"),
     document: {
       Version: "2012-10-17",
-      Statement: entries.map(({ actions, resources }) => ({ Effect: "Allow", Action: actions, Resource: resources })),
+      Statement: toStatements(entries),
     },
   };
 }
@@ -52,11 +53,11 @@ export function findUncovered(policy: unknown, { document }: BoundaryPolicy): re
   });
 }
 
-function readList(element: unknown, name: string): readonly unknown[] {
+export function readList(element: unknown, name: string): readonly unknown[] {
   return [(element as Readonly<Record<string, unknown>> | null)?.[name] ?? []].flat();
 }
 
-function matches(patterns: string | readonly string[], text: string, flags: string): boolean {
+export function matches(patterns: string | readonly string[], text: string, flags: string): boolean {
   return [patterns].flat().some((pattern) => {
     const source = pattern
       .replace(/[.+^${}()|[\]\\]/g, "\\$&")

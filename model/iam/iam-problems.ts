@@ -2,6 +2,7 @@
 import type { Problem } from "../../config/error";
 import type { StackConfig } from "../../config/schema";
 import { buildPodBoundary } from "../deploy-role/pod-boundary";
+import { buildInlinePolicy } from "../deploy-role/team-permissions";
 import { talosRoleTrust } from "../talos-access";
 import { TALOS_ROLE_NAMES } from "../talos-roles";
 import { IAM_LIMITS, measurePolicy } from "./iam-document";
@@ -10,7 +11,7 @@ import { IAM_LIMITS, measurePolicy } from "./iam-document";
 export function findIamProblems(config: StackConfig): readonly Problem[] {
   const { permissionsBoundaryArn, podBoundaryArn, podPermissions = [] } = config.account;
   const problems: Problem[] = [];
-  const checkSize = (path: string, document: object, kind: "trust" | "managed", fix: string): void => {
+  const checkSize = (path: string, document: object, kind: "trust" | "managed" | "inline", fix: string): void => {
     const [size, limit] = [measurePolicy(document), IAM_LIMITS[kind]];
     const message = `must fit into an IAM ${kind} policy of ${limit} characters`;
     if (size > limit) problems.push({ path: `palisade:${path}`, message, got: String(size), fix });
@@ -20,6 +21,7 @@ export function findIamProblems(config: StackConfig): readonly Problem[] {
     checkSize(`access.talos.${role}`, talosRoleTrust(config, role), "trust", fix);
   }
   checkSize("account.podPermissions", buildPodBoundary(config).document, "managed", "combine entries with *");
+  checkSize("account.deployPermissions", buildInlinePolicy(config)?.document ?? {}, "inline", "combine entries with *");
   if (podBoundaryArn === undefined && podPermissions.length > 0) {
     problems.push({
       path: "palisade:account.podPermissions",

@@ -69,7 +69,7 @@ export function planEndpoints(config: StackConfig): EndpointsPlan {
             Principal: "*",
             Action: `${actions}:*`,
             Resource: "*",
-            Condition: ownAccount(config, ownResources),
+            Condition: limitAccounts(listAccounts(config), ownResources),
           },
           ...(service === "sts" ? [assumeRole(config)] : []),
         ]),
@@ -79,16 +79,19 @@ export function planEndpoints(config: StackConfig): EndpointsPlan {
   };
 }
 
+function listAccounts({ account, network }: StackConfig): string | readonly string[] {
+  return network.workloadAccounts?.length ? [...new Set([account.id, ...network.workloadAccounts])] : account.id;
+}
+
 function document(statements: readonly Statement[]): PolicyDocument {
   return { Version: "2012-10-17", Statement: statements };
 }
 
 /**
- * An endpoint policy grants nothing. It only limits what IAM grants to callers of this account. "IfExists", because
+ * An endpoint policy grants nothing. It only limits what IAM grants to callers of these accounts. "IfExists", because
  * calls without a resource (GetCallerIdentity, session channels) have no resource account.
  */
-function ownAccount(config: StackConfig, ownResources: boolean): ConditionBlock {
-  const { id } = config.account;
+function limitAccounts(id: string | readonly string[], ownResources: boolean): ConditionBlock {
   return {
     StringEquals: { "aws:PrincipalAccount": id },
     ...(ownResources ? { StringEqualsIfExists: { "aws:ResourceAccount": id } } : {}),
@@ -146,7 +149,7 @@ function s3Statements(config: StackConfig): readonly Statement[] {
         "s3:PutObjectRetention",
       ],
       Resource: own.flatMap((bucketArn) => [bucketArn, `${bucketArn}/*`]),
-      Condition: ownAccount(config, true),
+      Condition: limitAccounts(config.account.id, true),
     },
     ...workloads(config),
     // ECR answers a pull with a signed URL for an AWS bucket. This applies in both modes, because ECR may be reached
@@ -190,7 +193,7 @@ function workloads(config: StackConfig): readonly Statement[] {
       Principal: "*",
       Action: "s3:*",
       Resource: [...buckets, ...objects],
-      Condition: ownAccount(config, false),
+      Condition: limitAccounts(listAccounts(config), false),
     },
     { Sid: "WorkloadReads", Effect: "Allow", Principal: "*", Action: "s3:GetObject", Resource: objects },
   ];

@@ -1,0 +1,72 @@
+/** What the stack file adds to the deploy role, for the resources that a team's program creates beside the cluster. */
+import type { StackConfig } from "../../config/schema";
+import { defined } from "../defined";
+import type { Statement } from "../iam/iam-document";
+import { physicalName } from "../names";
+import type { BoundaryPolicy } from "./boundary";
+import { RESOURCE_TYPES } from "./resource-types";
+
+type Permissions = NonNullable<StackConfig["account"]["deployPermissions"]>;
+
+export function toStatements(permissions: Permissions): readonly Omit<Statement, "Sid">[] {
+  return permissions.map(({ actions, resources, condition }) => ({
+    Effect: "Allow",
+    Action: actions,
+    Resource: resources,
+    ...defined({ Condition: condition }),
+  }));
+}
+
+export function nameInlinePolicy(config: StackConfig): string {
+  return physicalName(config, "team-permissions");
+}
+
+/** Inline, because the role has all 10 managed policies that IAM allows by default. Undefined without entries. */
+export function buildInlinePolicy(config: StackConfig): BoundaryPolicy | undefined {
+  const Statement = toStatements(config.account.deployPermissions ?? []);
+  if (Statement.length === 0) return undefined;
+  return { name: nameInlinePolicy(config), document: { Version: "2012-10-17", Statement } };
+}
+
+/** IAM's prefix for common modules of the provider that have another name. */
+const PREFIXES: Readonly<Record<string, readonly string[]>> = {
+  alb: ["elasticloadbalancing"],
+  amp: ["aps"],
+  apigatewayv2: ["apigateway"],
+  cloudwatch: ["cloudwatch", "events", "logs"],
+  cognito: ["cognito-identity", "cognito-idp"],
+  docdb: ["rds"],
+  ebs: ["ec2"],
+  ec2transitgateway: ["ec2"],
+  efs: ["elasticfilesystem"],
+  lb: ["elasticloadbalancing"],
+  msk: ["kafka"],
+  neptune: ["rds"],
+  opensearch: ["aoss", "es"],
+  sesv2: ["ses"],
+  sfn: ["states"],
+  vpc: ["ec2"],
+};
+
+/**
+ * The types of a team's own resources for whose service the role has no permission. Palisade's statements name its own
+ * resources, except those for EC2 and KMS keys, which go by the environment's tag. Whether an entry of the stack file
+ * has all the actions and ARNs that the provider needs is not known here.
+ */
+export function findUncoveredTypes(
+  config: StackConfig,
+  resources: readonly { readonly type: string; readonly urn: string }[],
+): readonly string[] {
+  const services = new Set(
+    (config.account.deployPermissions ?? []).flatMap(({ actions }) => actions.map((action) => action.split(":")[0])),
+  );
+  const uncovered = resources.filter(({ type, urn }) => {
+    const [, module] = /^aws:([^/:]+)/.exec(type) ?? [];
+    const known = RESOURCE_TYPES[type];
+    const isOurs = /(?:^|\$)palisade:/.test(urn.split("::")[2] ?? "");
+    if (module === undefined || (known !== undefined && isOurs)) return false;
+    if (known?.service === "ec2" || type === "aws:kms/key:Key") return false;
+    return !(known ? [known.service] : (PREFIXES[module] ?? [module])).some((service) => services.has(service));
+  });
+  return [...new Set(uncovered.map(({ type }) => type))].sort();
+}

@@ -1,0 +1,137 @@
+/** A team's own AWS resources: the deploy role's extra statements, and what the preview says of a `PodRole`. */
+import { validateIdentityPolicy } from "@cloud-copilot/iam-policy";
+import type { StackConfig } from "../../config/schema";
+import { deployPolicies } from "../../model/deploy-role/policies";
+import { buildInlinePolicy, findUncoveredTypes } from "../../model/deploy-role/team-permissions";
+import { findIamProblems } from "../../model/iam/iam-problems";
+import { findPodRoleProblems } from "../../model/iam/pod-role-problems";
+import { planEndpoints } from "../../model/network/endpoints";
+import { messagesAfter } from "../config/sample";
+import { BACKEND } from "../model/deploy-role/backend";
+import { TYPES } from "../model/deploy-role/decision";
+import { decide } from "../model/iam-evaluator";
+import { stackConfig } from "../model/stack-config";
+
+const base = stackConfig();
+const [OWN, PARTNER, STRANGER] = ["111122223333", "444455556666", "777788889999"];
+
+function withPermissions(...deployPermissions: NonNullable<StackConfig["account"]["deployPermissions"]>): StackConfig {
+  return { ...base, account: { ...base.account, deployPermissions } };
+}
+
+describe("account.deployPermissions", () => {
+  const queue = `arn:aws:sqs:eu-central-1:${OWN}:shop-orders`;
+  const entry = { actions: ["sqs:*"], resources: [`arn:aws:sqs:eu-central-1:${OWN}:shop-*`] };
+
+  it("becomes a valid policy with its conditions", () => {
+    const condition = { StringEquals: { "aws:RequestedRegion": "eu-central-1" } };
+    const document = buildInlinePolicy(withPermissions({ ...entry, condition }))?.document ?? { Statement: [] };
+    const decideIn = (region: string) =>
+      decide(document, { action: "sqs:CreateQueue", resource: queue, context: { "aws:RequestedRegion": region } });
+    expect(validateIdentityPolicy(document)).toEqual([]);
+    expect([decideIn("eu-central-1"), decideIn("eu-west-1")]).toEqual(["allowed", "not allowed"]);
+    expect(buildInlinePolicy(withPermissions())).toBeUndefined();
+  });
+
+  it("cannot let the role change itself", () => {
+    const config = withPermissions({ actions: ["iam:*"], resources: ["*"] });
+    const Statement = [...deployPolicies(config, TYPES, BACKEND), buildInlinePolicy(config)].flatMap(
+      (policy) => policy?.document.Statement ?? [],
+    );
+    const decideOn = (role: string) =>
+      decide({ Statement }, { action: "iam:PutRolePolicy", resource: `arn:aws:iam::${OWN}:role/${role}` });
+    expect([decideOn("shop"), decideOn("palisade-test-deploy")]).toEqual(["allowed", "denied"]);
+  });
+
+  it("must fit into an inline policy", () => {
+    expect(findIamProblems(withPermissions(...Array(100).fill(entry)))).toEqual([]);
+    expect(findIamProblems(withPermissions(...Array(120).fill(entry)))).toMatchObject([
+      { path: "palisade:account.deployPermissions", message: expect.stringContaining("inline policy of 10240") },
+    ]);
+  });
+
+  it("rejects an operator that IAM doesn't have, and takes keys that name secrets", () => {
+    const check = (condition: object) => messagesAfter(["account.deployPermissions", [{ ...entry, condition }]]);
+    expect(check({ StringEqual: { "aws:RequestedRegion": "eu-central-1" } })).toEqual([
+      expect.stringMatching(/deployPermissions\[0]\.condition\.StringEqual: is not a condition operator/),
+    ]);
+    expect(check({ "ForAnyValue:StringLikeIfExists": { "secretsmanager:SecretId": ["shop-*"] } })).toEqual([]);
+  });
+
+  it("is asked for where the role has nothing for a type", () => {
+    const create = (type: string, parent = "") => ({ type, urn: `urn:pulumi:test::shop::${parent}${type}::one` });
+    const resources = [
+      create("aws:s3/bucket:Bucket", "palisade:index:Environment$"),
+      create("aws:ec2/securityGroup:SecurityGroup"),
+      create("aws:rds/instance:Instance"),
+      create("aws:efs/fileSystem:FileSystem"),
+      create("aws:cloudwatch/logGroup:LogGroup"),
+      create("random:index/randomPet:RandomPet"),
+    ];
+    expect(findUncoveredTypes(base, resources)).toEqual([
+      "aws:cloudwatch/logGroup:LogGroup",
+      "aws:efs/fileSystem:FileSystem",
+      "aws:rds/instance:Instance",
+    ]);
+    const config = withPermissions({ actions: ["rds:*", "elasticfilesystem:*", "logs:*"], resources: ["*"] });
+    expect(findUncoveredTypes(config, resources)).toEqual([]);
+    expect(findUncoveredTypes(config, [create("aws:s3/bucket:Bucket")])).toEqual(["aws:s3/bucket:Bucket"]);
+  });
+});
+
+describe("a PodRole behind the VPC endpoints", () => {
+  const endpoints = planEndpoints({
+    ...base,
+    network: { ...base.network, workloadBuckets: ["shop-uploads"], workloadAccounts: [PARTNER] },
+  });
+  const check = (statement: object, isSecret = false): readonly string[] =>
+    findPodRoleProblems(JSON.stringify({ Statement: [{ Effect: "Allow", ...statement }] }), isSecret, {
+      region: "eu-central-1",
+      endpoints,
+    });
+  const secretOf = (account: string, region = "eu-central-1"): string =>
+    `arn:aws:secretsmanager:${region}:${account}:secret:db-AbCdEf`;
+
+  it.each([
+    ["s3:PutObject", "arn:aws:s3:::shop-uploads/a", undefined],
+    ["s3:ListBucket", "arn:aws:s3:::shop-uploads", undefined],
+    ["s3:PutObject", "arn:aws:s3:::shop-uploads-2/a", "network.workloadBuckets"],
+    ["s3:DeleteObject", `arn:aws:s3:::palisade-test-backups-${OWN}-eu-central-1/a`, "network.workloadBuckets"],
+    ["s3:GetObject", `arn:aws:s3:eu-central-1:${OWN}:accesspoint/shop/object/a`, "use the bucket's own ARN"],
+    ["secretsmanager:GetSecretValue", secretOf(OWN), undefined],
+    ["secretsmanager:GetSecretValue", secretOf(PARTNER), undefined],
+    ["secretsmanager:GetSecretValue", secretOf(STRANGER), "network.workloadAccounts"],
+    ["sts:AssumeRole", `arn:aws:iam::${PARTNER}:role/reader`, undefined],
+    ["sts:AssumeRole", `arn:aws:iam::${STRANGER}:role/reader`, "network.workloadAccounts"],
+  ])("the preview and the simulator agree: %s on %s", (action, resource, fix) => {
+    const endpoint = endpoints.interfaces.find(({ service }) => action.startsWith(`${service}:`)) ?? endpoints.s3;
+    const context = { "aws:PrincipalAccount": OWN, "aws:ResourceAccount": resource.split(":")[4] || OWN };
+    expect(decide(endpoint.policy, { action, resource, context })).toBe(fix === undefined ? "allowed" : "not allowed");
+    expect(check({ Action: action, Resource: resource })).toEqual(fix ? [expect.stringContaining(fix)] : []);
+  });
+
+  it.each([
+    ["a pattern for a listed bucket", { Action: "s3:Get*", Resource: "arn:aws:s3:::shop-*/public/*" }],
+    ["another region", { Action: "secretsmanager:GetSecretValue", Resource: secretOf(STRANGER, "eu-west-1") }],
+    [
+      "a service without an endpoint",
+      { Action: "sqs:SendMessage", Resource: `arn:aws:sqs:eu-central-1:${STRANGER}:a` },
+    ],
+    ["a denial", { Effect: "Deny", Action: "s3:PutObject", Resource: "arn:aws:s3:::other/*" }],
+    [
+      "a key that S3 uses",
+      {
+        Action: "kms:Decrypt",
+        Resource: `arn:aws:kms:eu-central-1:${STRANGER}:key/1`,
+        Condition: { StringEquals: { "kms:ViaService": "s3.eu-central-1.amazonaws.com" } },
+      },
+    ],
+  ])("accepts %s", (_, statement) => {
+    expect(check(statement)).toEqual([]);
+  });
+
+  it("quotes nothing of a secret policy", () => {
+    const problems = check({ Action: "s3:PutObject", Resource: "arn:aws:s3:::hidden/*" }, true);
+    expect(problems).toEqual([expect.not.stringContaining("hidden")]);
+  });
+});
