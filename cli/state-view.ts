@@ -8,6 +8,8 @@ export interface StateResource {
   readonly urn: string;
   readonly type: string;
   readonly id?: string;
+  readonly custom?: boolean;
+  readonly provider?: string | undefined;
   readonly inputs: Readonly<Record<string, unknown>>;
   readonly outputs: Readonly<Record<string, unknown>>;
   readonly protect?: boolean;
@@ -36,6 +38,7 @@ function viewOf(resource: StateResource, props: Properties): ResourceView {
     protect: resource.protect === true,
     ignoreChanges: resource.ignoreChanges,
     parent: resource.parent,
+    ...(resource.custom === true && !resource.provider ? { hasUnlistedProvider: true } : {}),
     propertyDependencies: resource.propertyDependencies ?? {},
   };
 }

@@ -1,5 +1,5 @@
 import type * as pulumi from "@pulumi/pulumi";
-import type { PodBoundary } from "../model/deploy-role/pod-boundary";
+import type { PodLimits } from "../model/iam/pod-role-problems";
 import type { Surroundings } from "../model/kubernetes/allowed-traffic";
 
 /** What components for application teams need to know about the cluster. `deploy()` returns it. */
@@ -10,7 +10,7 @@ export interface ApplicationHome {
     readonly deletedWith: pulumi.Resource;
     readonly dependsOn?: pulumi.Resource[];
   };
-  readonly applications: PodBoundary & {
+  readonly applications: PodLimits & {
     readonly surroundings: Surroundings;
     readonly region: string;
     /** Beginning of the names of roles for pods. The deploy role may make no others. */

@@ -92,7 +92,7 @@ async function plainText(file: string, identity: string): Promise<string> {
  * The SDK puts the names of all properties on the way, a dozen of them, in front of an error's message. This keeps the
  * message as it is.
  */
-function refusal(message: string): pulumi.RunError {
+export function refusal(message: string): pulumi.RunError {
   const error = new pulumi.RunError(message);
   return Object.defineProperty(error, "message", { get: () => message, set: () => {} });
 }

@@ -26,7 +26,14 @@ export class TokenIssuer extends Component {
       // BucketObject would send the ACL "private" to a bucket that has ACLs disabled.
       new s3.BucketObjectv2(
         `${name}-${part}`,
-        { bucket, key: ISSUER_FILES[part], content, contentType: "application/json" },
+        {
+          bucket,
+          key: ISSUER_FILES[part],
+          content,
+          contentType: "application/json",
+          // An object can have 10 tags, and the provider may have more default tags.
+          overrideProvider: { defaultTags: { tags: {} } },
+        },
         // Without the alias, deleting the former resource would delete the file. The SDK's own alias misspells the type.
         this.child({ aliases: [{ type: "aws:s3/bucketObject:BucketObject" }] }),
       );

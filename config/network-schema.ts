@@ -2,7 +2,7 @@
 import { z } from "zod";
 import { destinationsSchema } from "./destination-schema";
 import { checked, key, repeated } from "./key";
-import { type CidrLimits, cidr, cidrLimits, DNS_NAME, text } from "./text-schema";
+import { ACCOUNT_ID, type CidrLimits, cidr, cidrLimits, DNS_NAME, text } from "./text-schema";
 
 const VPC: CidrLimits = {
   widest: 16,
@@ -87,6 +87,18 @@ export const networkSchema = z.strictObject({
     absent: "`account.zones`, and if that is one zone, also the first other zone of the region",
     example: ["eu-central-1a", "eu-central-1b"],
   }),
+  workloadAccounts: key(
+    checked(z.array(text(ACCOUNT_ID, "must be an account id of 12 digits", "write 12 digits in quotes")), (ids) =>
+      ids.length > 50 ? { wrong: "must name at most 50 accounts", fix: "remove some" } : repeated(ids),
+    ).optional(),
+    {
+      meaning:
+        "Other AWS accounts whose resources and roles workloads use. The policies of the VPC endpoints deny all others. Listing an account grants nothing: IAM does that.",
+      limits: "at most 50, each once; 12 digits, in quotes",
+      absent: "only `account.id`",
+      example: ["444455556666"],
+    },
+  ),
   dnsZone: key(
     text(
       DNS_NAME,

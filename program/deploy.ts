@@ -52,7 +52,7 @@ export interface Cluster extends ApplicationHome {
       readonly worker: pulumi.Output<string>;
     };
   };
-  /** The AWS provider of the cluster's region, which refuses every other account. */
+  /** The AWS provider of the cluster's region, which refuses every other account and sets the environment's tags. */
   readonly aws: pulumi.ProviderResource;
   /**
    * Options of every Kubernetes resource: the provider, which waits until the API answers; and the nodes, with which the resource goes when they are deleted,
@@ -80,6 +80,8 @@ async function makeCluster(): Promise<Cluster> {
   const provider = new Provider("aws", {
     region: plan.account.region as Region,
     allowedAccountIds: [plan.account.id],
+    // For a team's resources: the deploy role and the policies require these tags. Palisade's own set them anyway.
+    defaultTags: { tags: plan.tags },
   });
 
   const environment = new Environment(
@@ -127,6 +129,7 @@ async function makeCluster(): Promise<Cluster> {
       tags: plan.tags,
       trust: (namespace, serviceAccount) => podTrust(config, namespace, serviceAccount),
       addsRoles: hasMutations(config),
+      endpoints: plan.endpoints,
       ...selectPodBoundary(config),
     },
   };

@@ -276,7 +276,7 @@ export const UPDATED_BY: Readonly<Record<string, readonly string[]>> = {
   "aws:s3/bucket:Bucket": ["forceDestroy", "tags"],
   "aws:s3/bucketLifecycleConfiguration:BucketLifecycleConfiguration": ["rules"],
   "aws:s3/bucketObjectLockConfiguration:BucketObjectLockConfiguration": ["rule"],
-  "aws:s3/bucketObjectv2:BucketObjectv2": ["content", "contentType", "tags"],
+  "aws:s3/bucketObjectv2:BucketObjectv2": ["content", "contentType", "overrideProvider", "tags"],
   "aws:s3/bucketOwnershipControls:BucketOwnershipControls": ["rule"],
   "aws:s3/bucketPolicy:BucketPolicy": ["policy"],
   "aws:s3/bucketPublicAccessBlock:BucketPublicAccessBlock": [

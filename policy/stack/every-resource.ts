@@ -55,16 +55,17 @@ export const tags = stackRule({
   name: "resources-must-have-required-tags",
   statement: "Every AWS resource that can have tags names its environment, owner, data class and cost centre",
   severity: "low",
-  remediation:
-    "Set them in the resource's tags or the provider's defaultTags; for Palisade's own, in the configuration.",
+  remediation: "Set them in palisade:tags, and create your own resources with { provider: cluster.aws }.",
   judge: (stack) =>
     stack.resources
       .filter(({ type }) => isTaggable(type))
       // An S3 object can have only ten tags, fewer than an environment. The issuer's bucket carries them for its files.
       .filter(({ urn }) => !urn.includes("$palisade:aws:TokenIssuer$aws:s3/bucketObjectv2:"))
-      .flatMap(({ urn, props }) =>
-        judged(urn, [checkTags([tagNames(props["tags"]), tagNames(props["tagsAll"]), defaultTags(stack)])]),
-      ),
+      .flatMap(({ urn, type, props, hasUnlistedProvider }) => {
+        // The provider gives Auto Scaling groups no default tags.
+        const defaults = hasUnlistedProvider || type === "aws:autoscaling/group:Group" ? [] : defaultTags(stack);
+        return judged(urn, [checkTags([tagNames(props["tags"]), tagNames(props["tagsAll"]), defaults])]);
+      }),
 });
 
 function checkTags(names: readonly Known<readonly string[]>[]): Check {

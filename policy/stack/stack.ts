@@ -9,6 +9,8 @@ export interface ResourceView {
   readonly protect: boolean;
   /** These properties have their deployed values, whatever the program says. */
   readonly ignoreChanges?: readonly string[] | undefined;
+  /** An offline preview does not list the default provider among the resources, as the engine does. */
+  readonly hasUnlistedProvider?: boolean;
   /** URN of the component that made it. */
   readonly parent?: string | undefined;
   /** URNs that each property refers to, known even when the values are not. Empty in a resource policy, which doesn't get them. */

@@ -20,9 +20,19 @@ type Shape = ReadonlyMap<string, string>;
 const RENAMED_TYPES: Readonly<Record<string, string>> = {
   "lb/loadBalancer": "lb",
   "cloudtrail/trail": "cloudtrail",
+  "rds/instance": "db_instance",
+  "rds/parameterGroup": "db_parameter_group",
+  "rds/subnetGroup": "db_subnet_group",
   "s3/bucketObjectv2": "s3_object",
   "s3/bucketReplicationConfig": "s3_bucket_replication_configuration",
 };
+
+/** What the examples create beside the cluster. */
+const EXAMPLE_TYPES = [
+  "aws:rds/instance:Instance",
+  "aws:rds/parameterGroup:ParameterGroup",
+  "aws:rds/subnetGroup:SubnetGroup",
+];
 
 const RENAMED_ATTRIBUTES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   aws_lambda_function: { function_name: "name", filename: "code" },
@@ -40,7 +50,7 @@ export function mapNames(provider: string, schema: TerraformSchema): object {
   const shapes = parseInterfaces(readPackageFile(provider, "types/output.d.ts"));
   const resources: Record<string, object> = {};
   const dataSources: Record<string, object> = {};
-  for (const token of [...Object.keys(RESOURCE_TYPES), ...KEY_TYPES]) {
+  for (const token of [...Object.keys(RESOURCE_TYPES), ...KEY_TYPES, ...EXAMPLE_TYPES]) {
     const [owner, path = ""] = token.split(":");
     if (owner !== provider) continue;
     if (path.includes("/get")) {
@@ -54,7 +64,14 @@ export function mapNames(provider: string, schema: TerraformSchema): object {
     const shape = new Map(outputs.map(([, property = "", output = ""]) => [property, output]));
     resources[name] = { Tok: token, Fields: mapFields(type, shape, shapes, RENAMED_ATTRIBUTES[name]) };
   }
-  return { Name: provider, Version: readPackageVersion(provider), Resources: resources, DataSources: dataSources };
+  const Config = provider === "aws" ? { default_tags: { Name: "defaultTags", MaxItemsOne: true } } : {};
+  return {
+    Name: provider,
+    Version: readPackageVersion(provider),
+    Config,
+    Resources: resources,
+    DataSources: dataSources,
+  };
 }
 
 function findType(provider: string, path: string, { fields = {} }: Attribute): readonly [string, Attribute] {

@@ -7,6 +7,7 @@ import { ApplicationNamespace } from "../../components/application-namespace";
 import { PodRole } from "../../components/pod-role";
 import { selectPodBoundary } from "../../model/deploy-role/pod-boundary";
 import { podTrust } from "../../model/iam/pod-identity";
+import { planEndpoints } from "../../model/network/endpoints";
 import { stackConfig } from "../model/stack-config";
 import { Recording } from "./recording";
 
@@ -120,13 +121,10 @@ describe("a PodRole with a boundary", () => {
     return recording.inputs("aws:iam/role:Role", name)["permissionsBoundary"];
   };
 
-  it("gets the pod boundary, or else the shared one", async () => {
+  it("gets the pod boundary, and is rejected if the shared one would deny its calls", async () => {
     const podPermissions = [{ actions: ["s3:Put*"], resources: ["*"] }];
     expect(await createRole({ podBoundaryArn, podPermissions })).toBe(podBoundaryArn);
-    const warn = jest.spyOn(console, "warn").mockReturnValue();
-    expect(await createRole({})).toBe(permissionsBoundaryArn);
-    expect(warn).toHaveBeenCalledWith(expect.stringContaining("set account.podBoundaryArn"));
-    warn.mockRestore();
+    await expect(createRole({})).rejects.toThrow("set account.podBoundaryArn, add that to account.podPermissions");
   });
 
   it("is not compared with a boundary that the team maintains", async () => {
@@ -139,5 +137,15 @@ describe("a PodRole with a boundary", () => {
 
   it("is rejected if the pod boundary would deny its calls", async () => {
     await expect(createRole({ podBoundaryArn })).rejects.toThrow("does not allow s3:PutObject on *; add that to");
+  });
+
+  it("is rejected if the S3 endpoint would deny its calls", async () => {
+    const recording = Recording.of(() => {
+      const base = home(false);
+      const cluster = { ...base, applications: { ...base.applications, endpoints: planEndpoints(config) } };
+      const Statement = [{ Effect: "Allow", Action: "s3:PutObject", Resource: "arn:aws:s3:::shop/*" }];
+      new PodRole("uploads", { cluster, namespace: "shop", serviceAccount: "web", policy: { Statement } });
+    });
+    await expect(recording).rejects.toThrow(/^PodRole uploads: .* on arn:aws:s3:::shop\/\*; .*workloadBuckets$/);
   });
 });

@@ -221,13 +221,16 @@ const others: readonly Mutation[] = [
   {
     rule: "resources-must-have-required-tags",
     change: "a topic of nobody",
-    apply: change(
-      "resources-must-have-required-tags",
-      "aws:sns/topic:Topic",
-      {},
-      { tags: { stage: "x", "data-class": "internal" } },
-      "must have tags for owner, cost centre",
-    ),
+    apply: (draft) => {
+      draft.change(draft.first("pulumi:providers:aws"), { defaultTags: undefined });
+      return change(
+        "resources-must-have-required-tags",
+        "aws:sns/topic:Topic",
+        {},
+        { tags: { stage: "x", "data-class": "internal" } },
+        "must have tags for owner, cost centre",
+      )(draft);
+    },
   },
   {
     rule: "isolated-nodes-must-pull-from-mirrors",

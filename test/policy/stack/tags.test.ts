@@ -38,6 +38,14 @@ test("includes the default tags of all providers", () => {
   expect(told(tags, vpc({ tags: others, tagsAll: ALL }))).toEqual(PASS);
 });
 
+test("leaves out default tags that a resource does not get", () => {
+  const tagging = provider("a", { tags: ALL });
+  const lacks = (name: string) => failed(`${name}: must have tags for environment, owner, data class, cost centre`);
+  expect(told(tags, tagging, { ...vpc({}), custom: true, provider: `${tagging.urn}::1` })).toEqual(PASS);
+  expect(told(tags, tagging, { ...vpc({}), custom: true })).toEqual(lacks("vpc"));
+  expect(told(tags, tagging, resource("aws:autoscaling/group:Group", "group"))).toEqual(lacks("group"));
+});
+
 test("cannot judge unknown tags, but judges known ones with unknown values", () => {
   expect(told(tags, vpc({ tags: UNKNOWN }))).toEqual(undecided("vpc: tags are not known"));
   expect(told(tags, vpc({ tags: { ...ALL, owner: UNKNOWN } }))).toEqual(PASS);
