@@ -1,4 +1,5 @@
 import { allMachines } from "../model/machine/plan";
+import { toPeer } from "../model/network/destinations";
 import type { Plan } from "../model/plan";
 import type { PolicyFacts } from "../policy/stack/environment";
 
@@ -17,14 +18,31 @@ export function policyFacts(plan: Plan): PolicyFacts {
     nodeImages: plan.facts.nodeImages,
     administratorGroups: plan.facts.administratorGroups,
     apiEndpoint: plan.machines.cluster.endpoint,
-    portMatrix: {
-      // Kept short, because every state of the stack contains it.
-      flows: plan.flows.map(({ from, to, protocol, fromPort, toPort }) => [from, to, protocol, fromPort, toPort]),
-      networks: plan.facts.networks,
-      segments: plan.facts.segments,
-    },
+    portMatrix: describePortMatrix(plan),
+    hasScraper: plan.flows.some(({ service }) => service === "node-exporter") || undefined,
     backupCopy: plan.storage.secondAccount,
     trail: plan.audit.trail.mode,
     machineConfigNames: allMachines(plan.machines).map(({ name }) => name),
+  };
+}
+
+/** Kept short, because every state of the stack contains it. */
+function describePortMatrix({ flows, facts }: Plan): PolicyFacts["portMatrix"] {
+  const destinations = [...new Set(flows.flatMap(({ destination }) => destination ?? []))];
+  const networks = destinations.filter(({ segment, cidrs }) => segment === undefined && cidrs.length > 0);
+  const segments = destinations.flatMap((one) =>
+    one.segment === undefined ? [] : [[toPeer(one), one.segment] as const],
+  );
+  const declared = destinations.map((one) => ({
+    name: one.name,
+    peer: toPeer(one),
+    protocol: one.protocol,
+    ports: one.ports,
+  }));
+  return {
+    flows: flows.map(({ from, to, protocol, fromPort, toPort }) => [from, to, protocol, fromPort, toPort]),
+    networks: { ...facts.networks, ...Object.fromEntries(networks.map((one) => [toPeer(one), one.cidrs])) },
+    segments: { ...facts.segments, ...Object.fromEntries(segments) },
+    ...(declared.length === 0 ? {} : { destinations: declared }),
   };
 }

@@ -1,8 +1,14 @@
 import * as ec2 from "@pulumi/aws/ec2";
 import * as vpc from "@pulumi/aws/vpc";
 import type * as pulumi from "@pulumi/pulumi";
-import type { Role } from "../model/network/ports";
-import type { RulePeer, SecurityGroupPlan, SecurityGroupRulePlan } from "../model/network/security-groups";
+import { isDestination } from "../model/network/peers";
+import {
+  type GroupRole,
+  type RulePeer,
+  type SecurityGroupPlan,
+  type SecurityGroupRulePlan,
+  toGroupKey,
+} from "../model/network/security-groups";
 import { Component, tagged } from "./component";
 
 export interface SecurityGroupsArgs {
@@ -16,11 +22,11 @@ export interface SecurityGroupsArgs {
 }
 
 /** The AWS cloud controller opens these roles' groups for the load balancers that it creates. */
-const NODE_ROLES: readonly Role[] = ["control-plane", "worker"];
+const NODE_ROLES: readonly GroupRole[] = ["control-plane", "worker"];
 
 /** One security group per role, and one rule resource per flow and peer. No rule is inline: the two forms overwrite each other. */
 export class SecurityGroups extends Component {
-  private readonly groups: ReadonlyMap<Role, ec2.SecurityGroup>;
+  private readonly groups: ReadonlyMap<GroupRole, ec2.SecurityGroup>;
 
   constructor(name: string, args: SecurityGroupsArgs, opts?: pulumi.ComponentResourceOptions) {
     super("palisade:aws:SecurityGroups", name, opts);
@@ -34,15 +40,24 @@ export class SecurityGroups extends Component {
   }
 
   /** ID of a role's group. Throws if the plan has no such role. */
-  id(role: Role): pulumi.Output<string> {
+  id(role: GroupRole): pulumi.Output<string> {
     const group = this.groups.get(role);
     if (group === undefined) throw new Error(`security groups: the plan has none for ${role}`);
     return group.id;
   }
 
+  /** The groups of the destinations in the VPC, by the destination's name. */
+  listDestinations(): Readonly<Record<string, { readonly securityGroupId: pulumi.Output<string> }>> {
+    return Object.fromEntries(
+      [...this.groups]
+        .filter(([role]) => isDestination(role))
+        .map(([role, { id }]) => [role.slice(role.indexOf(":") + 1), { securityGroupId: id }]),
+    );
+  }
+
   private group(plan: SecurityGroupPlan, args: SecurityGroupsArgs): ec2.SecurityGroup {
     return new ec2.SecurityGroup(
-      `${this.name}-${plan.role}`,
+      `${this.name}-${toGroupKey(plan.role)}`,
       {
         name: plan.name,
         description: plan.description,
@@ -66,7 +81,7 @@ export class SecurityGroups extends Component {
       ...this.peer(rule.peer, args),
       tags: tagged(args.tags, `${plan.name}-${rule.direction}-${rule.key}`),
     };
-    const logicalName = `${this.name}-${plan.role}-${rule.direction}-${rule.key}`;
+    const logicalName = `${this.name}-${toGroupKey(plan.role)}-${rule.direction}-${rule.key}`;
     if (rule.direction === "ingress") new vpc.SecurityGroupIngressRule(logicalName, inputs, this.child());
     else new vpc.SecurityGroupEgressRule(logicalName, inputs, this.child());
   }

@@ -9,8 +9,11 @@ const NETWORK: CidrLimits = {
   reason: "no private network is wider; for the internet, use hosts",
 };
 
-/** Each destination takes at least one of the 60 egress rules of the workers' security group. */
-export const MAX_DESTINATIONS = 40;
+/** What is left of the 60 egress rules of the workers' security group, and of the 20 of their network ACL. */
+export const MAX_DESTINATION_RULES = 40;
+export const MAX_DESTINATION_CIDRS = 10;
+/** Each destination takes at least one rule. */
+export const MAX_DESTINATIONS = MAX_DESTINATION_RULES;
 const MAX_ENTRIES = 20;
 
 function limitList<S extends z.ZodType>(element: S, noun: string): z.ZodArray<S> {
@@ -54,7 +57,7 @@ const destinationSchema = z.strictObject({
   ),
   ports: key(limitList(whole(1, 65535, ""), "port"), {
     meaning: "Ports that the destination listens on.",
-    limits: `1 to ${MAX_ENTRIES} ports, each from 1 to 65535`,
+    limits: `1 to ${MAX_ENTRIES} ports, each from 1 to 65535; at most ${MAX_DESTINATION_RULES} in all destinations, counted once for each CIDR block`,
     example: [5432],
   }),
   protocol: key(z.enum(["tcp", "udp"]).default("tcp"), {
@@ -72,7 +75,7 @@ const destinationSchema = z.strictObject({
   cidrs: key(limitList(cidr(NETWORK), "CIDR block").optional(), {
     meaning:
       "Networks outside this VPC. Private ones are routed to `peeringConnectionId`, or else to `access.transitGatewayId`. Public ones are reached through NAT.",
-    limits: `1 to ${MAX_ENTRIES} blocks; each ${cidrLimits(NETWORK)}; must not overlap the cluster's networks`,
+    limits: `at most ${MAX_DESTINATION_CIDRS} different blocks in all destinations; each ${cidrLimits(NETWORK)}; must not overlap the cluster's networks`,
     absent: "no networks",
     example: ["10.50.0.0/24"],
   }),

@@ -1,6 +1,6 @@
 /** Finds out whether one part of the network reaches another, and why. */
 
-import type { Proof } from "../../policy/reachability/proof";
+import { listTraffic, type Proof, Wanted } from "../../policy/reachability/proof";
 import {
   destinations,
   type End,
@@ -24,28 +24,46 @@ export interface Answer {
   readonly pair: Pair | undefined;
 }
 
-/** Users can name an end by its name, its role, or one of its resources. */
-function isCalled(end: End, name: string): boolean {
-  if (nameOf(end) === name) return true;
-  return "place" in end && (end.place.role === name || end.place.resources.some((one) => one.name === name));
+/** Users can name an end by its destination in the stack file, its name, its role, or one of its resources. */
+function matchEnds({ network, matrix }: Proof, name: string): (end: End) => boolean {
+  const peer = matrix?.destinations?.find((destination) => destination.name === name)?.peer;
+  if (peer === "internet") return (end) => nameOf(end) === peer;
+  const wanted = matrix && new Wanted(network, matrix);
+  return (end) =>
+    nameOf(end) === name ||
+    (peer !== undefined && wanted?.isPeer(end, peer) === true) ||
+    ("place" in end && (end.place.role === name || end.place.resources.some((one) => one.name === name)));
+}
+
+/** The ports of a destination of the stack file; undefined for any other name. */
+export function findDeclaredTraffic({ matrix }: Proof, name: string): Traffic | undefined {
+  const destination = matrix?.destinations?.find((candidate) => candidate.name === name);
+  return destination && listTraffic(destination);
 }
 
 const ENDS = { from: sources, to: destinations } as const;
 
 /** The names of all sources and destinations, sorted. */
-export function endNames({ network }: Proof): { readonly from: readonly string[]; readonly to: readonly string[] } {
-  const names = (ends: readonly End[]) => [...new Set(ends.map(nameOf))].sort();
-  return { from: names(sources(network)), to: names(destinations(network)) };
+export function endNames({ network, matrix }: Proof): {
+  readonly from: readonly string[];
+  readonly to: readonly string[];
+} {
+  const names = (ends: readonly End[], more: readonly string[] = []) =>
+    [...new Set([...ends.map(nameOf), ...more])].sort();
+  const declared = matrix?.destinations?.map(({ name }) => name);
+  return { from: names(sources(network)), to: names(destinations(network), declared) };
 }
 
-export function isKnown({ network }: Proof, side: "from" | "to", name: string): boolean {
-  return ENDS[side](network).some((end) => isCalled(end, name));
+export function isKnown(proof: Proof, side: "from" | "to", name: string): boolean {
+  return ENDS[side](proof.network).some(matchEnds(proof, name));
 }
 
 /** The answer is "reachable" if any of the traffic gets from any end with the first name to any with the second. */
-export function answer({ network, pairs }: Proof, from: string, to: string, traffic: Traffic): Answer {
+export function answer(proof: Proof, from: string, to: string, traffic: Traffic): Answer {
+  const { network, pairs } = proof;
+  const [isCaller, isCalled] = [matchEnds(proof, from), matchEnds(proof, to)];
   const way = (pair: Pair, ports: Traffic) => ({ pair, steps: stepsBetween(network, pair, ports) });
-  const open = pairs.filter((pair) => isCalled(pair.from, from) && isCalled(pair.to, to));
+  const open = pairs.filter((pair) => isCaller(pair.from) && isCalled(pair.to));
   for (const [state, which] of [
     ["reachable", "sure"],
     ["undecided", "maybe"],
@@ -58,8 +76,8 @@ export function answer({ network, pairs }: Proof, from: string, to: string, traf
   }
   // The connection that gets furthest explains best what blocks it. Connections through a load balancer are only a last choice, because they say nothing about
   // ports that it doesn't forward.
-  const callers = sources(network).filter((end) => isCalled(end, from));
-  const called = destinations(network).filter((end) => isCalled(end, to));
+  const callers = sources(network).filter(isCaller);
+  const called = destinations(network).filter(isCalled);
   const asked = pairsOf(network, callers, called, () => true);
   const direct = asked.filter(({ forwarded }) => forwarded === undefined);
   const ways = (direct.length > 0 ? direct : asked).map((pair) => way(pair, traffic));

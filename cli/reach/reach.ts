@@ -14,7 +14,7 @@ import { PROJECT_FOLDER } from "../root";
 import { interruptible } from "../run-command";
 import { paint, progress, progressDone, WIDTH, wrapped } from "../terminal";
 import { reachableFlows } from "./flows";
-import { type Answer, answer, endNames, isKnown } from "./question";
+import { type Answer, answer, endNames, findDeclaredTraffic, isKnown } from "./question";
 
 export interface ReachArgs {
   readonly source: StackSource;
@@ -35,13 +35,24 @@ export async function reach({ source, question, json }: ReachArgs): Promise<numb
   const proof = interruptible(() => proofOf(stack));
   const { from, to, port } = question;
   refuseUnknown(proof, from, to);
-  const found = answer(proof, from, to, port === undefined ? ALL : trafficOf(port));
-  const text = json ? JSON.stringify(report(found, question), null, 2) : render(found, question);
+  const declared = findDeclaredTraffic(proof, to);
+  const found = answer(proof, from, to, port === undefined ? (declared ?? ALL) : trafficOf(port));
+  const { pair } = found;
+  // A destination's addresses may have another name too, such as "internet".
+  const asked = {
+    from: pair === undefined ? from : nameOf(pair.from),
+    to: pair === undefined || declared !== undefined ? to : nameOf(pair.to),
+    port: port ?? (declared && trafficText(declared)),
+  };
+  const note = declared === undefined || found.state !== "reachable" ? [] : ["", ...wrapped(POD_NOTE, WIDTH)];
+  const text = json ? JSON.stringify(report(found, asked), null, 2) : [render(found, asked), ...note].join("\n");
   process.stdout.write(`${text}\n`);
   return EXIT_CODES[found.state];
 }
 
 const NOTHING = "No connection is possible: the stack's resources connect no two parts of its network.";
+
+const POD_NOTE = "A pod also needs an allow for this destination in its namespace.";
 
 const EXIT_CODES: Readonly<Record<Answer["state"], number>> = {
   reachable: ExitCode.passed,
@@ -84,15 +95,14 @@ function trafficOf(text: string): Traffic {
 }
 
 function render(
-  { state, traffic, steps, pair, packet }: Answer,
+  { state, traffic, steps, packet }: Answer,
   { from, to, port }: NonNullable<ReachArgs["question"]>,
 ): string {
-  const ends = pair === undefined ? [from, to] : [nameOf(pair.from), nameOf(pair.to)];
   const on = port === undefined ? "on any port" : `on ${port}`;
   const line = {
-    reachable: `${ends[0]} reaches ${ends[1]} on ${trafficText(traffic)}.`,
-    blocked: `${ends[0]} does not reach ${ends[1]} ${on}.`,
-    undecided: `It is not known whether ${ends[0]} reaches ${ends[1]} on ${trafficText(traffic)}.`,
+    reachable: `${from} reaches ${to} on ${trafficText(traffic)}.`,
+    blocked: `${from} does not reach ${to} ${on}.`,
+    undecided: `It is not known whether ${from} reaches ${to} on ${trafficText(traffic)}.`,
   }[state];
   const colour = { reachable: paint.green, blocked: paint.red, undecided: paint.yellow }[state];
   const way = steps.length === 0 ? "No route leads from one to the other." : renderSteps(steps);
@@ -100,10 +110,7 @@ function render(
   return [...wrapped(line, WIDTH).map(colour), "", ...whose, way].join("\n");
 }
 
-function report(
-  { state, traffic, steps, pair, packet }: Answer,
-  { from, to, port }: NonNullable<ReachArgs["question"]>,
-) {
+function report({ state, traffic, steps, packet }: Answer, { from, to, port }: NonNullable<ReachArgs["question"]>) {
   const named = (step: Step) => ({
     state: step.state,
     what: step.what,
@@ -112,8 +119,8 @@ function report(
     text: stepText(step),
   });
   return {
-    from: pair === undefined ? from : nameOf(pair.from),
-    to: pair === undefined ? to : nameOf(pair.to),
+    from,
+    to,
     ...defined({ port }),
     state,
     traffic: trafficText(traffic),

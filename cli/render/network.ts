@@ -74,5 +74,7 @@ function targetName(target: RouteTarget): string {
       return `NAT ${target.zoneKey}`;
     case "transit-gateway":
       return "transit";
+    case "peering":
+      return "peering";
   }
 }

@@ -3,6 +3,7 @@ import { type Cidr, overlaps, parseCidr } from "../cidr";
 import { MAX_NODES } from "../node-schema";
 import { REQUIRED_MIRRORS } from "../registry-schema";
 import { renderPath } from "../secret-text";
+import { EGRESS_RULES } from "./egress";
 import { PRIVATE_ZONE_RULES } from "./private-zone";
 import { type Rule, type Sections, when } from "./rule";
 
@@ -118,4 +119,5 @@ export const NETWORK_RULES: readonly Rule[] = [
   isolatedMirrors,
   isolatedEndpoints,
   vpnEndpoints,
+  ...EGRESS_RULES,
 ];

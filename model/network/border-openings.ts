@@ -6,8 +6,9 @@ import type { StackConfig } from "../../config/schema";
 import { isPrivateCidr } from "./cidr";
 import { isBehindTransitGateway, type NetworkPlan, type SegmentName, segmentOf } from "./network";
 import { isRole, peerCidrs, preservedClientFlows, ROLE_SEGMENTS } from "./peers";
-import type { ExternalPeer, Flow, Role } from "./ports";
+import type { Flow, Role } from "./ports";
 
+type Outside = Exclude<Flow["to"], Role>;
 type Range = readonly [number, number];
 /** Packets that may cross a segment's border. `cidr` is the far side, and the ports are the destination's. */
 export interface BorderOpening {
@@ -36,6 +37,9 @@ const NODE_REPLY_PORTS: readonly Range[] = [
   [10251, 49999],
   [50002, 65535],
 ];
+
+/** Linux's ephemeral ports. Lower ones would include VXLAN (8472), which has no authentication. */
+const NODE_UDP_REPLY_PORTS: readonly Range[] = [[32768, 65535]];
 
 /** Both directions of every flow, at every segment border that its packets cross. */
 export function borderOpenings(
@@ -66,13 +70,14 @@ export function borderOpenings(
     for (const cidr of peerCidrs(config, network, flow.to)) {
       open(segment, "egress", flow.protocol, cidr, portsOf(flow));
       const node = segment === "control-plane" || segment === "worker";
-      replies(flow, segment, "ingress", cidr, node && !isRole(flow.to) ? NODE_REPLY_PORTS : [REPLY_PORTS]);
+      const toNode = flow.protocol === "udp" ? NODE_UDP_REPLY_PORTS : NODE_REPLY_PORTS;
+      replies(flow, segment, "ingress", cidr, node && !isRole(flow.to) ? toNode : [REPLY_PORTS]);
     }
   }
 
   function incoming(flow: Flow): void {
-    if (!isRole(flow.to)) return;
-    const segment = ROLE_SEGMENTS[flow.to];
+    const segment = isRole(flow.to) ? ROLE_SEGMENTS[flow.to] : flow.destination?.segment;
+    if (segment === undefined) return;
     for (const cidr of peerCidrs(config, network, flow.from)) {
       open(segment, "ingress", flow.protocol, cidr, portsOf(flow));
       replies(flow, segment, "egress", cidr, [REPLY_PORTS]);
@@ -83,13 +88,9 @@ export function borderOpenings(
    * Gateways have interfaces in subnets too, whose ACLs see the packets: NAT in the public segment, the transit
    * gateway's attachment in its own.
    */
-  function throughGateway(
-    flow: Flow,
-    inside: Role,
-    outside: ExternalPeer,
-    cidr: string,
-    requests: "leave" | "enter",
-  ): void {
+  function throughGateway(flow: Flow, inside: Role, outside: Outside, cidr: string, requests: "leave" | "enter"): void {
+    // A peering connection has no interface in a subnet.
+    if (flow.destination?.peeringConnectionId !== undefined) return;
     const own = segmentOf(network, ROLE_SEGMENTS[inside]);
     const gateway = gatewayTo(config, outside, cidr, requests);
     if (gateway === "transit") {
@@ -111,7 +112,7 @@ export function borderOpenings(
     }
   }
 
-  /** UDP flows use the same ports in both directions (a test checks that), so each direction has a flow of its own. */
+  /** UDP between nodes uses the same ports in both directions (a test checks that), so each direction has a flow of its own. */
   function replies(
     flow: Flow,
     segment: SegmentName,
@@ -119,8 +120,8 @@ export function borderOpenings(
     cidr: string,
     ranges: readonly Range[],
   ): void {
-    if (flow.protocol === "udp") return;
-    for (const range of ranges) open(segment, direction, "tcp", cidr, range, ranges.length > 1);
+    if (flow.protocol === "udp" && flow.destination === undefined) return;
+    for (const range of ranges) open(segment, direction, flow.protocol, cidr, range, ranges.length > 1);
   }
 
   function open(
@@ -140,7 +141,7 @@ export function borderOpenings(
 /** Undefined if packets go through the load balancer or the S3 gateway endpoint, or stay within the VPC. */
 function gatewayTo(
   config: StackConfig,
-  outside: ExternalPeer,
+  outside: Outside,
   cidr: string,
   requests: "leave" | "enter",
 ): "transit" | "nat" | undefined {
@@ -151,13 +152,12 @@ function gatewayTo(
     case "internet":
       // What comes from there goes straight to a public address of the load balancer.
       return requests === "leave" ? "nat" : undefined;
-    case "siem":
-    case "registry-mirror":
-      if (isBehindTransitGateway(config, cidr)) return "transit";
-      return isPrivateCidr(cidr) ? undefined : "nat";
     case "api-client":
     case "s3":
       return undefined;
+    default:
+      if (isBehindTransitGateway(config, cidr)) return "transit";
+      return isPrivateCidr(cidr) ? undefined : "nat";
   }
 }
 

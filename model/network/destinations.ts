@@ -15,44 +15,28 @@ export interface DestinationPlan {
   readonly hosts: readonly string[];
   /** Set if it is in this VPC, and so has a security group. */
   readonly segment?: "database" | "endpoints";
+  readonly peeringConnectionId?: string;
+}
+
+/** A destination as a peer of the port matrix, and as the role of its security group. */
+export type DestinationPeer = `destination:${string}`;
+
+/** Hosts can have any address, so everything below the network policies treats them as the internet. */
+export function toPeer({ name, hosts }: DestinationPlan): DestinationPeer | "internet" {
+  return hosts.length > 0 ? "internet" : `destination:${name}`;
 }
 
 export function planDestinations(config: StackConfig): readonly DestinationPlan[] {
   const { destinations = [] } = config.network;
-  return destinations.map(({ name, reason, protocol, ports, subnets, cidrs = [], hosts = [] }) => ({
-    name,
-    reason,
-    protocol,
-    ports,
-    cidrs: subnets === undefined ? mergeCidrs(cidrs) : [locateSegment(config, subnets)],
-    hosts,
-    ...defined({ segment: subnets }),
-  }));
-}
-
-/** What an `allow` asks for. Without ports: all those of the destination. */
-export interface EgressRequest {
-  readonly destination: string;
-  readonly ports?: readonly number[] | undefined;
-}
-
-/**
- * Why a layer below the network policies would drop this traffic, with the hop and the fix; undefined if none would.
- * Security groups, network ACLs and routes are derived from the same list, so the first hop decides. The reachability
- * policy reports resources of the program that block a declared destination.
- */
-export function findBlockedHop(
-  destinations: readonly DestinationPlan[],
-  { destination: name, ports = [] }: EgressRequest,
-): string | undefined {
-  const hop = "the egress rules of the workers' security group would block";
-  const destination = destinations.find((candidate) => candidate.name === name);
-  if (destination === undefined) {
-    const declared = destinations.map((other) => other.name).join(", ") || "none";
-    return `${hop} ${JSON.stringify(name)}, which is not a destination (declared: ${declared}). Add it to palisade:network.destinations`;
-  }
-  const closed = ports.filter((port) => !destination.ports.includes(port));
-  if (closed.length === 0) return undefined;
-  const key = `palisade:network.destinations[${destinations.indexOf(destination)}].ports`;
-  return `${hop} port ${closed.join(", ")} of ${name} (open: ${destination.ports.join(", ")}). Add it to ${key}`;
+  return destinations.map(
+    ({ name, reason, protocol, ports, subnets, cidrs = [], hosts = [], peeringConnectionId }) => ({
+      name,
+      reason,
+      protocol,
+      ports,
+      cidrs: subnets === undefined ? mergeCidrs(cidrs) : [locateSegment(config, subnets)],
+      hosts,
+      ...defined({ segment: subnets, peeringConnectionId }),
+    }),
+  );
 }

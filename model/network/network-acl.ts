@@ -67,13 +67,19 @@ export function networkAclProblems(
   );
   const worst = found.toSorted((a, b) => b.count - a.count)[0];
   if (worst === undefined) return [];
+  const own = flows.filter(({ destination }) => destination === undefined);
+  const message = `the network ACL of segment ${worst.segment} would need ${worst.count} ${worst.direction} entries, AWS allows ${NETWORK_ACL_ENTRIES}`;
+  if (own.length < flows.length && networkAclProblems(config, network, own).length === 0) {
+    const fix = `free ${worst.count - NETWORK_ACL_ENTRIES}: each CIDR block takes one for its ports from 1024 up, and one for each lower port`;
+    return [{ path: "palisade:network.destinations", message, fix }];
+  }
   const { access, logs } = config;
   const mirrors = new Set(config.registryMirrors.flatMap(({ cidrs }) => cidrs)).size;
   const clients = access.api.exposure === "allow-list" ? access.api.cidrs.length : 0;
   return [
     {
       path: "palisade:access",
-      message: `the network ACL of segment ${worst.segment} would need ${worst.count} ${worst.direction} entries, AWS allows ${NETWORK_ACL_ENTRIES}`,
+      message,
       got: `${access.adminCidrs.length} adminCidrs, ${clients} api.cidrs, ${logs.siem?.cidrs.length ?? 0} SIEM cidrs and ${mirrors} mirror cidrs`,
       fix: `join neighbouring blocks into a wider one, up to /16, or remove ${worst.count - NETWORK_ACL_ENTRIES}`,
     },

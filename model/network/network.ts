@@ -26,7 +26,7 @@ export interface SegmentPlan {
 export type RouteTarget =
   | { readonly kind: "internet-gateway" }
   | { readonly kind: "nat-gateway"; readonly zoneKey: string }
-  | { readonly kind: "transit-gateway"; readonly id: string };
+  | { readonly kind: "transit-gateway" | "peering"; readonly id: string };
 
 export interface RoutePlan {
   readonly cidr: string;
@@ -170,6 +170,19 @@ function listDatabaseZones({ account, network }: StackConfig): readonly string[]
     : [...new Set([...account.zones, ...zonesOf(account.region)])].slice(0, 2);
 }
 
+/** Private networks of destinations behind a peering connection; without one, those behind the transit gateway. */
+function listDestinationCidrs({ network }: StackConfig, peeringId?: string): readonly string[] {
+  const routed = (network.destinations ?? []).filter(({ peeringConnectionId }) => peeringConnectionId === peeringId);
+  return mergeCidrs(routed.flatMap(({ cidrs = [] }) => cidrs).filter(isPrivateCidr));
+}
+
+function planPeeringRoutes(config: StackConfig): readonly RoutePlan[] {
+  const ids = new Set(config.network.destinations?.flatMap(({ peeringConnectionId }) => peeringConnectionId ?? []));
+  return [...ids].flatMap((id) =>
+    listDestinationCidrs(config, id).map((cidr): RoutePlan => ({ cidr, target: { kind: "peering", id } })),
+  );
+}
+
 function planSegments(config: StackConfig): readonly SegmentPlan[] {
   const names = (Object.keys(LAYOUT) as SegmentName[]).filter(
     (name) =>
@@ -215,7 +228,7 @@ function planProvisioning(segments: readonly SegmentPlan[]): ProvisioningPlan {
 function planTransitGateway(config: StackConfig): TransitGatewayPlan | undefined {
   const id = config.access.transitGatewayId;
   if (id === undefined) return undefined;
-  const cidrs = mergeCidrs([...clientCidrs(config), ...nodeTransitCidrs(config)]);
+  const cidrs = mergeCidrs([...clientCidrs(config), ...nodeTransitCidrs(config), ...listDestinationCidrs(config)]);
   // It has its own segment: if an attachment shares a subnet with its destination, AWS applies the subnet's ACL to only
   // half of the packets.
   return { id, cidrs, segment: "transit" };
@@ -228,7 +241,9 @@ function planRouteTables(
 ): readonly RouteTablePlan[] {
   // Administrators reach nodes (Talos API) and the load balancers. Only nodes connect to the collector and the mirrors.
   const clients = transitRoutes(config, clientCidrs(config));
-  const nodes = transitRoutes(config, [...config.access.adminCidrs, ...nodeTransitCidrs(config)]);
+  const nodes = [...config.access.adminCidrs, ...nodeTransitCidrs(config)];
+  const workers = [...transitRoutes(config, [...nodes, ...listDestinationCidrs(config)]), ...planPeeringRoutes(config)];
+  const databaseZoneKeys = listDatabaseZones(config).map(zoneKeyOf);
   const perZone = (segment: SegmentName, routes: readonly RoutePlan[]) =>
     zoneKeys.map((zoneKey): RouteTablePlan => {
       const nat = natZoneKeys.includes(zoneKey) ? zoneKey : natZoneKeys.at(-1);
@@ -256,8 +271,8 @@ function planRouteTables(
         ];
   return [
     ...publicTables,
-    ...perZone("control-plane", nodes),
-    ...perZone("worker", nodes),
+    ...perZone("control-plane", transitRoutes(config, nodes)),
+    ...perZone("worker", workers),
     // Bastion and functions have a way out only where no interface endpoint leads to AWS.
     ...(hasInterfaceEndpoints(config)
       ? [{ key: "management", segment: "management" as const, zoneKeys, routes: [], s3Gateway: true }]
@@ -266,6 +281,9 @@ function planRouteTables(
     ...(config.access.transitGatewayId === undefined
       ? []
       : [{ key: "transit", segment: "transit" as const, zoneKeys, routes: [], s3Gateway: false }]),
+    ...(databaseZoneKeys.length === 0
+      ? []
+      : [{ key: "database", segment: "database" as const, zoneKeys: databaseZoneKeys, routes: [], s3Gateway: false }]),
   ];
 }
 

@@ -1,6 +1,7 @@
 /** Where the peers of the port matrix are: segments for roles, and address blocks for everything outside the VPC. */
 import type { StackConfig } from "../../config/schema";
 import { mergeCidrs } from "./cidr";
+import { type DestinationPeer, planDestinations, toPeer } from "./destinations";
 import { hasInterfaceEndpoints } from "./endpoints";
 import { ANY_CIDR, type NetworkPlan, type SegmentName, segmentOf } from "./network";
 import type { ExternalPeer, Flow, Role } from "./ports";
@@ -18,8 +19,12 @@ export const ROLE_SEGMENTS: Readonly<Record<Role, SegmentName>> = {
   endpoint: "endpoints",
 };
 
-export function isRole(peer: Role | ExternalPeer): peer is Role {
+export function isRole(peer: Flow["to"]): peer is Role {
   return peer in ROLE_SEGMENTS;
+}
+
+export function isDestination(peer: Flow["to"]): peer is DestinationPeer {
+  return peer.startsWith("destination:");
 }
 
 /** The roles that exist in this configuration, in a stable order. */
@@ -62,7 +67,8 @@ export function externalCidrs(config: StackConfig, peer: ExternalPeer): readonly
 }
 
 /** Address blocks of a peer, as packets show them. A role's is its whole segment, so that all zones are treated alike. */
-export function peerCidrs(config: StackConfig, network: NetworkPlan, peer: Role | ExternalPeer): readonly string[] {
+export function peerCidrs(config: StackConfig, network: NetworkPlan, peer: Flow["to"]): readonly string[] {
+  if (isDestination(peer)) return planDestinations(config).find((one) => toPeer(one) === peer)?.cidrs ?? [];
   return isRole(peer) ? [segmentOf(network, ROLE_SEGMENTS[peer]).cidr] : externalCidrs(config, peer);
 }
 

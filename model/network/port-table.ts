@@ -11,12 +11,12 @@ export function portMatrixDocument(): string {
     whenText(row),
     row.reason,
   ]);
-  const podRows = POD_ROWS.map(({ to, service, ports, protocol, reason }) => [
+  const podRows = POD_ROWS.map(({ to, service, ports, protocol, reason, when }) => [
     "pod on the same node",
     to,
     service,
     portText(ports, protocol),
-    "always",
+    when ?? "always",
     reason,
   ]);
   const conditions = Object.entries(PORT_CONDITIONS).map(([name, { meaning }]) => [name, meaning]);
@@ -24,6 +24,7 @@ export function portMatrixDocument(): string {
     "# Port matrix",
     "Generated from `model/network/ports.ts`; do not edit. Anything without a row here is closed, except between nodes [with KubeSpan](#with-kubespan). Security groups, network ACLs and the Talos host firewall are derived from it, and tests check that they agree.",
     table(["from", "to", "service", "port", "when", "why"], [...rows, ...podRows]),
+    "Each port of an entry in `network.destinations` adds a row from `worker` to that [destination](../guides/egress.md).",
     "## When a row is open",
     table(["when", "meaning"], [["always", "in every configuration"], ...conditions]),
     ...NOTES,
@@ -37,18 +38,18 @@ const NOTES: readonly string[] = [
     [
       [
         "admin",
-        "people inside the VPC, through the SSM bastion or Client VPN: a security group in the management segment",
+        "users inside the VPC, through the SSM bastion or Client VPN: a security group in the management subnet tier",
       ],
       ["admin-network", "`access.adminCidrs`, behind the transit gateway"],
       ["api-client", "`access.api.cidrs`, on the internet"],
-      ["api-load-balancer", "internal load balancer, endpoints segment"],
-      ["api-public-load-balancer", "internet-facing load balancer, public segment"],
+      ["api-load-balancer", "internal load balancer, endpoints subnet tier"],
+      ["api-public-load-balancer", "internet-facing load balancer, public subnet tier"],
       ["web-client", "`applications.cidrs`, behind the transit gateway"],
-      ["web-load-balancer", "internal load balancer of applications, endpoints segment"],
-      ["web-public-load-balancer", "internet-facing load balancer of applications, public segment"],
-      ["control-plane, worker", "Talos nodes, each in its own segment"],
-      ["management-function", "functions in the management segment"],
-      ["endpoint", "interface endpoints of AWS services, endpoints segment"],
+      ["web-load-balancer", "internal load balancer of applications, endpoints subnet tier"],
+      ["web-public-load-balancer", "internet-facing load balancer of applications, public subnet tier"],
+      ["control-plane, worker", "Talos nodes, each in its own subnet tier"],
+      ["management-function", "Lambda functions in the management subnet tier"],
+      ["endpoint", "interface endpoints of AWS services, endpoints subnet tier"],
       ["s3", "S3 of the region, through the gateway endpoint"],
       ["internet", "any address; from nodes, through NAT"],
       ["siem", "`logs.siem.cidrs`: private networks in the VPC or behind the transit gateway, public ones through NAT"],
@@ -61,24 +62,24 @@ const NOTES: readonly string[] = [
   ),
   "## With KubeSpan",
   [
-    "With `encryption.kubeSpan`, this matrix doesn't apply between nodes. Talos accepts everything that arrives on KubeSpan's interface before any rule of the host firewall. Peers on that interface have each other's VPC addresses, and traffic to those goes through it. Security groups and network ACLs see only 51820/udp. So a worker, and anything on it that can send to a node's address, can reach etcd, the kubelets and the Talos API of control planes. Only their certificates keep it out.",
+    "With `encryption.kubeSpan`, this matrix doesn't apply between nodes. Talos accepts everything that arrives on KubeSpan's interface before any rule of the host firewall. Peers on that interface have each other's VPC addresses, and traffic to those goes through it. Security groups and network ACLs see only 51820/udp. So a worker, and anything on it that can send to a node's address, can reach etcd, the kubelets and the Talos API of control plane nodes. Only their certificates keep it out.",
     "No KubeSpan setting closes this (according to the sources of Talos 1.13.0 and 1.14.1). `filters.endpoints` chooses where peers send the encrypted packets, and `allowDownPeerBypass` what happens without a peer. Each node announces its own `filters.excludeAdvertisedNetworks`, so a compromised node can leave it out. And if every node's network were excluded, the interface would carry only KubeSpan's own addresses, still before any rule. If all nodes are on one network, use `encryption.wireGuard` instead: it encrypts what pods send, and the matrix still applies.",
   ].join("\n\n"),
   "## What has no row",
   [
-    "- DNS from the VPC resolver, time from 169.254.169.123, DHCP and instance metadata: neither security groups nor network ACLs filter them. No other resolver or time server can be reached.",
-    "- Talos API from node to node. Only administrators and management functions can reach port 50000 at a node's VPC address, so `talosctl` can't go through one node to another. Use each node's own address as its endpoint (`talosctl --endpoints <node> --nodes <node>`).",
-    "- Control plane to load balancer. Nodes use KubePrism on loopback; client addresses are preserved for the audit log, so a control plane that called itself through the load balancer would fail.",
-    "- Kubelet (10250) from workers. A metrics server runs on a control plane, in the pod network, and reaches other nodes with the control plane's address. On the host network, its own port would clash with the kubelet's.",
+    "- DNS from the VPC resolver, time from 169.254.169.123, DHCP and IMDS: neither security groups nor network ACLs filter them. No other resolver or time server can be reached.",
+    "- Talos API from node to node. Only administrators and the management Lambda functions can reach port 50000 at a node's VPC address, so `talosctl` can't go through one node to another. Use each node's own address as its endpoint (`talosctl --endpoints <node> --nodes <node>`).",
+    "- Control plane node to load balancer. Nodes use KubePrism on loopback; client addresses are preserved for the audit log, so a node that called itself through the load balancer would fail.",
+    "- Kubelet (10250) from workers, unless `applications.scraper` is set. A metrics server runs on a control plane node, in the pod network, and reaches other nodes with that node's address. On the host network, its own port would clash with the kubelet's.",
     "- Node ports and host ports. Security groups and network ACLs keep them closed until a row opens them. The host firewall doesn't, because Cilium handles these packets first.",
-    "- Pods to a node's address in the pod network. Talos admits pod networks there before any rule, so any pod can reach the Talos API, trustd and the kubelet of any node that way. Their certificates keep it out, and the stack installs a Cilium policy that blocks it.",
+    "- Pods to a node's address in the pod network. Talos admits pod networks there before any rule, so the host firewall doesn't protect the Talos API, trustd and the kubelet from pods. Palisade installs a Cilium policy that blocks this traffic, and those services also require a certificate.",
     "- ICMP. Cilium counts a node as reachable only if it answers echo requests too, so `cilium-dbg status` and Cilium's health metrics report every other node as unreachable. Traffic isn't affected. The column `Endpoints` of that status shows whether the pod network reaches a node.",
   ].join("\n"),
   "## How precise each layer is",
   [
     "- Security groups: exact: by group, in both directions.",
-    "- Talos host firewall: by port and by the source's segment. On 6443 it also has the clients whose addresses the load balancers preserve.",
-    "- Network ACLs: by segment, with one range per peer from its lowest to its highest port from 1024 up, replies included, within AWS' limit of 20 entries per direction. Replies from outside the VPC reach nodes on ports 1024 to 65535, except 2379-2380, 6443, 10250 and 50000-50001. Talos reserves 50000 and 50001 on the host. A pod that happens to use one of them as its source port for a connection out of the VPC has to connect again.",
+    "- Talos host firewall: by port and by the source's subnet tier. On 6443 it also has the clients whose addresses the load balancers preserve.",
+    "- Network ACLs: by subnet tier, with one range per peer from its lowest to its highest port from 1024 up, replies included, within AWS' limit of 20 entries per direction. Replies from outside the VPC reach nodes on ports 1024 to 65535, except 2379-2380, 6443, 10250 and 50000-50001. Talos reserves 50000 and 50001 on the host. A pod that happens to use one of them as its source port for a connection out of the VPC has to connect again.",
   ].join("\n"),
 ];
 

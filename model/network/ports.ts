@@ -12,6 +12,7 @@
  */
 import type { StackConfig } from "../../config/schema";
 import { defined } from "../defined";
+import { type DestinationPeer, type DestinationPlan, planDestinations, toPeer } from "./destinations";
 
 /** Roles with a security group of their own. `admin`: people inside the VPC, through the SSM bastion or Client VPN. */
 export type Role =
@@ -39,7 +40,7 @@ export interface Flow {
   /** Stable key, e.g. "worker-to-control-plane-trustd": logical names are built from it. */
   readonly id: string;
   readonly from: Role | ExternalPeer;
-  readonly to: Role | ExternalPeer;
+  readonly to: Role | ExternalPeer | DestinationPeer;
   /** What listens, e.g. "trustd". A service has one protocol and one port range. */
   readonly service: string;
   readonly protocol: "tcp" | "udp";
@@ -48,6 +49,8 @@ export interface Flow {
   readonly toPort: number;
   /** Why it is open. This becomes the rule's description, for which AWS allows 255 characters of a limited set. */
   readonly reason: string;
+  /** The entry of `network.destinations` that opens it. */
+  readonly destination?: DestinationPlan;
 }
 
 /** The setting that opens a row that isn't always open. */
@@ -62,6 +65,7 @@ export type PortCondition =
   | "kubespan"
   | "public-egress"
   | "registry-mirrors"
+  | "scraper"
   | "siem"
   | "wireguard";
 
@@ -108,6 +112,7 @@ export const PORT_CONDITIONS: Readonly<
     meaning: "an entry of registryMirrors names its cidrs",
     holds: (config) => config.registryMirrors.some(({ cidrs }) => cidrs.length > 0),
   },
+  scraper: { meaning: "applications.scraper is set", holds: (config) => config.applications.scraper !== undefined },
   siem: { meaning: "logs.siem is set", holds: (config) => config.logs.siem !== undefined },
   wireguard: { meaning: "encryption.wireGuard is true", holds: (config) => config.encryption.wireGuard },
 };
@@ -133,6 +138,7 @@ const talosApi: Service = { service: "talos-api", protocol: "tcp", ports: [50000
 const trustd: Service = { service: "trustd", protocol: "tcp", ports: [50001, 50001] };
 const etcd: Service = { service: "etcd", protocol: "tcp", ports: [2379, 2380] };
 const kubelet: FixedService = { service: "kubelet", protocol: "tcp", ports: [10250, 10250] };
+const nodeExporter: FixedService = { service: "node-exporter", protocol: "tcp", ports: [9100, 9100] };
 const ciliumHealth: Service = { service: "cilium-health", protocol: "tcp", ports: [4240, 4240] };
 const vxlan: Service = { service: "vxlan", protocol: "udp", ports: [8472, 8472] };
 const wireGuard: Service = { service: "cilium-wireguard", protocol: "udp", ports: [51871, 51871] };
@@ -172,13 +178,17 @@ export const MATRIX: readonly MatrixRow[] = [
   { from: "admin-network", to: "control-plane", ...talosApi, reason: "Administrators behind the transit gateway use talosctl with the address of the node itself as endpoint", when: "admin-networks" },
   { from: "admin-network", to: "worker", ...talosApi, reason: "Administrators behind the transit gateway use talosctl with the address of the node itself as endpoint", when: "admin-networks" },
   { from: "management-function", to: "control-plane", ...talosApi, reason: "Functions configure, back up and watch control planes over the Talos API" },
-  { from: "management-function", to: "worker", ...talosApi, reason: "Functions drain, reset and watch workers over the Talos API" },
+  { from: "management-function", to: "worker", ...talosApi, reason: "The daily check reads certificates and clocks of workers over the Talos API" },
   { from: "worker", to: "control-plane", ...trustd, reason: "Workers get their Talos API certificate from trustd" },
   { from: "control-plane", to: "control-plane", ...trustd, reason: "Control planes get their Talos API certificate from trustd of another" },
 
   { from: "control-plane", to: "control-plane", ...etcd, reason: "etcd clients and peers: control planes only" },
   { from: "control-plane", to: "control-plane", ...kubelet, reason: "API server reads logs, exec and metrics from kubelets of control planes" },
   { from: "control-plane", to: "worker", ...kubelet, reason: "API server reads logs, exec and metrics from kubelets of workers" },
+  { from: "worker", to: "control-plane", ...kubelet, reason: "Scraper reads metrics from kubelets of control planes", when: "scraper" },
+  { from: "worker", to: "worker", ...kubelet, reason: "Scraper reads metrics from kubelets of workers", when: "scraper" },
+  { from: "worker", to: "control-plane", ...nodeExporter, reason: "Scraper reads node exporters of control planes", when: "scraper" },
+  { from: "worker", to: "worker", ...nodeExporter, reason: "Scraper reads node exporters of workers", when: "scraper" },
 
   ...betweenNodes(ciliumHealth, "Cilium agents probe the health of each other"),
   ...betweenNodes(vxlan, "Cilium overlay carries pod traffic between nodes (VXLAN)"),
@@ -194,6 +204,7 @@ export const MATRIX: readonly MatrixRow[] = [
   { from: "management-function", to: "web-public-load-balancer", ...https, reason: "Functions call applications by their public names", when: ["applications-internet", "function-egress"] },
   { from: "admin", to: "web-load-balancer", ...https, reason: "People inside the VPC reach applications", when: "applications-networks" },
   { from: "web-client", to: "web-load-balancer", ...https, reason: "Own networks behind the transit gateway reach applications", when: "applications-networks" },
+  { from: "worker", to: "web-load-balancer", ...https, reason: "Pods call applications by their internal names", when: "applications-networks" },
   { from: "web-load-balancer", to: "worker", ...gateway, reason: "Internal load balancer forwards requests to applications and health-checks", when: "applications-networks" },
 
   { from: "control-plane", to: "endpoint", ...https, reason: "Control planes call AWS services through interface endpoints", when: "interface-endpoints" },
@@ -220,6 +231,7 @@ export interface PodRow {
   readonly protocol: "tcp" | "udp";
   readonly ports: readonly [number, number];
   readonly reason: string;
+  readonly when?: PortCondition;
 }
 
 /**
@@ -231,10 +243,31 @@ export const POD_ROWS: readonly PodRow[] = [
   { to: "control-plane", ...kubernetesApi, reason: "Pods on a control plane call the API server of their own node" },
   { to: "control-plane", ...kubelet, reason: "Metrics server and agents read the kubelet of their own node" },
   { to: "worker", ...kubelet, reason: "Metrics server and agents read the kubelet of their own node" },
+  { to: "worker", ...nodeExporter, reason: "Scraper reads the node exporter of its own node", when: "scraper" },
 ];
 
 /** The flows that are open for this configuration, in a stable order. */
 export function planFlows(config: StackConfig): readonly Flow[] {
+  return [...planMatrixFlows(config), ...planDestinations(config).flatMap(planDestinationFlows)];
+}
+
+/** Applications run only on workers, and a pod's packets leave with its node's address. */
+function planDestinationFlows(destination: DestinationPlan): readonly Flow[] {
+  const { name, protocol, ports, reason } = destination;
+  return ports.map((port) => ({
+    id: `worker-to-destination-${name}-${protocol}-${port}`,
+    from: "worker",
+    to: toPeer(destination),
+    service: `${name}-${port}`,
+    protocol,
+    fromPort: port,
+    toPort: port,
+    reason: `${name}: ${reason}`.replace(/[^a-zA-Z0-9 ._\-:/()#,@[\]+=&;{}!$*]/g, "_"),
+    destination,
+  }));
+}
+
+function planMatrixFlows(config: StackConfig): readonly Flow[] {
   return MATRIX.filter((row) => conditionsOf(row).every((when) => PORT_CONDITIONS[when].holds(config))).flatMap((row) =>
     servicesOf(config, row).map(({ service, fromPort, toPort }) => {
       const { from, to, protocol, reason } = row;
@@ -243,7 +276,7 @@ export function planFlows(config: StackConfig): readonly Flow[] {
   );
 }
 
-export function conditionsOf({ when = [] }: MatrixRow): readonly PortCondition[] {
+export function conditionsOf({ when = [] }: Pick<MatrixRow, "when">): readonly PortCondition[] {
   return typeof when === "string" ? [when] : when;
 }
 

@@ -2,11 +2,16 @@
 import type { StackConfig } from "../../config/schema";
 import { physicalName } from "../names";
 import { cidrKey } from "./cidr";
-import { activeRoles, externalCidrs, isRole } from "./peers";
-import type { ExternalPeer, Flow, Role } from "./ports";
+import { type DestinationPeer, planDestinations } from "./destinations";
+import { ANY_CIDR } from "./network";
+import { activeRoles, externalCidrs, isDestination, isRole } from "./peers";
+import type { Flow, Role } from "./ports";
+
+/** Whose security group it is: a role's, or that of a destination in the VPC. */
+export type GroupRole = Role | DestinationPeer;
 
 export type RulePeer =
-  | { readonly kind: "security-group"; readonly role: Role }
+  | { readonly kind: "security-group"; readonly role: GroupRole }
   | { readonly kind: "cidr"; readonly cidr: string }
   | { readonly kind: "prefix-list"; readonly service: "s3" };
 
@@ -23,7 +28,7 @@ export interface SecurityGroupRulePlan {
 }
 
 export interface SecurityGroupPlan {
-  readonly role: Role;
+  readonly role: GroupRole;
   readonly name: string;
   readonly description: string;
   readonly rules: readonly SecurityGroupRulePlan[];
@@ -42,11 +47,22 @@ const DESCRIPTIONS: Readonly<Record<Role, string>> = {
   endpoint: "Interface endpoints of AWS services",
 };
 
+/** A role as part of logical and physical names. */
+export function toGroupKey(role: GroupRole): string {
+  return role.replace(":", "-");
+}
+
 export function planSecurityGroups(config: StackConfig, flows: readonly Flow[]): readonly SecurityGroupPlan[] {
-  return activeRoles(config).map((role) => ({
+  const groups = [
+    ...activeRoles(config).map((role) => ({ role, description: DESCRIPTIONS[role] })),
+    ...planDestinations(config)
+      .filter(({ segment }) => segment !== undefined)
+      .map(({ name }) => ({ role: `destination:${name}` as const, description: `Destination ${name} of pods` })),
+  ];
+  return groups.map(({ role, description }) => ({
     role,
-    name: physicalName(config, role),
-    description: DESCRIPTIONS[role],
+    name: physicalName(config, toGroupKey(role)),
+    description,
     rules: distinct([
       ...flows.filter(({ to }) => to === role).flatMap((flow) => rulesOf(config, "ingress", flow, flow.from)),
       ...flows.filter(({ from }) => from === role).flatMap((flow) => rulesOf(config, "egress", flow, flow.to)),
@@ -58,11 +74,23 @@ function rulesOf(
   config: StackConfig,
   direction: "ingress" | "egress",
   flow: Flow,
-  peer: Role | ExternalPeer,
+  peer: Flow["to"],
 ): readonly SecurityGroupRulePlan[] {
   const { id: flowId, protocol, fromPort, toPort, reason: description } = flow;
   const rule = { key: flowId, direction, flowId, protocol, fromPort, toPort, description };
   if (isRole(peer)) return [{ ...rule, peer: { kind: "security-group", role: peer } }];
+  if (isDestination(peer) && flow.destination?.segment !== undefined) {
+    return [{ ...rule, peer: { kind: "security-group", role: peer } }];
+  }
+  if (isDestination(peer) || flow.destination !== undefined) {
+    // Without the destination's name: after a rename, Pulumi would create the same rule again before it deletes the old
+    // one, and AWS refuses duplicates.
+    return (peer === "internet" ? [ANY_CIDR] : (flow.destination?.cidrs ?? [])).map((cidr) => ({
+      ...rule,
+      key: `${protocol}-${fromPort}-${cidrKey(cidr)}`,
+      peer: { kind: "cidr", cidr },
+    }));
+  }
   if (peer === "s3") return [{ ...rule, peer: { kind: "prefix-list", service: "s3" } }];
   return externalCidrs(config, peer).map((cidr) => ({
     ...rule,

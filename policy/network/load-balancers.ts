@@ -12,7 +12,7 @@ import {
   TARGET_GROUP,
 } from "../stack/aws-types";
 import { environmentFacts, isProduction } from "../stack/environment";
-import { oncePerStack, push, type ResourceView, type StackView } from "../stack/stack";
+import { oncePerStack, push, type ResourceView, type StackView, tagOf } from "../stack/stack";
 import { at, elements, flag, isHidden, type Value } from "../stack/value";
 import { interfacesOf } from "./interfaces";
 import { groupRules } from "./security-group-rules";
@@ -168,7 +168,9 @@ export const loadBalancerProtection = stackRule({
 
 /** AWS takes no two subnets of the same zone. A small environment is lost with its zone, whatever the load balancer does. */
 function checkZones(stack: StackView, { urn }: ResourceView, subnets: ReturnType<StackView["refer"]>): Check {
-  const hasOneZone = new Set(stack.ofType(SUBNET).map(({ props }) => at(props, "availabilityZone"))).size === 1;
+  // Database subnets are in two zones even then.
+  const own = stack.ofType(SUBNET).filter((subnet) => tagOf(subnet, "palisade:segment") !== "database");
+  const hasOneZone = new Set(own.map(({ props }) => at(props, "availabilityZone"))).size === 1;
   if (subnets.resources.length + subnets.externalIds.length > 1 || (hasOneZone && !isProduction(urn))) return PASS;
   return subnets.unknown ? inconclusive("its subnets are not known") : fail("must have subnets in two zones or more");
 }

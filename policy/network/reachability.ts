@@ -16,6 +16,7 @@ import { overlaps, ports, type Traffic, trafficText } from "../reachability/traf
 import { type Check, fail, inconclusive, type Judgement, judged, PASS, stackRule } from "../rule";
 import { SECURITY_GROUP } from "../stack/aws-types";
 import { push, type ResourceView } from "../stack/stack";
+import { checkDestinations } from "./destinations";
 
 export const reachability = stackRule({
   id: "INF-08",
@@ -24,7 +25,7 @@ export const reachability = stackRule({
   severity: "high",
   references: ["NSA Kubernetes Hardening Guide: Network separation and hardening"],
   remediation:
-    "Remove what opens the flow, or repair what blocks it; a wanted flow gets a row in model/network/ports.ts.",
+    "Remove what opens the flow, or repair what blocks it; declare what pods connect to in network.destinations.",
   judge: (stack) => {
     const proof = proofOf(stack);
     const { environment, matrix } = proof;
@@ -34,6 +35,7 @@ export const reachability = stackRule({
       return judged(environment.urn, [inconclusive("the environment does not say its port matrix, or not all of it")]);
     return [
       ...[environment, ...stack.ofType(SECURITY_GROUP)].map(({ urn }): Judgement => ({ urn, ...PASS })),
+      ...checkDestinations(stack, matrix),
       ...proof.differences.map((difference) => judgeDifference(proof, environment, difference)),
     ];
   },

@@ -16,7 +16,7 @@ import {
   stackRule,
 } from "../rule";
 import { DEFAULT_SECURITY_GROUP, SECURITY_GROUP, SECURITY_GROUP_TYPES, VPC } from "../stack/aws-types";
-import { type EnvironmentFacts, environmentFacts } from "../stack/environment";
+import { type EnvironmentFacts, environmentFacts, policyFactsOf } from "../stack/environment";
 import { oncePerStack, push, type ResourceView, type StackView } from "../stack/stack";
 import { at, elements, isHidden, type Value } from "../stack/value";
 import { type Block, blockContains, isPrivateBlock } from "./block";
@@ -170,6 +170,8 @@ export interface GuardedPort {
   readonly allowed: string;
   /** Roles whose security groups may be the source. */
   readonly roles: readonly string[];
+  /** Workers may be the source too if the stack file names a scraper. Network policies keep their other pods out. */
+  readonly isScraped?: true;
   /** Role that the destination group must have; undefined: any. */
   readonly destination?: string;
   /** Address blocks that may be the source at this rule; absent: none. */
@@ -254,6 +256,7 @@ export const kubelet = portRule({
   traffic: ports("tcp", 10250, 10250),
   allowed: "control planes",
   roles: ["control-plane"],
+  isScraped: true,
 });
 
 /** It signs the certificates of nodes. */
@@ -291,6 +294,7 @@ function checkPeer(stack: StackView, port: GuardedPort, rule: GroupRule, peer: P
       // The usual rule between control planes, in a stack whose groups say nothing of their role.
       const isOwn = peer.self && role === undefined && !hasWorkers(stack, peer.group);
       if (isOwn && port.roles.includes("control-plane")) return PASS;
+      if (role === "worker" && port.isScraped && policyFactsOf(stack).hasScraper === true) return PASS;
       if (role === undefined || !port.roles.includes(role)) return say(fail, groupText(role));
       if (port.destination === undefined || groupRole(stack, rule.group) === port.destination) return PASS;
       return rule.group === undefined

@@ -17,6 +17,7 @@ import { cached, type ResourceView, type StackView, tagOf } from "../stack/stack
 import { at } from "../stack/value";
 import { Addresses, type Kind } from "./addresses";
 import { type Forward, forwardsOf, singleTargets } from "./balancers";
+import { listDestinationPeers, listServiceInterfaces } from "./managed-services";
 import { NetworkAcls } from "./network-acls";
 import { type Far, type Guarded, SecurityGroups } from "./security-groups";
 
@@ -87,7 +88,7 @@ export class Network {
       vpns: stack.refer(resource, ["clientVpnEndpointId"], CLIENT_VPN).resources,
       block: parseBlock(String(at(resource.props, "targetNetworkCidr"))),
     }));
-    const made = interfacesOf(stack);
+    const made = [...interfacesOf(stack), ...listServiceInterfaces(stack)];
     const interfaces = [...made, ...(matrix === undefined ? [] : plannedInterfaces(stack, matrix, made))];
     const inside = stack.ofType(VPC, SUBNET).flatMap(cidrOf);
     const networks = matrix?.networks ?? new Map<string, readonly Block[]>();
@@ -178,7 +179,7 @@ function plannedInterfaces(
     const subnets = stack.ofType(SUBNET).filter((subnet) => tagOf(subnet, "palisade:segment") === segment);
     return [
       {
-        kind: "caller",
+        kind: listDestinationPeers([group]).length > 0 ? "endpoint" : "caller",
         resources: [group],
         subnets: { ...reference, resources: subnets },
         groups: { ...reference, resources: [group] },
@@ -255,5 +256,5 @@ function roleName(
     .find((role) => typeof role === "string" && roles.has(role));
   if (typeof own === "string") return own;
   const [group] = groups ?? [];
-  return roleOf(group) ?? group?.name ?? resources[0]?.name ?? "";
+  return listDestinationPeers(groups)[0] ?? roleOf(group) ?? group?.name ?? resources[0]?.name ?? "";
 }

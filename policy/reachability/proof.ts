@@ -1,7 +1,8 @@
 /** Compares what a stack's network carries with the port matrix, once for all rules. */
 import { environmentOf, type PortMatrix, portMatrix } from "../stack/environment";
 import { cached, oncePerStack, type ResourceView, type StackView } from "../stack/stack";
-import { Network, type Outsider } from "./network";
+import { listDestinationPeers } from "./managed-services";
+import { Network, type Outsider, type Place } from "./network";
 import { destinations, type End, type Forwarded, nameOf, type Pair, pairsOf, sources } from "./survey";
 import { covers, difference, intersection, isEmpty, NONE, ports, type Traffic, union } from "./traffic";
 
@@ -37,9 +38,10 @@ export function differences(wanted: Wanted, pairs: readonly Pair[]): readonly Di
     add("missing", difference(difference(expected, outcome.works.sure), missing), false, pair);
     // An unwanted flow through a balancer also shows between the balancer and one of the two ends.
     if (forwarded !== undefined) continue;
-    const extra = difference(outcome.can.sure, expected);
+    const allowed = union(expected, wanted.findSideEffects(from, to));
+    const extra = difference(outcome.can.sure, allowed);
     add("extra", extra, true, pair);
-    add("extra", difference(difference(outcome.can.maybe, expected), extra), false, pair);
+    add("extra", difference(difference(outcome.can.maybe, allowed), extra), false, pair);
   }
   const all = [...found.values()];
   return all.filter((one) => !isRepeated(one, all));
@@ -61,6 +63,17 @@ function isRepeated(one: Difference, all: readonly Difference[]): boolean {
         covers(other.traffic, one.traffic),
     );
   });
+}
+
+/** The ports of a declared destination. */
+export function listTraffic({ protocol, ports: numbers }: NonNullable<PortMatrix["destinations"]>[number]): Traffic {
+  return numbers.map((port) => ports(protocol, port, port)).reduce(union, NONE);
+}
+
+/** A resource may have the security groups of several destinations. */
+function listRoles({ role, groups }: Place): readonly string[] {
+  const peers = listDestinationPeers(groups);
+  return peers.includes(role) ? peers : [role];
 }
 
 /** What the matrix has between two ends. */
@@ -86,6 +99,26 @@ export class Wanted {
     return !isEmpty(this.between(from, to));
   }
 
+  /**
+   * A security group rule for the internet names 0.0.0.0/0, so it also matches private networks that have a route.
+   * Network ACLs can't close that, because they must admit replies. It is accepted only where a destination causes it:
+   * to a destination's network, and on a destination's ports. Network policies keep pods out.
+   */
+  findSideEffects(from: End, to: End): Traffic {
+    const { destinations = [] } = this.matrix;
+    if (destinations.length === 0 || "place" in to || to.isPublic || this.namesOf(from) !== "worker") return NONE;
+    const networks = this.outside(to);
+    if (networks.length === 0) return NONE;
+    const open = this.trafficOf(["worker"], [INTERNET]);
+    if (destinations.some(({ peer }) => networks.includes(peer))) return open;
+    return intersection(open, destinations.map(listTraffic).reduce(union));
+  }
+
+  /** Whether an end has this name in the matrix. */
+  isPeer(end: End, peer: string): boolean {
+    return this.namesOf(end).split("\n").includes(peer);
+  }
+
   private trafficOf(callers: readonly string[], called: readonly string[]): Traffic {
     return this.matrix.flows
       .filter(([from, to]) => callers.includes(from) && called.includes(to))
@@ -101,7 +134,7 @@ export class Wanted {
 
   /** Names of an end in the matrix, one a line. */
   private namesOf(end: End): string {
-    return cached(this.names, end, () => ("place" in end ? end.place.role : this.outside(end).join("\n")));
+    return cached(this.names, end, () => ("place" in end ? listRoles(end.place) : this.outside(end)).join("\n"));
   }
 
   /** A listed network with public addresses is a part of the internet, and so is a service of AWS. */

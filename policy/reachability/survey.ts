@@ -2,6 +2,7 @@
 
 import type { ResourceView } from "../stack/stack";
 import type { Forward } from "./balancers";
+import { DESTINATION_PREFIX } from "./managed-services";
 import type { Network, Outsider, Spot } from "./network";
 import { forwardedPaths, insidePath, inwardPaths, outwardPaths, servicePath } from "./paths";
 import type { Far } from "./security-groups";
@@ -45,7 +46,7 @@ export interface Forwarded {
 }
 
 export function nameOf(end: End): string {
-  return "place" in end ? end.place.name : end.name;
+  return ("place" in end ? end.place.name : end.name).replace(DESTINATION_PREFIX, "");
 }
 
 /** Ways between two ends: one of them is taken. Empty where there can be none. */

@@ -4,7 +4,7 @@ import { addressAt, cidrContains } from "../../model/network/cidr";
 import type { HostFirewallDocument } from "../../model/network/host-firewall";
 import type { NetworkPlan } from "../../model/network/network";
 import type { NetworkAclEntry, NetworkAclPlan } from "../../model/network/network-acl";
-import { activeRoles, isRole, ROLE_SEGMENTS } from "../../model/network/peers";
+import { activeRoles, isDestination, isRole, ROLE_SEGMENTS } from "../../model/network/peers";
 import type { ExternalPeer, Flow, Role } from "../../model/network/ports";
 import type { SecurityGroupPlan, SecurityGroupRulePlan } from "../../model/network/security-groups";
 
@@ -79,8 +79,8 @@ export function matrixAllows(
   flows: readonly Flow[],
   { from, to, protocol, port }: Packet,
 ): boolean {
-  const is = (peer: Role | ExternalPeer, party: Party) => {
-    if (isRole(peer) || peer === "s3") return peer === party.peer;
+  const is = (peer: Flow["to"], party: Party) => {
+    if (isRole(peer) || isDestination(peer) || peer === "s3") return peer === party.peer;
     return !isRole(party.peer) && blocksOf(config, peer).some((cidr) => cidrContains(cidr, party.address));
   };
   return flows.some(

@@ -1,0 +1,253 @@
+/** Checks `network.destinations`: each entry is of one kind, has a route, and can be told from the others. */
+import { type Cidr, isPrivate, isPublic, overlaps, parseCidr } from "../cidr";
+import { MAX_DESTINATION_CIDRS, MAX_DESTINATION_RULES, MAX_DESTINATIONS } from "../destination-schema";
+import { zonesOf } from "../regions";
+import { renderPath } from "../secret-text";
+import { type Finding, type Rule, type Sections, when } from "./rule";
+
+const LIST = ["network", "destinations"] as const;
+const KINDS = ["subnets", "cidrs", "hosts"] as const;
+
+/** Names that `palisade reach` and `allow` already give to other ends. */
+export const RESERVED_NAMES: readonly string[] = [
+  ...["admin", "control-plane", "worker", "management-function", "endpoint", "vpn-clients"],
+  ...["api-load-balancer", "api-public-load-balancer", "web-load-balancer", "web-public-load-balancer"],
+  ...["admin-network", "api-client", "web-client", "internet", "other-networks", "registry-mirror", "s3", "siem"],
+];
+
+type Destination = NonNullable<NonNullable<NonNullable<Sections["network"]>["destinations"]>[number]>;
+type Path = readonly PropertyKey[];
+
+interface Block {
+  readonly path: Path;
+  readonly block: Cidr;
+}
+
+interface Entry {
+  readonly path: Path;
+  readonly destination: Destination;
+  readonly blocks: readonly Block[];
+}
+
+function parseBlock(path: Path, text: string | undefined): readonly Block[] {
+  const block = text === undefined ? undefined : parseCidr(text);
+  return block === undefined ? [] : [{ path, block }];
+}
+
+function parseBlocks(path: Path, texts: readonly (string | undefined)[] = []): readonly Block[] {
+  // The schema refuses longer lists, and comparing them in pairs would be slow.
+  return texts.slice(0, MAX_DESTINATION_RULES).flatMap((text, index) => parseBlock([...path, index], text));
+}
+
+function listEntries({ network }: Sections): readonly Entry[] {
+  return (network?.destinations ?? []).slice(0, MAX_DESTINATIONS).flatMap((destination, index) => {
+    const path = [...LIST, index];
+    return destination === undefined
+      ? []
+      : { path, destination, blocks: parseBlocks([...path, "cidrs"], destination.cidrs) };
+  });
+}
+
+/** Whether a destination is routed to the transit gateway, or may be once its CIDR blocks are valid. */
+export function usesTransitGateway(sections: Sections): boolean {
+  return listEntries(sections).some(
+    ({ destination, blocks }) =>
+      "cidrs" in destination &&
+      !("peeringConnectionId" in destination) &&
+      (blocks.length !== destination.cidrs?.length || blocks.some(({ block }) => !isPublic(block))),
+  );
+}
+
+const checkNames: Rule = (sections) =>
+  listEntries(sections).flatMap(({ path, destination: { name } }, index, entries) => {
+    if (name === undefined) return [];
+    const first = entries.slice(0, index).find(({ destination }) => destination.name === name);
+    const at = [...path, "name"];
+    return [
+      ...when(first !== undefined, at, `is also the name of ${renderPath(first?.path ?? [])}`, "use another name"),
+      ...when(RESERVED_NAMES.includes(name), at, "is a peer of the port matrix", "use another name"),
+    ];
+  });
+
+const checkKinds: Rule = (sections) =>
+  listEntries(sections).flatMap(({ path, destination }) => {
+    const kinds = KINDS.filter((kind) => kind in destination);
+    return [
+      ...when(
+        kinds.length === 0,
+        path,
+        "must have one of subnets, cidrs and hosts",
+        'add "subnets: database" for a database in this VPC, cidrs for other networks, or hosts for the internet',
+      ),
+      ...when(kinds.length > 1, path, `has ${kinds.join(" and ")}`, "declare a destination for each"),
+      ...when(
+        "peeringConnectionId" in destination && !kinds.includes("cidrs"),
+        [...path, "peeringConnectionId"],
+        "is unused without cidrs",
+        "add the peer's networks as cidrs, or remove it",
+      ),
+    ];
+  });
+
+/** Top-level domains for private use, which public DNS never resolves. */
+const PRIVATE_HOST = /\.(?:internal|local|localhost|home\.arpa)$/;
+
+const checkHosts: Rule = (sections) =>
+  listEntries(sections).flatMap(({ path, destination }) => {
+    const { mode, dnsZone } = sections.network ?? {};
+    if (mode === "isolated") {
+      return when(
+        "hosts" in destination,
+        [...path, "hosts"],
+        "cannot be reached when network.mode is isolated",
+        "use cidrs behind peering or the transit gateway, or an interface endpoint with subnets: endpoints",
+      );
+    }
+    return (destination.hosts ?? []).flatMap((host = "", index) =>
+      when(
+        PRIVATE_HOST.test(host) || (dnsZone !== undefined && `.${host}`.endsWith(`.${dnsZone}`)),
+        [...path, "hosts", index],
+        "is a private name, but hosts are reached through NAT",
+        "use subnets if it is in this VPC, or else the cidrs of its network",
+      ),
+    );
+  });
+
+function findOverlaps({ path, block }: Block, others: readonly Block[], fix: string): readonly Finding[] {
+  const other = others.find((candidate) => overlaps(candidate.block, block));
+  return other === undefined ? [] : [{ path, wrong: `overlaps ${renderPath(other.path)} (${other.block.text})`, fix }];
+}
+
+function checkRoute({ access, network }: Sections, { path, block }: Block, isPeered: boolean): readonly Finding[] {
+  if (isPrivate(block)) {
+    return when(
+      !isPeered && access !== undefined && !("transitGatewayId" in access),
+      path,
+      "is private and has no route",
+      "set peeringConnectionId on the destination, or access.transitGatewayId",
+    );
+  }
+  if (!isPublic(block)) return [{ path, wrong: "has private and public addresses", fix: "use a smaller block" }];
+  if (isPeered) {
+    return [{ path, wrong: "must be private with peeringConnectionId", fix: "declare it as another destination" }];
+  }
+  return when(
+    network?.mode === "isolated",
+    path,
+    "cannot be reached when network.mode is isolated",
+    "use a private network behind peering or the transit gateway",
+  );
+}
+
+const checkNetworks: Rule = (sections) => {
+  const { access, applications, logs, network, registryMirrors = [] } = sections;
+  const vpc = parseBlock(["network", "vpcCidr"], network?.vpcCidr);
+  const cluster = [
+    ...parseBlock(["network", "podCidr"], network?.podCidr),
+    ...parseBlock(["network", "serviceCidr"], network?.serviceCidr),
+    ...parseBlock(["access", "clientVpn", "clientCidr"], access?.clientVpn?.clientCidr),
+  ];
+  const transit = [
+    ...parseBlocks(["access", "adminCidrs"], access?.adminCidrs),
+    ...parseBlocks(["applications", "cidrs"], applications?.cidrs),
+    ...parseBlocks(["logs", "siem", "cidrs"], logs?.siem?.cidrs),
+    ...registryMirrors.flatMap((mirror, index) => parseBlocks(["registryMirrors", index, "cidrs"], mirror?.cidrs)),
+  ];
+  return listEntries(sections).flatMap(({ destination, blocks }) => {
+    const isPeered = "peeringConnectionId" in destination;
+    return blocks.flatMap((own, index) => {
+      const earlier = blocks.slice(0, index).filter(({ block }) => block.text !== own.block.text);
+      const found = [
+        ...findOverlaps(own, vpc, "for resources in this VPC, use subnets instead of cidrs"),
+        ...findOverlaps(own, cluster, "use a network that does not overlap those of the cluster"),
+        ...findOverlaps(own, earlier, "keep the wider of the two"),
+        ...findOverlaps(own, isPeered ? transit : [], "route a network to peering or to the transit gateway, not both"),
+      ];
+      return found.length > 0 ? found : checkRoute(sections, own, isPeered);
+    });
+  });
+};
+
+function findSharedPort(left: Destination, right: Destination): number | undefined {
+  if (left.protocol !== right.protocol) return undefined;
+  const ports = new Set(right.ports);
+  return left.ports?.find((port) => port !== undefined && ports.has(port));
+}
+
+/** A network policy sees only address and port, so allowing one of two such destinations would allow both. */
+const checkPairs: Rule = (sections) =>
+  listEntries(sections).flatMap(({ path, destination, blocks }, index, entries) =>
+    entries
+      .slice(0, index)
+      .flatMap((other): readonly Finding[] => {
+        const port = findSharedPort(destination, other.destination);
+        const fix = "use another port, or one destination for both: network policies cannot tell them apart";
+        if (destination.subnets !== undefined && destination.subnets === other.destination.subnets) {
+          const wrong = `share port ${port} with ${renderPath(other.path)} in the ${destination.subnets} subnets`;
+          return when(port !== undefined, [...path, "ports"], wrong, fix);
+        }
+        if (destination.peeringConnectionId !== other.destination.peeringConnectionId) {
+          return blocks.flatMap((own) => findOverlaps(own, other.blocks, "give both the same peeringConnectionId"));
+        }
+        const both = `both have port ${port}: use separate blocks, or one destination`;
+        return port === undefined ? [] : blocks.flatMap((own) => findOverlaps(own, other.blocks, both));
+      })
+      .slice(0, 1),
+  );
+
+/** These limits are reported with all other problems. The plan's exact counts are only known for a valid file. */
+const checkQuotas: Rule = (sections) => {
+  const entries = listEntries(sections);
+  const rules = entries.reduce(
+    (sum, { destination }) => sum + (destination.ports?.length ?? 0) * (destination.cidrs?.length ?? 1),
+    0,
+  );
+  const { size: cidrs } = new Set(entries.flatMap(({ blocks }) => blocks.map(({ block }) => block.text)));
+  return [
+    ...when(
+      rules > MAX_DESTINATION_RULES,
+      LIST,
+      `need ${rules} security group rules, one for each port and CIDR block`,
+      `use at most ${MAX_DESTINATION_RULES}: AWS allows 60 egress rules in the workers' group, which the cluster also uses`,
+    ),
+    ...when(
+      cidrs > MAX_DESTINATION_CIDRS,
+      LIST,
+      `have ${cidrs} different CIDR blocks`,
+      `merge them into at most ${MAX_DESTINATION_CIDRS}: each takes a route, and one of the 20 rules that AWS allows in a network ACL`,
+    ),
+  ];
+};
+
+const checkDatabaseZones: Rule = (sections) => {
+  const zones = sections.network?.databaseZones;
+  if (zones === undefined) return [];
+  const path = ["network", "databaseZones"];
+  const region = sections.account?.region;
+  const known = zonesOf(region ?? "");
+  const isUsed = listEntries(sections).some(
+    ({ destination }) => "subnets" in destination && destination.subnets !== "endpoints",
+  );
+  return [
+    ...when(!isUsed, path, "are unused", 'add a destination with "subnets: database", or remove them'),
+    ...when(zones.length < 2, path, "must name at least two zones", "add one: an RDS subnet group needs two"),
+    ...zones.flatMap((zone, index) =>
+      when(
+        zone !== undefined && known.length > 0 && !known.includes(zone),
+        [...path, index],
+        `is not a zone of ${region}`,
+        `use one of ${known.join(", ")}`,
+      ),
+    ),
+  ];
+};
+
+export const EGRESS_RULES: readonly Rule[] = [
+  checkNames,
+  checkKinds,
+  checkHosts,
+  checkNetworks,
+  checkPairs,
+  checkQuotas,
+  checkDatabaseZones,
+];

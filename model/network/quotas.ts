@@ -1,0 +1,49 @@
+/** AWS quotas that a valid configuration can exceed: https://docs.aws.amazon.com/vpc/latest/userguide/amazon-vpc-limits.html */
+import type { Problem } from "../../config/error";
+import type { StackConfig } from "../../config/schema";
+import type { NetworkPlan } from "./network";
+import { networkAclProblems } from "./network-acl";
+import type { Flow } from "./ports";
+import { planSecurityGroups } from "./security-groups";
+
+/** In each direction. The prefix list of S3 counts as one rule. */
+const SECURITY_GROUP_RULES = 60;
+/** The lowest default that AWS has had for static routes in a route table. */
+const ROUTES = 50;
+
+/** Reports every quota of network ACLs, security groups and route tables that the plan exceeds. */
+export function findQuotaProblems(
+  config: StackConfig,
+  network: NetworkPlan,
+  flows: readonly Flow[],
+): readonly Problem[] {
+  const usages = [
+    ...planSecurityGroups(config, flows).map(({ role, rules }) => ({
+      segment: role,
+      subject: `the security group of ${role}`,
+      unit: "egress rules",
+      count: rules.filter(({ direction }) => direction === "egress").length,
+      quota: SECURITY_GROUP_RULES,
+    })),
+    ...network.routeTables
+      .filter(({ segment }, index, all) => all.findIndex((other) => other.segment === segment) === index)
+      .map(({ segment, routes }) => ({
+        segment,
+        subject: `the route tables of segment ${segment}`,
+        unit: "routes",
+        count: routes.length,
+        quota: ROUTES,
+      })),
+  ];
+  const hasDestinations = flows.some(({ destination }) => destination !== undefined);
+  return [
+    ...networkAclProblems(config, network, flows),
+    ...usages
+      .filter(({ count, quota }) => count > quota)
+      .map(({ segment, subject, unit, count, quota }) => ({
+        path: segment === "worker" && hasDestinations ? "palisade:network.destinations" : "palisade:registryMirrors",
+        message: `${subject} would need ${count} ${unit}, AWS allows ${quota}`,
+        fix: `free ${count - quota}: merge CIDR blocks or remove ports, here or in logs.siem and registryMirrors`,
+      })),
+  ];
+}

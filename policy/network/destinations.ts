@@ -1,0 +1,43 @@
+/** Compares the resources that have a destination's security group with what the stack file declares for it. */
+import { findServicePort, listDestinationPeers, listServiceInterfaces } from "../reachability/managed-services";
+import { fail, type Judgement, judged } from "../rule";
+import type { PortMatrix } from "../stack/environment";
+import { type StackView, tagOf } from "../stack/stack";
+import { interfacesOf } from "./interfaces";
+
+/** Network policies allow a destination's subnets and ports, so pods can't reach a resource outside of them. */
+export function checkDestinations(stack: StackView, { destinations = [], segments }: PortMatrix): readonly Judgement[] {
+  const interfaces = [...interfacesOf(stack), ...listServiceInterfaces(stack)];
+  return destinations.flatMap(({ name, peer, protocol, ports }, index) => {
+    const key = `network.destinations[${index}]`;
+    const segment = segments.get(peer);
+    const members = interfaces.flatMap(({ resources: [resource], groups, subnets }) => {
+      const peers = listDestinationPeers(groups?.resources);
+      return resource === undefined || !peers.includes(peer)
+        ? []
+        : { resource, subnets, peers, port: findServicePort(resource) };
+    });
+    const listened = members.map(({ port }) => port);
+    const unused = listened.includes(undefined) ? [] : ports.filter((port) => !listened.includes(port));
+    return members.flatMap(({ resource, subnets, peers, port }, position) => {
+      const outside = subnets.resources.find((subnet) => tagOf(subnet, "palisade:segment") !== segment);
+      const isOpen = destinations.some(
+        (one) => peers.includes(one.peer) && one.protocol === "tcp" && one.ports.some((open) => open === port),
+      );
+      const problems = [
+        outside !== undefined &&
+          `is in subnet ${outside.name}, but ${name} is in the ${segment} subnets; move it, or change ${key}.subnets`,
+        port !== undefined &&
+          !isOpen &&
+          `listens on ${port}/tcp, which the security group of ${name} blocks; add it to ${key}.ports`,
+        position === 0 &&
+          unused.length > 0 &&
+          `nothing in ${name} listens on ${unused.join(", ")}/${protocol}; remove it from ${key}.ports`,
+      ];
+      return judged(
+        resource.urn,
+        problems.filter((problem) => problem !== false).map((problem) => fail(problem)),
+      );
+    });
+  });
+}

@@ -1,0 +1,93 @@
+/** Network interfaces that AWS creates for databases, caches, file systems and brokers of a declared destination. */
+import type { Interfaces } from "../network/interfaces";
+import { roleOf } from "../network/security-group-rules";
+import { SECURITY_GROUP_TYPES, SUBNET } from "../stack/aws-types";
+import { oncePerStack, type Path, type Reference, type ResourceView, type StackView } from "../stack/stack";
+import { at } from "../stack/value";
+
+/** Start of a destination's name as a peer of the port matrix, and as the role of its security group. */
+export const DESTINATION_PREFIX = "destination:";
+
+interface Service {
+  readonly groups: Path;
+  /** Names the subnets, or a resource of the type `subnetGroup` that lists them. */
+  readonly subnets: Path;
+  readonly subnetGroup?: string;
+  /** The port without a `port` input; "engine": that of its engine. Absent: it listens on several. */
+  readonly port?: number | "engine";
+}
+
+const RDS: Service = {
+  groups: ["vpcSecurityGroupIds"],
+  subnets: ["dbSubnetGroupName"],
+  subnetGroup: "aws:rds/subnetGroup:SubnetGroup",
+  port: "engine",
+};
+const ELASTICACHE: Service = {
+  groups: ["securityGroupIds"],
+  subnets: ["subnetGroupName"],
+  subnetGroup: "aws:elasticache/subnetGroup:SubnetGroup",
+  port: "engine",
+};
+
+// biome-ignore format: one type per line, as a table
+const SERVICES: Readonly<Record<string, Service>> = {
+  "aws:rds/instance:Instance": RDS,
+  "aws:rds/cluster:Cluster": RDS,
+  "aws:rds/proxy:Proxy": { groups: ["vpcSecurityGroupIds"], subnets: ["vpcSubnetIds"] },
+  "aws:docdb/cluster:Cluster": { ...RDS, subnetGroup: "aws:docdb/subnetGroup:SubnetGroup", port: 27017 },
+  "aws:elasticache/cluster:Cluster": ELASTICACHE,
+  "aws:elasticache/replicationGroup:ReplicationGroup": { ...ELASTICACHE, port: 6379 },
+  "aws:elasticache/serverlessCache:ServerlessCache": { groups: ["securityGroupIds"], subnets: ["subnetIds"] },
+  "aws:memorydb/cluster:Cluster": { ...ELASTICACHE, subnetGroup: "aws:memorydb/subnetGroup:SubnetGroup", port: 6379 },
+  "aws:efs/mountTarget:MountTarget": { groups: ["securityGroups"], subnets: ["subnetId"], port: 2049 },
+  "aws:msk/cluster:Cluster": { groups: ["brokerNodeGroupInfo", "securityGroups"], subnets: ["brokerNodeGroupInfo", "clientSubnets"] },
+  "aws:msk/serverlessCluster:ServerlessCluster": { groups: ["vpcConfigs", 0, "securityGroupIds"], subnets: ["vpcConfigs", 0, "subnetIds"], port: 9098 },
+  "aws:mq/broker:Broker": { groups: ["securityGroups"], subnets: ["subnetIds"] },
+  "aws:opensearch/domain:Domain": { groups: ["vpcOptions", "securityGroupIds"], subnets: ["vpcOptions", "subnetIds"] },
+};
+
+const ENGINE_PORTS: readonly (readonly [engine: RegExp, port: number])[] = [
+  [/postgres/, 5432],
+  [/mysql|mariadb/, 3306],
+  [/oracle/, 1521],
+  [/sqlserver/, 1433],
+  [/redis|valkey/, 6379],
+  [/memcached/, 11211],
+];
+
+/** The destinations that some of these security groups belong to, as peers of the port matrix. */
+export function listDestinationPeers(groups: readonly ResourceView[] = []): readonly string[] {
+  return groups.flatMap((group) => roleOf(group) ?? []).filter((role) => role.startsWith(DESTINATION_PREFIX));
+}
+
+/** Services without a destination's security group are left out: the port matrix says nothing about them. */
+export const listServiceInterfaces = oncePerStack((stack): readonly Interfaces[] =>
+  Object.entries(SERVICES).flatMap(([type, service]) =>
+    stack.ofType(type).flatMap((resource): readonly Interfaces[] => {
+      const groups = stack.refer(resource, service.groups, ...SECURITY_GROUP_TYPES);
+      if (listDestinationPeers(groups.resources).length === 0) return [];
+      const subnets = findSubnets(stack, resource, service);
+      const publicAddress = at(resource.props, "publiclyAccessible") === true;
+      return [
+        { kind: "endpoint", resources: [resource], subnets, groups, addresses: [], publicAddress, several: false },
+      ];
+    }),
+  ),
+);
+
+function findSubnets(stack: StackView, resource: ResourceView, { subnets, subnetGroup }: Service): Reference {
+  if (subnetGroup === undefined) return stack.refer(resource, subnets, SUBNET);
+  const named = stack.refer(resource, subnets, subnetGroup);
+  const [group] = named.resources;
+  return group === undefined ? named : stack.refer(group, ["subnetIds"], SUBNET);
+}
+
+/** The one port that a service listens on; undefined if it has several, or if the port is not known. */
+export function findServicePort({ type, props }: ResourceView): number | undefined {
+  const standard = SERVICES[type]?.port;
+  const { port, engine } = props;
+  if (standard === undefined) return undefined;
+  if (port !== undefined) return typeof port === "number" ? port : undefined;
+  return standard === "engine" ? ENGINE_PORTS.find(([name]) => name.test(String(engine)))?.[1] : standard;
+}

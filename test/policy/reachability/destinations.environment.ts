@@ -1,0 +1,246 @@
+/** A program with everything that pods call outside the cluster, as the policies and `reach` see it. */
+import type * as Aws from "@pulumi/aws";
+import { judge, type State, stackOf } from "../../../cli/judge";
+import { answer, findDeclaredTraffic } from "../../../cli/reach/question";
+import type { StackFile } from "../../../config/stack-file";
+import { RULES } from "../../../policy/catalogue";
+import { type Proof, proofOf } from "../../../policy/reachability/proof";
+import { obstacle, stepText } from "../../../policy/reachability/survey";
+import { ports } from "../../../policy/reachability/traffic";
+import type { Cluster } from "../../../program/deploy";
+import type { RecordOptions } from "../../../sandbox/recorder";
+import { changeSections } from "../../providers/every-feature";
+import { KeptKeys } from "../../stack/kept-keys";
+import { ownStackFile } from "../../stack/own-environments";
+import { Draft } from "../recorded";
+
+const DESTINATIONS = [
+  { name: "orders-db", subnets: "database", ports: [5432] },
+  { name: "aurora", subnets: "database", ports: [3306] },
+  { name: "cache", subnets: "database", ports: [6379] },
+  { name: "files", subnets: "database", ports: [2049] },
+  { name: "kafka", subnets: "database", ports: [9094, 9098] },
+  { name: "later", subnets: "database", ports: [27017] },
+  { name: "sqs", subnets: "endpoints", ports: [443] },
+  { name: "internal-lb", subnets: "endpoints", ports: [8080] },
+  { name: "warehouse", cidrs: ["10.50.0.0/24"], peeringConnectionId: "pcx-0a1b2c3d4e5f60718", ports: [5439] },
+  { name: "erp", cidrs: ["10.60.0.0/24"], ports: [443, 1521] },
+  { name: "statsd", cidrs: ["10.60.0.0/24"], protocol: "udp", ports: [8125] },
+  { name: "partner", cidrs: ["198.51.100.0/24"], ports: [22] },
+  { name: "mail", hosts: ["smtp.example.com"], ports: [587] },
+  { name: "hosted-kafka", hosts: ["*.kafka.example.com"], ports: [9092] },
+].map((destination) => ({ ...destination, reason: "The shop's data" }));
+
+const EVERYTHING = changeSections(ownStackFile("staging"), {
+  network: { destinations: DESTINATIONS },
+  applications: {
+    exposure: "networks",
+    pool: "general",
+    domain: "apps.example.com",
+    scraper: { namespace: "monitoring", serviceAccount: "prometheus" },
+  },
+});
+
+function createDatabase(aws: typeof Aws, { network, aws: provider }: Cluster): Aws.rds.SubnetGroup {
+  const subnets = new aws.rds.SubnetGroup("databases", { subnetIds: network.databaseSubnetIds }, { provider });
+  const vpcSecurityGroupIds = [network.destinations["orders-db"]?.securityGroupId ?? ""];
+  const inputs = { engine: "postgres", instanceClass: "db.t4g.micro", dbSubnetGroupName: subnets.name };
+  new aws.rds.Instance("orders", { ...inputs, vpcSecurityGroupIds }, { provider });
+  return subnets;
+}
+
+function createServices(aws: typeof Aws, cluster: Cluster): void {
+  const { destinations, databaseSubnetIds: subnetIds, vpcId } = cluster.network;
+  const options = { provider: cluster.aws };
+  const listGroups = (name: string) => [destinations[name]?.securityGroupId ?? ""];
+  const endpointSubnets = ["a", "b"].map((zone) => cluster.network.subnetIds[`endpoints-${zone}`] ?? "");
+  const { name: dbSubnetGroupName } = createDatabase(aws, cluster);
+  new aws.rds.Cluster(
+    "catalog",
+    { engine: "aurora-mysql", dbSubnetGroupName, vpcSecurityGroupIds: listGroups("aurora") },
+    options,
+  );
+  const { name: subnetGroupName } = new aws.elasticache.SubnetGroup("caches", { subnetIds }, options);
+  new aws.elasticache.ReplicationGroup(
+    "sessions",
+    { description: "Sessions", subnetGroupName, securityGroupIds: listGroups("cache") },
+    options,
+  );
+  for (const [index, subnetId] of subnetIds.entries()) {
+    new aws.efs.MountTarget(
+      `uploads-${index}`,
+      { fileSystemId: "fs-1", subnetId, securityGroups: listGroups("files") },
+      options,
+    );
+  }
+  const brokerNodeGroupInfo = {
+    instanceType: "kafka.m7g.large",
+    clientSubnets: subnetIds,
+    securityGroups: listGroups("kafka"),
+  };
+  new aws.msk.Cluster("events", { kafkaVersion: "3.6.0", numberOfBrokerNodes: 2, brokerNodeGroupInfo }, options);
+  const Statement = [{ Effect: "Allow", Principal: "*", Action: "sqs:SendMessage", Resource: "*" }];
+  new aws.ec2.VpcEndpoint(
+    "queues",
+    {
+      vpcId,
+      vpcEndpointType: "Interface",
+      serviceName: "com.amazonaws.eu-central-1.sqs",
+      subnetIds: endpointSubnets,
+      securityGroupIds: listGroups("sqs"),
+      policy: JSON.stringify({ Statement }),
+    },
+    options,
+  );
+  const { arn: loadBalancerArn } = new aws.lb.LoadBalancer(
+    "legacy",
+    { internal: true, subnets: endpointSubnets, securityGroups: listGroups("internal-lb") },
+    options,
+  );
+  const defaultActions = [{ type: "fixed-response", fixedResponse: { contentType: "text/plain" } }];
+  new aws.lb.Listener("legacy", { loadBalancerArn, port: 8080, protocol: "HTTP", defaultActions }, options);
+}
+
+async function recordWith(
+  { environment: stack, values: config, secretKeys }: StackFile,
+  ids: RecordOptions["ids"],
+  create: (aws: typeof Aws, cluster: Cluster) => unknown,
+): Promise<State> {
+  jest.resetModules();
+  const { record } = require("../../../sandbox/recorder") as typeof import("../../../sandbox/recorder");
+  const options = { project: "palisade", stack, config, secretKeys, keys: new KeptKeys(), ...(ids && { ids }) };
+  const recorded = await record(options, () => async () => {
+    const { deploy } = require("../../../program/deploy") as typeof import("../../../program/deploy");
+    create(require("@pulumi/aws"), await deploy());
+  });
+  return recorded.judged;
+}
+
+/** The services above have only their network settings, so rules about encryption and tags are left out. */
+const NETWORK_RULES = RULES.filter(({ id }) => /^INF-(?:0\d|1[0-5]|19|21)$/.test(id));
+
+function listFindings(state: State): readonly string[] {
+  return judge(state, NETWORK_RULES).findings.map(({ message }) => message);
+}
+
+describe.each(["recorded", "unknown"] as const)("with ids %s", (ids) => {
+  let state: State;
+  let proof: Proof;
+  beforeAll(async () => {
+    state = await recordWith(EVERYTHING, ids, createServices);
+    proof = proofOf(stackOf(state));
+  }, 120_000);
+
+  const reach = (from: string, to: string, port: number) => answer(proof, from, to, ports("tcp", port, port));
+
+  test("the network policies pass, and nothing is undecided", () => {
+    expect(listFindings(state)).toEqual([]);
+  });
+
+  test.each(DESTINATIONS)("workers reach $name by its name, on its ports only", ({ name, ports: [port = 0] }) => {
+    const declared = findDeclaredTraffic(proof, name) ?? [];
+    expect(answer(proof, "worker", name, declared)).toMatchObject({ state: "reachable", traffic: declared });
+    expect(reach("worker", name, port + 1).state).toBe("blocked");
+    expect(answer(proof, "control-plane", name, declared).state).toBe("blocked");
+    expect(answer(proof, "admin-network", name, declared).state).toBe("blocked");
+  });
+
+  test.each([
+    ["orders", 5432],
+    ["catalog", 3306],
+    ["sessions", 6379],
+    ["uploads-1", 2049],
+    ["events", 9098],
+    ["queues", 443],
+    ["legacy", 8080],
+    ["web-load-balancer", 443],
+    ["worker", 10250],
+    ["worker", 9100],
+    ["control-plane", 10250],
+    ["control-plane", 9100],
+  ])("workers reach %s on %i, and the internet doesn't", (name, port) => {
+    expect(reach("worker", name, port).state).toBe("reachable");
+    expect(reach("internet", name, port).state).toBe("blocked");
+  });
+
+  const RDS = "aws:rds/instance:Instance";
+  const EGRESS = "aws:vpc/securityGroupEgressRule:SecurityGroupEgressRule";
+  const GROUP = "aws:ec2/securityGroup:SecurityGroup";
+
+  test.each<[string, (draft: Draft) => void, string]>([
+    [
+      "a database on another port",
+      (draft) => draft.change(draft.first(RDS), { port: 5433 }),
+      "listens on 5433/tcp, which the security group of orders-db blocks",
+    ],
+    [
+      "a port that nothing listens on",
+      (draft) => draft.change(draft.first(RDS), { engine: "mysql" }),
+      "nothing in orders-db listens on 5432/tcp",
+    ],
+    [
+      "a database in the workers' subnets",
+      (draft) =>
+        draft.point(draft.first("aws:rds/subnetGroup:SubnetGroup"), "subnetIds", [
+          draft.named("aws:ec2/subnet:Subnet", "network-worker-a"),
+        ]),
+      "is in subnet network-worker-a, but orders-db is in the database subnets",
+    ],
+    [
+      "a missing peering route",
+      (draft) => draft.remove(draft.named("aws:ec2/route:Route", "network-worker-b-10-50-0-0-24")),
+      "worker does not reach warehouse on 5439/tcp, which the port matrix has, because of routes of",
+    ],
+    [
+      "an undeclared port of a peered network",
+      (draft) => {
+        draft.change(draft.named(EGRESS, "security-groups-worker-egress-tcp-5439-10-50-0-0-24"), { toPort: 5440 });
+        draft.change(
+          draft.named("aws:ec2/networkAclRule:NetworkAclRule", "network-acls-worker-egress-tcp-10-50-0-0-24-5439"),
+          { toPort: 5440 },
+        );
+      },
+      "worker reaches warehouse on 5440/tcp, which the port matrix does not have",
+    ],
+    [
+      "a second caller of a database",
+      (draft) => {
+        const [own, other] = ["destination:orders-db", "worker"].map((role) =>
+          draft.first(GROUP, { "palisade:role": role }),
+        );
+        if (own === undefined || other === undefined) throw new Error("no groups");
+        const rule = { ipProtocol: "tcp", fromPort: 9092, toPort: 9092, description: "Test" };
+        draft.add(EGRESS.replaceAll("Egress", "Ingress"), "extra", rule, {
+          securityGroupId: own,
+          referencedSecurityGroupId: other,
+        });
+      },
+      "worker reaches orders-db on 9092/tcp, which the port matrix does not have",
+    ],
+    [
+      "kubelets open to workers without a scraper",
+      (draft) => draft.changeOutputs(draft.first("palisade:index:Environment"), { hasScraper: false }),
+      "opens 10250/tcp (kubelet) to the security group of role worker",
+    ],
+  ])("reports %s", (_, change, message) => {
+    const draft = new Draft(state);
+    change(draft);
+    expect(listFindings(draft.state)).toContainEqual(expect.stringContaining(message));
+  });
+
+  test("reach names the hop that blocks an undeclared port", () => {
+    const hop = obstacle(reach("worker", "orders-db", 3306).steps);
+    expect(hop && stepText(hop)).toBe("egress rules of security group security-groups-worker");
+  });
+});
+
+test("a database passes in an environment with one zone", async () => {
+  const stackFile = changeSections(ownStackFile("staging"), {
+    account: { zones: ["eu-central-1a"] },
+    protection: { disposable: true },
+    network: { destinations: DESTINATIONS.slice(0, 1) },
+  });
+  const state = await recordWith(stackFile, "recorded", createDatabase);
+  expect(listFindings(state)).toEqual([]);
+  expect(answer(proofOf(stackOf(state)), "worker", "orders", ports("tcp", 5432, 5432)).state).toBe("reachable");
+}, 120_000);
