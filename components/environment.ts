@@ -71,6 +71,8 @@ export class Environment extends Component {
   /** Subnets by "<segment>-<zoneKey>", and the nodes' security groups. */
   readonly networkIds: {
     readonly subnetIds: Network["subnetIds"];
+    readonly databaseSubnetIds: pulumi.Output<string>[];
+    readonly destinations: ReturnType<SecurityGroups["listDestinations"]>;
     readonly securityGroupIds: Readonly<Record<"controlPlane" | "worker", pulumi.Output<string>>>;
   };
   /** Of everything that is made in the cluster. */
@@ -186,6 +188,8 @@ export class Environment extends Component {
     this.vpcId = this.network.vpcId;
     this.networkIds = {
       subnetIds: this.network.subnetIds,
+      databaseSubnetIds: this.network.subnetIdsOf("database"),
+      destinations: this.securityGroups.listDestinations(),
       securityGroupIds: {
         controlPlane: this.securityGroups.id("control-plane"),
         worker: this.securityGroups.id("worker"),

@@ -170,7 +170,7 @@ export const accessSchema = z.strictObject({
     ).optional(),
     {
       meaning:
-        "Transit gateway that connects the VPC with `adminCidrs`, and with private networks of the log collector and of registry mirrors. It must be shared with the account, and accept attachments automatically.",
+        "Transit gateway that connects the VPC with `adminCidrs`, and with private networks of `network.destinations`, of the log collector and of registry mirrors. It must be shared with the account, and accept attachments automatically.",
       limits: '"tgw-" and 8 or 17 hexadecimal digits; needs one of these networks',
       absent: "no attachment",
       example: "tgw-0a1b2c3d4e5f60718",

@@ -26,9 +26,10 @@ import { type DnsPlan, planDns } from "./network/dns";
 import { type EndpointsPlan, planEndpoints } from "./network/endpoints";
 import { type HostFirewallDocument, planBootFirewall } from "./network/host-firewall";
 import { type NetworkPlan, planNetwork, type SegmentName } from "./network/network";
-import { type NetworkAclPlan, networkAclProblems, planNetworkAcls } from "./network/network-acl";
+import { type NetworkAclPlan, planNetworkAcls } from "./network/network-acl";
 import { activeRoles, externalCidrs, NAMED_NETWORKS, ROLE_SEGMENTS } from "./network/peers";
 import { type Flow, planFlows, type Role } from "./network/ports";
+import { findQuotaProblems } from "./network/quotas";
 import { planSecurityGroups, type SecurityGroupPlan } from "./network/security-groups";
 import { type ControlPlanePlan, planControlPlane, planWorkers, type WorkerGroupPlan } from "./nodes";
 import { planSecrets, type SecretsPlan } from "./secrets";
@@ -100,11 +101,11 @@ export interface Plan {
 export function planProblems(config: StackConfig): readonly Problem[] {
   const network = planNetwork(config);
   const flows = planFlows(config);
-  const acls = networkAclProblems(config, network, flows);
+  const quotas = findQuotaProblems(config, network, flows);
   const { cluster, workers } = planMachines(config, network, flows);
   const configurationKeys = workers.map(configurationKey);
   return [
-    ...acls,
+    ...quotas,
     ...findIamProblems(config),
     ...userDataProblems("palisade:controlPlane", planBootFirewall(config, network, flows)),
     // One for each kind of node: only the first of several pools that are alike.

@@ -46,6 +46,10 @@ export interface Cluster extends ApplicationHome {
     readonly vpcId: pulumi.Output<string>;
     /** By segment and letter of the zone: `worker-a`, `endpoints-a`, `public-a`. */
     readonly subnetIds: Readonly<Record<string, pulumi.Output<string>>>;
+    /** For a subnet group, in at least two zones. Empty unless a destination has `subnets: database`. */
+    readonly databaseSubnetIds: pulumi.Output<string>[];
+    /** The entries of `network.destinations` that have `subnets`, by name. Attach the security group to the resource. */
+    readonly destinations: Readonly<Record<string, { readonly securityGroupId: pulumi.Output<string> }>>;
     /** Security groups of the nodes. */
     readonly securityGroupIds: {
       readonly controlPlane: pulumi.Output<string>;

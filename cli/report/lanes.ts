@@ -1,8 +1,8 @@
 /** Combines flows of the port matrix into lanes. In a lane, every source can reach every destination. */
-import type { ExternalPeer, Flow, Role } from "../../model/network/ports";
+import type { Flow } from "../../model/network/ports";
 import { grouped } from "../render/grouped";
 
-export type Peer = Role | ExternalPeer;
+export type Peer = Flow["to"];
 
 export interface Lane {
   readonly from: readonly Peer[];

@@ -39,12 +39,23 @@ export function rowsOf(plan: Plan): readonly PictureRow[] {
     ...outside("admin-network", listed(facts.adminCidrs)),
     ...outside("api-client", listed(facts.apiAllowListCidrs)),
     ...outside("web-client", "applications only"),
-    ...SEGMENT_ORDER.flatMap((segment) => segmentRows(plan, segment, has)),
+    ...SEGMENT_ORDER.flatMap((segment) => [...segmentRows(plan, segment, has), ...listDestinationRows(plan, segment)]),
+    ...listDestinationRows(plan, "database"),
     ...outside("s3", "gateway endpoint"),
     ...outside("internet", "out only, through NAT"),
     ...outside("siem", "log collector"),
     ...outside("registry-mirror", "images"),
+    ...listDestinationRows(plan, undefined),
   ];
+}
+
+/** The declared destinations in a segment, or outside the VPC. Hosts are in the row of the internet. */
+function listDestinationRows({ flows }: Plan, segment: SegmentName | undefined): readonly PictureRow[] {
+  return [...new Map(flows.map(({ to, destination }) => [to, destination]))].flatMap(([key, destination]) =>
+    destination === undefined || key === "internet" || destination.segment !== segment
+      ? []
+      : { key, title: destination.name, note: listed(destination.cidrs), ...(segment && { segment }) },
+  );
 }
 
 const SEGMENT_ORDER: readonly SegmentName[] = [

@@ -1,6 +1,7 @@
 /** Checks that the ways in are complete and fit the network. */
 import { architectureOf } from "../instance-type";
 import { destinations, isBehindTransitGateway } from "./destinations";
+import { usesTransitGateway } from "./egress";
 import { type Rule, when } from "./rule";
 
 const wayIn: Rule = ({ access }) =>
@@ -28,10 +29,11 @@ const transitGateway: Rule = (sections) => {
       given &&
         networks.length === 0 &&
         clients.length === 0 &&
+        !usesTransitGateway(sections) &&
         destinations(sections).every(({ block }) => isBehindTransitGateway(sections, block) === false),
       ["access", "transitGatewayId"],
       "has no network behind it",
-      "set access.adminCidrs, applications.cidrs or a private network of the collector or a mirror, or remove it",
+      "set access.adminCidrs, applications.cidrs or a private network of a destination, the collector or a mirror, or remove it",
     ),
   ];
 };

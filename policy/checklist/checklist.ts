@@ -25,7 +25,7 @@ export const CHECKLIST: readonly ChecklistGroup[] = [
     "Only administrators can reach the Talos API (50000/tcp)",
     "Only the cluster, administrators and listed networks can reach the Kubernetes API (6443/tcp)",
     "Only control planes can reach etcd (2379-2380/tcp)",
-    "Only control planes can reach the kubelet (10250/tcp)",
+    "Only control planes and a named scraper can reach the kubelet (10250/tcp)",
     "Only nodes of the cluster can reach trustd (50001/tcp)",
     "Cilium's and KubeSpan's ports are only open between nodes, and KubeSpan's only if it is on",
     "No rule allows every port or protocol from outside its own group",

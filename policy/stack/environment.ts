@@ -40,7 +40,21 @@ const FACTS = {
     networks: z.record(z.string(), TEXTS).readonly(),
     /** By role: the tag of the subnets that its interfaces are in, or will be. */
     segments: z.record(z.string(), z.string()).readonly(),
+    /** The entries of network.destinations. `peer` is what flows call one: "internet" for hosts. */
+    destinations: z
+      .array(
+        z.object({
+          name: z.string(),
+          peer: z.string(),
+          protocol: z.enum(["tcp", "udp"]),
+          ports: z.array(z.number()).readonly(),
+        }),
+      )
+      .readonly()
+      .optional(),
   }),
+  /** applications.scraper is set. */
+  hasScraper: z.boolean().optional(),
   /** The copy of the backups that the stack file puts into a second account. */
   backupCopy: z.object({ id: z.string(), keyArn: z.string(), bucket: z.object({ arn: z.string() }) }).optional(),
   /** "existing": another stack has the trail, and no rule can look at it. */
@@ -117,6 +131,7 @@ export interface PortMatrix {
   readonly flows: PolicyFacts["portMatrix"]["flows"];
   readonly networks: ReadonlyMap<string, readonly Block[]>;
   readonly segments: ReadonlyMap<string, string>;
+  readonly destinations?: PolicyFacts["portMatrix"]["destinations"];
 }
 
 /** Undefined where the program registers none, or not all of it is known. */
@@ -128,6 +143,7 @@ export function portMatrix(stack: StackView): PortMatrix | undefined {
     flows: matrix.flows,
     networks: new Map(networks.map(([name, blocks = []]) => [name, blocks])),
     segments: new Map(Object.entries(matrix.segments)),
+    destinations: matrix.destinations,
   };
 }
 
