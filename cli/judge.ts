@@ -187,11 +187,21 @@ function findingsOf(
   judgements: readonly Judgement[],
   suppressions: Suppressions,
 ): readonly Finding[] {
-  return judgements.flatMap(({ urn, outcome, message }) => {
+  return judgements.flatMap(({ urn, outcome, message, digest }) => {
     if (outcome === "pass") return [];
-    const accepted = suppressionOf(suppressions, { id, policy, urn });
+    const accepted = suppressionOf(suppressions, { id, policy, urn, digest });
     const remediation = findStackFileAdvice(policy, urn) ?? general;
-    const finding = { id, policy, severity, level: stopping(level), outcome, urn, message, remediation };
+    const finding = {
+      id,
+      policy,
+      severity,
+      level: stopping(level),
+      outcome,
+      urn,
+      message,
+      remediation,
+      ...(digest && { digest }),
+    };
     if (accepted === undefined) return [finding];
     const { reason, owner, expires } = accepted;
     return [{ ...finding, suppression: { reason, owner, expires } }];

@@ -11,6 +11,8 @@ export interface Finding {
   readonly urn: string;
   readonly message: string;
   readonly remediation: string;
+  /** What a suppression of this finding must name. */
+  readonly digest?: string;
   /** Somebody has accepted the finding for some time. Until then it is open, and fails nothing. */
   readonly suppression?: FindingSuppression;
 }

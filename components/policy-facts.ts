@@ -15,6 +15,7 @@ export function policyFacts(plan: Plan): PolicyFacts {
     imageSources: plan.facts.imageSources,
     deletionProtection: plan.facts.deletionProtection,
     talosVersion: plan.versions.talos,
+    kubernetesVersion: plan.versions.kubernetes,
     nodeImages: plan.facts.nodeImages,
     administratorGroups: plan.facts.administratorGroups,
     apiEndpoint: plan.machines.cluster.endpoint,

@@ -166,14 +166,18 @@ export class Workers extends Component {
               // A number, never $Latest: a preview then shows the change, and the change starts the refresh.
               version: pulumi.interpolate`${template.latestVersion}`,
             },
-            // The same type as in the template. The autoscaler may not read that, because it has the nodes' tokens.
-            overrides: [{ instanceType: plan.instanceType }],
+            // The template's type first. The autoscaler may not read the template, because it has the nodes' tokens.
+            overrides: [plan.instanceType, ...(plan.additionalInstanceTypes ?? [])].map((instanceType) => ({
+              instanceType,
+            })),
           },
           instancesDistribution: {
             onDemandPercentageAboveBaseCapacity: 100 - plan.spotPercent,
             spotAllocationStrategy: "price-capacity-optimized",
           },
         },
+        // Launches a replacement when a Spot Instance is at risk. The old node then drains in the terminating hook.
+        ...(plan.spotPercent > 0 ? { capacityRebalance: true } : {}),
         vpcZoneIdentifiers: [subnetOf(args.subnetIds, "worker", plan.zoneKey)],
         minSize: plan.min,
         maxSize: plan.max,
@@ -228,9 +232,18 @@ export class Workers extends Component {
 /** Tells the autoscaler what a node of a group without nodes would be like. */
 const NODE_TEMPLATE = "k8s.io/cluster-autoscaler/node-template/";
 
-function futureNode({ labels, min, max, taints }: WorkerGroupPlan): Record<string, string> {
+/**
+ * The autoscaler treats the tag as allocatable. Talos' other partitions, the file system and the kubelet's eviction
+ * threshold take part of the volume. The estimate is low, because a high one launches nodes on which the pod doesn't fit.
+ */
+function estimateEphemeralGiB(volumeGiB: number): number {
+  return Math.floor((volumeGiB - 5) * 0.85);
+}
+
+function futureNode({ labels, min, max, taints, volume }: WorkerGroupPlan): Record<string, string> {
   if (min === max) return {};
   return Object.fromEntries([
+    [`${NODE_TEMPLATE}resources/ephemeral-storage`, `${estimateEphemeralGiB(volume.sizeGiB)}Gi`],
     ...Object.entries(labels).map(([name, value]) => [`${NODE_TEMPLATE}label/${name}`, value]),
     ...taints.map(({ key, value, effect }) => [`${NODE_TEMPLATE}taint/${key}`, `${value}:${effect}`]),
   ]);

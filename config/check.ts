@@ -5,6 +5,7 @@ import { readText } from "./json-text";
 import { droppedPaths, OBJECT_NAME_FAULT } from "./object-name";
 import { ACCESS_RULES } from "./rules/access";
 import { ACCOUNT_RULES } from "./rules/account";
+import { ADD_ON_RULES } from "./rules/add-ons";
 import { APPLICATION_RULES } from "./rules/applications";
 import { DESTINATION_RULES } from "./rules/destinations";
 import { NETWORK_RULES } from "./rules/network";
@@ -46,6 +47,7 @@ const RULES: readonly Rule[] = [
   ...ACCESS_RULES,
   ...NODE_RULES,
   ...APPLICATION_RULES,
+  ...ADD_ON_RULES,
 ];
 const SECTIONS: readonly string[] = [...shapeOf(configSchema).keys()];
 const ENVIRONMENT = /^[a-z](?:[a-z0-9-]{0,10}[a-z0-9])?$/;

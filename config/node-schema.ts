@@ -194,6 +194,18 @@ export const workerPoolSchema = checked(
       limits: NODE_TYPE_LIMITS,
       example: "m7i.xlarge",
     }),
+    additionalInstanceTypes: key(
+      checked(z.array(nodeTypeSchema), ({ length }) =>
+        length > 19 ? { wrong: "must name at most 19 types", fix: `remove ${length - 19}` } : undefined,
+      ).optional(),
+      {
+        meaning:
+          "Further types with the vCPUs and memory of `instanceType`. Spot Instances come from all of them; On-Demand Instances use them in this order when `instanceType` has no capacity.",
+        limits: "at most 19, with the architecture and size of `instanceType`",
+        absent: "only `instanceType`",
+        example: ["m6i.xlarge", "m6a.xlarge"],
+      },
+    ),
     architecture: key(z.enum(["amd64", "arm64"]).optional(), {
       meaning: "Architecture of the pool's nodes. Images of applications must have it, too.",
       limits: "`amd64`, `arm64`; another one than `talos.architecture` needs an `image`",

@@ -3,6 +3,7 @@
 import { z } from "zod";
 import { accessSchema } from "./access-schema";
 import { accountSchema } from "./account-schema";
+import { addOnsSchema } from "./add-ons-schema";
 import { applicationsSchema } from "./applications-schema";
 import { backupsSchema } from "./backups-schema";
 import { gitOpsSchema } from "./git-ops-schema";
@@ -87,6 +88,9 @@ export const configSchema = z.strictObject({
   }),
   gitOps: key(gitOpsSchema.default({ repositories: [] }), {
     meaning: "Git repositories of application teams.",
+  }),
+  addOns: key(addOnsSchema.optional(), {
+    meaning: "Helm values of the [add-ons](../guides/add-ons.md), and switches for the optional ones.",
   }),
   registryMirrors: key(mirrorsSchema.default([]), {
     meaning: "Mirrors that nodes pull images from.",

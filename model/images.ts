@@ -29,8 +29,17 @@ function machineImages(config: StackConfig): readonly ImageReference[] {
   const { bastion } = config.access;
   return [
     machineImage(config, config.talos.image, "control planes and workers"),
+    ...listPoolImages(config),
     ...(bastion === undefined ? [] : [machineImage(config, bastion.image, "bastion")]),
   ];
+}
+
+function listPoolImages(config: StackConfig): readonly ImageReference[] {
+  const images = config.workers.flatMap(({ name, image }) =>
+    image ? machineImage(config, image, `pool ${name}`) : [],
+  );
+  const all = [machineImage(config, config.talos.image, ""), ...images].map(({ reference }) => reference);
+  return images.filter(({ reference }, index) => all.indexOf(reference) > index);
 }
 
 function machineImage(config: StackConfig, image: Image, usedBy: string): ImageReference {

@@ -1,6 +1,8 @@
 /** Control planes with fixed identities and addresses, and worker groups, one per pool and zone. */
+import { isEnabled } from "../config/add-ons-schema";
 import type { Image, StackConfig, Volume, WorkerPool } from "../config/schema";
 import { labelsOf } from "./applications";
+import { defined } from "./defined";
 import { physicalName } from "./names";
 import { addressAt } from "./network/cidr";
 import { type NetworkPlan, type SubnetPlan, segmentOf, zoneKeyOf } from "./network/network";
@@ -40,6 +42,8 @@ export interface WorkerGroupPlan {
   readonly image: Image;
   readonly architecture: "amd64" | "arm64";
   readonly volume: Volume;
+  /** Further types that the group may launch. */
+  readonly additionalInstanceTypes?: readonly string[];
   /** Share of spot instances. */
   readonly spotPercent: number;
   /** This zone's share of the pool's totals. */
@@ -124,6 +128,7 @@ function groupOf(
     zone,
     zoneKey,
     instanceType: pool.instanceType,
+    ...defined({ additionalInstanceTypes: pool.additionalInstanceTypes }),
     image: pool.image ?? config.talos.image,
     architecture: pool.architecture ?? config.talos.architecture,
     spotPercent: pool.spot,
@@ -146,6 +151,6 @@ function share(total: number, parts: number, index: number): number {
 }
 
 /** Whether any pool may change its size by itself. */
-export function scales({ workers }: StackConfig): boolean {
-  return workers.some(({ min, max }) => min < max);
+export function scales(config: StackConfig): boolean {
+  return isEnabled(config, "cluster-autoscaler") && config.workers.some(({ min, max }) => min < max);
 }

@@ -4,7 +4,7 @@ import { TALOS_IMAGE_OWNER, TALOS_IMAGE_SCHEMATIC } from "../config/contracts";
 import type { Problem } from "../config/error";
 import type { StackConfig } from "../config/schema";
 import { type AccessPlan, planAccess } from "./access";
-import { type AddOnsPlan, planAddOns } from "./add-ons/plan";
+import { type AddOnsPlan, findAddOnProblems, planAddOns } from "./add-ons/plan";
 import { type ApplicationsPlan, planApplications } from "./applications";
 import { autoscalingRoleSuffix } from "./arns";
 import { type BackupsPlan, planBackups } from "./backups/backups";
@@ -107,6 +107,7 @@ export function planProblems(config: StackConfig): readonly Problem[] {
   return [
     ...quotas,
     ...findIamProblems(config),
+    ...findAddOnProblems(config, network),
     ...userDataProblems("palisade:controlPlane", planBootFirewall(config, network, flows)),
     // One for each kind of node: only the first of several pools that are alike.
     ...workers.flatMap((node, index) =>

@@ -100,8 +100,8 @@ function report(
   suppressions: Suppressions,
   reportViolation: ReportViolation,
 ): void {
-  for (const { urn, outcome, message } of judgements) {
-    if (suppressionOf(suppressions, { id, policy, urn }) !== undefined) continue;
+  for (const { urn, outcome, message, digest } of judgements) {
+    if (suppressionOf(suppressions, { id, policy, urn, digest }) !== undefined) continue;
     // A policy has one remediation for all resources, so this one goes into the message.
     const advice = findStackFileAdvice(policy, urn);
     const text = advice === undefined ? message : `${message}\n${advice}`;

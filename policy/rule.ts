@@ -12,6 +12,8 @@ export interface Judgement {
   readonly outcome: Outcome;
   /** Lower case, without a full stop: what is wrong and what is allowed. Empty for a pass. */
   readonly message: string;
+  /** Identifies what could not be checked. Only a suppression with the same digest accepts the finding. */
+  readonly digest?: string | undefined;
 }
 
 export interface RuleFacts {
@@ -80,6 +82,7 @@ export function judgedIf({ urn }: ResourceView, checks: readonly Check[] | undef
 export interface Check {
   readonly outcome: Outcome;
   readonly message: string;
+  readonly digest?: Judgement["digest"];
 }
 
 /** One resource's judgements from several checks: everything that is wrong or undecided, or one pass. */
@@ -91,7 +94,7 @@ export function judged(urn: string, checks: readonly Check[]): readonly Judgemen
     return true;
   });
   if (findings.length === 0) return [{ urn, outcome: "pass", message: "" }];
-  return findings.map(({ outcome, message }) => ({ urn, outcome, message }));
+  return findings.map(({ outcome, message, digest }) => ({ urn, outcome, message, ...(digest && { digest }) }));
 }
 
 /** Of several things of which one good one is enough, the checks of the best. */

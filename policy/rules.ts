@@ -14,6 +14,7 @@ export * from "./keys/certificates";
 export * from "./keys/kms-keys";
 export * from "./keys/plain-secrets";
 export * from "./keys/secrets-bundle";
+export * from "./kubernetes/add-on-values";
 export * from "./kubernetes/blocked-traffic";
 export * from "./kubernetes/containers";
 export * from "./kubernetes/kubernetes-access";

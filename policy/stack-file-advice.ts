@@ -26,6 +26,7 @@ export const STACK_FILE_ADVICE: Readonly<Record<string, string>> = {
     "Raise kubernetes.version by one minor release at a time, and talos.version first if it needs that (docs/guides/upgrades.md).",
   "resources-must-have-required-tags": "Set the tag in palisade:tags.",
   "restores-must-be-tested-on-a-schedule": "Set both palisade:backups and logs.alarmEmails.",
+  "runtime-sensor-must-be-on-every-node": "Remove addOns.falco.enabled, or install Falco or Tetragon yourself.",
   "secrets-bundle-must-be-copied-to-another-region": "Set both palisade:backups and account.backupRegions.",
   "security-events-must-raise-an-alarm": SUBSCRIBE,
   "stateful-resources-must-be-protected-from-deletion": "Remove protection.disposable, which production may not have.",

@@ -18,6 +18,8 @@ export interface Suppression {
   readonly policy?: string | undefined;
   /** "urn:pulumi:<stack>::..."; `*` stands for any text. */
   readonly urn: string;
+  /** Needed for a finding that has one: a Helm chart or value that was not checked. */
+  readonly digest?: string | undefined;
   readonly reason: string;
   readonly owner: string;
   /** Days in UTC, "2026-11-25"; `expires` is the last day on which it holds. */
@@ -37,6 +39,7 @@ interface Found {
   readonly id: RuleFacts["id"];
   readonly policy: string;
   readonly urn: string;
+  readonly digest?: string | undefined;
 }
 
 export interface Suppressions {
@@ -61,6 +64,10 @@ const entry = z.strictObject({
     .string()
     .regex(/^urn:pulumi:[^:]+::/, { error: 'must begin with "urn:pulumi:<stack>::"', abort: true })
     .refine(namesResource, "must name a type or a resource in full, not with * alone"),
+  digest: z
+    .string()
+    .regex(/^sha256:[0-9a-f]{32}$/, "must be the digest in the finding, sha256: and 32 hexadecimal digits")
+    .optional(),
   reason: z
     .string()
     .refine((text) => text.trim().length >= SHORTEST_REASON, `must have ${SHORTEST_REASON} characters or more`),
@@ -158,8 +165,11 @@ export function dayOf(moment: Date): string {
 
 export function suppressionOf({ entries }: Suppressions, finding: Found): Suppression | undefined {
   return entries.find(
-    ({ id, policy, urn }) =>
-      id === finding.id && (policy === undefined || policy === finding.policy) && matchesStars(urn, finding.urn),
+    ({ id, policy, urn, digest }) =>
+      id === finding.id &&
+      digest === finding.digest &&
+      (policy === undefined || policy === finding.policy) &&
+      matchesStars(urn, finding.urn),
   );
 }
 

@@ -1,4 +1,5 @@
 /** Checks that versions match, that instance types have the image's architecture, that control planes survive the loss of a zone, and that pods can run. */
+import { OLDEST_KUBERNETES } from "../add-ons-schema";
 import { contractOf } from "../contracts";
 import { architectureOf, isBurstable } from "../instance-type";
 import { IMAGE_RULES } from "./images";
@@ -13,7 +14,7 @@ const kubernetesRange: Rule = ({ talos, kubernetes }) => {
     major !== 1 || minor < lowest || minor > highest,
     ["kubernetes", "version"],
     `is outside the range of Talos ${contract.talos}`,
-    `use a release from 1.${lowest} to 1.${highest}, or another Talos version`,
+    `use a release from 1.${Math.max(lowest, OLDEST_KUBERNETES)} to 1.${highest}, or another Talos version`,
   );
 };
 

@@ -4,7 +4,7 @@ import { podIdentity } from "../iam/pod-identity";
 import type { NetworkPlan } from "../network/network";
 import { planWorkers } from "../nodes";
 import { CLUSTER_AUTOSCALER as ACCOUNT } from "./accounts";
-import { CLUSTER_AUTOSCALER } from "./pins";
+import { CLUSTER_AUTOSCALER, selectImage } from "./pins";
 import {
   ON_CONTROL_PLANES,
   RESTRICTED_CONTAINER,
@@ -17,6 +17,7 @@ import { type ReleasePlan, tagOf } from "./release";
 
 export function planAutoscaler(config: StackConfig, network: NetworkPlan): ReleasePlan {
   const { env, volumes, volumeMounts } = podIdentity(config, "pod-autoscaler");
+  const image = selectImage(CLUSTER_AUTOSCALER.images, config.kubernetes.version);
   const groups = planWorkers(config, network).filter(({ min, max }) => min < max);
   return {
     name: CLUSTER_AUTOSCALER.chart.name,
@@ -24,12 +25,12 @@ export function planAutoscaler(config: StackConfig, network: NetworkPlan): Relea
     after: WORKING_NODES,
     purpose: "number of nodes",
     chart: CLUSTER_AUTOSCALER.chart,
-    images: [CLUSTER_AUTOSCALER.image],
+    images: [image],
     values: {
       // Its rights name the lease and the account by this.
       fullnameOverride: ACCOUNT.name,
       rbac: { serviceAccount: { name: ACCOUNT.name } },
-      image: { tag: tagOf(CLUSTER_AUTOSCALER.image) },
+      image: { tag: tagOf(image) },
       replicaCount: replicasOf(config),
       // By name: to find groups by their tags, it would have to read all groups of the account.
       autoscalingGroups: groups.map(({ name, min, max }) => ({ name, minSize: min, maxSize: max })),

@@ -1,5 +1,6 @@
 /** The AWS cloud controller: gives nodes their provider ID, addresses and zone, and deletes nodes whose instance is gone. */
-import { CLOUD_CONTROLLER } from "./pins";
+import type { StackConfig } from "../../config/schema";
+import { CLOUD_CONTROLLER, selectImage } from "./pins";
 import { API_ON_LOOPBACK, FROM_THE_START, ON_CONTROL_PLANES, RESTRICTED_CONTAINER, RESTRICTED_POD } from "./placement";
 import { type ReleasePlan, tagOf } from "./release";
 
@@ -20,16 +21,17 @@ function rights(group: string, resources: readonly string[], verbs: readonly str
   return { apiGroups: [group], resources, verbs };
 }
 
-export function planCloudController(): ReleasePlan {
+export function planCloudController({ kubernetes }: StackConfig): ReleasePlan {
+  const image = selectImage(CLOUD_CONTROLLER.images, kubernetes.version);
   return {
     name: "aws-cloud-controller-manager",
     namespace: "kube-system",
     after: [],
     purpose: "nodes' zones and provider IDs",
     chart: CLOUD_CONTROLLER.chart,
-    images: [CLOUD_CONTROLLER.image],
+    images: [image],
     values: {
-      image: { tag: tagOf(CLOUD_CONTROLLER.image) },
+      image: { tag: tagOf(image) },
       args: [
         "--v=2",
         "--cloud-provider=aws",

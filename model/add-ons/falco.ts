@@ -51,8 +51,28 @@ const RULES = [
   },
 ].map((one) => ({ ...one, output: `${one.rule} ${WHO}` }));
 
+const off = { enabled: false };
+const RUNTIME_FOLDER = "/run/containerd";
+
+/** Adds the names of containers and pods to events. It looks for the socket below /host. */
+const CONTAINER_PLUGIN = {
+  name: "container",
+  library_path: "libcontainer.so",
+  init_config: {
+    label_max_len: 100,
+    with_size: false,
+    hooks: ["create"],
+    engines: {
+      cri: { enabled: true, sockets: [`${RUNTIME_FOLDER}/containerd.sock`] },
+      ...Object.fromEntries(["docker", "podman", "containerd"].map((name) => [name, { ...off, sockets: [] }])),
+      lxc: off,
+      libvirt_lxc: off,
+      bpm: off,
+    },
+  },
+};
+
 export function planFalco(): ReleasePlan {
-  const off = { enabled: false };
   return {
     name: "falco",
     namespace: "kube-system",
@@ -74,23 +94,18 @@ export function planFalco(): ReleasePlan {
       resources: { requests: { cpu: "50m", memory: "256Mi" } },
       // Nothing is downloaded on the node: the image has the container plugin, and the rules are here.
       falcoctl: { artifact: { install: off, follow: off } },
-      collectors: {
-        containerEngine: {
-          engines: {
-            cri: { sockets: ["/run/containerd/containerd.sock"] },
-            docker: off,
-            podman: off,
-            containerd: off,
-            lxc: off,
-            libvirt_lxc: off,
-            bpm: off,
-          },
-        },
+      // The chart would mount the socket as a file, which goes stale when containerd restarts (falcosecurity/charts#1052).
+      collectors: { containerEngine: off },
+      mounts: {
+        volumes: [{ name: "containerd", hostPath: { path: RUNTIME_FOLDER, type: "Directory" } }],
+        volumeMounts: [{ name: "containerd", mountPath: `/host${RUNTIME_FOLDER}`, readOnly: true }],
       },
       customRules: { "talos.yaml": stringify(RULES, { lineWidth: 0 }) },
       // The image's own further settings would load the plugin a second time.
       falco: {
         config_files: [],
+        plugins: [CONTAINER_PLUGIN],
+        load_plugins: [CONTAINER_PLUGIN.name],
         rules_files: ["/etc/falco/rules.d"],
         json_output: true,
         syslog_output: off,

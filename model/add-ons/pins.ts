@@ -19,7 +19,17 @@ export const CILIUM = {
     "quay.io/cilium/cilium-envoy:v1.39.6-1794557904-dee711ff0e84b106edd0abcdd71961af1b870359@sha256:bdef13043ebaa7b9dcd8e3a86be41080bb5369e017cd759a12daf89e2b8fafe7",
 } as const;
 
-/** The image follows the minor release of Kubernetes; the chart's default is older. */
+/** Images by the minor version of Kubernetes that they are released for. */
+type ImagesByMinor = Readonly<Record<number, string>>;
+
+/** The image for a Kubernetes version such as "1.36.2", or the newest older one while its own isn't pinned. */
+export function selectImage(images: ImagesByMinor, kubernetesVersion: string): string {
+  const minor = Number(kubernetesVersion.split(".")[1]);
+  const image = Object.entries(images).findLast(([since]) => Number(since) <= minor)?.[1];
+  if (image === undefined) throw new Error(`no add-on image is pinned for Kubernetes ${kubernetesVersion}`);
+  return image;
+}
+
 export const CLOUD_CONTROLLER = {
   chart: {
     name: "aws-cloud-controller-manager",
@@ -27,8 +37,12 @@ export const CLOUD_CONTROLLER = {
     url: "https://github.com/kubernetes/cloud-provider-aws/releases/download/helm-chart-aws-cloud-controller-manager-0.0.11/aws-cloud-controller-manager-0.0.11.tgz",
     digest: "3da2227e83bce236b8278903fb87ad0bc33c5d4da8e5dd521b974ec0c740886f",
   },
-  image:
-    "registry.k8s.io/provider-aws/cloud-controller-manager:v1.36.1@sha256:bea2cdab2bf136f7fe69ca1767c9cda2b28a6470bf908bda299ec34764fd7ed4",
+  images: {
+    34: "registry.k8s.io/provider-aws/cloud-controller-manager:v1.34.3@sha256:ab45cec4a1ee68a556d09a362746db8fd66b258101aefcf0542f51e960248810",
+    35: "registry.k8s.io/provider-aws/cloud-controller-manager:v1.35.2@sha256:5a5d4e5942ad078a184c12bf5435f8226ccb157ee15e9e1f87c183a4bf4b8f1a",
+    36: "registry.k8s.io/provider-aws/cloud-controller-manager:v1.36.1@sha256:bea2cdab2bf136f7fe69ca1767c9cda2b28a6470bf908bda299ec34764fd7ed4",
+    37: "registry.k8s.io/provider-aws/cloud-controller-manager:v1.37.0@sha256:af3cbf70e40471e334bacddb7f35bf7ade422bf2f23bc4b47513bea3f3ef1875",
+  },
 } as const;
 
 export const METRICS_SERVER = {
@@ -59,6 +73,7 @@ export const GATEWAY_API = {
   },
 } as const;
 
+/** Chart 2.x.y is released with driver 1.x.y, and has the flags and RBAC permissions of that version. */
 export const VOLUME_DRIVER = {
   chart: {
     name: "aws-ebs-csi-driver",
@@ -66,7 +81,7 @@ export const VOLUME_DRIVER = {
     url: "https://github.com/kubernetes-sigs/aws-ebs-csi-driver/releases/download/helm-chart-aws-ebs-csi-driver-2.64.0/aws-ebs-csi-driver-2.64.0.tgz",
     digest: "af082a48b9117b948777cb585b753b58b397a4b1c929f809e14661b84bb911bb",
   },
-  driver: "registry.k8s.io/provider-aws/aws-ebs-csi-driver:v1.67.2",
+  driver: "registry.k8s.io/provider-aws/aws-ebs-csi-driver:v1.64.0",
   provisioner:
     "registry.k8s.io/sig-storage/csi-provisioner:v6.4.1@sha256:9e76a2c599ffd7a66f08feeb62ddec61e3545eaa442f8f8f6a495569c0b06829",
   attacher:
@@ -99,8 +114,11 @@ export const CLUSTER_AUTOSCALER = {
     url: "https://github.com/kubernetes/autoscaler/releases/download/cluster-autoscaler-chart-9.59.0/cluster-autoscaler-9.59.0.tgz",
     digest: "90276dafe65cf5d4328ef8313baf6cfb9d130683e0c9f3c28a03b4d8a9ed8f6e",
   },
-  image:
-    "registry.k8s.io/autoscaling/cluster-autoscaler:v1.36.1@sha256:461388d03eb5b55db58941ee7a81d9a619dd15302b01cbab9f5a9946715994b4",
+  images: {
+    34: "registry.k8s.io/autoscaling/cluster-autoscaler:v1.34.5@sha256:5c3a56440ffc76eac79e7d7e840153c1fbe7b6e02d415e76a45ba2e0ef99a266",
+    35: "registry.k8s.io/autoscaling/cluster-autoscaler:v1.35.2@sha256:aac369dc283927a623deb1af54696efcc722ae79255aa07788422e495bab887d",
+    36: "registry.k8s.io/autoscaling/cluster-autoscaler:v1.36.1@sha256:461388d03eb5b55db58941ee7a81d9a619dd15302b01cbab9f5a9946715994b4",
+  },
 } as const;
 
 export const CERT_MANAGER = {

@@ -1,5 +1,7 @@
 /** What the stack installs in the cluster, in order: charts of others, and objects of its own. */
 
+import { isEnabled } from "../../config/add-ons-schema";
+import type { Problem } from "../../config/error";
 import type { StackConfig } from "../../config/schema";
 import { admission } from "../kubernetes/admission";
 import type { Surroundings } from "../kubernetes/allowed-traffic";
@@ -28,6 +30,7 @@ import { kubeBench } from "./kube-bench";
 import { logForwarder } from "./log-forwarder";
 import { planMetricsServer } from "./metrics-server";
 import type { ReleasePlan } from "./release";
+import { applyOverrides, findValueProblems } from "./values";
 import { planSnapshotController, planVolumeDriver } from "./volumes";
 
 export type AddOnPart = ReleasePlan | ObjectGroup;
@@ -39,34 +42,45 @@ export interface AddOnsPlan {
 }
 
 export function planAddOns(config: StackConfig, network: NetworkPlan): AddOnsPlan {
-  const surroundings = surroundingsOf(config, network);
   return {
     certificateApprover: planCertificateApprover(config, network),
-    parts: [
-      planGatewayApi(),
-      planCilium(config),
-      planCloudController(),
-      planMetricsServer(config),
-      admission(config),
-      peoplesRights(config),
-      planClusterDns(),
-      podIsolation(config),
-      logForwarder(config),
-      planFalco(),
-      kubeBench(config),
-      planSnapshotController(config),
-      planVolumeDriver(config),
-      volumeClasses(config),
-      ...(scales(config) ? [planAutoscaler(config, network)] : []),
-      ...(config.applications.hostedZoneId === undefined
-        ? []
-        : [certManagerNamespace(surroundings), planCertManager(config)]),
-      ...gateway(config),
-      ...(config.gitOps.repositories.length === 0
-        ? []
-        : [gitOpsSystem(surroundings), planFlux(), ...gitOpsNamespaces(config, surroundings)]),
-    ],
+    parts: planParts(config, network).map((part) => (isRelease(part) ? applyOverrides(config, part) : part)),
   };
+}
+
+export function findAddOnProblems(config: StackConfig, network: NetworkPlan): readonly Problem[] {
+  if (config.addOns === undefined) return [];
+  return planParts(config, network)
+    .filter(isRelease)
+    .flatMap((release) => findValueProblems(config, release));
+}
+
+function planParts(config: StackConfig, network: NetworkPlan): readonly AddOnPart[] {
+  const surroundings = surroundingsOf(config, network);
+  return [
+    planGatewayApi(),
+    planCilium(config),
+    planCloudController(config),
+    ...(isEnabled(config, "metrics-server") ? [planMetricsServer(config)] : []),
+    admission(config),
+    peoplesRights(config),
+    planClusterDns(),
+    podIsolation(config),
+    logForwarder(config),
+    ...(isEnabled(config, "falco") ? [planFalco()] : []),
+    ...(isEnabled(config, "kube-bench") ? [kubeBench(config)] : []),
+    planSnapshotController(config),
+    planVolumeDriver(config),
+    volumeClasses(config),
+    ...(scales(config) ? [planAutoscaler(config, network)] : []),
+    ...(config.applications.hostedZoneId === undefined
+      ? []
+      : [certManagerNamespace(surroundings), planCertManager(config)]),
+    ...gateway(config),
+    ...(config.gitOps.repositories.length === 0
+      ? []
+      : [gitOpsSystem(surroundings), planFlux(), ...gitOpsNamespaces(config, surroundings)]),
+  ];
 }
 
 /** What network policies need to know. */

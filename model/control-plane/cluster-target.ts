@@ -42,6 +42,8 @@ export interface ClusterTarget {
   readonly markerPrefix: string;
   /** Whether the function repairs nodes and etcd by itself. */
   readonly autoHeal?: boolean;
+  /** Falco is turned off, so no node misses it. */
+  readonly withoutFalco?: true;
   /** Names of the target groups of the API's load balancers. */
   readonly targetGroups?: readonly string[];
   /** Name of the function that backs up etcd, if the environment has backups. */
@@ -154,6 +156,7 @@ const clusterTarget = z.strictObject({
   markerBucket: words,
   markerPrefix: z.string().regex(/^(?:[\w.-]+\/)+$/, "must end with a slash"),
   autoHeal: z.boolean().exactOptional(),
+  withoutFalco: z.literal(true).exactOptional(),
 }) satisfies z.ZodType<ClusterTarget>;
 
 const status = z.strictObject({

@@ -1,5 +1,6 @@
 /** The function `reconcile`, which joins control planes to the cluster: what it's told, and what triggers it. */
 
+import { isEnabled } from "../../config/add-ons-schema";
 import type { StackConfig } from "../../config/schema";
 import { CLUSTER_MARKERS, functionArn, functionName } from "../arns";
 import type { ClusterPlan } from "../machine/plan";
@@ -60,6 +61,7 @@ export function planReconcile(
       markerBucket: bucketName(config, "backups"),
       markerPrefix: CLUSTER_MARKERS,
       autoHeal: config.controlPlane.autoHeal ?? true,
+      ...(isEnabled(config, "falco") ? {} : { withoutFalco: true }),
       targetGroups: planApiLoadBalancers(config).map(({ targetGroupName }) => targetGroupName),
       ...(config.backups === undefined ? {} : { backupFunction: functionName(config, "etcd-backup") }),
     },

@@ -22,6 +22,8 @@ export function volumeClasses(config: StackConfig): ObjectGroup {
           annotations: { "storageclass.kubernetes.io/is-default-class": "true" },
         },
         provisioner: EBS_DRIVER,
+        // With an alias the driver refuses clones, because it compares this text with the source volume's key ARN.
+        // Changing a parameter would replace the class.
         parameters: { type: "gp3", encrypted: "true", kmsKeyId: arn(config, "kms", keyAlias(config, "volumes")) },
         allowVolumeExpansion: true,
         reclaimPolicy: "Delete",

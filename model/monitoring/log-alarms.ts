@@ -1,4 +1,5 @@
 /** Which lines in the nodes' logs raise an alarm. The forwarder copies them into a log group for each alarm. */
+import { isEnabled } from "../../config/add-ons-schema";
 import type { StackConfig } from "../../config/schema";
 import { ALERTS, type Alert, logGroupName } from "../arns";
 import { physicalName } from "../names";
@@ -49,7 +50,10 @@ export function planLogAlarms(config: StackConfig): readonly LogAlarmPlan[] {
     text: `${text}: see the log group ${logGroup}.`,
   });
   return [
-    ...ALERTS.map((key) => alarm(key, logGroupName(config, key), ALERT_RULES[key].text)),
+    // The log group of an add-on that is turned off stays, with what it has recorded.
+    ...ALERTS.filter((key) => isEnabled(config, key.slice("alert-".length))).map((key) =>
+      alarm(key, logGroupName(config, key), ALERT_RULES[key].text),
+    ),
     alarm(
       "alert-silence",
       logGroupName(config, "kubernetes-audit"),

@@ -30,7 +30,8 @@ export interface NodeSurvey {
   readonly isNewCluster: boolean;
 }
 
-export async function surveyNodes(api: KubernetesApi, now: Date): Promise<NodeSurvey> {
+export async function surveyNodes(api: KubernetesApi, now: Date, withoutFalco = false): Promise<NodeSurvey> {
+  const expected = AGENTS.filter((agent) => !(withoutFalco && agent === "falco"));
   const selector = encodeURIComponent(`${LABEL} in (${AGENTS.join()})`);
   const [nodes, pods, namespaces] = await Promise.all([
     list<Listed>(api, "/api/v1/nodes"),
@@ -56,7 +57,10 @@ export async function surveyNodes(api: KubernetesApi, now: Date): Promise<NodeSu
     notReady: nodes.filter((node) => !isReady(node)).map(({ metadata }) => metadata.name),
     missingAgents: nodes
       .filter((node) => !isNew(node, NEW_NODE_MINUTES) && !isLeaving(node))
-      .map(({ metadata: { name } }) => ({ node: name, agents: AGENTS.filter((one) => !running.has(`${name} ${one}`)) }))
+      .map(({ metadata: { name } }) => ({
+        node: name,
+        agents: expected.filter((one) => !running.has(`${name} ${one}`)),
+      }))
       .filter(({ agents }) => agents.length > 0),
     isNewCluster: namespaces.some((namespace) => isNew(namespace, NEW_CLUSTER_MINUTES)),
   };

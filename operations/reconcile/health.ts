@@ -47,7 +47,7 @@ export async function checkHealth(target: ClusterTarget, dependencies: Dependenc
     server &&
       attempt(
         "nodes",
-        session.kubernetes(server.target.address).then((api) => surveyNodes(api, now)),
+        session.kubernetes(server.target.address).then((api) => surveyNodes(api, now, target.withoutFalco)),
       ),
     ...seen.nodes.map((node) => attempt(`etcd quota of ${node.target.identity}`, readQuotaPercent(session, node))),
   ]);

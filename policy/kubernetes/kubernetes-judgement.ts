@@ -1,15 +1,5 @@
 /** Helpers for rules about Kubernetes objects. They judge the whole stack, because an object may be in a manifest or a list. */
-import {
-  type Check,
-  fail,
-  type GivenFacts,
-  inconclusive,
-  type Judgement,
-  judged,
-  PASS,
-  type StackRule,
-  stackRule,
-} from "../rule";
+import { type Check, fail, type GivenFacts, type Judgement, judged, PASS, type StackRule, stackRule } from "../rule";
 import { ENVIRONMENT } from "../stack/environment";
 import { push, type StackView } from "../stack/stack";
 import { type KubernetesObject, kubernetesObjects, type Pod, podOf } from "./kubernetes-objects";
@@ -56,8 +46,7 @@ export function podRule({ check, ...facts }: RuleAbout<Pod>): StackRule {
  * any kind, they are missing, and no rule about objects can pass.
  */
 export function missingAddOns(stack: StackView): readonly Judgement[] {
-  const { sources, releases } = kubernetesObjects(stack);
-  if (sources.length + releases.length > 0) return [];
+  if (kubernetesObjects(stack).sources.length > 0) return [];
   return stack
     .ofType(ENVIRONMENT)
     .flatMap(({ urn }) =>
@@ -72,20 +61,9 @@ export const visibleObjects = stackRule({
   statement: "Everything that the stack installs in the cluster is in the stack, where policies can judge it",
   severity: "high",
   remediation:
-    "Install charts with kubernetes.helm.v4.Chart, whose objects are resources of the stack. Or review what is installed, also whether its namespace has Pod Security labels, and accept the finding in policy/suppressions.yaml.",
-  judge: (stack) => {
-    const { sources, releases } = kubernetesObjects(stack);
-    // One finding for all releases. It is about the stack, so accepting it clearly covers later releases too.
-    const place = stack.ofType("pulumi:pulumi:Stack")[0] ?? releases[0];
-    const names = releases.map(({ name }) => name).join(", ");
-    return [
-      ...sources.flatMap(({ resource, unseen }) => judged(resource.urn, [PASS, ...unseen])),
-      ...(releases.length === 0 || place === undefined
-        ? []
-        : judged(place.urn, [
-            inconclusive(`what Helm releases install is not in the stack, so it cannot be judged: ${names}`),
-          ])),
-      ...missingAddOns(stack),
-    ];
-  },
+    "Keep a Helm chart in the project, where Helm can render it, and give a ConfigGroup its objects as yaml or objs. Or review the chart yourself, and suppress the finding with its digest, which a remote chart has only with an exact version (docs/guides/add-ons.md#your-own-charts).",
+  judge: (stack) => [
+    ...kubernetesObjects(stack).sources.flatMap(({ resource, unseen }) => judged(resource.urn, [PASS, ...unseen])),
+    ...missingAddOns(stack),
+  ],
 });

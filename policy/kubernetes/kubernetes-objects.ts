@@ -1,6 +1,7 @@
 /** Every Kubernetes object of a stack, from typed and custom resources, lists and manifests, and the pods that they create. */
 import { decimal, type Section, within } from "../machine-config/machine-config";
 import { type Check, inconclusive } from "../rule";
+import { policyFactsOf } from "../stack/environment";
 import { oncePerStack, push, type ResourceView, type StackView } from "../stack/stack";
 import {
   allOf,
@@ -15,7 +16,10 @@ import {
   type Value,
 } from "../stack/value";
 import { yamlDocuments } from "../stack/yaml-documents";
-import { isReviewed } from "./reviewed-charts";
+import { HELM_CHART, HELM_RELEASE, renderChart } from "./helm-render";
+import { findReviewedChart } from "./reviewed-charts";
+
+export { HELM_RELEASE };
 
 /** A name that is not known yet is the URN of the resource that will have it, where the engine says which. */
 export type ObjectName = string | typeof UNKNOWN;
@@ -184,34 +188,71 @@ export interface KubernetesObjects {
   readonly objects: readonly KubernetesObject[];
   /** What brings objects to the cluster, and why some of them cannot be judged. */
   readonly sources: readonly { readonly resource: ResourceView; readonly unseen: readonly Check[] }[];
-  /** Helm releases of charts that nobody reviewed: what they install is not in the stack. */
-  readonly releases: readonly ResourceView[];
 }
 
-export const HELM_RELEASE = "kubernetes:helm.sh/v3:Release";
 /** Components whose children are the objects. */
 const GROUP = /^kubernetes:(?:yaml(?:\/v2)?:Config(?:Group|File)|kustomize(?:\/v2)?:Directory|helm\.sh\/v[34]:Chart)$/;
 
 export const kubernetesObjects = oncePerStack((stack): KubernetesObjects => {
   const resources = stack.resources.filter(({ type }) => type.startsWith("kubernetes:"));
   const parents = new Set(resources.map(({ parent }) => parent));
-  const isUnseen = (resource: ResourceView) => resource.type === HELM_RELEASE && !isReviewed(resource);
-  const read = resources
-    .filter((resource) => !isUnseen(resource))
-    .map((resource) => ({ resource, found: readResource(stack, resource, parents.has(resource.urn)) }));
+  const read = resources.map((resource) => ({
+    resource,
+    found: readResource(stack, resource, parents.has(resource.urn)),
+  }));
   return {
     objects: read.flatMap(({ found }) => found.filter((item) => "body" in item)),
     sources: read.map(({ resource, found }) => ({ resource, unseen: found.filter((item) => "outcome" in item) })),
-    releases: resources.filter(isUnseen),
   };
 });
 
 type Found = KubernetesObject | Check;
 
 function readResource(stack: StackView, resource: ResourceView, hasChildren: boolean): readonly Found[] {
-  if (resource.type === HELM_RELEASE) return [];
+  if (resource.type === HELM_RELEASE) return findReviewedChart(resource) ? [] : readChart(stack, resource);
+  if (resource.type === HELM_CHART && !hasChildren) return readChart(stack, resource);
   if (!GROUP.test(resource.type)) return objectsOfResource(stack, resource).map((item) => foundIn("the object", item));
   return hasChildren ? [] : readGroup(stack, resource);
+}
+
+/** Matches no suppression: a chart that can change unnoticed cannot be accepted. */
+const NO_DIGEST = "none";
+
+function readChart(stack: StackView, resource: ResourceView): readonly Found[] {
+  const rendered = renderChart(resource, policyFactsOf(stack).kubernetesVersion);
+  if ("problem" in rendered) {
+    const { problem, digest = NO_DIGEST } = rendered;
+    return [{ ...inconclusive(`the chart was not checked: ${problem} (digest: ${digest})`), digest }];
+  }
+  const { documents, namespace } = rendered;
+  // Helm creates it without labels, quota or network policy, unless it exists.
+  const createsNamespace =
+    resource.props["createNamespace"] === true &&
+    !stack.ofType(NAMESPACE).some(({ props }) => at(props, "metadata", "name") === namespace);
+  const created = createsNamespace ? [{ apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } }] : [];
+  return [...created, ...documents]
+    .flatMap((document) => objectsIn(document, { stack, resource, field: "" }))
+    .map((item) => (typeof item === "string" ? foundIn("a document", item) : adoptObject(stack, item, namespace)));
+}
+
+/**
+ * Gives a rendered object the release's namespace, and the URN that the provider gives a Chart's child. So one suppression
+ * covers one object, both offline and in the engine.
+ */
+function adoptObject(stack: StackView, object: KubernetesObject, releaseNamespace: string): KubernetesObject {
+  const { resource: chart, kind, apiVersion, body } = object;
+  const hasNamespace = isClusterScoped(stack, object) || Boolean(at(body, "metadata", "namespace"));
+  const namespace = hasNamespace ? object.namespace : releaseNamespace;
+  const given = at(body, "metadata", "name");
+  const ownName = typeof given === "string" ? given : "";
+  const prefix = chart.props["resourcePrefix"] ?? chart.name;
+  const name = `${prefix === "" ? "" : `${String(prefix)}:`}${typeof namespace === "string" ? `${namespace}/` : ""}${ownName}`;
+  const type = `kubernetes:${groupOf(object) === "" ? "core/" : ""}${apiVersion}:${kind}`;
+  const urn = `${chart.urn.split("::").slice(0, 3).join("::")}$${type}::${name}`;
+  const resource = { urn, type, name, props: body, protect: false, parent: chart.urn, propertyDependencies: {} };
+  // The engine reports a URN that it doesn't know as the stack's, so a Release's messages name the object.
+  const field = chart.type === HELM_RELEASE ? `${kind}/${ownName}` : "";
+  return { ...object, name: ownName || UNKNOWN, namespace, resource, field };
 }
 
 function foundIn(what: string, item: KubernetesObject | string): Found {

@@ -17,10 +17,8 @@ export const REVIEWED_CHARTS: Readonly<Record<string, string>> = {
   flux2: "3fb83376c55eb7df91062330efbe58238c1ed9702db298a4774f85ea0de2650d",
 };
 
-/** Made by Palisade's component, which chooses the values, of an archive that was reviewed. */
-export function isReviewed({ urn, props }: ResourceView): boolean {
-  const chart = String(props["chart"]);
-  return (
-    urn.includes("palisade:kubernetes:AddOns$") && Object.values(REVIEWED_CHARTS).some((one) => chart.includes(one))
-  );
+/** The chart's name, if Palisade's component installs a reviewed archive. add-on-values.ts checks the stack file's values. */
+export function findReviewedChart({ urn, props }: ResourceView): string | undefined {
+  if (!urn.includes("palisade:kubernetes:AddOns$")) return undefined;
+  return Object.entries(REVIEWED_CHARTS).find(([, digest]) => String(props["chart"]).includes(digest))?.[0];
 }

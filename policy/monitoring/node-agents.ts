@@ -43,6 +43,7 @@ export const runtimeSensor = stackRule({
 function sensorsOf(stack: StackView): readonly { readonly urn: string; readonly checks: readonly Check[] }[] {
   const { objects } = kubernetesObjects(stack);
   const pods = objects.map(podOf).filter((pod) => pod !== undefined && !pod.object.partial) as readonly Pod[];
+  const rendered = new Set(objects.map(({ resource }) => resource.parent));
   const isCollected = pods.some((pod) => imageOf(pod, COLLECTORS) !== undefined);
   return [
     ...pods.flatMap((pod) => {
@@ -51,10 +52,10 @@ function sensorsOf(stack: StackView): readonly { readonly urn: string; readonly 
         ? []
         : [{ urn: pod.object.resource.urn, checks: checkSensor(pod, image, isCollected) }];
     }),
-    // What a release installs is reported once, by kubernetes-objects-must-be-in-the-stack.
+    // Palisade's release is reviewed, and kubernetes-objects-must-be-in-the-stack reports one that wasn't rendered.
     ...stack
       .ofType(HELM_RELEASE)
-      .filter(({ props }) => CHART.test(String(props["chart"])))
+      .filter(({ urn, props }) => CHART.test(String(props["chart"])) && !rendered.has(urn))
       .map(({ urn }) => ({ urn, checks: [PASS] })),
   ];
 }

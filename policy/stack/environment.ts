@@ -28,6 +28,8 @@ const FACTS = {
   deletionProtection: z.boolean(),
   /** "v1.13.0" */
   talosVersion: z.string(),
+  /** "1.36.2": Helm charts are rendered for it. */
+  kubernetesVersion: z.string().optional(),
   /** `official`: the keys of the stack file that name an official AMI by its owner. */
   nodeImages: z.object({ official: TEXTS, hasCustomSchematic: z.boolean(), needsTpm: z.boolean() }),
   /** Single sign-on groups that the stack file lists as administrators, as RBAC names them. */

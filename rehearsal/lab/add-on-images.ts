@@ -49,7 +49,7 @@ export function listAddOnImages(): readonly Image[] {
     { name: CILIUM.operator, files: programs("cilium-operator-generic") },
     { name: `registry.k8s.io/coredns/coredns:${pinsOf(TALOS).coreDns}`, files: programs("coredns") },
     {
-      name: CLOUD_CONTROLLER.image,
+      name: CLOUD_CONTROLLER.images[36],
       files: programs("aws-cloud-controller-manager"),
       env: [`AWS_ENDPOINT_URL=${mock}`, `AWS_EC2_METADATA_SERVICE_ENDPOINT=${mock}`],
     },

@@ -252,8 +252,12 @@ describe("Workers", () => {
         { resourceType: "volume", tags: roleTags },
         { resourceType: "network-interface", tags: roleTags },
       ]);
-      const groupTags = recording.inputs(GROUP, `workers-${key}`)["tags"] as readonly Record<string, unknown>[];
-      expect(groupTags.every((tag) => tag["propagateAtLaunch"] === true)).toBe(true);
+      const allTags = recording.inputs(GROUP, `workers-${key}`)["tags"] as readonly Record<string, unknown>[];
+      const groupTags = allTags.filter((tag) => tag["propagateAtLaunch"] === true);
+      // For the autoscaler alone, while the group has no node to look at.
+      expect(allTags.filter((tag) => !groupTags.includes(tag))).toMatchObject([
+        { key: "k8s.io/cluster-autoscaler/node-template/resources/ephemeral-storage", value: "97Gi" },
+      ]);
       // The AWS cloud controller needs this on nodes. In the template it would replace every worker.
       const clusterTag = { "kubernetes.io/cluster/palisade-test": "owned" };
       expect(Object.fromEntries(groupTags.map((tag) => [tag["key"], tag["value"]]))).toEqual({
@@ -261,6 +265,17 @@ describe("Workers", () => {
         ...clusterTag,
       });
     }
+  });
+
+  it("rebalances Spot Instances, over all types of the pool", async () => {
+    const spot = { ...pool, name: "ingress", spot: 50, additionalInstanceTypes: ["m6i.xlarge"] };
+    const recording = await build({ ...config, workers: [{ ...pool, name: "general" }, spot] });
+    const overrides = [{ instanceType: "m7i.xlarge" }, { instanceType: "m6i.xlarge" }];
+    expect(recording.inputs(GROUP, "workers-ingress-a")).toMatchObject({
+      capacityRebalance: true,
+      mixedInstancesPolicy: { launchTemplate: { overrides } },
+    });
+    expect(recording.inputs(GROUP, "workers-general-a")).not.toHaveProperty("capacityRebalance");
   });
 
   it("looks up a named image once for all groups", async () => {

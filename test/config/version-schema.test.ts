@@ -71,14 +71,15 @@ const cases: readonly (readonly [name: string, edits: readonly Edit[], told: rea
     "a Kubernetes version too old for Talos 1.14",
     [["kubernetes.version", "1.31.9"]],
     [
-      'palisade:kubernetes.version: is outside the range of Talos 1.14, got "1.31.9"; use a release from 1.32 to 1.37, or another Talos version',
+      'palisade:kubernetes.version: is outside the range of Talos 1.14, got "1.31.9"; use a release from 1.34 to 1.37, or another Talos version',
+      'palisade:kubernetes.version: is too old for the add-ons, got "1.31.9"; use 1.34 or later; upgrade an older cluster with the version of Palisade that deployed it',
     ],
   ],
   [
     "a Kubernetes version too new for Talos 1.14",
     [["kubernetes.version", "1.38.0"]],
     [
-      'palisade:kubernetes.version: is outside the range of Talos 1.14, got "1.38.0"; use a release from 1.32 to 1.37, or another Talos version',
+      'palisade:kubernetes.version: is outside the range of Talos 1.14, got "1.38.0"; use a release from 1.34 to 1.37, or another Talos version',
     ],
   ],
   [
@@ -88,7 +89,7 @@ const cases: readonly (readonly [name: string, edits: readonly Edit[], told: rea
       ["kubernetes.version", "1.37.0"],
     ],
     [
-      'palisade:kubernetes.version: is outside the range of Talos 1.13, got "1.37.0"; use a release from 1.31 to 1.36, or another Talos version',
+      'palisade:kubernetes.version: is outside the range of Talos 1.13, got "1.37.0"; use a release from 1.34 to 1.36, or another Talos version',
     ],
   ],
   [

@@ -72,6 +72,14 @@ test.each<[string, string, () => unknown]>([
   expect(await listBreaches()).toBe(expected);
 });
 
+test("a node doesn't miss Falco where that is turned off", async () => {
+  const target = { ...site.target("abc"), withoutFalco: true } as const;
+  serve(PODS, createObject("log-forwarder", 90));
+  expect((await checkHealth(target, site.dependencies)).metrics.NodesWithoutAgent).toBe(0);
+  serve(PODS);
+  expect((await checkHealth(target, site.dependencies)).metrics.NodesWithoutAgent).toBe(1);
+});
+
 test("what could not be read has no value", async () => {
   site.secrets.clear();
   expect(await check()).toEqual({ metrics: { FailedChecks: 1 }, errors: [expect.stringContaining("configuration")] });

@@ -13,7 +13,9 @@ import { stampValues } from "../../components/add-ons/add-ons";
 import { logForwarder } from "../../model/add-ons/log-forwarder";
 import { planAddOns, releasesOf } from "../../model/add-ons/plan";
 import { chartFile, type ReleasePlan } from "../../model/add-ons/release";
+import { applyOverrides, findValueProblems } from "../../model/add-ons/values";
 import { planNetwork } from "../../model/network/network";
+import { TUNING_VALUES } from "../../policy/kubernetes/add-on-values";
 import { everyAddOn, stackConfig } from "../model/stack-config";
 import { type Inputs, resource, stateOf } from "../policy/fixture";
 import { typeOf } from "../policy/kubernetes-fixture";
@@ -65,7 +67,7 @@ const ACCEPTED: Readonly<Record<string, Readonly<Record<string, readonly string[
   },
 };
 
-const HELM = join(ROOT, ".palisade", "tools", "helm");
+const HELM = process.env["PALISADE_HELM"] ?? join(ROOT, ".palisade", "tools", "helm");
 const FOLDER = process.env["PALISADE_CHARTS"];
 
 const config = everyAddOn(stackConfig({ wireGuard: true }));
@@ -130,4 +132,43 @@ describe.each(releases.map((release) => [release.name, release] as const))("%s",
   it("installs what was reviewed", () => {
     expect(unmet(objects)).toEqual(ACCEPTED[name] ?? {});
   });
+
+  for (const path of TUNING_VALUES[release.chart.name] ?? [])
+    it(`reads the tuning value ${path}, which adds no finding`, () => {
+      // The budget's size counts only where it is enabled.
+      const values = { ...nest(path, chooseValue(path)) };
+      if (path === "podDisruptionBudget.maxUnavailable")
+        values["podDisruptionBudget"] = { enabled: true, maxUnavailable: 7 };
+      const tuned = { ...config, addOns: { [name]: { values } } };
+      expect(findValueProblems(tuned, release)).toEqual([]);
+      const changed = rendered(applyOverrides(tuned, release));
+      expect(changed).not.toEqual(objects);
+      expect(unmet(changed)).toEqual(ACCEPTED[name] ?? {});
+    });
+});
+
+function nest(path: string, value: NonNullable<unknown>): Record<string, NonNullable<unknown>> {
+  const [first = "", ...rest] = path.split(".");
+  return { [first]: rest.length === 0 ? value : nest(rest.join("."), value) };
+}
+
+function chooseValue(path: string): NonNullable<unknown> {
+  if (path.endsWith("resources")) return { requests: { cpu: "123m" } };
+  if (path.endsWith("enabled")) return true;
+  if (path.endsWith("expander")) return "most-pods";
+  return /^logLevel$|log_level$/.test(path) ? "debug" : 7;
+}
+
+test("Falco finds containerd's socket in a mounted folder, which outlives a restart of containerd", () => {
+  const objects = releases.filter(({ name }) => name === "falco").flatMap(rendered);
+  const pods = JSON.stringify(objects.filter(({ kind }) => kind === "DaemonSet"));
+  expect(pods).toContain('"mountPath":"/host/run/containerd"');
+  expect(pods).not.toContain("containerd.sock");
+  expect(JSON.stringify(objects)).toContain("- /run/containerd/containerd.sock");
+});
+
+test("the EBS driver's image is the one that its chart was released with", () => {
+  const objects = JSON.stringify(releases.filter(({ name }) => name === "aws-ebs-csi-driver").flatMap(rendered));
+  const [, version] = /"app.kubernetes.io\/version":"([\d.]+)"/.exec(objects) ?? [];
+  expect(objects).toContain(`/aws-ebs-csi-driver:v${version}"`);
 });

@@ -66,7 +66,6 @@ describe("kubernetes-objects", () => {
 
   test.each<[string, string, Inputs, string]>([
     ["files", "yaml/v2:ConfigFile", { file: "a.yaml" }, "its objects are not in the stack, so they"],
-    ["a chart", "helm.sh/v4:Chart", { chart: "falco" }, "its objects are not in the stack, so they"],
     ["an unknown text", "yaml/v2:ConfigGroup", { yaml: UNKNOWN }, "yaml is not known"],
     ["a text that is no YAML", "yaml/v2:ConfigGroup", { yaml: "a: [" }, "yaml cannot be read as YAML"],
     ["a text that is no object", "yaml/v2:ConfigGroup", { yaml: "a: b" }, "yaml.0 is no Kubernetes object"],

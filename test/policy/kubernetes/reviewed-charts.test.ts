@@ -30,8 +30,11 @@ describe("reviewed charts", () => {
 
   it("don't include other charts, or those that a team installs with its own values", () => {
     const [cilium] = CHARTS;
-    const unseen = undecided("cilium: what Helm releases install is not in the stack, so it cannot be judged: cilium");
+    const unseen = undecided(
+      "cilium: the chart was not checked: its path does not exist; give the path from the folder of Pulumi.yaml (digest: none)",
+    );
     expect(told(visibleObjects, release("cilium", "./other.tgz"))).toEqual(unseen);
-    expect(cilium && told(visibleObjects, release("cilium", chartFile(cilium), ""))).toEqual(unseen);
+    const own = cilium && chartFile(cilium).replace("/charts/", "/absent/");
+    expect(own && told(visibleObjects, release("cilium", own, ""))).toEqual(unseen);
   });
 });

@@ -3,21 +3,10 @@ import { environment, failed, NOT_APPLICABLE, PASS, resource, told, undecided } 
 import { MISSING } from "../kubernetes-cases";
 import { pod } from "../kubernetes-fixture";
 
-const release = (name: string) => resource("kubernetes:helm.sh/v3:Release", name, { chart: name, values: {} });
-
 describe("kubernetes-objects-must-be-in-the-stack", () => {
   test("passes for objects, and for the children of a chart", () => {
     const chart = resource("kubernetes:helm.sh/v4:Chart", "chart", { chart: "cilium" });
     expect(told(visibleObjects, chart, { ...pod(), parent: chart.urn })).toEqual(PASS);
-  });
-
-  test("reports all Helm releases in one finding, about the stack", () => {
-    const stack = resource("pulumi:pulumi:Stack", "shop-live", {}, { id: null });
-    expect(told(visibleObjects, stack, pod(), release("cert-manager"), release("ingress-nginx"))).toEqual(
-      undecided(
-        "shop-live: what Helm releases install is not in the stack, so it cannot be judged: cert-manager, ingress-nginx",
-      ),
-    );
   });
 
   test("cannot judge a group of files", () => {

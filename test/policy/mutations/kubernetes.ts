@@ -2,6 +2,7 @@
 
 import { stringify } from "yaml";
 import type { StateResource } from "../../../cli/state-view";
+import { computeDigest } from "../../../policy/kubernetes/helm-digest";
 import { nameOf } from "../../stack/recorded-environment";
 import { type Inputs, resource } from "../fixture";
 import {
@@ -21,9 +22,6 @@ import type { Mutation } from "./mutation";
 const RBAC = "rbac.authorization.k8s.io";
 const POLICY = "networking.k8s.io/v1";
 const GROUP = "kubernetes:yaml/v2:ConfigGroup";
-
-/** Stands for the name of the stack in findings. */
-const STACK = "<stack>";
 
 /** "<resource>: <message>" for each finding; the rule is the same for all. */
 type Added = readonly [rule: string, change: string, added: readonly StateResource[], findings: readonly string[]];
@@ -278,7 +276,9 @@ const UNDECIDED: readonly Added[] = [
     VISIBLE,
     "a release that installs workloads",
     [resource("kubernetes:helm.sh/v3:Release", "release", { chart: "shop" })],
-    [`${STACK}: what Helm releases install is not in the stack, so it cannot be judged: release`],
+    [
+      "release: the chart was not checked: it is not in the project; download it with helm pull, and set chart to the archive's path (digest: none)",
+    ],
   ],
 ];
 
@@ -288,14 +288,25 @@ const mutation = ([rule, change, added, findings]: Added): Mutation => ({
   apply: (draft) => {
     if (rule === SENSOR) draft.remove(draft.named("kubernetes:helm.sh/v3:Release", "add-ons-falco"));
     for (const item of added) draft.add(item.type, nameOf(item), item.inputs, {});
-    const stack = nameOf(draft.first("pulumi:pulumi:Stack"));
-    return findings.map((finding) => `${rule} ${finding.replace(STACK, stack)}`);
+    return findings.map((finding) => `${rule} ${finding}`);
   },
 });
 
 export const KUBERNETES_MUTATIONS: readonly Mutation[] = [
   ...UNDECIDED.map((added): Mutation => ({ ...mutation(added), undecided: true })),
   ...ADDED.map(mutation),
+  {
+    rule: "add-on-values-must-be-reviewed",
+    change: "a Falco that leaves out tainted nodes",
+    apply: (draft) => {
+      const release = draft.named("kubernetes:helm.sh/v3:Release", "add-ons-falco");
+      draft.change(release, { values: { global: { palisadeOverrides: '{"tolerations":[]}' } } });
+      const digest = computeDigest([String(release.inputs["chart"]), ["tolerations"], []]);
+      return [
+        `add-on-values-must-be-reviewed add-ons-falco: addOns.falco.values.tolerations changes which nodes run its pods (digest: ${digest})`,
+      ];
+    },
+  },
   {
     rule: SENSOR,
     change: "a sensor that nobody hears",

@@ -1,0 +1,73 @@
+/** Checks that the add-ons can run on the Kubernetes version, that their settings have an effect, and that pools scale safely. */
+import { type AddOnName, OLDEST_KUBERNETES } from "../add-ons-schema";
+import { architectureOf, sizeOf } from "../instance-type";
+import { type Finding, type Rule, when } from "./rule";
+
+const checkKubernetesVersion: Rule = ({ kubernetes }) =>
+  when(
+    Number(/^1\.(\d+)\./.exec(kubernetes?.version ?? "")?.[1]) < OLDEST_KUBERNETES,
+    ["kubernetes", "version"],
+    "is too old for the add-ons",
+    `use 1.${OLDEST_KUBERNETES} or later; upgrade an older cluster with the version of Palisade that deployed it`,
+  );
+
+const checkInstalled: Rule = ({ addOns, applications, gitOps, workers }) => {
+  const requireKey = (name: AddOnName, isAbsent: boolean, fix: string): readonly Finding[] =>
+    when(
+      isAbsent && Object.keys(addOns?.[name] ?? {}).length > 0,
+      ["addOns", name],
+      "has no effect, because the add-on is not installed",
+      `${fix}, or remove this key`,
+    );
+  const hasFixedPools = workers?.every((pool) => pool?.min !== undefined && pool.min === pool.max) === true;
+  return [
+    ...requireKey(
+      "cert-manager",
+      applications !== undefined && !("hostedZoneId" in applications),
+      "set applications.hostedZoneId",
+    ),
+    ...requireKey("flux", gitOps?.repositories?.length === 0, "add gitOps.repositories"),
+    ...requireKey(
+      "cluster-autoscaler",
+      hasFixedPools && addOns?.["cluster-autoscaler"]?.enabled !== false,
+      "give a pool a min below its max",
+    ),
+  ];
+};
+
+/** The gateway is a DaemonSet: its nodes look empty to the autoscaler, and no pending pod asks for a new one. */
+const checkGatewayPool: Rule = ({ applications, workers }) =>
+  (workers ?? []).flatMap((pool, index) =>
+    when(
+      pool?.min === 0 && pool.name !== undefined && pool.name === applications?.pool,
+      ["workers", index, "min"],
+      "must be at least 1 in the gateway's pool (applications.pool)",
+      "use 2 or more to survive the loss of a node; with 0, the pool can scale to no nodes and stay there",
+    ),
+  );
+
+/** The autoscaler takes a group's first type for all of them, and all boot the same AMI. */
+const checkAdditionalTypes: Rule = ({ workers }) =>
+  (workers ?? []).flatMap((pool, index) =>
+    (pool?.additionalInstanceTypes ?? []).flatMap((type, place, types) => {
+      const main = pool?.instanceType;
+      if (type === undefined || main === undefined) return [];
+      const path = ["workers", index, "additionalInstanceTypes", place];
+      return [
+        ...when(type === main || types.indexOf(type) < place, path, "is listed already", "list each type once"),
+        ...when(
+          architectureOf(type) !== architectureOf(main) || sizeOf(type) !== sizeOf(main),
+          path,
+          `must have the architecture and size of ${main}`,
+          `use an ${architectureOf(main)} type of the size ${sizeOf(main)} with as much memory, or add a pool`,
+        ),
+      ];
+    }),
+  );
+
+export const ADD_ON_RULES: readonly Rule[] = [
+  checkKubernetesVersion,
+  checkInstalled,
+  checkGatewayPool,
+  checkAdditionalTypes,
+];

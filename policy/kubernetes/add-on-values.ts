@@ -1,0 +1,105 @@
+/** Palisade's charts are reviewed with Palisade's values. This rule checks the values that a stack file adds. */
+import { type Check, fail, inconclusive, type Judgement, judged, stackRule } from "../rule";
+import type { ResourceView } from "../stack/stack";
+import { at, isObject, type Value } from "../stack/value";
+import { computeDigest } from "./helm-digest";
+import { findReviewedChart } from "./reviewed-charts";
+
+type Path = readonly string[];
+
+/** Keys that change nothing that a policy checks. `npm run review` renders each of them, and compares the findings. */
+export const TUNING_VALUES: Readonly<Record<string, readonly string[]>> = {
+  cilium: ["resources", "envoy.resources", "operator.resources", "operator.replicas", "debug.enabled"],
+  "aws-cloud-controller-manager": ["resources"],
+  "metrics-server": ["resources", "replicas", "podDisruptionBudget.enabled", "podDisruptionBudget.maxUnavailable"],
+  "aws-ebs-csi-driver": [
+    ...["controller", "node"].flatMap((part) => [`${part}.resources`, `${part}.logLevel`]),
+    ...["provisioner", "attacher", "resizer", "snapshotter"].map((sidecar) => `sidecars.${sidecar}.resources`),
+    "controller.replicaCount",
+  ],
+  "snapshot-controller": ["controller.resources", "controller.replicaCount"],
+  "cluster-autoscaler": [
+    "resources",
+    "replicaCount",
+    ...[
+      "balance-similar-node-groups",
+      "expander",
+      "max-graceful-termination-sec",
+      "max-node-provision-time",
+      "scale-down-delay-after-add",
+      "scale-down-unneeded-time",
+      "scale-down-utilization-threshold",
+      "scan-interval",
+      "skip-nodes-with-local-storage",
+      "skip-nodes-with-system-pods",
+      "v",
+    ].map((flag) => `extraArgs.${flag}`),
+  ],
+  "cert-manager": [
+    ...["", "webhook.", "cainjector."].flatMap((part) => [`${part}resources`, `${part}replicaCount`]),
+    "global.logLevel",
+  ],
+  falco: ["resources", "falco.log_level", "driver.modernEbpf.bufSizePreset"],
+  flux2: ["sourceController.resources", "kustomizeController.resources", "logLevel"],
+};
+
+/** What is known to be affected, by a pattern for the dotted path. */
+const EFFECTS: readonly (readonly [path: RegExp, effect: string])[] = [
+  [/securityContext|^host(?:Network|PID)|\.host(?:Network|PID)/i, "changes the privileges of its pods"],
+  [/nodeSelector|tolerations|affinity/i, "changes which nodes run its pods"],
+  [/^policy(?:EnforcementMode|AuditMode)/, "changes whether network policies are enforced"],
+  [/^customRules|^falco\.(?:rules|priority)/, "changes what Falco reports"],
+  [/resources\.|replica/i, "must be a number above 0, or a quantity"],
+];
+
+export const addOnValues = stackRule({
+  id: "K8S-10",
+  name: "add-on-values-must-be-reviewed",
+  statement: "Helm values that the stack file gives an add-on only tune it, or were reviewed and accepted by digest",
+  severity: "high",
+  remediation:
+    "Remove the value from palisade:addOns. Or review what it changes, and suppress the finding with its digest (docs/guides/add-ons.md#helm-values).",
+  judge: (stack) => stack.ofType("kubernetes:helm.sh/v3:Release").flatMap(judgeRelease),
+});
+
+function judgeRelease(release: ResourceView): readonly Judgement[] {
+  const chart = findReviewedChart(release);
+  if (chart === undefined) return [];
+  const overrides = parseOverrides(at(release.props, "values", "global", "palisadeOverrides"));
+  if (overrides === undefined) return judged(release.urn, [inconclusive("its values are not known")]);
+  const unreviewed = listLeaves(overrides).filter(([path, value]) => !isTuning(chart, path, value));
+  return judged(
+    release.urn,
+    unreviewed.map(([path, value]): Check => {
+      const dotted = path.join(".");
+      const effect = EFFECTS.find(([pattern]) => pattern.test(dotted))?.[1] ?? "was not part of the chart's review";
+      // With the chart, because another version may read the value differently.
+      const digest = computeDigest([release.props["chart"] ?? null, path, value]);
+      const key = `addOns.${String(release.props["name"])}.values.${dotted}`;
+      return { ...fail(`${key} ${effect} (digest: ${digest})`), digest };
+    }),
+  );
+}
+
+function parseOverrides(text: Value | undefined): Value | undefined {
+  if (text === undefined) return {};
+  try {
+    return typeof text === "string" ? (JSON.parse(text) as Value) : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function listLeaves(value: Value, path: Path = []): readonly (readonly [Path, Value])[] {
+  if (!isObject(value)) return [[path, value]];
+  return Object.entries(value).flatMap(([name, child]) => listLeaves(child, [...path, name]));
+}
+
+/** Only one word: charts paste values into YAML, where a line break or a template could add any field. */
+function isTuning(chart: string, path: Path, value: Value): boolean {
+  const name = path.join(".").replace(/(?<=resources)\.(?:requests|limits)\.(?:cpu|memory|ephemeral-storage)$/, "");
+  if (TUNING_VALUES[chart]?.includes(name) !== true || typeof value === "object") return false;
+  const text = String(value);
+  const isAmount = /resources$|replica/i.test(name);
+  return /^[\w.,-]+$/.test(text) && (!isAmount || Number.parseFloat(text) > 0);
+}

@@ -1,0 +1,33 @@
+/** Digests with which a suppression names exactly what was reviewed. */
+import { createHash } from "node:crypto";
+import { readdirSync, readFileSync, statSync } from "node:fs";
+import { join } from "node:path";
+import { isObject, type Value } from "../stack/value";
+
+/** Independent of the order of keys, which the engine doesn't keep. */
+export function computeDigest(value: Value): string {
+  const text = JSON.stringify(value, (_, part: Value) =>
+    isObject(part) ? Object.fromEntries(Object.entries(part).sort(([a], [b]) => (a < b ? -1 : 1))) : part,
+  );
+  return `sha256:${hash(text).slice(0, 32)}`;
+}
+
+/** Of an archive, or of all files in a folder. */
+export function hashChart(path: string): Value {
+  if (!statSync(path).isDirectory()) return hash(readFileSync(path));
+  return Object.fromEntries(readdirSync(path).map((name) => [name, hashChart(join(path, name))]));
+}
+
+/**
+ * Keys, booleans and numbers, without the strings. A string may be a secret, which the pack can't recognize, or an
+ * output, which differs between an offline preview and a deployment.
+ */
+export function removeStrings(value: Value): Value {
+  if (Array.isArray(value)) return value.map(removeStrings);
+  if (!isObject(value)) return typeof value === "string" || typeof value === "symbol" ? "" : value;
+  return Object.fromEntries(Object.entries(value).map(([name, child]) => [name, removeStrings(child)]));
+}
+
+function hash(contents: string | Buffer): string {
+  return createHash("sha256").update(contents).digest("hex");
+}

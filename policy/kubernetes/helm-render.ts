@@ -1,0 +1,157 @@
+/**
+ * Renders a team's chart with `helm template`. Only charts on this machine are rendered: the policies download nothing,
+ * and what they check is then the file that the provider installs.
+ */
+import { spawnSync } from "node:child_process";
+import { existsSync, readFileSync } from "node:fs";
+import { devNull } from "node:os";
+import { dirname, join, resolve } from "node:path";
+import { parse } from "yaml";
+import type { ResourceView } from "../stack/stack";
+import { at, hasHidden, isHidden, isObject, listOf, type Properties, properties, type Value } from "../stack/value";
+import { yamlDocuments } from "../stack/yaml-documents";
+import { computeDigest, hashChart, removeStrings } from "./helm-digest";
+
+export const HELM_RELEASE = "kubernetes:helm.sh/v3:Release";
+export const HELM_CHART = "kubernetes:helm.sh/v4:Chart";
+
+/** `digest` is undefined if nothing pins the chart. */
+export type Rendered =
+  | { readonly documents: readonly Value[]; readonly namespace: string }
+  | { readonly problem: string; readonly digest?: string };
+
+const TIMEOUT_SECONDS = 60;
+const MAX_OUTPUT_MIB = 64;
+/** Pulumi's placeholder for an unknown string. Where the chart copies it into a field, that field is unknown too. */
+const UNKNOWN_TEXT = "04da6b54-80e4-46f7-96ec-b56ff0331ba9";
+const EXACT_VERSION = /^v?\d+\.\d+\.\d+(?:[-+][\w.+-]+)?$/;
+
+export function renderChart(resource: ResourceView, kubernetesVersion: string | undefined): Rendered {
+  const { chart, version } = resource.props;
+  const namespace = at(resource.props, "namespace") || "default";
+  if (typeof chart !== "string" || typeof namespace !== "string") {
+    return { problem: "its chart or namespace is not known; set both to plain strings" };
+  }
+  const values = readValues(resource);
+  if (typeof values === "string") return { problem: values };
+  const repository = at(resource.props, "repositoryOpts", "repo") || null;
+  const path = resolve(findProjectFolder(), chart);
+  const pin = (source: Value): string => computeDigest([source, namespace, removeStrings(values)]);
+  if (repository === null && existsSync(path)) {
+    const rendered = findObstacle(resource) ?? runHelm(resource, { path, namespace, values, kubernetesVersion });
+    if (typeof rendered !== "string") return { documents: rendered, namespace };
+    return { problem: rendered, digest: pin(hashChart(path)) };
+  }
+  if (repository === null && /^[./]|^(?!\w+:\/\/).*\.tgz$/.test(chart)) {
+    return { problem: "its path does not exist; give the path from the folder of Pulumi.yaml" };
+  }
+  const problem = "it is not in the project; download it with helm pull, and set chart to the archive's path";
+  // The provider fills in `version` once it has read the chart, so it counts only where the reference has none.
+  if (/@sha256:\w{64}$|\d\.tgz$|^oci:.*:v?\d+\.\d+\.\d+$/.test(chart)) return { problem, digest: pin(chart) };
+  if (typeof version !== "string" || !EXACT_VERSION.test(version)) return { problem };
+  return { problem, digest: pin([repository, chart, version.replace(/^v/, "")]) };
+}
+
+/** The provider resolves paths from the project's folder, but the engine starts the pack in `policy/`. */
+function findProjectFolder(folder: string = process.cwd()): string {
+  if (["Pulumi.yaml", "Pulumi.yml"].some((name) => existsSync(join(folder, name)))) return folder;
+  return dirname(folder) === folder ? process.cwd() : findProjectFolder(dirname(folder));
+}
+
+function findObstacle({ props }: ResourceView): string | undefined {
+  const input = ["postrender", "postRenderer", "dependencyUpdate"].find((name) => at(props, name));
+  return input === undefined ? undefined : `${input} changes what is installed; remove it`;
+}
+
+/** `valueYamlFiles` and then `values`, or why they can't be read. */
+function readValues({ type, props }: ResourceView): Properties | string {
+  const values = at(props, "values") ?? {};
+  if (!isObject(values)) return "its values are not known; pass a plain object, with outputs only as its strings";
+  // The engine hides an asset's contents, but by then the provider has merged a Release's files into its values.
+  const files = listOf(props["valueYamlFiles"]).filter((file) => !(type === HELM_RELEASE && hasHidden(file)));
+  const layers = files.map(readAsset);
+  if (!layers.every(isObject)) return "one of valueYamlFiles is not a readable YAML map; use a FileAsset or values";
+  return [...layers, values].reduce(mergeValues);
+}
+
+function readAsset(asset: Value): Value | undefined {
+  const [path, text] = [at(asset, "path"), at(asset, "text")];
+  try {
+    const yaml = typeof path === "string" ? readFileSync(resolve(findProjectFolder(), path), "utf8") : text;
+    // The provider reads "yes" and "on" as booleans.
+    return typeof yaml === "string" ? (parse(yaml, { version: "1.1", logLevel: "error" }) ?? {}) : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function mergeValues(base: Properties, overrides: Properties): Properties {
+  const merged = Object.entries(overrides).map(([name, value]) => {
+    const before = at(base, name);
+    return [name, isObject(before) && isObject(value) ? mergeValues(before, value) : value];
+  });
+  return { ...base, ...Object.fromEntries(merged) };
+}
+
+interface Template {
+  readonly path: string;
+  readonly namespace: string;
+  readonly values: Properties;
+  readonly kubernetesVersion: string | undefined;
+}
+
+function runHelm({ type, name, props }: ResourceView, template: Template): readonly Value[] | string {
+  const { path, namespace, values, kubernetesVersion } = template;
+  const release = typeof props["name"] === "string" && props["name"] !== "" ? props["name"] : name;
+  const flags = [
+    `--namespace=${namespace}`,
+    "--values=-",
+    // A Release runs hooks, and a Chart leaves them out. Neither runs tests.
+    type === HELM_RELEASE ? "--skip-tests" : "--no-hooks",
+    ...(props["skipCrds"] === true ? [] : ["--include-crds"]),
+    ...(kubernetesVersion === undefined ? [] : [`--kube-version=${kubernetesVersion}`]),
+  ];
+  const program = process.env["PALISADE_HELM"] || "helm";
+  const { error, status, stdout, stderr } = spawnSync(program, ["template", ...flags, "--", release, path], {
+    // Not in a file or an argument: values may be secrets.
+    input: JSON.stringify(values, (_, value: Value) => (isHidden(value) ? UNKNOWN_TEXT : value)),
+    env: { ...process.env, KUBECONFIG: devNull },
+    encoding: "utf8",
+    timeout: TIMEOUT_SECONDS * 1000,
+    maxBuffer: MAX_OUTPUT_MIB * 2 ** 20,
+  });
+  if (status === 0) return parseManifest(stdout);
+  if (status !== null) return `helm template failed: ${summarizeError(stderr, values)}`;
+  const code = (error as NodeJS.ErrnoException | undefined)?.code;
+  return code === "ENOENT" || code === "EACCES"
+    ? "helm was not found; install Helm on PATH, or set PALISADE_HELM to the program"
+    : `helm template did not finish within ${TIMEOUT_SECONDS} s and ${MAX_OUTPUT_MIB} MiB of output`;
+}
+
+/** Without the schemas of CRDs, which no rule reads and which have megabytes. */
+function parseManifest(manifest: string): readonly Value[] | string {
+  const isCrd = (text: string): boolean => text.match(/^kind:.*/gm)?.join() === "kind: CustomResourceDefinition";
+  const parts = manifest.split(/^(?=---\s)/m).flatMap((text) => (isCrd(text) ? [] : yamlDocuments(text)));
+  const [problem] = parts.flatMap((part) => ("problem" in part ? part.problem : []));
+  if (problem !== undefined) return `one of its objects ${problem}`;
+  return parts.flatMap((part) => ("documents" in part ? part.documents : []).filter(isObject).map(properties));
+}
+
+/** Helm's message on one line. A chart may quote a value in it, and any value may be a secret. */
+function summarizeError(stderr: string, values: Properties): string {
+  const strings = listStrings(values).filter(({ length }) => length >= 4);
+  const message = strings
+    .flatMap((text) => [text, JSON.stringify(text).slice(1, -1), Buffer.from(text).toString("base64")])
+    .sort((a, b) => b.length - a.length)
+    .reduce((text, value) => text.replaceAll(value, "[value]"), stderr.split(/^Error: /m).at(-1) ?? "");
+  return message
+    .replace(/Use --debug flag.*/, "")
+    .replace(/[\s\p{Cc}]+/gu, " ")
+    .trim()
+    .slice(0, 400);
+}
+
+function listStrings(value: Value): readonly string[] {
+  if (typeof value === "string") return [value];
+  return typeof value === "object" && value !== null ? Object.values(value).flatMap(listStrings) : [];
+}

@@ -1,0 +1,52 @@
+import type { StateResource } from "../../../cli/state-view";
+import type { AddOnSettings } from "../../../config/add-ons-schema";
+import { planAddOns, releasesOf } from "../../../model/add-ons/plan";
+import { chartFile } from "../../../model/add-ons/release";
+import { planNetwork } from "../../../model/network/network";
+import { HELM_RELEASE } from "../../../policy/kubernetes/helm-render";
+import { everyAddOn, stackConfig } from "../../model/stack-config";
+import { resource } from "../fixture";
+import { listOpenFindings } from "./helm-fixture";
+
+function createReleases(addOns: AddOnSettings): readonly StateResource[] {
+  const config = { ...everyAddOn(stackConfig()), addOns };
+  return releasesOf(planAddOns(config, planNetwork(config))).map(({ name, chart, values }) => ({
+    ...resource(HELM_RELEASE, name, { name, chart: chartFile(chart), values }),
+    urn: `urn:pulumi:test::palisade::palisade:kubernetes:AddOns$${HELM_RELEASE}::${name}`,
+  }));
+}
+
+test("tuning values pass", () => {
+  const releases = createReleases({
+    falco: { values: { resources: { requests: { cpu: 0.5 }, limits: { memory: "1Gi" } } } },
+    "cluster-autoscaler": { values: { extraArgs: { "scale-down-unneeded-time": "20m" } } },
+    flux: { values: { logLevel: "debug" } },
+  });
+  expect(listOpenFindings(releases)).toEqual([]);
+});
+
+test.each([
+  ["cilium", { policyEnforcementMode: "never" }, "policyEnforcementMode changes whether network policies are enforced"],
+  ["falco", { tolerations: [] }, "tolerations changes which nodes run its pods"],
+  ["falco", { customRules: { "z.yaml": "[]" } }, "customRules.z.yaml changes what Falco reports"],
+  ["falco", { resouces: { limits: { cpu: 1 } } }, "resouces.limits.cpu was not part of the chart's review"],
+  ["falco", { falco: { log_level: "info\nrules: []" } }, "falco.log_level was not part of the chart's review"],
+  ["metrics-server", { securityContext: { privileged: true } }, "securityContext.privileged changes the privileges"],
+  ["metrics-server", { resources: { limits: { memory: "0" } } }, "resources.limits.memory must be a number above 0"],
+  ["metrics-server", { replicas: 0 }, "replicas must be a number above 0"],
+])("%s with %j is a finding that names the key", (name, values, message) => {
+  expect(listOpenFindings(createReleases({ [name]: { values } }))).toMatchObject([
+    { policy: "add-on-values-must-be-reviewed", message: expect.stringContaining(`addOns.${name}.values.${message}`) },
+  ]);
+});
+
+test("a suppression accepts one value, and no other", () => {
+  const releases = createReleases({ cilium: { values: { bpf: { mapDynamicSizeRatio: 0.005 } } } });
+  const [{ urn, digest } = { urn: "" }] = listOpenFindings(releases);
+  expect(listOpenFindings(releases, { urn, digest })).toEqual([]);
+  expect(listOpenFindings(releases, { urn })).toHaveLength(1);
+  const more = createReleases({ cilium: { values: { bpf: { mapDynamicSizeRatio: 0.005 }, policyAuditMode: true } } });
+  expect(listOpenFindings(more, { urn, digest })).toMatchObject([{ message: expect.stringContaining("AuditMode") }]);
+  const other = createReleases({ cilium: { values: { bpf: { mapDynamicSizeRatio: 0.5 } } } });
+  expect(listOpenFindings(other, { urn, digest })).toHaveLength(1);
+});
