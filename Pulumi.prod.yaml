@@ -44,8 +44,8 @@ config:
     placement: [eu-central-1a, eu-central-1b, eu-central-1c]
     volume:
       sizeGiB: 200
-      iops: 6000
-      throughputMiBps: 500
+      iops: 3000
+      throughputMiBps: 125
   palisade:workers:
     - name: general
       instanceType: m7i.2xlarge

@@ -29,6 +29,8 @@ config:
   palisade:controlPlane:
     count: 3
     instanceType: m7i.large
+    # The baseline of gp3. This instance type cannot use a faster volume.
+    volume: { sizeGiB: 100, iops: 3000, throughputMiBps: 125 }
   palisade:workers:
     - name: general
       instanceType: m7i.large

@@ -1,0 +1,68 @@
+# Deploys main. Does nothing until the repository variable DEPLOY_ENVIRONMENTS is set, as in ["staging", "prod"].
+# Setup: node_modules/palisade/docs/guides/pull-requests.md
+name: Palisade deploy
+
+on:
+  push:
+    branches: [main]
+  workflow_dispatch:
+    inputs:
+      environment:
+        description: Deploy only this environment
+        type: environment
+        required: true
+
+permissions: {}
+
+env:
+  # The folder of Pulumi.yaml in the repository.
+  PROJECT: "."
+  # npx must never download a package that the lockfile doesn't name.
+  npm_config_yes: "false"
+
+jobs:
+  deploy:
+    name: Deploy
+    if: ${{ vars.DEPLOY_ENVIRONMENTS != '' }}
+    runs-on: ubuntu-24.04
+    # The longest session of the deploy role.
+    timeout-minutes: 240
+    strategy:
+      # In the order of the list. A failure cancels the environments after it.
+      max-parallel: 1
+      matrix:
+        environment: >-
+          ${{ fromJSON(inputs.environment && format('["{0}"]', inputs.environment) || vars.DEPLOY_ENVIRONMENTS) }}
+    # Its reviewers approve the run, and the deploy role trusts only runs in it.
+    environment: ${{ matrix.environment }}
+    concurrency:
+      group: deploy-${{ matrix.environment }}
+      cancel-in-progress: false
+    permissions:
+      contents: read
+      id-token: write
+    env:
+      ENVIRONMENT: ${{ matrix.environment }}
+    defaults:
+      run:
+        working-directory: ${{ env.PROJECT }}
+    steps:
+      - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
+        with:
+          node-version: 24
+      - name: Install
+        run: npm ci
+      - uses: pulumi/actions@8e5e406f4007fca908480587cb9893c07090f58d # v7.0.0
+        with:
+          pulumi-version: 3.259.0
+      - uses: aws-actions/configure-aws-credentials@e6de054238d6b7531b4efff3b6587d9aade6a06c # v6.2.3
+        with:
+          role-to-assume: ${{ vars.DEPLOY_ROLE_ARN }}
+          aws-region: ${{ vars.AWS_REGION }}
+          role-duration-seconds: 14400
+      - name: Deploy
+        # Previews first, so a change that a policy rejects creates nothing.
+        run: npx palisade up "$ENVIRONMENT" --yes --non-interactive
