@@ -2,7 +2,7 @@
  * Creates dist/ for the npm package: compiled JavaScript, type declarations for what programs import, and the few files that are read at run time. npm runs this
  * script (`prepare`) before it packs a checkout or a clone from git. npm also runs it when it installs in a checkout, which doesn't need dist/.
  */
-import { copyFileSync, mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -20,6 +20,7 @@ const ENTRY_POINTS = ["program/deploy.ts", "program/components.ts", "policy/star
 /** Files that are used without compiling them. */
 const COPIED = [
   "cli/guard.cjs",
+  "cli/init/workflows",
   "cli/node-binary.mjs",
   "cli/report/page.css",
   "cli/start.mjs",
@@ -46,12 +47,13 @@ function makePackage() {
   });
   for (const { path, text } of outputFiles) write(path, asInstalled(text));
   writeDeclarations();
-  for (const file of COPIED) {
-    mkdirSync(dirname(join(DIST, file)), { recursive: true });
-    copyFileSync(join(ROOT, file), join(DIST, file));
+  for (const path of COPIED) {
+    cpSync(join(ROOT, path), join(DIST, path), { recursive: true });
+    if (path.endsWith(".yaml")) write(join(DIST, path), asInstalled(readFileSync(join(ROOT, path), "utf8")));
   }
   require("../loader/typescript.cjs");
-  write(join(DIST, "operations", "functions.bundle.js"), require("../operations/bundle.ts").functionsBundle());
+  const bundle = require("../operations/bundle.ts").functionsBundle();
+  write(join(DIST, "operations", "functions.bundle.js"), asInstalled(bundle));
 }
 
 function sourcesIn(folder) {
@@ -65,9 +67,11 @@ function write(file, text) {
   writeFileSync(file, text);
 }
 
-/** Help and messages have commands for a checkout. This changes them to commands for the installed package. */
+/** Help and messages have the commands and paths of a checkout. This changes them to those of a team's project. */
 function asInstalled(code) {
-  return code.replaceAll(/npm run (?:--silent )?([a-z][a-z-]*)(?: --(?= ))?/g, "npx palisade $1");
+  return code
+    .replaceAll(/npm run (?:--silent )?([a-z][a-z-]*)(?: --(?= ))?/g, "npx palisade $1")
+    .replaceAll(/(?<![\w/])docs\/(?=guides|runbooks|reference|design)/g, "node_modules/palisade/docs/");
 }
 
 /** For the entry points and what they import. Checking the types too would slow down each install from git. */

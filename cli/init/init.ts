@@ -18,6 +18,7 @@ import { WIDTH, withProgress, wrapped } from "../terminal";
 import { gatherAnswers, type Questions } from "./answers";
 import { findMarks, pinValues } from "./marks";
 import { environmentFiles, type Files, IDENTITIES, packageFile, projectFiles } from "./template";
+import { describeWorkflows, listMissingWorkflows } from "./workflows";
 
 export interface InitOptions extends Questions {
   readonly environment: string;
@@ -59,8 +60,26 @@ export async function init(options: InitOptions, folder: string): Promise<number
       ? "Zones, instance types and AMIs were looked up in the account, and pinned."
       : `Marked as unverified, for bootstrap to resolve: ${marks.join(", ")}.`,
     ...[...new Set(problems)].map((problem) => `Reason: ${problem}`),
+    ...describeWorkflows(folder, Object.keys(files)),
   ];
   process.stdout.write(`${nextSteps(environment, Object.keys(files), notes)}\n`);
+  return ExitCode.passed;
+}
+
+/** `init --workflows`, for a project that exists. */
+export function addWorkflows(folder: string): number {
+  if (!existsSync(join(folder, "Pulumi.yaml"))) {
+    throw new ExpectedError("--workflows: there is no Pulumi.yaml here; run npm run init -- <environment> first");
+  }
+  const files = listMissingWorkflows(folder);
+  write(folder, files);
+  const names = Object.keys(files);
+  const lines = [
+    names.length === 0 ? "All workflows exist. To get the current version of one, delete it first." : "Written:",
+    ...names.map((name) => `  ${name}`),
+    ...describeWorkflows(folder, names).flatMap((note) => wrapped(note, WIDTH)),
+  ];
+  process.stdout.write(`${lines.join("\n")}\n`);
   return ExitCode.passed;
 }
 
@@ -103,6 +122,7 @@ function newProject(folder: string): Files {
     ...(existsSync(join(folder, "package.json")) ? {} : { "package.json": packageFile(installedFrom(folder)) }),
     ...(existsSync(join(folder, ".gitignore")) ? {} : { ".gitignore": ignored }),
     ...files,
+    ...listMissingWorkflows(folder),
   };
 }
 

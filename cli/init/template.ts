@@ -93,7 +93,7 @@ function stackFile(facts: TeamFacts): string {
     backupRegions: ${formatValue([backupRegion])}`;
   const { summary, zones, network, sections } = production ? describeProduction(facts) : describeTrial(facts);
   return `# ${environment}: ${summary}
-# Palisade's docs/reference/configuration.md explains every key.
+# docs/reference/configuration.md explains every key.
 config:
   palisade:account:
     id: "${account}" ${MARK}

@@ -1,10 +1,19 @@
 /** What `palisade init` writes and refuses. test/package runs it as a team does. */
 
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { checkedEnvironment } from "../../cli/environment";
-import { type InitOptions, init } from "../../cli/init/init";
+import { addWorkflows, type InitOptions, init } from "../../cli/init/init";
 import { findMarks, pinValues } from "../../cli/init/marks";
 import { readStackFile } from "../../config/stack-file";
 import { decryptWith, encryptFor } from "../../pki/age";
@@ -34,6 +43,9 @@ const filesIn = () =>
 it("writes a whole project, without an accepted finding", async () => {
   expect(await init(DEV, folder)).toBe(0);
   expect(filesIn()).toEqual([
+    ".github/workflows/palisade-deploy.yml",
+    ".github/workflows/palisade-drift.yml",
+    ".github/workflows/palisade-gate.yml",
     ".gitignore",
     "Pulumi.dev.yaml",
     "Pulumi.yaml",
@@ -80,6 +92,38 @@ it("adds another environment to a project, and changes nothing else", async () =
     "policy/config/test.json",
   ]);
   expect(readFileSync(join(folder, "index.ts"), "utf8")).toBe("// ours\n");
+});
+
+describe("workflows", () => {
+  const at = (name: string) => join(folder, ".github", "workflows", `palisade-${name}.yml`);
+
+  it("stay edited or deleted when an environment is added, and --workflows adds only the missing ones", async () => {
+    await init(DEV, folder);
+    writeFileSync(at("gate"), "# ours\n");
+    rmSync(at("drift"));
+    await init({ ...DEV, environment: "test" }, folder);
+    expect(filesIn()).not.toContain(".github/workflows/palisade-drift.yml");
+    expect(addWorkflows(folder)).toBe(0);
+    expect(readFileSync(at("drift"), "utf8")).toContain("name: Palisade drift");
+    expect(readFileSync(at("gate"), "utf8")).toBe("# ours\n");
+  });
+
+  it("name the project's folder in a larger repository, and init says where they belong", async () => {
+    const project = join(folder, "infra", "$& cluster");
+    for (const made of [join(folder, ".git"), project]) mkdirSync(made, { recursive: true });
+    writeFileSync(join(project, "package.json"), INSTALLED);
+    await init(DEV, project);
+    const gate = readFileSync(join(project, ".github/workflows/palisade-gate.yml"), "utf8");
+    expect(gate).toContain('PROJECT: "infra/$& cluster"\n');
+    expect(process.stdout.write).toHaveBeenCalledWith(expect.stringContaining("../../.github/workflows"));
+    renameSync(join(project, ".github"), join(folder, ".github"));
+    addWorkflows(project);
+    expect(readdirSync(project)).not.toContain(".github");
+  });
+
+  it("need a project", () => {
+    expect(() => addWorkflows(folder)).toThrow("--workflows: there is no Pulumi.yaml here");
+  });
 });
 
 it("keeps the package.json that npm install has written, and never writes one", async () => {

@@ -1,6 +1,5 @@
 /** The package as a team has it: packed, installed in an empty folder from a tarball and from git, and used there by its own commands and by the Pulumi CLI. */
 
-import { spawnSync } from "node:child_process";
 import {
   existsSync,
   mkdirSync,
@@ -12,44 +11,18 @@ import {
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
-import { delimiter, dirname, join } from "node:path";
+import { dirname, join } from "node:path";
 import { ROOT } from "../../cli/root";
 import { CHARTS } from "../../model/add-ons/pins";
 import { chartFiles } from "../../model/add-ons/release";
 import { engineVariables } from "../../rehearsal/engine/engine-variables";
 import { standInForEtcd } from "../../rehearsal/engine/project";
 import { writeStandIns } from "../../rehearsal/engine/stand-ins";
+import { done, run } from "./team";
 
 const CLI = join(ROOT, ".palisade", "tools", "pulumi");
 const folder = realpathSync(mkdtempSync(join(tmpdir(), "palisade-package-")));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
-
-interface Ran {
-  readonly code: number | null;
-  readonly stdout: string;
-  readonly stderr: string;
-}
-
-/** As in a shell of the team's: nothing of the npm that runs the tests. */
-function run(where: string, words: readonly string[], variables: Readonly<Record<string, string>> = {}): Ran {
-  const own = Object.entries(process.env).filter(
-    ([name]) => !/^(?:npm_|INIT_CWD$|NODE_(?:OPTIONS|PATH)$|PULUMI_|AWS_)/i.test(name),
-  );
-  const [command = "", ...args] = words;
-  const env = { ...Object.fromEntries(own), PATH: `${dirname(process.execPath)}${delimiter}${process.env["PATH"]}` };
-  const { status, stdout, stderr } = spawnSync(command, args, {
-    cwd: where,
-    env: { ...env, ...variables },
-    encoding: "utf8",
-  });
-  return { code: status, stdout, stderr };
-}
-
-/** The last lines where it did not end well. */
-function done({ code, stdout, stderr }: Ran): string {
-  if (code !== 0) throw new Error(`exit code ${code}:\n${`${stdout}\n${stderr}`.slice(-3000)}`);
-  return stdout;
-}
 
 function emptyFolder(name: string): string {
   const made = join(folder, name);
@@ -79,7 +52,7 @@ describe("from a tarball", () => {
     ];
     const paths = packed.files.map(({ path }) => path);
     expect(paths).toEqual(expect.arrayContaining(["dist/cli/start.mjs", "dist/program/deploy.d.ts"]));
-    const shipped = /^(?:LICENSE|README\.md|package\.json|dist\/.*\.(?:js|cjs|mjs|d\.ts|css|yaml))$/;
+    const shipped = /^(?:LICENSE|[A-Z]+\.md|package\.json|docs\/.*|dist\/.*\.(?:js|cjs|mjs|d\.ts|css|ya?ml))$/;
     expect(paths.filter((path) => !shipped.test(path))).toEqual([]);
     done(run(team, ["npm", "install", join(folder, packed.filename)]));
   });
@@ -171,7 +144,16 @@ it("is the same from git, which builds it", () => {
   done(run(team, ["npm", "install", `git+file://${ROOT}`]));
   expect(existsSync(join(team, "node_modules", "palisade", "dist", "operations", "functions.bundle.js"))).toBe(true);
   const installed = readdirSync(join(team, "node_modules", "palisade")).sort();
-  expect(installed).toEqual(["LICENSE", "README.md", "dist", "package.json"]);
+  expect(installed).toEqual([
+    "CHANGELOG.md",
+    "CONTRIBUTING.md",
+    "LICENSE",
+    "README.md",
+    "SECURITY.md",
+    "dist",
+    "docs",
+    "package.json",
+  ]);
   done(run(team, INIT));
   expect(done(run(team, ["npx", "palisade", "preview", "dev"]))).toContain("PASSED dev");
 });

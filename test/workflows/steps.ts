@@ -1,20 +1,23 @@
-/** The workflows of .github/workflows as data, and their commands as a runner starts them. */
-import { spawnSync } from "node:child_process";
+/** The workflows of this repository and those that `init` writes, as data. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { z } from "zod";
+import { TEMPLATES } from "../../cli/init/workflows";
 import { ROOT } from "../../cli/root";
 
-export const FOLDER = join(ROOT, ".github", "workflows");
+export const FOLDERS = [join(ROOT, ".github", "workflows"), TEMPLATES];
 
 const step = z.looseObject({
   name: z.string().optional(),
   uses: z.string().optional(),
   run: z.string().optional(),
+  "continue-on-error": z.boolean().optional(),
   with: z.record(z.string(), z.unknown()).optional(),
 });
 const job = z.looseObject({
+  if: z.string().optional(),
+  needs: z.string().optional(),
   "timeout-minutes": z.number().optional(),
   permissions: z.record(z.string(), z.string()).optional(),
   concurrency: z.object({ group: z.string(), "cancel-in-progress": z.boolean() }).optional(),
@@ -22,6 +25,7 @@ const job = z.looseObject({
 });
 const workflow = z.looseObject({
   on: z.unknown(),
+  env: z.record(z.string(), z.string()).optional(),
   permissions: z.unknown(),
   jobs: z.record(z.string(), job),
 });
@@ -35,34 +39,11 @@ export interface WorkflowFile {
   readonly workflow: Workflow;
 }
 
-export const WORKFLOWS: readonly WorkflowFile[] = readdirSync(FOLDER).map((file) => {
-  const text = readFileSync(join(FOLDER, file), "utf8");
-  return { file, text, workflow: workflow.parse(parse(text)) };
-});
-
-/** The step of that name: its command. */
-export function commandOf(file: string, name: string): string {
-  const steps = WORKFLOWS.filter((one) => one.file === file).flatMap(({ workflow: { jobs } }) =>
-    Object.values(jobs).flatMap((one) => one.steps),
-  );
-  const command = steps.find((one) => one.name === name)?.run;
-  if (command === undefined) throw new Error(`${file}: has no step "${name}" with a command`);
-  return command;
-}
-
-export interface Ran {
-  readonly code: number | null;
-  readonly stdout: string;
-  readonly stderr: string;
-}
-
-/** In the shell that GitHub's runners take where none is named. */
-export function runIn(folder: string, command: string, variables: Readonly<Record<string, string>>): Ran {
-  const { INIT_CWD: _, ...env } = process.env;
-  const { status, stdout, stderr } = spawnSync("bash", ["-e", "-c", command], {
-    cwd: folder,
-    env: { ...env, ...variables },
-    encoding: "utf8",
+export function readWorkflows(folder: string): readonly WorkflowFile[] {
+  return readdirSync(folder).map((file) => {
+    const text = readFileSync(join(folder, file), "utf8");
+    return { file, text, workflow: workflow.parse(parse(text)) };
   });
-  return { code: status, stdout, stderr };
 }
+
+export const WORKFLOWS = FOLDERS.flatMap(readWorkflows);

@@ -2,17 +2,18 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { ROOT } from "../../cli/root";
-import { FOLDER, WORKFLOWS } from "./steps";
+import { WORKFLOWS } from "./steps";
 
-const jobs = WORKFLOWS.flatMap(({ file, workflow }) =>
-  Object.entries(workflow.jobs).map(([name, job]) => ({ place: `${file} ${name}`, file, job })),
+const jobs = WORKFLOWS.flatMap(({ file, text, workflow }) =>
+  Object.entries(workflow.jobs).map(([name, job]) => ({ place: `${file} ${name}`, file, text, job })),
 );
 
 describe("every job", () => {
-  test.each(jobs)("$place has a timeout, declares its permissions, and pins actions by digest", ({ file, job }) => {
-    expect(job["timeout-minutes"]).toBeLessThanOrEqual(60);
+  test.each(jobs)("$place has a timeout, declares its permissions, and pins actions by digest", ({ text, job }) => {
+    // A job with AWS credentials may run for as long as they are valid.
+    const session = job.steps.map((step) => step.with?.["role-duration-seconds"]).find(Boolean) ?? 3600;
+    expect(job["timeout-minutes"]).toBeLessThanOrEqual(Number(session) / 60);
     expect(Object.keys(job.permissions ?? {})).not.toEqual([]);
-    const text = readFileSync(join(FOLDER, file), "utf8");
     for (const { uses, with: inputs } of job.steps) {
       if (uses === undefined) continue;
       expect(uses).toMatch(/^[\w./-]+@[0-9a-f]{40}$/);
@@ -30,18 +31,41 @@ describe("every job", () => {
   });
 });
 
-test("a pull request's code gets no write permission, secret or role", () => {
-  const pullRequest = WORKFLOWS.find(({ file }) => file === "pull-request.yml");
-  expect(pullRequest?.workflow.on).toBe("pull_request");
-  expect(pullRequest?.text).not.toMatch(/secrets\.|id-token/);
-  for (const job of Object.values(pullRequest?.workflow.jobs ?? {})) {
-    const runsIt = job.steps.some(({ uses, run }) => uses?.startsWith("actions/checkout@") || run?.includes("npm"));
-    if (runsIt) expect(job.permissions).toEqual({ contents: "read" });
-  }
+test.each(["palisade-gate.yml", "ci.yml"])(
+  "%s gives a pull request's code no write permission, secret or role",
+  (name) => {
+    const pullRequest = WORKFLOWS.find(({ file }) => file === name);
+    expect(pullRequest?.text).toMatch(/\bpull_request:?\n/);
+    expect(pullRequest?.text).not.toMatch(/secrets\.|id-token|pull_request_target/);
+    for (const job of Object.values(pullRequest?.workflow.jobs ?? {})) {
+      const runsIt = job.steps.some(({ uses, run }) => uses?.startsWith("actions/checkout@") || run?.includes("npm"));
+      if (runsIt) expect(job.permissions).toEqual({ contents: "read" });
+    }
+  },
+);
+
+test("a job that needs AWS runs only after a repository variable has turned it on", () => {
+  const withRole = jobs.filter(({ job }) => job.permissions?.["id-token"] !== undefined);
+  expect(withRole).toHaveLength(2);
+  for (const { job } of withRole) expect(job.if).toMatch(/^\$\{\{ vars\.[A-Z_]+ != '' \}\}$/);
+});
+
+test("npx downloads no package if Palisade is not installed", () => {
+  const withNpx = WORKFLOWS.filter(({ text }) => text.includes("npx palisade"));
+  expect(withNpx.map(({ workflow }) => workflow.env?.["npm_config_yes"])).toEqual(["false", "false", "false"]);
+});
+
+test("this repository's workflow runs tests, types and lint with scripts that exist", () => {
+  const { scripts } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8")) as { readonly scripts: object };
+  const { job } = jobs.find(({ file }) => file === "ci.yml") ?? {};
+  const { script } =
+    (job?.["strategy"] as { readonly matrix: { readonly script: string[] } } | undefined)?.matrix ?? {};
+  expect(script).toEqual(expect.arrayContaining(["test", "check"]));
+  expect(Object.keys(scripts)).toEqual(expect.arrayContaining(script ?? []));
 });
 
 test("deployments of an environment run one at a time, and none is cancelled", () => {
-  const ups = jobs.filter(({ job }) => job.steps.some(({ run }) => run?.includes("pulumi up")));
+  const ups = jobs.filter(({ job }) => job.steps.some(({ run }) => run?.includes("palisade up")));
   expect(ups).toHaveLength(1);
   expect(ups[0]?.job.concurrency).toEqual({
     group: expect.stringMatching(/^deploy-\$\{\{ matrix\.environment \}\}$/) as unknown,
