@@ -11,6 +11,7 @@ import { gateCommand } from "./gate/commands";
 import { incidentCommands } from "./incidents/commands";
 import { CONFIG, type ConfigOption, ENVIRONMENT, nonEmpty, OPTIONAL_ENVIRONMENT, selectionOf } from "./options";
 import { type EnginePreview, previewCommand } from "./preview/commands";
+import { palisadeVersion } from "./project";
 import { reachCommand } from "./reach/commands";
 import { reconcileCommand } from "./reconcile/commands";
 import { recoverCommand } from "./recovery/commands";
@@ -24,61 +25,86 @@ import { addShellCommand, addUpCommand } from "./up/commands";
 import { verifyCommand } from "./verify/commands";
 import { addVolumeCommands } from "./volumes/commands";
 
-/** `engine`: lets `preview` run on Pulumi's own engine too. */
-export function commands(engine?: EnginePreview): Command {
+/** What only a checkout has, or only the installed package. */
+interface Extras {
+  /** Lets `preview` run on Pulumi's own engine too. */
+  readonly engine?: EnginePreview;
+  readonly addInit?: (program: Command) => void;
+}
+
+export function commands({ engine, addInit }: Extras = {}): Command {
   const program = new Command("palisade");
   program
-    .description("Hardened Talos Linux Kubernetes on AWS: previews, judged by policy, with no cloud account.")
+    .description("Hardened Talos Linux Kubernetes on AWS, with Pulumi and CrossGuard policies.")
     .exitOverride()
     // Commander repeats arguments that it doesn't expect. One may be a key that the user gave instead of its file.
     .configureOutput({ outputError: (text, write) => write(withoutIdentities(text)) })
     // The same width on every terminal. The list of commands has only their names, because their arguments would leave no room for the descriptions.
     .configureHelp({ helpWidth: NARROW, subcommandTerm: (command) => command.name() })
     .showHelpAfterError("(run with --help for examples)")
+    // Only before the command: `up` and `shell` pass their options on, and `kubectl --version` must reach kubectl.
+    .enablePositionalOptions()
+    .version(palisadeVersion(), "-V, --version", "print Palisade's version")
     .addHelpText(
       "after",
       `
 Examples:
   npm run preview -- prod
-  npm run images -- prod --json
+  npm run up -- prod
+  npm run gate -- --help
+
+Documentation: docs/guides/getting-started.md
 
 Exit codes:
-  0  judged and passed
-  1  judged and failed
-  2  could not be judged (bad configuration, wrong usage, a tool's error)`,
+  0  done, or passed
+  1  a policy or check failed
+  2  could not run (invalid configuration, wrong usage, an error of a tool)`,
     );
 
-  previewCommand(program, engine);
+  program.commandsGroup("Set up and deploy:");
+  addInit?.(program);
   addBootstrapCommand(program);
   addDoctorCommand(program);
   addUpCommand(program);
-  addShellCommand(program);
-  imagesCommand(program);
-  chartsCommand(program);
-  machineConfigsCommand(program);
-  accessCommands(program);
-  deployRoleCommand(program);
+  recoverCommand(program);
+
+  program.commandsGroup("Review a change, without AWS credentials:");
+  previewCommand(program, engine);
   gateCommand(program);
   reachCommand(program);
   reportCommand(program);
-  secretsCommands(program);
-  recoverCommand(program);
+
+  program.commandsGroup("Access a cluster:");
+  addShellCommand(program);
+  accessCommands(program);
+  talosconfigCommand(program);
+
+  program.commandsGroup("Check a cluster:");
   addStatusCommand(program);
-  addVolumeCommands(program);
+  verifyCommand(program);
   reconcileCommand(program);
+
+  program.commandsGroup("Back up, restore and respond to incidents:");
   backupCommands(program);
+  addVolumeCommands(program);
   incidentCommands(program);
   addRaiseQuotaCommand(program);
-  talosconfigCommand(program);
-  verifyCommand(program);
+
+  program.commandsGroup("Work with your own tools:");
+  imagesCommand(program);
+  chartsCommand(program);
+  deployRoleCommand(program);
+  secretsCommands(program);
+  machineConfigsCommand(program);
   policyCommand(program);
-  return program;
+
+  return program.commandsGroup("Help:").helpCommand("help [command]", "show the options and examples of a command");
 }
 
 function imagesCommand(program: Command): void {
   program
     .command("images")
-    .description("list every image, chart and endpoint that the environment pulls from")
+    .description("list the images, Helm charts and endpoints to mirror")
     .argument(...OPTIONAL_ENVIRONMENT)
     .option(...CONFIG)
     .option("--json", "print JSON for a mirroring script")
@@ -93,11 +119,11 @@ function chartsCommand(program: Command): void {
   program
     .command("charts")
     .argument("[names...]", "only these charts")
-    .description("download the charts that pulumi installs add-ons from")
+    .description("download the Helm charts of the add-ons")
     .addHelpText(
       "after",
       `
-pulumi runs this itself if a chart is missing. If it has no internet access, run
+A deployment downloads missing charts itself. If it has no internet access, run
 this command elsewhere and copy the folder.
 
 Example:
@@ -106,8 +132,8 @@ Example:
 Files: .palisade/charts/<name>-<version>-sha256-<digest>.tgz
 
 Exit codes:
-  0  all charts are there, each with the digest that the program expects
-  2  a chart could not be downloaded, or has another digest`,
+  0  every chart is present, with its pinned digest
+  2  a chart could not be downloaded, or has a different digest`,
     )
     .action(async (names: readonly string[]) => {
       const { chartsOf, getCharts } = require("./charts") as typeof import("./charts");
@@ -124,7 +150,7 @@ interface MachineConfigsOptions extends ConfigOption {
 function machineConfigsCommand(program: Command): void {
   program
     .command("machine-configs")
-    .description("write complete machine configurations for nodes on AWS without calling it")
+    .description("write complete Talos machine configurations to files")
     .argument(...ENVIRONMENT)
     .requiredOption(
       "--secrets <file>",
@@ -169,7 +195,7 @@ interface DeployRoleOptions extends ConfigOption {
 function deployRoleCommand(program: Command): void {
   program
     .command("deploy-role")
-    .description("print the IAM policies of the role that runs pulumi for an environment")
+    .description("print the IAM policies of the deploy role")
     .argument(...ENVIRONMENT)
     .requiredOption("--state-bucket <name>", "bucket of pulumi login s3://<name>", nonEmpty)
     .requiredOption("--state-key <arn>", "KMS key that encrypts the bucket", nonEmpty)
@@ -211,7 +237,7 @@ Exit codes:
 function policyCommand(program: Command): void {
   program
     .command("policy")
-    .description("prepare the policy pack for pulumi --policy-pack policy")
+    .description("prepare the policy pack for pulumi --policy-pack")
     .addHelpText("after", "\nExample:\n  npm run policy && pulumi preview --policy-pack policy")
     .action(() => {
       const { preparePolicyPack } = require("./policy-pack") as typeof import("./policy-pack");

@@ -4,7 +4,6 @@ import { initCommands } from "./init/commands";
 import { runCommand } from "./run-command";
 
 runCommand(async () => {
-  const program = commands();
-  initCommands(program);
+  const program = commands({ addInit: initCommands });
   await program.parseAsync();
 });

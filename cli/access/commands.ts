@@ -7,7 +7,7 @@ import { CONFIG, type ConfigOption, ENVIRONMENT, nonEmpty, selectionOf } from ".
 export function accessCommands(program: Command): void {
   program
     .command("kubeconfig")
-    .description("write a kubeconfig for kubectl; it holds no secret")
+    .description("write a kubeconfig, which contains no secret")
     .argument(...ENVIRONMENT)
     .option("--out <file>", "write here instead of .palisade/cluster-access/<environment>.kubeconfig", nonEmpty)
     .option(...CONFIG)
@@ -19,7 +19,8 @@ Examples:
   npm run kubeconfig -- staging --out ~/.kube/staging
 
 kubectl then connects to the API by itself, and signs a certificate for each
-call with the shell's AWS credentials. See docs/guides/access.md.`,
+call with the shell's AWS credentials.
+See docs/guides/access.md.`,
     )
     .action(async (environment: string, options: ConfigOption & { readonly out?: string }) => {
       const { writeKubeconfig } = require("./write-kubeconfig") as typeof import("./write-kubeconfig");
@@ -28,7 +29,7 @@ call with the shell's AWS credentials. See docs/guides/access.md.`,
 
   const access = program
     .command("cluster-access")
-    .description("connect this machine to an environment's Kubernetes API; kubeconfigs run it")
+    .description("kubectl's credential plugin and API tunnel")
     .addHelpText("after", "\nExample:\n  npm run cluster-access -- credential staging");
 
   access

@@ -39,7 +39,7 @@ export function withSource(command: Command): Command {
 
 export function backupCommands(program: Command): void {
   withPlace(program.command("backups"))
-    .description("list an environment's backups, or create and test one")
+    .description("list etcd backups, or create and test one")
     .option("--now", "create a backup first")
     .option("--test", "restore the newest into a scratch etcd, as happens monthly")
     .option("--all", "list every backup, and not only the newest 20")
@@ -54,7 +54,7 @@ Examples:
   npm run backups -- prod --now --test
 
 Exit codes:
-  0  the newest complete, authentic backup is recent enough
+  0  the newest complete, verified backup is recent enough
   1  it is too old, there is none, or --now or --test failed
   2  could not be checked: no permission, no connection, wrong usage`,
     )
@@ -63,15 +63,15 @@ Exit codes:
     });
 
   withSource(program.command("restore"))
-    .description("decrypt and check a backup, and write it to a file")
+    .description("decrypt and verify a backup, and write it to a file")
     .requiredOption("-o, --output <file>", "a new file, mode 0600; with --secrets also - for a pipe", nonEmpty)
     .option("--secrets", "the secrets bundle instead of etcd's snapshot")
     .option(...PROFILE)
     .addHelpText(
       "after",
       `
-Changes no cluster: rebuild does that. If the newest backup is damaged or not
-authentic, it says so and uses the previous one.
+Changes no cluster: rebuild does that. If the newest backup is damaged or its
+signature is invalid, it says so and uses the previous one.
 
 Examples:
   npm run restore -- prod --identity ../snapshots.txt -o ../etcd.db

@@ -6,7 +6,7 @@ import type { BootstrapOptions } from "./bootstrap";
 export function addBootstrapCommand(program: Command): void {
   program
     .command("bootstrap")
-    .description("create or update the state bucket, its keys, the deploy role and the stack")
+    .description("create the state bucket, KMS keys, deploy role and stack")
     .argument(...ENVIRONMENT)
     .option(
       "--trust <arn>",
@@ -22,7 +22,7 @@ export function addBootstrapCommand(program: Command): void {
       `
 Needs an administrator's credentials. Shows its plan, and asks once. Run it
 again after an interruption, after an upgrade of Palisade, and before a change
-that needs new permissions.
+that needs new IAM permissions.
 
 Examples:
   npm run bootstrap -- dev

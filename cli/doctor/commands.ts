@@ -5,13 +5,13 @@ import { ENVIRONMENT } from "../options";
 export function addDoctorCommand(program: Command): void {
   program
     .command("doctor")
-    .description("check that this machine and the AWS account are ready for up")
+    .description("check this machine and the AWS account before up")
     .argument(...ENVIRONMENT)
     .option("--json", "print the results as JSON")
     .addHelpText(
       "after",
       `
-Only reads. Run it with your own credentials: the deploy role may not read
+Changes nothing. Run it with your own credentials: the deploy role may not read
 quotas or the account's settings.
 
 Example:

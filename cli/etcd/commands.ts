@@ -6,7 +6,7 @@ import { CONFIG, ENVIRONMENT } from "../options";
 export function addRaiseQuotaCommand(program: Command): void {
   program
     .command("raise-quota")
-    .description("give a full etcd room, so that it accepts writes again")
+    .description("raise the storage quota of a full etcd")
     .argument(...ENVIRONMENT)
     .option("--yes", "do not ask")
     .option(...CONFIG)
@@ -22,7 +22,7 @@ Example:
 
 Exit codes:
   0  done
-  1  begun, but not finished: the last lines say why
+  1  started, but not finished: the last lines say why
   2  nothing was changed`,
     )
     .action(async (environment: string, options: IncidentOptions) => {

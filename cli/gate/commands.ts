@@ -16,7 +16,7 @@ interface GateOptions extends SourceOptions {
 export function gateCommand(program: Command): void {
   program
     .command("gate")
-    .description("judge an environment or an exported state, for a pull request")
+    .description("evaluate the policies in CI, and compare with a baseline")
     .argument(...ENVIRONMENT_OR_STATE)
     .option(...STATE)
     .option(...CONFIG)
@@ -27,10 +27,11 @@ export function gateCommand(program: Command): void {
     .addHelpText(
       "after",
       `
-Needs no account, credentials or plugins: it records an environment's resources
-as npm run preview does. policy/config/<environment>.json says how strict each
-policy is. A finding that policy/suppressions.yaml accepts doesn't fail the gate
-until its last day, and is reported as open, not as passed.
+Runs the offline preview, so it needs no AWS credentials or Pulumi plugins.
+policy/config/<environment>.json sets the enforcement levels. A finding that
+policy/suppressions.yaml suppresses is reported as open, and does not fail the
+gate until the suppression expires. With a baseline, the report also lists
+replaced nodes, deleted data, opened ports and the change in cost.
 
 Examples:
   npm run gate -- prod
@@ -40,9 +41,9 @@ Examples:
   pulumi stack export -s prod --show-secrets | npm run gate -- --state -
 
 Exit codes:
-  0  every mandatory rule passed; with a baseline: nothing is new or worse
-  1  a mandatory rule failed or could not decide
-  2  could not be judged (bad configuration, bad file, wrong usage)`,
+  0  every mandatory policy passed; with a baseline: nothing is new or worse
+  1  a mandatory policy failed or is undecided
+  2  could not be evaluated (invalid configuration or file, wrong usage)`,
     )
     .action(async (environment: string | undefined, options: GateOptions) => {
       const source = sourceOf(environment, options);

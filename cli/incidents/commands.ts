@@ -57,7 +57,7 @@ export function incidentCommands(program: Command): void {
 
   program
     .command("revoke")
-    .description("revoke all talosconfigs, kubectl certificates and join tokens")
+    .description("revoke all client certificates and bootstrap tokens")
     .argument(...ENVIRONMENT)
     .option("--print-authority", "only print the CA and tokens for the stack file")
     .option(...YES)
@@ -101,7 +101,7 @@ export function incidentCommands(program: Command): void {
     });
 
   withSource(program.command("restore-namespace"))
-    .description("create a namespace's deleted objects from a backup")
+    .description("restore a namespace's deleted objects from a backup")
     .argument("<namespace>", "the namespace, which need not exist", nonEmpty)
     .addOption(createFileOption())
     .option("--without-volumes", "restore workloads even if their PVCs are missing")

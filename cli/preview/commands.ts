@@ -18,7 +18,7 @@ interface Options extends ConfigOption {
 export function previewCommand(program: Command, engine?: EnginePreview): void {
   const command = program
     .command("preview")
-    .description("plan, record and judge one environment offline")
+    .description("show resources, exposure, cost and policy results")
     .argument(...OPTIONAL_ENVIRONMENT)
     .option(...CONFIG)
     .option("--full", "print resources, network, ports, hardening and every policy")
@@ -34,7 +34,7 @@ Examples:
   npm run preview -- staging --config /path/to/changed.yaml
 
 Files: .palisade/<environment>/state.json, plan.json, preview.json, and
-machine/*.yaml, with throw-away secrets made for this run`,
+machine/*.yaml, with temporary secrets created for this run`,
     )
     .action(async (environment: string, options: Options) => {
       const json = options.json === true;
@@ -62,7 +62,7 @@ function addEngine(command: Command): void {
       "after",
       `
 With --engine pulumi, the Pulumi CLI runs the program and the policy pack with
-simulated providers, and no files are written. The CLI is the one on PATH. If
+mock providers, and no files are written. The CLI is the one on PATH. If
 there is none, it is built from its pinned Go module, or with --download it is
 Pulumi's own release.
 

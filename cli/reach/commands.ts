@@ -9,7 +9,7 @@ import { PROJECT_FOLDER } from "../root";
 export function reachCommand(program: Command): void {
   program
     .command("reach")
-    .description("tell whether one part of the network can reach another, and why")
+    .description("trace a connection through the network")
     .usage("[options] [environment] [from] [to] [port]")
     .argument("[words...]", `environment (default: "${DEFAULT_ENVIRONMENT}"; none with --state), from, to, port`)
     .option(...STATE)
@@ -21,8 +21,8 @@ export function reachCommand(program: Command): void {
 Without from and to, it prints every connection that is possible. from and to
 are roles, names of resources, networks such as admin-network, or internet. For
 an unknown name it lists the known ones. A port is 50000, 2379-2380, 8472/udp or
-icmp. Without a port any will do, and the output explains the lowest. Needs no
-account and no credentials, because it only reads the planned resources.
+icmp. Without a port it tries all, and traces the lowest that is open. It reads
+the planned security groups, network ACLs and routes, and does not call AWS.
 
 Examples:
   npm run reach -- prod

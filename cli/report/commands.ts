@@ -14,7 +14,7 @@ interface ReportOptions extends SourceOptions {
 export function reportCommand(program: Command): void {
   program
     .command("report")
-    .description("write the verdict on an environment as a web page, or as OSCAL")
+    .description("write a compliance report in HTML or OSCAL")
     .argument(...ENVIRONMENT_OR_STATE)
     .option(...STATE)
     .option(...CONFIG)
@@ -28,8 +28,8 @@ export function reportCommand(program: Command): void {
       "after",
       `
 The page is a single file that works offline. It shows each item of the
-checklist and what decides it, the network, the port matrix, the hardening of
-the nodes, and what people still have to prove. An exported state has no plan,
+checklist with its policies, the network, the port matrix, the node hardening,
+and the evidence that you must collect yourself. An exported state has no plan,
 so its page only has the checklist.
 
 Examples:
@@ -39,8 +39,8 @@ Examples:
   pulumi stack export -s prod --show-secrets | npm run report -- --state -
 
 Exit codes:
-  0  written; every mandatory rule passed
-  1  written; a mandatory rule failed or could not decide
+  0  written; every mandatory policy passed
+  1  written; a mandatory policy failed or is undecided
   2  nothing written (bad configuration, bad file, wrong usage)`,
     )
     .action(async (environment: string | undefined, options: ReportOptions) => {

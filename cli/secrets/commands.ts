@@ -4,9 +4,7 @@ import { defined } from "../../model/defined";
 import { collected, nonEmpty } from "../options";
 
 export function secretsCommands(program: Command): void {
-  const secrets = program
-    .command("secrets")
-    .description("create, check and encrypt a cluster's secrets bundle in talosctl's format");
+  const secrets = program.command("secrets").description("create, check or encrypt a Talos secrets bundle");
 
   secrets
     .command("new")

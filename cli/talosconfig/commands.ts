@@ -11,7 +11,7 @@ export function talosconfigCommand(program: Command): void {
   );
   program
     .command("talosconfig")
-    .description("issue short-lived talosctl credentials for your AWS identity")
+    .description("issue short-lived credentials for talosctl")
     .argument(...OPTIONAL_ENVIRONMENT)
     .addOption(
       new Option("--role <role>", "role in the Talos API")

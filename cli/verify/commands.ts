@@ -6,16 +6,16 @@ import type { VerifyOptions } from "./verify";
 export function verifyCommand(program: Command): void {
   program
     .command("verify")
-    .description("check that a running cluster does what the checklist says")
+    .description("test the security controls of a running cluster")
     .argument(...OPTIONAL_ENVIRONMENT)
-    .option("--image <image>", "another image with /bin/busybox, to try the network", nonEmpty)
+    .option("--image <image>", "another image with /bin/busybox, for the network tests", nonEmpty)
     .option("--seconds <number>", "how long to wait for a pod or a log line", wholeSeconds, 120)
     .option(...CONFIG)
     .option("--json", "print JSON")
     .addHelpText(
       "after",
       `
-Works in a namespace of its own, and deletes it. Needs the deploy role.
+Creates a temporary namespace, and deletes it. Needs the deploy role.
 
 Example:
   npm run verify -- prod
@@ -23,7 +23,7 @@ Example:
 Exit codes:
   0  every check passed
   1  one failed
-  2  none failed, but one could not be made`,
+  2  none failed, but one could not run`,
     )
     .action(async (environment: string, options: VerifyOptions) => {
       process.exitCode = await (require("./verify") as typeof import("./verify")).verify(environment, options);

@@ -43,7 +43,7 @@ Exit codes:
     });
 
   addPlace(program.command("restore-volume"))
-    .description("create a PVC from its kept volume or a snapshot")
+    .description("create a PVC from its retained EBS volume or a snapshot")
     .argument("<pvc>", "namespace and name, as in shop/data", match(`${NAME}/${NAME}`, "shop/data"))
     .option("--source <id>", "this volume or snapshot", match("(vol|snap)-[0-9a-f]+", "snap-0123456789abcdef0"))
     .option("--as <name>", "give the new PVC another name", match(NAME, "data-restored"))
@@ -53,7 +53,7 @@ Exit codes:
     .addHelpText(
       "after",
       `
-Uses the kept volume, or else the newest snapshot. Never overwrites a PVC.
+Uses the retained volume, or else the newest snapshot. Never overwrites a PVC.
 Shows what it will do, and asks once. After an interruption, run it again.
 
 Examples:
@@ -62,7 +62,7 @@ Examples:
 
 Exit codes:
   0  done
-  1  begun, but not finished: the last lines say why
+  1  started, but not finished: the last lines say why
   2  nothing was changed`,
     )
     .action(async (environment: string, pvc: string, options: RestoreOptions) => {

@@ -33,6 +33,18 @@ it.each(Object.keys(helps))("help of %s fits 80 columns", (name) => {
   expect(lines.length).toBeGreaterThan(5);
 });
 
+it("lists every command under a task", () => {
+  const help = helps["palisade"] ?? "";
+  expect(help).not.toContain("Commands:");
+  expect(help).toMatch(/^Set up and deploy:\n {2}bootstrap /m);
+  expect(help).toMatch(/^Develop Palisade:\n {2}rehearse /m);
+});
+
+it("prints the version of the package", () => {
+  const { version } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8")) as { readonly version: string };
+  expect(started(["--version"])).toEqual({ code: 0, stdout: `${version}\n`, stderr: "" });
+});
+
 it("every npm script has a help", () => {
   const { scripts } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8")) as {
     readonly scripts: Readonly<Record<string, string>>;
