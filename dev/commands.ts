@@ -9,10 +9,13 @@ import { BENCH_PARTS, type BenchPart } from "./bench/parts";
 import { testCommands } from "./test-commands";
 
 export function allCommands(): Command {
-  const program = commands((selection) => {
-    const { enginePreview } = require("../rehearsal/engine/preview") as typeof import("../rehearsal/engine/preview");
-    return enginePreview(selection);
+  const program = commands({
+    engine: (selection) => {
+      const { enginePreview } = require("../rehearsal/engine/preview") as typeof import("../rehearsal/engine/preview");
+      return enginePreview(selection);
+    },
   });
+  program.commandsGroup("Develop Palisade:");
   rehearseCommand(program);
   labCommands(program);
   drillCommand(program);

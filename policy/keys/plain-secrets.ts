@@ -25,7 +25,7 @@ const ACCESS_KEY = /\bA(?:KI|SI)A[A-Z2-7]{16}\b/;
  * pattern has a limit, so megabytes take a moment.
  */
 const PASSWORD =
-  /\b[a-z][a-z0-9+]{1,20}:\/\/[^\s:@/]{0,99}:[^\s@/${<]{1,200}@|(?:passw(?:or)?d|secret[_-]?(?:access[_-]?)?key|(?:api|private)[_-]?key|(?:auth|access|api)[_-]?token)["']?\s{0,9}[:=]\s{0,9}["']?(?!(?:true|false|null|none)\b)[^\s"'$%<{/]{6}/i;
+  /\b[a-z][a-z0-9+]{1,20}:\/\/[^\s":@/]{0,99}:[^\s@/${<]{1,200}@|(?:passw(?:or)?d|secret[_-]?(?:access[_-]?)?key|(?:api|private)[_-]?key|(?:auth|access|api)[_-]?token)["']?\s{0,9}[:=]\s{0,9}["']?(?!(?:true|false|null|none)\b)[^\s"'$%<{/]{6}/i;
 
 /** The shortest base64 that can hold the first line of a PEM key. */
 const SHORTEST_ENCODED = 28;
