@@ -7,6 +7,8 @@ import { type ResourceView, StackView } from "../policy/stack/stack";
 import { isObject, type Properties, type Value } from "../policy/stack/value";
 import { findStackFileAdvice } from "../policy/stack-file-advice";
 import { NO_SUPPRESSIONS, type Suppressions, suppressionOf, suppressionRule } from "../policy/suppressions";
+import type { PricedResource } from "./cost/cost";
+import { findNotEvaluated } from "./not-evaluated";
 import { inputsView, outputsView, type StateResource } from "./state-view";
 import { type Finding, isAdvice, type RuleResult, type Verdict } from "./verdict";
 
@@ -42,6 +44,7 @@ export function judge(
   const found = judged.flatMap(({ findings }) => findings);
   return verdictOf(
     suppressions === NO_SUPPRESSIONS ? judged : [...judged, judgedBy(suppressionRule(suppressions, found))],
+    findNotEvaluated(stack, state.deployment.resources as readonly PricedResource[]),
   );
 }
 
@@ -110,7 +113,7 @@ interface Judged {
   readonly result: RuleResult;
 }
 
-function verdictOf(judged: readonly Judged[]): Verdict {
+function verdictOf(judged: readonly Judged[], notEvaluated: Verdict["notEvaluated"]): Verdict {
   const results = judged.map(({ result }) => result);
   const holding = results.filter(({ lowered }) => lowered !== true);
   const advice = holding.filter(isAdvice);
@@ -135,6 +138,7 @@ function verdictOf(judged: readonly Judged[]): Verdict {
     },
     rules: results,
     findings: judged.flatMap(({ findings }) => findings),
+    notEvaluated,
   };
 }
 

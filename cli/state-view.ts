@@ -37,6 +37,7 @@ function viewOf(resource: StateResource, props: Properties): ResourceView {
     props,
     protect: resource.protect === true,
     ignoreChanges: resource.ignoreChanges,
+    isComponent: resource.custom !== true && resource.id === undefined,
     parent: resource.parent,
     ...(resource.custom === true && !resource.provider ? { hasUnlistedProvider: true } : {}),
     propertyDependencies: resource.propertyDependencies ?? {},

@@ -1,5 +1,6 @@
 /** The result of judging a stack. */
 import type { Outcome, RuleFacts } from "../policy/rule";
+import type { NotEvaluated } from "./not-evaluated";
 
 export interface Finding {
   readonly id: RuleFacts["id"];
@@ -54,6 +55,7 @@ export interface Verdict {
   readonly counts: Readonly<Record<RuleResult["outcome"] | "advice" | "lowered" | "rules", number>>;
   readonly rules: readonly RuleResult[];
   readonly findings: readonly Finding[];
+  readonly notEvaluated: NotEvaluated;
 }
 
 /** Whether a rule has findings that are only advice. */

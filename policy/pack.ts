@@ -6,6 +6,7 @@ import type {
   ResourceValidationArgs,
   StackValidationArgs,
 } from "@pulumi/policy";
+import { describeUncoveredTypes, findUncoveredTypes } from "./coverage";
 import { changesOf, writeChanges } from "./remediation";
 import { guarded, type Judgement, type Rule, type RuleFacts } from "./rule";
 import { commonType, type ResourceView, StackView } from "./stack/stack";
@@ -20,11 +21,23 @@ import { NO_SUPPRESSIONS, type Suppressions, suppressionOf, suppressionRule } fr
  */
 type SeenInputs = Map<string, ResourceValidationArgs["props"]>;
 
-/** `suppressions`: what somebody has accepted is no violation; the file that says so is a policy of its own. */
-export function policiesOf(rules: readonly Rule[], suppressions: Suppressions = NO_SUPPRESSIONS): Policies {
+const NO_COSTS = "No costs: npx palisade preview estimates them";
+
+/**
+ * `suppressions`: what somebody has accepted is no violation; the file that says so is a policy of its own. `notify` gets
+ * what was not evaluated. That is no violation, because a level such as `"all": "mandatory"` would turn it into a failure.
+ */
+export function policiesOf(
+  rules: readonly Rule[],
+  suppressions: Suppressions = NO_SUPPRESSIONS,
+  notify: (notice: string) => void = () => {},
+): Policies {
   const all = suppressions === NO_SUPPRESSIONS ? rules : [...rules, suppressionRule(suppressions)];
   const inputs: SeenInputs = new Map();
-  const stackFor = viewsByRequest(inputs);
+  const stackFor = viewsByRequest(inputs, (stack) => {
+    const types = describeUncoveredTypes(findUncoveredTypes(stack));
+    if (types.length > 0) notify(`Not evaluated by Palisade: ${[...types, NO_COSTS].join(". ")}.`);
+  });
   return all.map((rule) => {
     const metadata = {
       name: rule.name,
@@ -80,13 +93,17 @@ function remediation(rule: Rule, suppressions: Suppressions): ResourceRemediatio
  * One view for all policies of a request: the SDK unpacks every resource anew for each of them, and gives them no sign of their own. It asks each policy
  * once, one after the other, so a policy that asks again belongs to the next request.
  */
-function viewsByRequest(inputs: SeenInputs): (rule: Rule, resources: StackValidationArgs["resources"]) => StackView {
+function viewsByRequest(
+  inputs: SeenInputs,
+  onView: (stack: StackView) => void,
+): (rule: Rule, resources: StackValidationArgs["resources"]) => StackView {
   const asked = new Set<Rule>();
   let view: StackView | undefined;
   return (rule, resources) => {
     if (view === undefined || asked.has(rule)) {
       asked.clear();
       view = new StackView(resources.map((resource) => outputsOf(resource, inputs.get(resource.urn))));
+      onView(view);
     }
     asked.add(rule);
     return view;
@@ -136,6 +153,7 @@ function outputsOf(resource: StackValidationArgs["resources"][number], inputs: o
   const view = viewOf(resource, dependencies);
   return {
     ...view,
+    isComponent: resource.provider === undefined,
     parent: resource.parent?.urn,
     props:
       inputs === undefined

@@ -21,6 +21,9 @@ export function startPolicyPack(folder: string): void {
     displayName: "Palisade pre-production checklist",
     description: "What must be true of a Talos Linux cluster on AWS before production",
     enforcementLevel: "mandatory",
-    policies: policiesOf(RULES, readSuppressions(accepted, RULES, dayOf(new Date()))),
+    policies: policiesOf(RULES, readSuppressions(accepted, RULES, dayOf(new Date())), (notice) => {
+      // The engine shows a pack's standard error among the stack's diagnostics.
+      process.stderr.write(`${notice}\n`);
+    }),
   });
 }

@@ -1,7 +1,8 @@
 /** Estimates what the recorded resources cost a month at list prices, including resources that a team adds to the program. */
-import { TYPE_ACTIONS } from "../../model/deploy-role/type-actions";
 import { HEALTH_NAMESPACE } from "../../model/monitoring/health";
 import type { Plan } from "../../model/plan";
+import { isFromStackFile } from "../../policy/stack/origin";
+import { commonType } from "../../policy/stack/stack";
 import type { DeploymentResource, PropertyMap, PropertyValue } from "../../sandbox/deployment";
 import { templateOf } from "../../sandbox/scaling-group";
 import { ANYWHERE, HOURS_A_MONTH, PRICES_FROM, pricesOf, type RegionalPrices } from "./prices";
@@ -36,7 +37,10 @@ interface Item {
   readonly each: number | undefined;
 }
 
-export function costOf(resources: readonly DeploymentResource[], region: string): Cost {
+/** An exported state leaves out `custom` for a component. */
+export type PricedResource = Pick<DeploymentResource, "urn" | "type" | "id" | "inputs"> & { readonly custom?: boolean };
+
+export function costOf(resources: readonly PricedResource[], region: string): Cost {
   const prices = pricesOf(region);
   const templates = new Map(
     resources.flatMap(({ type, id, inputs }) => (type === LAUNCH_TEMPLATE && id !== undefined ? [[id, inputs]] : [])),
@@ -60,13 +64,13 @@ export function costOf(resources: readonly DeploymentResource[], region: string)
 const LAUNCH_TEMPLATE = "aws:ec2/launchTemplate:LaunchTemplate";
 
 function itemsOf(
-  { type, inputs }: DeploymentResource,
+  { urn, type, custom, inputs }: PricedResource,
   prices: RegionalPrices,
   templates: ReadonlyMap<string, PropertyMap>,
 ): readonly Item[] {
   const hourly = (what: string, price: number, count = 1): Item => ({ what, count, each: price * HOURS_A_MONTH });
   const monthly = (what: string, each: number, count = 1): Item => ({ what, count, each });
-  switch (type) {
+  switch (commonType(type)) {
     case "aws:ec2/instance:Instance":
       return [
         ...instance(inputs["instanceType"], inputs["monitoring"] === true, prices),
@@ -118,12 +122,24 @@ function itemsOf(
       return [monthly("S3 replication metrics", ANYWHERE.replicationMetricsMonth, listOf(inputs["rules"]).length)];
     case "aws:route53/zone:Zone":
       return [monthly("hosted zones", ANYWHERE.hostedZoneMonth)];
+    case "aws:dynamodb/table:Table":
+      return inputs["billingMode"] === "PAY_PER_REQUEST" ? [] : [{ what: type, count: 1, each: undefined }];
     default:
       // Palisade's other types have no fixed fee.
-      if (!type.startsWith("aws:") || type in TYPE_ACTIONS) return [];
-      return [{ what: `your ${type.split("/")[0]} resources`, count: 1, each: undefined }];
+      if (custom !== true || isFromStackFile(urn) || NO_FIXED_FEE.some((types) => types.test(type))) return [];
+      return [{ what: type, count: 1, each: undefined }];
   }
 }
+
+/** Types that are free, or cost only what NOT_COUNTED names. Every other type is named as unpriced. */
+const NO_FIXED_FEE: readonly RegExp[] = [
+  /^(?:kubernetes|pulumi|random|tls):/,
+  /^aws:(?:ecr|iam|s3|sns|sqs)\//,
+  /^aws:\w+\/\w*(?:[sS]ubnetGroup|[pP]arameterGroup|[sS]ecurityGroup\w*|[rR]outeTable\w*|[nN]etworkAcl\w*):/,
+  /^aws:ec2\/(?:internetGateway|launchTemplate|networkInterface|route|subnet|vpc):/,
+  /^aws:(?:cloudwatch\/(?:eventRule|eventTarget|logGroup)|kms\/(?:alias|keyPolicy)|lambda\/(?:function|permission)):/,
+  /^aws:(?:lb\/(?:listener|targetGroup)\w*|route53\/record|secretsmanager\/secret(?:Policy|Version)):/,
+];
 
 function instance(type: PropertyValue | undefined, monitored: boolean, prices: RegionalPrices): readonly Item[] {
   if (typeof type !== "string") return [{ what: "instances of an unknown type", count: 1, each: undefined }];
@@ -161,7 +177,7 @@ export function costAdvice({ account, controlPlane: { nodes, instanceType, volum
   const dollars = Math.round(nodes.length * surcharge);
   if (!SMALL.test(instanceType) || dollars < 1) return [];
   return [
-    `The disks of the control planes are faster than ${instanceType} can use, which costs ${dollars} USD a month; set controlPlane.volume to iops: 3000 and throughputMiBps: 125.`,
+    `The disks of the control plane nodes are faster than ${instanceType} can use, which costs ${dollars} USD a month; set controlPlane.volume to iops: 3000 and throughputMiBps: 125.`,
   ];
 }
 

@@ -31,6 +31,7 @@ export function withEmptiness(
   };
   const { counts, rules, findings } = verdict;
   return {
+    ...verdict,
     passed: false,
     counts: { ...counts, rules: counts.rules + 1, fail: counts.fail + 1 },
     rules: [...rules, rule],

@@ -2,6 +2,7 @@
 import builder from "junit-report-builder";
 import { CHECKLIST } from "../../policy/checklist/checklist";
 import { resourceName } from "../exported-state";
+import { describeNotEvaluated } from "../not-evaluated";
 import type { RuleResult } from "../verdict";
 import type { GateReport, ReportedFinding } from "./report";
 
@@ -29,6 +30,10 @@ export function junitReport(report: GateReport): string {
       }
     }
   }
+  const left = describeNotEvaluated(report.notEvaluated);
+  const suite = left.length === 0 ? undefined : xml.testSuite().name("Not evaluated");
+  // CI systems show the names of skipped tests, but rarely their output.
+  for (const text of left) suite?.testCase().className("palisade.not-evaluated").name(text).skipped();
   return `${xml.build()}\n`;
 }
 

@@ -1,6 +1,7 @@
 /** The report as a comment for a pull request: about ten lines with the changes and the problems, and details that the reader can open. */
 
 import { resourceName, typeOf } from "../exported-state";
+import { describeNotEvaluated } from "../not-evaluated";
 import { alikeFindings, worstFirst } from "../render/findings";
 import { grouped } from "../render/grouped";
 import { type Difference, knownText, loweredText, resourceCounts } from "./baseline";
@@ -28,6 +29,7 @@ export function markdownComment(report: GateReport, difference: Difference | und
           `| resources | ${Object.keys(report.resources).length} |`,
         ]
       : changedRows(difference)),
+    ...describeNotEvaluated(report.notEvaluated).map((sentence) => `| not evaluated | ${text(sentence)} |`),
     "",
     ...folded(
       `${against.length} ${difference === undefined ? "findings" : "new or worse findings"}`,

@@ -33,6 +33,7 @@ export interface GateReport {
   readonly counts: Verdict["counts"];
   readonly rules: readonly RuleResult[];
   readonly findings: readonly ReportedFinding[];
+  readonly notEvaluated: Verdict["notEvaluated"];
   /** Digest of each resource's inputs, by URN. The values of secrets and certificates don't count. */
   readonly resources: Readonly<Record<string, string>>;
   /** Short digests of each input and option, to find out which ones differ. */
@@ -69,6 +70,7 @@ export function gateReport(
     passed: verdict.passed,
     counts: verdict.counts,
     rules: verdict.rules,
+    notEvaluated: verdict.notEvaluated,
     findings: verdict.findings.map((finding) => {
       const source = sources.get(finding.urn);
       return {

@@ -3,6 +3,7 @@ import type { Log, ReportingDescriptor, Result } from "sarif";
 import { RULES } from "../../policy/catalogue";
 import type { RuleFacts } from "../../policy/rule";
 import { resourceName } from "../exported-state";
+import { describeNotEvaluated } from "../not-evaluated";
 import type { GateReport, ReportedFinding, Source } from "./report";
 
 /** The place of resources whose line is not known. */
@@ -27,6 +28,16 @@ export function sarifLog(report: GateReport, version: string): Log {
           driver: { name: "Palisade", semanticVersion: version, rules: used.map((name) => descriptor(name, report)) },
         },
         automationDetails: { id: `palisade/${report.stack}/` },
+        // Not results: GitHub would open an alert for each.
+        invocations: [
+          {
+            executionSuccessful: true,
+            toolExecutionNotifications: describeNotEvaluated(report.notEvaluated).map((sentence) => ({
+              level: "warning",
+              message: { text: `Not evaluated: ${sentence}.` },
+            })),
+          },
+        ],
         columnKind: "utf16CodeUnits",
         // GitHub ignores `suppressions` (github/codeql-action issue 1230), so accepted findings would become open alerts.
         results: report.findings

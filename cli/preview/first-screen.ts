@@ -1,6 +1,7 @@
 /** The summary of a preview in under 40 lines. --full prints the rest. */
 
 import type { Plan } from "../../model/plan";
+import { describeUncoveredTypes } from "../../policy/coverage";
 import { LEVELS_FOLDER } from "../../policy/levels";
 import type { Proof } from "../../policy/reachability/proof";
 import type { Cost } from "../cost/cost";
@@ -30,7 +31,7 @@ type Row = readonly [title: string, ...texts: readonly string[]];
 
 const TITLE = 11;
 /** The most lines for failed policies. */
-const ROOM = 17;
+const ROOM = 14;
 
 export function renderFirstScreen(screen: FirstScreen): string {
   const { plan, source, verdict, cost, folder } = screen;
@@ -46,7 +47,8 @@ export function renderFirstScreen(screen: FirstScreen): string {
     ["Network", network(plan)],
     ["Ways in", ...waysIn(plan)],
     ["Reachable", ...reachable(screen)],
-    ["Cost", costLine(cost, account.region)],
+    ["Cost", costLine(cost, account.region, firstNames)],
+    ["Unchecked", ...describeUncoveredTypes(verdict.notEvaluated, (types) => firstNames(types, 4))],
     // If the stack fails, the failures are enough to read.
     ...(verdict.passed ? [["Advice", ...few([...costAdvice(plan), ...advice(verdict)], 3)] as const] : []),
     ["Lowered", ...lowered(environment, verdict)],

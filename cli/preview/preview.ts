@@ -102,6 +102,7 @@ function summaryOf({ plan, source, recorded, verdict, cost, timings }: Preview) 
     counts: verdict.counts,
     rules: verdict.rules,
     findings: verdict.findings,
+    notEvaluated: verdict.notEvaluated,
     cost,
     timings,
     peakMemoryMiB: Math.round(process.resourceUsage().maxRSS / 1024),

@@ -7,8 +7,12 @@ function dollars(amount: number): string {
 }
 
 /** "about 869 USD a month at list prices of November 2025, without ...". `region`: the environment's region. */
-export function costLine({ monthly, pricesFrom, unpriced, ...cost }: Cost, region: string): string {
-  const left = [NOT_COUNTED, ...unpriced].join(", ");
+export function costLine(
+  { monthly, pricesFrom, unpriced, ...cost }: Cost,
+  region: string,
+  list: (names: readonly string[]) => string = (names) => names.join(", "),
+): string {
+  const left = `${NOT_COUNTED}${unpriced.length === 0 ? "" : `; no price for ${list(unpriced)}`}`;
   const whose = cost.region === region ? "" : ` for ${cost.region} (prices for ${region} are not known)`;
   return `about ${dollars(monthly)} USD a month at list prices of ${pricesFrom}${whose}, without ${left}`;
 }

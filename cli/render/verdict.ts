@@ -1,6 +1,8 @@
 /** Prints the verdict: a table of the rules, and the findings below it. */
+import { visible } from "../../config/visible-text";
 import { resourceName, typeOf } from "../exported-state";
 import { failing, tallyOf, tallyText } from "../gate/report";
+import { describeNotEvaluated } from "../not-evaluated";
 import { paint, table, WIDTH } from "../terminal";
 import { type Finding, isAdvice, type RuleResult, type Verdict } from "../verdict";
 import { type AlikeFindings, alikeFindings, firstNames, worstFirst } from "./findings";
@@ -39,8 +41,13 @@ export function renderVerdict(verdict: Verdict, rules: "all" | "with-findings"):
   const open = renderOpen(verdict.findings.filter(({ suppression }) => suppression !== undefined));
   const advice = verdict.rules.filter(isAdvice).map((rule) => renderAdvice(rule, verdict.findings));
   const remedied = verdict.rules.flatMap((rule) => (rule.remedied === undefined ? [] : [renderRemedied(rule)]));
-  const details = [...advice, ...remedied, ...open, ...findings];
+  const details = [...renderNotEvaluated(verdict), ...advice, ...remedied, ...open, ...findings];
   return [...(shown.length === 0 ? [] : [results]), ...details].join("\n\n");
+}
+
+function renderNotEvaluated({ notEvaluated }: Verdict): readonly string[] {
+  const lines = describeNotEvaluated(notEvaluated).flatMap((text) => indented(visible(text).split(" ")));
+  return lines.length === 0 ? [] : [[paint.bold("Not evaluated"), ...lines].join("\n")];
 }
 
 /** Prints a rule's advice once for all its resources. preview.json has each finding. */

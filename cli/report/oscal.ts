@@ -3,9 +3,10 @@
  * observation, and each accepted finding is a risk with a deadline.
  */
 import { createHash } from "node:crypto";
+import { describeNotEvaluated } from "../not-evaluated";
 import { type ReportedItem, type ReportedRule, reportedGroups, suppressionsOf } from "./items";
 import type { ReportSubject } from "./section";
-import { counted, RESULT_NAMES } from "./section";
+import { counted, OWN_CHECKLIST, RESULT_NAMES } from "./section";
 
 const OSCAL_VERSION = "1.1.3";
 
@@ -18,6 +19,7 @@ const NAMESPACE = "6f0d4c52-3b0e-4c38-9a55-0f6f4f9c6a1e";
  */
 export function assessmentResults({ report, made }: ReportSubject, version: string) {
   const { stack, from } = report;
+  const left = describeNotEvaluated(report.notEvaluated).map((text) => ` Not evaluated: ${line(text)}.`);
   const time = made.toISOString();
   const id = (...names: readonly string[]) => uuidOf([stack, ...names]);
   const groups = reportedGroups(report);
@@ -41,7 +43,7 @@ export function assessmentResults({ report, made }: ReportSubject, version: stri
         {
           uuid: id("result", time),
           title: `Verdict on ${line(stack)}`,
-          description: `${line(from)} with ${counted(Object.keys(report.resources).length, "resource")}, judged by the rules of Palisade. The gate ${report.passed ? "passed" : "failed"}.`,
+          description: `${line(from)} with ${counted(Object.keys(report.resources).length, "resource")}, evaluated by Palisade's policies. The gate ${report.passed ? "passed" : "failed"}. ${OWN_CHECKLIST}${left.join("")}`,
           start: time,
           end: time,
           "local-definitions": {

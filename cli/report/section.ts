@@ -18,6 +18,8 @@ export interface Section {
   readonly content: Content;
 }
 
+export const OWN_CHECKLIST = "The checklist is Palisade's own. It is not an industry standard or a certification.";
+
 export const RESULT_NAMES: Readonly<Record<ItemResult, string>> = {
   failed: "failed",
   undecided: "undecided",

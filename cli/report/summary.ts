@@ -1,9 +1,10 @@
 /** The top of the page: the verdict, what was judged, and the results of the checklist by group. */
 import { type GateReport, tallyOf } from "../gate/report";
+import { describeNotEvaluated } from "../not-evaluated";
 import { countsOf, type ItemResult, RESULTS, type ReportedGroup } from "./items";
 import { html, type Markup, NOTHING } from "./markup";
 import type { ReportSubject } from "./section";
-import { COUNTED_NAMES, counted, type Section } from "./section";
+import { COUNTED_NAMES, counted, OWN_CHECKLIST, type Section } from "./section";
 
 export function summary(
   { report, plan, made }: ReportSubject,
@@ -29,6 +30,8 @@ export function summary(
 <p class="lead"><strong>${passed} of ${items.length}</strong> items of the pre-production checklist have passed. ${
     passed === items.length ? "" : "The others say below what they lack."
   }</p>
+<p>${OWN_CHECKLIST}</p>
+${describeNotEvaluated(report.notEvaluated).map((text) => html`<p class="warning">Not evaluated: ${text}.</p>`)}
 ${plan?.facts.disposable ? html`<p class="warning">Disposable: nothing in this environment is protected from deletion.</p>` : NOTHING}
 <dl class="facts">${facts.map(([name, value]) => html`<div><dt>${name}</dt><dd>${value}</dd></div>`)}</dl>
 <table role="table" class="groups">

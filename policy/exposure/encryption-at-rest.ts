@@ -2,7 +2,8 @@
  * Encryption at rest of every AWS service. Services that always encrypt, such as S3, DynamoDB and ECR, need no setting.
  * test/policy/exposure/sdk.test.ts holds the tables against every type of @pulumi/aws.
  */
-import { type Check, judged, PASS, stackRule } from "../rule";
+import { isKind, kubernetesObjects } from "../kubernetes/kubernetes-objects";
+import { type Check, isTrue, type Judgement, judged, PASS, property, stackRule } from "../rule";
 import { isEbsEncryptedByDefault } from "../stack/account-defaults";
 import type { StackView } from "../stack/stack";
 import { at, type Properties } from "../stack/value";
@@ -61,16 +62,33 @@ const USES_EBS = /^(?:ebs\/|ec2\/(?:amiCopy|spot|launchConfiguration)|ecs\/servi
 export const encryptionAtRest = stackRule({
   id: "INF-24",
   name: "data-must-be-encrypted-at-rest",
-  statement: "No AWS resource has encryption at rest turned off, by a setting or by default",
+  statement: "No AWS resource or StorageClass has encryption at rest turned off, by a setting or by default",
   severity: "high",
   references: ["AWS FSBP RDS.3", "AWS FSBP EFS.1", "AWS FSBP ElastiCache.4", "AWS FSBP Kinesis.1"],
   remediation: "Turn the setting on. Most services replace an existing resource for that, so migrate its data first.",
-  judge: (stack) =>
-    listAwsResources(stack).flatMap((one) => {
+  judge: (stack) => [
+    ...judgeStorageClasses(stack),
+    ...listAwsResources(stack).flatMap((one) => {
       const checks = checkResource(stack, one);
       return checks.length === 0 ? [] : judged(one.resource.urn, checks);
     }),
+  ],
 });
+
+/** The EBS CSI driver creates unencrypted volumes unless the StorageClass or the account says otherwise. */
+function judgeStorageClasses(stack: StackView): readonly Judgement[] {
+  return kubernetesObjects(stack)
+    .objects.filter(
+      (one) => isKind(one, "storage.k8s.io/StorageClass") && one.body["provisioner"] === "ebs.csi.aws.com",
+    )
+    .flatMap(({ resource, body }) =>
+      judged(resource.urn, [
+        isEbsEncryptedByDefault(stack, resource)
+          ? PASS
+          : property({ props: body }, ["parameters", "encrypted"], isTrue, 'be "true"'),
+      ]),
+    );
+}
 
 function checkResource(stack: StackView, { resource, kind, settings }: AwsResource): readonly Check[] {
   if (HAS_OWN_POLICY.test(kind)) return [];

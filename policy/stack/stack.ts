@@ -11,6 +11,8 @@ export interface ResourceView {
   readonly ignoreChanges?: readonly string[] | undefined;
   /** An offline preview does not list the default provider among the resources, as the engine does. */
   readonly hasUnlistedProvider?: boolean;
+  /** It only groups other resources. Undefined if that is not known. */
+  readonly isComponent?: boolean | undefined;
   /** URN of the component that made it. */
   readonly parent?: string | undefined;
   /** URNs that each property refers to, known even when the values are not. Empty in a resource policy, which doesn't get them. */

@@ -54,7 +54,7 @@ it("names resources without a known price, and leaves them out", () => {
   const cost = costOf([rare, NODE], "eu-west-2");
   expect(cost.unpriced).toEqual(["p5.48xlarge instances", "MiB/s of disks above 125"]);
   expect(costLine(cost, "eu-west-2")).toContain(
-    "without traffic, logs, requests and stored data, p5.48xlarge instances",
+    "without traffic, logs, requests and stored data; no price for p5.48xlarge instances",
   );
 });
 
@@ -65,12 +65,12 @@ it("uses the nearest region's prices if it has none, and says so", () => {
   expect(costLine(costOf([], "eu-south-1"), "eu-south-1")).toContain("for eu-central-1 (prices for eu-south-1");
 });
 
-it("names the services of a team's resources, which it has no prices for", () => {
+it("names the types of a team's resources, which it has no prices for", () => {
   const types = ["aws:rds/instance:Instance", "aws:rds/subnetGroup:SubnetGroup", "aws:ec2/vpc:Vpc"];
   expect(
     costOf(
       types.map((type) => resource(type, {})),
       "eu-west-1",
     ).unpriced,
-  ).toEqual(["your aws:rds resources"]);
+  ).toEqual(["aws:rds/instance:Instance"]);
 });

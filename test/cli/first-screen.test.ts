@@ -24,7 +24,15 @@ function rendered(passed: boolean): readonly string[] {
     }),
   );
   const none = { pass: 0, fail: 0, inconclusive: 0, suppressed: 0, "not-applicable": 0, disabled: 0 };
-  const verdict: Verdict = { passed, counts: { ...none, advice: 0, lowered: 0, rules: 30 }, rules, findings };
+  const types = Array.from({ length: 30 }, (_, index) => `aws:service/type${index}:Type${index}`);
+  const notEvaluated = { types: [], generalChecksOnly: types, costs: [] };
+  const verdict: Verdict = {
+    passed,
+    counts: { ...none, advice: 0, lowered: 0, rules: 30 },
+    rules,
+    findings,
+    notEvaluated,
+  };
   return renderFirstScreen({
     plan: { ...plan, workers: pools },
     source: "Pulumi.staging.yaml",
@@ -44,5 +52,6 @@ it.each([true, false])("with 20 pools and 30 policies with advice (passed: %s)",
   expect(lines.filter((line) => line.length > 80)).toEqual([]);
   expect(lines[0]).toMatch(passed ? /^PASSED staging/ : /^FAILED staging/);
   expect(lines).toContainEqual(expect.stringMatching(/and \d+ more$/));
+  expect(lines).toContainEqual(expect.stringContaining("Only general checks for aws:service/type0:Type0"));
   if (!passed) expect(lines).toContain("K8S-18 policy-0-must-hold: resource-0, resource-1, resource-2 and 6 more");
 });

@@ -66,7 +66,7 @@ describe("SARIF", () => {
 
 it("JUnit has a test for each rule: failed, or skipped if it is accepted or has nothing to judge", () => {
   const xml = junitReport(report);
-  expect(xml).toContain('<testsuites name="Palisade: test" tests="3" failures="1" errors="0" skipped="0">');
+  expect(xml).toContain('<testsuites name="Palisade: test" tests="4" failures="1" errors="0" skipped="1">');
   expect(xml).toMatch(/<failure message="[^"]*&lt;b>[^"]*: it has &lt;x> \| y/);
   expect(xml).toContain("b: could not be decided: z is not known");
   expect(junitReport(reportOf([one("c", { fail: "x" })], [rule()], accepted("c")))).toContain("<skipped/>");

@@ -120,6 +120,13 @@ describe("encryption at rest", () => {
   });
 });
 
+test("a StorageClass of the EBS driver must encrypt its volumes", () => {
+  const storageClass = (parameters: Inputs): StateResource =>
+    resource("kubernetes:storage.k8s.io/v1:StorageClass", "fast", { provisioner: "ebs.csi.aws.com", parameters });
+  expect(find(["INF-24"], storageClass({ type: "io2" }))).toEqual(['fail: parameters.encrypted must be "true"']);
+  expect(find(["INF-24"], storageClass({ encrypted: "true" }))).toEqual([]);
+});
+
 describe("account-wide defaults", () => {
   const here = { region: "eu-central-1" };
   const volumes = [made("ebs/volume", here), made("ebs/snapshotCopy", here, "copy")];

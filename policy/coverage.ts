@@ -1,0 +1,80 @@
+/** Which of a team's resource types the policies were not written for. A result names them, so that a pass claims no more than was checked. */
+import { groupOf, isKind, kubernetesObjects, podOf } from "./kubernetes/kubernetes-objects";
+import { isFromStackFile } from "./stack/origin";
+import type { StackView } from "./stack/stack";
+
+export interface UncoveredTypes {
+  /** Types of other providers, which are only searched for secrets. */
+  readonly types: readonly string[];
+  /** AWS and Kubernetes types to which only the general policies apply. */
+  readonly generalChecksOnly: readonly string[];
+}
+
+/** AWS types with policies about their own settings, by module of the provider. */
+const COVERED_AWS: Readonly<Record<string, string>> = {
+  autoscaling: "attachment group",
+  cloudtrail: "trail",
+  cloudwatch: "logGroup",
+  ebs: "volume",
+  ec2: `defaultNetworkAcl defaultRouteTable defaultSecurityGroup eip eipAssociation flowLog instance internetGateway keyPair
+    launchTemplate managedPrefixList natGateway networkAcl networkAclAssociation networkAclRule networkInterface route
+    routeTable routeTableAssociation securityGroup securityGroupRule subnet vpc vpcEndpoint vpcEndpointPolicy`,
+  ec2clientvpn: "authorizationRule endpoint networkAssociation",
+  iam: "accessKey groupPolicy instanceProfile policy policyAttachment role rolePolicy rolePolicyAttachment user userPolicy",
+  kms: "alias key keyPolicy replicaKey",
+  lambda: "function functionUrl permission",
+  lb: "listener listenerRule loadBalancer targetGroup targetGroupAttachment",
+  s3: "bucket bucketObject bucketObjectv2 bucketPolicy",
+  secretsmanager: "secret secretPolicy secretVersion",
+  sns: "topic topicPolicy",
+  sqs: "queue queuePolicy",
+  ssm: "parameter",
+  vpc: "securityGroupEgressRule securityGroupIngressRule",
+};
+
+const COVERED = new Set(
+  Object.entries(COVERED_AWS).flatMap(([module, names]) => names.split(/\s+/).map((name) => `${module}/${name}`)),
+);
+
+/** Beside these, every kind with a pod template is covered. */
+const COVERED_KINDS = [
+  ..."ConfigMap LimitRange Namespace ResourceQuota Secret Service ServiceAccount".split(" ").map((kind) => `/${kind}`),
+  ..."ClusterRole ClusterRoleBinding Role RoleBinding".split(" ").map((kind) => `rbac.authorization.k8s.io/${kind}`),
+  "cilium.io/CiliumClusterwideNetworkPolicy",
+  "cilium.io/CiliumNetworkPolicy",
+  "networking.k8s.io/NetworkPolicy",
+];
+
+/** The providers with policies, and those whose resources exist only in the state. */
+const KNOWN_PROVIDERS = /^(?:aws|kubernetes|palisade|pulumi|random|tls):/;
+
+export function findUncoveredTypes(stack: StackView): UncoveredTypes {
+  const resources = stack.resources.filter(({ urn }) => !isFromStackFile(urn));
+  const aws = resources.filter(({ type }) => type.startsWith("aws:") && !COVERED.has(type.split(":")[1] ?? ""));
+  const objects = kubernetesObjects(stack).objects.filter(
+    (one) => !isFromStackFile(one.resource.urn) && !isKind(one, ...COVERED_KINDS) && podOf(one) === undefined,
+  );
+  const others = resources.filter(({ type, isComponent }) => isComponent !== true && !KNOWN_PROVIDERS.test(type));
+  return {
+    types: sortUnique(others.map(({ type }) => type)),
+    generalChecksOnly: sortUnique([
+      ...aws.map(({ type }) => type),
+      ...objects.map((one) => `kubernetes:${groupOf(one) === "" ? "core/" : ""}${one.apiVersion}:${one.kind}`),
+    ]),
+  };
+}
+
+function sortUnique(names: readonly string[]): readonly string[] {
+  return [...new Set(names)].sort();
+}
+
+/** Sentences for every form of the result. `list` may shorten a list. */
+export function describeUncoveredTypes(
+  { types, generalChecksOnly }: UncoveredTypes,
+  list: (names: readonly string[]) => string = (names) => names.join(", "),
+): readonly string[] {
+  return [
+    ...(types.length === 0 ? [] : [`No policy for ${list(types)}`]),
+    ...(generalChecksOnly.length === 0 ? [] : [`Only general checks for ${list(generalChecksOnly)}`]),
+  ];
+}
