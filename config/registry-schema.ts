@@ -1,9 +1,9 @@
-/** Registry mirrors, from which nodes pull images instead of the public registries. */
+/** Registry mirrors, from which nodes pull images instead of the public registries, and logins. */
 import { z } from "zod";
 import { blockList, SHARED_ENTRIES } from "./access-schema";
 import { mirrorEndpoint, registryHost } from "./host-schema";
 import { checked, key, repeated } from "./key";
-import { type CidrLimits, cidrLimits } from "./text-schema";
+import { type CidrLimits, cidrLimits, text } from "./text-schema";
 
 const MIRROR: CidrLimits = {
   widest: 16,
@@ -42,3 +42,41 @@ export const mirrorsSchema = checked(z.array(mirrorSchema), (mirrors) =>
         (index) => [index, "registry"],
       ),
 );
+
+const loginSchema = z.strictObject({
+  registry: key(registryHost, {
+    meaning: "The registry, or the host of a mirror's `endpoint`.",
+    limits: "host with an optional port, each once; not ECR",
+    example: "docker.io",
+  }),
+  username: key(text(/^[!-9;-~]{1,256}$/, "must be a user name", "write it in ASCII, without spaces or a colon"), {
+    meaning: "User name. The password is an entry of the secret `registryPasswords`.",
+    example: "example-pull",
+  }),
+  revision: key(
+    checked(z.number(), (value) =>
+      Number.isSafeInteger(value) && value >= 1
+        ? undefined
+        : { wrong: "must be a whole number from 1", fix: "count up by one" },
+    ).default(1),
+    {
+      meaning:
+        "Raise it with each new password. That replaces the control plane nodes, which otherwise keep the old one.",
+      example: 2,
+    },
+  ),
+});
+
+export const loginsSchema = checked(z.array(loginSchema), (logins) =>
+  logins.length > 10
+    ? { wrong: "must name at most 10 registries", fix: "give the others' pods imagePullSecrets" }
+    : repeated(
+        logins.map(({ registry }) => getLoginHost(registry)),
+        (index) => [index, "registry"],
+      ),
+);
+
+/** Talos gives containerd a login for "docker.io" under this name, but does not find it for its own requests. */
+export function getLoginHost(registry: string): string {
+  return registry === "docker.io" ? "registry-1.docker.io" : registry;
+}

@@ -98,6 +98,8 @@ function shortened(config: StackConfig, statement: Unnamed): Unnamed {
     [statement.Resource].flat().every((one) => one.startsWith(backups))
   )
     return { Effect, Action, Resource: [backups, `${backups}/*`] };
+  // Nor for each repository. The workers' own policy names them, so another source needs no new boundary.
+  if (actions.every((action) => action.startsWith("ecr:"))) return { Effect, Action, Resource: "*" };
   if (actions.includes("logs:PutLogEvents"))
     return { Effect, Action, Resource: arn(config, "logs", `log-group:${pathName(config, "*")}`) };
   return statement;
@@ -106,7 +108,7 @@ function shortened(config: StackConfig, statement: Unnamed): Unnamed {
 /** The last resort, if there is no room for the snapshots of each backup region. */
 function widenSnapshots(config: StackConfig, statement: Unnamed): Unnamed {
   const resources = [statement.Resource].flat();
-  if (resources.length > 2 && resources.every((resource) => resource.endsWith("::snapshot/*")))
+  if (resources.length > 1 && resources.every((resource) => resource.endsWith("::snapshot/*")))
     return { ...statement, Resource: `arn:${partitionOf(config.account.region)}:ec2:*::snapshot/*` };
   return statement;
 }

@@ -43,8 +43,7 @@ export function actionsOfTypes(types: Iterable<string>): ReadonlySet<string> {
   const actions = new Set<string>();
   for (const type of types) {
     const found = TYPE_ACTIONS[type];
-    if (found === undefined)
-      throw new Error(`deploy role: no IAM actions are known for ${type}; add them to model/deploy-role`);
+    if (found === undefined) throw new Error(`deploy role: no IAM actions are known for ${type}`);
     for (const operation of OPERATIONS) for (const action of found[operation]) actions.add(action);
   }
   return actions;

@@ -6,6 +6,7 @@ import { buildInlinePolicy } from "../deploy-role/team-permissions";
 import { talosRoleTrust } from "../talos-access";
 import { TALOS_ROLE_NAMES } from "../talos-roles";
 import { IAM_LIMITS, measurePolicy } from "./iam-document";
+import { planWorkerRole } from "./roles";
 
 /** All other documents fit for the longest values that the schema accepts (test/model/iam-limits.test.ts). */
 export function findIamProblems(config: StackConfig): readonly Problem[] {
@@ -22,6 +23,8 @@ export function findIamProblems(config: StackConfig): readonly Problem[] {
   }
   checkSize("account.podPermissions", buildPodBoundary(config).document, "managed", "combine entries with *");
   checkSize("account.deployPermissions", buildInlinePolicy(config)?.document ?? {}, "inline", "combine entries with *");
+  const ofWorkers = planWorkerRole(config).policies.map(({ document }) => document);
+  checkSize("applications.images", ofWorkers, "inline", "name ECR repositories by a shorter common path");
   if (podBoundaryArn === undefined && podPermissions.length > 0) {
     problems.push({
       path: "palisade:account.podPermissions",

@@ -55,6 +55,17 @@ export function volumeDriverPolicy(config: StackConfig): PolicyDocument {
     allow("TagNew", ["ec2:CreateTags"], [volumes, snapshots], {
       StringEquals: { "ec2:CreateAction": ["CopyVolumes", "CreateSnapshot", "CreateVolume"] },
     }),
+    // For a VolumeAttributesClass. The tags that this policy, backups and restores go by stay as they are.
+    allow("Retag", ["ec2:CreateTags", "ec2:DeleteTags"], volumes, {
+      ...owned,
+      // A call without keys would remove all tags.
+      Null: { "aws:TagKeys": "false" },
+      "ForAllValues:StringNotLike": {
+        "aws:TagKeys": ["palisade:*", "kubernetes.io/*", "ebs.csi.aws.com/*", "CSIVolumeName", "KubernetesCluster"],
+      },
+      // aws:ResourceTag finds a key in any case, but StringNotLike does not.
+      "ForAllValues:StringNotEqualsIgnoreCase": { "aws:TagKeys": ["palisade:disposable", "palisade:environment", tag] },
+    }),
     allow(
       "Encrypt",
       [

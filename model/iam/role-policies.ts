@@ -5,6 +5,7 @@ import { planSecondAccount } from "../backups/second-account";
 import { defined } from "../defined";
 import { planForwardings } from "../monitoring/event-rules";
 import { arn, bucketArn, bucketName } from "../names";
+import { ECR_PULL_ACTIONS } from "../registries";
 import { BUNDLE_SECRET, MACHINE_CONFIG_SECRET } from "../secrets";
 import type { ConditionBlock, PolicyDocument, Statement } from "./iam-document";
 
@@ -24,6 +25,7 @@ export const UNSCOPED_ACTIONS: Readonly<Record<string, string>> = {
   "ec2:DescribeVolumeStatus": "the EBS driver sees when a restored volume is initialized",
   "ec2:DescribeVolumes": "the EBS driver finds its volumes, and the function those that would stay behind",
   "ec2:DescribeVolumesModifications": "the EBS driver sees when a volume has grown",
+  "ecr:GetAuthorizationToken": "the kubelet signs in to ECR",
   "elasticloadbalancing:DescribeTargetGroups": "the function finds the API's target groups",
   "elasticloadbalancing:DescribeTargetHealth": "the function sees when a control plane node has drained",
   "ssm:UpdateInstanceInformation": "the SSM agent registers the bastion",
@@ -101,6 +103,11 @@ function sourcedFrom(config: StackConfig, sourceArn: string | readonly string[])
 
 export function cloudControllerPolicy(): PolicyDocument {
   return policy(allow("CloudController", CLOUD_CONTROLLER_READS, "*"));
+}
+
+/** The token itself allows nothing: ECR authorizes each pull against this policy and the repository's. */
+export function allowImagePulls(repositories: readonly string[]): PolicyDocument {
+  return policy(allow("SignIn", ["ecr:GetAuthorizationToken"], "*"), allow("Pull", ECR_PULL_ACTIONS, repositories));
 }
 
 /** An explicit deny, which still applies if somebody attaches a broad policy to the role later. */

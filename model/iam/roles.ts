@@ -6,6 +6,7 @@ import { hasOwnTrail, hasReplicas, type JobKey, type RoleKey, roleArnOf, roleNam
 import { defined } from "../defined";
 import { planForwardings } from "../monitoring/event-rules";
 import { scales } from "../nodes";
+import { listEcrRepositories } from "../registries";
 import { nodeFinding, signing, talosconfigAsking, talosRoleTrust } from "../talos-access";
 import { TALOS_ROLE_NAMES } from "../talos-roles";
 import { backupWriting, restoreTesting, volumeSnapshotting } from "./backup-policies";
@@ -20,6 +21,7 @@ import {
   workerDepartures,
 } from "./reconcile-policies";
 import {
+  allowImagePulls,
   bundleReading,
   cloudControllerPolicy,
   flowLogPolicy,
@@ -76,6 +78,15 @@ function instanceRole(config: StackConfig, key: RoleKey, parts: Omit<RoleParts, 
   return { ...plan, instanceProfile: plan.name };
 }
 
+export function planWorkerRole(config: StackConfig): RolePlan {
+  const repositories = listEcrRepositories(config);
+  const pulls = repositories.length > 0;
+  return instanceRole(config, "worker", {
+    description: pulls ? "Workers: pull images from ECR" : "Workers: no permission at all",
+    policies: { "node-secrets": nodeSecretsDeny(), ...(pulls && { images: allowImagePulls(repositories) }) },
+  });
+}
+
 /** Only the roles that this configuration uses. */
 export function planRoles(config: StackConfig): readonly RolePlan[] {
   return [
@@ -83,10 +94,7 @@ export function planRoles(config: StackConfig): readonly RolePlan[] {
       description: "Control planes: what the AWS cloud controller reads, nothing that changes",
       policies: { "cloud-controller": cloudControllerPolicy(), "node-secrets": nodeSecretsDeny() },
     }),
-    instanceRole(config, "worker", {
-      description: "Workers: no permission at all",
-      policies: { "node-secrets": nodeSecretsDeny() },
-    }),
+    planWorkerRole(config),
     ...(config.access.bastion === undefined
       ? []
       : [

@@ -44,3 +44,32 @@ export function nodeLabels(node: MachineNodePlan): Readonly<Record<string, strin
     ? { "node.kubernetes.io/exclude-from-external-load-balancers": "" }
     : node.labels;
 }
+
+/**
+ * CredentialProviderConfig for the program of the extension siderolabs/ecr-credential-provider. It runs in the host's
+ * network namespace, so a hop limit of 1 lets it reach IMDS, and it asks ECR in the region of the image's name.
+ */
+const ECR_CREDENTIALS = {
+  apiVersion: "kubelet.config.k8s.io/v1",
+  kind: "CredentialProviderConfig",
+  providers: [
+    {
+      name: "ecr-credential-provider",
+      apiVersion: "credentialprovider.kubelet.k8s.io/v1",
+      // All registries, so that another source replaces no worker. The IAM role limits what they pull.
+      matchImages: [
+        "*.dkr.ecr.*.amazonaws.com",
+        "*.dkr.ecr-fips.*.amazonaws.com",
+        "*.dkr-ecr.*.on.aws",
+        "*.dkr-ecr-fips.*.on.aws",
+      ],
+      // Required, but the provider sends its own: half of the token's 12 hours.
+      defaultCacheDuration: "6h",
+    },
+  ],
+} as const;
+
+/** Undefined without an ECR source, and on control plane nodes, which run no applications. */
+export function selectCredentialProviders({ hasEcr }: ClusterPlan, node: MachineNodePlan): object | undefined {
+  return hasEcr && node.role === "worker" ? ECR_CREDENTIALS : undefined;
+}

@@ -1,8 +1,46 @@
-/** Registry mirrors, additional trusted roots, and the signatures that images need. */
+/** Registry mirrors and logins, additional trusted roots, and the signatures that images need. */
 
+import { getLoginHost } from "../../config/registry-schema";
+import type { StackConfig } from "../../config/schema";
 import { defined } from "../defined";
+import { listEcrRepositories } from "../registries";
+import { sortBy } from "../user-data";
 import { document } from "./document";
 import type { ClusterPlan } from "./plan";
+
+export interface RegistryAccess {
+  /** Workers get the kubelet's credential provider for ECR. */
+  readonly hasEcr?: true;
+  /** In the plan, `password` is a name for the secret and its revision. `insertPasswords` replaces it. */
+  readonly logins?: readonly { readonly registry: string; readonly username: string; readonly password: string }[];
+}
+
+export function planRegistryAccess(config: StackConfig): RegistryAccess {
+  const logins = sortBy(config.registryLogins ?? [], ({ registry }) => registry).map(
+    ({ registry, username, revision }) => ({
+      registry,
+      username,
+      password: `secret:registryPasswords.${registry}#${revision}`,
+    }),
+  );
+  return { ...(listEcrRepositories(config).length > 0 && { hasEcr: true }), ...(logins.length > 0 && { logins }) };
+}
+
+export function insertPasswords(cluster: ClusterPlan, passwords: Readonly<Record<string, string>>): ClusterPlan {
+  if (cluster.logins === undefined) return cluster;
+  const logins = cluster.logins.map((login) => {
+    const password = passwords[login.registry];
+    if (password === undefined) throw new Error(`palisade:registryPasswords: has no password for ${login.registry}`);
+    return { ...login, password };
+  });
+  return { ...cluster, logins };
+}
+
+export function renderLogins({ logins = [] }: ClusterPlan): readonly object[] {
+  return logins.map(({ registry, username, password }) =>
+    document("RegistryAuthConfig", { name: getLoginHost(registry), username, password }),
+  );
+}
 
 export function registryMirrors({ mirrors }: ClusterPlan): readonly object[] {
   return mirrors.map(({ registry, endpoint }) =>

@@ -3,6 +3,7 @@ import type { StackConfig } from "../../config/schema";
 import { hasOwnTrail } from "../arns";
 import type { ConditionBlock, PolicyDocument, Statement } from "../iam/iam-document";
 import { bucketArn, bucketName, partitionOf } from "../names";
+import { ECR_PULL_ACTIONS, listEcrRepositories } from "../registries";
 
 export interface InterfaceEndpointPlan {
   /** Short service name, e.g. "ssmmessages". The full name is com.amazonaws.<region>.<service>. */
@@ -27,8 +28,8 @@ interface InterfaceService {
 }
 
 /**
- * What nodes, the bastion and functions call. With `network.endpoints: all` the management segment has no other way to AWS, in both network modes. ECR isn't
- * included, because its logins expire after 12 hours and Talos can't renew them. ssmmessages is enough for current Session Manager agents; older ones also
+ * What nodes, the bastion and functions call. With `network.endpoints: all` the management segment has no other way to AWS, in both network modes.
+ * ssmmessages is enough for current Session Manager agents; older ones also
  * need ec2messages (general knowledge, not run here).
  */
 // biome-ignore format: one service per line, as a table
@@ -49,6 +50,13 @@ const INTERFACE_SERVICES: readonly InterfaceService[] = [
   { service: "sns", actions: "sns", reason: "Functions publish alarms", ownResources: true },
 ];
 
+/** Only for isolated environments. Other workers reach ECR through NAT, and its layers through the S3 endpoint. */
+// biome-ignore format: one service per line, as a table
+const ECR_SERVICES: readonly InterfaceService[] = [
+  { service: "ecr.api", actions: "ecr", reason: "Workers sign in to ECR", ownResources: true },
+  { service: "ecr.dkr", actions: "ecr", reason: "Workers pull images from ECR", ownResources: true },
+];
+
 /** Without them all that calls AWS goes through the NAT gateways. */
 export function hasInterfaceEndpoints(config: StackConfig): boolean {
   return config.network.endpoints === "all";
@@ -56,25 +64,35 @@ export function hasInterfaceEndpoints(config: StackConfig): boolean {
 
 export function planEndpoints(config: StackConfig): EndpointsPlan {
   const { region } = config.account;
+  const repositories = config.network.mode === "isolated" ? listEcrRepositories(config) : [];
+  const services = [...INTERFACE_SERVICES, ...(repositories.length > 0 ? ECR_SERVICES : [])];
+  const pull: Statement = {
+    Sid: "ListedRepositories",
+    Effect: "Allow",
+    Principal: "*",
+    Action: ECR_PULL_ACTIONS,
+    Resource: repositories,
+    Condition: limitAccounts(config.account.id, false),
+  };
   return {
-    interfaces: (hasInterfaceEndpoints(config) ? INTERFACE_SERVICES : []).map(
-      ({ service, actions, reason, ownResources }) => ({
-        service,
-        serviceName: `com.amazonaws.${region}.${service}`,
-        reason,
-        policy: document([
-          {
-            Sid: "OwnAccount",
-            Effect: "Allow",
-            Principal: "*",
-            Action: `${actions}:*`,
-            Resource: "*",
-            Condition: limitAccounts(listAccounts(config), ownResources),
-          },
-          ...(service === "sts" ? [assumeRole(config)] : []),
-        ]),
-      }),
-    ),
+    interfaces: (hasInterfaceEndpoints(config) ? services : []).map(({ service, actions, reason, ownResources }) => ({
+      service,
+      serviceName: `com.amazonaws.${region}.${service}`,
+      reason,
+      policy: document([
+        {
+          Sid: "OwnAccount",
+          Effect: "Allow",
+          Principal: "*",
+          Action: `${actions}:*`,
+          Resource: "*",
+          Condition: limitAccounts(listAccounts(config), ownResources),
+        },
+        ...(service === "sts" ? [assumeRole(config)] : []),
+        // They may belong to other accounts.
+        ...(actions === "ecr" ? [pull] : []),
+      ]),
+    })),
     s3: { serviceName: `com.amazonaws.${region}.s3`, policy: document(s3Statements(config)) },
   };
 }
@@ -174,6 +192,7 @@ export function listLayerBuckets(region: string): Readonly<Record<string, readon
     "docker.io": ["docker-images-prod"],
     // Not known to redirect to S3.
     "ghcr.io": [],
+    "public.ecr.aws": [],
     "factory.talos.dev": [],
   };
 }

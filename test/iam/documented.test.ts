@@ -79,7 +79,7 @@ const REQUESTS: readonly (readonly [role: string, service: string, actions: stri
   ["bastion", "logs", "CreateLogStream PutLogEvents", stream("sessions")],
   ["control-plane", "ec2", "DescribeInstances DescribeAvailabilityZones", "*"],
   ["pod-logs", "logs", "CreateLogStream PutLogEvents", stream("nodes")],
-  // Compare with AWS' managed policy AmazonEBSCSIDriverPolicyV2 when the driver's version changes.
+  // The calls in pkg/cloud/cloud.go of the driver v1.64.0. Compare again when its version changes.
   ["pod-volumes", "ec2", "DescribeAvailabilityZones DescribeInstances DescribeInstanceTypes DescribeSnapshots DescribeVolumes DescribeVolumesModifications DescribeVolumeStatus", "*"],
   ["pod-volumes", "ec2", "CreateVolume CopyVolumes", arn("ec2", "volume/new"), TAGGED],
   ["pod-volumes", "ec2", "CreateTags", arn("ec2", "volume/new"), { "ec2:CreateAction": "CopyVolumes" }],
@@ -114,7 +114,25 @@ it.each([
 });
 
 it.each([
+  [["team"], true],
+  [["team", "palisade:disposable"], false],
+  [["Palisade:Disposable"], false],
+  [["kubernetes.io/cluster/palisade-prod"], false],
+  [["kubernetes.io/created-for/pvc/name"], false],
+  [[], false],
+])("the EBS driver changes a volume's tags %j: %s", (keys, isAllowed) => {
+  const context = keys.length === 0 ? {} : { "aws:TagKeys": keys };
+  for (const action of ["ec2:CreateTags", "ec2:DeleteTags"]) {
+    const decideOn = (volume: string) => audit.decide("pod-volumes", { action, resource: arn("ec2", volume), context });
+    expect([decideOn("volume/vol-1") === "allowed", decideOn("volume/vol-2")]).toEqual([isAllowed, "not allowed"]);
+  }
+});
+
+it.each([
   ["pod-volumes", "ec2:DeleteSnapshot", COPY],
+  // The driver offers both. One is billed by the hour, and the other can make a snapshot undeletable for years.
+  ["pod-volumes", "ec2:EnableFastSnapshotRestores", SNAPSHOT],
+  ["pod-volumes", "ec2:LockSnapshot", SNAPSHOT],
   ["deploy", "ec2:DeleteSnapshot", COPY],
   ["deploy", "ec2:DeleteVolume", arn("ec2", "volume/vol-1")],
   ["volume-snapshots", "kms:Decrypt", arn("kms", "key/forensics")],

@@ -147,5 +147,8 @@ test.each([
 test("the registry of every planned or pinned image has an entry in the table of layer buckets", () => {
   const planned = planImages(prod, buildPlan(prod).addOns).filter(({ kind }) => kind === "container-image");
   const registries = JSON.stringify([planned, { ...pins }]).match(/(?<=")[a-z0-9-]+(?:\.[a-z0-9-]+)+(?=\/)/g);
-  expect(new Set(registries)).toEqual(new Set(Object.keys(listLayerBuckets("us-east-1"))));
+  // Applications pull from these two as well.
+  expect(new Set([...(registries ?? []), "docker.io", "public.ecr.aws"])).toEqual(
+    new Set(Object.keys(listLayerBuckets("us-east-1"))),
+  );
 });

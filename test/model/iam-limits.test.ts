@@ -46,7 +46,12 @@ function buildLargest([region = "", ...backupRegions]: readonly string[], roles:
       ...prod.backups,
       secondAccount: { keyArn: `arn:${partitionOf(region)}:kms:ap-southeast-4:777788889999:key/${"0".repeat(36)}` },
     },
-    applications: { ...prod.applications, domain: "d".repeat(200), hostedZoneId: "Z".repeat(32) },
+    applications: {
+      ...prod.applications,
+      images: [`111122223333.dkr.ecr.${region}.amazonaws.com/`],
+      domain: "d".repeat(200),
+      hostedZoneId: "Z".repeat(32),
+    },
     protection: { deletionProtection: false, disposable: true },
   };
 }

@@ -7,14 +7,14 @@ import { disposable, prod, staging } from "./environments";
 import { type Decision, decide, type Request } from "./iam-evaluator";
 
 const worker = { name: "general", instanceType: "m7i.large", spot: 0, size: 1, min: 1, max: 3, labels: {}, taints: [] };
-/** With every role: its pools change their size, and its applications have certificates. */
+/** With every role: its pools change their size, and its applications have certificates and images in ECR. */
 const busy: StackConfig = {
   ...prod,
   workers: [{ ...worker, volume: prod.controlPlane.volume }],
   applications: {
     exposure: "internet",
     cidrs: [],
-    images: [],
+    images: ["111122223333.dkr.ecr.eu-central-1.amazonaws.com/shop/"],
     pool: "general",
     domain: "apps.example.com",
     hostedZoneId: "Z0123456789ABCDEFGHIJ",

@@ -1,0 +1,49 @@
+/** Private ECR repositories that workers pull from, and the registries of the add-ons that also publish on Docker Hub. */
+import { TALOS_IMAGE_OWNER, TALOS_IMAGE_SCHEMATIC } from "../config/contracts";
+import { listEcrSources } from "../config/ecr";
+import type { StackConfig } from "../config/schema";
+import { partitionOf } from "./names";
+
+/** As in AWS' managed policy AmazonEC2ContainerRegistryPullOnly, without its action for pull-through caches. */
+export const ECR_PULL_ACTIONS = ["ecr:BatchGetImage", "ecr:GetDownloadUrlForLayer"] as const;
+
+/** ARN patterns, sorted and without duplicates. Empty if `applications.images` names no ECR registry. */
+export function listEcrRepositories({ applications, registryMirrors }: StackConfig): readonly string[] {
+  const arns = listEcrSources(applications.images, registryMirrors).map(
+    ({ account, region, prefix }) => `arn:${partitionOf(region)}:ecr:${region}:${account}:repository/${prefix}*`,
+  );
+  return [...new Set(arns)].sort();
+}
+
+/** The kubelet does not start if its credential provider is missing, and nothing tells what another AMI contains. */
+export function warnOfCustomAmis(config: StackConfig): readonly string[] {
+  const { talos, workers } = config;
+  const pools = workers.filter(({ image: own }) => {
+    const image = own ?? talos.image;
+    const isOfficial = "owner" in image && image.owner === TALOS_IMAGE_OWNER;
+    return !isOfficial && (own !== undefined || talos.schematic !== TALOS_IMAGE_SCHEMATIC);
+  });
+  if (pools.length === 0 || listEcrRepositories(config).length === 0) return [];
+  return [
+    `applications.images names ECR, so the AMI of the pool ${pools.map(({ name }) => name).join(", ")} must have the extension siderolabs/ecr-credential-provider, or its kubelet does not start (docs/guides/images.md)`,
+  ];
+}
+
+/**
+ * Docker Hub's names of images that are pinned in another registry, because Docker Hub limits anonymous pulls by IP
+ * address. Each publisher's release workflow pushes the same manifests to both.
+ */
+const ON_DOCKER_HUB: Readonly<Record<string, string>> = {
+  // .github/workflows/staging-release.yaml of fluent/fluent-bit
+  "ghcr.io/fluent/fluent-bit": "docker.io/fluent/fluent-bit",
+  // .github/workflows/publish.yml of aquasecurity/kube-bench
+  "public.ecr.aws/aquasecurity/kube-bench": "docker.io/aquasec/kube-bench",
+  // .github/workflows/reusable_publish_docker.yaml of falcosecurity/falco
+  "public.ecr.aws/falcosecurity/falco": "docker.io/falcosecurity/falco",
+};
+
+/** With a mirror of Docker Hub, a pinned image keeps its name there: the mirror has it, and may be the only source. */
+export function chooseImageName({ registryMirrors }: Pick<StackConfig, "registryMirrors">, image: string): string {
+  if (!registryMirrors.some(({ registry }) => registry === "docker.io")) return image;
+  return image.replace(/^[^:@]+/, (repository) => ON_DOCKER_HUB[repository] ?? repository);
+}

@@ -1,0 +1,65 @@
+import { randomBytes } from "node:crypto";
+import { gunzipSync } from "node:zlib";
+import * as pulumi from "@pulumi/pulumi";
+import { parseAllDocuments } from "yaml";
+import { configurationDigests, MachineConfigs } from "../../components/machine-configs";
+import { TALOS_IMAGE_OWNER, TALOS_IMAGE_SCHEMATIC } from "../../config/contracts";
+import type { StackConfig } from "../../config/schema";
+import { buildPlan } from "../../model/plan";
+import { chooseImageName, warnOfCustomAmis } from "../../model/registries";
+import { createPrivateImagesConfig } from "../model/private-images";
+import { sharedBundle } from "../pki/shared-bundle";
+import { Recording } from "./recording";
+
+const config = createPrivateImagesConfig();
+
+it("puts a password, as text, only into the secret configurations", async () => {
+  const random = randomBytes(12).toString("hex");
+  const password = `${random} "a": #\\b`;
+  const bundle = await sharedBundle();
+  const texts: string[] = [];
+  const { stack } = await Recording.of(() => {
+    const { controlPlanes, workers } = new MachineConfigs("configs", {
+      machines: buildPlan(config).machines,
+      bundle: pulumi.secret(bundle),
+      registryPasswords: pulumi.secret(JSON.stringify({ "docker.io": password })),
+    });
+    const both = pulumi.all([controlPlanes["a"], workers["web"]]);
+    const done = both.apply(([text = "", data = ""]) =>
+      texts.push(text, String(gunzipSync(Buffer.from(data, "base64")))),
+    );
+    return { both, done };
+  });
+  const logins = texts.map((text) =>
+    parseAllDocuments(text)
+      .map((document) => document.toJS() as { readonly kind?: string })
+      .filter(({ kind }) => kind === "RegistryAuthConfig"),
+  );
+  const login = { name: "registry-1.docker.io", username: "example", password };
+  expect(logins).toMatchObject([[login], [login]]);
+  expect(JSON.stringify(stack.deployment)).toContain("secret:registryPasswords.docker.io#1");
+  expect(JSON.stringify(stack.deployment)).not.toContain(random);
+});
+
+it("replaces control plane nodes for a login's new revision, and not for ECR", () => {
+  const digest = (one: StackConfig): unknown => configurationDigests(buildPlan(one).machines);
+  expect(digest(createPrivateImagesConfig("v1.14.1", 2))).not.toEqual(digest(config));
+  expect(digest({ ...config, applications: { ...config.applications, images: [] } })).toEqual(digest(config));
+});
+
+it("warns of an AMI that may lack the credential provider", () => {
+  const warn = (talos: Partial<StackConfig["talos"]>): readonly string[] =>
+    warnOfCustomAmis({ ...config, talos: { ...config.talos, ...talos } });
+  expect(warn({})).toEqual([expect.stringContaining("pool web must have the extension")]);
+  expect(warn({ schematic: TALOS_IMAGE_SCHEMATIC })).toEqual([]);
+  expect(warn({ image: { owner: TALOS_IMAGE_OWNER, name: "talos" } })).toEqual([]);
+  expect(warnOfCustomAmis({ ...config, applications: { ...config.applications, images: [] } })).toEqual([]);
+});
+
+it("names an add-on's image on Docker Hub only where that has a mirror", () => {
+  const image = "public.ecr.aws/aquasecurity/kube-bench:v1@sha256:0";
+  const mirrored = { registryMirrors: [{ registry: "docker.io", endpoint: "https://mirror.example.com", cidrs: [] }] };
+  expect(chooseImageName(config, image)).toBe(image);
+  expect(chooseImageName(mirrored, image)).toBe("docker.io/aquasec/kube-bench:v1@sha256:0");
+  expect(chooseImageName(mirrored, "quay.io/cilium/cilium:v1")).toBe("quay.io/cilium/cilium:v1");
+});
