@@ -43,7 +43,10 @@ export async function machineConfigs(options: MachineConfigsOptions): Promise<nu
   ]);
   await waitingSignals();
   writePrivateFolder(options.out, Object.fromEntries(configs.map(({ node, text }) => [`${node.name}.yaml`, text])));
-  for (const warning of warnings) process.stderr.write(`${paint.yellow("warning:")} ${warning}\n`);
+  const unfilled = (cluster.logins ?? []).map(
+    ({ password }) => `replace ${password} in each file: this command cannot read Pulumi secrets`,
+  );
+  for (const warning of [...warnings, ...unfilled]) process.stderr.write(`${paint.yellow("warning:")} ${warning}\n`);
   process.stdout.write(
     `${[
       `${plan.environment}: Talos ${plan.versions.talos}, Kubernetes ${plan.versions.kubernetes}, ${cluster.endpoint}`,

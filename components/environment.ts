@@ -41,6 +41,8 @@ export interface EnvironmentArgs {
   readonly imported?: MachinesArgs["imported"];
   /** Replaces the Talos CA of the bundle; secret. */
   readonly talosAuthority?: pulumi.Output<string>;
+  /** Passwords of `registryLogins`, as a JSON map; secret. By default those of the stack's configuration. */
+  readonly registryPasswords?: pulumi.Output<string>;
   /** The bundle of the functions. By default Palisade's own. */
   readonly functionCode?: pulumi.asset.Asset;
   /** The cluster before this run. By default the environment asks for it, and changes nothing until it has the answer. */
@@ -342,7 +344,7 @@ export class Environment extends Component {
     );
   }
 
-  private machines({ imported, now, talosAuthority, watch }: EnvironmentArgs): Machines {
+  private machines({ imported, now, registryPasswords, talosAuthority, watch }: EnvironmentArgs): Machines {
     const { plan, keys } = this;
     const running = Promise.resolve(watch).then((resolved) => resolved?.running);
     return new Machines(
@@ -350,7 +352,7 @@ export class Environment extends Component {
       {
         machines: plan.machines,
         secrets: plan.secrets,
-        ...defined({ imported }),
+        ...defined({ imported, registryPasswords }),
         talosAuthority: defined({
           text: talosAuthority,
           running: running.then((status) => status?.authority),

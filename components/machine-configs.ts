@@ -1,9 +1,11 @@
 import { createHash, createHmac } from "node:crypto";
 import * as pulumi from "@pulumi/pulumi";
 import * as random from "@pulumi/random";
+import { parsePasswords } from "../config/registry-passwords";
 import { machineDocuments, renderMachineConfig } from "../model/machine/documents";
 import { allMachines, configurationKey, type MachineNodePlan, type MachinePlan } from "../model/machine/plan";
 import { mapSecrets, NAMED_SECRETS } from "../model/machine/redaction";
+import { insertPasswords } from "../model/machine/registries";
 import { encodeUserData, renderCanonical } from "../model/user-data";
 import type { SecretsBundle } from "../pki/bundle";
 import { separateTokens } from "../pki/join-tokens";
@@ -12,6 +14,13 @@ import { Component } from "./component";
 export interface MachineConfigsArgs {
   readonly machines: MachinePlan;
   readonly bundle: pulumi.Output<SecretsBundle>;
+  /** The secret `registryPasswords`, as JSON. */
+  readonly registryPasswords?: pulumi.Output<string>;
+}
+
+interface NodeSecrets {
+  readonly secrets: SecretsBundle;
+  readonly passwords: Readonly<Record<string, string>>;
 }
 
 /** YAML by the name of the configuration: "control-plane-<identity>", "worker-<pool>". */
@@ -33,13 +42,18 @@ export class MachineConfigs extends Component {
     super("palisade:talos:MachineConfigs", name, opts);
     const { machines, bundle } = args;
     const { cluster } = machines;
+    const complete = pulumi
+      .all([bundle, args.registryPasswords ?? "{}"])
+      .apply(([secrets, text]) => ({ secrets, passwords: parsePasswords(text) ?? {} }));
     this.controlPlanes = Object.fromEntries(
       machines.controlPlanes.map((node) => [
         node.identity,
-        bundle.apply((secrets) => separateTokens(secrets, (own) => renderMachineConfig(cluster, node, own))),
+        complete.apply(({ secrets, passwords }) =>
+          separateTokens(secrets, (own) => renderMachineConfig(insertPasswords(cluster, passwords), node, own)),
+        ),
       ]),
     );
-    this.workers = this.userData(args);
+    this.workers = this.userData(machines, complete);
     const key = new random.RandomBytes(`${name}-digest-key`, { length: 32 }, this.child()).base64;
     // Without the key, which stays secret, nobody can learn anything about a value from its digest.
     this.redacted = pulumi.unsecret(
@@ -54,10 +68,16 @@ export class MachineConfigs extends Component {
     });
   }
 
-  private userData({ machines, bundle }: MachineConfigsArgs): Readonly<Record<string, pulumi.Output<string>>> {
+  private userData(
+    machines: MachinePlan,
+    complete: pulumi.Output<NodeSecrets>,
+  ): Readonly<Record<string, pulumi.Output<string>>> {
     const userDataOf = oncePerConfiguration((node) =>
-      bundle.apply((secrets) =>
-        encodeUserData(renderCanonical(machineDocuments(machines.cluster, node, secrets)), node.name),
+      complete.apply(({ secrets, passwords }) =>
+        encodeUserData(
+          renderCanonical(machineDocuments(insertPasswords(machines.cluster, passwords), node, secrets)),
+          node.name,
+        ),
       ),
     );
     return Object.fromEntries(machines.workers.map((node) => [node.pool, userDataOf(node)]));

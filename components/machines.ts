@@ -1,5 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { KeyPurpose } from "../model/arns";
+import { defined } from "../model/defined";
 import type { MachinePlan } from "../model/machine/plan";
 import type { SecretsPlan } from "../model/secrets";
 import type { SecretsBundle } from "../pki/bundle";
@@ -16,6 +17,7 @@ export interface MachinesArgs {
   /** The bundle of an existing cluster. Without it, a new one is created. */
   readonly imported?: Omit<ImportedBundle, "now">;
   readonly talosAuthority?: TalosAuthority;
+  readonly registryPasswords?: pulumi.Output<string>;
   readonly keyArns: Readonly<Record<KeyPurpose, pulumi.Input<string>>>;
   readonly now: Date;
   readonly tags: Readonly<Record<string, string>>;
@@ -43,14 +45,18 @@ export class Machines extends Component {
 
   constructor(name: string, args: MachinesArgs, opts?: pulumi.ComponentResourceOptions) {
     super("palisade:talos:Machines", name, opts);
-    const { machines, secrets, imported, now } = args;
+    const { machines, secrets, imported, now, registryPasswords } = args;
     const part = { parent: this };
     const original =
       imported === undefined
         ? new TalosSecrets("talos-secrets", { protect: secrets.protect }, part).bundle
         : importedSecrets({ ...imported, now });
     const bundle = withTalosAuthority(original, args.talosAuthority ?? {});
-    const configs = new MachineConfigs("machine-configs", { machines, bundle }, part);
+    const configs = new MachineConfigs(
+      "machine-configs",
+      { machines, bundle, ...defined({ registryPasswords }) },
+      part,
+    );
     const nodeSecrets = new NodeSecrets(
       "node-secrets",
       {

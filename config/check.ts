@@ -3,6 +3,7 @@ import { ConfigError, type Problem } from "./error";
 import { IssueReader, placeFix } from "./issue";
 import { readText } from "./json-text";
 import { droppedPaths, OBJECT_NAME_FAULT } from "./object-name";
+import { findPasswordProblems } from "./registry-passwords";
 import { ACCESS_RULES } from "./rules/access";
 import { ACCOUNT_RULES } from "./rules/account";
 import { ADD_ON_RULES } from "./rules/add-ons";
@@ -10,6 +11,7 @@ import { APPLICATION_RULES } from "./rules/applications";
 import { DESTINATION_RULES } from "./rules/destinations";
 import { NETWORK_RULES } from "./rules/network";
 import { NODE_RULES } from "./rules/nodes";
+import { REGISTRY_RULES } from "./rules/registries";
 import type { Rule, Sections } from "./rules/rule";
 import { configSchema, SECRET_KEYS, type SecretKey, type StackConfig } from "./schema";
 import { partOf, placeAt, shapeOf } from "./schema-walk";
@@ -48,6 +50,7 @@ const RULES: readonly Rule[] = [
   ...NODE_RULES,
   ...APPLICATION_RULES,
   ...ADD_ON_RULES,
+  ...REGISTRY_RULES,
 ];
 const SECTIONS: readonly string[] = [...shapeOf(configSchema).keys()];
 const ENVIRONMENT = /^[a-z](?:[a-z0-9-]{0,10}[a-z0-9])?$/;
@@ -218,6 +221,7 @@ export function checkConfig(source: ConfigValues, planProblems: PlanCheck = () =
       ...schemaProblems.filter((problem) => !told.has(problem.path)),
       ...ruleProblems(sections, input),
       ...listenerProblems(sections, secretKeys),
+      ...findPasswordProblems(sections.registryLogins ?? [], source.values[`${NAMESPACE}:registryPasswords`]),
       ...regionProblems(source, sections.account?.region),
     ],
     new Set(plainText.map((problem) => problem.path)),

@@ -11,7 +11,7 @@ import { checked, key, repeated } from "./key";
 import { logsSchema } from "./logs-schema";
 import { networkSchema } from "./network-schema";
 import { controlPlaneSchema, type volumeSchema, workerPoolSchema } from "./node-schema";
-import { mirrorsSchema } from "./registry-schema";
+import { loginsSchema, mirrorsSchema } from "./registry-schema";
 import { tagsSchema } from "./tag-schema";
 import { flag, type imageSchema } from "./text-schema";
 import { kubernetesSchema, talosSchema } from "./version-schema";
@@ -97,6 +97,11 @@ export const configSchema = z.strictObject({
     limits:
       "at most 50; an isolated environment needs at least docker.io, ghcr.io, registry.k8s.io, factory.talos.dev and quay.io; not ECR, whose logins Talos cannot renew",
   }),
+  registryLogins: key(loginsSchema.optional(), {
+    meaning: "Logins of all nodes for [private registries and mirrors](../guides/images.md#registry-logins).",
+    limits: "at most 10",
+    absent: "nodes pull anonymously, except from ECR",
+  }),
   logs: key(
     logsSchema.default({ retentionDays: 365, trail: { mode: "own" }, threatDetection: "existing", alarmEmails: [] }),
     {
@@ -123,13 +128,21 @@ export const configSchema = z.strictObject({
 });
 
 /** Config keys whose values must be Pulumi secrets (`pulumi config set --secret`); they never enter the plan. */
-export const SECRET_KEYS = ["alarmWebhook", "secretsBundle", "secretsBundleIdentity", "talosAuthority"] as const;
+export const SECRET_KEYS = [
+  "alarmWebhook",
+  "registryPasswords",
+  "secretsBundle",
+  "secretsBundleIdentity",
+  "talosAuthority",
+] as const;
 export type SecretKey = (typeof SECRET_KEYS)[number];
 
 /** What each secret key is for. */
 export const SECRET_KEY_MEANINGS: Readonly<Record<SecretKey, string>> = {
   alarmWebhook:
     "https URL that alarms are posted to. It is a secret, because anyone who knows it can post there. Optional.",
+  registryPasswords:
+    "Map from each registry of `registryLogins` to its password or token, set with `--path`. It becomes part of workers' user data, so use one that can only pull.",
   secretsBundle:
     "Talos secrets of an existing cluster, for a migration or a rebuild. In talosctl's format (secrets.yaml), plain or encrypted with age. Optional: without it Pulumi creates new secrets. Never remove it later, because that would replace every key of the cluster.",
   secretsBundleIdentity: "age identity that decrypts `secretsBundle`. Only for an encrypted bundle.",

@@ -45,7 +45,7 @@ function faultsOf(
     return [
       {
         message: "is a secret in plain text",
-        fix: `run pulumi config set --secret ${path}, and replace the secret if the file was shared`,
+        fix: `run pulumi config set --secret ${name === "registryPasswords" ? `--path '${path}["REGISTRY"]'` : path}, and replace the secret if the file was shared`,
       },
     ];
   }
@@ -64,6 +64,8 @@ const FORMS: Readonly<
             fix: "run pulumi config set --secret palisade:alarmWebhook with the whole URL",
           },
         ],
+  // Checked together with the logins, in registry-passwords.ts.
+  registryPasswords: () => [],
   secretsBundle: bundleFaults,
   secretsBundleIdentity: identityFaults,
   talosAuthority: (text) =>

@@ -37,6 +37,17 @@ function isSecure(value: unknown): value is { readonly secure: string } {
   return isObject(value) && Object.keys(value).length === 1 && typeof value["secure"] === "string";
 }
 
+/** What `pulumi config set --secret --path` writes: the registries' names are readable, and each password is encrypted. */
+function isPasswordMap(key: string, value: unknown): value is Readonly<Record<string, unknown>> {
+  return key === `${NAMESPACE}:registryPasswords` && isObject(value) && Object.values(value).every(isSecure);
+}
+
+function maskSecrets(key: string, value: unknown): string {
+  if (isPasswordMap(key, value))
+    return JSON.stringify(Object.fromEntries(Object.keys(value).map((name) => [name, SECRET_PLACEHOLDER])));
+  return holdsSecure(value) ? SECRET_PLACEHOLDER : valueText(value);
+}
+
 function holdsSecure(value: unknown): boolean {
   if (isSecure(value)) return true;
   return typeof value === "object" && value !== null && Object.values(value).some(holdsSecure);
@@ -110,11 +121,9 @@ export function parseStackFile(file: string, environment: string, text: string):
   if (problems.length > 0) throw new ConfigError(name, problems);
   return {
     environment,
-    values: Object.fromEntries(
-      entries.map(([key, value]) => [key, holdsSecure(value) ? SECRET_PLACEHOLDER : valueText(value)]),
-    ),
+    values: Object.fromEntries(entries.map(([key, value]) => [key, maskSecrets(key, value)])),
     secretKeys: entries
-      .filter(([key, value]) => (isSecretKey(key) ? isSecure : holdsSecure)(value))
+      .filter(([key, value]) => isPasswordMap(key, value) || (isSecretKey(key) ? isSecure : holdsSecure)(value))
       .map(([key]) => key),
   };
 }

@@ -15,6 +15,8 @@ export const STACK_FILE_ADVICE: Readonly<Record<string, string>> = {
   "backups-must-be-copied-to-another-region": "Set account.backupRegions.",
   "certificate-authority-must-have-a-strong-key": NEW_CA,
   "certificates-must-be-watched-daily": SUBSCRIBE,
+  "credentials-must-not-be-in-plain-text":
+    "Keep passwords out of palisade:addOns and patches. For palisade:registryLogins, use a token that can only pull, and add a suppression (docs/guides/images.md).",
   "etcd-must-be-saved-on-a-schedule": BACK_UP,
   "host-firewall-must-not-be-passed-by-an-overlay":
     "Set encryption.wireGuard instead of encryption.kubeSpan, with which a worker reaches etcd, kubelets and the Talos API.",

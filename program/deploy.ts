@@ -16,6 +16,7 @@ import { podTrust } from "../model/iam/pod-identity";
 import { hasMutations } from "../model/kubernetes/admission";
 import { roleArn } from "../model/names";
 import { buildPlan, planProblems } from "../model/plan";
+import { warnOfCustomAmis } from "../model/registries";
 import { prepareDeployment, watchCluster } from "./preparation";
 import { failIfUnfinished } from "./unfinished";
 
@@ -78,6 +79,7 @@ export function deploy(): Promise<Cluster> {
 async function makeCluster(): Promise<Cluster> {
   const { config, secrets } = load();
   const plan = buildPlan(config);
+  for (const warning of warnOfCustomAmis(config)) await pulumi.log.warn(warning);
   await prepareDeployment(plan);
 
   // The account is refused before anything is created: credentials of another environment cannot build this one.

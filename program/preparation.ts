@@ -41,8 +41,12 @@ export function completeArgs(
   getInvokeOptions: () => pulumi.InvokeOptions,
 ): EnvironmentArgs & Required<Pick<EnvironmentArgs, "functionCode" | "watch">> {
   const { plan } = args;
+  const config = new pulumi.Config("palisade");
   return {
-    ...defined({ talosAuthority: new pulumi.Config("palisade").getSecret("talosAuthority") }),
+    ...defined({
+      talosAuthority: config.getSecret("talosAuthority"),
+      registryPasswords: config.getSecret("registryPasswords"),
+    }),
     reachKubernetes: () => waitForCluster(plan.environment),
     commands: startFile(),
     ...args,

@@ -1,5 +1,6 @@
 /** Checks the networks that nodes send data to. Each needs a route, and must not overlap the cluster's networks. */
 import { type Cidr, contains, formatAddress, isPrivate, overlaps, parseCidr } from "../cidr";
+import { isEcrHost } from "../ecr";
 import { addressOf, hostOf, portOf } from "../host-schema";
 import { renderPath } from "../secret-text";
 import { type Finding, type Rule, type Sections, when } from "./rule";
@@ -84,10 +85,10 @@ const mirrorPorts: Rule = ({ network, registryMirrors }) =>
     const named = mirror.cidrs.length > 0;
     return [
       ...when(
-        /\.dkr[.-]ecr\./.test(hostOf(endpoint)),
+        isEcrHost(hostOf(endpoint)),
         [...path, "endpoint"],
         "is ECR, whose logins expire after 12 hours",
-        "use a registry without a login, or with a permanent one: Talos cannot renew it",
+        "use another registry as the mirror (registryLogins takes its login), and list your own ECR repositories in applications.images",
       ),
       ...when(
         network?.mode === "isolated" && !named,

@@ -6,7 +6,7 @@ import { hostDns, hostname, kubeSpan, SYSCTLS, timeSync, volumes } from "./host"
 import { clusterDocuments, controlPlaneDocuments, controlPlaneSecrets, nodeDocuments } from "./kubernetes-documents";
 import { apiHosts, discoveryIdentity, discoveryService } from "./network";
 import type { ClusterPlan, MachineNodePlan } from "./plan";
-import { imageVerification, registryMirrors, trustedRoots } from "./registries";
+import { imageVerification, registryMirrors, renderLogins, trustedRoots } from "./registries";
 import { v1alpha1Of113, v1alpha1Of114 } from "./v1alpha1";
 
 /** Pure: the same plan and secrets give the same documents. Those of a worker contain no private key. */
@@ -73,6 +73,7 @@ const hostDocuments = once((cluster) => [
   ...kubeSpan(cluster),
   ...volumes(cluster),
   ...registryMirrors(cluster),
+  ...renderLogins(cluster),
   ...trustedRoots(cluster),
   ...imageVerification(cluster),
 ]);

@@ -4,7 +4,7 @@ import { SIGN_ON_PREFIX } from "../kubernetes/people";
 import { apiServerArguments, componentImage, issuersOf, POD_SECURITY, SCHEDULER_CONFIGURATION } from "./api-server";
 import { AUDIT_POLICY } from "./audit-policy";
 import { document } from "./document";
-import { kubeletConfiguration, kubeletImage, nodeIpSubnets, nodeLabels } from "./kubelet";
+import { kubeletConfiguration, kubeletImage, nodeIpSubnets, nodeLabels, selectCredentialProviders } from "./kubelet";
 import { KUBE_PRISM_PORT } from "./network";
 import type { ClusterPlan, MachineNodePlan } from "./plan";
 
@@ -14,6 +14,7 @@ export function nodeDocuments(
   node: MachineNodePlan,
   { certs }: SecretsBundle,
 ): readonly object[] {
+  const configuration = selectCredentialProviders(cluster, node);
   return [
     kubeNode(cluster, node),
     document("KubeletConfig", {
@@ -21,6 +22,7 @@ export function nodeDocuments(
       defaultRuntimeSeccompProfileEnabled: true,
       config: kubeletConfiguration(node),
     }),
+    ...(configuration === undefined ? [] : [document("KubeCredentialProviderConfig", { configuration })]),
     document(
       "KubeAPIServerCAConfig",
       node.role === "control-plane"

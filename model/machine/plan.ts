@@ -11,10 +11,11 @@ import { planControlPlane } from "../nodes";
 import { issuerUrl } from "../storage";
 import { sortBy } from "../user-data";
 import { type Contract, contractOf } from "./contract";
+import { planRegistryAccess, type RegistryAccess } from "./registries";
 
 type Talos = StackConfig["talos"];
 
-export interface ClusterPlan {
+export interface ClusterPlan extends RegistryAccess {
   readonly contract: Contract;
   readonly environment: string;
   /** "palisade-<environment>". */
@@ -125,6 +126,7 @@ function planCluster(config: StackConfig): Omit<ClusterPlan, "controlPlanes" | "
       registry,
       endpoint,
     })),
+    ...planRegistryAccess(config),
     trustedRoots: sortBy(talos.trustedRoots, ({ name }) => name),
     imageVerification: talos.imageVerification,
     ...defined({ singleSignOn: config.access.singleSignOn }),

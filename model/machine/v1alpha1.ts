@@ -1,10 +1,11 @@
 /** The v1alpha1 document: the whole node in contract 1.13, and what has no document of its own in 1.14. */
 import type { CertificateAndKey, SecretsBundle } from "../../pki/bundle";
+import { defined } from "../defined";
 import { ETCD_QUOTA_ARGUMENT } from "../monitoring/health";
 import { apiServerArguments, componentImage, POD_SECURITY, SCHEDULER_CONFIGURATION } from "./api-server";
 import { AUDIT_POLICY } from "./audit-policy";
 import { hostDns, SYSCTLS } from "./host";
-import { kubeletConfiguration, kubeletImage, nodeIpSubnets, nodeLabels } from "./kubelet";
+import { kubeletConfiguration, kubeletImage, nodeIpSubnets, nodeLabels, selectCredentialProviders } from "./kubelet";
 import { KUBE_PRISM_PORT } from "./network";
 import type { ClusterPlan, MachineNodePlan } from "./plan";
 
@@ -58,6 +59,7 @@ export function v1alpha1Of113(cluster: ClusterPlan, node: MachineNodePlan, secre
       registerWithFQDN: true,
       nodeIP: { validSubnets: nodeIpSubnets(cluster, node) },
       extraConfig: kubeletConfiguration(node),
+      ...defined({ credentialProviderConfig: selectCredentialProviders(cluster, node) }),
     },
     features: {
       diskQuotaSupport: true,

@@ -72,7 +72,7 @@ test.each<[string, readonly Edit[], readonly string[]]>([
     "ECR",
     mirror({ endpoint: "https://111122223333.dkr.ecr.eu-central-1.amazonaws.com/ghcr" }),
     [
-      'palisade:registryMirrors[0].endpoint: is ECR, whose logins expire after 12 hours, got "https://111122223333.dkr.ecr.eu-central-1.amazonaws.com/ghcr"; use a registry without a login, or with a permanent one: Talos cannot renew it',
+      'palisade:registryMirrors[0].endpoint: is ECR, whose logins expire after 12 hours, got "https://111122223333.dkr.ecr.eu-central-1.amazonaws.com/ghcr"; use another registry as the mirror (registryLogins takes its login), and list your own ECR repositories in applications.images',
     ],
   ],
   [

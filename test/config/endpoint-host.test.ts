@@ -106,7 +106,7 @@ test.each<[string, readonly Edit[], string]>([
   [
     "ECR in capitals",
     mirror("https://111122223333.DKR.ECR.eu-central-1.amazonaws.com"),
-    `${MIRROR}: is ECR, whose logins expire after 12 hours, got "https://111122223333.DKR.ECR.eu-central-1.amazonaws.com"; use a registry without a login, or with a permanent one: Talos cannot renew it`,
+    `${MIRROR}: is ECR, whose logins expire after 12 hours, got "https://111122223333.DKR.ECR.eu-central-1.amazonaws.com"; use another registry as the mirror (registryLogins takes its login), and list your own ECR repositories in applications.images`,
   ],
 ])("refused: %s", (_, edits, told) => {
   expect(messagesAfter(...edits)).toEqual([told]);
