@@ -89,6 +89,21 @@ const checkKinds: Rule = (sections) =>
     ];
   });
 
+/** The policies admit only the cluster's own clients to these, in every security group. */
+const RESERVED_PORTS: readonly number[] = [2379, 2380, 6443, 10250, 50000, 50001];
+
+const checkPorts: Rule = (sections) =>
+  listEntries(sections).flatMap(({ path, destination: { subnets, protocol, ports = [] } }) =>
+    ports.flatMap((port = 0, index) =>
+      when(
+        subnets !== undefined && protocol === "tcp" && RESERVED_PORTS.includes(port),
+        [...path, "ports", index],
+        "is reserved for etcd, Kubernetes or Talos in this VPC",
+        "configure the resource to listen on another port",
+      ),
+    ),
+  );
+
 /** Top-level domains for private use, which public DNS never resolves. */
 const PRIVATE_HOST = /\.(?:internal|local|localhost|home\.arpa)$/;
 
@@ -245,6 +260,7 @@ const checkDatabaseZones: Rule = (sections) => {
 export const EGRESS_RULES: readonly Rule[] = [
   checkNames,
   checkKinds,
+  checkPorts,
   checkHosts,
   checkNetworks,
   checkPairs,

@@ -52,6 +52,7 @@ export function borderOpenings(
   for (const flow of flows) {
     outgoing(flow);
     incoming(flow);
+    betweenMembers(flow);
     for (const [inside, outside, requests] of [
       [flow.from, flow.to, "leave"],
       [flow.to, flow.from, "enter"],
@@ -81,6 +82,17 @@ export function borderOpenings(
     for (const cidr of peerCidrs(config, network, flow.from)) {
       open(segment, "ingress", flow.protocol, cidr, portsOf(flow));
       replies(flow, segment, "egress", cidr, [REPLY_PORTS]);
+    }
+  }
+
+  /** Resources with a destination's security group may be in different zones, such as an RDS proxy and its database. */
+  function betweenMembers(flow: Flow): void {
+    const segment = flow.destination?.segment;
+    if (segment === undefined) return;
+    const { cidr } = segmentOf(network, segment);
+    for (const direction of ["ingress", "egress"] as const) {
+      open(segment, direction, flow.protocol, cidr, portsOf(flow));
+      replies(flow, segment, direction, cidr, [REPLY_PORTS]);
     }
   }
 

@@ -66,7 +66,22 @@ export function planSecurityGroups(config: StackConfig, flows: readonly Flow[]):
     rules: distinct([
       ...flows.filter(({ to }) => to === role).flatMap((flow) => rulesOf(config, "ingress", flow, flow.from)),
       ...flows.filter(({ from }) => from === role).flatMap((flow) => rulesOf(config, "egress", flow, flow.to)),
+      ...flows.filter(({ to }) => to === role && isDestination(to)).flatMap((flow) => planMemberRules(role, flow)),
     ]),
+  }));
+}
+
+/** Lets an RDS proxy reach its database, and a load balancer its targets, if both have the destination's group. */
+function planMemberRules(role: GroupRole, { id, protocol, fromPort, toPort }: Flow): readonly SecurityGroupRulePlan[] {
+  return (["ingress", "egress"] as const).map((direction) => ({
+    key: `members-${protocol}-${fromPort}`,
+    direction,
+    flowId: id,
+    protocol,
+    fromPort,
+    toPort,
+    peer: { kind: "security-group", role },
+    description: "Resources of this destination connect to each other",
   }));
 }
 

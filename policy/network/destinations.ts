@@ -1,9 +1,25 @@
 /** Compares the resources that have a destination's security group with what the stack file declares for it. */
-import { findServicePort, listDestinationPeers, listServiceInterfaces } from "../reachability/managed-services";
-import { fail, type Judgement, judged } from "../rule";
+import {
+  findServicePort,
+  listAllServices,
+  listDestinationPeers,
+  listServiceInterfaces,
+} from "../reachability/managed-services";
+import { fail, inconclusive, type Judgement, judged } from "../rule";
 import type { PortMatrix } from "../stack/environment";
 import { type StackView, tagOf } from "../stack/stack";
 import { interfacesOf } from "./interfaces";
+
+/** Without a destination's security group, no pod reaches a resource in the database subnets. */
+export function checkDatabaseSubnets(stack: StackView): readonly Judgement[] {
+  const message =
+    "is in the database subnets without a destination's security group; attach cluster.network.destinations[NAME].securityGroupId";
+  return listAllServices(stack).flatMap(({ resources: [resource], subnets, groups }) => {
+    const isInside = subnets.resources.some((subnet) => tagOf(subnet, "palisade:segment") === "database");
+    if (resource === undefined || !isInside || listDestinationPeers(groups?.resources).length > 0) return [];
+    return judged(resource.urn, [groups?.unknown ? inconclusive("its security groups are not known") : fail(message)]);
+  });
+}
 
 /** Network policies allow a destination's subnets and ports, so pods can't reach a resource outside of them. */
 export function checkDestinations(stack: StackView, { destinations = [], segments }: PortMatrix): readonly Judgement[] {

@@ -62,11 +62,14 @@ export function listDestinationPeers(groups: readonly ResourceView[] = []): read
 }
 
 /** Services without a destination's security group are left out: the port matrix says nothing about them. */
-export const listServiceInterfaces = oncePerStack((stack): readonly Interfaces[] =>
+export function listServiceInterfaces(stack: StackView): readonly Interfaces[] {
+  return listAllServices(stack).filter(({ groups }) => listDestinationPeers(groups?.resources).length > 0);
+}
+
+export const listAllServices = oncePerStack((stack): readonly Interfaces[] =>
   Object.entries(SERVICES).flatMap(([type, service]) =>
     stack.ofType(type).flatMap((resource): readonly Interfaces[] => {
       const groups = stack.refer(resource, service.groups, ...SECURITY_GROUP_TYPES);
-      if (listDestinationPeers(groups.resources).length === 0) return [];
       const subnets = findSubnets(stack, resource, service);
       const publicAddress = at(resource.props, "publiclyAccessible") === true;
       return [

@@ -38,7 +38,7 @@ export function differences(wanted: Wanted, pairs: readonly Pair[]): readonly Di
     add("missing", difference(difference(expected, outcome.works.sure), missing), false, pair);
     // An unwanted flow through a balancer also shows between the balancer and one of the two ends.
     if (forwarded !== undefined) continue;
-    const allowed = union(expected, wanted.findSideEffects(from, to));
+    const allowed = union(expected, wanted.findOptional(from, to));
     const extra = difference(outcome.can.sure, allowed);
     add("extra", extra, true, pair);
     add("extra", difference(difference(outcome.can.maybe, allowed), extra), false, pair);
@@ -99,19 +99,28 @@ export class Wanted {
     return !isEmpty(this.between(from, to));
   }
 
+  /** Traffic that destinations allow, but that need not be possible. */
+  findOptional(from: End, to: End): Traffic {
+    const { destinations = [] } = this.matrix;
+    if (destinations.length === 0 || !("place" in from)) return NONE;
+    if (!("place" in to)) return from.place.role === "worker" ? this.findSideEffects(to) : NONE;
+    // Resources with the same destination's security group may connect to each other.
+    const shared = destinations.filter(({ peer }) => this.isPeer(from, peer) && this.isPeer(to, peer));
+    return shared.map(listTraffic).reduce(union, NONE);
+  }
+
   /**
    * A security group rule for the internet names 0.0.0.0/0, so it also matches private networks that have a route.
    * Network ACLs can't close that, because they must admit replies. It is accepted only where a destination causes it:
    * to a destination's network, and on a destination's ports. Network policies keep pods out.
    */
-  findSideEffects(from: End, to: End): Traffic {
+  private findSideEffects(to: Outsider): Traffic {
     const { destinations = [] } = this.matrix;
-    if (destinations.length === 0 || "place" in to || to.isPublic || this.namesOf(from) !== "worker") return NONE;
     const networks = this.outside(to);
-    if (networks.length === 0) return NONE;
+    if (to.isPublic || networks.length === 0) return NONE;
     const open = this.trafficOf(["worker"], [INTERNET]);
     if (destinations.some(({ peer }) => networks.includes(peer))) return open;
-    return intersection(open, destinations.map(listTraffic).reduce(union));
+    return intersection(open, destinations.map(listTraffic).reduce(union, NONE));
   }
 
   /** Whether an end has this name in the matrix. */

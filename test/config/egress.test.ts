@@ -46,6 +46,7 @@ test.each<[readonly Edit[], string]>([
   [[declare({ ...DATABASE, ports: [1, 1] })], "destinations[0].ports[1]: repeats entry 0"],
   [[declare({ ...DATABASE, reason: "a\nb" })], "destinations[0].reason: must be one line"],
   [[declare({ ...DATABASE, peeringConnectionId: PEERING })], "peeringConnectionId: is unused without cidrs"],
+  [[declare({ ...DATABASE, ports: [50000] })], "destinations[0].ports[0]: is reserved for etcd, Kubernetes or Talos"],
   [[declare(DATABASE, DATABASE)], "destinations[1].ports: share port 5432 with palisade:network.destinations[0]"],
   [[declare({ hosts: ["https://a.example.com"] })], "hosts[0]: must be a DNS name in lower case"],
   [[declare({ hosts: ["198.51.100.7"] })], "hosts[0]: must be a DNS name, not an IP address"],

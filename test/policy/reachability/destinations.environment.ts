@@ -5,7 +5,7 @@ import { answer, findDeclaredTraffic } from "../../../cli/reach/question";
 import type { StackFile } from "../../../config/stack-file";
 import { RULES } from "../../../policy/catalogue";
 import { type Proof, proofOf } from "../../../policy/reachability/proof";
-import { obstacle, stepText } from "../../../policy/reachability/survey";
+import { nameOf, obstacle, stepText } from "../../../policy/reachability/survey";
 import { ports } from "../../../policy/reachability/traffic";
 import type { Cluster } from "../../../program/deploy";
 import type { RecordOptions } from "../../../sandbox/recorder";
@@ -97,7 +97,15 @@ function createServices(aws: typeof Aws, cluster: Cluster): void {
     { internal: true, subnets: endpointSubnets, securityGroups: listGroups("internal-lb") },
     options,
   );
-  const defaultActions = [{ type: "fixed-response", fixedResponse: { contentType: "text/plain" } }];
+  const server = { ami: "ami-0f1e2d3c4b5a69788", instanceType: "t3.micro", subnetId: endpointSubnets[0] ?? "" };
+  const { id: targetId } = new aws.ec2.Instance(
+    "server",
+    { ...server, vpcSecurityGroupIds: listGroups("internal-lb") },
+    options,
+  );
+  const { arn: targetGroupArn } = new aws.lb.TargetGroup("servers", { vpcId, port: 8080, protocol: "HTTP" }, options);
+  new aws.lb.TargetGroupAttachment("server", { targetGroupArn, targetId }, options);
+  const defaultActions = [{ type: "forward", targetGroupArn }];
   new aws.lb.Listener("legacy", { loadBalancerArn, port: 8080, protocol: "HTTP", defaultActions }, options);
 }
 
@@ -163,6 +171,16 @@ describe.each(["recorded", "unknown"] as const)("with ids %s", (ids) => {
     expect(reach("internet", name, port).state).toBe("blocked");
   });
 
+  test("a load balancer reaches a target of its own destination in every zone, and no other destination", () => {
+    const { pairs } = proof;
+    const ways = pairs.filter(
+      ({ from, to, forwarded }) => nameOf(from) === "worker" && forwarded && nameOf(to) === "internal-lb",
+    );
+    expect(ways).toHaveLength(4);
+    for (const { outcome } of ways) expect(outcome.works.sure).toEqual(ports("tcp", 8080, 8080));
+    expect(reach("server", "orders-db", 5432).state).toBe("blocked");
+  });
+
   const RDS = "aws:rds/instance:Instance";
   const EGRESS = "aws:vpc/securityGroupEgressRule:SecurityGroupEgressRule";
   const GROUP = "aws:ec2/securityGroup:SecurityGroup";
@@ -175,7 +193,7 @@ describe.each(["recorded", "unknown"] as const)("with ids %s", (ids) => {
     ],
     [
       "a port that nothing listens on",
-      (draft) => draft.change(draft.first(RDS), { engine: "mysql" }),
+      (draft) => draft.change(draft.first(RDS), { engine: "mysql", port: undefined }),
       "nothing in orders-db listens on 5432/tcp",
     ],
     [
@@ -185,6 +203,11 @@ describe.each(["recorded", "unknown"] as const)("with ids %s", (ids) => {
           draft.named("aws:ec2/subnet:Subnet", "network-worker-a"),
         ]),
       "is in subnet network-worker-a, but orders-db is in the database subnets",
+    ],
+    [
+      "a database without the destination's security group",
+      (draft) => draft.point(draft.first(RDS), "vpcSecurityGroupIds", []),
+      "is in the database subnets without a destination's security group",
     ],
     [
       "a missing peering route",
