@@ -18,6 +18,7 @@ import { partOf, placeAt, shapeOf } from "./schema-walk";
 import { render, renderBelow, renderPath, secretPaths } from "./secret-text";
 import { isSecretKey, SECRET_PLACEHOLDER, type SecretValue, secretValueProblems } from "./secret-values";
 import { unknownNameFix } from "./suggestion";
+import { readPatches } from "./talos/patches";
 import { validPart } from "./valid-part";
 
 /** Namespace of the program's keys in a stack file. */
@@ -31,6 +32,8 @@ export interface ConfigValues {
   isSecret(key: string): boolean;
   /** The time for checking the certificates of a secrets bundle. Needed if secrets have their real values. */
   readonly now?: Date;
+  /** The folder that patch files are relative to. By default the working directory. */
+  readonly directory?: string;
 }
 
 export interface CheckedConfig {
@@ -226,9 +229,10 @@ export function checkConfig(source: ConfigValues, planProblems: PlanCheck = () =
     ],
     new Set(plainText.map((problem) => problem.path)),
   );
-  if (problems.length > 0 || !result.success) throw new ConfigError(subject, problems);
-  const config = { ...result.data, environment: source.environment };
-  const planned = planProblems(config);
+  const { problems: patchProblems, ...patches } = readPatches(sections, source.directory);
+  if (problems.length > 0 || !result.success) throw new ConfigError(subject, [...problems, ...patchProblems]);
+  const config = { ...result.data, ...patches, environment: source.environment };
+  const planned = [...patchProblems, ...planProblems(config)];
   if (planned.length > 0) throw new ConfigError(subject, planned);
   return { config, secretKeys };
 }

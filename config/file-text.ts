@@ -1,5 +1,6 @@
-/** Reads a stack file that the user names. It must be a regular file, because reading a pipe or a device might never end. */
+/** Reads a stack file or patch file that the user names. It must be a regular file, because reading a pipe or a device might never end. */
 import { readFileSync, statSync } from "node:fs";
+import { resolve } from "node:path";
 
 const LARGEST = 1024 * 1024;
 
@@ -9,28 +10,31 @@ export interface FileFault {
   readonly fix: string;
 }
 
-const REASONS: ReadonlyMap<string, FileFault> = new Map([
-  ["ENOENT", { wrong: "cannot be read (ENOENT)", fix: "name an existing stack file" }],
-  ["EACCES", { wrong: "cannot be read (EACCES)", fix: "get permission to read it" }],
-  ["EPERM", { wrong: "cannot be read (EPERM)", fix: "get permission to read it" }],
-]);
-
-function faultOf(error: unknown): FileFault {
+function faultOf(error: unknown, noun: string): FileFault {
   const code = typeof error === "object" && error !== null && "code" in error ? String(error.code) : "unknown error";
-  return REASONS.get(code) ?? { wrong: `cannot be read (${code})`, fix: "put a stack file there, or name another" };
+  const wrong = `cannot be read (${code})`;
+  if (code === "ENOENT") return { wrong, fix: `name an existing ${noun}` };
+  const isDenied = code === "EACCES" || code === "EPERM";
+  return { wrong, fix: isDenied ? "get permission to read it" : `put a ${noun} there, or name another` };
 }
 
-export function readFileText(path: string): { readonly text: string } | { readonly fault: FileFault } {
+/** `noun` is what messages call the file. A relative path starts at `directory`, or at the working directory. */
+export function readFileText(
+  file: string,
+  noun = "stack file",
+  directory = "",
+): { readonly text: string } | { readonly fault: FileFault } {
+  const path = resolve(directory, file);
   let bytes: Buffer;
   try {
     const status = statSync(path);
     if (!status.isFile())
-      return { fault: { wrong: "is not a regular file", fix: "put a stack file there, or name another" } };
+      return { fault: { wrong: "is not a regular file", fix: `put a ${noun} there, or name another` } };
     if (status.size > LARGEST)
-      return { fault: { wrong: "is larger than 1 MiB", fix: "use a stack file, which has a few kilobytes" } };
+      return { fault: { wrong: "is larger than 1 MiB", fix: `use a ${noun}, which has a few kilobytes` } };
     bytes = readFileSync(path);
   } catch (error) {
-    return { fault: faultOf(error) };
+    return { fault: faultOf(error, noun) };
   }
   try {
     return { text: new TextDecoder("utf-8", { fatal: true }).decode(bytes) };

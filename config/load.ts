@@ -34,6 +34,8 @@ export function pulumiConfigSource(): ConfigSource {
     environment: pulumi.getStack(),
     values: pulumi.runtime.allConfig(),
     now: new Date(),
+    // With `main` in Pulumi.yaml, the program runs in another folder.
+    directory: pulumi.getRootDirectory(),
     isSecret: isConfigSecret,
     secret: (key) => new pulumi.Config(NAMESPACE).requireSecret(key.slice(NAMESPACE.length + 1)),
   };

@@ -3,6 +3,7 @@ import { z } from "zod";
 import { isTiny } from "./instance-type";
 import { checked, type Fault, key, repeated } from "./key";
 import { objectNameFault } from "./object-name";
+import { createPatchesKey } from "./talos/patch-schema";
 import { DNS_LABEL, imageSchema, instanceTypeSchema, text, whole } from "./text-schema";
 
 /** The largest cluster that Kubernetes supports. */
@@ -137,6 +138,7 @@ export const controlPlaneSchema = z.strictObject({
     absent: "round robin over `account.zones`",
     example: ["eu-central-1a", "eu-central-1b", "eu-central-1c"],
   }),
+  patches: createPatchesKey("Talos configuration patches for the control plane nodes, applied last."),
 });
 
 export const taintSchema = z.strictObject({
@@ -253,6 +255,7 @@ export const workerPoolSchema = checked(
       limits:
         "at most 50; each pair of key and effect once; at least one pool with a `size` above 0 must have no `NoSchedule` or `NoExecute` taint",
     }),
+    patches: createPatchesKey("Talos configuration patches for the pool's nodes, applied last."),
   }),
   ({ size, min, max, taints }) => [
     ...(size < min ? [{ wrong: `must be at least min (${min})`, fix: "raise size or lower min", at: ["size"] }] : []),

@@ -13,6 +13,7 @@ import { networkSchema } from "./network-schema";
 import { controlPlaneSchema, type volumeSchema, workerPoolSchema } from "./node-schema";
 import { loginsSchema, mirrorsSchema } from "./registry-schema";
 import { tagsSchema } from "./tag-schema";
+import type { NodePatches } from "./talos/patches";
 import { flag, type imageSchema } from "./text-schema";
 import { kubernetesSchema, talosSchema } from "./version-schema";
 
@@ -156,4 +157,8 @@ export type Volume = z.infer<typeof volumeSchema>;
 /** Sections of the stack file, with defaults. */
 export type ConfigSections = z.infer<typeof configSchema>;
 /** The checked configuration of one environment; `environment` is the Pulumi stack's name. */
-export type StackConfig = ConfigSections & { readonly environment: string };
+export type StackConfig = ConfigSections & {
+  readonly environment: string;
+  /** The contents of the keys `patches` and `workerPatches`. Undefined without any. */
+  readonly patches?: NodePatches;
+};

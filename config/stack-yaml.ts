@@ -66,7 +66,11 @@ const YAML_CODES: Readonly<Record<ErrorCode, string>> = {
 const CORE_TAGS = ["str", "int", "float", "bool", "null", "map", "seq"].map((name) => `tag:yaml.org,2002:${name}`);
 
 /** Throws ConfigError if the text isn't YAML. `problems` has the values that YAML may read in an unexpected way. `pathOf` writes the path of a value. */
-export function readStackYaml(name: string, text: string, pathOf: (path: Path) => string): StackYaml {
+export function readStackYaml(name: string, given: string, pathOf: (path: Path) => string): StackYaml {
+  const text = normalizeLineEnds(given);
+  const problems = commentProblems(text, name);
+  const textProblems = findTextProblems(text, (line) => `${name}:${line}`);
+  if (textProblems.length > 0) throw new ConfigError(name, [...textProblems, ...problems]);
   const lineCounter = new LineCounter();
   const places: Places = {
     name,
@@ -78,7 +82,6 @@ export function readStackYaml(name: string, text: string, pathOf: (path: Path) =
   };
   // Walk finds duplicate keys. The library is slow at it, because it compares each key with every other.
   const document = parseDocument(text, { lineCounter, prettyErrors: false, uniqueKeys: false });
-  const problems = [...controlProblems(text, name), ...commentProblems(text, name)];
   const errors = [...document.errors, ...document.warnings.filter(({ code }) => code !== "TAG_RESOLVE_FAILED")];
   if (errors.length > 0 || problems.length > 0)
     throw new ConfigError(name, [...syntaxProblems(errors, places), ...problems]);
@@ -96,7 +99,7 @@ const INDENTATION: Readonly<Partial<Record<ErrorCode, string>>> = {
 };
 
 /** Returns one problem for each line. Wrong indentation is returned alone, because it causes errors in all lines after it. */
-function syntaxProblems(errors: readonly YAMLError[], places: Places): readonly Problem[] {
+export function syntaxProblems(errors: readonly YAMLError[], places: Pick<Places, "position">): readonly Problem[] {
   const indented = errors.find(({ code }) => code === "TAB_AS_INDENT") ?? errors[0];
   const fix = indented === undefined ? undefined : INDENTATION[indented.code];
   if (indented !== undefined && fix !== undefined)
@@ -104,22 +107,44 @@ function syntaxProblems(errors: readonly YAMLError[], places: Places): readonly 
   const lines = new Map<string, Problem>();
   for (const { pos, code } of errors) {
     const path = places.position(pos[0]);
-    const line = path.slice(0, path.lastIndexOf(":"));
-    if (!lines.has(line)) lines.set(line, invalid(path, YAML_CODES[code]));
+    const line = path.replace(/:\d+$/, "");
+    if (!lines.has(line))
+      lines.set(line, { ...invalid(path, YAML_CODES[code]), ...(code === "BAD_SCALAR_START" ? IN_QUOTES : {}) });
   }
   return [...lines.values()];
 }
+
+/** Most often it is the @ of a patch file. */
+const IN_QUOTES = { fix: "put the value in quotes" } as const;
 
 function invalid(path: string, what: string): Problem {
   return { path, message: `is not valid YAML (${what})`, fix: "correct the line or the one above it" };
 }
 
-/** YAML doesn't allow control characters. In a UTF-16 file, every second character is one. */
-function controlProblems(text: string, name: string): readonly Problem[] {
-  const offset = text.search(/(?![\t\n\r\x85])\p{Cc}/u);
-  if (offset < 0) return [];
-  const path = `${name}:${text.slice(0, offset).split("\n").length}`;
-  return [{ path, message: "has a control character", fix: "remove it, and save the file as UTF-8" }];
+/** YAML and Go's parser take a lone CR for a line end. The library doesn't. */
+export function normalizeLineEnds(text: string): string {
+  return text.replace(/\r\n?/g, "\n");
+}
+
+/** What editors and web pages leave in a file. Each causes YAML errors that don't name it. */
+const TEXT_FAULTS: readonly (readonly [form: RegExp, message: string, fix: string])[] = [
+  // In a UTF-16 file, every second character is one.
+  [/(?![\t\x85])\p{Cc}/u, "has a control character", "remove it, and save the file as UTF-8"],
+  [/^(?:```|~~~)/, "has a Markdown code fence", "remove this line and the closing one"],
+  [
+    /^(?:[ \t-]*|[ \t-]*[\w:./-]+:)(?! )\p{Zs}/u,
+    "has a no-break space where YAML needs a plain one",
+    "replace all of them with plain spaces",
+  ],
+];
+
+/** The first line with each fault. `locate` names a line, from 1. */
+export function findTextProblems(text: string, locate: (line: number) => string): readonly Problem[] {
+  const lines = text.split("\n");
+  return TEXT_FAULTS.flatMap(([form, message, fix]) => {
+    const index = lines.findIndex((line) => form.test(line));
+    return index < 0 ? [] : [{ path: locate(index + 1), message, fix }];
+  });
 }
 
 /** Finds secrets in comments, which are as readable as any other line. */

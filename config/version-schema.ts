@@ -3,6 +3,7 @@ import { z } from "zod";
 import { OLDEST_KUBERNETES } from "./add-ons-schema";
 import { CONTRACTS, contractOf, TALOS_IMAGE_SCHEMATIC } from "./contracts";
 import { checked, key } from "./key";
+import { createPatchesKey } from "./talos/patch-schema";
 import { flag, imageKey, text } from "./text-schema";
 import { imageVerificationSchema, trustedRootsSchema } from "./trust-schema";
 
@@ -72,6 +73,8 @@ export const talosSchema = z.strictObject({
     meaning: "Signatures that images need before a node uses them. Without rules, nodes use every image.",
     limits: 'at most 50, each image once, the last for "*"',
   }),
+  patches: createPatchesKey("Talos configuration patches for every node, applied first."),
+  workerPatches: createPatchesKey("Talos configuration patches for every worker, applied after `talos.patches`."),
 });
 
 export const kubernetesSchema = z.strictObject({

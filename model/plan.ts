@@ -16,6 +16,7 @@ import { type ImageReference, planImages } from "./images";
 import { type KeyPlan, planKeys } from "./keys";
 import { SIGN_ON_PREFIX } from "./kubernetes/people";
 import { machineDocuments } from "./machine/documents";
+import { findPatchProblems } from "./machine/patch-problems";
 import { configurationKey, type MachinePlan, planMachines } from "./machine/plan";
 import { NAMED_SECRETS } from "./machine/redaction";
 import { type AuditPlan, planAudit } from "./monitoring/audit";
@@ -102,12 +103,16 @@ export function planProblems(config: StackConfig): readonly Problem[] {
   const network = planNetwork(config);
   const flows = planFlows(config);
   const quotas = findQuotaProblems(config, network, flows);
-  const { cluster, workers } = planMachines(config, network, flows);
+  const machines = planMachines(config, network, flows);
+  const patchProblems = findPatchProblems(machines);
+  // Patches with a problem yield no configuration to measure.
+  const { cluster, workers } = patchProblems.length > 0 ? { ...machines, workers: [] } : machines;
   const configurationKeys = workers.map(configurationKey);
   return [
     ...quotas,
     ...findIamProblems(config),
     ...findAddOnProblems(config, network),
+    ...patchProblems,
     ...userDataProblems("palisade:controlPlane", planBootFirewall(config, network, flows)),
     // One for each kind of node: only the first of several pools that are alike.
     ...workers.flatMap((node, index) =>

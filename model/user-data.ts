@@ -24,7 +24,7 @@ export class UserDataError extends Error {
 
 const TOO_LARGE = `user data is larger than the ${USER_DATA_LIMIT} bytes that EC2 accepts (after gzip, before base64)`;
 const FIX =
-  "shorten the settings that the nodes' documents contain: lists of networks, talos.trustedRoots, talos.imageVerification, labels and taints";
+  "shorten the settings that the nodes' documents contain: patches, lists of networks, talos.trustedRoots, talos.imageVerification, labels and taints";
 
 /**
  * Renders Talos documents as one YAML text. Documents and keys stay in the given order, so the same documents give the

@@ -93,15 +93,19 @@ const REFUSED_BY_DOCUMENT = [
   "oidc-",
 ];
 
+export function isDeniedArgument(contract: Contract, component: ArgumentComponent, name: string): boolean {
+  return (
+    MERGE_POLICIES[contract][component][name] === "denied" ||
+    (contract === "1.14" &&
+      component === "kube-apiserver" &&
+      REFUSED_BY_DOCUMENT.some((beginning) => name.startsWith(beginning)))
+  );
+}
+
 /** Returns the arguments after checking that Talos accepts them all. Throws if not, which means that the document's builder is wrong. */
 export function checkedArguments(contract: Contract, component: ArgumentComponent, args: Arguments): Arguments {
   for (const [name, value] of Object.entries(args)) {
-    const refused =
-      MERGE_POLICIES[contract][component][name] === "denied" ||
-      (contract === "1.14" &&
-        component === "kube-apiserver" &&
-        REFUSED_BY_DOCUMENT.some((beginning) => name.startsWith(beginning)));
-    if (refused)
+    if (isDeniedArgument(contract, component, name))
       throw new Error(`${component} argument ${name} is denied by Talos ${contract}: the component would never start`);
     // An empty value removes Talos' own argument.
     if ([value].flat().every((text) => text === ""))

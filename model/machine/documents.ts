@@ -1,16 +1,35 @@
 /** All documents of one node, in the order in which they're written. Only this file chooses the form by contract. */
+import { partOf } from "../../config/schema-walk";
 import type { SecretsBundle } from "../../pki/bundle";
-import { renderDocuments } from "../user-data";
+import { renderDocuments, sortBy } from "../user-data";
 import { document } from "./document";
 import { hostDns, hostname, kubeSpan, SYSCTLS, timeSync, volumes } from "./host";
 import { clusterDocuments, controlPlaneDocuments, controlPlaneSecrets, nodeDocuments } from "./kubernetes-documents";
 import { apiHosts, discoveryIdentity, discoveryService } from "./network";
 import type { ClusterPlan, MachineNodePlan } from "./plan";
 import { imageVerification, registryMirrors, renderLogins, trustedRoots } from "./registries";
+import { applyStep } from "./strategic-merge";
 import { v1alpha1Of113, v1alpha1Of114 } from "./v1alpha1";
 
 /** Pure: the same plan and secrets give the same documents. Those of a worker contain no private key. */
 export function machineDocuments(
+  cluster: ClusterPlan,
+  node: MachineNodePlan,
+  secrets: SecretsBundle,
+): readonly object[] {
+  const base = createBaseDocuments(cluster, node, secrets);
+  if (node.patches === undefined) return base;
+  const patched = node.patches.reduce((documents, step) => applyStep(documents, step, cluster.contract), base);
+  // Order matters only within a kind. Sorting the added documents keeps reordered patches from replacing nodes.
+  const getKind = (document: object): string => String(partOf(document, "kind"));
+  const getId = (document: object): string => `${getKind(document)} ${partOf(document, "name")}`;
+  const own = new Set(base.map(getId));
+  const firstAdded = patched.findIndex((document) => !own.has(getId(document)));
+  return firstAdded < 0 ? patched : [...patched.slice(0, firstAdded), ...sortBy(patched.slice(firstAdded), getKind)];
+}
+
+/** The documents before the node's patches. */
+export function createBaseDocuments(
   cluster: ClusterPlan,
   node: MachineNodePlan,
   secrets: SecretsBundle,

@@ -1,5 +1,6 @@
 /** What machine configurations are made of, without their secrets: plain data from the configuration and the network. */
 import type { StackConfig } from "../../config/schema";
+import type { PatchStep } from "../../config/talos/patch-reader";
 import { labelsOf } from "../applications";
 import { defined } from "../defined";
 import { physicalName } from "../names";
@@ -49,6 +50,8 @@ export interface ClusterPlan extends RegistryAccess {
 interface NodePlan {
   /** "control-plane-<identity>" or "worker-<pool>": the configuration's key everywhere. */
   readonly name: string;
+  /** Undefined without patches. */
+  readonly patches?: readonly PatchStep[];
 }
 
 export interface ControlPlaneMachinePlan extends NodePlan {
@@ -92,15 +95,21 @@ export function planMachines(config: StackConfig, network: NetworkPlan, flows: r
       identity,
       address,
       ...(etcdQuotaGiB === undefined ? {} : { etcdQuotaBytes: etcdQuotaGiB * 2 ** 30 }),
+      ...planPatches(config.patches?.controlPlane),
     })),
-    workers: config.workers.map((pool) => ({
+    workers: config.workers.map((pool, index) => ({
       role: "worker",
       name: `worker-${pool.name}`,
       pool: pool.name,
       labels: labelsOf(config, pool),
       taints: sortBy(pool.taints, ({ key, effect }) => `${key}:${effect}`),
+      ...planPatches(config.patches?.pools[index]),
     })),
   };
+}
+
+function planPatches(patches: readonly PatchStep[] = []): Pick<NodePlan, "patches"> {
+  return patches.length === 0 ? {} : { patches };
 }
 
 function planCluster(config: StackConfig): Omit<ClusterPlan, "controlPlanes" | "firewall"> {
@@ -137,9 +146,9 @@ export function discoveryOf({ network, talos }: Pick<StackConfig, "network" | "t
   return talos.discovery ?? (network.mode === "isolated" ? "off" : "service");
 }
 
-/** Nodes with the same key have the same configuration: pools of a cluster differ only in labels and taints. */
+/** Nodes with the same key have the same configuration: pools of a cluster differ only in labels, taints and patches. */
 export function configurationKey(node: MachineNodePlan): string {
-  return node.role === "worker" ? JSON.stringify([node.labels, node.taints]) : node.name;
+  return node.role === "worker" ? JSON.stringify([node.labels, node.taints, node.patches]) : node.name;
 }
 
 export function allMachines({ controlPlanes, workers }: MachinePlan): readonly MachineNodePlan[] {

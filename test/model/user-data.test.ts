@@ -83,7 +83,7 @@ describe("encodeUserData", () => {
       expect(error).toMatchObject({ name: "UserDataError", where: "workers.general", limit: 16384 });
       expect(error.message).toBe(
         `workers.general: user data is larger than the 16384 bytes that EC2 accepts (after gzip, before base64), got ${error.bytes} bytes; ` +
-          "shorten the settings that the nodes' documents contain: lists of networks, talos.trustedRoots, talos.imageVerification, labels and taints",
+          "shorten the settings that the nodes' documents contain: patches, lists of networks, talos.trustedRoots, talos.imageVerification, labels and taints",
       );
     }
   });
@@ -112,7 +112,7 @@ describe("userDataProblems", () => {
         path: "palisade:workers",
         message: "user data is larger than the 16384 bytes that EC2 accepts (after gzip, before base64)",
         got: expect.stringMatching(/^2\d{4} bytes$/),
-        fix: "shorten the settings that the nodes' documents contain: lists of networks, talos.trustedRoots, talos.imageVerification, labels and taints",
+        fix: "shorten the settings that the nodes' documents contain: patches, lists of networks, talos.trustedRoots, talos.imageVerification, labels and taints",
       },
     ]);
   });

@@ -89,6 +89,16 @@ export interface Operations {
     };
     readonly answer: { readonly config: string };
   };
+  /** `talosctl machineconfig patch`. The result is in Talos' own encoding, also without patches. */
+  readonly patch: {
+    readonly request: ConfigRequest & { readonly patches: readonly string[] };
+    readonly answer: Verdict & { readonly config: string };
+  };
+  /** The fields of the documents, in the notation of config/talos/types.ts. */
+  readonly types: {
+    readonly request: { readonly kinds: readonly string[] };
+    readonly answer: { readonly table: string };
+  };
   readonly bundle: {
     readonly request: { readonly bundle: string };
     readonly answer: Verdict & { readonly parts: readonly BundlePart[] };

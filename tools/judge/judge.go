@@ -38,6 +38,8 @@ type operation func(t *Talos, request []byte) (answer any, err error)
 var operations = map[string]operation{
 	"validate":         answering((*Talos).validate),
 	"generate":         answering((*Talos).generate),
+	"patch":            answering((*Talos).patch),
+	"types":            answering((*Talos).describeTypes),
 	"bundle":           answering((*Talos).inspectBundle),
 	"new-bundle":       answering((*Talos).newBundle),
 	"merge-args":       answering((*Talos).mergeArguments),

@@ -1,0 +1,85 @@
+/** Fields that Talos knows, but rejects beside the documents that Palisade writes or on a worker. */
+import type { Problem } from "../error";
+import { partOf } from "../schema-walk";
+import type { PatchStep } from "./patch-reader";
+import { getTalosTypes, MAIN_KIND } from "./types";
+
+/** Fields of the v1alpha1 document, and what replaces them. From the V1Alpha1ConflictValidate methods of Talos' types. */
+const MOVED_IN_1_13: Readonly<Record<string, string>> = {
+  "machine.features.stableHostname": "HostnameConfig",
+  "machine.network.disableSearchDomain": "ResolverConfig.searchDomains.disableDefault",
+  "machine.network.hostname": "HostnameConfig",
+  "machine.network.kubespan": "KubeSpanConfig",
+  "machine.network.nameservers": "ResolverConfig.nameservers",
+  "machine.network.searchDomains": "ResolverConfig.searchDomains.domains",
+  "machine.systemDiskEncryption": "VolumeConfig.encryption",
+  "machine.time": "TimeSyncConfig",
+};
+
+const MOVED_IN_1_14: Readonly<Record<string, string>> = {
+  ...MOVED_IN_1_13,
+  "cluster.aescbcEncryptionSecret": "KubeEtcdEncryptionConfig",
+  "cluster.aggregatorCA": "KubeAggregatorCAConfig",
+  "cluster.allowSchedulingOnControlPlanes": "KubeNodeConfig.taints",
+  "cluster.allowSchedulingOnMasters": "KubeNodeConfig.taints",
+  "cluster.acceptedCAs": "KubeAPIServerCAConfig.acceptedCAs",
+  "cluster.apiServer.admissionControl": "KubeAdmissionControlConfig",
+  "cluster.apiServer.auditPolicy": "KubeAuditPolicyConfig",
+  "cluster.apiServer": "KubeAPIServerConfig",
+  "cluster.ca": "KubeAPIServerCAConfig",
+  "cluster.clusterName": "KubeClusterConfig",
+  "cluster.controlPlane": "KubeClusterConfig",
+  "cluster.controllerManager": "KubeControllerManagerConfig",
+  "cluster.coreDNS": "KubeCoreDNSConfig",
+  "cluster.discovery": "DiscoveryServiceConfig",
+  "cluster.id": "DiscoveryIdentityConfig",
+  "cluster.network": "KubeNetworkConfig",
+  "cluster.proxy": "KubeProxyConfig",
+  "cluster.scheduler": "KubeSchedulerConfig",
+  "cluster.secret": "DiscoveryIdentityConfig",
+  "cluster.secretboxEncryptionSecret": "KubeEtcdEncryptionConfig",
+  "cluster.serviceAccount": "KubeServiceAccountConfig",
+  "machine.baseRuntimeSpecOverrides": "CRIBaseRuntimeSpecConfig",
+  "machine.controlPlane": "KubeControllerManagerConfig or KubeSchedulerConfig",
+  "machine.features.hostDNS": "ResolverConfig.hostDNS",
+  "machine.features.imageCache": "ImageCacheConfig",
+  "machine.features.kubePrism": "KubePrismConfig",
+  "machine.features.kubernetesTalosAPIAccess": "KubeTalosAPIAccessConfig",
+  "machine.kubelet.extraConfig": "KubeletConfig.config",
+  "machine.kubelet.extraMounts": "UserVolumeConfig",
+  "machine.kubelet.nodeIP": "KubeNodeConfig.nodeIP",
+  "machine.kubelet.registerWithFQDN": "KubeNodeConfig.registerWithFQDN",
+  "machine.kubelet": "KubeletConfig",
+  "machine.nodeAnnotations": "KubeNodeConfig.annotations",
+  "machine.nodeLabels": "KubeNodeConfig.labels",
+  "machine.nodeTaints": "KubeNodeConfig.taints",
+};
+
+export function findMisplacedFields(step: PatchStep, minor: string, reachesWorkers: boolean): readonly Problem[] {
+  const isTouched = (field: string): boolean =>
+    step.kind === MAIN_KIND &&
+    ("merge" in step
+      ? field.split(".").reduce<unknown>(partOf, step.merge) !== undefined
+      : `${step.delete.join(".")}.`.startsWith(`${field}.`));
+  const moved = Object.entries(minor === "1.13" ? MOVED_IN_1_13 : MOVED_IN_1_14).filter(([field]) => isTouched(field));
+  const isForControlPlane =
+    "merge" in step && (isTouched("cluster.etcd") || getTalosTypes(minor).kinds.get(step.kind)?.isForControlPlane);
+  return [
+    ...moved
+      .filter(([field]) => !moved.some(([other]) => other.startsWith(`${field}.`)))
+      .map(([field, replacement]) => ({
+        path: step.where,
+        message: `${field} is for an older Talos version`,
+        fix: `in the configurations for Talos ${minor} it is ${replacement}: patch that document, or remove the field`,
+      })),
+    ...(reachesWorkers && isForControlPlane === true
+      ? [
+          {
+            path: step.where,
+            message: `${step.kind === MAIN_KIND ? "cluster.etcd" : step.kind} is only allowed on control plane nodes`,
+            fix: "move it to palisade:controlPlane.patches",
+          },
+        ]
+      : []),
+  ];
+}

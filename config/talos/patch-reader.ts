@@ -1,0 +1,245 @@
+/** Reads a strategic merge patch as Talos' loader does (configloader/internal/decoder), and reports every mistake. */
+import { CONTRACTS } from "../contracts";
+import type { Problem } from "../error";
+import { render, renderName } from "../secret-text";
+import { nearest, unknownNameFix } from "../suggestion";
+import { type Locate, type PatchNode, parsePatchYaml } from "./patch-yaml";
+import { isNull, readScalar, resolveScalar } from "./scalars";
+import { ANY, dereference, findType, getTalosTypes, MAIN_KIND, type TalosType } from "./types";
+
+export type Fields = Readonly<Record<string, unknown>>;
+
+/** What a patch does to one document. Talos takes a document's deletions first, and then merges the rest. */
+export type PatchStep = {
+  readonly kind: string;
+  readonly name?: string;
+  /** For messages. */
+  readonly where: string;
+} & (
+  | { readonly merge: Fields }
+  /** An empty path deletes the document. With `element`, the path is a list, and that field identifies the entry. */
+  | { readonly delete: readonly string[]; readonly element?: { readonly key: string; readonly value: string } }
+);
+
+type MapNode = Extract<PatchNode, { is: "map" }>;
+type Path = readonly (string | number)[];
+type Target = Pick<PatchStep, "kind" | "name">;
+
+const KUBELET_CONFIGURATION = /^(?:machine\.kubelet\.extraConfig|KubeletConfig\.config)$/;
+/** Talos' parser rejects these in the JSON of user data, or reads them as line ends. */
+const UNWRITABLE = /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]|\p{Cs}/u;
+
+/** `minor` is a supported Talos version, such as "1.14". A document with a problem yields no step. */
+export function readPatch(
+  text: string,
+  minor: string,
+  locate: Locate,
+): { readonly steps: readonly PatchStep[]; readonly problems: readonly Problem[] } {
+  const { documents, problems } = parsePatchYaml(text, locate);
+  const readers = documents
+    .filter((node) => node.is !== "scalar" || !isNull(node))
+    .map((node) => new DocumentReader(minor, locate).read(node));
+  // Talos takes the deletions in the v1alpha1 document first, wherever they are in the patch.
+  const isFirst = (step: PatchStep): number => Number(step.kind === MAIN_KIND && "delete" in step);
+  const steps = readers
+    .flatMap((reader) => (reader.problems.length === 0 ? reader.steps : []))
+    .sort((left, right) => isFirst(right) - isFirst(left));
+  const merges = minor === "1.13" ? steps.filter((step) => "merge" in step) : [];
+  const seen = new Set<string>();
+  const repeats = merges
+    .filter((step) => seen.size === seen.add(formatField(step, [])).size)
+    .map((step) => ({
+      path: step.where,
+      message: `has the document ${formatField(step, []) || MAIN_KIND} twice, which Talos 1.13 rejects`,
+      fix: "join the two, or make them separate patches",
+    }));
+  return { steps, problems: [...problems, ...readers.flatMap((reader) => reader.problems), ...repeats] };
+}
+
+/** "machine.kubelet.image", "KubeletConfig.image", "VolumeConfig[STATE].encryption". */
+export function formatField({ kind, name }: Target, path: Path): string {
+  const start = kind === MAIN_KIND ? "" : name === undefined ? kind : `${kind}[${name}]`;
+  return (start + path.map((part) => (typeof part === "number" ? `[${part}]` : `.${part}`)).join("")).replace(
+    /^\./,
+    "",
+  );
+}
+
+function getText(node: MapNode, key: string): string | undefined {
+  const value = node.entries.get(key);
+  return value?.is === "scalar" && !isNull(value) ? value.text : undefined;
+}
+
+class DocumentReader {
+  readonly steps: PatchStep[] = [];
+  readonly problems: Problem[] = [];
+  readonly #minor: string;
+  readonly #locate: Locate;
+  #target: Target = { kind: MAIN_KIND };
+
+  constructor(minor: string, locate: Locate) {
+    this.#minor = minor;
+    this.#locate = locate;
+  }
+
+  read(node: PatchNode): this {
+    const type = this.#identify(node);
+    const rest = type && this.#takeDeletions(node, []);
+    if (type === undefined || rest === undefined) return this;
+    const merge = this.#readValue(rest, type, [], false) as Fields;
+    this.steps.push({ ...this.#target, where: this.#locate(node.line), merge });
+    return this;
+  }
+
+  #identify(node: PatchNode): TalosType | undefined {
+    const first = node.is === "list" ? node.items[0] : node;
+    if (first?.is === "map" && first.entries.has("op") && first.entries.has("path"))
+      return this.#report(
+        node,
+        "is a JSON patch (RFC 6902), which Talos does not apply to a configuration with several documents",
+        "write it as a strategic merge patch, with $patch: delete for op: remove",
+      );
+    if (node.is !== "map")
+      return this.#report(node, "is not a Talos document", "write a map with machine, cluster, or apiVersion and kind");
+    const [kind = MAIN_KIND, apiVersion, name] = ["kind", "apiVersion", "name"].map((key) => getText(node, key));
+    const { kinds } = getTalosTypes(this.#minor);
+    const known = kinds.get(kind);
+    if (known === undefined) {
+      const near = nearest(kind, [...kinds.keys()]);
+      const other = this.#findOtherVersion(kind, []);
+      return this.#report(
+        node.entries.get("kind") ?? node,
+        `${renderName(kind)} is not a kind of Talos ${this.#minor}`,
+        other ?? (near === undefined ? "use a kind from Talos' configuration reference" : `did you mean "${near}"?`),
+      );
+    }
+    if (kind === MAIN_KIND && apiVersion !== undefined)
+      return this.#report(node, "has no kind", "add it, or remove apiVersion");
+    if (kind !== MAIN_KIND && apiVersion !== "v1alpha1")
+      return this.#report(node, `${kind} must have apiVersion v1alpha1`, 'write "apiVersion: v1alpha1"');
+    if (known.isNamed && !name) return this.#report(node, `${kind} has no name`, "add the field name");
+    this.#target = { kind, ...(known.isNamed && name !== undefined ? { name } : {}) };
+    return known.type;
+  }
+
+  /** Returns the node without its `$patch: delete` parts. A map or list that had nothing else goes with them. */
+  #takeDeletions(node: PatchNode, path: Path): PatchNode | undefined {
+    if (node.is === "scalar") return node;
+    if (node.is === "list") {
+      const items = node.items.flatMap((item, index) => this.#takeDeletions(item, [...path, index]) ?? []);
+      return items.length === 0 && node.items.length > 0 ? undefined : { ...node, items };
+    }
+    if (node.entries.has("$patch")) return this.#addDeletion(node, path);
+    const entries = [...node.entries].flatMap(([key, child]) => {
+      const rest = this.#takeDeletions(child, [...path, key]);
+      return rest === undefined ? [] : [[key, rest] as const];
+    });
+    return entries.length === 0 && node.entries.size > 0 ? undefined : { ...node, entries: new Map(entries) };
+  }
+
+  #addDeletion(node: MapNode, path: Path): undefined {
+    const reject = (wrong: string, fix: string): undefined => this.#reportField(node, path, wrong, fix);
+    if (getText(node, "$patch") !== "delete") return reject("has a $patch other than delete", "Talos knows no other");
+    const isElement = typeof path.at(-1) === "number";
+    const names = (isElement ? path.slice(0, -1) : path).filter((part) => typeof part === "string");
+    if (names.length + Number(isElement) < path.length)
+      return reject("is inside an entry of a list, where Talos cannot delete", "delete the entry, and add it again");
+    if (names.length === 0 ? this.#target.kind === MAIN_KIND : ["apiVersion", "kind", "name"].includes(names.join()))
+      return reject("cannot be deleted", "put $patch: delete below a field, or beside apiVersion and kind");
+    const root = getTalosTypes(this.#minor).kinds.get(this.#target.kind)?.type;
+    const unknown = names.findIndex((_, index) => findType(root, names.slice(0, index + 1)) === undefined);
+    if (unknown >= 0)
+      return this.#reportUnknown(node, names.slice(0, unknown + 1), findType(root, names.slice(0, unknown)));
+    const key = [...node.entries.keys()].find((name) => name !== "$patch");
+    if (isElement && key === undefined)
+      return reject("does not say which entry to delete", "add a field, such as name");
+    const element = isElement && key !== undefined ? { element: { key, value: getText(node, key) ?? "" } } : {};
+    this.steps.push({ ...this.#target, where: this.#locate(node.line), delete: names, ...element });
+    return undefined;
+  }
+
+  /** Undefined for null, which Talos reads as "not set". Keys are sorted, so that their order changes nothing. */
+  #readValue(node: PatchNode, given: TalosType, path: Path, isJson: boolean): unknown {
+    const type = this.#refine(dereference(given), node);
+    if (node.is === "scalar") return this.#readScalar(node, type, path, isJson);
+    if (node.is === "list" && type.is === "list")
+      return node.items.map((item, index) =>
+        item.is === "scalar" && isNull(item) && type.of.is !== "any"
+          ? this.#reportField(item, [...path, index], "is empty", "remove the entry")
+          : this.#readValue(item, type.of, [...path, index], isJson),
+      );
+    if (node.is !== "map" || (type.is !== "map" && type.is !== "struct")) return this.#reportShape(node, type, path);
+    if (!isJson && KUBELET_CONFIGURATION.test(formatField(this.#target, path)))
+      this.#readValue(node, getTalosTypes(this.#minor).kubeletConfiguration, path, true);
+    const entries = [...node.entries].flatMap(([key, child]): readonly (readonly [string, unknown])[] => {
+      const childType = type.is === "struct" ? type.fields.get(key)?.type : type.of;
+      const value =
+        childType === undefined
+          ? this.#reportUnknown(child, [...path, key], type)
+          : this.#readValue(child, childType, [...path, key], isJson);
+      if (value !== undefined) return [[key, value]];
+      return type.is === "map" && type.of.is === "scalar" ? [[key, type.of.name === "bool" ? false : ""]] : [];
+    });
+    return Object.fromEntries(entries.sort(([left], [right]) => (left < right ? -1 : 1)));
+  }
+
+  /** The types that take values of several shapes. */
+  #refine(type: TalosType, node: PatchNode): TalosType {
+    if (type.is === "any" && node.is !== "scalar") return { is: node.is, of: ANY };
+    const isArguments = type.is === "scalar" && type.name.endsWith(".ArgValue") && node.is === "list";
+    return isArguments ? { is: "list", of: { is: "scalar", name: "string" } } : type;
+  }
+
+  #readScalar(node: Extract<PatchNode, { is: "scalar" }>, type: TalosType, path: Path, isJson: boolean): unknown {
+    if (UNWRITABLE.test(node.text)) return this.#reportField(node, path, "has an invisible character", "remove it");
+    if (type.is === "any") {
+      const value = resolveScalar(node);
+      return typeof value === "number" && Math.abs(value) > Number.MAX_SAFE_INTEGER
+        ? this.#reportField(node, path, "has too many digits", "use a smaller number, or put it in quotes")
+        : value;
+    }
+    if (isNull(node)) return undefined;
+    if (type.is !== "scalar" && type.is !== "enum") return this.#reportShape(node, type, path);
+    const read = readScalar(node, type, isJson);
+    return "value" in read ? read.value : this.#reportField(node, path, read.wrong, read.fix, render(node.text));
+  }
+
+  #reportShape(node: PatchNode, type: TalosType, path: Path): undefined {
+    if (type.is === "list") return this.#reportField(node, path, "must be a list", 'begin each entry with "- "');
+    return type.is === "map" || type.is === "struct"
+      ? this.#reportField(node, path, "must be a map", "write its keys indented below it")
+      : this.#reportField(node, path, "must be a single value", "write one, in quotes if it has brackets or a colon");
+  }
+
+  #reportUnknown(node: PatchNode, path: Path, parent: TalosType | undefined): undefined {
+    const struct = parent && dereference(parent);
+    const known = struct?.is === "struct" ? [...struct.fields.keys()] : [];
+    const name = String(path.at(-1));
+    const isKubelet = KUBELET_CONFIGURATION.test(formatField(this.#target, path.slice(0, -1)));
+    if (isKubelet) {
+      const near = nearest(name, known);
+      const fix = near === undefined ? "see Kubernetes' reference for KubeletConfiguration" : `did you mean "${near}"?`;
+      return this.#reportField(node, path, "is not a field of the kubelet", fix);
+    }
+    const names = path.filter((part) => typeof part === "string");
+    const fix = this.#findOtherVersion(this.#target.kind, names) ?? unknownNameFix(name, known);
+    return this.#reportField(node, path, `is not a field of Talos ${this.#minor}`, fix);
+  }
+
+  #findOtherVersion(kind: string, path: readonly string[]): string | undefined {
+    const other = CONTRACTS.find(({ talos }) => {
+      const type = findType(getTalosTypes(talos).kinds.get(kind)?.type, path);
+      return type !== undefined && type.is !== "any";
+    });
+    return other && `this patch is for Talos ${other.talos}: rewrite it for ${this.#minor}, or change talos.version`;
+  }
+
+  #reportField(node: PatchNode, path: Path, wrong: string, fix: string, got?: string): undefined {
+    return this.#report(node, `${renderName(formatField(this.#target, path)) || "the document"} ${wrong}`, fix, got);
+  }
+
+  #report(node: PatchNode, message: string, fix: string, got?: string): undefined {
+    this.problems.push({ path: this.#locate(node.line), message, ...(got === undefined ? {} : { got }), fix });
+    return undefined;
+  }
+}

@@ -1,0 +1,89 @@
+/** Parses the YAML of a patch. Scalars stay text, because only Talos' types say what they mean. */
+import { isAlias, isScalar, isSeq, LineCounter, type ParsedNode, parseAllDocuments } from "yaml";
+import type { Problem } from "../error";
+import { DEEPEST } from "../json-text";
+import { objectNameFault } from "../object-name";
+import { renderName } from "../secret-text";
+import { findTextProblems, normalizeLineEnds, syntaxProblems } from "../stack-yaml";
+import type { Scalar } from "./scalars";
+
+export type PatchNode = { readonly line: number } & (
+  | ({ readonly is: "scalar" } & Scalar)
+  | { readonly is: "list"; readonly items: readonly PatchNode[] }
+  | { readonly is: "map"; readonly entries: ReadonlyMap<string, PatchNode> }
+);
+
+/** Names a place in a patch for messages: its key in the stack file, and its file and line if it has them. */
+export type Locate = (line?: number) => string;
+
+/** More than fit into a machine configuration. It bounds what aliases can repeat. */
+const MOST_NODES = 50_000;
+
+class Rejection extends Error {
+  readonly problem: Problem;
+
+  constructor(problem: Problem) {
+    super(problem.message);
+    this.problem = problem;
+  }
+}
+
+export function parsePatchYaml(
+  given: string,
+  locate: Locate,
+): { readonly documents: readonly PatchNode[]; readonly problems: readonly Problem[] } {
+  const text = normalizeLineEnds(given);
+  const textProblems = findTextProblems(text, locate);
+  if (textProblems.length > 0) return { documents: [], problems: textProblems };
+  const lineCounter = new LineCounter();
+  const getLine = (offset: number): number => lineCounter.linePos(offset).line;
+  const parsed = parseAllDocuments(text, { schema: "failsafe", lineCounter, prettyErrors: false, uniqueKeys: false });
+  const errors = parsed.flatMap((document) => document.errors);
+  if (errors.length > 0)
+    return { documents: [], problems: syntaxProblems(errors, { position: (offset) => locate(getLine(offset)) }) };
+
+  const anchors = new Map<string, ParsedNode>();
+  let count = 0;
+  const convert = (node: ParsedNode | null, line: number, depth: number, isRepeat: boolean): PatchNode => {
+    const reject = (message: string, fix: string, at: number = line): never => {
+      throw new Rejection({ path: locate(at), message, fix });
+    };
+    if (node === null) return { is: "scalar", text: "", isPlain: true, line };
+    if (++count > MOST_NODES) reject(`has more than ${MOST_NODES} values`, "shorten it");
+    if (depth > DEEPEST) reject(`is nested deeper than ${DEEPEST} levels`, "check its brackets and aliases");
+    if (isAlias(node)) {
+      const target = anchors.get(node.source) ?? reject("has an alias without an anchor", "put * in quotes");
+      return convert(target, line, depth, true);
+    }
+    if (node.anchor !== undefined && !isRepeat) anchors.set(node.anchor, node);
+    if (node.tag !== undefined && node.tag !== "tag:yaml.org,2002:str")
+      reject("has a YAML tag", "write the plain value");
+    if (isScalar(node))
+      return { is: "scalar", text: String(node.value), isPlain: node.type === "PLAIN" && node.tag === undefined, line };
+    if (isSeq(node))
+      return {
+        is: "list",
+        items: node.items.map((item) => convert(item, getLine(item.range[0]), depth + 1, isRepeat)),
+        line,
+      };
+    const entries = new Map<string, PatchNode>();
+    for (const { key, value } of node.items) {
+      const at = getLine(key.range[0]);
+      if (!isScalar(key)) return reject("has a key that is not text", "if the file is a template, render it first", at);
+      const name = String(key.value);
+      if (name === "<<") reject("has a YAML merge key", "write the values out", at);
+      if (entries.has(name))
+        reject(`has the key ${renderName(name)} twice`, "keep one, or put --- between two documents", at);
+      if (objectNameFault(name) !== undefined) reject(`has the reserved key ${name}`, "use another name", at);
+      entries.set(name, convert(value, at, depth + 1, isRepeat));
+    }
+    return { is: "map", entries, line };
+  };
+  try {
+    const documents = parsed.map(({ contents }) => convert(contents, getLine(contents?.range[0] ?? 0), 0, false));
+    return { documents, problems: [] };
+  } catch (error) {
+    if (error instanceof Rejection) return { documents: [], problems: [error.problem] };
+    throw error;
+  }
+}

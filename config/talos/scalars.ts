@@ -1,0 +1,87 @@
+/** Reads scalars as Talos' YAML library (go.yaml.in/yaml/v4) does: the field's type decides what a text means. */
+import { isValid as isAddress, isValidCIDR } from "ipaddr.js";
+import type { Fault } from "../key";
+import type { TalosType } from "./types";
+
+export interface Scalar {
+  readonly text: string;
+  /** Written without quotes. */
+  readonly isPlain: boolean;
+}
+
+export type ScalarValue = string | number | boolean | null;
+
+export function isNull({ text, isPlain }: Scalar): boolean {
+  return isPlain && /^(?:~|null|Null|NULL|)$/.test(text);
+}
+
+/** The value of a scalar in a field without a type. A leading zero means octal, as in YAML 1.1. */
+export function resolveScalar(scalar: Scalar): ScalarValue {
+  const { text, isPlain } = scalar;
+  if (!isPlain) return text;
+  if (isNull(scalar)) return null;
+  if (/^(?:true|True|TRUE|false|False|FALSE)$/.test(text)) return text.toLowerCase() === "true";
+  if (!/^[-+.\d]/.test(text)) return text;
+  const [, sign, digits = ""] = /^([-+]?)(.*)$/s.exec(text.replaceAll("_", "")) ?? [];
+  if (!/^(?:0x[\da-f]+|0o[0-7]+|0b[01]+|(?:\.\d+|\d+(?:\.\d*)?)(?:e[-+]?\d+)?)$/i.test(digits)) return text;
+  return (sign === "-" ? -1 : 1) * Number(digits.replace(/^0(?=[0-7]+$)/, "0o"));
+}
+
+const isDuration = (text: string): boolean => /^[-+]?(?:(?:\d+(?:\.\d*)?|\.\d+)(?:ns|us|µs|ms|s|m|h))+$/.test(text);
+const isSize = (text: string): boolean => /^-?\d[\d,]*(?:\.\d+)? ?(?:[kmgtpe]i?)?b?$/i.test(text);
+const isUrl = (text: string): boolean => URL.canParse(text) && !/\s/.test(text);
+// ipaddr.js also takes the short and octal forms of IPv4, which Go rejects.
+const isFullAddress = (text: string): boolean => /:|^(?:(?:0|[1-9]\d*)(?:\.|\/|$)){4}/.test(text);
+
+/** By the Go type's name without its package. Other types take any text. */
+const FORMS: Readonly<Record<string, readonly [isValid: (text: string) => boolean, what: string, example: string]>> = {
+  Duration: [isDuration, "a duration", "90s"],
+  ByteSize: [isSize, "a size", "10GiB"],
+  DiskSize: [isSize, "a size", "10GiB"],
+  Size: [(text) => isSize(text) || /^-?\d+(?:\.\d+)?%$/.test(text), "a size or a percentage", "10GiB"],
+  URL: [isUrl, "a URL", "https://example.com"],
+  Endpoint: [isUrl, "a URL", "https://example.com"],
+  Addr: [(text) => isFullAddress(text) && isAddress(text), "an IP address", "10.0.0.2"],
+  Prefix: [(text) => isFullAddress(text) && isValidCIDR(text), "a CIDR block", "10.0.0.0/16"],
+  Base64Bytes: [(text) => /^[A-Za-z0-9+/\n]*={0,2}\n?$/.test(text), "base64", "LS0t..."],
+};
+
+/** `isJson`: Kubernetes reads the value as JSON, where 1 is no string and "yes" no boolean. */
+export function readScalar(
+  scalar: Scalar,
+  type: Extract<TalosType, { is: "scalar" | "enum" }>,
+  isJson: boolean,
+): { readonly value: ScalarValue } | Fault {
+  const { text } = scalar;
+  const value = resolveScalar(scalar);
+  if (type.is === "enum") {
+    const names = type.names.filter((name) => name !== "-");
+    const name = names.find((known) => known.toLowerCase() === text.toLowerCase());
+    return name === undefined
+      ? { wrong: "has an unknown value", fix: `use one of ${names.filter((known) => !/^\d+$/.test(known)).join(", ")}` }
+      : { value: name };
+  }
+  if (type.name === "bool") {
+    if (typeof value === "boolean") return { value };
+    if (!isJson && /^(?:[yY]|[yY]es|YES|[oO]n|ON|[nN]|[nN]o|NO|[oO]ff|OFF)$/.test(text))
+      return { value: /^(?:y|on)/i.test(text) };
+    return { wrong: "must be true or false", fix: "write it without quotes" };
+  }
+  const [, unsigned, bits] = /^(u?)int(\d*)$/.exec(type.name) ?? [];
+  if (unsigned !== undefined) {
+    const limit = Math.min(2 ** (Number(bits || 64) - (unsigned ? 0 : 1)), 2 ** 53);
+    const least = unsigned ? 0 : -limit;
+    return typeof value === "number" && Number.isInteger(value) && value >= least && value < limit
+      ? { value }
+      : { wrong: "must be a whole number", fix: `write one from ${least} to ${limit - 1}, without quotes` };
+  }
+  if (type.name.startsWith("float"))
+    return typeof value === "number" ? { value } : { wrong: "must be a number", fix: "write it without quotes" };
+  if (type.name.endsWith(".PortRange")) return { value };
+  if (isJson && type.name === "string" && typeof value !== "string")
+    return { wrong: "must be a string", fix: "put it in quotes" };
+  const [isValid, what, example] = FORMS[type.name.replace(/^.*\./, "")] ?? [];
+  return isValid === undefined || isValid(text) || (text === "" && isValid !== isDuration)
+    ? { value: text }
+    : { wrong: `must be ${what}`, fix: `write it like "${example}"` };
+}

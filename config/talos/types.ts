@@ -1,0 +1,102 @@
+/**
+ * The types of Talos' documents. They decide which fields a patch may have, and how it is merged. The tables are
+ * generated from Talos' Go types, with one declaration on each line:
+ *
+ *     kind KIND STRUCT [named] [control-plane]
+ *     struct NAME FIELD:TYPE...
+ *     enum NAME ZERO_VALUE VALUE...
+ *
+ * A type's prefixes are `*` (pointer), `[]` (list), `{}` (map), `<Name>` (a list or map with a Merge method) and `!`
+ * (the field has the tag `merge:"replace"`).
+ */
+import { TABLE as TABLE_1_13 } from "./table-1-13";
+import { TABLE as TABLE_1_14 } from "./table-1-14";
+
+export type TalosType =
+  /** `isWhole`: Talos replaces and deletes it only as a whole. */
+  | { readonly is: "struct"; readonly fields: ReadonlyMap<string, TalosField>; readonly isWhole: boolean }
+  | { readonly is: "pointer"; readonly of: TalosType }
+  | { readonly is: "list" | "map"; readonly of: TalosType; readonly merger?: string }
+  | { readonly is: "enum"; readonly names: readonly string[] }
+  | { readonly is: "scalar"; readonly name: string }
+  | { readonly is: "any" };
+
+export interface TalosField {
+  readonly type: TalosType;
+  readonly replaces: boolean;
+}
+
+export interface TalosKind {
+  readonly type: TalosType;
+  readonly isNamed: boolean;
+  readonly isForControlPlane: boolean;
+}
+
+export interface TalosTypes {
+  readonly kinds: ReadonlyMap<string, TalosKind>;
+  readonly kubeletConfiguration: TalosType;
+}
+
+/** Talos' name for the document that has no `kind`. */
+export const MAIN_KIND = "v1alpha1";
+
+export const ANY: TalosType = { is: "any" };
+
+/** These have decoders of their own, so reflection doesn't show their fields. */
+const PEM_STRUCTS = `
+struct x509.PEMEncodedCertificateAndKey crt:v1alpha1.Base64Bytes key:v1alpha1.Base64Bytes
+struct x509.PEMEncodedCertificate crt:v1alpha1.Base64Bytes
+struct x509.PEMEncodedKey key:v1alpha1.Base64Bytes`;
+
+const TABLES: Readonly<Record<string, string>> = { "1.13": TABLE_1_13, "1.14": TABLE_1_14 };
+const parsed = new Map<string, TalosTypes>();
+
+/** `minor` is a supported version, such as "1.14". */
+export function getTalosTypes(minor: string): TalosTypes {
+  const table = TABLES[minor];
+  if (table === undefined) throw new Error(`Talos ${minor} has no table of types`);
+  const types = parsed.get(minor) ?? parseTable(table + PEM_STRUCTS);
+  parsed.set(minor, types);
+  return types;
+}
+
+function parseTable(table: string): TalosTypes {
+  const lines = table.split("\n").map((line) => line.split(" "));
+  const declarations = new Map(lines.filter(([word]) => word !== "kind").map((words) => [words[1], words]));
+  const parseType = (text: string): TalosType => {
+    const [, merger, prefix, rest = ""] = /^(?:<(\w+)>)?(\*|\[\]|\{\})?(.*)$/.exec(text) ?? [];
+    if (prefix === "*") return { is: "pointer", of: parseType(rest) };
+    if (prefix !== undefined)
+      return { is: prefix === "[]" ? "list" : "map", of: parseType(rest), ...(merger === undefined ? {} : { merger }) };
+    if (rest === "any") return ANY;
+    if (rest === "Unstructured") return { is: "map", of: ANY };
+    const [word, , ...parts] = declarations.get(rest) ?? [];
+    if (word === "enum") return { is: "enum", names: parts };
+    if (word !== "struct") return { is: "scalar", name: rest };
+    return { is: "struct", fields: new Map(parts.map(parseField)), isWhole: rest.startsWith("x509.") };
+  };
+  const parseField = (text: string): readonly [string, TalosField] => {
+    const [name = "", type = ""] = text.split(":");
+    return [name, { type: parseType(type.replace("!", "")), replaces: type.startsWith("!") }];
+  };
+  const kinds = lines
+    .filter(([word]) => word === "kind")
+    .map(([, kind = "", struct = "", ...flags]): readonly [string, TalosKind] => [
+      kind,
+      { type: parseType(struct), isNamed: flags.includes("named"), isForControlPlane: flags.includes("control-plane") },
+    ]);
+  return { kinds: new Map(kinds), kubeletConfiguration: parseType("v1beta1.KubeletConfiguration") };
+}
+
+export function dereference(type: TalosType): TalosType {
+  return type.is === "pointer" ? type.of : type;
+}
+
+/** The type at a path of field names and map keys. Undefined if Talos has no such field. */
+export function findType(type: TalosType | undefined, path: readonly string[]): TalosType | undefined {
+  const [name, ...rest] = path;
+  if (type === undefined || name === undefined || type.is === "any") return type;
+  if (type.is === "pointer" || type.is === "list") return findType(type.of, path);
+  if (type.is === "map") return findType(type.of, rest);
+  return type.is === "struct" ? findType(type.fields.get(name)?.type, rest) : undefined;
+}

@@ -1,0 +1,237 @@
+/** The settings that a patch may not change, because other resources or Palisade's operations depend on their values. */
+import { isDeepStrictEqual } from "node:util";
+import type { Problem } from "../../config/error";
+import { isObject, partOf } from "../../config/schema-walk";
+import { renderName } from "../../config/secret-text";
+import { formatField, type PatchStep } from "../../config/talos/patch-reader";
+import { MAIN_KIND } from "../../config/talos/types";
+import { type ArgumentComponent, isDeniedArgument } from "./arguments";
+import type { ClusterPlan, MachineNodePlan } from "./plan";
+
+interface Managed {
+  /** Fields as formatField writes them, each with all below it. `*` stands for a name or a part of one. */
+  readonly fields: string;
+  readonly fix: string;
+  readonly role?: MachineNodePlan["role"];
+}
+
+/** The sections of each component in both contracts. */
+const SECTIONS: Readonly<Record<ArgumentComponent, readonly string[]>> = {
+  "kube-apiserver": ["cluster.apiServer", "KubeAPIServerConfig"],
+  "kube-controller-manager": ["cluster.controllerManager", "KubeControllerManagerConfig"],
+  "kube-scheduler": ["cluster.scheduler", "KubeSchedulerConfig"],
+  kubelet: ["machine.kubelet", "KubeletConfig"],
+};
+
+function listFields(sections: readonly string[], names: string): string {
+  return sections.flatMap((section) => names.split(/\s+/).map((name) => `${section}.${name}`)).join(" ");
+}
+
+function listArguments(component: ArgumentComponent, names: string): string {
+  return listFields(
+    SECTIONS[component].map((section) => `${section}.extraArgs`),
+    names,
+  );
+}
+
+const KUBELET_FILES = ["machine.kubelet.extraConfig", "KubeletConfig.config"];
+
+/** The first entry that matches decides. */
+const MANAGED: readonly Managed[] = [
+  {
+    fields: `machine.token machine.ca cluster.id cluster.secret cluster.token cluster.ca cluster.aggregatorCA
+      cluster.serviceAccount cluster.*EncryptionSecret cluster.etcd.ca DiscoveryIdentityConfig KubeAPIServerCAConfig
+      KubeAggregatorCAConfig KubeEtcdEncryptionConfig KubeServiceAccountConfig.issuer.privateKey`,
+    fix: "keys and tokens come from the secrets bundle (palisade:secretsBundle)",
+  },
+  {
+    fields: "version persist machine.type",
+    fix: "a node's role follows from palisade:controlPlane or palisade:workers",
+  },
+  {
+    fields: `cluster.clusterName cluster.controlPlane machine.features.kubePrism KubeClusterConfig KubePrismConfig
+      KubeAPIServerConfig.apiPort ${listArguments("kube-apiserver", "advertise-address bind-address secure-port")}`,
+    fix: "load balancers, DNS records and Cilium use the planned API endpoint",
+  },
+  {
+    fields: `KubeServiceAccountConfig
+      ${listArguments("kube-apiserver", "api-audiences service-account-issuer service-account-jwks-uri")}`,
+    fix: "IAM roles for service accounts (IRSA) and API clients depend on the token issuer",
+  },
+  {
+    fields: `KubeAuthenticationConfig.configuration.jwt ${listArguments("kube-apiserver", "oidc-*")}`,
+    fix: "set palisade:access.singleSignOn",
+  },
+  {
+    fields: `KubeAPIServerConfig.startupProbes`,
+    fix: "the probes are anonymous, so they would fail and restart the API server",
+  },
+  {
+    fields: `cluster.network.cni cluster.proxy KubeFlannelCNIConfig KubeProxyConfig`,
+    fix: "Cilium is the CNI and replaces kube-proxy (docs/guides/add-ons.md)",
+  },
+  {
+    fields: `cluster.network KubeNetworkConfig ${listArguments("kube-apiserver", "service-cluster-ip-range")}
+      ${listArguments("kube-controller-manager", "allocate-node-cidrs cluster-cidr node-cidr-mask-size* service-cluster-ip-range")}`,
+    fix: "set palisade:network.podCidr or network.serviceCidr; each node gets a /24, and the domain is cluster.local",
+  },
+  {
+    fields: "cluster.coreDNS.disabled KubeCoreDNSConfig.enabled",
+    fix: "the add-ons and network policies need Talos' CoreDNS",
+  },
+  {
+    fields: `${listFields(Object.values(SECTIONS).flat(), "image")} cluster.etcd.image`,
+    fix: "set palisade:kubernetes.version or talos.version, and registryMirrors for another registry",
+  },
+  {
+    fields: `machine.controlPlane KubeControllerManagerConfig.enabled KubeSchedulerConfig.enabled
+      ${listArguments("kube-apiserver", "enable-bootstrap-token-auth")}`,
+    fix: "nodes could not join, or pods could not start",
+  },
+  { fields: "cluster.etcd.extraArgs.quota-backend-bytes", fix: "set palisade:controlPlane.etcdQuotaGiB" },
+  {
+    fields: `machine.kubelet.nodeIP machine.network.interfaces cluster.etcd.subnet cluster.etcd.*Subnets KubeNodeConfig.nodeIP
+      cluster.etcd.extraArgs.initial-* cluster.etcd.extraArgs.*-peer-urls cluster.etcd.extraArgs.*-client-urls
+      ${listArguments("kubelet", "node-ip")} BGPInstanceConfig BlackholeRouteConfig BondConfig BridgeConfig DHCPv*Config
+      DummyLinkConfig *VIPConfig LinkAliasConfig LinkConfig RoutingRuleConfig VLANConfig VRFConfig VethConfig WireguardConfig`,
+    fix: "a node has one interface, and gets its address and routes from the VPC",
+  },
+  {
+    fields: `cluster.externalCloudProvider.enabled HostnameConfig ${listFields(["machine.kubelet", "KubeNodeConfig"], "registerWithFQDN")}
+      ${listArguments("kubelet", "cloud-provider hostname-override provider-id")} ${listFields(KUBELET_FILES, "providerID")}
+      ${listArguments("kube-controller-manager", "cloud-provider")}`,
+    fix: "the AWS cloud controller manager finds a node by its EC2 name",
+  },
+  {
+    fields: "NetworkDefaultActionConfig NetworkRuleConfig",
+    fix: "the host firewall follows the security groups (docs/reference/port-matrix.md)",
+  },
+  { fields: "KubeSpanConfig.enabled", fix: "set palisade:encryption.kubeSpan" },
+  { fields: "cluster.discovery DiscoveryServiceConfig", fix: "set palisade:talos.discovery" },
+  {
+    fields: "ResolverConfig.nameservers",
+    fix: "only the VPC's resolver knows the API's name; use Route 53 Resolver rules for other domains",
+  },
+  {
+    fields: listFields(["machine.features.hostDNS", "ResolverConfig.hostDNS"], "enabled forwardKubeDNSToHost"),
+    fix: "set palisade:talos.hostDns; forwarding stays off, because Cilium may drop its link-local address",
+  },
+  {
+    fields: "TimeSyncConfig.ntp TimeSyncConfig.ptp",
+    fix: "nodes use the Amazon Time Sync Service, and the security groups allow no other NTP server",
+  },
+  {
+    fields: listFields(["VolumeConfig[STATE]", "VolumeConfig[EPHEMERAL]"], "encryption.keys"),
+    fix: "the system volumes stay encrypted, and palisade:encryption.diskKey chooses the key",
+  },
+  {
+    fields: "machine.install UnattendedInstallConfig",
+    fix: "the AMI has Talos installed already; extensions and kernel arguments need a custom AMI (docs/guides/nodes.md)",
+  },
+  {
+    fields: "machine.registries.config.*.auth RegistryAuthConfig",
+    fix: "a patch is no place for a login (docs/guides/images.md)",
+  },
+  {
+    fields: `machine.kubelet.credentialProviderConfig KubeCredentialProviderConfig
+      ${listArguments("kubelet", "image-credential-provider-*")}`,
+    fix: "list ECR repositories in palisade:applications.images (docs/guides/images.md)",
+  },
+  {
+    fields: `machine.nodeLabels machine.nodeTaints KubeNodeConfig.labels KubeNodeConfig.taints
+      ${listFields(KUBELET_FILES, "registerWithTaints")} ${listArguments("kubelet", "node-labels register-with-taints")}`,
+    fix: "set the pool's labels or taints in palisade:workers, where the autoscaler sees them too",
+    role: "worker",
+  },
+  {
+    fields: "KubeNodeConfig.labels.node-role.kubernetes.io/control-plane",
+    fix: "add-ons and operations find control plane nodes by this label",
+  },
+  {
+    // ProtectedConfigurationFields in Talos' pkg/machinery/kubelet.
+    fields: listFields(
+      KUBELET_FILES,
+      `apiVersion authentication authorization cgroupRoot kind kubeletCgroups port protectKernelDefaults resolvConf
+        rotateCertificates seccompDefault staticPodPath systemCgroups`,
+    ),
+    fix: "Talos sets it, and rejects a configuration that has it",
+  },
+];
+
+/** Talos 1.13 accepts these sections on a worker, and ignores them. */
+const IGNORED_BY_WORKERS = /^cluster\.(?:apiServer|controllerManager|coreDNS|proxy|scheduler)\./;
+
+const PATTERNS = new Map<Managed, RegExp>();
+
+function getPattern(managed: Managed): RegExp {
+  const toSource = (field: string): string => field.replace(/[.[\]]/g, "\\$&").replaceAll("*", "[^[]*?");
+  const pattern =
+    PATTERNS.get(managed) ?? new RegExp(`^(?:${managed.fields.split(/\s+/).map(toSource).join("|")})(?=$|[.[])`);
+  PATTERNS.set(managed, pattern);
+  return pattern;
+}
+
+/** The values by field. A list is one value, and an empty one is none. */
+function flatten(documents: readonly object[]): ReadonlyMap<string, unknown> {
+  const list = (value: unknown, field: string): readonly (readonly [string, unknown])[] => {
+    if (isObject(value)) return Object.entries(value).flatMap(([key, child]) => list(child, `${field}.${key}`));
+    return Array.isArray(value) && value.length === 0 ? [] : [[field.replace(/^\./, ""), value]];
+  };
+  return new Map(
+    documents.flatMap((document) => {
+      const { kind = MAIN_KIND, name } = document as { readonly kind?: string; readonly name?: string };
+      return list(document, formatField({ kind, ...(name === undefined ? {} : { name }) }, []));
+    }),
+  );
+}
+
+/** `before` and `after` are a node's documents around the step. Repeating a managed value is no change. */
+export function findManagedChanges(
+  step: PatchStep,
+  before: readonly object[],
+  after: readonly object[],
+  cluster: ClusterPlan,
+  { role }: MachineNodePlan,
+): readonly Problem[] {
+  const old = flatten(before.filter((document) => !after.includes(document)));
+  const next = flatten(after.filter((document) => !before.includes(document)));
+  const changed = [...new Set([...old.keys(), ...next.keys()])].filter(
+    (field) => !isDeepStrictEqual(old.get(field), next.get(field)),
+  );
+  // Talos ignores zero values, such as `ingress: accept`. Their author should not believe that they apply.
+  const all = flatten(after);
+  const ignored = [...flatten("merge" in step ? [step.merge] : [])]
+    .filter(([field, value]) => !Array.isArray(value) && all.has(field) && all.get(field) !== value)
+    .map(([field]) => field);
+  const problems = [...changed, ...ignored]
+    .filter((field) => role !== "worker" || !IGNORED_BY_WORKERS.test(field))
+    .flatMap((field): readonly Problem[] => {
+      const managed = MANAGED.find((entry) => (entry.role ?? role) === role && getPattern(entry).test(field));
+      const name = managed && getPattern(managed).exec(field)?.[0];
+      const reject = (subject: string, fix: string): readonly Problem[] => [
+        {
+          path: step.where,
+          message: `changes ${renderName(subject)}, which Palisade manages`,
+          fix: `remove it: ${fix}`,
+        },
+      ];
+      if (managed !== undefined) return reject(name ?? field, managed.fix);
+      if (isApiHost(field, [old.get(field), next.get(field)], cluster))
+        return reject(`the address of ${cluster.apiName}`, "nodes find the API and etcd's members by this name");
+      return isDenied(field, cluster)
+        ? [{ path: step.where, message: `Talos ${cluster.contract} denies ${renderName(field)}`, fix: "remove it" }]
+        : [];
+    });
+  return [...new Map(problems.map((problem) => [problem.message, problem])).values()];
+}
+
+function isApiHost(field: string, values: readonly unknown[], { apiName }: ClusterPlan): boolean {
+  if (!/^StaticHostConfig\[.*\.hostnames$|^machine\.network\.extraHostEntries$/.test(field)) return false;
+  return values.flat().some((entry) => [partOf(entry, "aliases") ?? entry].flat().includes(apiName));
+}
+
+function isDenied(field: string, { contract }: ClusterPlan): boolean {
+  const [section = "", name] = field.split(".extraArgs.");
+  const component = (Object.keys(SECTIONS) as ArgumentComponent[]).find((key) => SECTIONS[key].includes(section));
+  return component !== undefined && name !== undefined && isDeniedArgument(contract, component, name);
+}

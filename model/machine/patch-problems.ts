@@ -1,0 +1,47 @@
+/** The problems of patches that only show when they are applied to a node's documents. */
+import type { Problem } from "../../config/error";
+import { renderDocuments } from "../user-data";
+import { createBaseDocuments } from "./documents";
+import { findManagedChanges } from "./managed-settings";
+import { allMachines, type ClusterPlan, type MachineNodePlan, type MachinePlan } from "./plan";
+import { NAMED_SECRETS } from "./redaction";
+import { applyStep, PatchError } from "./strategic-merge";
+
+/** The largest value that Secrets Manager stores. */
+const SECRET_LIMIT = 65_536;
+/** For the certificates and keys of a control plane node: in base64, five RSA 4096 keys and four certificates. */
+const KEYS_RESERVE = 32_768;
+
+/** Each problem once, however many nodes have it. */
+export function findPatchProblems(machines: MachinePlan): readonly Problem[] {
+  const problems = allMachines(machines).flatMap((node) => checkNode(machines.cluster, node));
+  return [...new Map(problems.map((problem) => [`${problem.path} ${problem.message}`, problem])).values()];
+}
+
+function checkNode(cluster: ClusterPlan, node: MachineNodePlan): readonly Problem[] {
+  if (node.patches === undefined) return [];
+  let documents = createBaseDocuments(cluster, node, NAMED_SECRETS);
+  const problems: Problem[] = [];
+  for (const step of node.patches) {
+    try {
+      const after = applyStep(documents, step, cluster.contract);
+      const changes = findManagedChanges(step, documents, after, cluster, node);
+      problems.push(...changes);
+      // A rejected step is left out, so that it causes no problems in those after it.
+      if (changes.length === 0) documents = after;
+    } catch (error) {
+      if (!(error instanceof PatchError)) throw error;
+      problems.push(error.problem);
+    }
+  }
+  // The limit of a worker is that of its user data, which planProblems checks.
+  const bytes = node.role === "worker" ? 0 : Buffer.byteLength(renderDocuments(documents));
+  if (bytes > SECRET_LIMIT - KEYS_RESERVE)
+    problems.push({
+      path: "palisade:controlPlane",
+      message: `with its patches, the machine configuration exceeds ${SECRET_LIMIT - KEYS_RESERVE} bytes`,
+      got: `${bytes} bytes`,
+      fix: `shorten the patches: Secrets Manager stores ${SECRET_LIMIT} bytes, including the cluster's keys`,
+    });
+  return problems;
+}

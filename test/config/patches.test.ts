@@ -1,0 +1,175 @@
+/** Patches from the stack file and from their files to the nodes' documents. */
+import { createHash } from "node:crypto";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { configurationDigests } from "../../components/machine-configs";
+import { checkConfig } from "../../config/check";
+import { ConfigError, formatProblem } from "../../config/error";
+import { machineDocuments } from "../../model/machine/documents";
+import { allMachines, configurationKey, type MachinePlan } from "../../model/machine/plan";
+import { NAMED_SECRETS } from "../../model/machine/redaction";
+import { planProblems } from "../../model/plan";
+import { renderCanonical } from "../../model/user-data";
+import { machinesOf } from "../model/machine/clusters";
+import { createDocument } from "../model/machine/merge-cases";
+import { flat } from "./arbitrary";
+import { type Edit, edited } from "./sample";
+
+const directory = mkdtempSync(join(tmpdir(), "palisade-patches-"));
+afterAll(() => rmSync(directory, { recursive: true }));
+
+function plan(...edits: readonly Edit[]): MachinePlan {
+  const source = { environment: "staging", values: flat(edited(edits)), isSecret: () => false, directory };
+  return machinesOf(checkConfig(source, planProblems).config);
+}
+
+function listProblems(...edits: readonly Edit[]): readonly string[] {
+  try {
+    plan(...edits);
+    return [];
+  } catch (error) {
+    if (error instanceof ConfigError) return error.problems.map(formatProblem);
+    throw error;
+  }
+}
+
+function renderAll(machines: MachinePlan): readonly string[] {
+  return allMachines(machines).map((node) => renderCanonical(machineDocuments(machines.cluster, node, NAMED_SECRETS)));
+}
+
+function useFile(contents: string | Buffer): Edit {
+  writeFileSync(join(directory, "a.yaml"), contents);
+  return ["talos.patches", ["@a.yaml"]];
+}
+
+const setSysctl = (value: number): object => ({ machine: { sysctls: { "vm.max_map_count": value } } });
+const ZSWAP = createDocument("ZswapConfig", "maxPoolPercent: 20");
+const UDEV = createDocument("UdevRulesConfig", "rules: [a]");
+const FILE = `# For search\nmachine:\n  sysctls:\n    vm.max_map_count: 1 # areas\n---\n${ZSWAP}\n`;
+
+it("applies the patches of the cluster, the role and the pool in that order", () => {
+  const pool = { instanceType: "m7i.large", size: 1, min: 1, max: 1 };
+  const readValues = (...edits: readonly Edit[]): readonly (string | undefined)[] => {
+    const pools: Edit = [
+      "workers",
+      [
+        { ...pool, name: "a" },
+        { ...pool, name: "b" },
+      ],
+    ];
+    const machines = plan(pools, ...edits);
+    expect(new Set(machines.workers.map(configurationKey)).size).toBe(new Set(renderAll(machines).slice(3)).size);
+    return renderAll(machines).map((text) => /"vm\.max_map_count":"(\d)"/.exec(text)?.[1]);
+  };
+  const all: Edit = ["talos.patches", [setSysctl(1)]];
+  expect(readValues(all)).toEqual(["1", "1", "1", "1", "1"]);
+  expect(readValues(["workers.1.patches", [setSysctl(4)]])).toEqual([undefined, undefined, undefined, undefined, "4"]);
+  expect(
+    readValues(
+      all,
+      ["controlPlane.patches", [setSysctl(2)]],
+      ["talos.workerPatches", [setSysctl(3)]],
+      ["workers.1.patches", [setSysctl(4)]],
+    ),
+  ).toEqual(["2", "2", "2", "3", "4"]);
+});
+
+it.each([
+  ["as it is", FILE],
+  ["with a BOM and CRLF", `\ufeff${FILE.replaceAll("\n", "\r\n")}`],
+  ["with CR", FILE.replaceAll("\n", "\r")],
+  ["with empty documents", `---\n---\n${FILE}---\n# end\n...\n`],
+  ["as JSON", `${JSON.stringify(setSysctl(1), null, "\t")}\n---\n${ZSWAP}`],
+])("reads a file %s", (_, text) => {
+  expect(renderAll(plan(useFile(text)))).toEqual(renderAll(plan(["talos.patches", [setSysctl(1), ZSWAP]])));
+});
+
+it("replaces nodes only for a change of meaning", () => {
+  const getTriggers = (...patches: readonly unknown[]): unknown => {
+    const machines = plan(["talos.patches", patches]);
+    return [configurationDigests(machines)["a"], renderAll(machines).at(-1)];
+  };
+  const [digest, userData] = getTriggers() as readonly string[];
+  const noChange = [
+    "# nothing yet\n",
+    "machine: {sysctls: {}}",
+    createDocument("SysctlConfig", "params: {kernel.kptr_restrict: 2}"),
+  ];
+  expect(getTriggers(...noChange)).toEqual([digest, userData]);
+  expect(getTriggers(ZSWAP, UDEV, setSysctl(1))).toEqual(
+    getTriggers('machine: {sysctls: {vm.max_map_count: "1"}}', UDEV, ZSWAP),
+  );
+  expect(getTriggers(setSysctl(1))).toEqual([
+    expect.not.stringMatching(digest ?? ""),
+    expect.stringContaining("max_map"),
+  ]);
+});
+
+it("reports the problems of all patches together with those of other keys", () => {
+  const file =
+    "machine:\n  sysctl: {}\n---\napiVersion: v1alpha1\nkind: KubletConfig\n---\nmachine:\n  kubelet: {extraConfig: {maxPods: 9}}\n";
+  const pool = [
+    createDocument("KubeletConfig", "config: {maxPod: 200, evictionHard: {memory.available: 1}}"),
+    "@b.yaml",
+    5,
+  ];
+  expect(listProblems(useFile(file), ["workers.0.patches", pool], ["workers.0.size", 9])).toEqual([
+    "palisade:workers[0].size: must be at most max (6), got 9; lower size or raise max",
+    'palisade:talos.patches[0] (a.yaml:2): machine.sysctl is not a field of Talos 1.14; did you mean "sysctls"?',
+    'palisade:talos.patches[0] (a.yaml:5): KubletConfig is not a kind of Talos 1.14; did you mean "KubeletConfig"?',
+    "palisade:talos.patches[0] (a.yaml:7): machine.kubelet.extraConfig is for an older Talos version; in the configurations for Talos 1.14 it is KubeletConfig.config: patch that document, or remove the field",
+    'palisade:workers[0].patches[0] (line 1): KubeletConfig.config.maxPod is not a field of the kubelet; did you mean "maxPods"?',
+    'palisade:workers[0].patches[0] (line 1): KubeletConfig.config.evictionHard.memory.available must be a string, got "1"; put it in quotes',
+    "palisade:workers[0].patches[1] (b.yaml): cannot be read (ENOENT); name an existing patch file, relative to the folder of Pulumi.yaml",
+    'palisade:workers[0].patches[2]: is not a patch, got 5; write a map, YAML text, or "@file" in quotes',
+  ]);
+});
+
+it.each([
+  [createDocument("KubeletConfig", "config: {}"), "KubeletConfig is not a kind of Talos 1.13"],
+  [createDocument("ResolverConfig", "hostDNS: {}"), "ResolverConfig.hostDNS is not a field of Talos 1.13"],
+])("names the version that %s is for", (patch, message) => {
+  expect(listProblems(["talos.version", "v1.13.9"], ["talos.patches", [patch]])).toEqual([
+    expect.stringContaining(`${message}; this patch is for Talos 1.14`),
+  ]);
+});
+
+it.each<[string, string | Buffer, RegExp]>([
+  ["UTF-16", Buffer.from(`\ufeff${FILE}`, "utf16le"), /\(a\.yaml\): is not UTF-8 text; save it as UTF-8/],
+  ["a Markdown fence", `\`\`\`yaml\n${FILE}\`\`\`\n`, /\(a\.yaml:1\): has a Markdown code fence/],
+  ["no-break spaces", FILE.replace("  sysctls", "\u00a0 sysctls"), /\(a\.yaml:3\): has a no-break space/],
+  ["tabs", "machine:\n\tsysctls: {}\n", /\(a\.yaml:2\): .*; indent with spaces/],
+  ["a missing ---", "machine: {}\nmachine: {}\n", /\(a\.yaml:2\): has the key machine twice/],
+  ["a template", "machine:\n  type: {{ role }}\n", /\(a\.yaml:2\): .*template/],
+  ["a JSON patch", "- op: remove\n  path: /machine/sysctls\n", /JSON patch .*; write it as a strategic merge patch/],
+  ["an alias of itself", "machine: &a {pods: [*a]}\n", /nested deeper/],
+  ["too much text", "#\n".repeat(140_000), /larger than 256 KiB/],
+])("names the cause for a file with %s", (_, contents, message) => {
+  expect(listProblems(useFile(contents))).toEqual([expect.stringMatching(message)]);
+});
+
+it("rejects a secret in a file without repeating it", () => {
+  const secret = createHash("sha256").update(directory).digest("hex").slice(0, 12);
+  const problems = listProblems(useFile(`machine: {env: {DB_PASSWORD: ${secret}}}`));
+  expect(problems).toEqual([expect.stringContaining("machine.env.DB_PASSWORD is a secret in plain text")]);
+  expect(problems.join()).not.toContain(secret);
+});
+
+it.each([
+  [{ machine: { sysctls: null } }, "has a key without a value"],
+  [{ machine: { files: [{ path: "/var/a", op: "create", $patch: "delete" }] } }, "by several fields"],
+])("rejects the map %j, which the Pulumi CLI passes on differently", (patch, message) => {
+  expect(listProblems(["talos.patches", [patch]])).toEqual([expect.stringContaining(message)]);
+});
+
+it("keeps configurations within the limits of EC2 and Secrets Manager", () => {
+  const rules = Array.from({ length: 500 }, (_, index) => createHash("sha256").update(`${index}`).digest("hex"));
+  const patches = [{ apiVersion: "v1alpha1", kind: "UdevRulesConfig", rules }];
+  expect(listProblems(["workers.0.patches", patches])).toEqual([
+    expect.stringMatching(/^palisade:workers\[0\]: user data is larger .*: patches, /),
+  ]);
+  expect(listProblems(["controlPlane.patches", patches])).toEqual([
+    expect.stringMatching(/^palisade:controlPlane: with its patches, .*Secrets Manager/),
+  ]);
+});
