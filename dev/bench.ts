@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { ExitCode, ExpectedError } from "../cli/exit";
 import { ROOT } from "../cli/root";
 import { heading, progress, progressDone, table } from "../cli/terminal";
+import { measureApplications } from "./bench/applications";
 import { backupsReport } from "./bench/backups";
 import { engineReport, engineTimes } from "./bench/engine";
 import { largeStackFile } from "./bench/large-stack";
@@ -37,6 +38,7 @@ export async function bench(options: { readonly runs: string; readonly only?: Be
   const runs = runsOf(options.runs);
   const parts: Readonly<Record<BenchPart, () => Promise<string>>> = {
     previews: () => previewsReport(runs),
+    applications: () => measureApplications(runs),
     "machine-configs": async () => {
       progress("machine configurations ...");
       return machineConfigReport(await machineConfigTimes(Math.max(runs, MACHINE_CONFIG_RUNS)));

@@ -1,3 +1,11 @@
 /** The parts of `npm run bench`. `--only` chooses one. */
-export const BENCH_PARTS = ["previews", "policies", "reachability", "machine-configs", "engine", "backups"] as const;
+export const BENCH_PARTS = [
+  "previews",
+  "applications",
+  "policies",
+  "reachability",
+  "machine-configs",
+  "engine",
+  "backups",
+] as const;
 export type BenchPart = (typeof BENCH_PARTS)[number];

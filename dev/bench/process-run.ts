@@ -13,10 +13,11 @@ export interface Run {
 export async function processRun(
   args: readonly string[],
   variables: Readonly<Record<string, string>> = {},
+  cwd: string = ROOT,
 ): Promise<Run> {
   const start = performance.now();
   const child = spawn(process.execPath, args, {
-    cwd: ROOT,
+    cwd,
     stdio: ["ignore", "pipe", "inherit"],
     env: { ...process.env, ...variables },
   });

@@ -85,8 +85,10 @@ function planParts(config: StackConfig, network: NetworkPlan): readonly AddOnPar
 
 /** What network policies need to know. */
 export function surroundingsOf(config: StackConfig, network: NetworkPlan): Surroundings {
+  // The internal load balancer of applications is in the endpoints' subnets too.
+  const hasEndpoints = hasInterfaceEndpoints(config) || config.applications.exposure === "networks";
   return {
-    ...(hasInterfaceEndpoints(config) ? { awsEndpoints: segmentOf(network, "endpoints").cidr } : {}),
+    ...(hasEndpoints ? { awsEndpoints: segmentOf(network, "endpoints").cidr } : {}),
     destinations: planDestinations(config),
     isolated: config.network.mode === "isolated",
   };

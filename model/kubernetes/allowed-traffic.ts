@@ -73,7 +73,10 @@ export function allowObjects(
       if (to["destination"] === undefined) return connectPods(metadata, from, to, ports ?? []);
       const destination = surroundings.destinations?.find((candidate) => candidate.name === to["destination"]);
       if (destination === undefined) throw new Error(`the plan has no destination ${to["destination"]}`);
-      return [allowDestination(metadata, from, { ...destination, ports: ports ?? destination.ports })];
+      const annotations = { "palisade/destination": destination.name };
+      return [
+        allowDestination({ ...metadata, annotations }, from, { ...destination, ports: ports ?? destination.ports }),
+      ];
     }
   }
 }

@@ -137,8 +137,10 @@ function judgeKeys(resource: ResourceView): readonly Judgement[] {
   const checks: Check[] = [];
   for (const { path, text, hidden } of textsOf(resource)) {
     if (hidden !== undefined) {
-      // The public keys of the cluster's token issuer: known when `pulumi up` judges them again.
-      const isLater = resource.props["key"] === "openid/v1/jwks" && hidden.startsWith("is not known");
+      // The public keys of the cluster's token issuer, and a container's variables, such as a new database's address:
+      // known when `pulumi up` judges them again.
+      const isComputed = resource.props["key"] === "openid/v1/jwks" || /\.env\.\d+\.value$/.test(path);
+      const isLater = isComputed && hidden.startsWith("is not known");
       if (!isLater) checks.push(inconclusive(`${path} ${hidden}`));
       continue;
     }

@@ -1,5 +1,6 @@
 /** Follows each `allow` of a namespace through the layers that could still block it. */
 import type { Block } from "../network/block";
+import { roleOf } from "../network/security-group-rules";
 import { networkOf } from "../reachability/proof";
 import { destinations, type End, obstacle, stepsBetween, stepText } from "../reachability/survey";
 import { NO_WAY, ports } from "../reachability/traffic";
@@ -21,13 +22,15 @@ export const blockedTraffic = stackRule({
     const policiesIn = byNamespace(policies);
     const traced = new Map<string, string | undefined>();
     const check = (flow: Flow): Check => {
-      const { peer, port, protocol } = flow;
+      const { peer, port, protocol, destination } = flow;
       const hop =
         findPolicyHop(flow, policiesIn) ??
         (isPods(peer) || peer === "kube-apiserver"
           ? undefined
-          : cached(traced, `${namePeer(peer)} ${port} ${protocol}`, () => findNetworkHop(stack, peer, flow)));
-      const way = `${flow.direction === "egress" ? "to" : "from"} ${namePeer(peer)}`;
+          : cached(traced, `${namePeer(peer)} ${port} ${protocol} ${destination}`, () =>
+              findNetworkHop(stack, peer, flow),
+            ));
+      const way = `${flow.direction === "egress" ? "to" : "from"} ${destination ?? namePeer(peer)}`;
       return hop === undefined ? PASS : fail(`${port}/${protocol.toLowerCase()} ${way} is blocked by ${hop}`);
     };
     return judgeFound(stack, (object) => (isOurs(object, /^allow-/) ? listFlows(object).map(check) : []));
@@ -72,14 +75,22 @@ function findPolicyHop(flow: Flow, policiesIn: ReturnType<typeof byNamespace>): 
 }
 
 /** Pods leave the cluster with their node's address, and may run in any workers' subnet. One open way is enough for each. */
-function findNetworkHop(stack: StackView, peer: Block | "world", { port, protocol }: Flow): string | undefined {
+function findNetworkHop(
+  stack: StackView,
+  peer: Block | "world",
+  { port, protocol, destination }: Flow,
+): string | undefined {
   const network = networkOf(stack);
   const traffic = ports(protocol === "UDP" ? "udp" : "tcp", port, port);
   // HTTPS to any address includes AWS services at the VPC's endpoints.
   const isAnywhere = peer === "world" || peer.prefix === 0;
   const isMeant = (end: End): boolean => {
+    // Destinations in the VPC share their subnets, and differ in their security groups.
+    if (destination !== undefined && "place" in end) {
+      return end.place.groups?.some((group) => roleOf(group) === `destination:${destination}`) === true;
+    }
     if (!isAnywhere) return network.addresses.has(peer, end.address);
-    return "place" in end ? end.place.kind === "endpoint" && port === 443 : end.isPublic;
+    return "place" in end ? end.place.role === "endpoint" && port === 443 : end.isPublic;
   };
   const ends = destinations(network).filter(isMeant);
   for (const from of network.spots.filter(({ place }) => place.role === "worker")) {

@@ -17,6 +17,8 @@ export interface Flow {
   readonly own: Pods;
   /** Pods, a network, hosts named by DNS, or the API server. */
   readonly peer: Pods | Block | "world" | "kube-apiserver";
+  /** Name of the entry of `network.destinations` that the peer is. */
+  readonly destination?: string;
   readonly port: number;
   readonly protocol: string;
 }
@@ -51,6 +53,8 @@ export function listFlows(policy: KubernetesObject): readonly Flow[] {
   const namespace = String(policy.namespace);
   const { spec } = policy.body;
   const own = { namespace, labels: readLabels(at(spec, "podSelector") ?? at(spec, "endpointSelector")) };
+  const destination = at(policy.body, "metadata", "annotations", "palisade/destination");
+  const named = typeof destination === "string" ? { destination } : {};
   const readPeer = (peer: Value): Flow["peer"] =>
     parseBlock(at(peer, "ipBlock", "cidr")) ?? {
       namespace: String(readLabels(at(peer, "namespaceSelector"))[NAMESPACE_NAME] ?? namespace),
@@ -65,7 +69,7 @@ export function listFlows(policy: KubernetesObject): readonly Flow[] {
       ];
       return [...listOf(at(rule, "ports")), ...listCiliumPorts(rule)].flatMap((entry) => {
         const [port, protocol] = [Number(at(entry, "port")), String(at(entry, "protocol"))];
-        return peers.map((peer): Flow => ({ direction, own, peer, port, protocol }));
+        return peers.map((peer): Flow => ({ direction, own, peer, port, protocol, ...named }));
       });
     }),
   );

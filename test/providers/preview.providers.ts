@@ -84,6 +84,22 @@ test.each(["dev", "prod"])(
   },
 );
 
+test("examples/shop passes", async () => {
+  const example = join(ROOT, "examples", "shop");
+  const stack = await createStack(readStackFile(example, "staging"));
+  // The checkout takes the place of the installed package, and gives the project its name.
+  const program = readFileSync(join(example, "index.ts"), "utf8")
+    .replace('from "palisade"', 'from "./program/deploy"')
+    .replace("Config()", 'Config("shop")');
+  write(join(stack.folder, "project", "index.ts"), program);
+  write(join(stack.folder, "project", "prometheus.yml"), readFileSync(join(example, "prometheus.yml"), "utf8"));
+  const run = await stack.preview();
+  expectPassed(run);
+  // A default that no mock returns.
+  const database = run.log.returned.find(({ type }) => type === "aws:rds/instance:Instance");
+  expect(database?.outputs).toMatchObject({ publiclyAccessible: false, autoMinorVersionUpgrade: true });
+});
+
 test("every feature passes, and the providers behave as recorded", async () => {
   const stack = await createStack(EVERY_FEATURE);
   stack.edit(TEAM_RESOURCES);

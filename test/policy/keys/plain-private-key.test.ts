@@ -113,6 +113,14 @@ describe("plain-private-key in inputs", () => {
     expect(withVariable(SECRET)).toMatchObject({ outcome: "inconclusive" });
   });
 
+  test("judges a container's unknown variable again during the update", () => {
+    const withVariable = (value: unknown) =>
+      judged("kubernetes:core/v1:Pod", { spec: { containers: [{ env: [{ name: "HOST", value }] }] } });
+    expect(withVariable(UNKNOWN)).toEqual(PASS);
+    expect(withVariable(KEY)).toEqual(failed("made: spec.containers.0.env.0.value holds a private key"));
+    expect(withVariable(SECRET)).toMatchObject({ outcome: "inconclusive" });
+  });
+
   test.each(["userData", "userDataBase64"])("judges unknown %s again during the update", (property) => {
     expect(judged(INSTANCE, { [property]: UNKNOWN })).toEqual(PASS);
     expect(

@@ -1,0 +1,78 @@
+/** Times previews of examples/shop, and of many namespaces, against the same stack file with only the cluster. */
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { heading, progress, table } from "../../cli/terminal";
+import { copyExample, PALISADE } from "../example-project";
+import { processRun, spreadOf } from "./process-run";
+
+interface Subject {
+  readonly title: string;
+  readonly program: string;
+  readonly wall: number[];
+  readonly cpu: number[];
+  resources: number;
+}
+
+/** Each namespace calls the database and the next namespace, so that every `allow` is followed to another. */
+function writeProgram(count: number): string {
+  return `import { ApplicationNamespace, deploy } from "palisade";
+export = async () => {
+  const cluster = await deploy();
+  const select = (index) => ({ namespace: "team-" + (index % ${count}) });
+  for (let index = ${count}; index < ${2 * count}; index++) {
+    const allow = {
+      orders: { to: { destination: "orders-db" } },
+      internet: { to: "internet" },
+      next: { to: select(index + 1), ports: [8080] },
+      previous: { from: select(index - 1), ports: [8080] },
+    };
+    new ApplicationNamespace(select(index).namespace, { cluster, reachable: true, allow });
+  }
+  return cluster.outputs;
+};
+`;
+}
+
+export async function measureApplications(runs: number): Promise<string> {
+  const folder = copyExample("shop");
+  const [entry, cpuFile] = [join(folder, "index.ts"), join(folder, "cpu")];
+  const define = (title: string, program: string): Subject => ({ title, program, wall: [], cpu: [], resources: 0 });
+  const bare = define("bare cluster", writeProgram(0));
+  const shop = define("examples/shop", readFileSync(entry, "utf8"));
+  const [few, many] = [define("20 namespaces", writeProgram(20)), define("200 namespaces", writeProgram(200))];
+  const subjects = [bare, shop, few, many];
+  const args = ["--require", join(__dirname, "cpu-time.cjs"), ...PALISADE, "preview", "staging", "--json"];
+  try {
+    // In turn, so that load affects all alike. The first round fills the compile caches, and isn't counted.
+    for (let round = 0; round <= runs; round++) {
+      for (const subject of subjects) {
+        progress(`round ${round} of ${runs}: ${subject.title} ...`);
+        writeFileSync(entry, subject.program);
+        const { milliseconds, output } = await processRun(args, { PALISADE_BENCH_CPU: cpuFile }, folder);
+        if (round === 0) continue;
+        subject.wall.push(milliseconds);
+        subject.cpu.push(Number(readFileSync(cpuFile, "utf8")));
+        subject.resources = (output as { readonly resources: number }).resources;
+      }
+    }
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+  const listMedians = ({ wall, cpu }: Subject): readonly number[] => [spreadOf(wall).median, spreadOf(cpu).median];
+  const compare = (one: Subject, other: Subject, goal: number): string => {
+    const [wall, cpu] = listMedians(one).map((median, index) => (median / (listMedians(other)[index] ?? 0)).toFixed(2));
+    return `${one.title} / ${other.title}: ${wall} (CPU ${cpu}); the goal is at most ${goal}.`;
+  };
+  const columns = [
+    { title: "PROGRAM", width: 20 },
+    ...["RESOURCES", "TIME", "CPU"].map((title) => ({ title, width: 11 })),
+  ];
+  const rows = subjects.map((one) => [one.title, one.resources, ...listMedians(one).map(Math.round)].map(String));
+  const lines = [
+    heading("Applications (ms, median)"),
+    table(columns, rows),
+    compare(shop, bare, 1.3),
+    compare(many, few, 10),
+  ];
+  return `${lines.join("\n")}\n`;
+}
