@@ -1,0 +1,64 @@
+/** Every stack file and TypeScript sample of the manual compiles, and passes the gate. */
+import { join } from "node:path";
+import ts from "typescript";
+import { judge } from "../../cli/judge";
+import { environmentLevels } from "../../cli/policy-settings";
+import { ROOT } from "../../cli/root";
+import { parseStackFile } from "../../config/stack-file";
+import { RULES } from "../../policy/catalogue";
+import { NO_SUPPRESSIONS } from "../../policy/suppressions";
+import type { RecordedStack } from "../../sandbox/recorder";
+import { KeptKeys } from "../stack/kept-keys";
+import { PAGES } from "./pages";
+import { assembleSamples, type Sample } from "./samples";
+
+const ENVIRONMENT = "staging";
+const SAMPLES = PAGES.flatMap(assembleSamples);
+const PACKAGE = join(ROOT, "program", "deploy.ts");
+const OPTIONS: ts.CompilerOptions = {
+  strict: true,
+  module: ts.ModuleKind.NodeNext,
+  target: ts.ScriptTarget.ES2022,
+  types: ["node"],
+  paths: { palisade: [PACKAGE] },
+};
+const keys = new KeptKeys();
+
+async function recordSample({ page, stackFile, program }: Sample): Promise<RecordedStack> {
+  // The SDK keeps the state of a run in its modules.
+  jest.resetModules();
+  const { record } = require("../../sandbox/recorder") as typeof import("../../sandbox/recorder");
+  const { values, secretKeys } = parseStackFile(page, ENVIRONMENT, stackFile);
+  const { outputText } = ts.transpileModule(program, { compilerOptions: OPTIONS });
+  return await record({ project: "palisade", stack: ENVIRONMENT, config: values, secretKeys, keys }, () => {
+    const module = { exports: {} };
+    new Function("module", "require", outputText)(module, (name: string) =>
+      require(name === "palisade" ? PACKAGE : name),
+    );
+    return module.exports;
+  });
+}
+
+it("finds the samples of the README and the guides", () => {
+  expect(SAMPLES.map(({ page }) => page)).toEqual(expect.arrayContaining(["README.md", "docs/guides/access.md"]));
+  expect(SAMPLES.some(({ program }) => program.includes("new PodRole("))).toBe(true);
+});
+
+it("compiles every program", () => {
+  const files = new Map(SAMPLES.map(({ page, program }, index) => [join(ROOT, `${page}.${index}.ts`), program]));
+  const host = ts.createCompilerHost(OPTIONS);
+  host.readFile = (path) => files.get(path) ?? ts.sys.readFile(path);
+  const program = ts.createProgram([...files.keys()], OPTIONS, host);
+  const problems = [...files.keys()]
+    .map((path) => program.getSourceFile(path))
+    .flatMap((file) => [...program.getSyntacticDiagnostics(file), ...program.getSemanticDiagnostics(file)]);
+  expect(ts.formatDiagnostics(problems, host)).toBe("");
+});
+
+it.each(SAMPLES)("$page passes the gate (sample $#)", async (sample) => {
+  const { judged } = await recordSample(sample);
+  const { passed, findings } = judge(judged, RULES, NO_SUPPRESSIONS, environmentLevels(ENVIRONMENT));
+  const blocking = findings.filter(({ level }) => level === "mandatory");
+  expect(blocking.map(({ policy, urn, message }) => `${policy} ${urn}: ${message}`)).toEqual([]);
+  expect(passed).toBe(true);
+});
