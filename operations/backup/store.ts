@@ -84,6 +84,8 @@ const SMALL_FILE_BYTES = 2 ** 20;
 
 /** With four parts on their way, an upload holds about 50 MiB, and S3's 10,000 parts are ten times etcd's limit. */
 const PART_BYTES = 8 * 1024 * 1024;
+/** In a row, without a new byte. */
+const DOWNLOAD_RETRIES = 3;
 const ID = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z-[0-9a-f]{4}$/;
 
 /** Methods reject with a StepError if S3 fails. */
@@ -156,17 +158,28 @@ export class BackupStore {
     });
   }
 
+  /** Continues after a broken connection: a rebuild reads as slowly as it uploads, which can take half an hour. */
   async *read(backup: BackupName & Partial<Backup>, file: File): Bytes {
     const object = { Bucket: this.bucket, Key: keyOf(backup, file), VersionId: backup.files?.[file]?.version };
-    try {
-      yield* (await this.#s3.send(new GetObjectCommand(object))).Body as Readable;
-    } catch (error) {
-      throw awsProblem(
-        "download",
-        undefined,
-        `s3:GetObject${object.VersionId ? "Version" : ""} of ${object.Key}`,
-        error,
+    const action = `s3:GetObject${object.VersionId ? "Version" : ""} of ${object.Key}`;
+    let etag: string | undefined;
+    for (let received = 0, retries = 0; ; retries += 1) {
+      const rest = received === 0 ? {} : { Range: `bytes=${received}-`, IfMatch: etag };
+      const { Body, ETag } = await asked("download", undefined, action, () =>
+        this.#s3.send(new GetObjectCommand({ ...object, ...rest })),
       );
+      etag = ETag;
+      try {
+        for await (const chunk of Body as Bytes) {
+          received += chunk.length;
+          retries = 0;
+          yield chunk;
+        }
+        return;
+      } catch (error) {
+        if (retries === DOWNLOAD_RETRIES || diagnose("", error).kind !== "unreachable")
+          throw awsProblem("download", undefined, action, error);
+      }
     }
   }
 

@@ -128,7 +128,15 @@ test("each identity opens only its own file", async () => {
   expect(readFileSync(site.file("bundle.yaml"), "utf8") === renderBundle(site.secrets)).toBe(true);
 });
 
-test("a download that is cut leaves no file, and doesn't count as damage", async () => {
+test("a download that is cut once continues", async () => {
+  let cuts = 0;
+  site.fault = ({ url }) => (url.includes("snapshot.db") && cuts++ === 0 ? "cut" : undefined);
+  expect(await restore("continued.db")).toMatchObject({ code: 0 });
+  expect(cuts).toBe(2);
+  expect(readFileSync(site.file("continued.db")).equals(readFileSync(site.file("one.db")))).toBe(true);
+});
+
+test("a download that is always cut leaves no file, and doesn't count as damage", async () => {
   site.fault = ({ url }) => (url.includes("snapshot.db") ? "cut" : undefined);
   expect(await restore("cut.db")).toMatchObject({
     code: 2,
