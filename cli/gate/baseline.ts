@@ -3,6 +3,8 @@ import { z } from "zod";
 import { visible } from "../../config/visible-text";
 import { defined } from "../../model/defined";
 import { grouped } from "../render/grouped";
+import { assessImpact, type Impact } from "./impact";
+import { followAliases } from "./lifecycle";
 import { type MachineDifference, machineDifference } from "./machine-fields";
 import { failing, type GateReport, REPORT_VERSION, type ReportedFinding } from "./report";
 import { type ResourceDifference, resourceDifference } from "./resource-changes";
@@ -37,6 +39,13 @@ const baselineSchema = z.object({
   properties: z.record(z.string(), z.record(z.string(), z.string())).optional(),
   flows: z.array(z.string()).optional(),
   machines: z.record(z.string(), z.record(z.string(), z.string())).optional(),
+  lifecycles: z
+    .record(
+      z.string(),
+      z.object({ nested: z.record(z.string(), z.string()).optional(), retentionDays: z.number().optional() }),
+    )
+    .optional(),
+  monthlyCost: z.number().optional(),
 });
 
 export type Baseline = z.infer<typeof baselineSchema>;
@@ -57,6 +66,7 @@ export interface Difference {
   /** Missing if the baseline doesn't have them. */
   readonly flows?: { readonly added: readonly string[]; readonly removed: readonly string[] };
   readonly machines?: MachineDifference;
+  readonly impact: Impact;
 }
 
 /**
@@ -99,7 +109,21 @@ export function differenceOf(report: GateReport, baseline: Baseline): Difference
     else if (isWorse(findings, old)) worsened.push(...findings);
     else known.push(...findings);
   }
-  const { flows, machines } = baseline;
+  const { flows, machines, properties, lifecycles } = baseline;
+  const moved = report.lifecycles ?? {};
+  const base = {
+    ...baseline,
+    resources: followAliases(baseline.resources, moved),
+    properties: properties && followAliases(properties, moved),
+    lifecycles: lifecycles && followAliases(lifecycles, moved),
+  };
+  const changes = {
+    resources: resourceDifference(report, base),
+    ...defined({
+      flows: flows && flowsOf(report.flows, flows),
+      machines: machines && machineDifference(report.machines, machines),
+    }),
+  };
   return {
     fresh,
     worsened,
@@ -107,11 +131,8 @@ export function differenceOf(report: GateReport, baseline: Baseline): Difference
     fixed: fixedOf(report, before),
     accepted: acceptedOf(report, baseline),
     lowered: loweredOf(report, baseline),
-    resources: resourceDifference(report, baseline),
-    ...defined({
-      flows: flows && flowsOf(report.flows, flows),
-      machines: machines && machineDifference(report.machines, machines),
-    }),
+    ...changes,
+    impact: assessImpact(report, base, changes),
   };
 }
 

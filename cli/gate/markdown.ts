@@ -1,10 +1,11 @@
-/** The report as a comment for a pull request: about ten lines with the changes and the problems, and details that the reader can open. */
+/** The report as a comment for a pull request: the impact of the change, a table of findings and changes, and details that the reader can open. */
 
 import { resourceName, typeOf } from "../exported-state";
 import { describeNotEvaluated } from "../not-evaluated";
 import { alikeFindings, worstFirst } from "../render/findings";
 import { grouped } from "../render/grouped";
 import { type Difference, knownText, loweredText, resourceCounts } from "./baseline";
+import { describeImpact } from "./impact-text";
 import { failing, type GateReport, type ReportedFinding, tallyOf, tallyText } from "./report";
 import { resourceChangeNames } from "./resource-changes";
 
@@ -20,6 +21,7 @@ export function markdownComment(report: GateReport, difference: Difference | und
   const lines = [
     `### Palisade: ${report.stack} ${passed ? "passed" : "**failed**"}${knownText(passed, difference)}`,
     "",
+    ...(difference === undefined ? [] : impactLines(difference)),
     "| | |",
     "|---|---|",
     `| policies | ${tallyText(tallyOf(report)).join(", ")} |`,
@@ -40,14 +42,22 @@ export function markdownComment(report: GateReport, difference: Difference | und
   return `${lines.join("\n").trimEnd()}\n`;
 }
 
+function impactLines({ impact }: Difference): readonly string[] {
+  const { sections, otherwise } = describeImpact(impact, code);
+  return [
+    ...sections.flatMap(({ title, lines }) => [`**${title}**`, ...lines.map((line) => `- ${line}`), ""]),
+    ...(otherwise === "" ? [] : [otherwise, ""]),
+  ];
+}
+
 function changedRows(difference: Difference): readonly string[] {
   const { fresh, worsened, known, fixed, flows, machines } = difference;
   const conceded = concededNames(difference);
   return [
     `| findings | ${fresh.length} new, ${worsened.length} worse, ${known.length} known, ${fixed.length} fixed${some(policyNames(worstFirst([...fresh, ...worsened])))} |`,
-    ...(conceded.length === 0 ? [] : [row("newly accepted or less strict", conceded, "")]),
+    ...(conceded.length === 0 ? [] : [row("newly suppressed or less strict", conceded, "")]),
     `| resources | ${resourceCounts(difference, some(resourceChangeNames(difference.resources, code)))} |`,
-    ...(flows === undefined ? [] : [row("reachability", flowNames(flows), "the same flows")]),
+    ...(flows === undefined ? [] : [`| reachability | ${countFlows(flows)} |`]),
     ...(machines === undefined ? [] : [row("machine configurations", machineNames(machines), "the same")]),
   ];
 }
@@ -79,7 +89,16 @@ function policyNames(findings: readonly ReportedFinding[], verb = "on"): readonl
 
 /** What only passes because this change accepts it, lowers a policy or hides resources from one. */
 function concededNames({ accepted, lowered }: Difference): readonly string[] {
-  return [...lowered.map((one) => `${code(one.policy)} ${loweredText(one)}`), ...policyNames(accepted, "accepted on")];
+  return [
+    ...lowered.map((one) => `${code(one.policy)} ${loweredText(one)}`),
+    ...policyNames(accepted, "suppressed on"),
+  ];
+}
+
+function countFlows({ added, removed }: NonNullable<Difference["flows"]>): string {
+  return added.length + removed.length === 0
+    ? "the same flows"
+    : `${added.length} flows added, ${removed.length} removed`;
 }
 
 function flowNames({ added, removed }: NonNullable<Difference["flows"]>): readonly string[] {
@@ -113,14 +132,14 @@ function changedLists(difference: Difference): readonly string[] {
   const { known, fixed, accepted, resources, flows, machines } = difference;
   const list = (names: readonly string[]) => (names.length <= NAMED ? [] : names.map((name) => `- ${name}`));
   return [
-    ...folded("Newly accepted findings and less strict policies", list(concededNames(difference))),
-    ...folded(`${accepted.length} newly accepted findings`, findingLines(accepted)),
+    ...folded("Newly suppressed findings and less strict policies", list(concededNames(difference))),
+    ...folded(`${accepted.length} newly suppressed findings`, findingLines(accepted)),
     ...folded(`${known.length} known findings`, findingLines(known)),
     ...folded(
       `${fixed.length} fixed`,
       fixed.map(({ policy, urn }) => `- ${code(policy)} ${code(resourceName(urn))}`),
     ),
-    ...folded("Flows that change", list(flows === undefined ? [] : flowNames(flows))),
+    ...folded("Flows that change", flows === undefined ? [] : flowNames(flows).map((name) => `- ${name}`)),
     ...folded("Machine configurations that change", list(machines === undefined ? [] : machineNames(machines))),
     ...folded("Resources that change", changedLines(resources)),
   ];

@@ -35,7 +35,7 @@ interface Resources {
 export function resourceDifference(now: Resources, before: Resources): ResourceDifference {
   const urns = Object.keys(now.resources);
   const kept = urns.filter((urn) => before.resources[urn] !== undefined);
-  const properties = new Map(kept.map((urn) => [urn, differing(now.properties?.[urn], before.properties?.[urn])]));
+  const properties = new Map(kept.map((urn) => [urn, listDiffering(now.properties?.[urn], before.properties?.[urn])]));
   const changed = kept.filter(
     (urn) => before.resources[urn] !== now.resources[urn] || (properties.get(urn) ?? []).length > 0,
   );
@@ -47,7 +47,10 @@ export function resourceDifference(now: Resources, before: Resources): ResourceD
   };
 }
 
-function differing(now: Properties[string] | undefined, before: Properties[string] | undefined): readonly string[] {
+export function listDiffering(
+  now: Properties[string] | undefined,
+  before: Properties[string] | undefined,
+): readonly string[] {
   if (now === undefined || before === undefined) return [];
   return [...new Set([...Object.keys(now), ...Object.keys(before)])].filter((name) => now[name] !== before[name]);
 }

@@ -4,10 +4,8 @@ import { RULES } from "../../policy/catalogue";
 import type { RuleFacts } from "../../policy/rule";
 import { resourceName } from "../exported-state";
 import { describeNotEvaluated } from "../not-evaluated";
+import { createLocator } from "./locations";
 import type { GateReport, ReportedFinding, Source } from "./report";
-
-/** The place of resources whose line is not known. */
-const PROGRAM = { file: "index.ts", line: 1 };
 
 /** GitHub sorts by these numbers: critical from 9.0, high from 7.0, medium from 4.0. */
 const SECURITY_SEVERITY: Readonly<Record<RuleFacts["severity"], string>> = {
@@ -18,6 +16,7 @@ const SECURITY_SEVERITY: Readonly<Record<RuleFacts["severity"], string>> = {
 };
 
 export function sarifLog(report: GateReport, version: string): Log {
+  const locate = createLocator(report.stack);
   const used = [...new Set([...RULES.map(({ name }) => name), ...report.rules.map(({ policy }) => policy)])];
   return {
     $schema: "https://json.schemastore.org/sarif-2.1.0.json",
@@ -42,7 +41,7 @@ export function sarifLog(report: GateReport, version: string): Log {
         // GitHub ignores `suppressions` (github/codeql-action issue 1230), so accepted findings would become open alerts.
         results: report.findings
           .filter(({ suppression }) => suppression === undefined)
-          .map((finding) => result(finding, used.indexOf(finding.policy))),
+          .map((finding) => result(finding, used.indexOf(finding.policy), locate(finding))),
       },
     ],
   };
@@ -69,8 +68,7 @@ function descriptor(name: string, report: GateReport): ReportingDescriptor {
   };
 }
 
-function result(finding: ReportedFinding, ruleIndex: number): Result {
-  const { file, line } = placeIn(finding.message) ?? finding.source ?? PROGRAM;
+function result(finding: ReportedFinding, ruleIndex: number, { file, line }: Source): Result {
   return {
     ruleId: finding.policy,
     ruleIndex,
@@ -80,18 +78,15 @@ function result(finding: ReportedFinding, ruleIndex: number): Result {
     },
     locations: [
       {
-        physicalLocation: { artifactLocation: { uri: file, uriBaseId: "%SRCROOT%" }, region: { startLine: line } },
+        physicalLocation: {
+          artifactLocation: { uri: encodeURI(file), uriBaseId: "%SRCROOT%" },
+          region: { startLine: line },
+        },
         logicalLocations: [{ fullyQualifiedName: finding.urn, kind: "resource" }],
       },
     ],
     partialFingerprints: { "palisade/v1": finding.fingerprint },
   };
-}
-
-/** A message about a file of the project begins with the place: "policy/suppressions.yaml:12: ...". */
-function placeIn(message: string): Source | undefined {
-  const [, file, line] = /^(policy\/[\w./-]+\.yaml):(\d+): /.exec(message) ?? [];
-  return file === undefined ? undefined : { file, line: Number(line) };
 }
 
 function levelOf(severity: RuleFacts["severity"]): "error" | "warning" | "note" {

@@ -9,7 +9,7 @@ import { run } from "./command";
 const folder = mkdtempSync(join(tmpdir(), "palisade-gate-"));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-it("an environment passes, in a file, with the line of the program that makes each resource", async () => {
+it("an environment passes, in a file, with the line of the stack file that each advice is about", async () => {
   const out = join(folder, "staging.sarif");
   expect(await run("gate", "staging", "--format", "sarif", "--out", out)).toEqual({
     code: 0,
@@ -20,8 +20,9 @@ it("an environment passes, in a file, with the line of the program that makes ea
   const places = (runs[0]?.results ?? []).map(({ locations }) => locations?.[0]?.physicalLocation);
   expect(places.length).toBeGreaterThan(0);
   for (const place of places) {
-    const source = readFileSync(join(ROOT, place?.artifactLocation?.uri ?? ""), "utf8").split("\n");
-    expect(source[(place?.region?.startLine ?? 0) - 1]).toMatch(/\bnew \w|\bsuper\(/);
+    expect(place?.artifactLocation?.uri).toBe("Pulumi.staging.yaml");
   }
+  const lines = readFileSync(join(ROOT, "Pulumi.staging.yaml"), "utf8").split("\n");
+  expect(places.map((place) => lines[(place?.region?.startLine ?? 0) - 1])).toContain("  palisade:talos:");
   expect(readdirSync(folder)).toEqual(["staging.sarif"]);
 });

@@ -35,7 +35,7 @@ describe("SARIF", () => {
 
   it("names the line that creates the resource, or otherwise the program", () => {
     const place = (name: string) => about(name)[0]?.locations?.[0]?.physicalLocation;
-    expect(place(NASTY)).toMatchObject({ artifactLocation: { uri: "components/a b.ts" }, region: { startLine: 12 } });
+    expect(place(NASTY)).toMatchObject({ artifactLocation: { uri: "components/a%20b.ts" }, region: { startLine: 12 } });
     expect(place("b")).toMatchObject({ artifactLocation: { uri: "index.ts" }, region: { startLine: 1 } });
   });
 
@@ -140,9 +140,9 @@ describe("Markdown", () => {
     const now = reportOf([one("c", { fail: "x" })], two, accepted("c"), levels);
     const text = markdownComment(now, differenceOf(now, before), true);
     expect(text).toContain(
-      "| newly accepted or less strict | `other-must-be` is disabled, `backup-must-be` accepted on `c` |",
+      "| newly suppressed or less strict | `other-must-be` is disabled, `backup-must-be` suppressed on `c` |",
     );
-    expect(text).toContain("1 newly accepted findings");
+    expect(text).toContain("1 newly suppressed findings");
     expect(markdownComment(report, differenceOf(report, before), true)).not.toContain("is disabled");
   });
 

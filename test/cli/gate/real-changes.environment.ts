@@ -47,6 +47,9 @@ beforeAll(async () => {
 
 it("nothing, if only the secrets of each run change", () => {
   const { shown } = comment(reportOf(unchanged), reportOf(before));
+  expect(shown[2]).toBe(
+    "No node is replaced, no data is deleted, no port is opened, and the estimated cost is unchanged.",
+  );
   expect(shown).toContain("| resources | 0 added, 0 changed, 0 removed |");
   expect(shown).toContain("| reachability | the same flows |");
   expect(shown).toContain("| machine configurations | the same |");
@@ -59,7 +62,7 @@ it("another network of administrators: the rules that admit it", async () => {
     return { ...values, "palisade:access": access.replace("10.60.0.0/22", "10.61.0.0/22") };
   });
   const { shown, text } = comment(reportOf(after), reportOf(before));
-  expect(shown.length).toBeLessThanOrEqual(10);
+  expect(shown.filter((line) => line.startsWith("|")).length).toBeLessThanOrEqual(8);
   expect(shown).toContain("| reachability | the same flows |");
   expect(shown.find((line) => line.startsWith("| resources"))).toMatch(/ [1-9]\d* changed/);
   expect(text).toContain("client-vpn");
@@ -75,7 +78,8 @@ it("a wider network of administrators, with its addresses before and after", asy
     return { ...values, "palisade:access": access.replace(narrow, wide) };
   });
   const { shown, text } = comment(reportOf(after), reportOf(former));
-  expect(shown.find((line) => line.startsWith("| reachability"))).toContain(
+  expect(shown).toContain(`- \`admin-network to api-load-balancer: tcp 6443 by transit gateway for ${wide}\``);
+  expect(text).toContain(
     `\`admin-network to api-load-balancer: tcp 6443 by transit gateway\` for \`${wide}\` instead of \`${narrow}\``,
   );
   expect(text).toContain(
@@ -89,7 +93,7 @@ it("a shorter retention of logs, with the name of the input and never its value"
     return { ...values, "palisade:logs": JSON.stringify({ ...logs, retentionDays: 731 }) };
   });
   const { shown, text } = comment(reportOf(after), reportOf(before));
-  expect(shown.length).toBeLessThanOrEqual(10);
+  expect(shown.filter((line) => line.startsWith("|")).length).toBeLessThanOrEqual(8);
   expect(shown.find((line) => line.startsWith("| resources"))).toMatch(
     /: `retentionInDays` of \d+ `LogGroup` resources/,
   );
@@ -139,13 +143,56 @@ it("a new way in", async () => {
     return { ...values, "palisade:access": JSON.stringify({ ...access, api }) };
   });
   const { shown, text } = comment(reportOf(after), reportOf(before));
-  expect(shown.length).toBeLessThanOrEqual(10);
-  const flows = shown.find((line) => line.startsWith("| reachability"));
-  expect(flows).toContain(
-    "new `api-client to api-public-load-balancer: tcp 6443 by internet gateway for 203.0.113.0/24`",
+  expect(shown.filter((line) => line.startsWith("|")).length).toBeLessThanOrEqual(8);
+  expect(shown[shown.indexOf("**Ports opened**") + 1]).toBe(
+    "- `api-client to api-public-load-balancer: tcp 6443 by internet gateway for 203.0.113.0/24`",
   );
-  expect(flows).toMatch(/, and \d+ more \|$/);
+  expect(shown[shown.indexOf("**Cost**") + 1]).toMatch(/^- \+\d+ USD a month \([\d,]+ to [\d,]+\)$/);
   expect(text).toContain("<summary>Flows that change</summary>");
+});
+
+/** Production with some settings of some sections replaced. */
+function prodWith(sections: Readonly<Record<string, object>>) {
+  return prod((values) => {
+    const merged = Object.entries(sections).map(([name, settings]) => {
+      const key = `palisade:${name}`;
+      return [key, JSON.stringify({ ...(JSON.parse(values[key] ?? "{}") as object), ...settings })];
+    });
+    return { ...values, ...Object.fromEntries(merged) };
+  });
+}
+
+it("a new Kubernetes version replaces every node, also beside a baseline of an older release", async () => {
+  const after = reportOf(await prodWith({ kubernetes: { version: "1.36.3" } }));
+  const { lifecycles: _, monthlyCost: __, ...older } = reportOf(before);
+  for (const baseline of [reportOf(before), older]) {
+    const { shown } = comment(after, baseline);
+    expect(shown[2]).toBe("**Nodes replaced**");
+    expect(shown[3]).toMatch(
+      /^- `control-plane-a`, `control-plane-b`, `control-plane-c`: replaced\. .*kubelet.*image/i,
+    );
+    expect(shown[4]).toMatch(/^- `workers-general-a`, .*`workers-ingress-c`: replaced\. .*kubelet.*image/i);
+  }
+});
+
+it("more control plane nodes and another tag replace none of them, and fewer remove some", async () => {
+  const placement = ["a", "b", "c", "a", "b"].map((zone) => `eu-central-1${zone}`);
+  const after = reportOf(await prodWith({ controlPlane: { count: 5, placement }, tags: { owner: "shop" } }));
+  expect(comment(after, reportOf(before)).shown.join("\n")).not.toMatch(/control-plane-.`: re/);
+  expect(comment(reportOf(before), after).shown).toContain("- `control-plane-d`, `control-plane-e`: removed");
+});
+
+it("a new instance type restarts control plane nodes, and a shorter retention deletes log events", async () => {
+  const after = await prodWith({ controlPlane: { instanceType: "m7i.xlarge" }, logs: { retentionDays: 365 } });
+  const { shown } = comment(reportOf(after), reportOf(before));
+  expect(shown.slice(2, 6)).toEqual([
+    "**Nodes disrupted**",
+    "- `control-plane-a`, `control-plane-b`, `control-plane-c`: restarted. Changed: instance type",
+    "",
+    "**Data deleted**",
+  ]);
+  expect(shown[6]).toContain("older events expire");
+  expect(comment(reportOf(before), reportOf(after)).shown).not.toContain("**Data deleted**");
 });
 
 it("a changed secret of a stack, by its digest", () => {

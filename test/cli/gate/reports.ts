@@ -1,4 +1,5 @@
 /** A report as a gate makes it, of a small stack. */
+import { contentsOf } from "../../../cli/gate/contents";
 import { type GateReport, gateReport } from "../../../cli/gate/report";
 import { judge } from "../../../cli/judge";
 import type { StateResource } from "../../../cli/state-view";
@@ -52,7 +53,13 @@ export function reportOf(
   levels: Levels = OWN_LEVELS,
 ): GateReport {
   const state = stateOf(STACK, ...resources);
-  return gateReport("test", "Pulumi.test.yaml", state, judge(state, rules, suppressions, levels));
+  return gateReport(
+    "test",
+    "Pulumi.test.yaml",
+    state,
+    judge(state, rules, suppressions, levels),
+    contentsOf(state, "kept"),
+  );
 }
 
 /** One entry that answers for a resource of that name. */

@@ -1,0 +1,72 @@
+/** The resource types that hold data, and the inputs whose change replaces them. */
+import { isFromStackFile } from "../../policy/stack/origin";
+import { REPLACED_BY } from "../../sandbox/aws-change-tables";
+import { typeOf } from "../exported-state";
+
+const ENCRYPTION = ["kmsKeyId", "storageEncrypted"];
+const CLUSTER = [
+  ...ENCRYPTION,
+  ...["availabilityZones", "clusterIdentifier", "dbSubnetGroupName", "engine", "masterUsername", "snapshotIdentifier"],
+];
+const BUCKET = ["bucket", "bucketPrefix", "objectLockEnabled"];
+const KUBERNETES_NAME = ["metadata.name", "metadata.namespace"];
+
+/**
+ * AWS: what terraform-provider-aws 6.46.0 planned as a replacement; DynamoDB from its documentation. Kubernetes:
+ * `forceNew` in the provider's diff.go. For a type with an empty list, only its removal is reported.
+ */
+const STORES: Readonly<Record<string, readonly string[]>> = {
+  "aws:backup/vault:Vault": [],
+  "aws:cloudwatch/logGroup:LogGroup": ["name", "namePrefix"],
+  "aws:docdb/cluster:Cluster": [...CLUSTER, "port"],
+  "aws:dynamodb/table:Table": ["hashKey", "localSecondaryIndexes", "name", "rangeKey"],
+  "aws:ebs/volume:Volume": ["availabilityZone", "encrypted", "kmsKeyId", "multiAttachEnabled", "snapshotId"],
+  "aws:ecr/repository:Repository": ["encryptionConfigurations", "name"],
+  "aws:efs/fileSystem:FileSystem": [
+    "availabilityZoneName",
+    "creationToken",
+    "encrypted",
+    "kmsKeyId",
+    "performanceMode",
+  ],
+  "aws:elasticache/replicationGroup:ReplicationGroup": [
+    ...["atRestEncryptionEnabled", "kmsKeyId", "port", "replicationGroupId"],
+    ...["snapshotArns", "snapshotName", "subnetGroupName"],
+  ],
+  "aws:kinesis/stream:Stream": [],
+  // What it has encrypted becomes unreadable.
+  "aws:kms/key:Key": REPLACED_BY["aws:kms/key:Key"] ?? [],
+  "aws:memorydb/cluster:Cluster": [],
+  "aws:msk/cluster:Cluster": [],
+  "aws:neptune/cluster:Cluster": [],
+  "aws:opensearch/domain:Domain": ["domainName"],
+  "aws:rds/cluster:Cluster": [...CLUSTER, "databaseName", "engineMode", "sourceRegion"],
+  "aws:rds/instance:Instance": [
+    ...ENCRYPTION,
+    ...["availabilityZone", "backupTarget", "customIamInstanceProfile", "dbName", "engine"],
+    ...["ncharCharacterSetName", "snapshotIdentifier", "timezone", "username"],
+  ],
+  "aws:redshift/cluster:Cluster": [],
+  "aws:s3/bucket:Bucket": BUCKET,
+  "aws:s3/bucketV2:BucketV2": BUCKET,
+  "aws:sqs/queue:Queue": ["fifoQueue", "name"],
+  "kubernetes:core/v1:PersistentVolumeClaim": [
+    ...KUBERNETES_NAME,
+    ...["spec.accessModes", "spec.selector", "spec.storageClassName", "spec.volumeName"],
+  ],
+};
+
+/** Palisade's own resources of these types hold nothing that it cannot create again. */
+const TEAM_STORES: typeof STORES = {
+  "aws:ec2/instance:Instance": REPLACED_BY["aws:ec2/instance:Instance"] ?? [],
+  "aws:secretsmanager/secret:Secret": ["name", "namePrefix"],
+  // Its PVCs are deleted with it.
+  "kubernetes:core/v1:Namespace": KUBERNETES_NAME,
+};
+
+/** A dot leads into an object. Undefined for a resource that holds no data. */
+export function listReplacingInputs(urn: string): readonly string[] | undefined {
+  const type = typeOf(urn);
+  const inputs = STORES[type] ?? (isFromStackFile(urn) ? undefined : TEAM_STORES[type]);
+  return inputs && [...inputs, "region"];
+}
