@@ -92,7 +92,7 @@ export const accountSchema = z.strictObject({
   }),
   region: key(region, {
     meaning: "Home region. If `aws:region` is set too, it must be the same.",
-    limits: "a region in config/regions.ts",
+    limits: "a region that Palisade knows",
     example: "eu-central-1",
   }),
   zones: key(

@@ -314,8 +314,11 @@ function sourcePosition(
   request: resourceProto.RegisterResourceRequest,
   folder: string | undefined,
 ): Pick<DeploymentResource, "sourcePosition"> {
-  const position = request.getSourceposition();
-  if (folder === undefined || position === undefined) return {};
+  if (folder === undefined) return {};
+  // For a resource inside a library's component, the line that creates the component.
+  const frames = request.getStacktrace()?.getFramesList() ?? [];
+  const position = frames.map((frame) => frame.getPc()).find((pc) => pc && !pc.getUri().includes("/node_modules/"));
+  if (position === undefined) return {};
   const file = relative(folder, fileURLToPath(position.getUri()));
   return { sourcePosition: `project:///${encodeURI(file)}#${position.getLine()},${position.getColumn()}` };
 }

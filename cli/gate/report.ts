@@ -1,12 +1,13 @@
 /** The gate's report on a stack, as `--format json` writes it. A later run can be compared with it. It has no values of properties. */
 
 import { defined } from "../../model/defined";
-import { SECRET_SIGNATURE, SIGNATURE_KEY } from "../../sandbox/deployment";
-import { withoutPublicKeys } from "../../sandbox/new-in-each-run";
+import { isFromStackFile } from "../../policy/stack/origin";
 import type { State } from "../judge";
 import type { Finding, RuleResult, Verdict } from "../verdict";
+import type { Lifecycles } from "./lifecycle";
 import type { MachineFields } from "./machine-fields";
 import { digest, type Properties, propertyDigests } from "./resource-changes";
+import { stabilizeInputs } from "./stable-inputs";
 
 /** Increase it when the format below changes. */
 export const REPORT_VERSION = 1;
@@ -41,20 +42,23 @@ export interface GateReport {
   /** The possible connections, one text for each, sorted. */
   readonly flows: readonly string[];
   readonly machines: MachineFields;
+  readonly lifecycles?: Lifecycles;
+  /** USD, without `notEvaluated.costs`. */
+  readonly monthlyCost?: number;
 }
 
 /** Hexadecimal digits of the digests for findings and for resources' inputs. */
 const DIGITS = 32;
 
 /** The part of a report that is only needed for comparisons. */
-export type Contents = Pick<GateReport, "flows" | "machines">;
+export type Contents = Pick<GateReport, "flows" | "machines" | "lifecycles" | "monthlyCost">;
 
 export function gateReport(
   stack: string,
   from: string,
   state: State,
   verdict: Verdict,
-  { flows, machines }: Contents = { flows: [], machines: {} },
+  contents: Contents = { flows: [], machines: {} },
 ): GateReport {
   const sources = new Map(
     state.deployment.resources.map((resource) => [
@@ -62,7 +66,9 @@ export function gateReport(
       sourceOf((resource as { readonly sourcePosition?: string }).sourcePosition),
     ]),
   );
-  const inputs = state.deployment.resources.map((resource) => [resource.urn, plainMap(resource.inputs)] as const);
+  const inputs = state.deployment.resources.map(
+    (resource) => [resource.urn, stabilizeInputs(resource.inputs)] as const,
+  );
   return {
     reportVersion: REPORT_VERSION,
     stack,
@@ -72,7 +78,7 @@ export function gateReport(
     rules: verdict.rules,
     notEvaluated: verdict.notEvaluated,
     findings: verdict.findings.map((finding) => {
-      const source = sources.get(finding.urn);
+      const source = isFromStackFile(finding.urn) ? undefined : sources.get(finding.urn);
       return {
         ...finding,
         fingerprint: digest([finding.policy, finding.urn], DIGITS),
@@ -86,8 +92,7 @@ export function gateReport(
         propertyDigests({ ...inputs[place]?.[1], ...optionsOf(resource) }),
       ]),
     ),
-    flows,
-    machines,
+    ...contents,
   };
 }
 
@@ -140,7 +145,7 @@ export function failing<Found extends { readonly level: string; readonly suppres
 /** Reads Pulumi's "project:///components/network.ts#54,12". Undefined for other texts, and for files of libraries. */
 function sourceOf(position: string | undefined): Source | undefined {
   const [, file, line] = /^project:\/\/\/([^#]+)#(\d+)(?:,\d+)?$/.exec(position ?? "") ?? [];
-  if (file === undefined || file.startsWith("node_modules/")) return undefined;
+  if (file === undefined || /^\.\.\/|(?:^|\/)node_modules\//.test(file)) return undefined;
   return { file: decodeURI(file), line: Number(line) };
 }
 
@@ -152,22 +157,4 @@ function optionsOf(resource: object): Readonly<Record<string, unknown>> {
   const given = resource as Readonly<Partial<Record<(typeof OPTIONS)[number], unknown>>>;
   const isSet = (value: unknown) => value === true || (Array.isArray(value) && value.length > 0);
   return Object.fromEntries(OPTIONS.flatMap((name) => (isSet(given[name]) ? [[`option ${name}`, given[name]]] : [])));
-}
-
-/** Sorts keys, and replaces values that are new in each preview by their kind. */
-function plain(value: unknown): unknown {
-  if (typeof value === "string") return withoutPublicKeys(value);
-  if (Array.isArray(value)) return value.map(plain);
-  if (typeof value !== "object" || value === null) return value;
-  const map = value as Readonly<Record<string, unknown>>;
-  if (map[SIGNATURE_KEY] === SECRET_SIGNATURE) return "[secret]";
-  return plainMap(map);
-}
-
-function plainMap(map: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
-  return Object.fromEntries(
-    Object.keys(map)
-      .sort()
-      .map((key) => [key, plain(map[key])]),
-  );
 }

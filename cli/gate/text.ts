@@ -1,9 +1,10 @@
 /** The report as text for a terminal. */
 import { resourceName } from "../exported-state";
 import { renderVerdict, verdictLine } from "../render/verdict";
-import { heading } from "../terminal";
+import { heading, WIDTH, wrapped } from "../terminal";
 import type { Verdict } from "../verdict";
 import { type Difference, knownText, loweredText, resourceCounts } from "./baseline";
+import { describeImpact } from "./impact-text";
 import type { GateReport } from "./report";
 import { resourceChangeNames } from "./resource-changes";
 
@@ -27,8 +28,14 @@ export function gateText(
 
 function differenceText(difference: Difference): string {
   const { fresh, worsened, known, fixed, accepted, lowered, flows, machines } = difference;
+  const { sections, otherwise } = describeImpact(difference.impact, String);
   return [
     heading("Since the baseline"),
+    ...sections.flatMap(({ title, lines }) => [
+      `${title}:`,
+      ...lines.map((line) => `  ${wrapped(line, WIDTH - 4).join("\n    ")}`),
+    ]),
+    ...wrapped(otherwise, WIDTH),
     `findings: ${fresh.length} new, ${worsened.length} worse, ${known.length} known, ${fixed.length} fixed`,
     `resources: ${resourceCounts(difference)}`,
     ...resourceChangeNames(difference.resources, String).map((name) => `  ${name}`),
