@@ -71,7 +71,8 @@ export class Audit {
     const { plan, documents } = this.deployment;
     const accountId = plan.account.id;
     const principal = `arn:aws:iam::${accountId}:role/${plan.prefix}-${role}`;
-    const policies = role === "deploy" ? documents.policies : plan.roles.find(({ key }) => key === role)?.policies;
+    const ofDeployRole = [...documents.policies, ...(documents.inlinePolicy ? [documents.inlinePolicy] : [])];
+    const policies = role === "deploy" ? ofDeployRole : plan.roles.find(({ key }) => key === role)?.policies;
     if (policies === undefined) throw new Error(`the plan has no role ${role}`);
     const { tags, boundary } = this.state.get(resource);
     const offered: Context = {

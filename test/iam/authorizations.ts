@@ -36,6 +36,8 @@ const NAMED_BY: Readonly<Record<string, RegExp>> = {
   "guardduty:detector": /^detectorId$/i,
   "iam:instance-profile": /^InstanceProfileName$/,
   "logs:log-group": /^logGroupName$/,
+  "rds:snapshot": /^FinalDBSnapshotIdentifier$/,
+  "rds:subgrp": /^DBSubnetGroupName$/,
   "route53:change": /^Id$/,
   "route53:hostedzone": /^(?:Id|ResourceId)$/,
   "s3:bucket": /^Bucket$/,
@@ -59,6 +61,7 @@ const TAG_ACTIONS: Readonly<Record<string, string>> = {
   cloudtrail: "AddTags",
   ec2: "CreateTags",
   elasticloadbalancing: "AddTags",
+  rds: "AddTagsToResource",
   ssm: "AddTagsToResource",
 };
 
@@ -149,6 +152,11 @@ function findResources(
         `AWSServiceRoleForAutoScaling_${get("CustomSuffix")}`;
       return [format(role.replace(/^AWSServiceRoleForAutoScaling/, "aws-service-role/autoscaling.amazonaws.com/$&"))];
     }
+    case "rds:db":
+      // A call with a filter in place of a name is authorized against all instances.
+      if (operation.name.endsWith("DBInstance") || operation.name === "DescribeDBInstances")
+        return [format(get("DBInstanceIdentifier") || "*")];
+      break;
     case "lambda:function": {
       const name = (get("FunctionName") || get("Resource")).replace(/^.*:function:/, "");
       return [format([name, ...parameters.getAll("Qualifier")].join(":"))];

@@ -54,6 +54,7 @@ export function listImplied(
       resource: `arn:aws:s3:::${decodeURIComponent(source)}`,
       context: {},
     })),
+    ...(name === "CreateDBInstance" ? listForDatabase(operation, state) : []),
     // Without it, the response has no tags.
     ...(name === "GetFunction" ? [{ action: "lambda:ListTags", resource, context: {} }] : []),
     ...(key === undefined
@@ -64,6 +65,29 @@ export function listImplied(
           context: { ...key.context, "kms:ViaService": `${service}.${region}.amazonaws.com` },
         }))),
   ];
+}
+
+/** RDS User Guide: "Identity-based policy examples", "Using service-linked roles" and "Password management". */
+function listForDatabase({ parameters, region }: Operation, { id }: AccountState): readonly Authorization[] {
+  const locate = (service: string, resource: string): string => `arn:aws:${service}:${region}:${id}:${resource}`;
+  const engine = parameters.get("Engine");
+  const ofPassword = [
+    ["kms:DescribeKey", locate("kms", "key/aws-managed")],
+    ["secretsmanager:CreateSecret", locate("secretsmanager", "secret:rds!db-new")],
+    ["secretsmanager:TagResource", locate("secretsmanager", "secret:rds!db-new")],
+  ] as const;
+  return [
+    ["rds:CreateDBInstance", locate("rds", `og:${parameters.get("OptionGroupName") ?? `default:${engine}`}`)] as const,
+    [
+      "rds:CreateDBInstance",
+      locate("rds", `pg:${parameters.get("DBParameterGroupName") ?? `default.${engine}`}`),
+    ] as const,
+    [
+      "iam:CreateServiceLinkedRole",
+      `arn:aws:iam::${id}:role/aws-service-role/rds.amazonaws.com/AWSServiceRoleForRDS`,
+    ] as const,
+    ...(parameters.get("ManageMasterUserPassword") === "true" ? ofPassword : []),
+  ].map(([action, resource]) => ({ action, resource, context: {} }));
 }
 
 function findKey(
