@@ -2,6 +2,7 @@
  * A rule's remediation says how to change a resource. Users can't edit the resources that Palisade creates, so each rule
  * that a valid stack file can fail has a second one here, which names the key.
  */
+import { RULES } from "./catalogue";
 import { isFromStackFile } from "./stack/origin";
 
 const SUBSCRIBE = "Set logs.alarmEmails or the secret palisade:alarmWebhook.";
@@ -37,7 +38,40 @@ export const STACK_FILE_ADVICE: Readonly<Record<string, string>> = {
   "way-in-must-be-narrow": VPN,
 };
 
-/** Undefined for a resource of the team's own, and for a rule without an entry. */
+/** By the component that creates a resource: the keys that shape it. */
+export const COMPONENT_KEYS: Readonly<Record<string, string>> = {
+  AddOns: "palisade:addOns, palisade:applications and palisade:gitOps",
+  Alarms: "palisade:logs",
+  ApiLoadBalancer: "palisade:access",
+  BackupAlarms: "palisade:backups",
+  Backups: "palisade:backups",
+  Bastion: "access.bastion",
+  ClientVpn: "access.clientVpn",
+  ControlPlane: "palisade:controlPlane",
+  Dns: "palisade:network",
+  HealthAlarms: "palisade:logs",
+  InterfaceEndpoints: "network.endpoints",
+  Keys: "palisade:account and palisade:protection",
+  LogAlarms: "palisade:logs",
+  LogGroups: "palisade:logs",
+  Machines: "palisade:talos, palisade:controlPlane and palisade:workers",
+  Network: "palisade:network",
+  NetworkAcls: "palisade:network and palisade:access",
+  Roles: "palisade:account",
+  SecurityGroups: "palisade:network and palisade:access",
+  Storage: "palisade:backups and palisade:protection",
+  TalosAccess: "palisade:access",
+  ThreatDetection: "palisade:logs",
+  Trail: "palisade:logs",
+  WebLoadBalancer: "palisade:applications",
+  Workers: "palisade:workers and palisade:talos",
+};
+
+/** Without an entry, the rule's own remediation is followed by the keys. Undefined for a resource of the team's own. */
 export function findStackFileAdvice(policy: string, urn: string): string | undefined {
-  return isFromStackFile(urn) ? STACK_FILE_ADVICE[policy] : undefined;
+  if (!isFromStackFile(urn)) return undefined;
+  const keys = COMPONENT_KEYS[/:Environment\$palisade:\w+:(\w+)/.exec(urn)?.[1] ?? ""];
+  const general = RULES.find(({ name }) => name === policy)?.remediation;
+  if (policy in STACK_FILE_ADVICE || keys === undefined || general === undefined) return STACK_FILE_ADVICE[policy];
+  return `${general} The stack file configures this resource in ${keys}.`;
 }

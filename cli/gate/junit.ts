@@ -39,7 +39,7 @@ export function junitReport(report: GateReport): string {
 
 /** Why a rule without findings is skipped. */
 const WHY: Partial<Readonly<Record<RuleResult["outcome"], string>>> = {
-  "not-applicable": "the stack has nothing that this rule applies to",
+  "not-applicable": "the stack has nothing that this policy applies to",
   disabled: "disabled in this environment",
 };
 
@@ -53,7 +53,7 @@ function linesOf(findings: readonly ReportedFinding[]): readonly string[] {
   return findings.map(({ urn, outcome, message, suppression }) => {
     const verb = outcome === "fail" ? "" : "could not be decided: ";
     const accepted =
-      suppression === undefined ? "" : ` (accepted until ${suppression.expires} by ${suppression.owner})`;
+      suppression === undefined ? "" : ` (suppressed until ${suppression.expires} by ${suppression.owner})`;
     return `${resourceName(urn)}: ${verb}${message}${accepted}`;
   });
 }

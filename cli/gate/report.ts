@@ -122,15 +122,15 @@ export function tallyOf({ counts }: Pick<Verdict, "counts">): Tally {
   };
 }
 
-/** "36 rules passed", "1 failed", "0 undecided", and other results if there are any. */
+/** "36 policies passed", "1 failed", "0 undecided", and other results if there are any. */
 export function tallyText(tally: Tally): readonly string[] {
   return [
-    `${tally.passed} rules passed`,
+    `${tally.passed} policies passed`,
     `${tally.failed} failed`,
     `${tally.undecided} undecided`,
     ...(tally.advice === 0 ? [] : [`${tally.advice} with advice`]),
     ...(tally.lowered === 0 ? [] : [`${tally.lowered} lowered in this environment`]),
-    ...(tally.open === 0 ? [] : [`${tally.open} open (accepted for some time)`]),
+    ...(tally.open === 0 ? [] : [`${tally.open} suppressed`]),
     ...(tally.withoutSubject === 0 ? [] : [`${tally.withoutSubject} not applicable`]),
   ];
 }

@@ -42,7 +42,7 @@ function differenceText(difference: Difference): string {
     ...fresh.map(({ policy, urn }) => `  new    ${policy}: ${resourceName(urn)}`),
     ...worsened.map(({ policy, urn }) => `  worse  ${policy}: ${resourceName(urn)}`),
     ...fixed.map(({ policy, urn }) => `  fixed  ${policy}: ${resourceName(urn)}`),
-    ...accepted.map(({ policy, urn }) => `  newly accepted  ${policy}: ${resourceName(urn)}`),
+    ...accepted.map(({ policy, urn }) => `  suppressed      ${policy}: ${resourceName(urn)}`),
     ...lowered.map((one) => `  less strict     ${one.policy}: ${loweredText(one)}`),
     ...(flows === undefined ? [] : [`reachability: ${flows.added.length} flows new, ${flows.removed.length} gone`]),
     ...(flows?.added ?? []).map((flow) => `  new    ${flow}`),

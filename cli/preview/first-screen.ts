@@ -6,6 +6,7 @@ import { LEVELS_FOLDER } from "../../policy/levels";
 import type { Proof } from "../../policy/reachability/proof";
 import type { Cost } from "../cost/cost";
 import { costAdvice } from "../cost/cost";
+import { resourceName } from "../exported-state";
 import { failing } from "../gate/report";
 import { countVcpus } from "../instances";
 import type { ReachableFlow } from "../reach/flows";
@@ -45,14 +46,14 @@ export function renderFirstScreen(screen: FirstScreen): string {
     ["Account", `${account.id}, ${account.region}, as ${source} says`],
     ["Nodes", ...nodes(plan)],
     ["Network", network(plan)],
-    ["Ways in", ...waysIn(plan)],
+    ["Access", ...waysIn(plan)],
     ["Reachable", ...reachable(screen)],
     ["Cost", costLine(cost, account.region, firstNames)],
     ["Unchecked", ...describeUncoveredTypes(verdict.notEvaluated, (types) => firstNames(types, 4))],
     // If the stack fails, the failures are enough to read.
     ...(verdict.passed ? [["Advice", ...few([...costAdvice(plan), ...advice(verdict)], 3)] as const] : []),
     ["Lowered", ...lowered(environment, verdict)],
-    ["Accepted", ...accepted(verdict)],
+    ["Suppressed", ...accepted(verdict)],
   ];
   return `${[
     headline(plan, verdict),
@@ -94,7 +95,7 @@ function nodes({ controlPlane, workers }: Plan): readonly string[] {
     return `${sum("size")} ${groups[0]?.instanceType} in pool ${pool}, at most ${sum("max")}`;
   });
   return [
-    `${count} ${count === 1 ? "control plane" : "control planes"}, ${controlPlane.instanceType}`,
+    `${count} ${count === 1 ? "control plane node" : "control plane nodes"}, ${controlPlane.instanceType}`,
     ...few(pools, 4),
   ];
 }
@@ -102,7 +103,7 @@ function nodes({ controlPlane, workers }: Plan): readonly string[] {
 function network({ network: { vpcCidr, natZoneKeys }, account, endpoints }: Plan): string {
   const some = (count: number, one: string) => `${count} ${one}${count === 1 ? "" : "s"}`;
   const out =
-    natZoneKeys.length === 0 ? "no way to the internet" : `${some(natZoneKeys.length, "NAT gateway")} to the internet`;
+    natZoneKeys.length === 0 ? "no internet egress" : `${some(natZoneKeys.length, "NAT gateway")} to the internet`;
   const aws = endpoints.interfaces.length;
   return [
     `${vpcCidr} in ${some(account.zones.length, "zone")}`,
@@ -150,7 +151,7 @@ const SERVICES: Readonly<Record<string, string>> = {
 const SHOWN = 5;
 
 /** Who can connect to the cluster from outside its nodes, and what its nodes can reach on the internet. */
-function reachable({ flows, proof: { matrix, differences } }: FirstScreen): readonly string[] {
+function reachable({ verdict, flows, proof: { matrix, differences } }: FirstScreen): readonly string[] {
   const out = flows.filter(({ to }) => to === "internet");
   const callers = [
     ...grouped(
@@ -158,11 +159,15 @@ function reachable({ flows, proof: { matrix, differences } }: FirstScreen): read
       ({ from }) => from,
     ),
   ];
+  // The flows don't include what AWS services expose themselves. A suppressed finding is still public.
+  const exposed = verdict.findings.filter(({ id, outcome }) => id === "INF-23" && outcome === "fail");
+  const names = [...new Set(exposed.map(({ urn }) => resourceName(urn)))];
   return [
     ...(matrix !== undefined && differences.length > 0
       ? [paint.red(`${differences.length} differences from the port matrix: --full names them`)]
       : []),
-    ...(callers.some(([from]) => from === "internet") ? [] : ["from the internet: nothing"]),
+    ...(names.length === 0 ? [] : [`public (INF-23): ${firstNames(names)}`]),
+    ...(names.length > 0 || callers.some(([from]) => from === "internet") ? [] : ["from the internet: nothing"]),
     ...callers.slice(0, SHOWN).map(([from, own]) => `from ${CALLERS[from] ?? from}: ${servicesOf(own)}`),
     ...(callers.length > SHOWN ? [`from ${callers.length - SHOWN} more`] : []),
     `to the internet: ${out.length === 0 ? "nothing" : `${servicesOf(out)} from ${[...new Set(out.map(({ from }) => from))].join(", ")}`}`,

@@ -69,7 +69,7 @@ async function run(selection: EnvironmentSelection & { readonly keys: ThrowAwayK
   const recordStart = performance.now();
   const recorded = await recordProgram(loaded.value.stackFile, "recorded", selection.keys);
   const recordTime = performance.now() - recordStart;
-  progress(`judging ${recorded.registrations} resources ...`);
+  progress(`evaluating ${recorded.registrations} resources ...`);
   const verdict = timed(() => interruptible(() => judge(recorded.judged, RULES, acceptedFindings(), levels)));
   return {
     ...loaded.value,
@@ -135,7 +135,7 @@ function renderFull({ plan, source, recorded, verdict, cost, timings }: Preview,
     "",
     `Files in ${folder}:`,
     "  state.json, plan.json, preview.json, machine/*.yaml",
-    `Time: ${total} ms (start ${timings.start}, plan ${timings.plan}, record ${timings.record}, judge ${timings.judge})`,
+    `Time: ${total} ms (start ${timings.start}, plan ${timings.plan}, record ${timings.record}, policies ${timings.judge})`,
     "",
     verdictLine(plan.environment, verdict, plan.facts.disposable),
   ].join("\n")}\n`;

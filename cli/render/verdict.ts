@@ -12,7 +12,7 @@ const OUTCOMES: Readonly<Record<RuleResult["outcome"], string>> = {
   pass: "passed",
   fail: "FAILED",
   inconclusive: "UNDECIDED",
-  suppressed: "open",
+  suppressed: "suppressed",
   "not-applicable": "n/a",
   disabled: "disabled",
 };
@@ -31,9 +31,9 @@ export function renderVerdict(verdict: Verdict, rules: "all" | "with-findings"):
   const results = table(
     [
       { title: "ITEM", width: 8 },
-      { title: "RULE", width: 52, grows: true },
+      { title: "POLICY", width: 51, grows: true },
       { title: "CHECKED", width: 9 },
-      { title: "RESULT", width: 11 },
+      { title: "RESULT", width: 12 },
     ],
     rows,
   );
@@ -104,7 +104,7 @@ function renderOpen(findings: readonly Finding[]): readonly string[] {
     const { reason = "", owner = "", expires = "" } = same[0]?.suppression ?? {};
     const ids = [...new Set(same.map(({ id }) => id))].join(", ");
     return [
-      `${paint.yellow("open")} until ${expires}, accepted by ${owner}: ${same.length} ${same.length === 1 ? "finding" : "findings"}`,
+      `${paint.yellow("suppressed")} until ${expires} by ${owner}: ${same.length} ${same.length === 1 ? "finding" : "findings"}`,
       ...indented(`${ids}:`.split(" ")).map((line) => paint.bold(line)),
       ...indented(reason.split(/\s+/)).map((line) => paint.dim(line)),
     ].join("\n");

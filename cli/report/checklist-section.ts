@@ -87,5 +87,5 @@ function messageOf(finding: ReportedFinding | undefined): Content {
   const text = outcome === "fail" ? message : `could not be decided: ${message}`;
   if (suppression === undefined) return text;
   const { expires, owner, reason } = suppression;
-  return html`${text}. Open: accepted by ${owner} until <time datetime="${expires}">${expires}</time>: ${reason}`;
+  return html`${text}. Suppressed by ${owner} until <time datetime="${expires}">${expires}</time>: ${reason}`;
 }

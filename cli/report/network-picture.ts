@@ -103,7 +103,7 @@ function picture(plan: Plan, rows: readonly PictureRow[], lanes: readonly DrawnL
 function svg(id: string, width: number, height: number, plan: Plan, content: Content): Markup {
   return html`<svg viewBox="0 0 ${width} ${height}" style="max-width:${Math.round(width * 1.15)}px" role="img" aria-labelledby="${id}-title ${id}-desc">
 <title id="${id}-title">Network of ${plan.environment}: who may connect to whom, by port</title>
-<desc id="${id}-desc">Rows are the peers of the port matrix, inside the VPC by segment. Each vertical line is a kind of connection: a dot marks a source, and a label with the port marks a destination. The table of the port matrix has the same information as text.</desc>
+<desc id="${id}-desc">Rows are the peers of the port matrix, inside the VPC by subnet tier. Each vertical line is a kind of connection: a dot marks a source, and a label with the port marks a destination. The table of the port matrix has the same information as text.</desc>
 ${content}</svg>`;
 }
 

@@ -16,7 +16,7 @@ export interface PictureRow {
 }
 
 const NOTES: Readonly<Record<Role, string>> = {
-  admin: "people inside the VPC",
+  admin: "users inside the VPC",
   "api-load-balancer": "internal",
   "api-public-load-balancer": "internet-facing",
   "web-load-balancer": "applications, internal",
@@ -42,7 +42,7 @@ export function rowsOf(plan: Plan): readonly PictureRow[] {
     ...SEGMENT_ORDER.flatMap((segment) => [...segmentRows(plan, segment, has), ...listDestinationRows(plan, segment)]),
     ...listDestinationRows(plan, "database"),
     ...outside("s3", "gateway endpoint"),
-    ...outside("internet", "out only, through NAT"),
+    ...outside("internet", "egress only, by NAT"),
     ...outside("siem", "log collector"),
     ...outside("registry-mirror", "images"),
     ...listDestinationRows(plan, undefined),
@@ -98,7 +98,7 @@ export function contentsOf(plan: Plan, segment: SegmentName, zoneKey: string): r
       ];
     case "endpoints":
       return [
-        ...apiLoadBalancers.filter((balancer) => balancer.segment === segment).map(() => "API balancer"),
+        ...apiLoadBalancers.filter((balancer) => balancer.segment === segment).map(() => "API NLB"),
         `${endpoints.interfaces.length} endpoints`,
       ];
     case "control-plane":

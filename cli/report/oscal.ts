@@ -42,7 +42,7 @@ export function assessmentResults({ report, made }: ReportSubject, version: stri
       results: [
         {
           uuid: id("result", time),
-          title: `Verdict on ${line(stack)}`,
+          title: `Result for ${line(stack)}`,
           description: `${line(from)} with ${counted(Object.keys(report.resources).length, "resource")}, evaluated by Palisade's policies. The gate ${report.passed ? "passed" : "failed"}. ${OWN_CHECKLIST}${left.join("")}`,
           start: time,
           end: time,
@@ -53,7 +53,7 @@ export function assessmentResults({ report, made }: ReportSubject, version: stri
                   uuid: id("tool"),
                   type: "software",
                   title: `Palisade ${version}`,
-                  description: "Judges the resources of a Pulumi stack by the pre-production checklist.",
+                  description: "Evaluates the resources of a Pulumi stack against the pre-production checklist.",
                   status: { state: "operational" },
                 },
               ],
@@ -84,7 +84,7 @@ export function assessmentResults({ report, made }: ReportSubject, version: stri
               uuid: riskId(risk),
               title: `${risk.rule.id} is open`,
               description: risk.reason,
-              statement: `Not met yet: ${risk.rule.statement}. ${risk.owner} has accepted this until ${risk.expires}.`,
+              statement: `Not met yet: ${risk.rule.statement}. ${risk.owner} has suppressed this until ${risk.expires}.`,
               status: "open",
               origins,
               // It is accepted until the end of the last day.
@@ -137,7 +137,7 @@ function controlId({ id }: Pick<ReportedItem, "id">): string {
 
 /** Why an item has its result. */
 function reasonOf({ result, rules, evidence }: ReportedItem): string {
-  if (result === "passed") return "All its rules passed.";
+  if (result === "passed") return "All its policies passed.";
   const said = rules
     .filter((rule) => rule.result !== "passed")
     .map((rule) => `${rule.policy}: ${RESULT_NAMES[rule.result]}.`);

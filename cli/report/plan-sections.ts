@@ -26,7 +26,7 @@ function subnetTable(plan: Plan): Markup {
   return table(
     "reference",
     "Subnets",
-    ["Subnet", "Zone", "Way out", "In it"],
+    ["Subnet", "Zone", "Egress", "In it"],
     segments.map(({ name, cidr, subnets }) => [
       `${name} ${cidr}`,
       subnets.map((subnet) => [

@@ -8,7 +8,7 @@ export function proofSection(groups: readonly ReportedGroup[]): Section {
   const items = groups.flatMap((group) => group.items);
   return {
     id: "proof",
-    title: "What people still have to prove",
+    title: "Evidence to provide",
     content: [evidenceTable(items), openTable(items), undecidedText(items)],
   };
 }
@@ -29,13 +29,13 @@ function openTable(items: readonly ReportedItem[]): Content {
     ]),
   );
   if (rows.length === 0) return [];
-  return table("checklist", "Open, but accepted for some time", ["Item", "What is missing", "Until"], [["", rows]]);
+  return table("checklist", "Suppressed findings", ["Item", "What is missing", "Until"], [["", rows]]);
 }
 
 function undecidedText(items: readonly ReportedItem[]): Content {
   const undecided = items.filter(({ result }) => result === "undecided" || result === "no-rule");
   if (undecided.length === 0) return [];
-  return html`<p>Undecided, or without a rule yet. People have to check these: ${undecided.map(({ id }) => id).join(", ")}.</p>`;
+  return html`<p>Undecided, or without a rule yet. Check these yourself: ${undecided.map(({ id }) => id).join(", ")}.</p>`;
 }
 
 /** "Document: report on the last drill". The caller shows how old it may be. */

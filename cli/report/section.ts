@@ -23,7 +23,7 @@ export const OWN_CHECKLIST = "The checklist is Palisade's own. It is not an indu
 export const RESULT_NAMES: Readonly<Record<ItemResult, string>> = {
   failed: "failed",
   undecided: "undecided",
-  open: "open",
+  open: "suppressed",
   lowered: "lowered",
   advice: "advice",
   "no-rule": "no rule yet",

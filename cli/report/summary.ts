@@ -14,8 +14,8 @@ export function summary(
   const items = groups.flatMap((group) => group.items);
   const { passed } = countsOf(items);
   const facts: readonly (readonly [string, string])[] = [
-    ["Judged", `${report.from}, ${counted(Object.keys(report.resources).length, "resource")}`],
-    ["Made", `${made.toISOString().slice(0, 16).replace("T", " ")} UTC`],
+    ["Evaluated", `${report.from}, ${counted(Object.keys(report.resources).length, "resource")}`],
+    ["Created", `${made.toISOString().slice(0, 16).replace("T", " ")} UTC`],
     ...(plan === undefined
       ? []
       : ([
@@ -47,13 +47,13 @@ ${groups.map(groupRow)}</tbody>
 function ruleCounts(report: GateReport): string {
   const { failed, undecided, passed, open, lowered, advice, withoutSubject } = tallyOf(report);
   const parts: readonly (readonly [number, string])[] = [
-    [open, "open"],
+    [open, "suppressed"],
     [lowered, "lowered in this environment"],
     [advice, "with advice"],
     [withoutSubject, "not applicable"],
   ];
   const rest = parts.filter(([count]) => count > 0).map(([count, what]) => `${count} ${what}`);
-  return `Rules: ${[`${passed} passed`, `${failed} failed`, `${undecided} undecided`, ...rest].join(", ")}.`;
+  return `Policies: ${[`${passed} passed`, `${failed} failed`, `${undecided} undecided`, ...rest].join(", ")}.`;
 }
 
 function groupRow({ id, title, items }: ReportedGroup): Markup {

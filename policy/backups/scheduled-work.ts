@@ -14,7 +14,7 @@ export const etcdBackup = stackRule({
   statement: "etcd is backed up at least once a day",
   severity: "high",
   remediation:
-    "Set palisade:backups (docs/guides/backups.md), or run a function tagged palisade:purpose etcd-backup daily.",
+    "Set palisade:backups (docs/guides/backups.md), or run a Lambda function tagged palisade:purpose etcd-backup daily.",
   judge: (stack) => judgeSchedule(stack, "etcd-backup", 24),
 });
 
@@ -27,7 +27,7 @@ export const restoreTest = stackRule({
   statement: "A restore is tested every month, and a failure raises an alarm",
   severity: "high",
   remediation:
-    "Set palisade:backups and logs.alarmEmails, or schedule a function tagged palisade:purpose restore-test.",
+    "Set palisade:backups and logs.alarmEmails, or schedule a Lambda function tagged palisade:purpose restore-test.",
   judge: (stack) => judgeSchedule(stack, "restore-test", MONTH_HOURS, (job) => raisesAlarm(stack, job)),
 });
 
@@ -46,7 +46,8 @@ export const backupEncryption = stackRule({
   statement: "etcd snapshots are encrypted with age before upload, and with a customer-managed key in the bucket",
   severity: "high",
   references: ["AWS FSBP S3.17"],
-  remediation: "Set AGE_RECIPIENTS on the function that saves etcd, and encrypt the bucket with a key of the stack.",
+  remediation:
+    "Set AGE_RECIPIENTS on the Lambda function that backs up etcd, and encrypt the bucket with a key of the stack.",
   judge: (stack) => {
     const backups = judgeBackups(stack, (work) => [
       recipients(work),
@@ -139,7 +140,8 @@ export const certificateMonitor = stackRule({
   statement: "Certificates are checked every day, and problems raise an alarm",
   severity: "high",
   references: ["AWS FSBP ACM.1"],
-  remediation: "Schedule a function tagged palisade:purpose certificate-monitor every day, and subscribe to its topic.",
+  remediation:
+    "Schedule a Lambda function tagged palisade:purpose certificate-monitor every day, and subscribe to its topic.",
   judge: (stack) => judgeSchedule(stack, "certificate-monitor", 24, (job) => raisesAlarm(stack, job)),
 });
 

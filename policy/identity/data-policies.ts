@@ -146,5 +146,5 @@ function checkAccounts(stack: StackView, names: readonly string[]): Check {
   if (accounts.every((account) => own.has(account))) return PASS;
   return own.size === 0
     ? inconclusive("its policy names accounts, and it is not known whether they are the stack's own")
-    : fail("its policy lets in another account");
+    : fail("its policy allows another account");
 }

@@ -44,7 +44,7 @@ export const recordedAuthorityUse = stackRule({
   name: "reads-of-the-authority-must-be-recorded",
   statement: "CloudTrail records each read of a secret with the keys of the cluster's CAs",
   severity: "high",
-  remediation: "Let the trail record all management events, including those of KMS and Secrets Manager.",
+  remediation: "Let CloudTrail record all management events, including those of KMS and Secrets Manager.",
   judge: (stack) => {
     const trails = stack.ofType(TRAIL).map((trail) => allOf([isLogging(trail), recordsManagement(trail)]));
     const cluster = clusterOf(stack);
@@ -61,7 +61,7 @@ export const alarmedAuthorityUse = stackRule({
   statement: "An alarm is raised when anybody but the listed readers reads a secret with the keys of the cluster's CAs",
   severity: "high",
   remediation:
-    "Add an aws.cloudwatch.EventRule that matches GetSecretValue of the secret, by name and by ARN, for everybody but its readers. Its state must include calls that only read.",
+    "Add an aws.cloudwatch.EventRule that matches GetSecretValue of the secret, by name and by ARN, for every principal except its readers. Its state must include calls that only read.",
   judge: (stack) => {
     const cluster = clusterOf(stack);
     const secrets = authoritySecrets(stack);
@@ -98,7 +98,7 @@ const DECRYPT = ["kms:Decrypt", "kms:ReEncryptFrom", "kms:CreateGrant"];
 export const authorityReaders = stackRule({
   id: "CRT-05",
   name: "authority-must-be-read-by-named-roles-only",
-  statement: "Only named roles can read secrets with a CA's key, and people need MFA to assume them",
+  statement: "Only named roles can read secrets with a CA's key, and users need MFA to assume them",
   severity: "high",
   remediation:
     "Deny secretsmanager:GetSecretValue unless aws:PrincipalArn is one of the listed roles. In the key's policy let only these roles decrypt, and leave administration to the account root.",
@@ -113,7 +113,7 @@ function checkReaders(stack: StackView, secret: ResourceView): readonly Check[] 
   if (statements === "unknown") return [inconclusive("its policy is not known or not a policy document")];
   const spared = statements === "absent" ? [] : statements.flatMap((one) => sparedReaders(one, secret) ?? []);
   if (spared.length === 0)
-    return [fail("its policy must deny reading to everybody but named roles (aws:PrincipalArn)")];
+    return [fail("its policy must deny reading to all principals except named roles (aws:PrincipalArn)")];
   // A role's ARN may not be known yet; its name and path are.
   const readers = stack.ofType(ROLE).filter(({ props }) => {
     const name = at(props, "name");
@@ -143,7 +143,7 @@ function secondFactor(role: ResourceView): Check {
   );
   return must(
     people.every(asksSecondFactor),
-    `people may assume role ${role.name}, which reads it, without MFA (aws:MultiFactorAuthPresent)`,
+    `users may assume role ${role.name}, which reads it, without MFA (aws:MultiFactorAuthPresent)`,
   );
 }
 

@@ -90,7 +90,7 @@ export const generatedKey = resourceRule({
 export const authorityKey = machineRule({
   ...STRENGTH,
   name: "certificate-authority-must-have-a-strong-key",
-  statement: `Certificate authorities of Talos and Kubernetes have keys of ${STRONG_KEYS}`,
+  statement: `The Talos and Kubernetes CAs have keys of ${STRONG_KEYS}`,
   check: ofAuthorities(({ publicKey }, field) => {
     const { modulusLength = 0, namedCurve = "" } = publicKey.asymmetricKeyDetails ?? {};
     const type = publicKey.asymmetricKeyType;
@@ -118,9 +118,9 @@ function isAuthority({ props }: ResourceView): boolean {
 export const authorityEnd = stackRule({
   id: "CRT-07",
   name: "authority-must-have-an-end",
-  statement: `Certificate authorities of Talos and Kubernetes are valid for ${MOST_YEARS} years at most`,
+  statement: `The Talos and Kubernetes CAs are valid for ${MOST_YEARS} years at most`,
   severity: "medium",
-  remediation: "Lower validityPeriodHours, or replace the authority with talosctl rotate-ca.",
+  remediation: "Lower validityPeriodHours, or replace the CA with talosctl rotate-ca.",
   judge: (stack) => [
     ...stack
       .ofType(SELF_SIGNED, LOCALLY_SIGNED)

@@ -126,6 +126,6 @@ function checkPolicy(stack: StackView, key: ResourceView): Check {
     return fail("must have a policy: with the default one, IAM policies can let anybody in the account use the key");
   return must(
     !statements.some(admitsEverybody),
-    "its policy lets in everybody (principal *) without a condition on who calls",
+    "its policy allows every principal (*) without a condition on the caller",
   );
 }

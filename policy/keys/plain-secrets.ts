@@ -139,7 +139,8 @@ function judgeKeys(resource: ResourceView): readonly Judgement[] {
     if (hidden !== undefined) {
       // The public keys of the cluster's token issuer, and a container's variables, such as a new database's address:
       // known when `pulumi up` judges them again.
-      const isComputed = resource.props["key"] === "openid/v1/jwks" || /\.env\.\d+\.value$/.test(path);
+      const isComputed =
+        resource.props["key"] === "openid/v1/jwks" || /\.env\.\d+\.value$/.test(path) || isComputedData(resource, path);
       const isLater = isComputed && hidden.startsWith("is not known");
       if (!isLater) checks.push(inconclusive(`${path} ${hidden}`));
       continue;
@@ -156,6 +157,13 @@ function judgeKeys(resource: ResourceView): readonly Judgement[] {
       inconclusive("source is a file, which is not searched for a private key; give the object's text as content"),
     );
   return judged(resource.urn, checks);
+}
+
+/** A ConfigMap or Secret with an output, unless its name or the resource that it comes from suggests a key. */
+function isComputedData({ type, propertyDependencies }: ResourceView, path: string): boolean {
+  if (/(?:key|\.pem)$/i.test(path)) return false;
+  const isFromKey = (urn: string): boolean => /(?:::|\$)(?:tls|talos):/.test(urn);
+  return /^kubernetes:core\/v1:(?:ConfigMap|Secret)$/.test(type) && !propertyDependencies["data"]?.some(isFromKey);
 }
 
 /** Where people write settings of Kubernetes workloads. A Secret is where a password belongs. */

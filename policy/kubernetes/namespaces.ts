@@ -31,7 +31,7 @@ export const namespaceLabels = stackRule({
   severity: "high",
   references: ["CIS Kubernetes: Ensure that the cluster has at least one active policy control mechanism in place"],
   remediation:
-    "Set the labels pod-security.kubernetes.io/enforce, audit and warn, each with its -version. If pods that the stack does not show need the host, accept the finding for the namespace in policy/suppressions.yaml.",
+    "Set the labels pod-security.kubernetes.io/enforce, audit and warn, each with its -version. If pods that the stack does not show need the host, suppress the finding for the namespace in policy/suppressions.yaml.",
   /** Of typed namespaces. The enforced level decides which pods start, so a person chooses it; the other levels only warn. */
   remediate: ({ type, props }) => {
     const labels = at(props, "metadata", "labels") ?? {};
@@ -128,7 +128,7 @@ export const defaultNamespace = objectRule({
     "CIS Kubernetes: The default namespace should not be used",
     "CIS Kubernetes: Create administrative boundaries between resources using namespaces",
   ],
-  remediation: "Set metadata.namespace to a namespace that the stack makes.",
+  remediation: "Set metadata.namespace to a namespace that the stack creates.",
   check: (object) => {
     const { name, namespace } = object;
     if (namespace === undefined) return [];

@@ -35,7 +35,7 @@ export const restrictedWorkloads = stackRule({
     "CIS Kubernetes: Ensure that the seccomp profile is set to docker/default in your Pod definitions",
   ],
   remediation:
-    "Give the pod runAsNonRoot and the seccomp profile RuntimeDefault, and each container allowPrivilegeEscalation false and capabilities.drop ALL. If the workload needs the host, as a node exporter does, accept the finding for it in policy/suppressions.yaml and give its namespace the label enforce: privileged.",
+    "Give the pod runAsNonRoot and the seccomp profile RuntimeDefault, and each container allowPrivilegeEscalation false and capabilities.drop ALL. If the workload needs the host, as a node exporter does, suppress the finding for it in policy/suppressions.yaml and give its namespace the label enforce: privileged.",
   judge: (stack) => {
     const privileged = new Set(
       kubernetesObjects(stack).objects.flatMap((one) => (isPrivileged(one) ? [one.name] : [])),

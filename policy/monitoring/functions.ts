@@ -28,7 +28,7 @@ const URL = "aws:lambda/functionUrl:FunctionUrl";
 export const functionRuntime = resourceRule({
   id: "MON-11",
   name: "functions-must-be-maintained-and-not-public",
-  statement: "Functions use a runtime that AWS maintains, and answer signed requests only",
+  statement: "Lambda functions use a runtime that AWS maintains, and answer signed requests only",
   severity: "high",
   references: ["AWS FSBP Lambda.1", "AWS FSBP Lambda.2"],
   remediation: "Move to a current runtime; set authorizationType AWS_IAM on a function's URL, and name its callers.",
@@ -47,7 +47,7 @@ export const functionRuntime = resourceRule({
 export const functionCallers = stackRule({
   id: "MON-11",
   name: "functions-must-be-encrypted-and-called-by-named-sources",
-  statement: "Functions' variables are encrypted with a customer-managed key, and only named callers can invoke them",
+  statement: "Lambda functions encrypt their variables with a customer-managed key, and allow only named callers",
   severity: "medium",
   references: ["AWS FSBP Lambda.1"],
   remediation: "Set kmsKeyArn on functions with environment variables, and sourceArn on permissions of services.",
@@ -86,7 +86,7 @@ function permission(resource: ResourceView): Check {
   if (sources.includes(true)) return PASS;
   if (sources.includes(undefined)) return inconclusive("sourceArn is not known");
   return principal === "*"
-    ? fail("principal lets in everybody; name a service, a role or an account")
+    ? fail("principal allows every caller; name a service, a role or an account")
     : fail("sourceArn must say which resource the service calls for: otherwise any account's resource can invoke it");
 }
 
@@ -96,7 +96,7 @@ export const messageEncryption = eachRule({
   statement: "Topics and queues keep their messages encrypted",
   severity: "medium",
   references: ["AWS FSBP SQS.1"],
-  remediation: "Set kmsMasterKeyId, whose key policy lets in the services that publish.",
+  remediation: "Set kmsMasterKeyId, whose key policy allows the services that publish.",
   types: [TOPIC, QUEUE],
   check: (resource) => {
     // SQS encrypts a new queue with a key of its own, unless that is switched off.
@@ -121,10 +121,7 @@ export const messagePrincipals = resourceRule({
     const statements = statementsOf(document);
     if (statements === undefined) return [inconclusive("policy is not known or not a policy document")];
     return [
-      must(
-        !statements.some(admitsEverybody),
-        "policy lets in everybody (principal *) without a condition on who calls",
-      ),
+      must(!statements.some(admitsEverybody), "policy allows every principal (*) without a condition on the caller"),
     ];
   },
 });

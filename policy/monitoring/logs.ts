@@ -107,7 +107,7 @@ export const logEncryption = stackRule({
   name: "log-groups-must-be-encrypted-with-own-key",
   statement: "Log groups are encrypted with a customer-managed key",
   severity: "medium",
-  remediation: "Set kmsKeyId to a key whose policy lets in CloudWatch Logs of the region.",
+  remediation: "Set kmsKeyId to a key whose policy allows CloudWatch Logs of the region.",
   judge: (stack) =>
     stack
       .ofType(LOG_GROUP)

@@ -140,7 +140,7 @@ export const auditBucket = stackRule({
   severity: "high",
   references: ["AWS FSBP S3.8", "AWS FSBP S3.9", "AWS FSBP S3.14", "AWS FSBP S3.15"],
   remediation:
-    "Give the bucket an aws.s3.BucketPublicAccessBlock, BucketVersioning and a BucketObjectLockConfiguration with a default retention, and let the trail record its objects but for PutObject.",
+    "Give the bucket an aws.s3.BucketPublicAccessBlock, BucketVersioning and a BucketObjectLockConfiguration with a default retention, and let CloudTrail record its data events, except PutObject.",
   judge: (stack) => [
     ...auditBuckets(stack).flatMap((bucket) => judged(bucket.urn, checkBucket(stack, bucket))),
     ...stack
@@ -166,7 +166,7 @@ function checkBucket(stack: StackView, bucket: ResourceView): readonly Check[] {
         settingOf(stack, bucket, "logging") !== undefined,
         ...trails.map((one) => recordsObjects(stack, one, bucket)),
       ]),
-      "access to its objects must be recorded, by the trail or by access logs in another bucket",
+      "access to its objects must be recorded, by CloudTrail or by access logs in another bucket",
     ),
   ];
 }

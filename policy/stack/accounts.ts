@@ -25,7 +25,7 @@ export function checkOwner(value: Value | undefined, property: string, own: Read
   if (account === undefined || own.has(account)) return PASS;
   return own.size === 0
     ? inconclusive(`${property} names an account, and it is not known whether that is the stack's own`)
-    : fail(`${property} lets in another account`);
+    : fail(`${property} allows another account`);
 }
 
 /** `allowedAccountIds` of a provider; undefined where they are not known. */

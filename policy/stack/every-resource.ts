@@ -22,7 +22,7 @@ const REQUIRED: readonly (readonly [what: string, spellings: RegExp])[] = [
   ["environment", /^(?:environment|env|stage)$/],
   ["owner", /^(?:owner|team|ownedby)$/],
   ["data class", /^(?:data(?:class|classification|sensitivity)|classification)$/],
-  ["cost centre", /^cost(?:cent(?:er|re)|code|allocation)?$/],
+  ["cost center", /^cost(?:cent(?:er|re)|code|allocation)?$/],
 ];
 
 /** By module of the provider: what Palisade makes, and what teams usually add to a cluster. A test compares them with the provider's types. */
@@ -53,7 +53,7 @@ export function isTaggable(type: string): boolean {
 export const tags = stackRule({
   id: "CMP-03",
   name: "resources-must-have-required-tags",
-  statement: "Every AWS resource that can have tags names its environment, owner, data class and cost centre",
+  statement: "Every AWS resource that can have tags names its environment, owner, data class and cost center",
   severity: "low",
   remediation: "Set them in palisade:tags, and create your own resources with { provider: cluster.aws }.",
   judge: (stack) =>
@@ -145,9 +145,9 @@ function protection(stack: StackView, resource: ResourceView): Check {
   return must(resource.protect || isWritten || isGuarded, "must have the resource option protect");
 }
 
-const ELSEWHERE = "makes or changes resources in a form that no policy reads, so they cannot be judged";
+const ELSEWHERE = "creates or changes resources in a form that no policy can evaluate";
 /** What the proof of reachability does not follow. */
-const WAY_IN = "lets callers in by a way that no policy follows, so it cannot be judged";
+const WAY_IN = "allows ingress by a path that no policy can evaluate";
 
 const IPV6 = "has IPv6 addresses, which no policy follows";
 
@@ -168,7 +168,7 @@ export const unreadResources: ResourceRule = {
   severity: "high",
   level: "mandatory",
   references: [],
-  remediation: "Declare it with the AWS provider's own type; or review what it does, and accept the finding.",
+  remediation: "Declare it with the AWS provider's own type; or review what it does, and suppress the finding.",
   scope: "resource",
   judge: ({ urn, type, props }) => {
     const hasIpv6 =

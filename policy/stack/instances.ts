@@ -11,7 +11,7 @@ import { at, isHidden, type Value } from "./value";
 export const instanceMetadata = resourceRule({
   id: "INF-16",
   name: "instance-metadata-must-need-a-session",
-  statement: "Instances require a session token for metadata (IMDSv2), and answer within one network hop",
+  statement: "Instances require IMDSv2, with a hop limit of 1",
   severity: "high",
   references: ["AWS FSBP EC2.8", "AWS FSBP AutoScaling.3", "AWS FSBP AutoScaling.4"],
   remediation: 'Set metadataOptions: { httpTokens: "required", httpPutResponseHopLimit: 1 }.',
@@ -30,7 +30,7 @@ export const instanceMetadata = resourceRule({
   ],
 });
 
-const IN_PLACE = "changes instances in place; make an image and replace them";
+const IN_PLACE = "changes instances in place; build an AMI and replace them";
 /** Resources that exist to sign in to instances, or to change them while they run. */
 const TOOLS: Readonly<Record<string, string>> = {
   "aws:ec2/keyPair:KeyPair": "is an SSH key for instances; remove it",

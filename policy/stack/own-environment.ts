@@ -38,7 +38,7 @@ export const separateEnvironments = stackRule({
   name: "environments-must-have-a-stack-and-network-each",
   statement: "A stack is one environment, in a network of its own, and reads no other environment's state",
   severity: "high",
-  remediation: "Give each environment a stack, with its own state and passphrase, that makes its own VPC.",
+  remediation: "Give each environment a stack, with its own state and passphrase, that creates its own VPC.",
   judge: (stack) => {
     if (clusterOf(stack) === undefined) return [];
     const providers = stack.ofType(AWS_PROVIDER).map((one) => ({ one, accounts: allowedAccounts(one) ?? [] }));
@@ -74,7 +74,7 @@ export const separateEnvironments = stackRule({
           judged(subnet.urn, [
             stack.refer(subnet, ["vpcId"], VPC).resources.length > 0
               ? PASS
-              : inconclusive("is in a VPC that the stack does not make, so others may be in it"),
+              : inconclusive("is in a VPC that the stack does not create, so others may be in it"),
           ]),
         ),
       ...stack.ofType("pulumi:pulumi:StackReference").flatMap(({ urn, props }) => {

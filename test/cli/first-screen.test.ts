@@ -9,7 +9,7 @@ const [group] = plan.workers;
 if (group === undefined) throw new Error("the plan has no workers");
 const pools = Array.from({ length: 20 }, (_, index) => ({ ...group, pool: `pool-${index}` }));
 
-function rendered(passed: boolean): readonly string[] {
+function rendered(passed: boolean, id: Finding["id"] = "K8S-18"): readonly string[] {
   const level = passed ? "advisory" : "mandatory";
   const policies = Array.from({ length: 30 }, (_, index) => `policy-${index}-must-hold`);
   const checked = { checked: 9, passed: 0, failed: 9, inconclusive: 0, suppressed: 0 };
@@ -20,7 +20,7 @@ function rendered(passed: boolean): readonly string[] {
     Array.from({ length: 9 }, (_, index): Finding => {
       const urn = `urn:pulumi:test::palisade::type::resource-${index}`;
       const said = { message: "it does not", remediation: "Make it hold.", severity: "low" } as const;
-      return { id: "K8S-18", policy, level, outcome: "fail", urn, ...said };
+      return { id, policy, level, outcome: "fail", urn, ...said };
     }),
   );
   const none = { pass: 0, fail: 0, inconclusive: 0, suppressed: 0, "not-applicable": 0, disabled: 0 };
@@ -54,4 +54,11 @@ it.each([true, false])("with 20 pools and 30 policies with advice (passed: %s)",
   expect(lines).toContainEqual(expect.stringMatching(/and \d+ more$/));
   expect(lines).toContainEqual(expect.stringContaining("Only general checks for aws:service/type0:Type0"));
   if (!passed) expect(lines).toContain("K8S-18 policy-0-must-hold: resource-0, resource-1, resource-2 and 6 more");
+});
+
+it("doesn't say that the internet reaches nothing if a team's resource is public", () => {
+  expect(rendered(true)).toContain("Reachable  from the internet: nothing");
+  const text = rendered(true, "INF-23").join("\n");
+  expect(text).toContain("public (INF-23): resource-0");
+  expect(text).not.toContain("from the internet: nothing");
 });

@@ -42,7 +42,7 @@ describe("a state", () => {
     expect(code).toBe(1);
     expect(stdout).toContain("INF-03 talos-api-must-admit-administrators-only: failed");
     expect(stdout).not.toContain("0.0.0.0/0");
-    expect(stdout).toMatch(/\nFAILED staging: \d+ rules passed, 1 failed, 0 undecided/);
+    expect(stdout).toMatch(/\nFAILED staging: \d+ policies passed, 1 failed, 0 undecided/);
   });
 
   it("fails only for new findings if there is a baseline", async () => {
@@ -54,7 +54,7 @@ describe("a state", () => {
     expect(again.stdout).toContain("| findings | 0 new, 0 worse, 1 known, 0 fixed |");
     expect(again.stdout).toContain("### Palisade: staging passed with 1 known finding\n");
     const { stdout } = await run("gate", "--state", state, "--baseline", baseline);
-    expect(stdout).toMatch(/^PASSED staging with 1 known finding: \d+ rules passed, 1 failed/m);
+    expect(stdout).toMatch(/^PASSED staging with 1 known finding: \d+ policies passed, 1 failed/m);
   });
 
   it("without anything to judge doesn't pass, and every format says why", async () => {
@@ -63,7 +63,7 @@ describe("a state", () => {
     const { code, stdout } = await run("gate", "--state", state, "--reports", reports);
     expect(code).toBe(1);
     expect(stdout).toContain("0 resources checked");
-    expect(stdout).toContain("FAILED state: 0 rules passed, 1 failed");
+    expect(stdout).toContain("FAILED state: 0 policies passed, 1 failed");
     const read = (end: string) => readFileSync(join(reports, `state.${end}`), "utf8");
     for (const end of ["json", "sarif", "xml", "md"]) expect(read(end)).toContain("0 resources checked");
     expect(read("xml")).toMatch(/<testsuites [^>]*failures="1"/);

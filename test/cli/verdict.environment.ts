@@ -54,11 +54,12 @@ it("exits with 1, names the rule, the resource and what to do, and shows no valu
       "security-groups-worker-ingress-admin-to-worker-talos-api (aws:vpc/securityGroupIngressRule:SecurityGroupIngressRule)",
       "opens 50000/tcp (Talos API) to every IPv4 address; only administrators and management functions may reach it",
       "Remove the rule, or make its source the security group of admin or management-function, or a network that the configuration lists below access.",
+      "The stack file configures this resource in palisade:network and palisade:access.",
     ].join(" "),
   );
   expect(findings).not.toContain("0.0.0.0/0");
   const last = printed.join("").split("\n").slice(-4).join(" ").replaceAll(/\s+/g, " ");
-  expect(last).toMatch(/FAILED test-failed: \d+ rules passed, 1 failed, 0 undecided, \d+ with advice/);
+  expect(last).toMatch(/FAILED test-failed: \d+ policies passed, 1 failed, 0 undecided, \d+ with advice/);
 });
 
 it("folds findings that say the same into one, with a count and the first names", () => {
@@ -137,8 +138,10 @@ it("prints advice once for all its resources, within 80 columns, and doesn't cou
   expect(text.match(/resource-\d+/g)).toHaveLength(15);
   expect(text.match(/Make it hold/g)).toHaveLength(1);
   expect(text).not.toContain("FAILED");
-  expect(verdictLine("test", verdict, false)).toBe("PASSED test: 1 rules passed, 0 failed, 0 undecided, 1 with advice");
+  expect(verdictLine("test", verdict, false)).toBe(
+    "PASSED test: 1 policies passed, 0 failed, 0 undecided, 1 with advice",
+  );
   expect(verdictLine("test", verdict, true)).toBe(
-    "PASSED test: 1 rules passed, 0 failed, 0 undecided, 1 with advice, disposable:\n  nothing is protected",
+    "PASSED test: 1 policies passed, 0 failed, 0 undecided, 1 with advice,\n  disposable: nothing is protected",
   );
 });

@@ -1,7 +1,7 @@
 import { judge } from "../../cli/judge";
 import { alikeFindings } from "../../cli/render/findings";
 import { RULES } from "../../policy/catalogue";
-import { STACK_FILE_ADVICE } from "../../policy/stack-file-advice";
+import { COMPONENT_KEYS, findStackFileAdvice, STACK_FILE_ADVICE } from "../../policy/stack-file-advice";
 import { readReleasedStack } from "../released/projects";
 import { recordedStack } from "../stack/recorded-environment";
 import { resource, stateOf } from "./fixture";
@@ -9,6 +9,13 @@ import { namesKeys } from "./stack-file-keys";
 
 test.each(Object.entries(STACK_FILE_ADVICE))("the advice for %s names a rule and keys that exist", (policy, advice) => {
   expect(RULES.map(({ name }) => name)).toContain(policy);
+  expect(namesKeys(advice)).toBe(true);
+});
+
+test.each(Object.keys(COMPONENT_KEYS))("a rule without advice of its own names the keys of %s", (component) => {
+  const urn = `urn:pulumi:prod::palisade::palisade:index:Environment$palisade:aws:${component}$aws:a/b:C::made`;
+  const advice = findStackFileAdvice("nodes-must-be-in-private-subnets", urn) ?? "";
+  expect(advice).toMatch(/^Use subnets without a route.+ The stack file configures this resource in /);
   expect(namesKeys(advice)).toBe(true);
 });
 

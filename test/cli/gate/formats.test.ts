@@ -85,7 +85,7 @@ describe.each(["advisory", "disabled"] as const)("a policy that the environment 
   });
 
   it("is only counted as lowered", () => {
-    const counted = "| policies | 0 rules passed, 0 failed, 0 undecided, 1 lowered in this environment |";
+    const counted = "| policies | 0 policies passed, 0 failed, 0 undecided, 1 lowered in this environment |";
     expect(markdownComment(lowered, undefined, false)).toContain(counted);
   });
 });

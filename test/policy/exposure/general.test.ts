@@ -168,7 +168,7 @@ describe("an application's bucket", () => {
   test("may not admit everybody or another account", () => {
     expect(withPolicy({ ...read, Resource: "arn:aws:s3:::b/*" })).toEqual([`fail: its policy ${OPEN}`]);
     expect(withPolicy({ ...EVERYBODY, Principal: { AWS: OTHER_ACCOUNT } })).toEqual([
-      "fail: its policy lets in another account",
+      "fail: its policy allows another account",
     ]);
   });
 

@@ -15,7 +15,7 @@ const foreign = (more: Inputs = {}) => ({
 });
 const NO_TLS = "made: its policy must deny everything without TLS (aws:SecureTransport)";
 const NO_ACCOUNT = "made: its policy must deny everything to other accounts (aws:PrincipalAccount)";
-const OTHERS = "made: its policy lets in another account";
+const OTHERS = "made: its policy allows another account";
 const NOT_KNOWN = "made: its policy is not known, is no policy document, or is set twice (AWS keeps the last one)";
 
 const judged = (type: string, policy: unknown) => told(dataPolicies, awsProvider(), resource(type, "made", { policy }));

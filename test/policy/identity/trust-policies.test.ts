@@ -92,7 +92,7 @@ describe("trust in other accounts", () => {
   });
 
   test("fails without", () => {
-    const finding = says("lets in another account without an external id");
+    const finding = says("allows another account without an external id");
     expect(judged(foreign)).toEqual(finding);
     expect(judged({ ...foreign, Condition: { StringLike: { "sts:ExternalId": "*" } } })).toEqual(finding);
   });

@@ -33,7 +33,7 @@ const secret = (inputs: Inputs = {}) =>
   resource(SECRET, "bundle", { name: "talos-secrets", policy: document(denial()), ...inputs });
 const version = (secretString: unknown) => resource(VERSION, "value", { secretId: idOf("bundle"), secretString });
 const judged = (...resources: readonly StateResource[]) => told(authorityReaders, environment(), ...resources);
-const UNDENIED = failed("bundle: its policy must deny reading to everybody but named roles (aws:PrincipalArn)");
+const UNDENIED = failed("bundle: its policy must deny reading to all principals except named roles (aws:PrincipalArn)");
 
 describe("secrets with the authority's key", () => {
   test("pass if a Deny leaves out only named roles", () => {
@@ -104,7 +104,7 @@ describe("a role that reads them", () => {
     expect(reader(trust({ Principal: { Federated: `arn:aws:iam::${ACCOUNT}:saml-provider/p` } }))).toEqual(PASS);
     expect(reader(trust({ Principal: ROOT }), "another")).toEqual(PASS);
     const unasked = failed(
-      "bundle: people may assume role reader, which reads it, without MFA (aws:MultiFactorAuthPresent)",
+      "bundle: users may assume role reader, which reads it, without MFA (aws:MultiFactorAuthPresent)",
     );
     expect(reader(trust({ Principal: { ...ROOT, Service: "lambda.amazonaws.com" } }))).toEqual(unasked);
     // A session of long-lived keys has no such key, and would get in.

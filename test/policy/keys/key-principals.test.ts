@@ -8,7 +8,7 @@ const use = { Action: "kms:Decrypt", Resource: "*" };
 const administration = { ...use, Action: "kms:*", Principal: ROOT };
 const judged = (statement: Inputs) =>
   told(keyPrincipals, key({ policy: document(administration, { ...use, ...statement }) }));
-const EVERYBODY = failed("key: its policy lets in everybody (principal *) without a condition on who calls");
+const EVERYBODY = failed("key: its policy allows every principal (*) without a condition on the caller");
 const OWN = failed(
   "key: must have a policy: with the default one, IAM policies can let anybody in the account use the key",
 );

@@ -192,6 +192,16 @@ describe("plain-private-key in outputs", () => {
     expect(judgedOutputs(INSTANCE, { userData: UNKNOWN, publicIp: UNKNOWN })).toEqual(PASS);
   });
 
+  test("leaves a ConfigMap's unknown data to the update, unless it comes from a key", () => {
+    const from = (type: string) => {
+      const refersTo = { data: [resource(type, "source")] };
+      const made = resource("kubernetes:core/v1:ConfigMap", "made", { data: { setting: UNKNOWN } }, { refersTo });
+      return told(plainPrivateKeyOutput, made).outcome;
+    };
+    expect(from("aws:rds/instance:Instance")).toBe("pass");
+    expect(from("tls:index/privateKey:PrivateKey")).toBe("inconclusive");
+  });
+
   test("cannot judge unknown inputs", () => {
     expect(judgedOutputs("aws:ssm/parameter:Parameter", {}, { value: UNKNOWN })).toEqual(
       undecided("made: value is not known, but everybody who may describe the resource can read it"),

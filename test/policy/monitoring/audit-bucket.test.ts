@@ -4,7 +4,7 @@ import { BUCKET, type BucketParts, bucket, MANAGEMENT, NO_DELIVERIES, objectsOf,
 
 const saysOf = (parts: BucketParts, inputs: Inputs = {}) => told(auditBucket, ...bucket("audit", parts), trail(inputs));
 
-const LOGGED = "audit: access to its objects must be recorded, by the trail or by access logs in another bucket";
+const LOGGED = "audit: access to its objects must be recorded, by CloudTrail or by access logs in another bucket";
 const UNLOCKED = "audit: must lock its objects by default (object lock with a default retention)";
 const blocks = { blockPublicAcls: true, blockPublicPolicy: false, ignorePublicAcls: true };
 

@@ -79,21 +79,21 @@ describe("a permission to call", () => {
     expect(judged(anybodys)).toEqual(failed(SOURCE));
     expect(judged({ ...anybodys, sourceAccount: ACCOUNT })).toEqual(PASS);
     expect(judged({ principal: "*", functionUrlAuthType: "NONE" })).toEqual(
-      failed("made: principal lets in everybody; name a service, a role or an account"),
+      failed("made: principal allows every caller; name a service, a role or an account"),
     );
   });
 
   test("fails for another account outside the organisation", () => {
     const theirs = roleArn("theirs", OTHER_ACCOUNT);
     for (const principal of [OTHER_ACCOUNT, theirs])
-      expect(judged({ principal })).toEqual(failed("made: principal lets in another account"));
+      expect(judged({ principal })).toEqual(failed("made: principal allows another account"));
     expect(judged({ principal: theirs, principalOrgId: "o-1" })).toEqual(PASS);
     const sourceArn = `arn:aws:events:eu-central-1:${OTHER_ACCOUNT}:rule/r`;
     expect(judged({ principal: "events.amazonaws.com", sourceArn })).toEqual(
-      failed("made: sourceArn lets in another account"),
+      failed("made: sourceArn allows another account"),
     );
     expect(judged({ principal: "s3.amazonaws.com", sourceAccount: OTHER_ACCOUNT })).toEqual(
-      failed("made: sourceAccount lets in another account"),
+      failed("made: sourceAccount allows another account"),
     );
     expect(told(functionCallers, resource(PERMISSION, "made", { principal: ACCOUNT }))).toEqual(
       undecided("made: principal names an account, and it is not known whether that is the stack's own"),

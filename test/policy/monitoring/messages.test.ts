@@ -58,7 +58,7 @@ describe.each([TOPIC, QUEUE, "aws:sns/topicPolicy:TopicPolicy", "aws:sqs/queuePo
       "fails for %j",
       (who) => {
         expect(judged({ ...publish, Principal: ROOT }, { ...publish, Principal: undefined, ...who })).toEqual(
-          failed("made: policy lets in everybody (principal *) without a condition on who calls"),
+          failed("made: policy allows every principal (*) without a condition on the caller"),
         );
       },
     );

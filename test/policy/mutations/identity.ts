@@ -77,7 +77,7 @@ export const IDENTITY_MUTATIONS: readonly Mutation[] = [
       const Condition = { Bool: { "aws:SecureTransport": "true" } };
       draft.change(target, { policy: document({ Principal: "*", Action: "kms:Encrypt", Resource: "*", Condition }) });
       return [
-        `key-policies-must-name-who-is-let-in ${nameOf(target)}: its policy lets in everybody (principal *) without a condition on who calls`,
+        `key-policies-must-name-who-is-let-in ${nameOf(target)}: its policy allows every principal (*) without a condition on the caller`,
       ];
     },
   },
@@ -108,7 +108,7 @@ export const IDENTITY_MUTATIONS: readonly Mutation[] = [
       const others = Statement.filter(({ Sid }) => Sid !== "NamedReadersOnly");
       draft.change(target, { policy: document(...others) });
       return [
-        `${AUTHORITY} ${nameOf(target)}: its policy must deny reading to everybody but named roles (aws:PrincipalArn)`,
+        `${AUTHORITY} ${nameOf(target)}: its policy must deny reading to all principals except named roles (aws:PrincipalArn)`,
       ];
     },
   },
@@ -176,7 +176,7 @@ export const IDENTITY_MUTATIONS: readonly Mutation[] = [
       const Principal = { AWS: roleArn("guest", "999999999999") };
       draft.change(target, { assumeRolePolicy: document({ Principal, Action: "sts:AssumeRole" }) });
       return [
-        `trust-in-other-accounts-must-need-an-external-id ${nameOf(target)}: assumeRolePolicy lets in another account without an external id`,
+        `trust-in-other-accounts-must-need-an-external-id ${nameOf(target)}: assumeRolePolicy allows another account without an external id`,
       ];
     },
   },
@@ -270,7 +270,7 @@ export const IDENTITY_MUTATIONS: readonly Mutation[] = [
       const open = { Principal: { AWS: "*" }, Action: "sns:Subscribe", Resource: "*" };
       draft.change(target, { policy: document(alarms, open) });
       return [
-        `topics-and-queues-must-not-be-public ${nameOf(target)}: policy lets in everybody (principal *) without a condition on who calls`,
+        `topics-and-queues-must-not-be-public ${nameOf(target)}: policy allows every principal (*) without a condition on the caller`,
       ];
     },
   },

@@ -23,7 +23,7 @@ const APART = "parts-of-a-cluster-must-be-apart";
 const SUBNET = "aws:ec2/subnet:Subnet";
 
 const READABLE = "resources-must-be-in-a-form-that-rules-read";
-const ELSEWHERE = "makes or changes resources in a form that no policy reads, so they cannot be judged";
+const ELSEWHERE = "creates or changes resources in a form that no policy can evaluate";
 /** All of them open the control planes to everybody, or may. */
 const UNREAD: readonly (readonly [type: string, inputs: Inputs])[] = [
   ["aws-native:ec2:SecurityGroupIngress", { ipProtocol: "-1", cidrIp: "0.0.0.0/0" }],

@@ -67,7 +67,7 @@ export const NODE_MUTATIONS: readonly Mutation[] = [
     change: "commands for running instances",
     apply: (draft) => {
       draft.add("aws:ssm/association:Association", "added", { name: "AWS-RunPatchBaseline" }, {});
-      return [`${BY_HAND} added: changes instances in place; make an image and replace them`];
+      return [`${BY_HAND} added: changes instances in place; build an AMI and replace them`];
     },
   },
   {

@@ -228,7 +228,7 @@ const others: readonly Mutation[] = [
         "aws:sns/topic:Topic",
         {},
         { tags: { stage: "x", "data-class": "internal" } },
-        "must have tags for owner, cost centre",
+        "must have tags for owner, cost center",
       )(draft);
     },
   },

@@ -12,12 +12,12 @@ describe("manual-changes", () => {
 
   test.each([
     ["aws:ec2/keyPair:KeyPair", "is an SSH key for instances; remove it"],
-    ["aws:ssm/association:Association", "changes instances in place; make an image and replace them"],
+    ["aws:ssm/association:Association", "changes instances in place; build an AMI and replace them"],
     [
       "aws:ssm/maintenanceWindowTask:MaintenanceWindowTask",
-      "changes instances in place; make an image and replace them",
+      "changes instances in place; build an AMI and replace them",
     ],
-    ["aws:ssm/patchGroup:PatchGroup", "changes instances in place; make an image and replace them"],
+    ["aws:ssm/patchGroup:PatchGroup", "changes instances in place; build an AMI and replace them"],
   ])("are refused through tools: %s", (type, message) => {
     expect(told(manualChanges, resource(type, "tool"))).toEqual(failed(`tool: ${message}`));
   });

@@ -77,7 +77,7 @@ describe("environments", () => {
   });
 
   test("have a VPC that the stack creates, also before it has an id", () => {
-    const outside = undecided("subnet: is in a VPC that the stack does not make, so others may be in it");
+    const outside = undecided("subnet: is in a VPC that the stack does not create, so others may be in it");
     expect(judged(tagged("prod"), resource(SUBNET, "subnet", { vpcId: idOf("vpc") }))).toEqual(PASS);
     expect(judged(resource(SUBNET, "subnet", { vpcId: "vpc-1" }))).toEqual(outside);
     const vpc = resource(VPC, "vpc", {}, { id: null });

@@ -13,9 +13,9 @@ test("passes what has them all, in other spellings too", () => {
 });
 
 test("refuses a missing tag and one without a value", () => {
-  expect(told(tags, vpc({}))).toEqual(failed("vpc: must have tags for environment, owner, data class, cost centre"));
+  expect(told(tags, vpc({}))).toEqual(failed("vpc: must have tags for environment, owner, data class, cost center"));
   expect(told(tags, vpc({ tags: { ...ALL, owner: "" } }))).toEqual(failed("vpc: must have tags for owner"));
-  expect(missingTags(["Name", "environment", "owner", "data-class", "cost-driver"])).toEqual(["cost centre"]);
+  expect(missingTags(["Name", "environment", "owner", "data-class", "cost-driver"])).toEqual(["cost center"]);
 });
 
 test("reads the list of an auto-scaling group", () => {
@@ -40,7 +40,7 @@ test("includes the default tags of all providers", () => {
 
 test("leaves out default tags that a resource does not get", () => {
   const tagging = provider("a", { tags: ALL });
-  const lacks = (name: string) => failed(`${name}: must have tags for environment, owner, data class, cost centre`);
+  const lacks = (name: string) => failed(`${name}: must have tags for environment, owner, data class, cost center`);
   expect(told(tags, tagging, { ...vpc({}), custom: true, provider: `${tagging.urn}::1` })).toEqual(PASS);
   expect(told(tags, tagging, { ...vpc({}), custom: true })).toEqual(lacks("vpc"));
   expect(told(tags, tagging, resource("aws:autoscaling/group:Group", "group"))).toEqual(lacks("group"));

@@ -2,7 +2,7 @@ import { judge } from "../../../cli/judge";
 import { unreadResources } from "../../../policy/stack/every-resource";
 import { NOT_APPLICABLE, resource, stateOf, told, UNKNOWN, undecided } from "../fixture";
 
-const ELSEWHERE = "makes or changes resources in a form that no policy reads, so they cannot be judged";
+const ELSEWHERE = "creates or changes resources in a form that no policy can evaluate";
 
 test.each([
   ["aws-native:ec2:SecurityGroupIngress", { ipProtocol: "-1", cidrIp: "0.0.0.0/0" }],
@@ -22,7 +22,7 @@ test.each([
   "aws:ec2transitgateway/instanceConnectEndpoint:InstanceConnectEndpoint",
 ])("cannot judge who may use %s", (type) => {
   expect(told(unreadResources, resource(type, "door"))).toEqual(
-    undecided("door: lets callers in by a way that no policy follows, so it cannot be judged"),
+    undecided("door: allows ingress by a path that no policy can evaluate"),
   );
 });
 
