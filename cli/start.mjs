@@ -53,7 +53,6 @@ function projectFolder(from) {
 function main() {
   const required = [
     ["cli", "guard.cjs"],
-    ["sandbox", "late-modules.cjs"],
     ["loader", "typescript.cjs"],
   ];
   return [

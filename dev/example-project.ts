@@ -6,10 +6,7 @@ import { ROOT } from "../cli/root";
 
 /** Node's arguments for `npx palisade`. The checkout's own start script would work in the checkout. */
 export const PALISADE: readonly string[] = [
-  ...["cli/guard.cjs", "sandbox/late-modules.cjs", "loader/typescript.cjs"].flatMap((file) => [
-    "--require",
-    join(ROOT, file),
-  ]),
+  ...["cli/guard.cjs", "loader/typescript.cjs"].flatMap((file) => ["--require", join(ROOT, file)]),
   join(ROOT, "cli", "main.ts"),
 ];
 

@@ -26,7 +26,6 @@ const COPIED = [
   "cli/start.mjs",
   "loader/typescript.cjs",
   "policy/suppressions.yaml",
-  "sandbox/late-modules.cjs",
 ];
 
 // npm sets npm_package_resolved when it makes a package. An install runs this script too, but doesn't need dist/.

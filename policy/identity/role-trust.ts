@@ -142,7 +142,7 @@ export const foreignTrust = eachRule({
         return PASS;
       return own.size === 0
         ? inconclusive("assumeRolePolicy names an account, and it is not known whether that is the stack's own")
-        : fail("assumeRolePolicy lets in another account without an external id");
+        : fail("assumeRolePolicy allows another account without an external id");
     };
     return allowStatements(at(props, "assumeRolePolicy"))?.map(check) ?? [NOT_KNOWN];
   },

@@ -1,7 +1,8 @@
 /** Stands in for the AWS provider, on a rehearsal's cloud. Ids and outputs are those of the offline preview. */
-import { deletesBeforeReplace, outputsSetAnew, replacingInputs } from "../../sandbox/aws-changes";
+
 import { computedOutputs, invokeAnswer, NOWHERE, type Place, placeOf } from "../../sandbox/aws-resource-model";
 import { type PropertyMap, UNKNOWN } from "../../sandbox/deployment";
+import { deletesBeforeReplace, outputsSetAnew, replacingInputs } from "./aws-changes";
 import { refusedCreation, refusedDeletion } from "./aws-constraints";
 import { changedPaths } from "./changes";
 import type { Cloud } from "./cloud";

@@ -23,7 +23,7 @@ data: {values: {{ toJson .Values | quote }} }
 
 /** The real commands, for this project's stack files. The provider authenticates through one of them. */
 export function writeCommands(project: string): void {
-  const loads = ["sandbox/late-modules.cjs", "loader/typescript.cjs", "cli/main.ts"].map(
+  const loads = ["loader/typescript.cjs", "cli/main.ts"].map(
     (file) => `createRequire(import.meta.url)(${JSON.stringify(join(ROOT, file))});\n`,
   );
   // It would download the charts that `writeCharts` replaces.

@@ -32,7 +32,7 @@ export function renderEnginePreview(
     (name) => !namesOf(refusing).includes(name) && !lowered.includes(name),
   ).length;
   const counted = [
-    `${rules - failed - advised - lowered.length} rules passed`,
+    `${rules - failed - advised - lowered.length} policies passed`,
     `${failed} failed`,
     ...(advised === 0 ? [] : [`${advised} with advice`]),
     ...(lowered.length === 0 ? [] : [`${lowered.length} lowered in this environment`]),

@@ -55,6 +55,7 @@ export async function enginePreview(
       milliseconds: Math.round(run.milliseconds),
     };
     process.stdout.write(selection.json ? `${JSON.stringify(result, null, 2)}\n` : renderEnginePreview(result, pulumi));
+    for (const notice of run.printed.match(/Not evaluated by Palisade: .*/) ?? []) process.stderr.write(`${notice}\n`);
     return result.passed ? ExitCode.passed : ExitCode.failed;
   } finally {
     takeBack();

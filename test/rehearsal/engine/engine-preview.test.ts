@@ -25,5 +25,5 @@ const preview: EnginePreview = {
 test("a policy that the environment lowers is shown, counted once, and never counted as passed", () => {
   const text = renderEnginePreview(preview, { version: "3.0.0", from: "PATH" });
   expect(text).toContain(`${first?.name}: advice`);
-  expect(text).toContain("PASSED test: 8 rules passed, 0 failed, 1 with advice, 1 lowered in this environment");
+  expect(text).toContain("PASSED test: 8 policies passed, 0 failed, 1 with advice, 1 lowered in this environment");
 });

@@ -1,10 +1,11 @@
 /** How the AWS provider reacts to changed inputs, for the simulated provider's Diff: the measured tables, and the cases that depend on values. */
+
+import type { PropertyMap, PropertyValue } from "../../sandbox/deployment";
 import { REPLACED_BY, UPDATED_BY } from "./aws-change-tables";
-import type { PropertyMap, PropertyValue } from "./deployment";
 
 export { REPLACED_BY, UPDATED_BY };
 
-const TABLES = "sandbox/aws-change-tables.ts";
+const TABLES = "rehearsal/cloud/aws-change-tables.ts";
 
 /** Inputs of the last run and of this one, with secrets in plain text. */
 export interface Change {

@@ -1,8 +1,8 @@
 /** Compares the measured tables with the program's own inputs and the SDK's typings. Measuring again would need a Terraform provider. */
 import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { ROOT } from "../../cli/root";
-import { readStackFile } from "../../config/stack-file";
+import { ROOT } from "../../../cli/root";
+import { readStackFile } from "../../../config/stack-file";
 import {
   COMPUTED_ON_CHANGE,
   deletesBeforeReplace,
@@ -11,11 +11,11 @@ import {
   replacingInputs,
   SOMETIMES,
   UPDATED_BY,
-} from "../../sandbox/aws-changes";
-import type { DeploymentResource, PropertyMap, PropertyValue } from "../../sandbox/deployment";
-import { inClear } from "../../sandbox/secret-marks";
-import { changed } from "../stack/changed-settings";
-import { ENVIRONMENTS, recordedResources, recordedStack } from "../stack/recorded-environment";
+} from "../../../rehearsal/cloud/aws-changes";
+import type { DeploymentResource, PropertyMap, PropertyValue } from "../../../sandbox/deployment";
+import { inClear } from "../../../sandbox/secret-marks";
+import { changed } from "../../stack/changed-settings";
+import { ENVIRONMENTS, recordedResources, recordedStack } from "../../stack/recorded-environment";
 
 const SDK = dirname(require.resolve("@pulumi/aws/package.json"));
 
@@ -184,7 +184,7 @@ it("assumes a replacement if it depends on values that it does not get", () => {
 
 it("refuses types and inputs that were not measured", () => {
   expect(() => replacingInputs("aws:sqs/queue:Queue", ["name"])).toThrow(
-    "sandbox/aws-change-tables.ts: it is not known which inputs replace aws:sqs/queue:Queue; ",
+    "rehearsal/cloud/aws-change-tables.ts: it is not known which inputs replace aws:sqs/queue:Queue; ",
   );
   expect(() => replacingInputs(INSTANCE, ["tenancy"])).toThrow("it is not known what a change of tenancy does to ");
 });
