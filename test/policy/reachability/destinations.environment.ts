@@ -1,7 +1,12 @@
 /** A program with everything that pods call outside the cluster, as the policies and `reach` see it. */
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import type * as Aws from "@pulumi/aws";
+import { checkedEnvironment } from "../../../cli/environment";
 import { judge, type State, stackOf } from "../../../cli/judge";
 import { answer, findDeclaredTraffic } from "../../../cli/reach/question";
+import { rowsOf } from "../../../cli/report/network-rows";
 import type { StackFile } from "../../../config/stack-file";
 import { RULES } from "../../../policy/catalogue";
 import { type Proof, proofOf } from "../../../policy/reachability/proof";
@@ -9,6 +14,7 @@ import { nameOf, obstacle, stepText } from "../../../policy/reachability/survey"
 import { ports } from "../../../policy/reachability/traffic";
 import type { Cluster } from "../../../program/deploy";
 import type { RecordOptions } from "../../../sandbox/recorder";
+import { run } from "../../cli/command";
 import { changeSections } from "../../providers/every-feature";
 import { KeptKeys } from "../../stack/kept-keys";
 import { ownStackFile } from "../../stack/own-environments";
@@ -251,10 +257,26 @@ describe.each(["recorded", "unknown"] as const)("with ids %s", (ids) => {
     expect(listFindings(draft.state)).toContainEqual(expect.stringContaining(message));
   });
 
+  test("the command answers with the destination's name and ports", async () => {
+    const folder = mkdtempSync(join(tmpdir(), "palisade-reach-"));
+    const file = join(folder, "state.json");
+    writeFileSync(file, JSON.stringify({ version: 3, ...state }));
+    const ended = await run("reach", "--state", file, "worker", "mail").finally(() =>
+      rmSync(folder, { recursive: true }),
+    );
+    expect(ended).toMatchObject({ code: 0, stdout: expect.stringContaining("worker reaches mail on 587/tcp.") });
+  });
+
   test("reach names the hop that blocks an undeclared port", () => {
     const hop = obstacle(reach("worker", "orders-db", 3306).steps);
     expect(hop && stepText(hop)).toBe("egress rules of security group security-groups-worker");
   });
+});
+
+test("the report's picture has one row for each end of a flow", () => {
+  const { plan } = checkedEnvironment(EVERYTHING);
+  const keys = rowsOf(plan).map(({ key }) => key);
+  for (const { to } of plan.flows) expect(keys.filter((key) => key === to)).toEqual([to]);
 });
 
 test("a database passes in an environment with one zone", async () => {
