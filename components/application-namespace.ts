@@ -16,6 +16,8 @@ export interface ApplicationNamespaceArgs {
   readonly allow?: Readonly<Record<string, Allowed>>;
   /** Limits for all pods together. */
   readonly quota?: Partial<Quota>;
+  /** The enforced Pod Security level. With `privileged`, whoever may create pods here controls the nodes. */
+  readonly podSecurity?: "restricted" | "privileged";
   /** Lets routes of the namespace use the gateway, so that people outside the cluster reach its applications. */
   readonly reachable?: boolean;
   /**

@@ -15,6 +15,7 @@ const argsSchema = z.strictObject({
   name: text(DNS_LABEL, "must be a DNS label", "use up to 63 lower-case letters, digits and dashes"),
   allow: z.unknown().optional(),
   quota: quotaSchema.optional(),
+  podSecurity: z.enum(["restricted", "privileged"]).optional(),
   ...routing,
 });
 

@@ -9,6 +9,7 @@ import { kubeletImage } from "./machine/kubelet";
 import { DISCOVERY_SERVICE } from "./machine/network";
 import { discoveryOf } from "./machine/plan";
 import { planEndpoints } from "./network/endpoints";
+import { chooseImageName } from "./registries";
 
 export interface ImageReference {
   readonly kind: "machine-image" | "container-image" | "endpoint" | "chart";
@@ -60,7 +61,7 @@ function containerImages(config: StackConfig, addOns: AddOnsPlan): readonly Imag
     [`registry.k8s.io/pause:${pins.pause}`, "every pod"],
     [`registry.k8s.io/coredns/coredns:${pins.coreDns}`, "cluster DNS"],
     [`factory.talos.dev/aws-installer/${schematic}:${version}`, "Talos upgrades in place"],
-    ...addOnImages(addOns),
+    ...addOnImages(config, addOns),
   ];
   return images.map(([reference, usedBy]) => ({
     kind: "container-image",
@@ -70,12 +71,15 @@ function containerImages(config: StackConfig, addOns: AddOnsPlan): readonly Imag
   }));
 }
 
-function addOnImages(addOns: AddOnsPlan): readonly (readonly [reference: string, usedBy: string])[] {
+function addOnImages(
+  config: StackConfig,
+  addOns: AddOnsPlan,
+): readonly (readonly [reference: string, usedBy: string])[] {
   const { image, purpose } = addOns.certificateApprover;
   return [
     [image, purpose],
-    [FLUENT_BIT_IMAGE, "logs of nodes"],
-    [KUBE_BENCH_IMAGE, "CIS benchmark, and the command verify"],
+    [chooseImageName(config, FLUENT_BIT_IMAGE), "logs of nodes"],
+    [chooseImageName(config, KUBE_BENCH_IMAGE), "CIS benchmark, and the command verify"],
     ...releasesOf(addOns).flatMap((release) => release.images.map((name) => [name, release.purpose] as const)),
   ];
 }

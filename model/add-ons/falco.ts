@@ -1,5 +1,7 @@
 /** Falco watches system calls on every node. It prints what it finds, and the log forwarder takes it from there. */
 import { stringify } from "yaml";
+import type { StackConfig } from "../../config/schema";
+import { chooseImageName } from "../registries";
 import { FALCO } from "./pins";
 import { RESTRICTED_CONTAINER, WORKING_NODES } from "./placement";
 import { type ReleasePlan, tagOf } from "./release";
@@ -72,16 +74,17 @@ const CONTAINER_PLUGIN = {
   },
 };
 
-export function planFalco(): ReleasePlan {
+export function planFalco(config: StackConfig): ReleasePlan {
+  const image = chooseImageName(config, FALCO.image);
   return {
     name: "falco",
     namespace: "kube-system",
     after: WORKING_NODES,
     purpose: "intrusion detection",
     chart: FALCO.chart,
-    images: [FALCO.image],
+    images: [image],
     values: {
-      image: { tag: tagOf(FALCO.image) },
+      image: { registry: image.slice(0, image.indexOf("/")), tag: tagOf(image) },
       driver: { kind: "modern_ebpf", modernEbpf: { leastPrivileged: true } },
       // The last one lets it read /proc of other users' processes.
       containerSecurityContext: {

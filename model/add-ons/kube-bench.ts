@@ -2,6 +2,7 @@
 import type { StackConfig } from "../../config/schema";
 import { type KubernetesObject, type ObjectGroup, OURS } from "../kubernetes/object";
 import { contractOf } from "../machine/contract";
+import { chooseImageName } from "../registries";
 import { expectedResults } from "./kube-bench-results";
 import { KUBE_BENCH_IMAGE } from "./pins";
 import { CONTROL_PLANE, RESTRICTED_CONTAINER, RESTRICTED_POD, WORKING_NODES } from "./placement";
@@ -34,7 +35,7 @@ export function kubeBench(config: StackConfig): ObjectGroup {
     after: WORKING_NODES,
     objects: [
       { apiVersion: "v1", kind: "ServiceAccount", metadata: ACCOUNT, automountServiceAccountToken: false },
-      ...TARGETS.map((target) => cronJob(target, expected)),
+      ...TARGETS.map((target) => cronJob(target, expected, chooseImageName(config, KUBE_BENCH_IMAGE))),
     ],
   };
 }
@@ -42,6 +43,7 @@ export function kubeBench(config: StackConfig): ObjectGroup {
 function cronJob(
   { role, target, section, operator }: (typeof TARGETS)[number],
   expected: readonly string[],
+  image: string,
 ): KubernetesObject {
   const spec = {
     serviceAccountName: ACCOUNT.name,
@@ -61,7 +63,7 @@ function cronJob(
     containers: [
       {
         name: "kube-bench",
-        image: KUBE_BENCH_IMAGE,
+        image,
         command: ["sh", "-c", SCRIPT],
         env: [
           { name: "TARGET", value: target },

@@ -12,6 +12,7 @@ import { podIdentity } from "../iam/pod-identity";
 import { type ObjectGroup, OURS } from "../kubernetes/object";
 import { ALERT_RULES } from "../monitoring/log-alarms";
 import { physicalName } from "../names";
+import { chooseImageName } from "../registries";
 import { LOG_FORWARDER } from "./accounts";
 import { FLUENT_BIT_IMAGE } from "./pins";
 import { RESTRICTED_CONTAINER, WORKING_NODES } from "./placement";
@@ -66,7 +67,7 @@ function pod(config: StackConfig): object {
     containers: [
       {
         name: "fluent-bit",
-        image: FLUENT_BIT_IMAGE,
+        image: chooseImageName(config, FLUENT_BIT_IMAGE),
         command: ["/fluent-bit/bin/fluent-bit", `--config=${SETTINGS}/fluent-bit.yaml`],
         env: [...env, { name: "NODE_NAME", valueFrom: { fieldRef: { fieldPath: "spec.nodeName" } } }],
         securityContext: { ...RESTRICTED_CONTAINER, capabilities: { drop: ["ALL"], add: ["DAC_OVERRIDE"] } },

@@ -67,7 +67,7 @@ function planParts(config: StackConfig, network: NetworkPlan): readonly AddOnPar
     planClusterDns(),
     podIsolation(config),
     logForwarder(config),
-    ...(isEnabled(config, "falco") ? [planFalco()] : []),
+    ...(isEnabled(config, "falco") ? [planFalco(config)] : []),
     ...(isEnabled(config, "kube-bench") ? [kubeBench(config)] : []),
     planSnapshotController(config),
     planVolumeDriver(config),

@@ -6,6 +6,7 @@
 import type { StackConfig } from "../../config/schema";
 import { KUBE_BENCH_IMAGE } from "../add-ons/pins";
 import { CONTROL_PLANE } from "../add-ons/placement";
+import { chooseImageName } from "../registries";
 import { TOKEN_AUDIENCE, TOKEN_FOLDER } from "./aws-identity";
 import { HOSTNAMES, REACHABLE } from "./namespace";
 import { type KubernetesObject, type ObjectGroup, OURS } from "./object";
@@ -47,12 +48,13 @@ function rules(group: string, resources: readonly string[], operations = ["CREAT
   return { apiGroups: [group], apiVersions: ["*"], resources, operations };
 }
 
-/** Sources of the add-ons that are outside kube-system, and the image with which `verify` tries the network. */
-const ADD_ONS = ["ghcr.io/fluxcd/", "quay.io/jetstack/", KUBE_BENCH_IMAGE];
+/** Sources of the add-ons that are outside kube-system. */
+const ADD_ONS = ["ghcr.io/fluxcd/", "quay.io/jetstack/"];
 
 export function admission(config: StackConfig): ObjectGroup {
   const { images, domain } = config.applications;
-  const sources = [...ADD_ONS, ...images];
+  // `verify` tries the network with kube-bench's image.
+  const sources = [...ADD_ONS, chooseImageName(config, KUBE_BENCH_IMAGE), ...images];
   return {
     name: "admission",
     after: [],

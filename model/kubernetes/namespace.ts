@@ -17,6 +17,7 @@ export interface NamespaceOptions {
   readonly reachable?: boolean;
   /** Host names that are reserved for its routes, which may use no others. */
   readonly hostnames?: readonly string[] | undefined;
+  readonly podSecurity?: "restricted" | "privileged" | undefined;
   /** Services that may have a port on every node; none by default. */
   readonly nodePorts?: number;
 }
@@ -54,7 +55,7 @@ export function namespaceObjects(options: NamespaceOptions, surroundings: Surrou
       kind: "Namespace",
       metadata: {
         name: namespace,
-        labels: { ...OURS, ...podSecurityLabels("restricted"), ...(reachable ? REACHABLE : {}) },
+        labels: { ...OURS, ...podSecurityLabels(options.podSecurity ?? "restricted"), ...(reachable ? REACHABLE : {}) },
         ...(hostnames === undefined ? {} : { annotations: { [HOSTNAMES]: hostnames.join() } }),
       },
     },

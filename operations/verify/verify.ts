@@ -1,6 +1,7 @@
 /** Runs the checks of a live cluster in a temporary namespace. */
 import { randomBytes } from "node:crypto";
 import { KUBE_BENCH_IMAGE } from "../../model/add-ons/pins";
+import { chooseImageName } from "../../model/registries";
 import { WARNING_DAYS } from "../../model/talos-access";
 import { clientCertificate } from "../../pki/client-certificate";
 import { authoritiesOf } from "../../pki/issuer";
@@ -39,7 +40,7 @@ export interface VerifyArgs {
 
 export async function verifyCluster(
   deployed: Deployed,
-  { image = KUBE_BENCH_IMAGE, seconds, tell, cleanUpOnSignal }: VerifyArgs,
+  { image = chooseImageName(deployed.config, KUBE_BENCH_IMAGE), seconds, tell, cleanUpOnSignal }: VerifyArgs,
 ): Promise<readonly Row[]> {
   const session = await deployed.session();
   const api = await session.readyKubernetes();

@@ -158,7 +158,7 @@ describe("endpoints", () => {
       "https://mirror.example.com/ghcr",
       "https://registry.k8s.io",
       "https://factory.talos.dev",
-      "https://docker.io",
+      "https://public.ecr.aws",
       "https://quay.io",
       "https://discovery.talos.dev",
     ]);

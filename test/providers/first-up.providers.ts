@@ -13,7 +13,7 @@ const SETTINGS = {
     pool: "general",
     domain: "apps.example.com",
     hostedZoneId: "Z0123456789ABCDEFGHIJ",
-    images: ["docker.io/aquasec/"],
+    images: ["public.ecr.aws/aquasecurity/"],
   },
 };
 const stackFile = Object.entries(SETTINGS).reduce(

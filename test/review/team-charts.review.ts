@@ -3,10 +3,11 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ROOT } from "../../cli/root";
+import { namespaceObjects } from "../../model/kubernetes/namespace";
 import { HELM_CHART, HELM_RELEASE } from "../../policy/kubernetes/helm-render";
-import { environment, type Inputs } from "../policy/fixture";
+import { environment, type Inputs, resource } from "../policy/fixture";
 import { createRelease, listOpenFindings } from "../policy/kubernetes/helm-fixture";
-import { container, podSpec } from "../policy/kubernetes-fixture";
+import { container, podSpec, typeOf } from "../policy/kubernetes-fixture";
 
 process.env["PALISADE_HELM"] ??= join(ROOT, ".palisade", "tools", "helm");
 
@@ -72,6 +73,15 @@ test("hooks count for a Release, which runs them, and not for a Chart", () => {
 test("an unknown value makes its field unknown", () => {
   const values = { image: "04da6b54-80e4-46f7-96ec-b56ff0331ba9" };
   expect(listMessages({ values })).toEqual([expect.stringMatching(/containers\.0\.image is not known/)]);
+});
+
+test("a privileged namespace passes for a chart that needs the host, once its pods are accepted", () => {
+  const objects = namespaceObjects({ name: "shop", podSecurity: "privileged" }, {});
+  const namespace = objects.map((one) => resource(typeOf(one.apiVersion, one.kind), one.metadata.name, { ...one }));
+  const agents = createRelease({ chart, values: { agents: true } });
+  const accepted = listOpenFindings([agents]).map(({ urn }) => ({ urn }));
+  expect(listOpenFindings([...namespace, agents], ...accepted)).toEqual([]);
+  expect(listOpenFindings([...namespace, createRelease({ chart })])).toMatchObject([{ id: "K8S-09" }]);
 });
 
 test("a namespace that Helm creates is checked", () => {

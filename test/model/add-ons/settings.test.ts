@@ -128,6 +128,16 @@ describe("Kubernetes versions", () => {
   });
 });
 
+test("add-ons come from Docker Hub only through its mirror", () => {
+  const countPulls = ({ addOns, images }: Plan): readonly number[] =>
+    [addOns, images].map((part) => new Set(JSON.stringify(part).match(/(?<=")docker\.io\/[^"\\]+/g)).size);
+  const mirror = { registry: "docker.io", endpoint: "https://mirror.example.com/v2/docker" };
+  const mirrored = planWith(["registryMirrors", [mirror]]);
+  expect(countPulls(plain)).toEqual([0, 0]);
+  expect(countPulls(mirrored)).toEqual([3, 3]);
+  expect(JSON.stringify(mirrored.addOns)).not.toMatch(/public\.ecr\.aws|ghcr\.io\/fluent/);
+});
+
 describe("pools", () => {
   it("may scale to zero, except the gateway's", () => {
     const gateway: Edit = ["applications", { exposure: "internet", pool: "general", domain: "apps.example.com" }];
