@@ -82,3 +82,8 @@ export function isBurstable(instanceType: string): boolean {
 export function isTiny(instanceType: string): boolean {
   return ["nano", "micro"].includes(sizeOf(instanceType));
 }
+
+/** Families with a GPU, or with an accelerator for machine learning. */
+export function isAccelerated(instanceType: string): boolean {
+  return /^(?:gr?|p|dl|inf|trn)\d/.test(instanceType);
+}

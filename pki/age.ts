@@ -164,6 +164,12 @@ function identityLines(text: string): readonly IdentityLine[] {
     .split("\n")
     .map((line, index) => ({ line: index + 1, text: line.trim() }))
     .filter((line) => line.text !== "" && !line.text.startsWith("#"));
+  if (lines.length === 0 && /AGE-SECRET-KEY-(?:PQ-)?1/.test(text))
+    throw new AgeError(
+      "identity",
+      "has its key inside a comment, as when a password field joins the lines",
+      "put the key (AGE-SECRET-KEY-1...) on a line of its own",
+    );
   if (lines.length === 0) throw new AgeError("identity", "contains no identity", "use a file that age-keygen wrote");
   const wrong = lines.find((line) => !/^AGE-SECRET-KEY-(?:PQ-)?1/.test(line.text));
   if (wrong === undefined) return lines;

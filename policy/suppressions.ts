@@ -4,7 +4,7 @@
  */
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { isMap, isSeq, LineCounter, parseDocument } from "yaml";
+import { isMap, isScalar, isSeq, LineCounter, parseDocument } from "yaml";
 import { z } from "zod";
 import { fail, judged, type RuleFacts, type StackRule, stackRule } from "./rule";
 import { matchesStars } from "./stack/wildcard";
@@ -97,17 +97,26 @@ export function suppressionsIn(folder: string, rules: readonly RuleFacts[], now:
  */
 export function readSuppressions(text: string, rules: readonly RuleFacts[], today: string): Suppressions {
   const lines = new LineCounter();
-  const document = parseDocument(text, { lineCounter: lines, schema: "core" });
+  // Read as UTF-8, every second character of a UTF-16 file is a zero.
+  if (text.includes("\0")) return rejectFile(1, "is not UTF-8 text: save it as UTF-8");
+  const plain = text.replace(/^\ufeff/, "").replace(/\r\n?/g, "\n");
+  const document = parseDocument(plain, { lineCounter: lines, schema: "core" });
   const [error] = document.errors;
   if (error !== undefined) {
-    return { entries: [], problems: [{ line: lines.linePos(error.pos[0]).line, message: "is not YAML" }] };
+    const empty = /^suppressions: *\[ *\]/m.exec(plain);
+    return empty !== null && /^ *- /m.test(plain)
+      ? rejectFile(
+          lines.linePos(empty.index).line,
+          "has entries below an empty list: remove the [] after suppressions:",
+        )
+      : rejectFile(lines.linePos(error.pos[0]).line, "is not YAML");
   }
-  if (document.contents === null) return NO_SUPPRESSIONS;
+  if (isNothing(document.contents)) return NO_SUPPRESSIONS;
   const list = isMap(document.contents) ? document.contents.get("suppressions", true) : undefined;
   const onlyKey = isMap(document.contents) && document.contents.items.length === 1;
-  if (!onlyKey || !isSeq(list)) {
-    return { entries: [], problems: [{ line: 1, message: 'must be a list under the one key "suppressions"' }] };
-  }
+  // What is left when every entry is commented out.
+  if (onlyKey && isNothing(list)) return NO_SUPPRESSIONS;
+  if (!onlyKey || !isSeq(list)) return rejectFile(1, 'must be a list under the one key "suppressions"');
   const entries: Suppression[] = [];
   const problems: SuppressionProblem[] = [];
   for (const item of list.items) {
@@ -122,6 +131,14 @@ export function readSuppressions(text: string, rules: readonly RuleFacts[], toda
       entries.push({ ...parsed.data, id: parsed.data.id as RuleFacts["id"], line });
   }
   return { entries, problems };
+}
+
+function isNothing(node: unknown): boolean {
+  return node === null || (isScalar(node) && node.value === null);
+}
+
+function rejectFile(line: number, message: string): Suppressions {
+  return { entries: [], problems: [{ line, message }] };
 }
 
 /** The library's messages name types. Ours say what to write, and what was given instead. `given`: the entry. */

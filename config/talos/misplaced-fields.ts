@@ -55,6 +55,10 @@ const MOVED_IN_1_14: Readonly<Record<string, string>> = {
   "machine.nodeTaints": "KubeNodeConfig.taints",
 };
 
+/** Advising a patch for these would only lead to the next error (model/machine/managed-settings.ts). */
+const MANAGED_DOCUMENT =
+  /^(?:Discovery|Hostname|TimeSync|Volume|Kube(?:Cluster|EtcdEncryption|Network|Prism|Proxy|ServiceAccount|Span))|CAConfig|nameservers|nodeIP|FQDN/;
+
 export function findMisplacedFields(step: PatchStep, minor: string, reachesWorkers: boolean): readonly Problem[] {
   const isTouched = (field: string): boolean =>
     step.kind === MAIN_KIND &&
@@ -70,7 +74,9 @@ export function findMisplacedFields(step: PatchStep, minor: string, reachesWorke
       .map(([field, replacement]) => ({
         path: step.where,
         message: `${field} is for an older Talos version`,
-        fix: `in the configurations for Talos ${minor} it is ${replacement}: patch that document, or remove the field`,
+        fix: MANAGED_DOCUMENT.test(replacement)
+          ? `remove it: in Talos ${minor} it is ${replacement}, which Palisade manages`
+          : `in Talos ${minor} it is ${replacement}: patch that document instead`,
       })),
     ...(reachesWorkers && isForControlPlane === true
       ? [

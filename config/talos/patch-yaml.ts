@@ -39,6 +39,10 @@ export function parsePatchYaml(
   const getLine = (offset: number): number => lineCounter.linePos(offset).line;
   const parsed = parseAllDocuments(text, { schema: "failsafe", lineCounter, prettyErrors: false, uniqueKeys: false });
   const errors = parsed.flatMap((document) => document.errors);
+  if (errors.length > 0 && text.includes("{{")) {
+    const path = locate(getLine(text.indexOf("{{")));
+    return { documents: [], problems: [{ path, message: "is a template, not YAML", fix: "render it first" }] };
+  }
   if (errors.length > 0)
     return { documents: [], problems: syntaxProblems(errors, { position: (offset) => locate(getLine(offset)) }) };
 

@@ -112,8 +112,8 @@ const KERNEL = "Kernel parameters";
 const FEATURES = "Disable unused features";
 const AUDIT = "Audit logging and audit trail";
 const AIR_GAP = "Air-gapped deployments";
-const DISKS = "Beyond the guide: disks";
-const NODES = "Beyond the guide: nodes";
+const DISKS = "Disks";
+const NODES = "Nodes";
 
 // biome-ignore format: one row per line, as a table
 export const HARDENING: readonly HardeningRow[] = [

@@ -106,6 +106,7 @@ const MANAGED: readonly Managed[] = [
     fields: "NetworkDefaultActionConfig NetworkRuleConfig",
     fix: "the host firewall follows the security groups (docs/reference/port-matrix.md)",
   },
+  { fields: "ImageVerificationConfig", fix: "set palisade:talos.imageVerification" },
   { fields: "KubeSpanConfig.enabled", fix: "set palisade:encryption.kubeSpan" },
   { fields: "cluster.discovery DiscoveryServiceConfig", fix: "set palisade:talos.discovery" },
   {
@@ -130,7 +131,7 @@ const MANAGED: readonly Managed[] = [
   },
   {
     fields: "machine.registries.config.*.auth RegistryAuthConfig",
-    fix: "a patch is no place for a login (docs/guides/images.md)",
+    fix: "set palisade:registryLogins (docs/guides/images.md)",
   },
   {
     fields: `machine.kubelet.credentialProviderConfig KubeCredentialProviderConfig

@@ -8,6 +8,7 @@ import { type Check, fail } from "../rule";
 import { hasDigest, isListed } from "../stack/image-references";
 import { at, type Value } from "../stack/value";
 import { items, type MachineConfig, type Section, texts, truth, within } from "./machine-config";
+import { REVIEWED_KINDS } from "./reviewed-kinds";
 
 interface Setting {
   /** Its place, without the indexes of lists. */
@@ -18,6 +19,21 @@ interface Setting {
 }
 
 const isHttps = (value: Value) => typeof value === "string" && /^https:\/\//i.test(value);
+
+/** The modules of Talos' NVIDIA extensions, which a GPU pool must load. Without parameters they change no protection. */
+export function isGpuModule(module: Value): boolean {
+  const name = at(module, "name");
+  return /^nvidia(?:[-_](?:uvm|drm|modeset))?$/.test(String(name)) && isEmpty(at(module, "parameters") ?? null);
+}
+
+/** etcd reads its settings from the environment too, and Go its TLS settings. */
+const HARMLESS_VARIABLES = /^(?:(?:https?|no)_proxy|GRPC_GO_LOG_\w+|GOGC|GOMAXPROCS|GOMEMLIMIT|TZ)$/i;
+
+/** Tuning of CPU power, memory pages and block queues. Talos takes dots or slashes. */
+const HARMLESS_SYSFS =
+  /^(?:devices.system.cpu.(?:cpu\d+.)?(?:cpufreq|cpuidle|power|(?:amd|intel)_pstate)|kernel.mm.(?:transparent_hugepage|hugepages)|(?:class.)?block.\w+.queue)(?:[./][\w-]+)+$/;
+
+const hasOnlyKeys = (pattern: RegExp) => (value: Value) => Object.keys(value ?? {}).every((key) => pattern.test(key));
 
 const SETTINGS: readonly Setting[] = [
   {
@@ -38,12 +54,45 @@ const SETTINGS: readonly Setting[] = [
     allows: hasOneAuthority,
   },
   {
-    place: /^machine\.files$|\.(?:extraVolumes|extraMounts)$/,
+    place: /^(?:machine\.files|EtcFileConfig)$|\.(?:extraVolumes|extraMounts)$/,
     says: "must not be set: it shares the host's files with something that no policy judges",
   },
   {
     place: /\.extraKernelArgs$|^KernelModuleConfig$/,
     says: "must not be set: it can switch off protections of the kernel",
+    allows: isGpuModule,
+  },
+  {
+    place: /^(?:machine\.sysfs|SysfsConfig\.params)$/,
+    says: "must only tune CPU power, huge pages and block queues: other files can switch off protections of the kernel",
+    allows: hasOnlyKeys(HARMLESS_SYSFS),
+  },
+  {
+    place: /^(?:machine\.udev|UdevRulesConfig)\.rules$/,
+    says: "must not run a program: udev would run it as root",
+    allows: (value) =>
+      Array.isArray(value) || !/\b(?:RUN|PROGRAM|IMPORT\{program\})\s*(?:\{\w+\})?\s*[+:=!]?=/.test(String(value)),
+  },
+  {
+    place: /^(?:(?:machine|cluster\.\w+|Kube\w+Config)\.env|EnvironmentConfig\.variables)$/,
+    says: "must only set proxies, the time zone and Go's resource limits: other variables can override checked settings",
+    allows: hasOnlyKeys(HARMLESS_VARIABLES),
+  },
+  { place: /^PCIDriverRebindConfig$/, says: "must not be set: it gives a process direct access to a device" },
+  {
+    place: /^(?:cluster\.scheduler|KubeSchedulerConfig)\.config\.extenders$/,
+    says: "must not be set: an outside service would see every pod and decide where it runs",
+  },
+  {
+    place: /^debug$/,
+    says: "must be false: services would write their logs to the console, which EC2 shows",
+    allows: (value) => truth(value) === false,
+  },
+  {
+    place: /^cluster\.adminKubeconfig\.certLifetime$/,
+    says: "must be at most 8760h, in hours or minutes: Kubernetes cannot revoke the certificate",
+    allows: (value) =>
+      /^(?:\d{1,4}h)?(?:\d{1,4}m)?(?:0s)?$/.test(String(value)) && Number.parseInt(String(value), 10) <= 8760,
   },
   {
     place: /^CRI(?:BaseRuntimeSpec|Customization)Config$|\.(?:baseRuntimeSpecOverrides|seccompProfiles)$/,
@@ -86,6 +135,11 @@ const SETTINGS: readonly Setting[] = [
     allows: isNear,
   },
   {
+    place: /^EventSinkConfig\.endpoint$/,
+    says: "must be on the node itself or in a private network: Talos sends events without encryption",
+    allows: (value) => isNear(`tcp://${String(value)}`),
+  },
+  {
     place: /^cluster\.network\.cni\.name$/,
     says: "must be none or flannel: Talos would install any other from elsewhere",
     allows: (value) => value === "none" || value === "flannel",
@@ -100,7 +154,16 @@ const SETTINGS: readonly Setting[] = [
 ];
 
 export function dangerousSettings(config: MachineConfig): readonly Check[] {
-  return [config.main(), ...config.kinds().flatMap((kind) => documentsOf(config, kind))].flatMap(wrongIn);
+  const unknown = config.kinds().filter((kind) => !REVIEWED_KINDS.has(kind));
+  return [
+    ...[config.main(), ...config.kinds().flatMap((kind) => documentsOf(config, kind))].flatMap(wrongIn),
+    // A kind is a value, which messages don't repeat unless it has the form of one.
+    ...unknown.map((kind) =>
+      fail(
+        `${/^[A-Za-z]{1,40}Config$/.test(kind) ? kind : "a document"} must not be set: no policy knows what it does`,
+      ),
+    ),
+  ];
 }
 
 /** A document that exists once is named without a number. */

@@ -65,7 +65,8 @@ function isKey(value: Value | undefined): boolean {
 }
 
 export interface SystemVolume {
-  readonly name: string;
+  /** Undefined where the configuration chooses it: messages repeat no value. */
+  readonly name?: string;
   /** "VolumeConfig.0.encryption", "machine.systemDiskEncryption.state". */
   readonly encryption: Section;
 }
@@ -82,6 +83,19 @@ export function systemVolumes(config: MachineConfig): readonly SystemVolume[] {
       found === undefined || (within(found.volume, "encryption").value === undefined && isObject(legacy.value));
     return { name, encryption: isLegacy ? legacy : within(found.volume, "encryption") };
   });
+}
+
+/** Volumes with a partition or disk of their own. One without `provisioning` is a directory on EPHEMERAL. */
+function listOtherVolumes(config: MachineConfig): readonly SystemVolume[] {
+  // The image cache comes with the boot image, and holds no data of the cluster.
+  const others = (volume: Section): boolean =>
+    ![...ALWAYS, "IMAGECACHE"].includes(String(within(volume, "name").value));
+  return [
+    ...config.all("VolumeConfig").filter(others),
+    ...["UserVolumeConfig", "RawVolumeConfig", "SwapVolumeConfig"].flatMap((kind) => config.all(kind)),
+  ]
+    .filter((volume) => Object.keys(within(volume, "provisioning").value ?? {}).length > 0)
+    .map((volume) => ({ encryption: within(volume, "encryption") }));
 }
 
 export function volumeKeys({ encryption }: SystemVolume): readonly Section[] {
@@ -103,9 +117,14 @@ export const encryptedVolumes = machineRule({
   severity: "high",
   remediation: "Give the volume a VolumeConfig with provider luks2 and a key of tpm, kms or nodeID.",
   check: (config) => [
-    ...systemVolumes(config).flatMap(checkEncryption),
-    ...config
-      .all("VolumeConfig")
+    ...[...systemVolumes(config), ...listOtherVolumes(config)].flatMap(checkEncryption),
+    mustBe(
+      config.main("machine", "disks"),
+      "empty: Talos cannot encrypt these disks, so use a UserVolumeConfig",
+      (value) => [value ?? []].flat().length === 0,
+    ),
+    ...["VolumeConfig", "UserVolumeConfig", "ExistingVolumeConfig", "ExternalVolumeConfig"]
+      .flatMap((kind) => config.all(kind))
       .map((volume) =>
         mustBe(
           within(volume, "mount", "secure"),
@@ -133,7 +152,7 @@ export const volumeKeySource = machineRule({
 function checkEncryption(volume: SystemVolume): readonly Check[] {
   const { name, encryption } = volume;
   if (!isObject(encryption.value))
-    return [must(false, `${encryption.field} must be set: volume ${name} is not encrypted`)];
+    return [must(false, `${encryption.field} must be set: ${name ? `volume ${name}` : "the volume"} is not encrypted`)];
   const [provider, cipher, size] = (["provider", "cipher", "keySize"] as const).map((key) =>
     within(encryption, key),
   ) as [Section, Section, Section];

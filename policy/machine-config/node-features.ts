@@ -2,8 +2,8 @@
 import { type Check, must } from "../rule";
 import { at, isObject } from "../stack/value";
 import { COMPONENTS, componentSection } from "./component-arguments";
-import { dangerousSettings } from "./dangerous-settings";
-import { type MachineConfig, mustBeOff, mustBeOn, type Section, texts, truth, within } from "./machine-config";
+import { dangerousSettings, isGpuModule } from "./dangerous-settings";
+import { type MachineConfig, mustBe, mustBeOff, mustBeOn, type Section, texts, truth, within } from "./machine-config";
 import { machineRule } from "./machine-config-judgement";
 
 const FACTS = { id: "K8S-20", severity: "medium" } as const;
@@ -103,12 +103,15 @@ export const unusedFeatures = machineRule({
           return must(!isForwarding, `${dns.field} must not forward while it is off: Talos refuses the configuration`);
         },
       ),
-      ...[config.main("machine", "kernel", "modules"), config.main("machine", "install", "extensions")].map(
-        ({ field, value }) =>
-          must(
-            value === undefined || (Array.isArray(value) && value.length === 0),
-            `${field} must be empty: build it into the image`,
-          ),
+      mustBe(
+        config.main("machine", "kernel", "modules"),
+        "empty, or name only NVIDIA's modules: another can switch off protections of the kernel",
+        (value) => value === undefined || (Array.isArray(value) && value.every(isGpuModule)),
+      ),
+      mustBe(
+        config.main("machine", "install", "extensions"),
+        "empty: build it into the image",
+        (value) => [value ?? []].flat().length === 0,
       ),
     ];
   },
@@ -219,7 +222,7 @@ const PROGRAMS = ["kernel.core_pattern", "kernel.hotplug", "kernel.modprobe", "k
 export const kernelParameters = machineRule({
   id: "K8S-16",
   name: "kernel-parameters-must-not-be-weakened",
-  statement: "No kernel parameter is weaker than Talos' default or the hardening guide's value",
+  statement: "No kernel parameter is weaker than Talos' default or the security baseline's value",
   severity: "high",
   references: ["Kernel Self-Protection Project: recommended sysctls"],
   remediation: "Remove the parameter, which leaves Talos' own value, or set a stronger one.",

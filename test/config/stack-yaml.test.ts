@@ -168,3 +168,21 @@ describe("comments", () => {
     expect(told(`# ${text}\nconfig:\n  palisade:tags: {a: b}\n`)).toEqual([]);
   });
 });
+
+test("a file with CR line ends is read as the Pulumi CLI reads it", () => {
+  const text = "# a\nconfig:\n  palisade:a:\n    b: 1\n";
+  expect(parseStackFile("f.yaml", "dev", text.replaceAll("\n", "\r"))).toEqual(parseStackFile("f.yaml", "dev", text));
+});
+
+test.each([
+  ["```yaml\nconfig:\n  a: 1\n  b: 2\n```\n", /^f\.yaml:1: has a Markdown code fence; remove/],
+  ["config:\n\u00a0\u00a0a: 1\n\u00a0\u00a0b: 2\n", /^f\.yaml:2: has a no-break space/],
+  ["config:\n  palisade:a:\u00a01\n", /^f\.yaml:2: has a no-break space/],
+  ["config:\n  a:\n    - @patches/a.yaml\n", /^f\.yaml:3:7: .*; put the value in quotes$/],
+])("%j gets one message that names the cause", (text, message) => {
+  expect(told(text)).toEqual([expect.stringMatching(message)]);
+});
+
+test("a no-break space in a comment or inside a text is left alone", () => {
+  expect(told('config:\n  # a:\u00a0b\n  a: "b:\u00a0c"\n')).toEqual([]);
+});

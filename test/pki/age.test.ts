@@ -123,7 +123,12 @@ describe("decryption", () => {
 
   it.each<[string, () => string, string]>([
     ["nothing", () => "", "contains no identity; use a file that age-keygen wrote"],
-    ["comments alone", () => `# ${own.identity}\n`, "contains no identity; use a file that age-keygen wrote"],
+    ["comments alone", () => "# a key\n", "contains no identity; use a file that age-keygen wrote"],
+    [
+      "lines joined into one",
+      () => `# created: 2026-01-01 # public key: ${own.recipient} ${own.identity}`,
+      "has its key inside a comment, as when a password field joins the lines; put the key (AGE-SECRET-KEY-1...) on a line of its own",
+    ],
     ["a recipient", () => `#\n${own.recipient}\n`, `line 2 is a recipient, which can only encrypt; ${KEYGEN}`],
     [
       "a key of SSH",

@@ -8,7 +8,7 @@ import { renderCanonical, renderDocuments } from "../../model/user-data";
 import type { SecretsBundle } from "../../pki/bundle";
 import { newBundle } from "../../pki/new-bundle";
 import { full, machinesOf } from "../model/machine/clusters";
-import { MERGE_CASES } from "../model/machine/merge-cases";
+import { INCOMPLETE_CASES, MERGE_CASES } from "../model/machine/merge-cases";
 import { planPatched } from "../model/machine/patched";
 import { createPatches } from "./generated-patches";
 import { CONTRACTS, type Contract, judge } from "./judge";
@@ -96,6 +96,18 @@ describe.each(CONTRACTS)("Talos %s", (contract) => {
     );
     expect(outcomes.map(({ result }, index) => [cases[index]?.title, result])).toEqual(
       cases.map((one) => [one.title, "error" in one ? "both reject" : "equal"]),
+    );
+  });
+
+  it("rejects the documents that Palisade calls incomplete", () => {
+    const requests = INCOMPLETE_CASES.flatMap(([patch]) => {
+      const { cluster, workers } = planPatched(contract, { all: [patch] }).machines;
+      return workers.map((node) => ({ op: "validate", config: renderMachineConfig(cluster, node, bundle) }) as const);
+    });
+    expect(judge(contract, requests).map(({ error }) => error)).toEqual(
+      INCOMPLETE_CASES.map(() =>
+        expect.stringMatching(/required|only .* volumes|no config files|missing port|empty value/),
+      ),
     );
   });
 

@@ -189,3 +189,19 @@ export const MERGE_CASES: readonly MergeCase[] = [
     },
   ]),
 ];
+
+/** Documents that Talos' validation rejects in both versions, with Palisade's message. */
+export const INCOMPLETE_CASES: readonly (readonly [patch: string, message: string])[] = [
+  [volume("maxSize: 1GiB"), "UserVolumeConfig[data] has no provisioning.diskSelector.match"],
+  [volume("diskSelector: {match: system_disk}"), "has no provisioning.minSize or provisioning.maxSize"],
+  [createDocument("UserVolumeConfig", "name: data, volumeType: disk"), "has no provisioning.diskSelector.match"],
+  [createDocument("RawVolumeConfig", "name: data, provisioning: {maxSize: 1GiB}"), "has no provisioning.diskSelector"],
+  [createDocument("SwapVolumeConfig", "name: data, provisioning: {maxSize: 1GiB}"), "has no provisioning.diskSelector"],
+  [createDocument("ExistingVolumeConfig", "name: data"), "has no discovery.volumeSelector.match"],
+  [createDocument("VolumeConfig", "name: EPHEMRAL"), "VolumeConfig[EPHEMRAL] is no system volume"],
+  [createDocument("ExtensionServiceConfig", "name: a, environment: []"), "has no configFiles or environment"],
+  [createDocument("StaticHostConfig", "name: 10.9.9.9"), "has no hostnames"],
+  [createDocument("KmsgLogConfig", "name: a"), "has no url"],
+  [createDocument("EventSinkConfig", ""), "has no endpoint"],
+  [createDocument("WatchdogTimerConfig", "timeout: 1m"), "has no device"],
+];

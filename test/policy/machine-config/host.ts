@@ -53,7 +53,9 @@ const features = mutations("unused-features-must-be-off", [
   {
     change: "a kernel module of the v1alpha1 document",
     changes: () => [["", "machine/kernel/modules", [{ name: "x" }]]],
-    findings: () => ["machine.kernel.modules must be empty: build it into the image"],
+    findings: () => [
+      "machine.kernel.modules must be empty, or name only NVIDIA's modules: another can switch off protections of the kernel",
+    ],
   },
   {
     change: "an extension of the v1alpha1 document",

@@ -1,0 +1,62 @@
+/**
+ * Documents that a patch adds without the fields that Talos requires. This covers the common kinds, from their Validate
+ * methods. It is not all of Talos' validation: docs/guides/nodes.md shows how to run that.
+ */
+import type { Problem } from "../../config/error";
+import { partOf } from "../../config/schema-walk";
+import { renderName } from "../../config/secret-text";
+import { formatField, type PatchStep } from "../../config/talos/patch-reader";
+import type { Contract } from "./contract";
+
+const DISK = "provisioning.diskSelector.match";
+const PARTITION = [DISK, "provisioning.minSize or provisioning.maxSize"];
+
+/** By kind, or by kind and `volumeType`. */
+const REQUIRED: Readonly<Record<string, readonly string[]>> = {
+  EventSinkConfig: ["endpoint"],
+  ExistingVolumeConfig: ["discovery.volumeSelector.match"],
+  ExtensionServiceConfig: ["configFiles or environment"],
+  KmsgLogConfig: ["url"],
+  RawVolumeConfig: PARTITION,
+  StaticHostConfig: ["hostnames"],
+  SwapVolumeConfig: PARTITION,
+  UserVolumeConfig: PARTITION,
+  "UserVolumeConfig disk": [DISK],
+  "UserVolumeConfig partition": PARTITION,
+  WatchdogTimerConfig: ["device"],
+};
+
+const VOLUMES_OF_1_13 = ["STATE", "EPHEMERAL", "IMAGECACHE"];
+const SYSTEM_VOLUMES: Readonly<Record<Contract, readonly string[]>> = {
+  "1.13": VOLUMES_OF_1_13,
+  "1.14": [...VOLUMES_OF_1_13, "ETCD", "CRI", "KUBELET", "LOG"],
+};
+
+/** `documents` are the result of all `steps`. A problem names the last step for its document. */
+export function findIncompleteDocuments(
+  documents: readonly object[],
+  steps: readonly PatchStep[],
+  contract: Contract,
+): readonly Problem[] {
+  return documents.flatMap((document): readonly Problem[] => {
+    const step = steps.findLast(
+      ({ kind, name }) => kind === partOf(document, "kind") && name === partOf(document, "name"),
+    );
+    if (step === undefined) return [];
+    const report = (wrong: string, fix: string): Problem => ({
+      path: step.where,
+      message: `${renderName(formatField(step, []))} ${wrong}`,
+      fix,
+    });
+    const volumes = SYSTEM_VOLUMES[contract];
+    if (step.kind === "VolumeConfig" && !volumes.includes(step.name ?? ""))
+      return [
+        report(`is no system volume of Talos ${contract}`, `use one of ${volumes.join(", ")}, or a UserVolumeConfig`),
+      ];
+    const isSet = (field: string): boolean =>
+      Object.keys(field.split(".").reduce<unknown>(partOf, document) ?? "").length > 0;
+    return (REQUIRED[[step.kind, partOf(document, "volumeType")].join(" ").trim()] ?? [])
+      .filter((fields) => !fields.split(" or ").some(isSet))
+      .map((fields) => report(`has no ${fields}`, "add it: Talos rejects the document without it"));
+  });
+}

@@ -1,0 +1,89 @@
+/** The policies on configurations that were patched as a stack file patches them. */
+import { judge } from "../../../cli/judge";
+import { getTalosTypes, MAIN_KIND } from "../../../config/talos/types";
+import { machineDocuments } from "../../../model/machine/documents";
+import { NAMED_SECRETS } from "../../../model/machine/redaction";
+import { RULES } from "../../../policy/catalogue";
+import { unusedFeatures } from "../../../policy/machine-config/node-features";
+import { REVIEWED_KINDS } from "../../../policy/machine-config/reviewed-kinds";
+import { CONTRACTS, type Contract } from "../../model/machine/clusters";
+import { createDocument } from "../../model/machine/merge-cases";
+import { planPatched } from "../../model/machine/patched";
+import { failed, stateOf, told } from "../fixture";
+import { carried, changed, hardened, type TalosDocument } from "../machine-config-fixture";
+
+function listFindings(contract: Contract, patches: readonly string[]): readonly string[] {
+  const { machines, problems } = planPatched(contract, { controlPlane: patches });
+  expect(problems).toEqual([]);
+  const documents = machines.controlPlanes.flatMap((node) => machineDocuments(machines.cluster, node, NAMED_SECRETS));
+  const { findings } = judge(stateOf(carried(documents as readonly TalosDocument[])), RULES);
+  return findings.map(({ id, message }) => `${id} ${message.replace(/^node: /, "")}`);
+}
+
+function listNewFindings(contract: Contract, patch: string): readonly string[] {
+  const before = listFindings(contract, []);
+  return listFindings(contract, [patch]).filter((finding) => !before.includes(finding));
+}
+
+const DISK = "provisioning: {diskSelector: {match: system_disk}, maxSize: 1GiB}";
+const LUKS = "encryption: {provider: luks2, keys: [{slot: 0, nodeID: {}}]}";
+const REMOVE = "$patch: delete";
+
+test.each<[Contract, string, string]>([
+  ["1.13", "machine: {sysctls: {kernel.kptr_restrict: 1}}", "K8S-16 machine.sysctls sets kernel.kptr_restrict"],
+  ["1.13", "cluster: {apiServer: {extraArgs: {anonymous-auth: true}}}", "K8S-01 cluster.apiServer.extraArgs"],
+  ["1.13", "cluster: {allowSchedulingOnControlPlanes: yes}", "K8S-17 cluster.allowSchedulingOnControlPlanes"],
+  ["1.13", "machine: {kubelet: {extraConfig: {readOnlyPort: 10255}}}", "K8S-15 machine.kubelet.extraConfig"],
+  ["1.13", "machine: {env: {ETCD_CLIENT_CERT_AUTH: false}}", "K8S-17 machine.env must only set"],
+  ["1.13", "cluster: {apiServer: {env: {GODEBUG: tlsrsakex=1}}}", "K8S-17 cluster.apiServer.env must only set"],
+  ["1.13", "machine: {sysfs: {kernel.uevent_helper: /var/a}}", "K8S-17 machine.sysfs must only tune"],
+  ["1.13", 'machine: {udev: {rules: [\'ACTION=="add", RUN+="/var/a"\']}}', "K8S-17 machine.udev.rules.0 must not run"],
+  ["1.13", "machine: {features: {rbac: false}}", "ACC-01 machine.features.rbac must be true"],
+  ["1.13", "machine: {kernel: {modules: [{name: nvidia, parameters: [a=1]}]}}", "K8S-17 machine.kernel.modules"],
+  ["1.13", "machine: {disks: [{device: /dev/nvme1n1}]}", "K8S-18 machine.disks must be empty"],
+  ["1.13", "cluster: {adminKubeconfig: {certLifetime: 87600h}}", "K8S-17 cluster.adminKubeconfig.certLifetime"],
+  ["1.13", "debug: true", "K8S-17 debug must be false"],
+  ["1.14", createDocument("KubeAuthenticationConfig", REMOVE), "K8S-01 KubeAuthenticationConfig"],
+  ["1.14", createDocument("KubeAuthorizerConfig", `name: node, ${REMOVE}`), "K8S-02 KubeAuthorizerConfig of type Node"],
+  ["1.14", createDocument("SecurityProfileConfig", "workloadIsolation: false"), "K8S-19 SecurityProfileConfig"],
+  ["1.14", createDocument("KubeNodeConfig", `taints: {${REMOVE}}`), "K8S-17 KubeNodeConfig.taints must have"],
+  ["1.14", createDocument("EtcFileConfig", "name: a, contents: b"), "K8S-17 EtcFileConfig must not be set"],
+  ["1.14", createDocument("EnvironmentConfig", "variables: {SSL_CERT_FILE: a}"), "K8S-17 EnvironmentConfig.variables"],
+  ["1.14", createDocument("SysfsConfig", "params: {block/a/queue/../../b: 1}"), "K8S-17 SysfsConfig.params"],
+  ["1.14", createDocument("UdevRulesConfig", "rules: ['PROGRAM==\"a\"']"), "K8S-17 UdevRulesConfig.rules.0"],
+  ["1.14", createDocument("EventSinkConfig", "endpoint: 198.51.100.7:80"), "K8S-17 EventSinkConfig.endpoint"],
+  ["1.14", createDocument("PCIDriverRebindConfig", "name: a, targetDriver: b"), "K8S-17 PCIDriverRebindConfig"],
+  ["1.14", createDocument("KubeSchedulerConfig", "config: {extenders: [{}]}"), "K8S-17 KubeSchedulerConfig.config.ext"],
+  ["1.14", createDocument("VolumeConfig", `name: ETCD, ${DISK}`), "K8S-18 VolumeConfig.2.encryption must be set"],
+  ["1.14", createDocument("SwapVolumeConfig", `name: a, ${DISK}`), "K8S-18 SwapVolumeConfig.0.encryption must be set"],
+  [
+    "1.14",
+    createDocument("UserVolumeConfig", `name: a, ${DISK}, ${LUKS}, mount: {secure: false}`),
+    "K8S-18 UserVolumeConfig.0.mount.secure",
+  ],
+])("%s: %s is a finding", (contract, patch, finding) => {
+  expect(listNewFindings(contract, patch)).toEqual([expect.stringContaining(finding)]);
+});
+
+test.each<[Contract, string]>([
+  ["1.13", "machine: {sysctls: {vm.max_map_count: 262144}, kubelet: {extraConfig: {maxPods: 200}}}"],
+  ["1.13", "machine: {kernel: {modules: [{name: nvidia}, {name: nvidia_uvm}]}, env: {NO_PROXY: a}}"],
+  ["1.13", "cluster: {adminKubeconfig: {certLifetime: 1h30m}, apiServer: {env: {GOGC: 50}}}"],
+  ["1.14", createDocument("KernelModuleConfig", "name: nvidia_modeset")],
+  ["1.14", createDocument("KubeletConfig", "config: {maxPods: 200, kubeReserved: {memory: 1Gi}}")],
+  ["1.14", createDocument("SysfsConfig", "params: {kernel.mm.transparent_hugepage.enabled: never}")],
+  ["1.14", createDocument("UdevRulesConfig", 'rules: [\'SUBSYSTEM=="drm", GROUP="44"\']')],
+  ["1.14", createDocument("EventSinkConfig", "endpoint: 10.9.8.7:8080")],
+  ["1.14", createDocument("UserVolumeConfig", `name: a, ${DISK}, ${LUKS}`)],
+  ["1.14", createDocument("UserVolumeConfig", "name: a, volumeType: directory")],
+])("%s: %s is none", (contract, patch) => {
+  expect(listNewFindings(contract, patch)).toEqual([]);
+});
+
+test("every kind that a patch can add was reviewed, and any other is a finding", () => {
+  const kinds = new Set(CONTRACTS.flatMap((contract) => [...getTalosTypes(contract).kinds.keys()]));
+  expect([MAIN_KIND, ...REVIEWED_KINDS].sort()).toEqual([...kinds].sort());
+  expect(told(unusedFeatures, carried(changed(hardened("1.14"), ["ShellConfig", "", { name: "a" }])))).toEqual(
+    failed("machine-configs: node: ShellConfig must not be set: no policy knows what it does"),
+  );
+});
