@@ -1,6 +1,5 @@
 /** The whole plan as one frozen value: plain data, computed from the configuration and known before anything is created. */
 
-import { TALOS_IMAGE_OWNER, TALOS_IMAGE_SCHEMATIC } from "../config/contracts";
 import type { Problem } from "../config/error";
 import type { StackConfig } from "../config/schema";
 import { type AccessPlan, planAccess } from "./access";
@@ -16,6 +15,7 @@ import { type ImageReference, planImages } from "./images";
 import { type KeyPlan, planKeys } from "./keys";
 import { SIGN_ON_PREFIX } from "./kubernetes/people";
 import { machineDocuments } from "./machine/documents";
+import { describeNodeImages, type NodeImages } from "./machine/node-images";
 import { findPatchProblems } from "./machine/patch-problems";
 import { configurationKey, type MachinePlan, planMachines } from "./machine/plan";
 import { NAMED_SECRETS } from "./machine/redaction";
@@ -90,11 +90,7 @@ export interface Plan {
     readonly segments: Readonly<Partial<Record<Role, SegmentName>>>;
     readonly deletionProtection: boolean;
     readonly administratorGroups: readonly string[];
-    readonly nodeImages: {
-      readonly official: readonly string[];
-      readonly hasCustomSchematic: boolean;
-      readonly needsTpm: boolean;
-    };
+    readonly nodeImages: NodeImages;
   };
 }
 
@@ -189,20 +185,6 @@ export function buildPlan(config: StackConfig): Plan {
       nodeImages: describeNodeImages(config),
     },
   });
-}
-
-function describeNodeImages({ talos, workers, encryption }: StackConfig): Plan["facts"]["nodeImages"] {
-  const images = [
-    { key: "talos.image", image: talos.image },
-    ...workers.map(({ image }, index) => ({ key: `workers[${index}].image`, image })),
-  ];
-  return {
-    official: images
-      .filter(({ image }) => image && "owner" in image && image.owner === TALOS_IMAGE_OWNER)
-      .map(({ key }) => key),
-    hasCustomSchematic: talos.schematic !== TALOS_IMAGE_SCHEMATIC,
-    needsTpm: encryption.diskKey === "tpm",
-  };
 }
 
 function freeze<T>(value: T): T {

@@ -10,8 +10,20 @@ const BACK_UP = "Set backups.recipients and backups.secretsRecipients (docs/guid
 const VPN = "Set access.clientVpn.samlProviderArn and access.clientVpn.accessGroupId.";
 const NEW_CA = "Replace that CA in palisade:secretsBundle (docs/guides/nodes.md).";
 
+const PATCH =
+  "Correct the patch in talos.patches, talos.workerPatches, controlPlane.patches or workers[].patches (docs/guides/nodes.md).";
+
+/** Only a patch makes Palisade's machine configurations fail these. */
+const PATCHED_RULES = `admission-must-keep-its-guards anonymous-requests-must-be-refused audit-log-must-be-kept
+  audit-policy-must-cover-every-request authorization-must-be-by-node-and-role component-arguments-must-be-accepted
+  control-plane-components-must-be-closed kernel-parameters-must-not-be-weakened kubelet-settings-must-be-hardened
+  kubernetes-api-must-speak-current-tls pod-security-must-have-a-cluster-default pods-must-not-administer-the-host
+  system-volumes-must-be-encrypted talos-roles-must-be-enforced unused-features-must-be-off
+  workloads-must-be-isolated-from-the-host`.split(/\s+/);
+
 /** By the name of the rule. */
 export const STACK_FILE_ADVICE: Readonly<Record<string, string>> = {
+  ...Object.fromEntries(PATCHED_RULES.map((name) => [name, PATCH])),
   "authority-must-have-an-end": NEW_CA,
   "backups-must-be-copied-to-another-region": "Set account.backupRegions.",
   "certificate-authority-must-have-a-strong-key": NEW_CA,

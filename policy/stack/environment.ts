@@ -30,8 +30,13 @@ const FACTS = {
   talosVersion: z.string(),
   /** "1.36.2": Helm charts are rendered for it. */
   kubernetesVersion: z.string().optional(),
-  /** `official`: the keys of the stack file that name an official AMI by its owner. */
-  nodeImages: z.object({ official: TEXTS, hasCustomSchematic: z.boolean(), needsTpm: z.boolean() }),
+  /** `official`: the keys of the stack file that name an official AMI by its owner. `gpuPools`: pools with a GPU and such an AMI. */
+  nodeImages: z.object({
+    official: TEXTS,
+    hasCustomSchematic: z.boolean(),
+    needsTpm: z.boolean(),
+    gpuPools: TEXTS.optional(),
+  }),
   /** Single sign-on groups that the stack file lists as administrators, as RBAC names them. */
   administratorGroups: TEXTS,
   apiEndpoint: z.string(),

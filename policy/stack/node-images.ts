@@ -73,3 +73,19 @@ export const imageTpm = createFactRule(
       must(!nodeImages.needsTpm, `${key} is an official AMI without NitroTPM, so its nodes cannot encrypt their disks`),
     ),
 );
+
+export const imageGpu = createFactRule(
+  {
+    id: "K8S-20",
+    name: "image-must-have-drivers-for-the-gpu",
+    statement: "Pools with a GPU or another accelerator do not use the official AMI, which has no driver for it",
+    severity: "medium",
+    level: "advisory",
+    remediation:
+      "Set workers[].image to a custom AMI with the driver's system extensions, and load its kernel modules in workers[].patches (docs/guides/nodes.md).",
+  },
+  ({ nodeImages }) =>
+    nodeImages?.gpuPools?.map((pool) =>
+      must(false, `pool ${pool} has a GPU or another accelerator, but its AMI has no driver, so pods cannot use it`),
+    ),
+);

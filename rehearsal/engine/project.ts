@@ -1,6 +1,6 @@
 /** A copy of the program as a Pulumi project of its own, which can be edited and run without touching the working tree. */
 
-import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { parse, stringify } from "yaml";
@@ -45,6 +45,8 @@ export interface SourceEdit {
 export function copyProgram(folder: string): void {
   mkdirSync(folder, { recursive: true });
   for (const name of PROGRAM) cpSync(join(ROOT, name), join(folder, name), { recursive: true });
+  // Where the manual puts the files of Talos patches.
+  if (existsSync(join(ROOT, "patches"))) cpSync(join(ROOT, "patches"), join(folder, "patches"), { recursive: true });
   const project = parse(readFileSync(join(ROOT, "Pulumi.yaml"), "utf8")) as object;
   writeFileSync(join(folder, "Pulumi.yaml"), stringify({ ...project, runtime: RUNTIME }));
   mkdirSync(join(folder, "cli"));

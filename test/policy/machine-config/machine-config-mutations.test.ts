@@ -1,6 +1,6 @@
 /** That no weakening of a machine configuration is missing from the table; the rules' own tests apply each. */
 import { RULES } from "../../../policy/catalogue";
-import { imageSchematic, imageTpm, talosBugs } from "../../../policy/stack/node-images";
+import { imageGpu, imageSchematic, imageTpm, talosBugs } from "../../../policy/stack/node-images";
 import { MACHINE_CONFIG_MUTATIONS } from "../machine-config-mutations";
 
 describe("the changes of machine configurations", () => {
@@ -24,7 +24,7 @@ describe("the changes of machine configurations", () => {
     // About workloads, whatever the kubelet is told.
     const others = ["kubelets-must-be-verified"];
     // These read no machine configuration. Their mutations are in mutations/node-images.ts.
-    others.push(imageSchematic.name, imageTpm.name, talosBugs.name);
+    others.push(imageGpu.name, imageSchematic.name, imageTpm.name, talosBugs.name);
     for (const { id, name } of RULES.filter((rule) => items.has(rule.id) && !others.includes(rule.name)))
       expect([name, [...forms(name)].sort()]).toEqual([name, id === "K8S-19" ? ["1.14"] : ["1.13", "1.14"]]);
   });

@@ -27,6 +27,12 @@ export const NODE_IMAGE_MUTATIONS: readonly Mutation[] = [
     "talos.image is an official AMI, which is not built from talos.schematic",
   ),
   changeFacts(
+    "image-must-have-drivers-for-the-gpu",
+    "a GPU pool with the official AMI",
+    { nodeImages: { official: ["talos.image"], hasCustomSchematic: false, needsTpm: false, gpuPools: ["gpu"] } },
+    "pool gpu has a GPU or another accelerator, but its AMI has no driver, so pods cannot use it",
+  ),
+  changeFacts(
     "image-must-support-the-disk-key",
     "a TPM key for a pool with the official AMI",
     { nodeImages: { official: ["workers[0].image"], hasCustomSchematic: true, needsTpm: true } },

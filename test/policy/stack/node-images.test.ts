@@ -4,14 +4,14 @@ import { judge } from "../../../cli/judge";
 import { policyFacts } from "../../../components/policy-facts";
 import { TALOS_IMAGE_SCHEMATIC } from "../../../config/contracts";
 import { buildPlan } from "../../../model/plan";
-import { imageSchematic, imageTpm, talosBugs } from "../../../policy/stack/node-images";
+import { imageGpu, imageSchematic, imageTpm, talosBugs } from "../../../policy/stack/node-images";
 import { changed } from "../../stack/changed-settings";
 import { ownStackFile } from "../../stack/own-environments";
 import { environment, stateOf } from "../fixture";
 import { NODE_IMAGE_MUTATIONS } from "../mutations/node-images";
 import { Draft } from "../recorded";
 
-const RULES = [imageSchematic, imageTpm, talosBugs];
+const RULES = [imageGpu, imageSchematic, imageTpm, talosBugs];
 const CUSTOM = { image: { id: "ami-0f1e2d3c4b5a69788" }, schematic: "0".repeat(64) };
 
 test.each(NODE_IMAGE_MUTATIONS)("$rule reports $change", ({ apply }) => {
@@ -33,6 +33,21 @@ test.each([
   const base = changed(ownStackFile("staging"), "kubernetes", { version: "1.36.2" });
   const { config } = checkedEnvironment(changed(changed(base, "talos", talos), "encryption", { diskKey }));
   const { findings } = judge(stateOf(environment(policyFacts(buildPlan(config)))), RULES);
+  expect(findings.map(({ policy }) => policy)).toEqual(expected);
+});
+
+test.each([
+  [{}, { instanceType: "g5.xlarge" }, [imageGpu.name]],
+  [{}, { instanceType: "m7i.xlarge", additionalInstanceTypes: ["inf2.xlarge"] }, [imageGpu.name]],
+  [{ image: CUSTOM.image, schematic: undefined }, { instanceType: "g5.xlarge" }, [imageGpu.name]],
+  [CUSTOM, { instanceType: "g5.xlarge" }, []],
+  [{}, { instanceType: "g5.xlarge", image: CUSTOM.image }, []],
+  [{}, { instanceType: "m7i.xlarge" }, []],
+])("a stack file with %j and the pool %j has the findings %j", (talos, pool, expected) => {
+  const base = changed(ownStackFile("staging"), "talos", talos);
+  const workers = JSON.stringify([{ name: "gpu", size: 1, min: 1, max: 2, ...pool }]);
+  const { plan } = checkedEnvironment({ ...base, values: { ...base.values, "palisade:workers": workers } });
+  const { findings } = judge(stateOf(environment(policyFacts(plan))), [imageGpu]);
   expect(findings.map(({ policy }) => policy)).toEqual(expected);
 });
 
