@@ -1,6 +1,5 @@
 /** The resource types that hold data, and the inputs whose change replaces them. */
 import { isFromStackFile } from "../../policy/stack/origin";
-import { REPLACED_BY } from "../../sandbox/aws-change-tables";
 import { typeOf } from "../exported-state";
 
 const ENCRYPTION = ["kmsKeyId", "storageEncrypted"];
@@ -35,7 +34,7 @@ const STORES: Readonly<Record<string, readonly string[]>> = {
   ],
   "aws:kinesis/stream:Stream": [],
   // What it has encrypted becomes unreadable.
-  "aws:kms/key:Key": REPLACED_BY["aws:kms/key:Key"] ?? [],
+  "aws:kms/key:Key": ["customerMasterKeySpec", "keyUsage"],
   "aws:memorydb/cluster:Cluster": [],
   "aws:msk/cluster:Cluster": [],
   "aws:neptune/cluster:Cluster": [],
@@ -58,7 +57,10 @@ const STORES: Readonly<Record<string, readonly string[]>> = {
 
 /** Palisade's own resources of these types hold nothing that it cannot create again. */
 const TEAM_STORES: typeof STORES = {
-  "aws:ec2/instance:Instance": REPLACED_BY["aws:ec2/instance:Instance"] ?? [],
+  "aws:ec2/instance:Instance": [
+    ...["ami", "associatePublicIpAddress", "ebsOptimized", "primaryNetworkInterface", "subnetId"],
+    ...["rootBlockDevice.encrypted", "rootBlockDevice.kmsKeyId"],
+  ],
   "aws:secretsmanager/secret:Secret": ["name", "namePrefix"],
   // Its PVCs are deleted with it.
   "kubernetes:core/v1:Namespace": KUBERNETES_NAME,
