@@ -1,7 +1,6 @@
 import { createHash, createHmac } from "node:crypto";
 import * as pulumi from "@pulumi/pulumi";
 import * as random from "@pulumi/random";
-import { parsePasswords } from "../config/registry-passwords";
 import { machineDocuments, renderMachineConfig } from "../model/machine/documents";
 import { allMachines, configurationKey, type MachineNodePlan, type MachinePlan } from "../model/machine/plan";
 import { mapSecrets, NAMED_SECRETS } from "../model/machine/redaction";
@@ -20,7 +19,7 @@ export interface MachineConfigsArgs {
 
 interface NodeSecrets {
   readonly secrets: SecretsBundle;
-  readonly passwords: Readonly<Record<string, string>>;
+  readonly passwords: string;
 }
 
 /** YAML by the name of the configuration: "control-plane-<identity>", "worker-<pool>". */
@@ -44,7 +43,7 @@ export class MachineConfigs extends Component {
     const { cluster } = machines;
     const complete = pulumi
       .all([bundle, args.registryPasswords ?? "{}"])
-      .apply(([secrets, text]) => ({ secrets, passwords: parsePasswords(text) ?? {} }));
+      .apply(([secrets, passwords]) => ({ secrets, passwords }));
     this.controlPlanes = Object.fromEntries(
       machines.controlPlanes.map((node) => [
         node.identity,

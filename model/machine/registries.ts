@@ -1,5 +1,6 @@
 /** Registry mirrors and logins, additional trusted roots, and the signatures that images need. */
 
+import { parsePasswords } from "../../config/registry-passwords";
 import { getLoginHost } from "../../config/registry-schema";
 import type { StackConfig } from "../../config/schema";
 import { defined } from "../defined";
@@ -26,8 +27,10 @@ export function planRegistryAccess(config: StackConfig): RegistryAccess {
   return { ...(listEcrRepositories(config).length > 0 && { hasEcr: true }), ...(logins.length > 0 && { logins }) };
 }
 
-export function insertPasswords(cluster: ClusterPlan, passwords: Readonly<Record<string, string>>): ClusterPlan {
+/** `secret` is the value of `registryPasswords`. */
+export function insertPasswords(cluster: ClusterPlan, secret: string): ClusterPlan {
   if (cluster.logins === undefined) return cluster;
+  const passwords = parsePasswords(secret) ?? {};
   const logins = cluster.logins.map((login) => {
     const password = passwords[login.registry];
     if (password === undefined) throw new Error(`palisade:registryPasswords: has no password for ${login.registry}`);

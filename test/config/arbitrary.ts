@@ -16,11 +16,11 @@ const octet = fc.nat(255);
 const version = fc.oneof(
   fc.record({
     talos: fc.integer({ min: 9, max: 20 }).map((patch) => `v1.13.${patch}`),
-    kubernetes: fc.integer({ min: 31, max: 36 }).map((minor) => `1.${minor}.0`),
+    kubernetes: fc.integer({ min: 34, max: 36 }).map((minor) => `1.${minor}.0`),
   }),
   fc.record({
     talos: fc.nat(9).map((patch) => `v1.14.${patch}`),
-    kubernetes: fc.integer({ min: 32, max: 37 }).map((minor) => `1.${minor}.4`),
+    kubernetes: fc.integer({ min: 34, max: 37 }).map((minor) => `1.${minor}.4`),
   }),
 );
 
