@@ -29,7 +29,8 @@ describe.each(ENVIRONMENTS.flatMap((environment) => IDS.map((ids) => [environmen
       expect(Object.keys(notPassed(verdict.rules)).sort()).toEqual([...absent].sort());
       for (const { policy, level, checked, passed, outcome } of verdict.rules) {
         if (absent.includes(policy) || outcome === "suppressed") continue;
-        expect(checked).toBeGreaterThan(0);
+        // The samples have no GPU pool.
+        expect([policy, checked > 0]).toEqual([policy, policy !== "image-must-have-drivers-for-the-gpu"]);
         if (level === "mandatory") expect(passed).toBe(checked);
       }
     });
