@@ -17,6 +17,10 @@ config:
     deployPermissions:
       - actions: ["rds:*"]
         resources: ["arn:aws:rds:eu-central-1:111122223333:*:shop-*"]
+      - actions: ["rds:CreateDBInstance", "rds:ModifyDBInstance"]
+        resources:
+          - arn:aws:rds:eu-central-1:111122223333:og:default*
+          - arn:aws:rds:eu-central-1:111122223333:pg:default*
       - actions: ["rds:DescribeDBInstances"]
         resources: ["arn:aws:rds:eu-central-1:111122223333:db:*"]
       - actions: ["secretsmanager:CreateSecret", "secretsmanager:TagResource"]

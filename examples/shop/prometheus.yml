@@ -1,3 +1,4 @@
+global: { scrape_interval: 30s }
 scrape_configs:
   - job_name: kubelets
     kubernetes_sd_configs: [{ role: node }]

@@ -2,12 +2,26 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { ROOT } from "../../cli/root";
+import type { StackConfig } from "../../config/schema";
 import { isRelease, planAddOns, surroundingsOf } from "../../model/add-ons/plan";
 import { namespaceObjects } from "../../model/kubernetes/namespace";
 import { planNetwork } from "../../model/network/network";
 import { everyAddOn, stackConfig } from "../model/stack-config";
 
-const config = everyAddOn(stackConfig());
+const base = everyAddOn(stackConfig());
+const destination = { protocol: "tcp", reason: "A test" } as const;
+const config: StackConfig = {
+  ...base,
+  applications: { ...base.applications, scraper: { namespace: "monitoring", serviceAccount: "prometheus" } },
+  network: {
+    ...base.network,
+    destinations: [
+      { ...destination, name: "erp", cidrs: ["10.50.0.0/24"], ports: [1521, 1522] },
+      { ...destination, name: "statsd", cidrs: ["10.50.0.0/24"], ports: [8125], protocol: "udp" },
+      { ...destination, name: "mail", hosts: ["smtp.example.com", "*.example.org"], ports: [587] },
+    ],
+  },
+};
 const network = planNetwork(config);
 const shop = namespaceObjects(
   {
@@ -17,14 +31,24 @@ const shop = namespaceObjects(
       database: { from: { app: "web" }, to: { app: "database" }, ports: [5432] },
       payments: { from: { app: "web" }, to: "internet" },
       hook: { from: "kubernetes-api", to: { app: "hook" }, ports: [9443] },
+      erp: { from: { app: "web" }, to: { destination: "erp" }, ports: [1521] },
+      statsd: { to: { destination: "statsd" } },
+      mail: { from: { app: "hook" }, to: { destination: "mail" } },
+      aws: { from: { app: "hook" }, to: "aws" },
+      stock: { from: { app: "web" }, to: { namespace: "stock", app: "api" }, ports: [8080, 8081] },
     },
   },
   surroundingsOf(config, network),
 );
+const others = [
+  ...namespaceObjects({ name: "stock", allow: { team: { from: { namespace: "team" }, ports: [8080, 8082] } } }, {}),
+  ...namespaceObjects({ name: "monitoring" }, {}),
+];
 const planned = planAddOns(config, network).parts.flatMap((part) => (isRelease(part) ? [] : part.objects));
-const policies = [...planned, ...shop].filter(({ kind }) => kind.endsWith("NetworkPolicy"));
+const policies = [...planned, ...shop, ...others].filter(({ kind }) => kind.endsWith("NetworkPolicy"));
 
-const pod = (namespace: string, name: string, value: string) => [
+const pod = (namespace: string, name: string, value: string, account = "default") => [
+  `k8s:io.cilium.k8s.policy.serviceaccount=${account}`,
   `k8s:${name}=${value}`,
   "k8s:io.cilium.k8s.policy.cluster=default",
   `k8s:io.kubernetes.pod.namespace=${namespace}`,
@@ -35,6 +59,11 @@ const ENDPOINTS = {
   web: pod("team", "app", "web"),
   database: pod("team", "app", "database"),
   hook: pod("team", "app", "hook"),
+  stock: pod("stock", "app", "api"),
+  cache: pod("stock", "app", "cache"),
+  scraper: pod("monitoring", "app", "prometheus", "prometheus"),
+  neighbor: pod("monitoring", "app", "prometheus", "grafana"),
+  namesake: pod("loose", "app", "prometheus", "prometheus"),
   // Nobody wrote a policy for these two.
   stranger: pod("loose", "app", "any"),
   driver: pod("kube-system", "app", "ebs-csi-controller"),
@@ -47,6 +76,12 @@ const ENDPOINTS = {
   gateway: ["reserved:ingress"],
   metadata: ["cidr:169.254.169.254/32"],
   internet: ["cidr:203.0.113.10/32"],
+  erp: ["cidr:10.50.0.7/32"],
+  // Cilium labels an address with the selectors that match its name in a DNS answer.
+  smtp: ["cidr:203.0.113.11/32", "fqdn:smtp.example.com"],
+  wildcard: ["cidr:203.0.113.12/32", "fqdn:*.example.org"],
+  s3: ["cidr:203.0.113.13/32", "fqdn:**.amazonaws.com"],
+  rebound: ["cidr:169.254.169.254/32", "fqdn:smtp.example.com"],
   vpc: ["cidr:10.40.1.10/32"],
 };
 type Name = keyof typeof ENDPOINTS;
@@ -56,7 +91,7 @@ function verdicts(flows: readonly Flow[]): readonly boolean[] {
   const input = JSON.stringify({
     policies,
     endpoints: ENDPOINTS,
-    flows: flows.map(([from, to, port]) => ({ from, to, port, protocol: port === 53 ? "UDP" : "TCP" })),
+    flows: flows.map(([from, to, port]) => ({ from, to, port, protocol: [53, 8125].includes(port) ? "UDP" : "TCP" })),
   });
   const { status, stdout, stderr } = spawnSync(join(ROOT, ".palisade", "tools", "cilium-policy"), {
     input,
@@ -73,7 +108,18 @@ const expectAll = (flows: readonly Flow[], allowed: boolean) => {
 
 /** Talos API, trustd, etcd and its metrics, and the gateway. */
 const SERVICES = [50000, 50001, 2379, 2380, 2381, 2383, 8443];
-const PODS = ["web", "database", "stranger", "driver", "metrics", "dns", "cert-manager"] as const;
+const PODS = [
+  "web",
+  "database",
+  "stranger",
+  "driver",
+  "metrics",
+  "dns",
+  "cert-manager",
+  "scraper",
+  "neighbor",
+  "namesake",
+] as const;
 
 test("no pod reaches the services of a node, not even where no other policy is", () => {
   const flows = PODS.flatMap((from) => [
@@ -83,19 +129,13 @@ test("no pod reaches the services of a node, not even where no other policy is",
   expectAll(flows, false);
 });
 
-test("only metrics-server reaches kubelets", () => {
-  const others = PODS.filter((from) => from !== "metrics");
-  expectAll(
-    others.flatMap((from) => [[from, "host", 10250] as const, [from, "node", 10250] as const]),
-    false,
-  );
-  expectAll(
-    [
-      ["metrics", "host", 10250],
-      ["metrics", "node", 10250],
-    ],
-    true,
-  );
+test.each<readonly [number, readonly Name[]]>([
+  [10250, ["metrics", "scraper"]],
+  [9100, ["scraper"]],
+])("port %i of nodes is open only to %j", (port, readers) => {
+  const callNodes = (from: Name): readonly Flow[] => (["host", "node", "api"] as const).map((to) => [from, to, port]);
+  expectAll(PODS.filter((from) => !readers.includes(from)).flatMap(callNodes), false);
+  expectAll(readers.flatMap(callNodes), true);
 });
 
 test("a namespace lets through what it names", () => {
@@ -104,6 +144,14 @@ test("a namespace lets through what it names", () => {
       ["web", "dns", 53],
       ["web", "database", 5432],
       ["web", "internet", 443],
+      ["web", "erp", 1521],
+      ["database", "erp", 8125],
+      ["hook", "smtp", 587],
+      ["hook", "wildcard", 587],
+      ["hook", "s3", 443],
+      ["hook", "dns", 53],
+      ["web", "stock", 8080],
+      ["scraper", "api", 6443],
       ["gateway", "web", 8080],
       ["api", "hook", 9443],
       ["cert-manager", "api", 6443],
@@ -116,6 +164,22 @@ test("a namespace lets through what it names", () => {
 test("and nothing else", () => {
   expectAll(
     [
+      ["web", "erp", 1522],
+      ["database", "erp", 1521],
+      ["web", "vpc", 1521],
+      ["web", "smtp", 587],
+      ["hook", "smtp", 443],
+      ["hook", "internet", 587],
+      ["hook", "internet", 443],
+      ["hook", "rebound", 587],
+      ["web", "stock", 8081],
+      ["web", "stock", 8082],
+      ["web", "cache", 8080],
+      ["database", "stock", 8080],
+      ["stranger", "stock", 8080],
+      ["stock", "web", 8080],
+      ["scraper", "web", 8080],
+      ["neighbor", "api", 6443],
       ["web", "database", 22],
       ["database", "web", 5432],
       ["database", "internet", 443],
