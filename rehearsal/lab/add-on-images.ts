@@ -69,7 +69,7 @@ export function listAddOnImages(): readonly Image[] {
   return images.map((image) => ({ ...image, name: image.name.replace(/:[^:/@]+@/, "@"), namespace: "k8s.io" }));
 }
 
-function addBusyBox(tree: string): void {
+export function addBusyBox(tree: string): void {
   const busybox = packaged("busybox-static");
   copyFileSync(busybox, join(tree, "usr/bin/busybox"));
   symlinkSync("usr/bin", join(tree, "bin"));
@@ -111,12 +111,12 @@ function addAgentFiles(tree: string): void {
 }
 
 /** The shared libraries that these files load: from the unpacked packages, or else from this machine. */
-function findLibraries(files: readonly string[], packages: string): ReadonlySet<string> {
+export function findLibraries(files: readonly string[], packages: string): ReadonlySet<string> {
   const env = { ...process.env, LD_LIBRARY_PATH: `${packages}/${LIBRARIES}:${packages}/usr/lib/llvm-19/lib` };
   const listing = execFileSync("ldd", files, { env, encoding: "utf8", stdio: "pipe" });
   const missing = [...new Set(listing.match(/\S+(?= => not found)/g))];
   if (missing.length > 0) {
-    throw new LabError(`Cilium's image needs ${missing.join(", ")}; install the Debian packages that provide them`);
+    throw new LabError(`a lab image needs ${missing.join(", ")}; install the Debian packages that provide them`);
   }
   return new Set(listing.match(/(?<==> )\/.+(?= \()/g));
 }

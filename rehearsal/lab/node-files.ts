@@ -132,6 +132,9 @@ function writeImage(root: string, realAddOns: boolean): void {
     join(root, "etc/os-release"),
     `NAME="Talos"\nID=talos\nVERSION_ID=${TALOS}\nPRETTY_NAME="Talos (${TALOS})"\n`,
   );
+  // The kubelet doesn't start without a provider that its configuration names. The lab pulls no images.
+  const provider = join(root, "usr/local/lib/kubelet/credentialproviders/ecr-credential-provider");
+  writeFileSync(provider, "#!/bin/sh\nexit 1\n", { mode: 0o755 });
   // Talos takes this file as the sign that it runs in a container.
   writeFileSync(join(root, "usr/etc/in-container"), "true\n");
 

@@ -10,7 +10,9 @@ module.exports = {
     // It needs programs that no Go module provides: docs/guides/monitoring.md.
     ...(process.env.PALISADE_AGENTS === undefined ? ["/agents.lab.ts$"] : []),
     // Opt-in: CONTRIBUTING.md. Asked for by name without the variable, it fails and says why.
-    ...(process.env.PALISADE_LAB_PRIVILEGED === "1" || process.argv.includes("add-ons") ? [] : ["/add-ons.lab.ts$"]),
+    ...["add-ons", "shop"]
+      .filter((name) => process.env.PALISADE_LAB_PRIVILEGED !== "1" && !process.argv.includes(name))
+      .map((name) => `/${name}.lab.ts$`),
   ],
   // One cluster at a time: two keep each other waiting.
   maxWorkers: 1,

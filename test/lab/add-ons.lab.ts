@@ -13,7 +13,7 @@ import { readState, writeState } from "../../rehearsal/lab/lab-state";
 import { freeAddress, prefixOf } from "../../rehearsal/lab/planned-cluster";
 import { builtProgram } from "../../rehearsal/lab/programs";
 import { startAwsMock } from "../../rehearsal/lab/real-add-ons";
-import { buildProbe, CiliumCluster, readOutput } from "./cilium-cluster";
+import { buildProbe, CiliumCluster, readOutput, retry } from "./cilium-cluster";
 
 const [CONTROL_PLANE, WORKER] = ["control-plane-a", "worker-general"];
 /** The lab's router answers at this address, in the place of the internet. */
@@ -45,18 +45,6 @@ function readMachine(): object {
   };
 }
 const machine = readMachine();
-
-/** Repeats assertions until they hold, and fails with the last error. */
-async function retry(check: () => Promise<unknown>, seconds = 120): Promise<void> {
-  for (const end = Date.now() + seconds * 1000; ; await sleep(2000)) {
-    try {
-      await check();
-      return;
-    } catch (error) {
-      if (Date.now() > end) throw error;
-    }
-  }
-}
 
 /** A new policy takes a moment to reach the nodes. */
 function expectConnections(pod: string, expected: Readonly<Record<string, string>>): Promise<void> {

@@ -1,5 +1,6 @@
 /** A lab cluster with real Cilium, CoreDNS and cloud controller, and pods that try its network. */
 
+import { setTimeout as sleep } from "node:timers/promises";
 import {
   ON_CONTROL_PLANES,
   RESTRICTED_CONTAINER,
@@ -7,6 +8,7 @@ import {
   TOLERATES_CONTROL_PLANES,
 } from "../../model/add-ons/placement";
 import { isRelease } from "../../model/add-ons/plan";
+import type { DestinationPlan } from "../../model/network/destinations";
 import type { Plan } from "../../model/plan";
 import { PROBE } from "../../rehearsal/lab/add-on-images";
 import type { Captured } from "../../rehearsal/lab/capture";
@@ -24,7 +26,19 @@ export async function readOutput(run: Promise<Captured>): Promise<string> {
   return stdout.trim();
 }
 
-/** Pods are named "namespace/name" throughout. */
+/** Repeats assertions until they hold, and fails with the last error. */
+export async function retry(check: () => Promise<unknown>, seconds = 120): Promise<void> {
+  for (const end = Date.now() + seconds * 1000; ; await sleep(2000)) {
+    try {
+      await check();
+      return;
+    } catch (error) {
+      if (Date.now() > end) throw error;
+    }
+  }
+}
+
+/** Pods are named "namespace/name" or "namespace/deployment/name" throughout. */
 export class CiliumCluster {
   readonly cluster: LabCluster;
   readonly plan: Plan;
@@ -86,9 +100,15 @@ export class CiliumCluster {
     return readOutput(this.cluster.lab.run("env", command));
   }
 
-  /** Filters traffic between nodes by the planned security groups. The set `denied` records what they drop, except ICMP. */
-  async enforceSecurityGroups(): Promise<void> {
+  /**
+   * Filters traffic between nodes, and to `destinations` in the VPC, by the planned security groups. The set `denied`
+   * records what they drop on the way to a node, except ICMP.
+   */
+  async enforceSecurityGroups(destinations: readonly DestinationPlan[] = []): Promise<void> {
     const subnets = new Map<string, string>(this.plan.network.segments.map(({ name, cidr }) => [name, cidr]));
+    for (const { name, segment } of destinations) {
+      if (segment !== undefined) subnets.set(`destination:${name}`, subnets.get(segment) ?? "");
+    }
     const nodes = `{ ${subnets.get("control-plane")}, ${subnets.get("worker")} }`;
     const chains = (["ingress", "egress"] as const).map((direction) => {
       const [own, other] = direction === "ingress" ? ["daddr", "saddr"] : ["saddr", "daddr"];
