@@ -6,6 +6,7 @@ import { ROOT } from "../../cli/root";
 import { configSchema } from "../../config/schema";
 import { shapeOf } from "../../config/schema-walk";
 import { keyRows } from "../../dev/config-docs";
+import { PAGE_WIDTH } from "../../dev/wrap-prose";
 import { DOCS, PAGES, readBlocks, readPage, readProse } from "./pages";
 
 /** By command: "secrets new" for a subcommand. */
@@ -28,8 +29,9 @@ const [PACKAGE, CHECKOUT] = JSON.parse(
   }).stdout,
 ) as readonly [Options, Options];
 
-const { scripts } = JSON.parse(readPage("package.json")) as {
+const { scripts, version } = JSON.parse(readPage("package.json")) as {
   readonly scripts: Readonly<Record<string, string>>;
+  readonly version: string;
 };
 
 const PASSED_TO_PULUMI = ["up --refresh", "up --replace", "up --diff"];
@@ -94,9 +96,16 @@ describe.each(PAGES)("%s", (page) => {
     expect(targets.filter((target) => !isPresent(target))).toEqual([]);
   });
 
-  it("has shell blocks that parse", () => {
+  it("has shell blocks that parse, and installs this version", () => {
     const { stderr } = spawnSync("bash", ["-n"], { input: readBlocks(page, "sh").join("\n"), encoding: "utf8" });
     expect(stderr).toBe("");
+    expect(text.match(/palisade-[\d.]+\.tgz/g)?.filter((name) => !name.includes(version)) ?? []).toEqual([]);
+  });
+
+  it(`wraps prose at ${PAGE_WIDTH} columns`, () => {
+    // Table rows and link definitions cannot be wrapped.
+    const lines = readProse(page).split("\n");
+    expect(lines.filter((line) => line.length > PAGE_WIDTH && !/^\s*\||^\[\w+\]: /.test(line))).toEqual([]);
   });
 });
 
@@ -104,6 +113,16 @@ it("has at most 30 pages, each linked from the README or the list of runbooks", 
   const index = readPage("README.md") + readPage("docs/runbooks/README.md").replaceAll("](", "](docs/runbooks/");
   expect(DOCS.filter((page) => !index.includes(`](${page}`))).toEqual([]);
   expect(DOCS.length).toBeLessThanOrEqual(30);
+});
+
+it("shows users' commands as the package has them", () => {
+  const forUsers = DOCS.filter((page) => !page.startsWith("docs/design/"));
+  const calls = forUsers.flatMap((page) =>
+    [...readPage(page).matchAll(/npm run (?:--silent )?([a-z-]+)/g)]
+      .filter(([, name = ""]) => name in PACKAGE)
+      .map(([call]) => `${page}: ${call}`),
+  );
+  expect(calls).toEqual([]);
 });
 
 it.each(["docs/guides/getting-started.md", "docs/guides/upgrades.md", "docs/design/testing.md"])(
