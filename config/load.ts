@@ -1,4 +1,5 @@
 /** Loads the configuration of the running Pulumi program. No other file in config/ uses Pulumi. */
+import { isAbsolute } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { type ConfigValues, checkConfig, NAMESPACE, type PlanCheck } from "./check";
 import type { SecretKey, StackConfig } from "./schema";
@@ -30,12 +31,14 @@ function isConfigSecret(key: string): boolean {
 
 /** The stack that `pulumi` (or an offline preview) runs. */
 export function pulumiConfigSource(): ConfigSource {
+  const root = pulumi.getRootDirectory();
   return {
     environment: pulumi.getStack(),
     values: pulumi.runtime.allConfig(),
     now: new Date(),
-    // With `main` in Pulumi.yaml, the program runs in another folder.
-    directory: pulumi.getRootDirectory(),
+    // With `main` in Pulumi.yaml, the program runs in another folder. Where the language host doesn't name the root,
+    // the SDK returns the text "rootDirectory".
+    ...(isAbsolute(root) ? { directory: root } : {}),
     isSecret: isConfigSecret,
     secret: (key) => new pulumi.Config(NAMESPACE).requireSecret(key.slice(NAMESPACE.length + 1)),
   };
