@@ -111,7 +111,9 @@ export class StackView {
     const candidates = dependencies.filter((resource) => types.includes(resource.type) && !resources.has(resource));
     for (const resource of candidates) resources.add(resource);
     // Pulumi gives the dependencies of a whole property: other values below it have theirs among them.
-    const others = dependencies.filter(({ type }) => !types.includes(type)).length;
+    const others = dependencies.filter(
+      ({ type, props }) => !types.includes(type) && !containsText(from.props[property], props["id"]),
+    ).length;
     const unknown = hidden > candidates.length || others > hiddenIn(from.props[property]) - hidden;
     return { resources: [...resources], external, externalIds: [...externalIds], unknown };
   }
@@ -160,6 +162,11 @@ export function cached<Key, Result>(
 export function oncePerStack<Result>(compute: (stack: StackView) => Result): (stack: StackView) => Result {
   const known = new WeakMap<StackView, Result>();
   return (stack) => cached(known, stack, () => compute(stack));
+}
+
+function containsText(value: Value | undefined, text: Value | undefined): boolean {
+  if (typeof value !== "object" || value === null) return typeof value === "string" && value === text;
+  return Object.values(value).some((item) => containsText(item, text));
 }
 
 function hiddenIn(value: Value | undefined): number {

@@ -25,3 +25,19 @@ test.each([
   expect(referred.resources.map(({ name }) => name)).toEqual(names);
   expect(referred.unknown).toBe(unknown);
 });
+
+test.each([
+  ["its id is beside the new one", idOf("vpc"), false],
+  ["it may have given out the new one", "vpc-other", true],
+])("a block depends on an existing resource of another type, and %s", (_, vpcId, unknown) => {
+  const config = { vpcId, groups: [idOf("first"), UNKNOWN] };
+  const from = resource(
+    "aws:lambda/function:Function",
+    "f",
+    { config },
+    { refersTo: { config: [first, second, vpc] } },
+  );
+  const view = outputsView(from);
+  const stack = new StackView([...[first, second, vpc].map((made) => outputsView(made)), view]);
+  expect(stack.refer(view, ["config", "groups"], GROUP).unknown).toBe(unknown);
+});
