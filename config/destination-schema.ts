@@ -25,7 +25,7 @@ function limitList<S extends z.ZodType>(element: S, noun: string): z.ZodArray<S>
 }
 
 const host = checked(z.string(), (value) => {
-  if (DNS_NAME.test(value.replace(/^\*\./, ""))) return undefined;
+  if (DNS_NAME.test(value.replace(/^\*{1,2}\./, ""))) return undefined;
   return /^[\d.]+(?:\/\d+)?$/.test(value)
     ? { wrong: "must be a DNS name, not an IP address", fix: "use cidrs instead of hosts" }
     : {
@@ -95,7 +95,7 @@ const destinationSchema = z.strictObject({
   hosts: key(limitList(host, "host").optional(), {
     meaning:
       "DNS names on the internet. Only network policies filter by name: security groups and network ACLs open the ports to every address.",
-    limits: `1 to ${MAX_ENTRIES} names in lower case, each with an optional \`*.\` in front; not when isolated`,
+    limits: `1 to ${MAX_ENTRIES} names in lower case, each with an optional \`*.\` (one label) or \`**.\` (one or more) in front; not when isolated`,
     absent: "no hosts",
     example: ["smtp.example.com"],
   }),

@@ -234,15 +234,26 @@ const checkQuotas: Rule = (sections) => {
   ];
 };
 
+/** Accounts can use only some zones of these regions, so no second zone is safe to choose for them. */
+const PARTIAL_REGIONS: readonly (string | undefined)[] = ["ap-northeast-1", "us-west-1"];
+
 const checkDatabaseZones: Rule = (sections) => {
-  const zones = sections.network?.databaseZones;
-  if (zones === undefined) return [];
+  const { account, network = {} } = sections;
+  const zones = network.databaseZones;
   const path = ["network", "databaseZones"];
-  const region = sections.account?.region;
+  const region = account?.region;
   const known = zonesOf(region ?? "");
   const isUsed = listEntries(sections).some(
     ({ destination }) => "subnets" in destination && destination.subnets !== "endpoints",
   );
+  if (zones === undefined) {
+    return when(
+      isUsed && !("databaseZones" in network) && account?.zones?.length === 1 && PARTIAL_REGIONS.includes(region),
+      path,
+      `must be set: an RDS subnet group needs two zones, and accounts cannot use every zone of ${region}`,
+      "list two zones that aws ec2 describe-availability-zones shows",
+    );
+  }
   return [
     ...when(!isUsed, path, "are unused", 'add a destination with "subnets: database", or remove them'),
     ...when(zones.length < 2, path, "must name at least two zones", "add one: an RDS subnet group needs two"),

@@ -11,7 +11,7 @@ export interface DestinationPlan {
   readonly ports: readonly number[];
   /** Its addresses: the declared networks, or the whole segment of `subnets`. Empty for hosts. */
   readonly cidrs: readonly string[];
-  /** DNS names on the internet, each with an optional "*." in front. Empty unless `cidrs` is. */
+  /** DNS names on the internet, each with an optional "*." or "**." in front. Empty unless `cidrs` is. */
   readonly hosts: readonly string[];
   /** Set if it is in this VPC, and so has a security group. */
   readonly segment?: "database" | "endpoints";

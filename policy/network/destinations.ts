@@ -4,6 +4,7 @@ import {
   listAllServices,
   listDestinationPeers,
   listServiceInterfaces,
+  SUBNET_GROUP_TYPES,
 } from "../reachability/managed-services";
 import { fail, inconclusive, type Judgement, judged } from "../rule";
 import type { PortMatrix } from "../stack/environment";
@@ -19,6 +20,16 @@ export function checkDatabaseSubnets(stack: StackView): readonly Judgement[] {
     if (resource === undefined || !isInside || listDestinationPeers(groups?.resources).length > 0) return [];
     return judged(resource.urn, [groups?.unknown ? inconclusive("its security groups are not known") : fail(message)]);
   });
+}
+
+/** AWS rejects an empty subnet group only in `up`, after the cluster has been created. */
+export function checkSubnetGroups(stack: StackView): readonly Judgement[] {
+  const message =
+    'has no subnets; databaseSubnetIds is empty until network.destinations has one with "subnets: database"';
+  return stack
+    .ofType(...SUBNET_GROUP_TYPES)
+    .filter(({ props: { subnetIds } }) => Array.isArray(subnetIds) && subnetIds.length === 0)
+    .flatMap(({ urn }) => judged(urn, [fail(message)]));
 }
 
 /** Network policies allow a destination's subnets and ports, so pods can't reach a resource outside of them. */

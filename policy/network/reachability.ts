@@ -16,7 +16,7 @@ import { overlaps, ports, type Traffic, trafficText } from "../reachability/traf
 import { type Check, fail, inconclusive, type Judgement, judged, PASS, stackRule } from "../rule";
 import { SECURITY_GROUP } from "../stack/aws-types";
 import { push, type ResourceView } from "../stack/stack";
-import { checkDatabaseSubnets, checkDestinations } from "./destinations";
+import { checkDatabaseSubnets, checkDestinations, checkSubnetGroups } from "./destinations";
 
 export const reachability = stackRule({
   id: "INF-08",
@@ -35,6 +35,7 @@ export const reachability = stackRule({
       return judged(environment.urn, [inconclusive("the environment does not say its port matrix, or not all of it")]);
     return [
       ...[environment, ...stack.ofType(SECURITY_GROUP)].map(({ urn }): Judgement => ({ urn, ...PASS })),
+      ...checkSubnetGroups(stack),
       ...checkDatabaseSubnets(stack),
       ...checkDestinations(stack, matrix),
       ...proof.differences.map((difference) => judgeDifference(proof, environment, difference)),

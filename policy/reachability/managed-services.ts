@@ -47,6 +47,10 @@ const SERVICES: Readonly<Record<string, Service>> = {
   "aws:opensearch/domain:Domain": { groups: ["vpcOptions", "securityGroupIds"], subnets: ["vpcOptions", "subnetIds"] },
 };
 
+export const SUBNET_GROUP_TYPES: readonly string[] = [
+  ...new Set(Object.values(SERVICES).flatMap(({ subnetGroup }) => subnetGroup ?? [])),
+];
+
 const ENGINE_PORTS: readonly (readonly [engine: RegExp, port: number])[] = [
   [/postgres/, 5432],
   [/mysql|mariadb/, 3306],

@@ -33,6 +33,7 @@ test.each<[string, readonly Edit[]]>([
   ["two services in one peered network", [declare(peer("10.50.0.0/24"), { ...peer("10.50.0.0/16"), ports: [9092] })]],
   ["a transit gateway that only a destination uses", [TRANSIT, declare({ cidrs: ["10.50.0.0/24"] })]],
   ["public networks and wildcard hosts", [declare({ cidrs: ["198.51.100.0/24"] }, { hosts: ["*.example.com"] })]],
+  ["a wildcard for several labels", [declare({ hosts: ["**.example.com"] })]],
   ["private destinations when isolated", [...ISOLATED, declare(DATABASE, peer("10.50.0.0/24"))]],
 ])("accepts %s", (_, edits) => {
   expect(messagesAfter(...edits)).toEqual([]);
@@ -74,6 +75,19 @@ test.each<[readonly Edit[], string]>([
   ],
 ])("reports mistake %#", (edits, message) => {
   expect(messagesAfter(...edits)).toEqual([expect.stringContaining(message)]);
+});
+
+test("chooses no second database zone in a region whose zones differ by account", () => {
+  const tokyo: readonly Edit[] = [
+    ["account.region", "ap-northeast-1"],
+    ["account.zones", ["ap-northeast-1a"]],
+    declare(DATABASE),
+  ];
+  const listMessages = (...edits: readonly Edit[]): readonly string[] =>
+    messagesAfter(...tokyo, ...edits).filter((message) => message.includes("databaseZones"));
+  expect(listMessages()).toEqual([expect.stringContaining("must be set")]);
+  expect(listMessages(["network.databaseZones", ["ap-northeast-1a", "ap-northeast-1c"]])).toEqual([]);
+  expect(listMessages(["account.zones", ["ap-northeast-1a", "ap-northeast-1c"]])).toEqual([]);
 });
 
 test("reports all problems of one file together", () => {

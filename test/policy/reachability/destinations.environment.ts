@@ -216,6 +216,11 @@ describe.each(["recorded", "unknown"] as const)("with ids %s", (ids) => {
       "is in the database subnets without a destination's security group",
     ],
     [
+      "a subnet group without subnets",
+      (draft) => draft.point(draft.first("aws:rds/subnetGroup:SubnetGroup"), "subnetIds", []),
+      "has no subnets; databaseSubnetIds is empty",
+    ],
+    [
       "a missing peering route",
       (draft) => draft.remove(draft.named("aws:ec2/route:Route", "network-worker-b-10-50-0-0-24")),
       "worker does not reach warehouse on 5439/tcp, which the port matrix has, because of routes of",
