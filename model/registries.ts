@@ -42,8 +42,12 @@ const ON_DOCKER_HUB: Readonly<Record<string, string>> = {
   "public.ecr.aws/falcosecurity/falco": "docker.io/falcosecurity/falco",
 };
 
-/** With a mirror of Docker Hub, a pinned image keeps its name there: the mirror has it, and may be the only source. */
-export function chooseImageName({ registryMirrors }: Pick<StackConfig, "registryMirrors">, image: string): string {
-  if (!registryMirrors.some(({ registry }) => registry === "docker.io")) return image;
+/**
+ * A pinned image keeps its name on Docker Hub where the stack file relies on that: a mirror may be the only source, and
+ * another name would fall under another rule for signatures.
+ */
+export function chooseImageName({ registryMirrors, talos }: StackConfig, image: string): string {
+  const isMirrored = registryMirrors.some(({ registry }) => registry === "docker.io");
+  if (!isMirrored && !talos.imageVerification.some((rule) => rule.image.startsWith("docker.io"))) return image;
   return image.replace(/^[^:@]+/, (repository) => ON_DOCKER_HUB[repository] ?? repository);
 }

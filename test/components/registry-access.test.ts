@@ -56,10 +56,15 @@ it("warns of an AMI that may lack the credential provider", () => {
   expect(warnOfCustomAmis({ ...config, applications: { ...config.applications, images: [] } })).toEqual([]);
 });
 
-it("names an add-on's image on Docker Hub only where that has a mirror", () => {
+it("names an add-on's image on Docker Hub only where that has a mirror or a rule for signatures", () => {
   const image = "public.ecr.aws/aquasecurity/kube-bench:v1@sha256:0";
-  const mirrored = { registryMirrors: [{ registry: "docker.io", endpoint: "https://mirror.example.com", cidrs: [] }] };
+  const mirrored = {
+    ...config,
+    registryMirrors: [{ registry: "docker.io", endpoint: "https://mirror.example.com", cidrs: [] }],
+  };
   expect(chooseImageName(config, image)).toBe(image);
   expect(chooseImageName(mirrored, image)).toBe("docker.io/aquasec/kube-bench:v1@sha256:0");
+  const imageVerification = [{ image: "docker.io/aquasec/*", verify: "skip" as const }];
+  expect(chooseImageName({ ...config, talos: { ...config.talos, imageVerification } }, image)).toMatch(/^docker/);
   expect(chooseImageName(mirrored, "quay.io/cilium/cilium:v1")).toBe("quay.io/cilium/cilium:v1");
 });
