@@ -16,7 +16,10 @@ config:
     # shop: what the deploy role needs for the database and the bucket.
     deployPermissions:
       - actions: ["rds:*"]
-        resources: ["arn:aws:rds:eu-central-1:111122223333:*:shop-*"]
+        resources:
+          - arn:aws:rds:eu-central-1:111122223333:db:shop-*
+          - arn:aws:rds:eu-central-1:111122223333:snapshot:shop-*
+          - arn:aws:rds:eu-central-1:111122223333:subgrp:shop-*
       - actions: ["rds:CreateDBInstance", "rds:ModifyDBInstance"]
         resources:
           - arn:aws:rds:eu-central-1:111122223333:og:default*
