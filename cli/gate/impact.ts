@@ -40,6 +40,7 @@ export interface Side {
   readonly resources: Readonly<Record<string, string>>;
   readonly properties?: Properties | undefined;
   readonly lifecycles?: Lifecycles | undefined;
+  readonly flows?: readonly string[] | undefined;
   readonly monthlyCost?: number | undefined;
   readonly notEvaluated?: { readonly costs: readonly string[] };
 }
@@ -62,7 +63,7 @@ export function assessImpact(now: Side, before: Side, changes: Changes): Impact 
   return {
     nodes: findNodeChanges(comparison),
     data: findDataLosses(comparison),
-    ...defined({ opened: changes.flows && findOpened(changes.flows) }),
+    ...defined({ opened: changes.flows && findOpened(changes.flows.added, before.flows ?? []) }),
     cost: { ...defined({ before: before.monthlyCost, after: now.monthlyCost }), unpriced },
   };
 }
@@ -148,14 +149,15 @@ function findDataLosses(comparison: Comparison): readonly DataLoss[] {
   });
 }
 
-/** A flow that only lost ports or addresses is among the added ones too, with its new text. */
-function findOpened({ added, removed }: NonNullable<Changes["flows"]>): readonly string[] {
-  const former = grouped(removed.map(parseFlow), ({ path }) => path);
+/** Some added flows were possible before: one that lost ports or addresses, or one to a newly named part of the internet. */
+function findOpened(added: readonly string[], before: readonly string[]): readonly string[] {
+  const former = grouped(before.map(parseFlow), ({ path }) => path);
   const isFromInternet = (flow: string) => Number(flow.includes("internet gateway"));
   return added
     .filter((text) => {
       const flow = parseFlow(text);
-      return !former.get(flow.path)?.some((old) => covers(old, flow));
+      const paths = [flow.path, flow.path.replace(/ to [^:]+:/, " to internet:")];
+      return !paths.some((path) => former.get(path)?.some((old) => covers(old, flow)));
     })
     .toSorted((a, b) => isFromInternet(b) - isFromInternet(a));
 }
