@@ -71,8 +71,9 @@ export function hoursOf(expression: string): number | undefined {
   if (weekday === undefined || !/^[\d*,/-]+$/.test(`${minute}${hour}`)) return undefined;
   if (month !== "*" || year !== "*") return Number.POSITIVE_INFINITY;
   if (!/^[*?]$/.test(date ?? "")) return 31 * 24;
-  // "3#1" is the month's first Tuesday and "6L" its last Friday: four or five weeks apart.
-  if (/#|.L$/.test(weekday)) return 35 * 24;
+  // "3#1" is the month's first Tuesday and "6L" its last Friday, which count as monthly. Most months have no "3#5".
+  if (weekday.endsWith("#5")) return Number.POSITIVE_INFINITY;
+  if (/#|.L$/.test(weekday)) return 31 * 24;
   return /^[*?]$/.test(weekday) ? 24 : 7 * 24;
 }
 

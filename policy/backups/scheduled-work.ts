@@ -18,8 +18,7 @@ export const etcdBackup = stackRule({
   judge: (stack) => judgeSchedule(stack, "etcd-backup", 24),
 });
 
-/** A job that runs on the first Tuesday of each month waits up to five weeks. */
-const MONTH_HOURS = 35 * 24;
+const MONTH_HOURS = 31 * 24;
 
 export const restoreTest = stackRule({
   id: "BCK-07",

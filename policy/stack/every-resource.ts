@@ -140,9 +140,7 @@ export const deletionProtection = stackRule({
 function protection(stack: StackView, resource: ResourceView): Check {
   const isWritten =
     resource.type === SECRET && stack.referrers(resource, SECRET_VERSION, "secretId").resources.length > 0;
-  // RDS and DynamoDB reject the deletion themselves.
-  const isGuarded = ["deletionProtection", "deletionProtectionEnabled"].some((name) => resource.props[name] === true);
-  return must(resource.protect || isWritten || isGuarded, "must have the resource option protect");
+  return must(resource.protect || isWritten, "must have the resource option protect");
 }
 
 const ELSEWHERE = "creates or changes resources in a form that no policy can evaluate";

@@ -12,8 +12,10 @@ describe("restore-test", () => {
   });
 
   test("fails if it runs too seldom or never, or has no subscriber", () => {
-    const seldom = failed("nightly: must run at least every 840 hours, without an end date");
+    const seldom = failed("nightly: must run at least every 744 hours, without an end date");
     expect(say({ scheduleExpression: "rate(90 days)" })).toEqual(seldom);
+    expect(say({ scheduleExpression: "rate(35 days)" })).toEqual(seldom);
+    expect(say({ scheduleExpression: "cron(0 9 ? * 3#5 *)" })).toEqual(seldom);
     expect(say({ scheduleExpression: "at(2027-01-01T00:00:00)" })).toEqual(seldom);
     expect(say({ state: "DISABLED" })).toEqual(failed("nightly: is switched off"));
     expect(say({}, lambda("restore-test"))).toEqual(failed("nightly: raises no alarm"));
@@ -22,7 +24,7 @@ describe("restore-test", () => {
 
   test("is undecided if the schedule is not known, and judges nothing without a cluster", () => {
     expect(say({ scheduleExpression: UNKNOWN })).toEqual(
-      undecided("nightly: must run at least every 840 hours, without an end date; whether it is so is not known"),
+      undecided("nightly: must run at least every 744 hours, without an end date; whether it is so is not known"),
     );
     expect(told(restoreTest, ...heard)).toEqual(NOT_APPLICABLE);
   });

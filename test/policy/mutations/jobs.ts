@@ -132,7 +132,7 @@ export const JOB_MUTATIONS: readonly Mutation[] = [
     "restore-test",
     "a test of restores once a quarter",
     { schedule: { scheduleExpression: "cron(0 3 1 1,4,7,10 ? *)" } },
-    "must run at least every 840 hours, without an end date",
+    "must run at least every 744 hours, without an end date",
   ),
   weak(
     WATCHED,

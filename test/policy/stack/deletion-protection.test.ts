@@ -22,6 +22,11 @@ describe("deletion-protection", () => {
     "aws:backup/vault:Vault",
   ];
 
+  test("a database's own deletion protection is not enough: it doesn't stop a replacement in the preview", () => {
+    const database = resource("aws:rds/instance:Instance", "orders", { deletionProtection: true });
+    expect(told(deletionProtection, environment(), database)).toEqual(failed(`orders: ${PROTECT}`));
+  });
+
   test.each(stateful)("asks protection of %s", (type) => {
     expect(told(deletionProtection, environment(), resource(type, "kept", {}, { protect: true }))).toEqual(PASS);
     expect(told(deletionProtection, environment(), resource(type, "lost"))).toEqual(failed(`lost: ${PROTECT}`));
