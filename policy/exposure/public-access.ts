@@ -3,7 +3,7 @@
  * tables against every type of @pulumi/aws.
  */
 import { admitsEverybody, statementsOf } from "../identity/iam";
-import { isKind, kubernetesObjects } from "../kubernetes/kubernetes-objects";
+import { isKind, type KubernetesObject, kubernetesObjects } from "../kubernetes/kubernetes-objects";
 import { exposedServices, isPublic } from "../kubernetes/kubernetes-traffic";
 import { type Check, fail, inconclusive, type Judgement, judged, must, PASS, stackRule } from "../rule";
 import { isBlockedInAccount } from "../stack/account-defaults";
@@ -87,8 +87,14 @@ function judgeServices(stack: StackView): readonly Judgement[] {
     exposedServices.judge(stack).flatMap(({ urn, outcome }) => (outcome === "fail" ? [urn] : [])),
   );
   return kubernetesObjects(stack)
-    .objects.filter((object) => isKind(object, "/Service") && isPublic(object) && !reported.has(object.resource.urn))
+    .objects.filter((object) => hasPublicLoadBalancer(object) && !reported.has(object.resource.urn))
     .flatMap(({ resource }) => judged(resource.urn, [fail("creates a load balancer that is open to the internet")]));
+}
+
+function hasPublicLoadBalancer(object: KubernetesObject): boolean {
+  if (isKind(object, "/Service")) return isPublic(object);
+  const scheme = at(object.body, "metadata", "annotations", "alb.ingress.kubernetes.io/scheme");
+  return isKind(object, "networking.k8s.io/Ingress") && scheme === "internet-facing";
 }
 
 function checkResource(stack: StackView, one: AwsResource): readonly Check[] {

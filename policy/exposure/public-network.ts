@@ -99,6 +99,6 @@ function checkSource(stack: StackView, peer: Peer): Check {
   return must(!blocks.some(isInternet), "allows ingress from the internet");
 }
 
-function isInternet(block: Block): boolean {
+export function isInternet(block: Block): boolean {
   return !isPrivateBlock(block) && block.prefix < CHOSEN_PREFIX[block.version];
 }

@@ -1,5 +1,5 @@
 import { auditBuckets, backupBuckets } from "../backups/buckets";
-import { type Check, fail, inconclusive, judged, must, PASS, stackRule } from "../rule";
+import { type Check, fail, inconclusive, type Judgement, judged, must, PASS, stackRule } from "../rule";
 import { isBlockedInAccount } from "../stack/account-defaults";
 import { accountOf, accountsOf } from "../stack/accounts";
 import { BUCKET, KEY_TYPES, QUEUE, SECRET, TOPIC } from "../stack/aws-types";
@@ -15,6 +15,7 @@ import {
   matchesWholeService,
   policyOn,
   type Statement,
+  statementsOf,
 } from "./iam";
 
 export const dataPolicies = stackRule({
@@ -28,8 +29,28 @@ export const dataPolicies = stackRule({
   judge: (stack) => [
     ...stack.ofType(BUCKET, SECRET).flatMap((store) => judged(store.urn, checkStore(stack, store))),
     ...stack.ofType(...KEY_TYPES, TOPIC, QUEUE).flatMap((one) => judged(one.urn, [checkNamed(stack, one)])),
+    ...judgeExternalPolicies(stack),
   ],
 });
+
+const POLICY_RESOURCES = [
+  { type: "aws:s3/bucketPolicy:BucketPolicy", property: "bucket", targets: [BUCKET] },
+  { type: "aws:secretsmanager/secretPolicy:SecretPolicy", property: "secretArn", targets: [SECRET] },
+  { type: "aws:kms/keyPolicy:KeyPolicy", property: "keyId", targets: KEY_TYPES },
+] as const;
+
+/** Policies that a team sets on a bucket, secret or key outside the stack. The others are evaluated with their resource. */
+function judgeExternalPolicies(stack: StackView): readonly Judgement[] {
+  return POLICY_RESOURCES.flatMap(({ type, property, targets }) =>
+    stack
+      .ofType(type)
+      .filter((one) => isAddedByTeam(stack, one) && stack.refer(one, [property], ...targets).resources.length === 0)
+      .flatMap((one) => {
+        const statements = statementsOf(one.props["policy"]);
+        return judged(one.urn, statements === undefined ? [NOT_KNOWN] : checkTeamStore(stack, one, statements));
+      }),
+  );
+}
 
 const NOT_KNOWN = inconclusive(
   "its policy is not known, is no policy document, or is set twice (AWS keeps the last one)",
@@ -68,9 +89,10 @@ function isForCluster(stack: StackView, store: ResourceView): boolean {
 
 /** By default a bucket or secret admits only its own account, so an application's store needs no policy. */
 function checkTeamStore(stack: StackView, store: ResourceView, statements: readonly Statement[]): readonly Check[] {
+  const isBucket = store.type.startsWith("aws:s3/");
   const isHarmless = (statement: Statement): boolean =>
     !admitsEverybody(statement) ||
-    (store.type === BUCKET && (opensDiscoveryOnly(statement) || isBlockedInAccount(stack, "restrictPublicBuckets")));
+    (isBucket && (opensDiscoveryOnly(statement) || isBlockedInAccount(stack, "restrictPublicBuckets")));
   return [
     must(statements.every(isHarmless), "its policy allows every principal (*) without a condition on the caller"),
     checkAccounts(stack, statements.flatMap(callersOf)),

@@ -73,6 +73,35 @@ describe("public access", () => {
     expect(find(ids, service(5432))).toHaveLength(1);
     expect(find(ids, service(8080, { "service.beta.kubernetes.io/aws-load-balancer-internal": "true" }))).toEqual([]);
   });
+
+  test.each([
+    [["0.0.0.0/1", "128.0.0.0/1"], 1],
+    [["10.0.0.0/8", "198.51.100.0/24"], 0],
+  ])("a Service for the clients %j has %d findings", (loadBalancerSourceRanges, count) => {
+    const spec = { type: "LoadBalancer", ports: [{ port: 8080 }], loadBalancerSourceRanges };
+    expect(find(["INF-23"], resource("kubernetes:core/v1:Service", "made", { spec }))).toHaveLength(count);
+  });
+
+  test.each([
+    ["internet-facing", 1],
+    ["internal", 0],
+  ])("an Ingress with an %s load balancer has %d findings", (scheme, count) => {
+    const metadata = { annotations: { "alb.ingress.kubernetes.io/scheme": scheme } };
+    const ingress = resource("kubernetes:networking.k8s.io/v1:Ingress", "made", { metadata });
+    expect(find(["INF-23"], ingress)).toHaveLength(count);
+  });
+
+  test.each<[string, Inputs]>([
+    ["s3/bucketPolicy", { bucket: "existing" }],
+    ["secretsmanager/secretPolicy", { secretArn: `arn:aws:secretsmanager:eu-central-1:${ACCOUNT}:secret:existing` }],
+    ["kms/keyPolicy", { keyId: "existing" }],
+  ])("%s is evaluated although its resource is not in the stack", (kind, target) => {
+    const allow = (Principal: Inputs | string): readonly string[] =>
+      find(["ACC-12", "INF-23"], made(kind, { ...target, policy: document({ ...EVERYBODY, Principal }) }));
+    expect(allow("*")).toEqual([`fail: its policy ${OPEN}`]);
+    expect(allow({ AWS: OTHER_ACCOUNT })).toEqual(["fail: its policy allows another account"]);
+    expect(allow({ AWS: ACCOUNT })).toEqual([]);
+  });
 });
 
 describe("security groups", () => {
