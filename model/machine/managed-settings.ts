@@ -6,6 +6,7 @@ import { renderName } from "../../config/secret-text";
 import { formatField, type PatchStep } from "../../config/talos/patch-reader";
 import { MAIN_KIND } from "../../config/talos/types";
 import { type ArgumentComponent, isDeniedArgument } from "./arguments";
+import { SYSCTLS } from "./host";
 import type { ClusterPlan, MachineNodePlan } from "./plan";
 
 interface Managed {
@@ -219,11 +220,19 @@ export function findManagedChanges(
       if (managed !== undefined) return reject(name ?? field, managed.fix);
       if (isApiHost(field, [old.get(field), next.get(field)], cluster))
         return reject(`the address of ${cluster.apiName}`, "nodes find the API and etcd's members by this name");
+      if (!all.has(field) && isHardenedSysctl(field))
+        return [{ path: step.where, message: "removes a kernel parameter of the node hardening", fix: SET_INSTEAD }];
       return isDenied(field, cluster)
         ? [{ path: step.where, message: `Talos ${cluster.contract} denies ${renderName(field)}`, fix: "remove it" }]
         : [];
     });
   return [...new Map(problems.map((problem) => [problem.message, problem])).values()];
+}
+
+const SET_INSTEAD = "set the value that you need instead, so that the policies can check it";
+
+function isHardenedSysctl(field: string): boolean {
+  return Object.hasOwn(SYSCTLS, field.replace(/^(?:machine\.sysctls|SysctlConfig\.params)\./, ""));
 }
 
 function isApiHost(field: string, values: readonly unknown[], { apiName }: ClusterPlan): boolean {

@@ -18,12 +18,16 @@ export function hashChart(path: string): Value {
   return Object.fromEntries(readdirSync(path).map((name) => [name, hashChart(join(path, name))]));
 }
 
+/** Words that expose a workload or give it privileges. */
+const SWITCHES = /^(?:true|false|LoadBalancer|NodePort|internet-facing|Unconfined|cluster-admin)$/;
+
 /**
- * Keys, booleans and numbers, without the strings. A string may be a secret, which the pack can't recognize, or an
+ * Keys, booleans, numbers and switches, without other strings. A string may be a secret, which the pack can't recognize, or an
  * output, which differs between an offline preview and a deployment.
  */
 export function removeStrings(value: Value): Value {
   if (Array.isArray(value)) return value.map(removeStrings);
+  if (typeof value === "string" && SWITCHES.test(value)) return value;
   if (!isObject(value)) return typeof value === "string" || typeof value === "symbol" ? "" : value;
   return Object.fromEntries(Object.entries(value).map(([name, child]) => [name, removeStrings(child)]));
 }

@@ -1,5 +1,6 @@
 /** Who may talk to whom in the cluster, and what a Service opens to the internet. */
 
+import { isInternet } from "../exposure/public-network";
 import { type Section, texts, truth, within } from "../machine-config/machine-config";
 import { parseBlock } from "../network/block";
 import { type Check, fail, inconclusive, must, PASS, stackRule } from "../rule";
@@ -61,8 +62,8 @@ export function isPublic(object: KubernetesObject): boolean {
     ["external", "nlb-ip"].includes(String(annotation("type"))) || at(spec, "loadBalancerClass") !== undefined;
   const scheme =
     annotation("scheme") ?? (annotation("internal") === "true" || isOfController ? "internal" : "internet-facing");
-  const clients = listed(part(object, "spec", "loadBalancerSourceRanges")).map(({ value }) => String(value));
-  const isOpen = clients.length === 0 || clients.some((client) => /\/0$/.test(client));
+  const clients = listed(part(object, "spec", "loadBalancerSourceRanges")).map(({ value }) => parseBlock(value));
+  const isOpen = clients.length === 0 || clients.some((client) => client !== undefined && isInternet(client));
   return at(spec, "type") === "LoadBalancer" && scheme === "internet-facing" && isOpen;
 }
 

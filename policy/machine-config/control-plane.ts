@@ -81,8 +81,13 @@ export const authorization = machineRule({
   },
 });
 
-/** Kubernetes or Talos switches them on. Each protects something: nodes, pods, tokens, namespaces. */
-const GUARDS = ["NodeRestriction", "PodSecurity", "ServiceAccount", "NamespaceLifecycle"];
+/** Kubernetes or Talos switches them on. Each protects something: nodes, pods, tokens, namespaces, certificates. */
+const GUARDS = [
+  ...["NodeRestriction", "PodSecurity", "ServiceAccount", "NamespaceLifecycle"],
+  ...["CertificateApproval", "CertificateSigning", "CertificateSubjectRestriction"],
+  // The API server would still accept these objects, and enforce none of them.
+  ...["ResourceQuota", "ValidatingAdmissionPolicy", "MutatingAdmissionPolicy", "ValidatingAdmissionWebhook"],
+];
 
 export const admissionPlugins = machineRule({
   id: "K8S-03",

@@ -58,7 +58,7 @@ beforeAll(async () => {
   init("prod");
   writeFileSync(join(project, "index.ts"), OWN_RESOURCES);
   cpSync(at("head"), at("base"), { recursive: true, filter: (path) => !path.endsWith("node_modules") });
-  const answers = `case "$1 $2" in "version ") echo v3.259.0;; "issue list") echo "$OPEN";; esac`;
+  const answers = `case "$1 $2" in "version ") echo v3.259.0;; "issue list" | "api --paginate") echo "$OPEN";; esac`;
   for (const name of ["pulumi", "gh"]) {
     const log = `echo "${name} $* $PULUMI_STACK $PULUMI_BACKEND_URL" >> '${at("calls")}'`;
     writeFileSync(at("bin", name), `#!/bin/sh\n${log}\n${answers}\n`, { mode: 0o755 });
@@ -131,8 +131,10 @@ it("a change fails for its new finding, and the comment and SARIF say what happe
   edit("index.ts", 'name: "orders", sqsManagedSseEnabled: true', 'name: "sales", sqsManagedSseEnabled: false');
   edit("Pulumi.dev.yaml", "nat: single", "nat: unknown");
   expect((await runGate()).code).toBe(1);
-  const { calls } = await runJob("gate", "report", workspace, { NUMBER: "12" });
-  expect(calls).toEqual(["gh pr comment 12 --edit-last --create-if-none --body-file comment.md"]);
+  const report = async (OPEN: string) =>
+    (await runJob("gate", "report", workspace, { OPEN, NUMBER: "12", GH_REPO: "a/b" })).calls.at(-1);
+  expect(await report("")).toBe("gh pr comment 12 --body-file comment.md");
+  expect(await report("7")).toBe("gh api --method PATCH repos/a/b/issues/comments/7 -F body=@comment.md --silent");
   const comment = read("comment.md");
   expect(comment).toContain("### Palisade: dev **could not be evaluated**\n");
   expect(comment).toContain("\n\n### Palisade: prod **failed**\n\n**Nodes replaced**\n- `control-plane-a`, ");

@@ -100,7 +100,11 @@ jobs:
           awk 'FNR == 1 && NR > 1 { print "" } 1' reports/*.md > comment.md
           # GitHub rejects a comment of more than 65,536 characters. The job summary keeps the details.
           [ "$(wc -c < comment.md)" -le 65536 ] || sed -i '/^<details>/,/^<\/details>/d' comment.md
-          gh pr comment "$NUMBER" --edit-last --create-if-none --body-file comment.md
+          # All workflows comment as one user, so its last comment may be another workflow's.
+          ours='.[] | select(.user.login == "github-actions[bot]" and (.body | startswith("### Palisade: "))) | .id'
+          id=$(gh api --paginate "repos/$GH_REPO/issues/$NUMBER/comments" --jq "$ours" | tail -n 1)
+          if [ -n "$id" ]; then gh api --method PATCH "repos/$GH_REPO/issues/comments/$id" -F body=@comment.md --silent
+          else gh pr comment "$NUMBER" --body-file comment.md; fi
       - uses: github/codeql-action/upload-sarif@e4fba868fa4b1b91e1fdab776edc8cfbe6e9fb81 # v4.37.3
         # In a private repository, code scanning needs a license.
         if: >-

@@ -58,6 +58,15 @@ test("the digest is the same offline and with what the provider adds, and holds 
   expect(readDigest(offline)).not.toBe(readDigest(REMOTE));
 });
 
+test.each([
+  ["ClusterIP", "LoadBalancer"],
+  ["internal", "internet-facing"],
+  ["RuntimeDefault", "Unconfined"],
+  ["false", "true"],
+])("the digest changes when a value goes from %s to %s", (before, after) => {
+  expect(readDigest({ ...REMOTE, values: { a: after } })).not.toBe(readDigest({ ...REMOTE, values: { a: before } }));
+});
+
 test("without Helm, a local chart has a digest of its files", () => {
   writeFileSync(join(folder, "values.yaml"), "a: 1");
   const [finding] = listOpenFindings([createRelease({ chart: folder })]);

@@ -42,6 +42,8 @@ test.each<[Contract, string, string]>([
   ["1.13", "machine: {kernel: {modules: [{name: nvidia, parameters: [a=1]}]}}", "K8S-17 machine.kernel.modules"],
   ["1.13", "machine: {disks: [{device: /dev/nvme1n1}]}", "K8S-18 machine.disks must be empty"],
   ["1.13", "cluster: {adminKubeconfig: {certLifetime: 87600h}}", "K8S-17 cluster.adminKubeconfig.certLifetime"],
+  ["1.13", "cluster: {apiServer: {extraArgs: {disable-admission-plugins: ValidatingAdmissionPolicy}}}", "K8S-03"],
+  ["1.14", createDocument("KubeAPIServerConfig", "extraArgs: {disable-admission-plugins: ResourceQuota}"), "K8S-03"],
   ["1.13", "debug: true", "K8S-17 debug must be false"],
   ["1.14", createDocument("KubeAuthenticationConfig", REMOVE), "K8S-01 KubeAuthenticationConfig"],
   ["1.14", createDocument("KubeAuthorizerConfig", `name: node, ${REMOVE}`), "K8S-02 KubeAuthorizerConfig of type Node"],
@@ -78,6 +80,15 @@ test.each<[Contract, string]>([
   ["1.14", createDocument("UserVolumeConfig", "name: a, volumeType: directory")],
 ])("%s: %s is none", (contract, patch) => {
   expect(listNewFindings(contract, patch)).toEqual([]);
+});
+
+test.each<[Contract, string]>([
+  ["1.13", `machine: {sysctls: {net.ipv4.conf.all.send_redirects: {${REMOVE}}}}`],
+  ["1.14", createDocument("SysctlConfig", REMOVE)],
+])("%s: %s is an error, because the policies check only the parameters that are set", (contract, patch) => {
+  expect(planPatched(contract, { all: [patch] }).problems).toEqual([
+    expect.stringContaining("removes a kernel parameter of the node hardening"),
+  ]);
 });
 
 test("every kind that a patch can add was reviewed, and any other is a finding", () => {
