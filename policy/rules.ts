@@ -41,6 +41,7 @@ export * from "./network/maintenance-mode";
 export * from "./network/people-access";
 export * from "./network/reachability";
 export * from "./network/security-groups";
+export * from "./network/worker-egress";
 export * from "./stack/every-resource";
 export * from "./stack/instances";
 export * from "./stack/node-images";

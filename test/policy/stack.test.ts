@@ -9,6 +9,7 @@ import { ACCEPTED, judgeAccepted } from "./accepted";
 import { MACHINE_CONFIG_MUTATIONS } from "./machine-config-mutations";
 import { MUTATIONS } from "./mutations";
 import { NODE_IMAGE_MUTATIONS } from "./mutations/node-images";
+import { OWN_GROUP_MUTATION } from "./mutations/team-resources";
 import { IDS, notPassed, recorded, withoutSubject } from "./recorded";
 
 const MANDATORY = RULES.filter(({ level }) => level === "mandatory");
@@ -69,7 +70,9 @@ test("a stack without anything to judge doesn't pass", () => {
 describe("the catalogue", () => {
   test("has a violating change for every rule", () => {
     // Those of machine configurations are applied in machine-configs.environment.ts.
-    const changed = [...MUTATIONS, ...MACHINE_CONFIG_MUTATIONS, ...NODE_IMAGE_MUTATIONS].map(({ rule }) => rule);
+    const changed = [...MUTATIONS, ...MACHINE_CONFIG_MUTATIONS, ...NODE_IMAGE_MUTATIONS, OWN_GROUP_MUTATION].map(
+      ({ rule }) => rule,
+    );
     expect(new Set(changed)).toEqual(new Set(RULES.map(({ name }) => name)));
   });
 

@@ -43,3 +43,18 @@ export const TEAM_RESOURCE_MUTATIONS: readonly Mutation[] = [
     },
   },
 ];
+
+/** Its rule is advisory, so network/worker-egress.test.ts applies it. */
+export const OWN_GROUP_MUTATION: Mutation = {
+  rule: "ingress-from-workers-must-match-their-egress",
+  change: "a database's own security group that admits the workers",
+  apply: (draft) => {
+    draft.add(GROUP, "orders", { description: "Orders" }, { vpcId: draft.first("aws:ec2/vpc:Vpc") });
+    const referencedSecurityGroupId = draft.first(GROUP, { "palisade:role": "worker" });
+    const rule = { description: "Pods", ipProtocol: "tcp", fromPort: 5432, toPort: 5432 };
+    draft.add(INGRESS_RULE, "pods", rule, { securityGroupId: draft.named(GROUP, "orders"), referencedSecurityGroupId });
+    return [
+      "ingress-from-workers-must-match-their-egress pods: admits the workers on a port that their egress rules block, so no pod can connect",
+    ];
+  },
+};
