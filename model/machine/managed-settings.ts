@@ -77,8 +77,13 @@ const MANAGED: readonly Managed[] = [
     fix: "set palisade:network.podCidr or network.serviceCidr; each node gets a /24, and the domain is cluster.local",
   },
   {
-    fields: "cluster.coreDNS.disabled KubeCoreDNSConfig.enabled",
+    fields: `cluster.coreDNS.disabled KubeCoreDNSConfig.enabled ${listFields([...SECTIONS.kubelet, ...KUBELET_FILES], "clusterDNS")}
+      ${listArguments("kubelet", "cluster-dns")}`,
     fix: "the add-ons and network policies need Talos' CoreDNS",
+  },
+  {
+    fields: listFields(["machine.sysctls", "SysctlConfig.params"], "net.ipv4.ip_forward"),
+    fix: "Talos turns it on, and pods have no network without it",
   },
   {
     fields: `${listFields(Object.values(SECTIONS).flat(), "image")} cluster.etcd.image`,

@@ -87,8 +87,15 @@ function judgeServices(stack: StackView): readonly Judgement[] {
     exposedServices.judge(stack).flatMap(({ urn, outcome }) => (outcome === "fail" ? [urn] : [])),
   );
   return kubernetesObjects(stack)
-    .objects.filter((object) => hasPublicLoadBalancer(object) && !reported.has(object.resource.urn))
-    .flatMap(({ resource }) => judged(resource.urn, [fail("creates a load balancer that is open to the internet")]));
+    .objects.filter(({ resource }) => !reported.has(resource.urn))
+    .flatMap((object) => {
+      const { urn } = object.resource;
+      if (isKind(object, "/Service") && isHidden(at(object.body, "spec", "type")))
+        return judged(urn, [inconclusive("spec.type is not known")]);
+      return hasPublicLoadBalancer(object)
+        ? judged(urn, [fail("creates a load balancer that is open to the internet")])
+        : [];
+    });
 }
 
 function hasPublicLoadBalancer(object: KubernetesObject): boolean {

@@ -38,6 +38,8 @@ it.each<[Contract, string, string, RegExp]>([
   ["1.14", createDocument("ResolverConfig", "nameservers: [{address: 10.0.0.9}]"), "ResolverConfig.nameservers", /VPC/],
   ["1.14", createDocument("VolumeConfig", `name: STATE, ${REMOVE}`), "VolumeConfig[STATE].encryption.keys", /diskKey/],
   ["1.14", createDocument("KubeletConfig", "config: {port: 1}"), "KubeletConfig.config.port", /Talos sets it/],
+  ["1.14", createDocument("KubeletConfig", "clusterDNS: [10.0.0.9]"), "KubeletConfig.clusterDNS", /CoreDNS/],
+  ["1.13", 'machine: {sysctls: {net.ipv4.ip_forward: "0"}}', "machine.sysctls.net.ipv4.ip_forward", /no network/],
 ])("%s rejects %s", (contract, patch, field, fix) => {
   const { problems } = planPatched(contract, { controlPlane: [patch] });
   const start = `palisade:controlPlane.patches[0] (line 1): changes ${field}, which Palisade manages; remove it: `;

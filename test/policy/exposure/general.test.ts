@@ -74,6 +74,13 @@ describe("public access", () => {
     expect(find(ids, service(8080, { "service.beta.kubernetes.io/aws-load-balancer-internal": "true" }))).toEqual([]);
   });
 
+  test("a Service whose type is not known is undecided", () => {
+    const service = resource("kubernetes:core/v1:Service", "made", {
+      spec: { type: UNKNOWN, ports: [{ port: 8080 }] },
+    });
+    expect(find(["INF-23"], service)).toEqual(["inconclusive: spec.type is not known"]);
+  });
+
   test.each([
     [["0.0.0.0/1", "128.0.0.0/1"], 1],
     [["10.0.0.0/8", "198.51.100.0/24"], 0],
