@@ -9,13 +9,13 @@ import { readStackFile } from "../../config/stack-file";
 import type { Observer } from "../../rehearsal/drill/moto";
 import type { EngineRun } from "../../rehearsal/engine/engine-stack";
 import { removeStacks, succeeded } from "../engine/engine-run";
+import { Audit, type Deployment } from "../iam/audit";
+import { listAuthorizations } from "../iam/authorizations";
+import { decodeOperation, readTags } from "../iam/operation";
 import { BACKEND } from "../model/deploy-role/backend";
 import { type Document, decide, simulate } from "../model/iam-evaluator";
-import { createMotoStack, type MotoStack } from "../providers/moto-stack";
 import { changed } from "../stack/changed-settings";
-import { Audit, type Deployment } from "./audit";
-import { listAuthorizations } from "./authorizations";
-import { decodeOperation, readTags } from "./operation";
+import { createMotoStack, type MotoStack } from "./moto-stack";
 
 type Exchanges = readonly Parameters<Observer>[];
 
@@ -52,9 +52,7 @@ beforeAll(async () => {
     readFileSync(join(EXAMPLE, "index.ts"), "utf8")
       .replace('from "palisade"', 'from "./program/deploy"')
       .replace("Config()", 'Config("shop")')
-      .replace("protect: true", "protect: false")
-      // The mock of Kubernetes generates no names.
-      .replace('metadata: { namespace: "shop" }', 'metadata: { name: "web", namespace: "shop" }'),
+      .replace("protect: true", "protect: false"),
   );
   const shop = observed.splice(0);
   await actAsPod();
