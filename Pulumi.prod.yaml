@@ -12,11 +12,11 @@ config:
     backupRegions: [eu-west-1]
   palisade:network:
     vpcCidr: 10.40.0.0/16
-    # A NAT gateway for each zone: no zone depends on another for its way out.
+    # A NAT gateway for each zone: no zone depends on another for egress.
     nat: per-zone
     dnsZone: prod.palisade.internal
   palisade:access:
-    # People come by Client VPN: client certificate and single sign-on, every connection logged. No company network reaches production.
+    # Users connect by Client VPN, with a certificate and single sign-on. No company network reaches production.
     clientVpn:
       clientCidr: 10.60.0.0/22
       serverCertificateArn: arn:aws:acm:eu-central-1:444455556666:certificate/0f1e2d3c-4b5a-4978-8765-43210fedcba9
@@ -52,7 +52,7 @@ config:
       size: 6
       min: 3
       max: 12
-    # Ingress has nodes of its own, so that a busy workload cannot starve the way in.
+    # Ingress has nodes of its own, so that a busy workload cannot starve the gateway.
     - name: ingress
       instanceType: c7i.large
       size: 3

@@ -7,11 +7,11 @@ config:
     zones: [eu-central-1a, eu-central-1b]
   palisade:network:
     vpcCidr: 10.20.0.0/16
-    # One NAT gateway: staging may lose its way out together with a zone.
+    # One NAT gateway: staging may lose its egress together with a zone.
     nat: single
     dnsZone: staging.palisade.internal
   palisade:access:
-    # No VPN of its own: people come over the company network or through Session Manager.
+    # No VPN of its own: users connect over the company network or through Session Manager.
     bastion:
       image:
         owner: "137112412989"

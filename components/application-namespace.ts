@@ -18,7 +18,7 @@ export interface ApplicationNamespaceArgs {
   readonly quota?: Partial<Quota>;
   /** The enforced Pod Security level. With `privileged`, whoever may create pods here controls the nodes. */
   readonly podSecurity?: "restricted" | "privileged";
-  /** Lets routes of the namespace use the gateway, so that people outside the cluster reach its applications. */
+  /** Lets routes of the namespace use the gateway, so that clients outside the cluster reach its applications. */
   readonly reachable?: boolean;
   /**
    * The only host names that its routes may use. No other namespace may use them, unless it lists them too. A name

@@ -1,4 +1,4 @@
-/** Ways in for people, and who may reach the Kubernetes API. */
+/** Access methods for users, and who may reach the Kubernetes API. */
 
 import { z } from "zod";
 import { overlaps, parseCidr } from "./cidr";

@@ -86,7 +86,7 @@ const permission = z.strictObject({
 export const accountSchema = z.strictObject({
   id: key(text(ACCOUNT_ID, "must be an account id of 12 digits", "write 12 digits in quotes"), {
     meaning:
-      "AWS account of the environment. The provider refuses credentials of any other account, and every ARN in the plan contains it.",
+      "AWS account of the environment. The provider rejects credentials of any other account, and every ARN in the plan contains it.",
     limits: "12 digits, in quotes",
     example: "111122223333",
   }),

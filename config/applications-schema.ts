@@ -51,7 +51,7 @@ const scraperSchema = z.strictObject({
 export const applicationsSchema = z.strictObject({
   exposure: key(z.enum(["none", "networks", "internet"]).default("none"), {
     meaning:
-      "Who may reach applications, by HTTPS on port 443. `none`: nobody outside the cluster. `networks`: people inside the VPC and the networks in `cidrs`. `internet`: everybody.",
+      "Who may reach applications, by HTTPS on port 443. `none`: nobody outside the cluster. `networks`: clients inside the VPC and the networks in `cidrs`. `internet`: everybody.",
     limits: "`none`, `networks`, `internet`; not `internet` when isolated",
     example: "internet",
   }),
@@ -62,7 +62,7 @@ export const applicationsSchema = z.strictObject({
   }),
   images: key(imageSources.default([]), {
     meaning:
-      "Where images of applications may come from. Kubernetes refuses every other source, except in kube-system. Without a list it only warns.",
+      "Where images of applications may come from. Kubernetes rejects every other source, except in kube-system. Without a list it only warns.",
     limits: `at most ${MOST_SOURCES}; registry and path, with a slash at the end`,
     example: ["ghcr.io/example/"],
   }),

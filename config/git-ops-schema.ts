@@ -65,7 +65,7 @@ const repositorySchema = z.strictObject({
     },
   ),
   reachable: flag(false, {
-    meaning: "Whether routes of the namespace may use the gateway, so that people outside the cluster reach it.",
+    meaning: "Whether routes of the namespace may use the gateway, so that clients outside the cluster reach it.",
     example: true,
   }),
   hostnames: key(z.array(z.string()).optional(), {

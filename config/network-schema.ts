@@ -70,7 +70,7 @@ export const networkSchema = z.strictObject({
     ).default([]),
     {
       meaning:
-        "S3 buckets in the home region that workloads use. All traffic from the VPC to the region's buckets goes through one gateway endpoint, whose policy refuses other buckets. The buckets of the environment, of ECR and of the public registries are always allowed. Listing a bucket here gives nobody access to it: IAM does that.",
+        "S3 buckets in the home region that workloads use. All traffic from the VPC to the region's buckets goes through one gateway endpoint, whose policy denies other buckets. The buckets of the environment, of ECR and of the public registries are always allowed. Listing a bucket here gives nobody access to it: IAM does that.",
       limits: "at most 50 names, each once",
       example: ["example-shop-images"],
     },

@@ -76,7 +76,7 @@ export const configSchema = z.strictObject({
     meaning:
       "Addresses, and access to the internet and AWS. The networks must not overlap each other, `access.adminCidrs` or the Client VPN.",
   }),
-  access: key(accessSchema, { meaning: "Ways in for people, and who may reach the Kubernetes API." }),
+  access: key(accessSchema, { meaning: "Access methods for users, and who may reach the Kubernetes API." }),
   talos: key(talosSchema, { meaning: "Talos release and image." }),
   kubernetes: key(kubernetesSchema, { meaning: "Kubernetes release." }),
   controlPlane: key(controlPlaneSchema, { meaning: "Control planes: one instance for each fixed identity." }),

@@ -77,7 +77,7 @@ export function incidentCommands(program: Command): void {
     });
 
   withSource(program.command("rebuild"))
-    .description("restore a lost cluster from its newest complete backup")
+    .description("restore etcd from a surviving member or from a backup")
     .option("--from <environment>", "use the backups of this other stack", nonEmpty)
     .option("--profile <name>", "AWS profile that may read those backups", nonEmpty)
     .addOption(createFileOption())

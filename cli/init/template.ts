@@ -106,7 +106,7 @@ config:
     # Changing it later means rebuilding the cluster.
     vpcCidr: ${vpcCidr}${network}
   palisade:access:
-    # People reach the cluster through AWS Session Manager; no port is open to the internet.
+    # Users reach the cluster through AWS Session Manager; no port is open to the internet.
     bastion:
       instanceType: ${chooseInstanceType("bastion", region)} ${MARK}
       image:

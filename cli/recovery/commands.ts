@@ -6,7 +6,7 @@ import { collected, ENVIRONMENT, nonEmpty } from "../options";
 export function recoverCommand(program: Command): void {
   program
     .command("recover")
-    .description("repair the Pulumi state after an interrupted run")
+    .description("show how to repair the state after an interrupted run")
     .argument(...ENVIRONMENT)
     .option("--state <file>", "read this exported state instead of the backend; - for standard input", nonEmpty)
     .option("--json", "print JSON")

@@ -73,7 +73,7 @@ export const KUBE_BENCH: readonly ExpectedResult[] = [
     result: "WARN",
     kind: "false",
     reason:
-      "The authentication configuration file refuses anonymous requests, and the argument is not allowed together with it",
+      "The authentication configuration file rejects anonymous requests, and the argument is not allowed together with it",
     contract: "1.14",
   },
   {
@@ -99,7 +99,7 @@ export const KUBE_BENCH: readonly ExpectedResult[] = [
     ids: ["1.2.20"],
     result: "WARN",
     kind: "false",
-    reason: "kube-bench always leaves this to people; requests have Kubernetes' default limit of a minute",
+    reason: "kube-bench leaves this to a manual check; requests have Kubernetes' default limit of a minute",
   },
   {
     ids: ["1.2.28"],
@@ -157,7 +157,7 @@ export const KUBE_BENCH: readonly ExpectedResult[] = [
     ids: ["4.2.9"],
     result: "WARN",
     kind: "false",
-    reason: "The kubelet gets its certificate from the cluster's authority, not from a file",
+    reason: "The kubelet gets its certificate from the cluster's CA, not from a file",
   },
   {
     ids: ["4.2.12"],

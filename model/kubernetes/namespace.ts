@@ -13,7 +13,7 @@ export interface NamespaceOptions {
   readonly allow?: Readonly<Record<string, Allowed>> | undefined;
   /** Limits for all pods together, in Kubernetes' units. */
   readonly quota?: { readonly [Name in keyof Quota]?: string | undefined } | undefined;
-  /** Lets routes of this namespace use the gateway, so that people outside the cluster reach its applications. */
+  /** Lets routes of this namespace use the gateway, so that clients outside the cluster reach its applications. */
   readonly reachable?: boolean;
   /** Host names that are reserved for its routes, which may use no others. */
   readonly hostnames?: readonly string[] | undefined;

@@ -28,7 +28,7 @@ export const talosconfigs = stackRule({
   name: "talosconfigs-must-have-one-role",
   statement: `Each talosconfig of the stack has one role, and no shared one has ${ADMIN}`,
   severity: "high",
-  remediation: "Let people make their own talosconfig; give a program one whose certificate has one role.",
+  remediation: "Let users create their own talosconfig; give a program one whose certificate has one role.",
   judge: (stack) => stack.resources.flatMap((resource) => judgeTexts(resource, resource === clusterOf(stack))),
 });
 

@@ -118,7 +118,7 @@ const RIGHTS: readonly Right[] = [
 /** Verbs of RBAC itself. Each leads to the rights of other roles. */
 const VERBS: readonly (readonly [verb: RegExp, what: string])[] = [
   [/^bind$/, "bind roles that it does not have"],
-  [/^escalate$/, "give rights that it does not have"],
+  [/^escalate$/, "grant permissions that it lacks"],
   [/^impersonate/, "act as somebody else"],
 ];
 

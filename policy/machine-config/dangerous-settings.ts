@@ -42,7 +42,7 @@ const SETTINGS: readonly Setting[] = [
   },
   {
     place: /(?:[mM]anifests|cni\.urls|ManifestConfig)$/,
-    says: "must not be set: Talos applies these manifests as an administrator, and no policy judges them",
+    says: "must not be set: Talos applies these manifests as an administrator, and no policy checks them",
   },
   {
     place: /^(?:machine|cluster)\.acceptedCAs$|\.publicKeys$/,

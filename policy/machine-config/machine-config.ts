@@ -169,7 +169,7 @@ function read(text: string): MachineConfigText {
   if (documents.length === 0) return OTHER;
   return documents.length === given.length
     ? { kind: "documents", documents }
-    : { kind: "unreadable", problem: "has a document that Talos does not know, so Talos refuses all of them" };
+    : { kind: "unreadable", problem: "has a document that Talos does not know, so Talos rejects all of them" };
 }
 
 function unpacked(text: string): string | undefined {

@@ -100,7 +100,7 @@ export const unusedFeatures = machineRule({
         (dns) => {
           const isForwarding =
             truth(at(dns.value, "forwardKubeDNSToHost")) === true && truth(at(dns.value, "enabled")) !== true;
-          return must(!isForwarding, `${dns.field} must not forward while it is off: Talos refuses the configuration`);
+          return must(!isForwarding, `${dns.field} must not forward while it is off: Talos rejects the configuration`);
         },
       ),
       mustBe(

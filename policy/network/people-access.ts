@@ -183,6 +183,6 @@ function checkLogins({ ports, peers }: GroupRule): readonly Check[] {
   return LOGINS.map(({ name, port }) => {
     const open = opens(ports, portsFrom("tcp", port, port));
     if (open === undefined) return inconclusive(`protocol or ports are not known, so ${name} may be open`);
-    return must(!open, `opens ${name}; people come in by VPN or Session Manager`);
+    return must(!open, `opens ${name}; users connect by VPN or Session Manager`);
   });
 }

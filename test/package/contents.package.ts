@@ -79,7 +79,7 @@ const examples = readdirSync(EXAMPLES).filter((name) => existsSync(join(EXAMPLES
 
 it.each(examples)("the example %s compiles, passes the gate, and pays for no unusable disk speed", (name) => {
   const project = join(team, "examples", name);
-  cpSync(join(EXAMPLES, name), project, { recursive: true, filter: (path) => basename(path) !== "node_modules" });
+  cpSync(join(dist, "..", "examples", name), project, { recursive: true });
   expect(readFileSync(join(project, "package.json"), "utf8")).toContain(`"file:../../${basename(tarball)}"`);
   const bin = (program: string) => join(team, "node_modules", ".bin", program);
   done(run(project, [bin("tsc"), "--noEmit", "--strict", "--skipLibCheck", "--module", "nodenext", "index.ts"]));

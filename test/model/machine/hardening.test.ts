@@ -9,8 +9,8 @@ import { CONTRACTS, type Contract, full, machinesOf, plain } from "./clusters";
 const VALUES: Readonly<Record<string, unknown>> = {
   "Talos API's certificate: only the node's own addresses": [],
   "Host firewall closes what the port matrix does not open": "block",
-  "Anonymous requests are refused": false,
-  "No anonymous probes, which would be refused": false,
+  "Anonymous requests are denied": false,
+  "No anonymous probes, which would be denied": false,
   "Authorizers: Node": "Node",
   "Authorizers: RBAC": "RBAC",
   "TLS 1.3 or newer": "VersionTLS13",

@@ -30,7 +30,7 @@ describe("kubernetes-roles", () => {
 
   test.each<[Inputs, string]>([
     [rule("rbac.authorization.k8s.io", "clusterroles", "bind"), "bind roles that it does not have"],
-    [rule("rbac.authorization.k8s.io", "roles", "escalate"), "give rights that it does not have"],
+    [rule("rbac.authorization.k8s.io", "roles", "escalate"), "grant permissions that it lacks"],
     [rule("", "users", "impersonate"), "act as somebody else"],
     [rule("", "nodes/proxy", "get"), "reach kubelets through nodes/proxy"],
     [rule("", "pods/exec", "create"), "run commands in pods"],

@@ -42,13 +42,13 @@ const features = mutations("unused-features-must-be-off", [
     "1.13",
     "host DNS off that forwards",
     [["", "machine/features/hostDNS/forwardKubeDNSToHost", true]],
-    "machine.features.hostDNS must not forward while it is off: Talos refuses the configuration",
+    "machine.features.hostDNS must not forward while it is off: Talos rejects the configuration",
   ),
   row(
     "1.14",
     "host DNS off that forwards",
     [["ResolverConfig", "hostDNS/forwardKubeDNSToHost", "yes"]],
-    "ResolverConfig.hostDNS must not forward while it is off: Talos refuses the configuration",
+    "ResolverConfig.hostDNS must not forward while it is off: Talos rejects the configuration",
   ),
   {
     change: "a kernel module of the v1alpha1 document",

@@ -46,7 +46,7 @@ describe("machine-config-text", () => {
     [
       "another's document",
       `${CONFIG}---\napiVersion: v1\nkind: Secret\n`,
-      "has a document that Talos does not know, so Talos refuses all of them",
+      "has a document that Talos does not know, so Talos rejects all of them",
     ],
     ["a bomb", packed("\0".repeat(20 * 1024 * 1024)), "is gzip that cannot be unpacked"],
     ["a long text", `machine:\n  token: ${"x".repeat(1024 * 1024)}\n`, "is longer than is read"],

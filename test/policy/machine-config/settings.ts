@@ -2,7 +2,7 @@
 import { type MachineConfigMutation, mutations, place, type Row, row, setting } from "./mutation";
 
 const FILES = "must not be set: it shares the host's files with something that no policy judges";
-const MANIFESTS = "must not be set: Talos applies these manifests as an administrator, and no policy judges them";
+const MANIFESTS = "must not be set: Talos applies these manifests as an administrator, and no policy checks them";
 const PODS = "must not be set: such a container bypasses admission and may do anything on the host";
 const AUTHORITIES = "must not be set: the owner of another CA's key could sign in as anybody";
 const ONE_AUTHORITY = "must have one CA: the owner of another CA's key could sign in as anybody";

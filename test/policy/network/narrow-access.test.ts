@@ -86,16 +86,16 @@ describe("groups of a VPN's clients", () => {
 
 describe("remote logins", () => {
   describe.each<[string, Opening, string]>([
-    ["SSH", { from: 22, to: 22, peer: anyone }, "opens SSH (22/tcp); people come in by VPN or Session Manager"],
+    ["SSH", { from: 22, to: 22, peer: anyone }, "opens SSH (22/tcp); users connect by VPN or Session Manager"],
     [
       "a range over SSH",
       { from: 20, to: 25, peer: { group: idOf("admin") } },
-      "opens SSH (22/tcp); people come in by VPN or Session Manager",
+      "opens SSH (22/tcp); users connect by VPN or Session Manager",
     ],
     [
       "Remote Desktop",
       { from: 3389, to: 3389, peer: { cidr: "0.0.0.0/0" } },
-      "opens Remote Desktop (3389/tcp); people come in by VPN or Session Manager",
+      "opens Remote Desktop (3389/tcp); users connect by VPN or Session Manager",
     ],
   ])("fail for %s", (_, opening, message) => {
     test.each(inEverySpelling("worker", opening))("$spelling", ({ stack, at }) => {
