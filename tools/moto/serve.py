@@ -2,13 +2,27 @@
 import logging
 import os
 import sys
+import threading
 
+from moto.moto_server.werkzeug_app import DomainDispatcherApplication
 from moto.route53 import models as route53
 from moto.server import ThreadedMotoServer
 
 # AWS's IDs of hosted zones begin with Z, which Palisade's configuration checks.
 create_zone_id = route53.create_route53_zone_id
 route53.create_route53_zone_id = lambda **args: "Z" + create_zone_id(**args)[2:]
+
+# moto's backends are not thread-safe: parallel deletions fail with "dictionary changed size during iteration".
+dispatch = DomainDispatcherApplication.__call__
+lock = threading.Lock()
+
+
+def dispatch_in_turn(*args):
+    with lock:
+        return dispatch(*args)
+
+
+DomainDispatcherApplication.__call__ = dispatch_in_turn
 
 logging.getLogger("werkzeug").setLevel(logging.ERROR)
 server = ThreadedMotoServer(ip_address="127.0.0.1", port=0, verbose=False)
