@@ -75,7 +75,7 @@ signature is invalid, it says so and uses the previous one.
 
 Examples:
   npm run restore -- prod --identity ../snapshots.txt -o ../etcd.db
-  npm run restore -- prod --secrets --identity ../secrets.txt -o ../bundle.yaml
+  npm run restore -- prod --secrets --identity ../secrets.txt -o ../talos.yaml
 
 Exit codes:
   0  written

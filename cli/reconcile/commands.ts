@@ -23,7 +23,8 @@ export function reconcileCommand(program: Command): void {
       "after",
       `
 Calls the Lambda function. If that fails, it runs the same code on this machine,
-which cannot configure new nodes: docs/design/architecture.md.
+which cannot configure new nodes.
+See docs/design/architecture.md.
 
 Examples:
   npm run reconcile -- staging --look

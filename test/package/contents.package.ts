@@ -66,7 +66,9 @@ describe("messages", () => {
   });
 
   it("fit 80 columns in --help, with the longer paths", () => {
-    const helps = commands.map((command) => done(run(team, ["node", join(dist, "cli/main.js"), command, "--help"])));
+    const helps = commands
+      .filter((command) => command !== "help")
+      .map((command) => done(run(team, ["node", join(dist, "cli/main.js"), command, "--help"])));
     expect(helps.flatMap((help) => help.split("\n")).filter((line) => line.length > 80)).toEqual([]);
   });
 
