@@ -1,5 +1,5 @@
 # The shop of docs/guides/applications.md. To deploy it, copy index.ts and prometheus.yml into your project. Add the
-# "shop:" keys and those that are marked "shop" to your stack file, with your account and region, and run bootstrap.
+# "shop:" keys and those that are marked "shop" to every stack file, with its account and region, and run bootstrap.
 config:
   shop:bucket: example-shop-uploads
   shop:hostname: shop.apps.example.com
