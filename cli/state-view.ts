@@ -18,9 +18,9 @@ export interface StateResource {
   readonly propertyDependencies?: Readonly<Record<string, readonly string[]>>;
 }
 
-/** As resource policies see a resource: its inputs. */
+/** As resource policies see a resource: its inputs. The engine gives them no dependencies. */
 export function inputsView(resource: StateResource): ResourceView {
-  return viewOf(resource, properties(resource.inputs));
+  return { ...viewOf(resource, properties(resource.inputs)), propertyDependencies: {} };
 }
 
 /** As stack policies see it: its outputs, and its inputs where the provider hides them. */

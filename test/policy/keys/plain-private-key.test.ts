@@ -194,9 +194,10 @@ describe("plain-private-key in outputs", () => {
 
   test("leaves a ConfigMap's unknown data to the update, unless it comes from a key", () => {
     const from = (type: string) => {
-      const refersTo = { data: [resource(type, "source")] };
+      const source = resource(type, "source");
+      const refersTo = { data: [source] };
       const made = resource("kubernetes:core/v1:ConfigMap", "made", { data: { setting: UNKNOWN } }, { refersTo });
-      return told(plainPrivateKeyOutput, made).outcome;
+      return told(plainPrivateKeyOutput, source, made).outcome;
     };
     expect(from("aws:rds/instance:Instance")).toBe("pass");
     expect(from("tls:index/privateKey:PrivateKey")).toBe("inconclusive");

@@ -1,5 +1,6 @@
+import { judge } from "../../../cli/judge";
 import { missingTags, tags } from "../../../policy/stack/every-resource";
-import { failed, type Inputs, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../fixture";
+import { failed, type Inputs, NOT_APPLICABLE, PASS, resource, stateOf, told, UNKNOWN, undecided } from "../fixture";
 
 const ALL = { "palisade:environment": "test", owner: "platform", "data-class": "internal", "cost-center": "4711" };
 const VPC = "aws:ec2/vpc:Vpc";
@@ -42,7 +43,9 @@ test("leaves out default tags that a resource does not get", () => {
   const tagging = provider("a", { tags: ALL });
   const lacks = (name: string) => failed(`${name}: must have tags for environment, owner, data class, cost center`);
   expect(told(tags, tagging, { ...vpc({}), custom: true, provider: `${tagging.urn}::1` })).toEqual(PASS);
-  expect(told(tags, tagging, { ...vpc({}), custom: true })).toEqual(lacks("vpc"));
+  // Only an offline preview has a resource without a provider, so this state can't be compared with the engine.
+  const { findings } = judge(stateOf(tagging, { ...vpc({}), custom: true }), [tags]);
+  expect(failed(...findings.map(({ message }) => `vpc: ${message}`))).toEqual(lacks("vpc"));
   expect(told(tags, tagging, resource("aws:autoscaling/group:Group", "group"))).toEqual(lacks("group"));
 });
 
