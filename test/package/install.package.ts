@@ -52,7 +52,8 @@ describe("from a tarball", () => {
     ];
     const paths = packed.files.map(({ path }) => path);
     expect(paths).toEqual(expect.arrayContaining(["dist/cli/start.mjs", "dist/program/deploy.d.ts"]));
-    const shipped = /^(?:LICENSE|[A-Z]+\.md|package\.json|docs\/.*|dist\/.*\.(?:js|cjs|mjs|d\.ts|css|ya?ml))$/;
+    const shipped =
+      /^(?:LICENSE|[A-Z]+\.md|package\.json|(?:docs|examples)\/.*|dist\/.*\.(?:js|cjs|mjs|d\.ts|css|ya?ml))$/;
     expect(paths.filter((path) => !shipped.test(path))).toEqual([]);
     done(run(team, ["npm", "install", join(folder, packed.filename)]));
   });
@@ -152,6 +153,7 @@ it("is the same from git, which builds it", () => {
     "SECURITY.md",
     "dist",
     "docs",
+    "examples",
     "package.json",
   ]);
   done(run(team, INIT));
