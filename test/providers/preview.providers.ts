@@ -45,10 +45,11 @@ function write(file: string, text: string): void {
   writeFileSync(file, text);
 }
 
+/** A message has the policy's statement, the finding, and sometimes advice. */
 function listViolations({ log }: EngineRun): readonly string[] {
   return log.violations
     .filter(({ level }) => level === "mandatory")
-    .map(({ policy, urn, message }) => `${policy} ${urn.split("::").at(-1)}: ${message.trim().split("\n").at(-1)}`)
+    .map(({ policy, urn, message }) => `${policy} ${urn.split("::").at(-1)}: ${message.trim().split("\n")[1]}`)
     .sort();
 }
 
