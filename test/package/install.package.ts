@@ -92,7 +92,10 @@ describe("from a tarball", () => {
     const stack = join(team, "Pulumi.dev.yaml");
     const permissions =
       'podPermissions: [{ actions: ["s3:PutObject"], resources: ["arn:aws:s3:::example-receipts/*"] }]';
-    writeFileSync(stack, readFileSync(stack, "utf8").replace("    region:", `    ${permissions}\n$&`));
+    const text = readFileSync(stack, "utf8")
+      .replace("    region:", `    ${permissions}\n$&`)
+      .replace("    vpcCidr:", "    workloadBuckets: [example-receipts]\n$&");
+    writeFileSync(stack, text);
     // Stand-ins of the providers read no chart, and there may be no internet.
     for (const file of CHARTS.flatMap(chartFiles)) {
       mkdirSync(dirname(join(team, file)), { recursive: true });
