@@ -54,7 +54,8 @@ function failures({ log, succeeded, printed }: EngineRun): readonly string[] {
   const mandatory = log.violations
     .filter(({ level }) => level === "mandatory")
     .map(
-      ({ policy, urn, message }) => `policy ${policy} refuses ${nameOf(urn)}: ${message.trim().split("\n")[1] ?? message}`,
+      ({ policy, urn, message }) =>
+        `policy ${policy} refuses ${nameOf(urn)}: ${message.trim().split("\n")[1] ?? message}`,
     );
   const told = log.errors.map((text) => text.split("\n").slice(0, SHOWN_LINES).join(" "));
   if (succeeded || mandatory.length + told.length > 0) return [...mandatory, ...told];
