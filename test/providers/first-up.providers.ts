@@ -8,7 +8,7 @@ import { startLabStack } from "./lab-stack";
 const SETTINGS = {
   controlPlane: { count: Number(process.env["PALISADE_CONTROL_PLANES"] ?? 1) },
   protection: { deletionProtection: false, disposable: true },
-  "network.workloadBuckets": ["shop-uploads"],
+  network: { workloadBuckets: ["shop-uploads"] },
   applications: {
     exposure: "internet",
     pool: "general",
