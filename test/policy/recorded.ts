@@ -100,7 +100,13 @@ export class Draft {
   }
 
   /** References by resource: their ids where they are known, the mark and the engine's word where not. */
-  add(type: string, name: string, inputs: Inputs, references: Readonly<Record<string, StateResource>>): void {
+  add(
+    type: string,
+    name: string,
+    inputs: Inputs,
+    references: Readonly<Record<string, StateResource>>,
+    options: Pick<StateResource, "protect"> = {},
+  ): void {
     const environment = this.resources[0]?.urn.split(":")[2];
     const tags = { ...TAGS, environment, ...(inputs["tags"] as Inputs | undefined) };
     const all = {
@@ -115,6 +121,7 @@ export class Draft {
         type,
         inputs: all,
         outputs: all,
+        ...options,
         propertyDependencies: Object.fromEntries(
           Object.entries(references).map(([property, { urn }]) => [property, [urn]]),
         ),

@@ -9,7 +9,13 @@ export const TEAM_RESOURCE_MUTATIONS: readonly Mutation[] = [
     rule: "resources-must-not-be-public",
     change: "a database with a public address",
     apply: (draft) => {
-      draft.add(DATABASE, "orders", { deletionProtection: true, storageEncrypted: true, publiclyAccessible: true }, {});
+      draft.add(
+        DATABASE,
+        "orders",
+        { deletionProtection: true, storageEncrypted: true, publiclyAccessible: true },
+        {},
+        { protect: true },
+      );
       return ["resources-must-not-be-public orders: the value of publiclyAccessible makes it public"];
     },
   },
@@ -17,7 +23,7 @@ export const TEAM_RESOURCE_MUTATIONS: readonly Mutation[] = [
     rule: "data-must-be-encrypted-at-rest",
     change: "a database with the default encryption",
     apply: (draft) => {
-      draft.add(DATABASE, "orders", { deletionProtection: true }, {});
+      draft.add(DATABASE, "orders", { deletionProtection: true }, {}, { protect: true });
       return ["data-must-be-encrypted-at-rest orders: is unencrypted by default; set storageEncrypted"];
     },
   },
