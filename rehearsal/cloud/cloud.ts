@@ -55,8 +55,13 @@ export class Cloud {
     this.folder = folder;
     mkdirSync(join(folder, "resources"), { recursive: true, mode: 0o700 });
     for (const name of readdirSync(join(folder, "resources")).filter((file) => file.endsWith(".json"))) {
-      const resource = JSON.parse(readFileSync(join(folder, "resources", name), "utf8")) as CloudResource;
-      this.byKey.set(keyOf(resource), resource);
+      try {
+        const resource = JSON.parse(readFileSync(join(folder, "resources", name), "utf8")) as CloudResource;
+        this.byKey.set(keyOf(resource), resource);
+      } catch (error) {
+        // The provider is another process, and may have deleted the resource since the listing.
+        if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
+      }
     }
     this.generations = readJson(join(folder, GENERATIONS));
   }
