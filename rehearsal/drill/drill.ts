@@ -38,6 +38,8 @@ export interface FollowOptions {
 /** The lab starts a node for each group whose minimum is above zero. */
 const ONE_WORKER = { workers: [{ name: "general", instanceType: "m7i.large", size: 1, min: 1, max: 4 }] };
 const ERROR_CHARACTERS = 10_000;
+/** Pulumi prints advisory results after the mandatory ones, which they would push out of the excerpt. */
+const ADVICE = /^( +)- \[advisory\].*\n(?:\1 .*\n)*/gm;
 
 export async function runDrill(name: string, scenario: Scenario): Promise<number> {
   build("lab");
@@ -145,7 +147,7 @@ export class Drill {
       if (options.show?.test(line)) this.say("output", line.trim());
     });
     if (code === (options.code ?? 0)) return output;
-    process.stderr.write(output.slice(-ERROR_CHARACTERS));
+    process.stderr.write(output.replaceAll(ADVICE, "").slice(-ERROR_CHARACTERS));
     throw new Error(`the command exited with ${code}`);
   }
 

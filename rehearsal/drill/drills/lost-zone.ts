@@ -1,16 +1,17 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { dayOf, SUPPRESSIONS_FILE } from "../../../policy/suppressions";
+import { build } from "../../lab";
 import type { Drill } from "../drill";
 
 const ZONE = "eu-central-1a";
 
-/** The policy pack can't see into the application's Helm release, so a team has to accept that. */
+/** The lab builds its images at run time, so the application's has no digest and no registry. */
 const SUPPRESSION = {
-  id: "K8S-10",
-  policy: "kubernetes-objects-must-be-in-the-stack",
-  urn: "urn:pulumi:drill::palisade::pulumi:pulumi:Stack::palisade-drill",
-  reason: "The chart has one DaemonSet, which sleeps.",
+  id: "K8S-11",
+  policy: "images-must-be-pinned-and-from-listed-registries",
+  urn: "urn:pulumi:drill::palisade::kubernetes:helm.sh/v3:Release$kubernetes:apps/v1:DaemonSet::agent:kube-system/agent",
+  reason: "The image is the lab's own.",
   owner: "drill",
   created: dayOf(new Date()),
   expires: dayOf(new Date(Date.now() + 86_400_000)),
@@ -18,6 +19,10 @@ const SUPPRESSION = {
 
 export const settings = { "account.zones": [ZONE, "eu-central-1b", "eu-central-1c"] };
 export const pulumi = { "application:version": "old" };
+
+export async function prepare(): Promise<void> {
+  build("helm");
+}
 
 export async function run(drill: Drill): Promise<void> {
   const { project } = drill;

@@ -11,9 +11,20 @@ spec:
       labels: {app: agent, version: "{{ .Values.version }}"}
     spec:
       terminationGracePeriodSeconds: 1
+      automountServiceAccountToken: false
       tolerations:
         - operator: Exists
       containers:
         - name: agent
           image: lab.invalid/busybox:1
           args: [sleep, "86400"]
+          resources:
+            requests: {cpu: 1m, memory: 8Mi}
+            limits: {memory: 32Mi}
+          securityContext:
+            runAsNonRoot: true
+            runAsUser: 65534
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+            seccompProfile: {type: RuntimeDefault}
