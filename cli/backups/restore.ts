@@ -1,5 +1,5 @@
 /** `npm run restore`: gives a backup to a person who has its identity. */
-import { textOf } from "../../operations/backup/store";
+import { text } from "node:stream/consumers";
 import { loadEnvironment } from "../environment";
 import { ExitCode, ExpectedError } from "../exit";
 import { selectionOf } from "../options";
@@ -22,7 +22,7 @@ export async function restore(environment: string, options: RestoreOptions): Pro
   if (!isPiped) refuseExisting(output);
   const source = await firstSound(config, options, async ({ store, backup, manifest, decrypter }) => {
     const content = store[secrets ? "secrets" : "snapshot"](backup, manifest, decrypter);
-    if (isPiped) process.stdout.write(await textOf(content));
+    if (isPiped) process.stdout.write(await text(content));
     else await streamToNewFile(output, content);
   });
   const { talos, kubernetes } = source.manifest;

@@ -1,7 +1,7 @@
 /** Backups in a bucket. docs/guides/backups.md describes the format. */
 import { createHash } from "node:crypto";
 import { Readable } from "node:stream";
-import { buffer } from "node:stream/consumers";
+import { buffer, text } from "node:stream/consumers";
 import {
   GetObjectCommand,
   ListObjectVersionsCommand,
@@ -226,7 +226,7 @@ export class BackupStore {
   async readTestRecord(): Promise<TestRecord | undefined> {
     try {
       const { Body } = await this.#s3.send(new GetObjectCommand({ Bucket: this.bucket, Key: RESTORE_TEST_RECORD }));
-      return parseJson(testRecordSchema, await textOf(Body as Readable));
+      return parseJson(testRecordSchema, await text(Body as Readable));
     } catch (error) {
       if (nameOf(error) === "NoSuchKey") return undefined;
       throw awsProblem("download", undefined, `s3:GetObject of ${RESTORE_TEST_RECORD}`, error);
@@ -245,10 +245,6 @@ async function* decrypt(source: Bytes, file: File, by: Decrypter | KeyService): 
 
 export function keyOf({ generation, id }: BackupName, file: File): string {
   return `${BACKUPS}${generation}/${id}/${FILES[file]}`;
-}
-
-export function textOf(source: Bytes): Promise<string> {
-  return new Response(ReadableStream.from(source)).text();
 }
 
 /** A stream tells its source in this way that nobody reads any more. */

@@ -1,7 +1,7 @@
 /** Routes the requests and events of the reconcile function (docs/design/architecture.md). */
 import type { ClusterStatus, ClusterTarget } from "../../model/control-plane/cluster-target";
 import type { NodeReport } from "../../model/control-plane/single-node";
-import { StepError } from "../step-error";
+import { messageOf, StepError } from "../step-error";
 import { checkTargets } from "./api-targets";
 import { admitLateArrivals, awaitArrival } from "./arrival";
 import { unseen } from "./cluster-status";
@@ -60,8 +60,8 @@ async function route(request: Request, ...context: Context): Promise<Answer> {
       return await changeSingleNode(request.step, ...context);
     case "event": {
       if (await skipsEvent(request.instance, dependencies).catch(failEvent)) return undefined;
-      const admitted = admitLateArrivals(...context).catch((error: Error) =>
-        dependencies.log({ step: "admit", what: "failed", reason: error.message }),
+      const admitted = admitLateArrivals(...context).catch((error: unknown) =>
+        dependencies.log({ step: "admit", what: "failed", reason: messageOf(error) }),
       );
       const [status] = await Promise.all([reconcile(...context, EVENT_SECONDS), admitted]);
       return await report(status);
