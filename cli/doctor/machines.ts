@@ -47,10 +47,14 @@ export async function checkInstanceTypes(plan: Plan): Promise<Results> {
   const instances = listInstances(plan);
   const types = [...new Set(instances.map(({ instanceType }) => instanceType))];
   const offered = await listOfferings(connect(EC2, plan.account), types);
+  const zonesInUse = new Set(plan.network.segments.flatMap(({ subnets }) => subnets.map(({ zone }) => zone)));
   const problems = [
-    ...plan.account.zones
+    ...[...zonesInUse]
       .filter((zone) => !offered.has(zone))
-      .map((zone) => `account.zones: the account cannot use ${zone}; choose from ${[...offered.keys()].join(", ")}`),
+      .map((zone) => {
+        const key = plan.account.zones.includes(zone) ? "account.zones" : "network.databaseZones";
+        return `${key}: the account cannot use ${zone}; choose from ${[...offered.keys()].join(", ")}`;
+      }),
     ...instances
       .filter(({ zone, instanceType }) => offered.get(zone)?.includes(instanceType) === false)
       .map(({ key, zone, instanceType }) => {

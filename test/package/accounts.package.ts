@@ -266,9 +266,11 @@ describe("bootstrap", () => {
 describe("doctor", () => {
   it("names every obstacle with its fix", async () => {
     await init("bad");
+    const database = "{ name: orders, subnets: database, ports: [5432], reason: Stores the orders }";
     account.edit("Pulumi.bad.yaml", (text) =>
       `${text}  palisade:encryption:\n    diskKey: tpm\n`
         .replace("20260914", "20200101")
+        .replace("nat: single", `nat: single\n    destinations: [${database}]`)
         .replace("retentionDays: 30", "threatDetection: own"),
     );
     const { settings } = account.moto;
@@ -286,6 +288,10 @@ describe("doctor", () => {
     });
     account.intercept = ({ action, url }) => {
       if (action === "ec2:DescribeInstanceTypeOfferings") return { text: "<Response></Response>" };
+      if (action === "ec2:DescribeAvailabilityZones") {
+        const zone = `<item><zoneName>${REGION}a</zoneName></item>`;
+        return { text: `<Response><availabilityZoneInfo>${zone}</availabilityZoneInfo></Response>` };
+      }
       if (!url.endsWith("/configuration/publicAccessBlock")) return undefined;
       return {
         text: "<PublicAccessBlockConfiguration><BlockPublicPolicy>true</BlockPublicPolicy></PublicAccessBlockConfiguration>",
@@ -301,6 +307,7 @@ describe("doctor", () => {
       "has no AMI al2023-ami-2023.12.20200101",
       "has no NitroTPM",
       "eu-west-1a does not offer t3.medium",
+      "network.databaseZones: the account cannot use eu-west-1b",
       "turn off BlockPublicPolicy",
       "set logs.threatDetection to existing",
       "fail names IAM role palisade-bad-worker",
