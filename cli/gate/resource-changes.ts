@@ -55,14 +55,14 @@ export function listDiffering(
   return [...new Set([...Object.keys(now), ...Object.keys(before)])].filter((name) => now[name] !== before[name]);
 }
 
-/** "`retentionInDays` of 3 `LogGroup` resources", "gone `trail`", "new 5 `Route` resources". New ones come last, because the diff of the program already shows them. */
+/** "`retentionInDays` of 3 `LogGroup` resources", "gone `Trail` `trail`", "new 5 `Route` resources". New ones come last, because the diff of the program already shows them. */
 export function resourceChangeNames(
   { added, changed, removed, properties }: ResourceDifference,
   code: (name: string) => string,
 ): readonly string[] {
   const named = (urns: readonly string[]) =>
     urns.length === 1
-      ? code(resourceName(urns[0] ?? ""))
+      ? `${code(shortType(urns[0] ?? ""))} ${code(resourceName(urns[0] ?? ""))}`
       : `${urns.length} ${code(shortType(urns[0] ?? ""))} resources`;
   const byType = (urns: readonly string[]) => [...grouped(urns, typeOf).values()].map(named);
   const edits = changed.flatMap((urn) => {

@@ -170,8 +170,16 @@ function reachable({ verdict, flows, proof: { matrix, differences } }: FirstScre
     ...(names.length > 0 || callers.some(([from]) => from === "internet") ? [] : ["from the internet: nothing"]),
     ...callers.slice(0, SHOWN).map(([from, own]) => `from ${CALLERS[from] ?? from}: ${servicesOf(own)}`),
     ...(callers.length > SHOWN ? [`from ${callers.length - SHOWN} more`] : []),
-    `to the internet: ${out.length === 0 ? "nothing" : `${servicesOf(out)} from ${[...new Set(out.map(({ from }) => from))].join(", ")}`}`,
+    `to the internet: ${describeEgress(out) || "nothing"}`,
   ];
+}
+
+/** Sources share an entry only if they reach the same ports: "443/tcp from control-plane, worker". */
+function describeEgress(flows: readonly ReachableFlow[]): string {
+  const sources = [...grouped(flows, ({ from }) => from)].map(([from, own]) => ({ from, ports: servicesOf(own) }));
+  return [...grouped(sources, ({ ports }) => ports)]
+    .map(([ports, same]) => `${ports} from ${same.map(({ from }) => from).join(", ")}`)
+    .join("; ");
 }
 
 function servicesOf(flows: readonly ReachableFlow[]): string {

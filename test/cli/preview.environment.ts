@@ -30,6 +30,17 @@ it("prints everything within 80 columns, and without colours outside a terminal"
   expect(told).not.toMatch(/kubespan/i);
 });
 
+it("lists an internet port only with the nodes that reach it", async () => {
+  const file = stackFile((config) => {
+    const destinations = [{ name: "mail", hosts: ["smtp.example.com"], ports: [587], reason: "Order confirmations" }];
+    config["palisade:network"] = { ...(config["palisade:network"] as object), destinations };
+  });
+  const { stdout } = await run("preview", "test-span", "--config", file);
+  expect(stdout.replaceAll(/\s+/g, " ")).toContain(
+    "internet: 443/tcp from control-plane; 443/tcp, 587/tcp from worker",
+  );
+});
+
 describe("the port matrix", () => {
   it("says that it doesn't apply between nodes with KubeSpan", async () => {
     const file = stackFile((config) => {

@@ -125,7 +125,7 @@ describe("Markdown", () => {
     const text = markdownComment(report, differenceOf(report, before), false);
     expect(text).toContain("| findings | 1 new, 0 worse, 1 known, 0 fixed: `backup-must-be` on `a<b>\\|'*@org&'\"` |");
     expect(text).toContain(
-      "| resources | 3 added, 1 changed, 1 removed: `size` of `b`, gone `old`, new 3 `C` resources |",
+      "| resources | 3 added, 1 changed, 1 removed: `size` of `C` `b`, gone `C` `old`, new 3 `C` resources |",
     );
     expect(text).toContain("- ~ `b` (`test:a/b:C`): `size`");
     expect(text).toContain("- - `old` (`test:a/b:C`)");
