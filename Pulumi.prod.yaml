@@ -35,6 +35,13 @@ config:
     image:
       # By id: the very image that staging ran, whatever happens to its name.
       id: ami-0f1e2d3c4b5a69788
+    # Nodes check that Sidero Labs signed the kubelet's image. Add rules for your own images before "*".
+    imageVerification:
+      - image: ghcr.io/siderolabs/*
+        verify: keyless
+        issuer: https://accounts.google.com
+        subjectRegex: '^(.+@siderolabs\.com|releasemgr-svc@talos-production\.iam\.gserviceaccount\.com)$'
+      - { image: "*", verify: skip }
   palisade:kubernetes:
     version: "1.36.2"
   palisade:controlPlane:
@@ -65,7 +72,7 @@ config:
           value: ingress
           effect: NoSchedule
   palisade:backups:
-    # Nobody has the identities of these two. Make your own with age-keygen: docs/guides/backups.md.
+    # Nobody has the identities of these two. Create your own with age-keygen: docs/guides/backups.md.
     recipients: [age1dmxue97r7f9xukfk35gf5vtpz6gcz4e3dtuwnf0e7gerlc9f4cnsh4uzd9]
     secretsRecipients: [age1dht37y0q2r56k40epa3y2q6qnvduxl6zgptdfvvtgdesdlyp9upqcq9maf]
   palisade:logs:

@@ -24,6 +24,13 @@ config:
     image:
       owner: "540036508848"
       name: talos-v1.14.1-eu-central-1-amd64
+    # Nodes check that Sidero Labs signed the kubelet's image. Add rules for your own images before "*".
+    imageVerification:
+      - image: ghcr.io/siderolabs/*
+        verify: keyless
+        issuer: https://accounts.google.com
+        subjectRegex: '^(.+@siderolabs\.com|releasemgr-svc@talos-production\.iam\.gserviceaccount\.com)$'
+      - { image: "*", verify: skip }
   palisade:kubernetes:
     version: "1.36.2"
   palisade:controlPlane:
@@ -38,7 +45,7 @@ config:
       min: 2
       max: 4
   palisade:backups:
-    # Nobody has the identities of these two. Make your own with age-keygen: docs/guides/backups.md.
+    # Nobody has the identities of these two. Create your own with age-keygen: docs/guides/backups.md.
     recipients: [age1dmxue97r7f9xukfk35gf5vtpz6gcz4e3dtuwnf0e7gerlc9f4cnsh4uzd9]
     secretsRecipients: [age1dht37y0q2r56k40epa3y2q6qnvduxl6zgptdfvvtgdesdlyp9upqcq9maf]
   palisade:logs:

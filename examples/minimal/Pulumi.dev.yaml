@@ -35,7 +35,12 @@ config:
     instanceType: t3.medium
     volume: { sizeGiB: 20, iops: 3000, throughputMiBps: 125 }
   palisade:workers:
-    - { name: general, instanceType: t3.medium, size: 1, min: 1, max: 3 }
+    - name: general
+      instanceType: t3.medium
+      size: 1
+      min: 1
+      max: 3
+      volume: { sizeGiB: 50, iops: 3000, throughputMiBps: 125 }
   palisade:logs:
     retentionDays: 30
     alarmEmails: [platform-alarms@example.com]

@@ -5,8 +5,8 @@ import { Document, parseAllDocuments } from "yaml";
 /** Address of the lab's own discovery service: tools/lab/vpc. */
 const DISCOVERY = "http://169.254.169.253:3000/";
 
-/** A node has no real disk, so there is nothing to encrypt, mount or trim. */
-const WITHOUT_DISKS: readonly unknown[] = ["VolumeConfig", "FilesystemTrimConfig"];
+/** A node has no real disk to encrypt, mount or trim, and the lab's images have no signatures. */
+const REMOVED: readonly unknown[] = ["VolumeConfig", "FilesystemTrimConfig", "ImageVerificationConfig"];
 
 /** A container shares the machine's kernel. Limits need controllers that the machine may not have, and root on a node isn't root on the machine. */
 const KUBELET = {
@@ -21,7 +21,7 @@ const RESOLVER = { apiVersion: "v1alpha1", kind: "ResolverConfig" } as const;
 /** May be applied twice: a changed text stays as it is. */
 export function labConfig(text: string): string {
   const documents = parseAllDocuments(text) as Document[];
-  const kept = documents.filter((document) => !WITHOUT_DISKS.includes(document.get("kind")));
+  const kept = documents.filter((document) => !REMOVED.includes(document.get("kind")));
   for (const document of kept) {
     switch (document.get("kind")) {
       case "DiscoveryServiceConfig":

@@ -1,0 +1,28 @@
+/** Users copy the samples, so they follow every advice that they can, and cost what the manual says. */
+import { readFileSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { ROOT } from "../../cli/root";
+import type { RuleResult } from "../../cli/verdict";
+import { run } from "../cli/command";
+
+const NAME = "test-sample";
+const PAGE = readFileSync(join(ROOT, "docs", "reference", "cost.md"), "utf8");
+/** It needs a custom AMI. */
+const UNAVOIDABLE = ["volume-keys-must-not-follow-from-the-node"];
+
+afterAll(() => rmSync(join(ROOT, ".palisade", NAME), { recursive: true, force: true }));
+
+it.each([
+  ["examples/minimal/Pulumi.dev.yaml", 1],
+  ["Pulumi.staging.yaml", 10],
+  ["Pulumi.prod.yaml", 100],
+])("%s", async (file, precision) => {
+  const { code, stdout, stderr } = await run("preview", NAME, "--config", join(ROOT, file), "--json");
+  expect([code, stderr]).toEqual([0, ""]);
+  const { cost, rules } = JSON.parse(stdout);
+  expect(rules.filter(({ outcome }: RuleResult) => outcome === "fail").map(({ policy }: RuleResult) => policy)).toEqual(
+    UNAVOIDABLE,
+  );
+  const row = PAGE.split("\n").find((line) => line.includes(file));
+  expect(row).toContain(` ${(Math.round(cost.monthly / precision) * precision).toLocaleString("en")} |`);
+});
