@@ -332,7 +332,7 @@ async function findNodes({ target }: ReconcilePlan, opts: pulumi.InvokeOptions):
 }
 
 const UNKNOWN =
-  "An earlier release of Palisade made them, and it isn't known yet whether they form a cluster. Run pulumi up again after this run";
+  "An earlier release of Palisade created them, and it isn't known yet whether they form a cluster. Run pulumi up again after this run";
 const UNGUARDED =
   "This run adds the backup and quorum check that precede each replacement. Run pulumi up again after this run";
 const NOT_FORMED =

@@ -97,7 +97,7 @@ export const applicationsSchema = z.strictObject({
       meaning:
         "Public Route 53 zone with `domain`, in the same account. The stack writes the record that leads to the load balancer, and cert-manager gets certificates from Let's Encrypt through it.",
       limits: "id of a hosted zone; not when isolated, because neither Route 53 nor Let's Encrypt can be reached",
-      absent: "you make the record, and put a certificate into the cluster (docs/guides/applications.md)",
+      absent: "you create the record, and put a certificate into the cluster (docs/guides/applications.md)",
       example: "Z0123456789ABCDEFGHIJ",
     },
   ),

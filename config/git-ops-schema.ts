@@ -17,7 +17,7 @@ const repositorySchema = z.strictObject({
         : undefined,
     ),
     {
-      meaning: "Namespace that the stack makes for the repository. Nothing outside it can be changed from there.",
+      meaning: "Namespace that the stack creates for the repository. Nothing outside it can be changed from there.",
       limits: "DNS label, 1 to 63 characters, each once; no namespace of the cluster itself",
       example: "shop",
     },

@@ -38,7 +38,7 @@ export const networkSchema = z.strictObject({
   }),
   mode: key(z.enum(["public-egress", "isolated"]).default("public-egress"), {
     meaning:
-      "`public-egress`: nodes reach the internet through NAT gateways. `isolated`: no internet or NAT gateway and no public segment; images come from `registryMirrors`.",
+      "`public-egress`: nodes reach the internet through NAT gateways. `isolated`: no internet or NAT gateway and no public subnets; images come from `registryMirrors`.",
     limits: "`public-egress`, `isolated`",
     example: "isolated",
   }),

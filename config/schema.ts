@@ -106,7 +106,7 @@ export const configSchema = z.strictObject({
   logs: key(
     logsSchema.default({ retentionDays: 365, trail: { mode: "own" }, threatDetection: "existing", alarmEmails: [] }),
     {
-      meaning: "Logs, alarms and the trail.",
+      meaning: "Logs, alarms and CloudTrail.",
     },
   ),
   backups: key(backupsSchema.optional(), {

@@ -16,9 +16,9 @@ function tagFault(name: string, value: string): Fault | undefined {
   if (name.toLowerCase() === "name") return { wrong: "is set by Palisade for each resource", fix: "remove it" };
   if (name.length < 1 || name.length > 128)
     return { wrong: "must have a name of 1 to 128 characters", fix: name === "" ? "write a name" : "shorten the name" };
-  if (!TEXT.test(name)) return { wrong: "has a name with characters that AWS refuses", fix: TEXT_FIX };
+  if (!TEXT.test(name)) return { wrong: "has a name with characters that AWS rejects", fix: TEXT_FIX };
   if (value.length > 256) return { wrong: "must be at most 256 characters", fix: "shorten it" };
-  return TEXT.test(value) ? undefined : { wrong: "has characters that AWS refuses", fix: TEXT_FIX };
+  return TEXT.test(value) ? undefined : { wrong: "has characters that AWS rejects", fix: TEXT_FIX };
 }
 
 export const tagsSchema = checked(z.record(z.string(), z.string()), (tags) => {

@@ -55,7 +55,7 @@ function addressFault(block: Cidr, { addresses, widest }: CidrLimits): Fault | u
   if (addresses === "any" && isSpecial(block)) {
     return {
       wrong: "contains special addresses",
-      fix: "use the host's own networks: loopback, link-local (the metadata service), multicast and reserved addresses don't lead to it",
+      fix: "use the host's own networks: loopback, link-local (IMDS), multicast and reserved addresses don't lead to it",
     };
   }
   return undefined;

@@ -35,7 +35,7 @@ Exit codes:
 
   program
     .command("environments")
-    .description("test policies on whole environments: every change that a rule must refuse")
+    .description("test policies on whole environments: every change that a policy must reject")
     .argument("[pattern...]", "part of a suite's path")
     .addHelpText(
       "after",
@@ -82,9 +82,9 @@ Examples:
 Other options are Jest's: node_modules/.bin/jest --help
 
 Exit codes:
-  0  judged and passed
-  1  judged and failed, or no suite matches the pattern
-  2  could not be judged (no Go, or a program does not build)`,
+  0  passed
+  1  failed, or no suite matches the pattern
+  2  could not be run (no Go, or a program does not build)`,
     );
 
   program
@@ -94,7 +94,7 @@ Exit codes:
     .addHelpText(
       "after",
       `
-Builds the Pulumi CLI and the engine's judge of policies from the pinned modules
+Builds the Pulumi CLI and the engine's policy runner from the pinned modules
 in tools/ into .palisade/tools/. That needs Go, and takes 5 minutes the first
 time. The providers are simulated: no account, login or network is needed.
 
@@ -202,6 +202,6 @@ Other options are Jest's: node_modules/.bin/jest --help
 Exit codes:
   0  all passed
   1  one failed, or no suite matches the pattern
-  2  could not be judged (no Go, or a program does not build)`,
+  2  could not be run (no Go, or a program does not build)`,
     );
 }

@@ -68,7 +68,7 @@ export = async () => {
 };
 `;
 
-const POLICY_YAML = `description: Palisade's policies, with this project's accepted findings and levels
+const POLICY_YAML = `description: Palisade's policies, with this project's suppressions and enforcement levels
 runtime:
   name: nodejs
   options:
@@ -164,7 +164,7 @@ function describeTrial({ region, alarmEmail }: TeamFacts): Variant {
   palisade:logs:
     retentionDays: 30${alarmEmail === undefined ? "" : `\n    alarmEmails: ${formatValue([alarmEmail])}`}
   palisade:protection:
-    # Allows one control plane and one zone. For a permanent cluster use init --production.
+    # Allows one control plane node and one zone. For a permanent cluster use init --production.
     disposable: true
     deletionProtection: false`,
   };

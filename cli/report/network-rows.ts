@@ -32,7 +32,7 @@ export function rowsOf(plan: Plan): readonly PictureRow[] {
   const { flows, facts, access } = plan;
   const has = (peer: Peer) => flows.some(({ from, to }) => from === peer || to === peer);
   const outside = (key: PictureRow["key"], note: string): readonly PictureRow[] =>
-    key === "people" || has(key as Peer) ? [{ key, title: key, note }] : [];
+    key === "people" || has(key as Peer) ? [{ key, title: key === "people" ? "users" : key, note }] : [];
   const ways = [...(access.bastion ? ["Session Manager"] : []), ...(access.clientVpn ? ["VPN"] : [])];
   return [
     ...(ways.length === 0 ? [] : outside("people", `by ${ways.join(" and ")}`)),

@@ -188,7 +188,7 @@ function talosAccessRoles(config: StackConfig): readonly RolePlan[] {
     jobRole(config, "talosconfig", "The function that issues short-lived talosconfigs", { sign }),
     ...TALOS_ROLE_NAMES.map((name) =>
       role(config, `talos-${name}`, {
-        description: `People who get a talosconfig with the role os:${name}`,
+        description: `Users who get a talosconfig with the role os:${name}`,
         trust: talosRoleTrust(config, name),
         policies: { talosconfig: talosconfigAsking(config) },
       }),

@@ -167,7 +167,7 @@ export function planEventRules(config: StackConfig): readonly EventRulePlan[] {
     rule(
       config,
       "secret-read",
-      "Somebody else than the roles that may read it asked for a secret with the cluster's authorities",
+      "A principal other than the allowed roles requested a secret with the cluster's CA keys",
       secretReads(config),
       WITH_READS,
     ),

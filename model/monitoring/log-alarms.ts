@@ -15,7 +15,7 @@ export const ALERT_RULES: Readonly<Record<Alert, AlertRule>> = {
   "alert-talos-api": {
     source: /^node\.talos\.apid$/,
     line: /\b(?:PermissionDenied|Unauthenticated)\s\[/,
-    text: "The Talos API refused a call",
+    text: "The Talos API denied a request",
   },
   "alert-kernel": {
     source: /^node\.talos\.(?:kernel|auditd)$/,

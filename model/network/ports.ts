@@ -202,7 +202,7 @@ export const MATRIX: readonly MatrixRow[] = [
   { from: "worker", to: "web-public-load-balancer", ...https, reason: "Pods call applications by their public names", when: "applications-internet" },
   { from: "admin", to: "web-public-load-balancer", ...https, reason: "Bastion calls applications by their public names", when: ["applications-internet", "bastion-egress"] },
   { from: "management-function", to: "web-public-load-balancer", ...https, reason: "Functions call applications by their public names", when: ["applications-internet", "function-egress"] },
-  { from: "admin", to: "web-load-balancer", ...https, reason: "People inside the VPC reach applications", when: "applications-networks" },
+  { from: "admin", to: "web-load-balancer", ...https, reason: "Users inside the VPC reach applications", when: "applications-networks" },
   { from: "web-client", to: "web-load-balancer", ...https, reason: "Own networks behind the transit gateway reach applications", when: "applications-networks" },
   { from: "worker", to: "web-load-balancer", ...https, reason: "Pods call applications by their internal names", when: "applications-networks" },
   { from: "web-load-balancer", to: "worker", ...gateway, reason: "Internal load balancer forwards requests to applications and health-checks", when: "applications-networks" },

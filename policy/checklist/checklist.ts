@@ -35,7 +35,7 @@ export const CHECKLIST: readonly ChecklistGroup[] = [
     "The API's load balancer is internal or only open to listed clients, and has no listener for etcd or Talos",
     "The API's load balancer is protected from deletion and spans zones",
     "Access is only by VPN or bastion, which needs a certificate or sign-on, is logged, and leads only where it must",
-    "The instance metadata service requires a session token, and only answers the instance itself",
+    "IMDS requires a session token (IMDSv2), and only answers the instance itself",
     "Every volume is encrypted with a key of the environment",
     "Keys rotate, their policies name who may use them, and deleting one takes 30 days",
     "The host firewall blocks by default and agrees with the security groups",
@@ -48,7 +48,7 @@ export const CHECKLIST: readonly ChecklistGroup[] = [
   group("CRT", "Certificates", [
     "No private key is in plain text in an input, an output, user data or a document",
     "Secrets are encrypted with a key of the environment, and the secrets bundle with age as well",
-    "Each environment has its own certificate authority, key, secret and bucket",
+    "Each environment has its own CA, key, secret and bucket",
     "Each use of the CA's key is recorded, and use by anyone but its role raises an alarm",
     "Only named roles may read the CA's secret, and users need multi-factor authentication",
     "Certificates of users and workloads are short-lived, and the more they allow, the shorter",

@@ -17,7 +17,7 @@ export const EVIDENCE: readonly Evidence[] = [
   {
     id: "CRT-11",
     kind: "document",
-    what: "record of how the root authority was created offline or in an HSM, and of its last inspection",
+    what: "record of how the root CA was created offline or in an HSM, and of its last inspection",
     longestDays: 365,
   },
   {
@@ -30,7 +30,7 @@ export const EVIDENCE: readonly Evidence[] = [
   {
     id: "BCK-09",
     kind: "document",
-    what: "report on the last drill of each runbook: compromised authority, compromised node, leaked talosconfig, rebuild",
+    what: "report on the last drill of each runbook: compromised CA, compromised node, leaked talosconfig, rebuild",
     longestDays: 180,
   },
   {
@@ -56,7 +56,7 @@ export const EVIDENCE: readonly Evidence[] = [
   {
     id: "CMP-07",
     kind: "document",
-    what: "list of the people who may sign in or decrypt, each with their hardware key",
+    what: "list of the users who may sign in or decrypt, each with their hardware key",
     longestDays: 90,
   },
   {

@@ -32,10 +32,10 @@ const ATTACHMENT = "aws:iam/policyAttachment:PolicyAttachment";
 export const identities = resourceRule({
   id: "ACC-07",
   name: "identities-must-be-roles",
-  statement: "People and machines use roles with temporary credentials: there are no IAM users and no access keys",
+  statement: "Users and workloads use roles with temporary credentials: there are no IAM users and no access keys",
   severity: "high",
   references: ["AWS FSBP IAM.2"],
-  remediation: "Let people sign in with IAM Identity Center and pipelines with OIDC, and give machines a role.",
+  remediation: "Use IAM Identity Center for users, OIDC for pipelines, and IAM roles for workloads.",
   types: [ROLE, ATTACHMENT, ...Object.keys(OF_USERS)],
   check: (resource) => {
     const what = OF_USERS[resource.type];
@@ -48,7 +48,7 @@ export const identities = resourceRule({
     if (statements === undefined) return [NOT_KNOWN];
     const names = statements.flatMap(({ principals }) => principals).map(({ name }) => name);
     return names.some((name) => /^arn:[^:]*:iam::\d{12}:user\//.test(name))
-      ? [fail("assumeRolePolicy names an IAM user; let people sign in through IAM Identity Center")]
+      ? [fail("assumeRolePolicy names an IAM user; let users sign in through IAM Identity Center")]
       : [PASS];
   },
 });

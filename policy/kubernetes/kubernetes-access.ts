@@ -27,7 +27,7 @@ const ESCALATING_EVERYWHERE = /^(?:admin|edit)$/;
 export const clusterAdministrators = stackRule({
   id: "ACC-08",
   name: "cluster-administrators-must-be-listed",
-  statement: "Only people who signed in with MFA have cluster-admin or a role that leads to it",
+  statement: "Only users who signed in with MFA have cluster-admin or a role that leads to it",
   severity: "high",
   references: ["CIS Kubernetes: Ensure that the cluster-admin role is only used where required"],
   remediation: "Bind a role that names what is needed, or list the group in access.singleSignOn.groups.administrators.",

@@ -256,7 +256,7 @@ function adoptObject(stack: StackView, object: KubernetesObject, releaseNamespac
 }
 
 function foundIn(what: string, item: KubernetesObject | string): Found {
-  return typeof item === "string" ? inconclusive(`${what} ${item}, so it cannot be judged`) : item;
+  return typeof item === "string" ? inconclusive(`${what} ${item}, so it cannot be evaluated`) : item;
 }
 
 /** A group whose children are not in the state has its objects in its inputs, unless they are in files. */
@@ -266,7 +266,7 @@ function readGroup(stack: StackView, resource: ResourceView): readonly Found[] {
     ...textsOf(yaml, { stack, resource, field: "yaml" }),
     ...objectsOfList(objs, { stack, resource, field: "objs" }),
   ];
-  return found.length > 0 ? found : [inconclusive("its objects are not in the stack, so they cannot be judged")];
+  return found.length > 0 ? found : [inconclusive("its objects are not in the stack, so they cannot be evaluated")];
 }
 
 function objectsOfList(value: Value | undefined, place: Place): readonly Found[] {

@@ -128,7 +128,7 @@ export const encryptedVolumes = machineRule({
       .map((volume) =>
         mustBe(
           within(volume, "mount", "secure"),
-          "true: a program on the volume could take more rights",
+          "true: a program on the volume could escalate its privileges",
           (value) => (truth(value) ?? true) === true,
         ),
       ),

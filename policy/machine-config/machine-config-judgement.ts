@@ -25,7 +25,7 @@ const TALOS_PROVIDER = /^talos:machine\//;
 const SHORTEST = 12;
 const USER_DATA = ["userData", "userDataBase64"] as const;
 const ROLE_TAG = "palisade:role";
-const HIDDEN = "is not known, so it cannot be judged";
+const HIDDEN = "is not known, so it cannot be evaluated";
 
 /** Kept for each configuration: every rule asks. */
 const configs = new Map<Contract | undefined, WeakMap<object, MachineConfig>>();
@@ -109,13 +109,13 @@ function shownConfigs({ urn, props }: ResourceView, { shown, contract }: Cluster
     urn,
     configs: names.flatMap((name): readonly CarriedConfig[] => {
       const text = documents[name];
-      if (text === undefined) return [{ name, problem: "is not shown, so it cannot be judged" }];
+      if (text === undefined) return [{ name, problem: "is not shown, so it cannot be evaluated" }];
       if (isHidden(text)) return [{ name, problem: HIDDEN }];
       const carried = typeof text === "string" ? read(name, text, contract) : [];
       const role = name.startsWith("worker-") ? "worker" : "control-plane";
       const isWhole = carried.some((one) => "problem" in one || one.config.role === role);
       return expected.includes(name) && !isWhole
-        ? [...carried, { name, problem: "shows no whole configuration of its role" }]
+        ? [...carried, { name, problem: "shows no complete configuration of its role" }]
         : carried;
     }),
   };

@@ -39,7 +39,7 @@ function authenticatesBy({ props }: ResourceView, types: readonly string[]): Kno
 export const signOn = resourceRule({
   id: "INF-15",
   name: "way-in-must-ask-who-comes",
-  statement: "People connect by a VPN with sign-on and logs, or by Session Manager",
+  statement: "Users connect through a VPN with single sign-on and logs, or through Session Manager",
   severity: "high",
   references: ["AWS FSBP EC2.51"],
   remediation:

@@ -10,14 +10,14 @@ export const DRILLS = readdirSync(FOLDER).map((file) => basename(file, ".ts"));
 export function drillCommand(program: Command): void {
   program
     .command("drill")
-    .description("practise an incident on real Talos nodes, while a client writes")
+    .description("practice an incident on real Talos nodes, while a client writes")
     .addArgument(new Argument("<drill>", "what happens").choices(DRILLS))
     .addHelpText(
       "after",
       `
-Prints a timeline, the writes that were lost, and the steps that a person did.
+Prints a timeline, the writes that were lost, and the manual steps.
 Needs what the lab needs (npm run lab -- --help), and Python for moto, which
-stands in for AWS.
+emulates AWS.
 
 Examples:
   npm run drill -- lost-node

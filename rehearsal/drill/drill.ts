@@ -200,7 +200,7 @@ export class Drill {
   /** Records a manual step. */
   step(text: string): void {
     this.#steps++;
-    this.say("person", text);
+    this.say("operator", text);
   }
 
   say(who: string, text: string): void {

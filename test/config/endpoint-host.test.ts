@@ -19,7 +19,7 @@ const ADDRESS = "write four numbers from 0 to 255 without leading zeros, or a DN
 const SPECIAL =
   "use the host's own address: loopback, link-local, multicast and reserved addresses don't lead to another host";
 const BLOCK_FIX =
-  "use the host's own networks: loopback, link-local (the metadata service), multicast and reserved addresses don't lead to it";
+  "use the host's own networks: loopback, link-local (IMDS), multicast and reserved addresses don't lead to it";
 
 test.each<[string, readonly Edit[], string]>([
   [

@@ -155,7 +155,7 @@ const cases: readonly (readonly [name: string, edits: readonly Edit[], told: rea
   [
     "a tag with refused characters",
     [["tags", { owner: "a<b" }]],
-    ['palisade:tags.owner: has characters that AWS refuses, got "a<b"; use letters, digits, spaces and _.:/=+-@'],
+    ['palisade:tags.owner: has characters that AWS rejects, got "a<b"; use letters, digits, spaces and _.:/=+-@'],
   ],
   [
     "a tag whose value is too long",

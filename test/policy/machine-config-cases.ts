@@ -111,14 +111,14 @@ export function describeMachineConfigRule(rule: StackRule, looks: Looks = {}): v
 
     test("cannot judge hidden or unreadable configurations", () => {
       expect(told(rule, facts(contract), resource(TEMPLATE, "later", { userData: UNKNOWN }))).toEqual(
-        undecided("later: userData is not known, so it cannot be judged"),
+        undecided("later: userData is not known, so it cannot be evaluated"),
       );
       expect(told(rule, machineConfigs(UNKNOWN))).toEqual(
-        undecided("machine-configs: documents is not known, so it cannot be judged"),
+        undecided("machine-configs: documents is not known, so it cannot be evaluated"),
       );
       expect(told(rule, machineConfigs({ a: SECRET, b: "machine:\n  type: [\n" }))).toEqual(
         undecided(
-          "machine-configs: a is not known, so it cannot be judged",
+          "machine-configs: a is not known, so it cannot be evaluated",
           "machine-configs: b cannot be read as YAML",
         ),
       );

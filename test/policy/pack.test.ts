@@ -115,7 +115,7 @@ describe("a value that is not known", () => {
     const urn = (type: string, name: string) => `urn:pulumi:test::palisade::${type}::${name}`;
     const template = urn("aws:ec2/launchTemplate:LaunchTemplate", "node");
     // Every rule about machine configurations says the same of it.
-    const configuration = `${template}: could not be decided: userData is not known, so it cannot be judged`;
+    const configuration = `${template}: could not be decided: userData is not known, so it cannot be evaluated`;
     expect(answer.findings).toContain(`anonymous-requests-must-be-refused ${configuration}`);
     expect(answer.findings.filter((finding) => !finding.endsWith(configuration))).toEqual([
       ...["httpPutResponseHopLimit", "httpTokens"].map(

@@ -31,7 +31,7 @@ describe("identities", () => {
   test("fails for a role of a user, whatever else it lets in", () => {
     const both = [`arn:aws:iam::${ACCOUNT}:role/r`, `arn:aws:iam::${ACCOUNT}:user/people/alice`];
     expect(judged(ROLE, trust({ AWS: both }))).toEqual(
-      failed("made: assumeRolePolicy names an IAM user; let people sign in through IAM Identity Center"),
+      failed("made: assumeRolePolicy names an IAM user; let users sign in through IAM Identity Center"),
     );
   });
 

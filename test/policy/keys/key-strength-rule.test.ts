@@ -101,7 +101,7 @@ describe("a certificate authority of a machine configuration", () => {
       undecided(says("machine.ca.crt", "has a certificate that cannot be read")),
     );
     expect(told(authorityKey, machineConfigs({ node: SECRET }))).toEqual(
-      undecided("machine-configs: node is not known, so it cannot be judged"),
+      undecided("machine-configs: node is not known, so it cannot be evaluated"),
     );
   });
 });

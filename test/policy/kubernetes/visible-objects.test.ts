@@ -11,7 +11,7 @@ describe("kubernetes-objects-must-be-in-the-stack", () => {
 
   test("cannot judge a group of files", () => {
     expect(told(visibleObjects, resource("kubernetes:yaml/v2:ConfigGroup", "group", { files: ["a.yaml"] }))).toEqual(
-      undecided("group: its objects are not in the stack, so they cannot be judged"),
+      undecided("group: its objects are not in the stack, so they cannot be evaluated"),
     );
   });
 

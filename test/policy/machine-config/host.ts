@@ -127,7 +127,9 @@ const volumes = [
     {
       change: "a volume that gives rights",
       changes: () => [["VolumeConfig.1", "mount/secure", false]],
-      findings: () => ["VolumeConfig.1.mount.secure must be true: a program on the volume could take more rights"],
+      findings: () => [
+        "VolumeConfig.1.mount.secure must be true: a program on the volume could escalate its privileges",
+      ],
     },
     {
       change: "a key from nowhere",

@@ -74,7 +74,7 @@ test("is required only without internet access, and undecided for hidden configu
   expect(told(imageMirrors, node)).toEqual(NOT_APPLICABLE);
   expect(told(imageMirrors, facts("1.14", { isolated: false }), node)).toEqual(NOT_APPLICABLE);
   expect(told(imageMirrors, facts("1.14", { isolated: true }), machineConfigs({ node: SECRET }))).toEqual(
-    undecided("machine-configs: node is not known, so it cannot be judged"),
+    undecided("machine-configs: node is not known, so it cannot be evaluated"),
   );
 });
 

@@ -61,7 +61,7 @@ describe("the Talos provider", () => {
 
   test("may get an unknown configuration", () => {
     expect(apply({ machineConfigurationInput: UNKNOWN })).toEqual([
-      "machineConfigurationInput is not known, so it cannot be judged",
+      "machineConfigurationInput is not known, so it cannot be evaluated",
     ]);
   });
 });
@@ -77,7 +77,7 @@ describe("Palisade's stack shows every configuration in every preview", () => {
     ]);
     expect(carried(environment(names), machineConfigs({ "control-plane-a": CONFIG }))).toEqual([
       "control-plane-a: control-plane",
-      "worker-general is not shown, so it cannot be judged",
+      "worker-general is not shown, so it cannot be evaluated",
     ]);
   });
 
@@ -89,7 +89,7 @@ describe("Palisade's stack shows every configuration in every preview", () => {
     ["boot documents alone", "apiVersion: v1alpha1\nkind: NetworkDefaultActionConfig\ningress: block\n"],
   ])("%s isn't a worker's configuration", (_, worker) => {
     const shown = machineConfigs({ "control-plane-a": CONFIG, "worker-general": worker });
-    expect(carried(environment(names), shown)).toContain("worker-general shows no whole configuration of its role");
+    expect(carried(environment(names), shown)).toContain("worker-general shows no complete configuration of its role");
   });
 
   test("a node boots with a firewall", () => {
@@ -120,10 +120,10 @@ describe("Palisade's stack shows every configuration in every preview", () => {
   test("a control plane's user data is known and has no configuration", () => {
     const shown = machineConfigs({});
     expect(carried(environment([]), shown, node({ userDataBase64: UNKNOWN }))).toEqual([
-      "userDataBase64 is not known, so it cannot be judged",
+      "userDataBase64 is not known, so it cannot be evaluated",
     ]);
     expect(carried(environment([]), shown, node({ userData: SECRET }))).toEqual([
-      "userData is not known, so it cannot be judged",
+      "userData is not known, so it cannot be evaluated",
     ]);
     expect(carried(environment([]), shown, node({}))).toEqual([]);
   });
@@ -131,7 +131,7 @@ describe("Palisade's stack shows every configuration in every preview", () => {
   test("a launch template that isn't for workers can't be judged", () => {
     const template = resource("aws:ec2/launchTemplate:LaunchTemplate", "more", { userData: UNKNOWN });
     expect(carried(environment([]), machineConfigs({}), template)).toEqual([
-      "userData is not known, so it cannot be judged",
+      "userData is not known, so it cannot be evaluated",
     ]);
   });
 });
@@ -142,7 +142,7 @@ describe("in other stacks, hidden user data may be any configuration", () => {
     ["aws:ec2/instance:Instance", { userDataBase64: SECRET }, "userDataBase64"],
     ["aws:ec2/launchTemplate:LaunchTemplate", { userData: UNKNOWN }, "userData"],
   ])("%s %j", (type, inputs, name) => {
-    expect(carried(resource(type, "made", inputs))).toEqual([`${name} is not known, so it cannot be judged`]);
+    expect(carried(resource(type, "made", inputs))).toEqual([`${name} is not known, so it cannot be evaluated`]);
   });
 
   test("but missing inputs aren't configurations", () => {

@@ -36,7 +36,7 @@ config:
       min: 2
       max: 4
   palisade:backups:
-    # Nobody has the identities of these two. Make your own with age-keygen: docs/guides/backups.md.
+    # Nobody has the identities of these two. Create your own with age-keygen: docs/guides/backups.md.
     recipients: [age1dmxue97r7f9xukfk35gf5vtpz6gcz4e3dtuwnf0e7gerlc9f4cnsh4uzd9]
     secretsRecipients: [age1dht37y0q2r56k40epa3y2q6qnvduxl6zgptdfvvtgdesdlyp9upqcq9maf]
   palisade:logs:
