@@ -77,7 +77,7 @@ describe("kubernetes-objects", () => {
       "the object is of a kind that is not known",
     ],
   ])("can't see %s", (_, type, inputs, message) => {
-    const end = message.endsWith("they") ? " cannot be judged" : ", so it cannot be evaluated";
+    const end = message.endsWith("they") ? " cannot be evaluated" : ", so it cannot be evaluated";
     expect(unseen(resource(`kubernetes:${type}`, "made", inputs))).toEqual([`inconclusive: ${message}${end}`]);
   });
 
