@@ -3,6 +3,7 @@
  * print it either, and the test fails. What is printed between tests and after the last fails its file.
  */
 import { format, inspect } from "node:util";
+import { type Context, runInContext } from "node:vm";
 import type { EnvironmentContext, JestEnvironmentConfig } from "@jest/environment";
 import type { Circus } from "@jest/types";
 import NodeEnvironment from "jest-environment-node";
@@ -10,6 +11,13 @@ import { secretIn } from "./secret-text";
 
 /** For test/setup/once-a-worker.ts: this module stays loaded while the worker runs one file of tests after the other. */
 const KEPT_TEXTS = new Map<string, string>();
+
+/**
+ * Jest's global object is a proxy, so each use of a global is a slow call. Constants of the same names are found first.
+ * Tests can't replace these, which is why Date and the timers are not here.
+ */
+const BUILT_INS =
+  "Array, BigInt, Boolean, Error, JSON, Map, Math, Number, Object, Promise, Proxy, Reflect, RegExp, Set, String, Uint8Array, WeakMap, WeakSet";
 
 const METHODS = ["debug", "error", "info", "log", "warn"] as const;
 const STREAMS = [process.stdout, process.stderr] as const;
@@ -21,6 +29,7 @@ export default class SecretScanEnvironment extends NodeEnvironment {
   constructor(config: JestEnvironmentConfig, context: EnvironmentContext) {
     super(config, context);
     this.global["keptTexts"] = KEPT_TEXTS;
+    runInContext(`const { ${BUILT_INS} } = this;`, this.getVmContext() as Context);
     for (const method of METHODS) {
       const print = context.console[method].bind(context.console);
       context.console[method] = (...args: unknown[]) => {
