@@ -62,7 +62,7 @@ describe.each(ENVIRONMENTS)("%s", (name) => {
     const missing = [...new Set(resources.map(({ type }) => type))].flatMap((type) =>
       [...actionsOfTypes([type])].filter((action) => !asked.has(`${type} ${action}`)),
     );
-    // The first is needed only with a boundary (boundary.test.ts), the others only with `forceDestroy`, which no protected environment has.
+    // The first is needed only with a boundary (boundary.environment.ts), the others only with `forceDestroy`, which no protected environment has.
     expect(missing).toEqual([
       "iam:PutRolePermissionsBoundary",
       "s3:ListBucketVersions",
