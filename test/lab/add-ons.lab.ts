@@ -178,13 +178,15 @@ describe("pod isolation", () => {
     await expectConnections("open/a", Object.fromEntries(inPodNetwork.map((target) => [target, "open"])));
   });
 
-  test("denies IMDS in a pod's BPF policy map", async () => {
+  test("denies IMDS and the kubelet in a pod's BPF policy map", async () => {
     const [id] = await lab.get("ciliumendpoint a --namespace=open", ".status.id");
     const readMap = (): Promise<string> => runInAgent(WORKER, `cilium-dbg bpf policy get ${id}`);
     const denial = /Deny +Egress +cidr:169\.254\.169\.254\/32 +ANY/;
     expect(await readMap()).not.toMatch(denial);
     await lab.install("pod-isolation");
     await retry(async () => expect(await readMap()).toMatch(denial));
+    // A policy of its own, which can arrive later. An earlier connection would reach the security groups.
+    await retry(async () => expect(await readMap()).toMatch(/Deny +Egress .* 10250\/TCP/));
   });
 
   test.each(["open/a", "open/a-cp", "kube-system/system-cp"])("drops %s at both addresses of both nodes", (pod) =>
