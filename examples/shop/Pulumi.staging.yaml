@@ -65,6 +65,13 @@ config:
     image:
       owner: "540036508848"
       name: talos-v1.14.1-eu-central-1-amd64
+    # Nodes check that Sidero Labs signed the kubelet's image.
+    imageVerification:
+      - image: ghcr.io/siderolabs/*
+        verify: keyless
+        issuer: https://accounts.google.com
+        subjectRegex: '^(.+@siderolabs\.com|releasemgr-svc@talos-production\.iam\.gserviceaccount\.com)$'
+      - { image: "*", verify: skip }
   palisade:kubernetes:
     version: "1.36.2"
   palisade:controlPlane:

@@ -11,7 +11,9 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 it("an environment passes, in a file, with the line of the stack file that each advice is about", async () => {
   const out = join(folder, "staging.sarif");
-  expect(await run("gate", "staging", "--format", "sarif", "--out", out)).toEqual({
+  // Unlike the sample, it gets advice about palisade:talos. Locations are still in the project's stack file.
+  const file = "test/stack/files/Pulumi.staging.yaml";
+  expect(await run("gate", "staging", "--config", join(ROOT, file), "--format", "sarif", "--out", out)).toEqual({
     code: 0,
     stdout: "",
     stderr: "",

@@ -16,6 +16,8 @@ it.each([
   ["examples/minimal/Pulumi.dev.yaml", 1],
   ["Pulumi.staging.yaml", 10],
   ["Pulumi.prod.yaml", 100],
+  ["examples/production/Pulumi.prod.yaml", undefined],
+  ["examples/shop/Pulumi.staging.yaml", undefined],
 ])("%s", async (file, precision) => {
   const { code, stdout, stderr } = await run("preview", NAME, "--config", join(ROOT, file), "--json");
   expect([code, stderr]).toEqual([0, ""]);
@@ -23,6 +25,7 @@ it.each([
   expect(rules.filter(({ outcome }: RuleResult) => outcome === "fail").map(({ policy }: RuleResult) => policy)).toEqual(
     UNAVOIDABLE,
   );
+  if (precision === undefined) return;
   const row = PAGE.split("\n").find((line) => line.includes(file));
   expect(row).toContain(` ${(Math.round(cost.monthly / precision) * precision).toLocaleString("en")} |`);
 });
