@@ -106,7 +106,7 @@ export const accountSchema = z.strictObject({
         ? undefined
         : {
             wrong: "must be in alphabetical order",
-            fix: `write ${JSON.stringify(sorted)}: control planes are placed in this order`,
+            fix: `write ${JSON.stringify(sorted)}: control plane nodes are placed in this order`,
           };
     }),
     {

@@ -32,7 +32,7 @@ export const bucketName = text(
 
 export const networkSchema = z.strictObject({
   vpcCidr: key(cidr(VPC), {
-    meaning: "Address block of the VPC. Segments and subnets are computed from it. Cannot change without a rebuild.",
+    meaning: "Address block of the VPC. Subnets are computed from it. Cannot change without a rebuild.",
     limits: `${cidrLimits(VPC)}; at least /19 with \`access.clientVpn\``,
     example: "10.20.0.0/16",
   }),

@@ -104,13 +104,13 @@ const etcdQuotaSchema = checked(z.number(), (gib) => {
 
 export const controlPlaneSchema = z.strictObject({
   count: key(z.literal([1, 3, 5]).default(3), {
-    meaning: "Control planes, each an etcd member. 3 survive the loss of one, 5 of two.",
+    meaning: "Control plane nodes, each an etcd member. 3 survive the loss of one, 5 of two.",
     limits: "3 or 5; 1 only with `protection.disposable`",
     example: 3,
   }),
   instanceType: key(nodeTypeSchema, {
     meaning:
-      "EC2 instance type of the control planes. AWS throttles T families under load, and then etcd loses its leader.",
+      "EC2 instance type of the control plane nodes. AWS throttles T families under load, and then etcd loses its leader.",
     limits: `${NODE_TYPE_LIMITS}; no T family unless \`protection.disposable\``,
     example: "m7i.large",
   }),
@@ -238,7 +238,7 @@ export const workerPoolSchema = checked(
     max: key(whole(1, MAX_POOL_SIZE, "nodes"), {
       meaning:
         "Largest number of nodes, in all zones together. The networks must have enough pod and subnet addresses for it.",
-      limits: `1 to ${MAX_POOL_SIZE}, at least \`size\`; all pools and control planes together at most ${MAX_NODES}`,
+      limits: `1 to ${MAX_POOL_SIZE}, at least \`size\`; all pools and control plane nodes together at most ${MAX_NODES}`,
       example: 9,
     }),
     volume: key(volumeSchema.default({ sizeGiB: 100, iops: 3000, throughputMiBps: 125 }), {

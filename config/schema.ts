@@ -31,7 +31,7 @@ export { talosSchema } from "./version-schema";
 export const encryptionSchema = z.strictObject({
   kubeSpan: flag(false, {
     meaning:
-      "KubeSpan: WireGuard between nodes, managed by Talos (51820/udp). It is for clusters whose nodes are on several networks; on one network use `wireGuard`. With KubeSpan the port matrix no longer holds between nodes: Talos accepts everything that arrives through KubeSpan's interface before it applies the host firewall, and security groups only see 51820/udp. Every worker can then connect to etcd, the kubelets and the Talos API of control planes, and only certificates protect these.",
+      "KubeSpan: WireGuard between nodes, managed by Talos (51820/udp). It is for clusters whose nodes are on several networks; on one network use `wireGuard`. With KubeSpan the port matrix no longer holds between nodes: Talos accepts everything that arrives through KubeSpan's interface before it applies the host firewall, and security groups only see 51820/udp. Every worker can then connect to etcd, the kubelets and the Talos API of control plane nodes, and only certificates protect these.",
     limits: "not together with `wireGuard`: traffic would be encrypted twice, and each layer reduces the MTU",
     example: true,
   }),
@@ -51,19 +51,19 @@ export const encryptionSchema = z.strictObject({
 export const protectionSchema = z.strictObject({
   deletionProtection: flag(true, {
     meaning:
-      "Termination protection of control planes and deletion protection of load balancers. Upgrades work with it. Turn it off in a separate deployment before a destroy.",
+      "Termination protection of control plane nodes and deletion protection of load balancers. Upgrades work with it. Turn it off in a separate deployment before a destroy.",
     example: false,
   }),
   disposable: flag(false, {
     meaning:
-      "For an environment that may be lost. It allows one control plane, one zone and T families for control planes, and removes Pulumi's protection from keys, buckets, log groups and the service-linked role. Deleting a PVC then deletes its EBS volume, and volumes that outlived their PVCs are deleted too.",
+      "For an environment that may be lost. It allows one control plane node, one zone and T families for control plane nodes, and removes Pulumi's protection from keys, buckets, log groups and the service-linked role. Deleting a PVC then deletes its EBS volume, and volumes that outlived their PVCs are deleted too.",
     example: true,
   }),
 });
 
 const workersSchema = checked(z.array(workerPoolSchema), (pools) =>
   pools.length < 1
-    ? { wrong: "must have at least one pool", fix: "add a pool: control planes run no workloads" }
+    ? { wrong: "must have at least one pool", fix: "add a pool: control plane nodes run no workloads" }
     : repeated(
         pools.map((pool) => pool.name),
         (index) => [index, "name"],
@@ -79,7 +79,7 @@ export const configSchema = z.strictObject({
   access: key(accessSchema, { meaning: "Access methods for users, and who may reach the Kubernetes API." }),
   talos: key(talosSchema, { meaning: "Talos release and image." }),
   kubernetes: key(kubernetesSchema, { meaning: "Kubernetes release." }),
-  controlPlane: key(controlPlaneSchema, { meaning: "Control planes: one instance for each fixed identity." }),
+  controlPlane: key(controlPlaneSchema, { meaning: "Control plane nodes: one instance for each fixed identity." }),
   workers: key(workersSchema, {
     meaning: "Worker pools: an auto-scaling group for each pool and zone.",
     limits: "at least one",

@@ -83,7 +83,7 @@ function listOf(all: readonly ReviewedBackup[], most: number): string {
       ageOf(one),
       sizeOf(one),
       one.generation,
-      one.isWhole ? "whole" : "incomplete",
+      one.isWhole ? "complete" : "incomplete",
       one.signature ?? "unchecked",
     ]);
   return `${table(COLUMNS, rows)}\n${all.length > most ? `and ${all.length - most} older ones: add --all\n` : ""}`;

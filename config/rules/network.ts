@@ -63,7 +63,7 @@ const room: Rule = ({ account, network, controlPlane, workers }) => {
     ...when(
       nodes > MAX_NODES,
       ["workers"],
-      `add up to ${nodes} nodes with the control planes`,
+      `add up to ${nodes} nodes with the control plane`,
       `lower the max of pools: Kubernetes supports at most ${MAX_NODES} nodes`,
     ),
     ...when(

@@ -68,7 +68,7 @@ export function networkAclProblems(
   const worst = found.toSorted((a, b) => b.count - a.count)[0];
   if (worst === undefined) return [];
   const own = flows.filter(({ destination }) => destination === undefined);
-  const message = `the network ACL of segment ${worst.segment} would need ${worst.count} ${worst.direction} entries, AWS allows ${NETWORK_ACL_ENTRIES}`;
+  const message = `the network ACL of the ${worst.segment} subnets would need ${worst.count} ${worst.direction} entries, AWS allows ${NETWORK_ACL_ENTRIES}`;
   if (own.length < flows.length && networkAclProblems(config, network, own).length === 0) {
     const fix = `free ${worst.count - NETWORK_ACL_ENTRIES}: each CIDR block takes one for its ports from 1024 up, and one for each lower port`;
     return [{ path: "palisade:network.destinations", message, fix }];

@@ -29,7 +29,7 @@ export function findQuotaProblems(
       .filter(({ segment }, index, all) => all.findIndex((other) => other.segment === segment) === index)
       .map(({ segment, routes }) => ({
         segment,
-        subject: `the route tables of segment ${segment}`,
+        subject: `the route tables of the ${segment} subnets`,
         unit: "routes",
         count: routes.length,
         quota: ROUTES,

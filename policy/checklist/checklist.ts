@@ -21,11 +21,11 @@ export interface ChecklistGroup {
 export const CHECKLIST: readonly ChecklistGroup[] = [
   group("INF", "Infrastructure", [
     "Nodes are in private subnets, without a public address on any path",
-    "Control planes, workers, administration and load balancers have separate subnets and security groups",
+    "Control plane nodes, workers, administration and load balancers have separate subnets and security groups",
     "Only administrators can reach the Talos API (50000/tcp)",
     "Only the cluster, administrators and listed networks can reach the Kubernetes API (6443/tcp)",
-    "Only control planes can reach etcd (2379-2380/tcp)",
-    "Only control planes and a named scraper can reach the kubelet (10250/tcp)",
+    "Only control plane nodes can reach etcd (2379-2380/tcp)",
+    "Only control plane nodes and a named scraper can reach the kubelet (10250/tcp)",
     "Only nodes of the cluster can reach trustd (50001/tcp)",
     "Cilium's and KubeSpan's ports are only open between nodes, and KubeSpan's only if it is on",
     "No rule allows every port or protocol from outside its own group",
@@ -65,7 +65,7 @@ export const CHECKLIST: readonly ChecklistGroup[] = [
     "Pods cannot administer the host through the Talos API",
     "IAM policies list their permissions: no wildcard for a service, no administrator",
     "Trust policies name who may assume a role, and under which conditions",
-    "Control planes and workers have different roles, and workers cannot read the CA's secret",
+    "Control plane nodes and workers have different roles, and workers cannot read the CA's secret",
     "There are no IAM users and no access keys",
     "cluster-admin is only bound to a listed group, and never to everybody",
     "Kubernetes roles have no wildcards, and cannot be used to gain more permissions",

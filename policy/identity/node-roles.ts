@@ -11,7 +11,7 @@ import { statementsOfRole } from "./role-permissions";
 const PROFILE = "aws:iam/instanceProfile:InstanceProfile";
 const READ = "secretsmanager:GetSecretValue";
 const READ_ALL = ["AdministratorAccess", "PowerUserAccess", "SecretsManagerReadWrite"];
-const SHARED = "has the IAM role of control planes; give it one of its own";
+const SHARED = "has the IAM role of control plane nodes; give it one of its own";
 
 export const nodeRoles = stackRule({
   id: "ACC-06",
@@ -29,7 +29,7 @@ export const nodeRoles = stackRule({
       // Instances that are no nodes may have any role but this one.
       if (kind === "control-plane" || typeof role === "string" || !controlPlanes.has(role)) return [];
       const unclear =
-        "has the IAM role of control planes, but neither its machine configuration nor a tag says that it is one";
+        "has the IAM role of control plane nodes, but neither its machine configuration nor a tag says that it is one";
       return judged(urn, [kind === "other" ? fail(SHARED) : inconclusive(unclear)]);
     });
   },

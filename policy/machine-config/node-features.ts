@@ -82,7 +82,7 @@ const CONTROL_PLANE = "node-role.kubernetes.io/control-plane";
 export const unusedFeatures = machineRule({
   id: "K8S-17",
   name: "unused-features-must-be-off",
-  statement: "Control planes run no workloads, KubePrism is on, and no setting opens up the host",
+  statement: "Control plane nodes run no workloads, KubePrism is on, and no setting opens up the host",
   severity: "high",
   remediation: "Remove the setting or document, or accept the finding if you know what it does and need it.",
   of: "any",
@@ -154,7 +154,7 @@ export const kubeSpan = machineRule({
   level: "advisory",
   references: ["NSA Kubernetes Hardening Guide: network separation"],
   remediation:
-    "Leave KubeSpan off and encrypt with Cilium's WireGuard. Where it must be on, assume that a worker reaches etcd, kubelets and the Talos API of control planes.",
+    "Leave KubeSpan off and encrypt with Cilium's WireGuard. Where it must be on, assume that a worker reaches etcd, kubelets and the Talos API of control plane nodes.",
   check: (config) => {
     const { field, value } = within(config.section("KubeSpanConfig", "machine", "network", "kubespan"), "enabled");
     const isOff = (truth(value) ?? false) === false;

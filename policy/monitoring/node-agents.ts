@@ -26,7 +26,7 @@ export const runtimeSensor = stackRule({
   name: "runtime-sensor-must-be-on-every-node",
   statement: "Falco or Tetragon runs on every node, in a pinned release, and sends its findings off the node",
   severity: "high",
-  remediation: "Install Falco or Tetragon as a DaemonSet that tolerates control planes, with a log collector.",
+  remediation: "Install Falco or Tetragon as a DaemonSet that tolerates control plane nodes, with a log collector.",
   judge: (stack) => {
     const sensors = sensorsOf(stack);
     // One that is on every node is enough: others may watch less.
@@ -73,7 +73,7 @@ function checkSensor({ object, spec }: Pod, { field, value }: Section, isCollect
     must(hasDigest(String(value)), `${field} must be named by digest (@sha256:...)`),
     must(
       runsOnControlPlanes(spec),
-      `${spec.field} must tolerate control planes and choose no nodes: every node is watched`,
+      `${spec.field} must tolerate control plane nodes and choose no nodes: every node is watched`,
     ),
     must(isCollected, "its findings must leave the node: the stack has neither Falcosidekick nor a log collector"),
   ];
@@ -85,7 +85,7 @@ export const auditShipping = stackRule({
   name: "audit-log-must-leave-the-node-over-tls",
   statement: "A DaemonSet on every control plane sends the API's audit log to a collector, over TLS",
   severity: "high",
-  remediation: "Run a log forwarder on control planes that sends /var/log/audit/kube to logs.siem.endpoint.",
+  remediation: "Run a log forwarder on control plane nodes that sends /var/log/audit/kube to logs.siem.endpoint.",
   judge: (stack) => {
     const shippers = logShippers(stack);
     if (shippers.length > 0)
@@ -139,7 +139,7 @@ function checkShipper(stack: StackView, pod: Pod): readonly Check[] {
   return [
     must(
       runsOnControlPlanes(pod.spec),
-      "must run on control planes (tolerations, nodeSelector, affinity): the audit log is there",
+      "must run on control plane nodes (tolerations, nodeSelector, affinity): the audit log is there",
     ),
     must(
       texts.some((text) => ENCRYPTED.test(text)) && !texts.some((text) => WEAKENED.test(text)),

@@ -26,7 +26,7 @@ export const serviceEndpoints = stackRule({
   references: ["AWS FSBP EC2.10"],
   remediation: "Add an aws.ec2.VpcEndpoint for the service, an interface endpoint with privateDnsEnabled: true.",
   judge: (stack) => {
-    const nodes = partInterfaces(stack).filter(({ part }) => part === "control planes" || part === "workers");
+    const nodes = partInterfaces(stack).filter(({ part }) => part === "control plane nodes" || part === "workers");
     const subnets = [...new Set(nodes.flatMap((node) => node.subnets.resources))];
     const services = subnets.every((subnet) => routesOf(stack).leadsToNat(subnet)) ? ALWAYS : WITHOUT_NAT;
     const vpcs = new Set(subnets.flatMap((subnet) => stack.refer(subnet, ["vpcId"], VPC).resources));

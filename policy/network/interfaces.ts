@@ -256,18 +256,18 @@ function addressesAt(props: Value, ...keys: readonly string[]): readonly Block[]
 }
 
 /** As messages name them. */
-export type Part = "control planes" | "workers" | "administration" | "load balancers";
+export type Part = "control plane nodes" | "workers" | "administration" | "load balancers";
 
 /** By the tag palisade:role. */
 const PARTS: Readonly<Record<string, Part>> = {
-  "control-plane": "control planes",
+  "control-plane": "control plane nodes",
   worker: "workers",
   admin: "administration",
   bastion: "administration",
   "management-function": "administration",
 };
 const ROLES: Readonly<Record<Part, string>> = {
-  "control planes": "control-plane",
+  "control plane nodes": "control-plane",
   workers: "worker",
   administration: "admin",
   "load balancers": "api-load-balancer",
@@ -324,13 +324,13 @@ export function hasWorkers(stack: StackView, group: ResourceView): boolean {
 export const segments = stackRule({
   id: "INF-02",
   name: "parts-of-a-cluster-must-be-apart",
-  statement: "Control planes, workers, administration and load balancers share no subnet and no security group",
+  statement: "Control plane nodes, workers, administration and load balancers share no subnet and no security group",
   severity: "high",
   references: ["NSA Kubernetes Hardening Guide: network separation"],
   remediation: "Give each of them its own subnets and security group.",
   judge: (stack) => {
     const parts = partInterfaces(stack);
-    if (!parts.some(({ part }) => part === "control planes" || part === "workers")) return [];
+    if (!parts.some(({ part }) => part === "control plane nodes" || part === "workers")) return [];
     return [
       ...shared(parts, "subnet", ({ subnets }) => subnets),
       ...shared(parts, "security group", ({ groups }) => groups),

@@ -124,7 +124,8 @@ export const narrowAccess = stackRule({
   name: "way-in-must-be-narrow",
   statement: "A VPN admits named groups to named networks, bastions have no ingress, and nothing opens SSH or RDP",
   severity: "high",
-  remediation: "Authorize one group for single segments; remove rules to bastions and SSH: Session Manager needs none.",
+  remediation:
+    "Authorize one group for single subnet tiers; remove rules to bastions and SSH: Session Manager needs none.",
   judge: (stack) => {
     const rules = groupRules(stack).filter(({ direction }) => direction === "ingress");
     return [

@@ -243,7 +243,7 @@ export const etcd = portRule({
   references: ["NSA Kubernetes Hardening Guide: etcd"],
   title: "2379-2380/tcp (etcd)",
   traffic: ports("tcp", 2379, 2380),
-  allowed: "control planes",
+  allowed: "control plane nodes",
   roles: ["control-plane"],
   destination: "control-plane",
 });
@@ -254,7 +254,7 @@ export const kubelet = portRule({
   severity: "high",
   title: "10250/tcp (kubelet)",
   traffic: ports("tcp", 10250, 10250),
-  allowed: "control planes",
+  allowed: "control plane nodes",
   roles: ["control-plane"],
   isScraped: true,
 });

@@ -48,7 +48,7 @@ describe.each(["staging", "prod"])("the hardening table of %s", (environment) =>
 
   it("shows lists by their items, and secrets by their names", () => {
     expect(text).toMatch(/kube-system/);
-    expect(text).toMatch(/^etcd for control planes +NetworkRuleConfig etcd ingress +10\.\d+\.16\.0\/20$/m);
+    expect(text).toMatch(/^etcd for control plane +NetworkRuleConfig etcd ingress +10\.\d+\.16\.0\/20$/m);
     expect(text).toMatch(/secret:/);
     expect(text).toMatch(/ \d+ rules$/m);
     expect(text).toMatch(/machine\.certSANs +none$/m);

@@ -85,7 +85,7 @@ const cases: readonly (readonly [name: string, edits: readonly Edit[], told: rea
     "zones out of order",
     [["account.zones", ["eu-central-1b", "eu-central-1a"]]],
     [
-      'palisade:account.zones: must be in alphabetical order, got ["eu-central-1b","eu-central-1a"]; write ["eu-central-1a","eu-central-1b"]: control planes are placed in this order',
+      'palisade:account.zones: must be in alphabetical order, got ["eu-central-1b","eu-central-1a"]; write ["eu-central-1a","eu-central-1b"]: control plane nodes are placed in this order',
     ],
   ],
   [

@@ -192,7 +192,7 @@ const cases: readonly (readonly [name: string, edits: readonly Edit[], told: rea
       ],
     ],
     [
-      'palisade:workers: add up to 5003 nodes with the control planes, got [{"name":"p0","instanceType":"m7i.large","size":1,"min":1,"max":500},{"name":"p1...; lower the max of pools: Kubernetes supports at most 5000 nodes',
+      'palisade:workers: add up to 5003 nodes with the control plane, got [{"name":"p0","instanceType":"m7i.large","size":1,"min":1,"max":500},{"name":"p1...; lower the max of pools: Kubernetes supports at most 5000 nodes',
     ],
   ],
   [

@@ -140,7 +140,7 @@ const cases: readonly (readonly [name: string, edits: readonly Edit[], told: rea
   [
     "no pool",
     [["workers", []]],
-    ["palisade:workers: must have at least one pool, got []; add a pool: control planes run no workloads"],
+    ["palisade:workers: must have at least one pool, got []; add a pool: control plane nodes run no workloads"],
   ],
   [
     "a pool that is no map",

@@ -109,9 +109,9 @@ test("reports each exceeded quota", () => {
   const cidrs = Array.from({ length: 52 }, (_, index) => `10.60.${index}.0/24`);
   const { config, network, flows } = planWith([{ cidrs }]);
   expect(findQuotaProblems(config, network, flows).map(({ path, message }) => `${path}: ${message}`)).toEqual([
-    expect.stringMatching(/^palisade:network.destinations: the network ACL of segment worker .* AWS allows 20$/),
+    expect.stringMatching(/^palisade:network.destinations: the network ACL of the worker subnets .* AWS allows 20$/),
     expect.stringMatching(/^palisade:network.destinations: the security group of worker .* AWS allows 60$/),
-    "palisade:network.destinations: the route tables of segment worker would need 54 routes, AWS allows 50",
+    "palisade:network.destinations: the route tables of the worker subnets would need 54 routes, AWS allows 50",
   ]);
 });
 

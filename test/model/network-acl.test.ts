@@ -224,7 +224,7 @@ test("more networks than an ACL has room for are a problem in the configuration"
   expect(problemsOf(tooMany)).toEqual([
     {
       path: "palisade:access",
-      message: "the network ACL of segment control-plane would need 23 ingress entries, AWS allows 20",
+      message: "the network ACL of the control-plane subnets would need 23 ingress entries, AWS allows 20",
       got: "4 adminCidrs, 7 api.cidrs, 0 SIEM cidrs and 0 mirror cidrs",
       fix: "join neighbouring blocks into a wider one, up to /16, or remove 3",
     },

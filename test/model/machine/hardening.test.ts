@@ -78,13 +78,13 @@ const VALUES_BY_CONTRACT: Readonly<Record<Contract, Readonly<Record<string, unkn
   "1.13": {
     "No kube-proxy": true,
     "Cluster discovery, as configured": true,
-    "No workloads on control planes": false,
+    "No workloads on control plane nodes": false,
     Issuer: [ISSUER, "https://api.test.palisade.internal:6443"],
   },
   "1.14": {
     "No kube-proxy": false,
     "Cluster discovery, as configured": "https://discovery.talos.dev/",
-    "No workloads on control planes": "NoSchedule",
+    "No workloads on control plane nodes": "NoSchedule",
     Issuer: ISSUER,
   },
 };

@@ -29,7 +29,7 @@ const controlPlane = (iamInstanceProfile: unknown = "main") =>
 const worker = (name: unknown = "worker", inputs: Inputs = {}) =>
   resource(TEMPLATE, "pool", { iamInstanceProfile: { name }, tags: { "palisade:role": "worker" }, ...inputs });
 const NODES = [controlPlane(), worker(), profile("main"), profile("worker"), role("main")];
-const SHARED = failed("pool: has the IAM role of control planes; give it one of its own");
+const SHARED = failed("pool: has the IAM role of control plane nodes; give it one of its own");
 
 describe("roles of nodes", () => {
   test("pass if they differ, and for a worker without a role", () => {
@@ -64,7 +64,7 @@ describe("roles of nodes", () => {
     expect(judged("main", { "palisade:role": "batch" })).toEqual(SHARED);
     expect(judged("main", {})).toEqual(
       undecided(
-        "pool: has the IAM role of control planes, but neither its machine configuration nor a tag says that it is one",
+        "pool: has the IAM role of control plane nodes, but neither its machine configuration nor a tag says that it is one",
       ),
     );
     expect(judged("worker", { "palisade:role": "batch" })).toEqual(NOT_APPLICABLE);

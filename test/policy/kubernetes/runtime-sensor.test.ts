@@ -41,7 +41,7 @@ describe("runtime-sensor", () => {
   });
 
   const SPEC = "spec.template.spec";
-  const EVERYWHERE = `${SPEC} must tolerate control planes and choose no nodes: every node is watched`;
+  const EVERYWHERE = `${SPEC} must tolerate control plane nodes and choose no nodes: every node is watched`;
 
   test.each<[string, Inputs]>([
     ["stays away from control planes", { tolerations: undefined }],

@@ -24,7 +24,7 @@ const mounted = { volumes: [AUDIT, { name: "config", configMap: { name: "forward
 const NONE = failed("environment: has no workload that sends the API's audit log off its nodes");
 const CLEAR = failed("forwarder: must name a collector that it reaches over TLS, and verify its certificate");
 const NOT_THERE = failed(
-  "forwarder: must run on control planes (tolerations, nodeSelector, affinity): the audit log is there",
+  "forwarder: must run on control plane nodes (tolerations, nodeSelector, affinity): the audit log is there",
 );
 
 test("passes for a forwarder on control planes with TLS, in its arguments or configuration", () => {

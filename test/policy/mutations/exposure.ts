@@ -32,9 +32,9 @@ const trustd = (peer: string) =>
 const kubernetes = (peer: string) =>
   `${KUBERNETES} opened: opens 6443/tcp (Kubernetes API) to ${peer}; only nodes, administrators, load balancers and listed networks may reach it`;
 const etcd = (peer: string) =>
-  `${ETCD} opened: opens 2379-2380/tcp (etcd) to ${peer}; only control planes may reach it`;
+  `${ETCD} opened: opens 2379-2380/tcp (etcd) to ${peer}; only control plane nodes may reach it`;
 const kubelet = (peer: string) =>
-  `${KUBELET} opened: opens 10250/tcp (kubelet) to ${peer}; only control planes may reach it`;
+  `${KUBELET} opened: opens 10250/tcp (kubelet) to ${peer}; only control plane nodes may reach it`;
 const ports = `${PORTS} opened: admits every protocol or port from outside its own security group; list the ports that are needed`;
 
 const WORLD = "every IPv4 address";

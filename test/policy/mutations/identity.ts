@@ -31,7 +31,7 @@ function startAsControlPlanes(draft: Draft): readonly string[] {
     { iamInstanceProfile: { name: profile.id ?? UNKNOWN } },
     { propertyDependencies: { ...target.propertyDependencies, iamInstanceProfile: [profile.urn] } },
   );
-  return [`${WORKERS} ${nameOf(target)}: has the IAM role of control planes; give it one of its own`];
+  return [`${WORKERS} ${nameOf(target)}: has the IAM role of control plane nodes; give it one of its own`];
 }
 
 export const IDENTITY_MUTATIONS: readonly Mutation[] = [

@@ -266,7 +266,7 @@ const ADDED: readonly Added[] = [
     SENSOR,
     "a sensor that stays away from control planes",
     [...apps, falco({ tolerations: [] })],
-    ["falco: spec.template.spec must tolerate control planes and choose no nodes: every node is watched"],
+    ["falco: spec.template.spec must tolerate control plane nodes and choose no nodes: every node is watched"],
   ],
 ];
 

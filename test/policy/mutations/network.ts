@@ -49,7 +49,7 @@ export const NETWORK_MUTATIONS: readonly Mutation[] = [
     apply: (draft) => {
       const subnet = draft.first(SUBNET, { "palisade:segment": "control-plane" });
       draft.point(draft.first("aws:autoscaling/group:Group"), "vpcZoneIdentifiers", [subnet]);
-      return [`${APART} ${nameOf(subnet)}: is shared by control planes and workers`];
+      return [`${APART} ${nameOf(subnet)}: is shared by control plane nodes and workers`];
     },
   },
   {
@@ -57,7 +57,7 @@ export const NETWORK_MUTATIONS: readonly Mutation[] = [
     change: "a control plane with the workers' group",
     apply: (draft) => {
       draft.point(draft.first("aws:ec2/networkInterface:NetworkInterface"), "securityGroups", [group(draft, "worker")]);
-      return [`${APART} security-groups-worker: is shared by control planes and workers`];
+      return [`${APART} security-groups-worker: is shared by control plane nodes and workers`];
     },
   },
   {

@@ -4,13 +4,13 @@ import { environment, failed, idOf, PASS, resource, told, UNKNOWN, undecided } f
 import { group, INGRESS_RULE, type Opening } from "../openings";
 
 const TITLE = "2379-2380/tcp (etcd)";
-const says = (peer: string) => `opens ${TITLE} to ${peer}; only control planes may reach it`;
+const says = (peer: string) => `opens ${TITLE} to ${peer}; only control plane nodes may reach it`;
 
 describe("etcd", () => {
   describeExposure({
     rule: etcd,
     title: TITLE,
-    allowed: "control planes",
+    allowed: "control plane nodes",
     from: 2379,
     to: 2380,
     on: "control-plane",

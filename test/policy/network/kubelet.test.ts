@@ -4,13 +4,13 @@ import { failed, idOf, PASS, told } from "../fixture";
 import type { Opening } from "../openings";
 
 const PORT = { from: 10250, to: 10250 };
-const says = (peer: string) => `opens 10250/tcp (kubelet) to ${peer}; only control planes may reach it`;
+const says = (peer: string) => `opens 10250/tcp (kubelet) to ${peer}; only control plane nodes may reach it`;
 
 describe("kubelet", () => {
   describeExposure({
     rule: kubelet,
     title: "10250/tcp (kubelet)",
-    allowed: "control planes",
+    allowed: "control plane nodes",
     ...PORT,
     on: "worker",
     source: "control-plane",

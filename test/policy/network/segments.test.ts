@@ -31,7 +31,7 @@ describe("segments", () => {
     ["networkInterfaces", { networkInterfaces: [{ securityGroups: [idOf("control-plane-group")] }] }],
   ])("fail if workers get the control planes' group through %s", (_, inputs) => {
     expect(judged(worker(inputs), workers("worker-net"))).toEqual(
-      failed("control-plane-group: is shared by control planes and workers"),
+      failed("control-plane-group: is shared by control plane nodes and workers"),
     );
   });
 
@@ -45,7 +45,7 @@ describe("segments", () => {
     ],
   ])("fail if a scaling group, recognised by %s, is in the control planes' subnet", (_, inputs) => {
     expect(judged(worker(), workers("control-plane-net", inputs))).toEqual(
-      failed("control-plane-net: is shared by control planes and workers"),
+      failed("control-plane-net: is shared by control plane nodes and workers"),
     );
   });
 
@@ -58,7 +58,7 @@ describe("segments", () => {
       ...tagged("worker"),
       primaryNetworkInterface: { networkInterfaceId: idOf("own") },
     });
-    expect(judged(own, node)).toEqual(failed("control-plane-group: is shared by control planes and workers"));
+    expect(judged(own, node)).toEqual(failed("control-plane-group: is shared by control plane nodes and workers"));
   });
 
   test.each<[string, string, Inputs, string]>([
@@ -70,7 +70,7 @@ describe("segments", () => {
       "load balancers",
     ],
   ])("fail if %s is in the control planes' subnet", (_, type, inputs, part) => {
-    const parts = [part, "control planes"].sort().join(" and ");
+    const parts = [part, "control plane nodes"].sort().join(" and ");
     expect(judged(resource(type, "other", inputs))).toEqual(failed(`control-plane-net: is shared by ${parts}`));
   });
 
@@ -82,7 +82,7 @@ describe("segments", () => {
         vpcSecurityGroupIds: ["sg-of-all"],
       });
     expect(told(segments, node("first", "controlplane"), node("second", "worker"))).toEqual(
-      failed("first: has a security group from outside the stack that is shared by control planes and workers"),
+      failed("first: has a security group from outside the stack that is shared by control plane nodes and workers"),
     );
   });
 
@@ -105,7 +105,7 @@ describe("segments", () => {
         { id: null, refersTo: { vpcSecurityGroupIds: [group] } },
       );
     expect(told(segments, group, node("control-plane"), node("worker"))).toEqual(
-      failed("one: is shared by control planes and workers"),
+      failed("one: is shared by control plane nodes and workers"),
     );
   });
 
