@@ -11,7 +11,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 it("an environment passes, in a file, with the line of the stack file that each advice is about", async () => {
   const out = join(folder, "staging.sarif");
-  // Unlike the sample, it gets advice about palisade:talos. Locations are still in the project's stack file.
+  // Unlike the sample, it gets advice to set a key. Locations are still in the project's stack file.
   const file = "test/stack/files/Pulumi.staging.yaml";
   expect(await run("gate", "staging", "--config", join(ROOT, file), "--format", "sarif", "--out", out)).toEqual({
     code: 0,
@@ -25,6 +25,6 @@ it("an environment passes, in a file, with the line of the stack file that each 
     expect(place?.artifactLocation?.uri).toBe("Pulumi.staging.yaml");
   }
   const lines = readFileSync(join(ROOT, "Pulumi.staging.yaml"), "utf8").split("\n");
-  expect(places.map((place) => lines[(place?.region?.startLine ?? 0) - 1])).toContain("  palisade:talos:");
+  expect(places.map((place) => lines[(place?.region?.startLine ?? 0) - 1])).toContain("    imageVerification:");
   expect(readdirSync(folder)).toEqual(["staging.sarif"]);
 });
