@@ -90,7 +90,12 @@ test("revoke ends a leaked talosconfig on every node, and functions work through
     hours: 1,
   });
   expect(await answering(os.crt, leaked)).toBe(4);
-  for (const moment of ["secretsmanager:PutSecretValue", /\[2.*plane a/s, /\[3.*plane a/s, /\[4.*plane a/s]) {
+  for (const moment of [
+    "secretsmanager:PutSecretValue",
+    /\[2.*plane node a/s,
+    /\[3.*plane node a/s,
+    /\[4.*plane node a/s,
+  ]) {
     await killedAt(["revoke", "--yes"], moment);
     expect((await site.call("reconcile", { request: "look" })).answer).toMatchObject({ cluster: "whole" });
   }
