@@ -99,7 +99,9 @@ test("revoke ends a leaked talosconfig on every node, and functions work through
     await killedAt(["revoke", "--yes"], moment);
     expect((await site.call("reconcile", { request: "look" })).answer).toMatchObject({ cluster: "whole" });
   }
-  expect(await site.command(["revoke", "--yes"])).toMatchObject(DONE);
+  const revoked = await site.command(["revoke", "--yes"]);
+  expect(revoked).toMatchObject(DONE);
+  expect(revoked.said).not.toContain("a node is down");
 
   const { ca, crt, key } = parse(readFileSync(".palisade/cluster-access/drill.talosconfig", "utf8")).contexts[
     "palisade-drill"
