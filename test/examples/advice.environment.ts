@@ -1,4 +1,4 @@
-/** Users copy the samples, so they follow every advice that they can, and cost what the manual says. */
+/** The samples fail no avoidable advisory policy, and their costs match docs/reference/cost.md. */
 import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { ROOT } from "../../cli/root";
@@ -6,6 +6,7 @@ import type { RuleResult } from "../../cli/verdict";
 import { run } from "../cli/command";
 
 const NAME = "test-sample";
+const MINIMAL = "examples/minimal/Pulumi.dev.yaml";
 const PAGE = readFileSync(join(ROOT, "docs", "reference", "cost.md"), "utf8");
 /** It needs a custom AMI. */
 const UNAVOIDABLE = ["volume-keys-must-not-follow-from-the-node"];
@@ -13,7 +14,7 @@ const UNAVOIDABLE = ["volume-keys-must-not-follow-from-the-node"];
 afterAll(() => rmSync(join(ROOT, ".palisade", NAME), { recursive: true, force: true }));
 
 it.each([
-  ["examples/minimal/Pulumi.dev.yaml", 1],
+  [MINIMAL, 1],
   ["Pulumi.staging.yaml", 10],
   ["Pulumi.prod.yaml", 100],
   ["examples/production/Pulumi.prod.yaml", undefined],
@@ -25,6 +26,7 @@ it.each([
   expect(rules.filter(({ outcome }: RuleResult) => outcome === "fail").map(({ policy }: RuleResult) => policy)).toEqual(
     UNAVOIDABLE,
   );
+  if (file === MINIMAL) expect(cost.monthly).toBeLessThan(170);
   if (precision === undefined) return;
   const row = PAGE.split("\n").find((line) => line.includes(file));
   expect(row).toContain(` ${(Math.round(cost.monthly / precision) * precision).toLocaleString("en")} |`);
