@@ -34,21 +34,21 @@ export async function openDeployed(
   }
   const way = openReach(loaded);
   const told = new Set<string>();
-  // An address that answered has a route. It may be restarting, as revoke and rebuild cause it to.
+  // revoke and rebuild restart nodes' APIs, so an address that was reached before is not reported.
   const reached = new Set<string>();
-  const reach = (host: string, port: number) =>
-    (port === API_PORT ? way.api() : way.reach(host, port)).then(
-      (server) => {
-        reached.add(`${host}:${port}`);
-        return server;
-      },
-      ({ message }: Error) => {
-        if (!told.has(message) && !reached.has(`${host}:${port}`))
-          log({ step: "connect", what: `a node is down, or ${message}` });
-        told.add(message);
-        return { host, port };
-      },
-    );
+  const reach = async (host: string, port: number) => {
+    const address = `${host}:${port}`;
+    try {
+      const server = await (port === API_PORT ? way.api() : way.reach(host, port));
+      reached.add(address);
+      return server;
+    } catch (error) {
+      const { message } = error as Error;
+      if (!told.has(message) && !reached.has(address)) log({ step: "connect", what: `a node is down, or ${message}` });
+      told.add(message);
+      return { host, port };
+    }
+  };
   const dependencies = { cloud: new AwsCloud(target), reach, log };
   return {
     ...loaded,
