@@ -13,8 +13,8 @@ import { secretIn } from "./secret-text";
 const KEPT_TEXTS = new Map<string, string>();
 
 /**
- * Jest's global object is a proxy, so each use of a global is a slow call. Constants of the same names are found first.
- * Tests can't replace these, which is why Date and the timers are not here.
+ * Jest's global object is a proxy, so each use of a global is a slow call. Constants that shadow the globals avoid it.
+ * Date and the timers are omitted, because fake timers must be able to replace them.
  */
 const BUILT_INS =
   "Array, BigInt, Boolean, Error, JSON, Map, Math, Number, Object, Promise, Proxy, Reflect, RegExp, Set, String, Uint8Array, WeakMap, WeakSet";
