@@ -1,11 +1,14 @@
 /** Where Pulumi keeps an environment's state. */
 import { gunzipSync } from "node:zlib";
-import { S3 } from "@aws-sdk/client-s3";
+import { S3, type _Object as S3Object } from "@aws-sdk/client-s3";
 import type { StackConfig } from "../../config/schema";
 import { AwsError, ignoreMissing } from "../../operations/aws-error";
 import { type Credentials, connect } from "../aws/client";
 import { ExpectedError } from "../exit";
 import { projectName } from "../project";
+
+/** Pulumi rejects gzip together with zstd. The last name is the former one of the first. */
+const COMPRESSION_VARIABLES = ["PULUMI_DIY_BACKEND_GZIP", "PULUMI_DIY_BACKEND_ZSTD", "PULUMI_SELF_MANAGED_STATE_GZIP"];
 
 export class Backend {
   readonly s3: S3;
@@ -14,6 +17,7 @@ export class Backend {
   /** For `pulumi login`. */
   readonly url: string;
   readonly #stateFile: string;
+  readonly #locks: string;
 
   constructor({ environment, account }: StackConfig, credentials?: Credentials) {
     const Bucket = account.stateBucket ?? `palisade-state-${environment}-${account.id}`;
@@ -21,13 +25,26 @@ export class Backend {
     this.bucket = { Bucket, ExpectedBucketOwner: account.id };
     this.url = `s3://${Bucket}?region=${account.region}`;
     this.#stateFile = `.pulumi/stacks/${projectName()}/${environment}.json`;
+    this.#locks = `.pulumi/locks/organization/${projectName()}/${environment}/`;
+  }
+
+  /**
+   * For the Pulumi CLI, which uploads the whole state before and after each operation. It reads every format, whatever
+   * these variables say, and removes the former file when it writes another (pkg/backend/diy/state.go).
+   */
+  get variables(): NodeJS.ProcessEnv {
+    const isChosen = COMPRESSION_VARIABLES.some((name) => process.env[name]);
+    return { PULUMI_BACKEND_URL: this.url, ...(isChosen ? {} : { PULUMI_DIY_BACKEND_GZIP: "true" }) };
   }
 
   /** The first keys with the prefix. Undefined if the bucket doesn't exist. */
   async list(Prefix: string): Promise<readonly string[] | undefined> {
+    return (await this.#listObjects(Prefix))?.flatMap(({ Key }) => Key ?? []);
+  }
+
+  async #listObjects(Prefix: string): Promise<readonly S3Object[] | undefined> {
     try {
-      const { Contents = [] } = await this.s3.listObjectsV2({ ...this.bucket, Prefix });
-      return Contents.flatMap(({ Key }) => Key ?? []);
+      return (await this.s3.listObjectsV2({ ...this.bucket, Prefix })).Contents ?? [];
     } catch (error) {
       if (!(error instanceof AwsError)) throw error;
       const { Bucket } = this.bucket;
@@ -43,7 +60,20 @@ export class Backend {
 
   /** Key of the stack's state. Undefined if the stack isn't initialized. */
   async findState(): Promise<string | undefined> {
-    return (await this.list(this.#stateFile))?.find((key) => /\.json(?:\.gz|\.zst)?$/.test(key));
+    const objects = (await this.#listObjects(this.#stateFile)) ?? [];
+    // As Pulumi chooses: the newest format, and of two that are equally old the compressed one, which is listed later.
+    const findNewest = (pattern: RegExp): string | undefined =>
+      objects
+        .filter(({ Key = "" }) => pattern.test(Key.slice(this.#stateFile.length)))
+        .toSorted((a, b) => (a.LastModified?.getTime() ?? 0) - (b.LastModified?.getTime() ?? 0))
+        .at(-1)?.Key;
+    const [state, backup] = [findNewest(/^(?:\.gz|\.zst)?$/), findNewest(/^(?:\.gz|\.zst)?\.bak$/)];
+    // Pulumi removes the former format first. `pulumi stack rm` leaves a backup too, but no lock.
+    if (state !== undefined || backup === undefined || !(await this.list(this.#locks))?.length) return state;
+    const url = `s3://${this.bucket.Bucket}/${backup}`;
+    throw new ExpectedError(
+      `the state is missing, because Pulumi was stopped while it changed the state's format; if Pulumi no longer runs, run aws s3 cp ${url} ${url.replace(/\.bak$/, "")}, and then pulumi cancel`,
+    );
   }
 
   /** Ids and names of the resources that the stack manages. Secrets stay encrypted. */

@@ -34,7 +34,7 @@ export async function initializeStack({ environment }: StackConfig, backend: Bac
   const { accessKeyId, secretAccessKey, sessionToken } = await backend.s3.config.credentials();
   const env = {
     ...process.env,
-    PULUMI_BACKEND_URL: backend.url,
+    ...backend.variables,
     AWS_PROFILE: undefined,
     AWS_ACCESS_KEY_ID: accessKeyId,
     AWS_SECRET_ACCESS_KEY: secretAccessKey,

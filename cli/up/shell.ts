@@ -36,7 +36,7 @@ export async function openShell(
     stopSignal: program === undefined ? "SIGHUP" : "SIGINT",
     variables: {
       KUBECONFIG,
-      PULUMI_BACKEND_URL: new Backend(config).url,
+      ...new Backend(config).variables,
       PULUMI_STACK: environment,
       // npm sets both. nvm doesn't load with the first, and cli/start.mjs would keep this INIT_CWD with the second.
       npm_config_prefix: undefined,

@@ -71,7 +71,7 @@ export async function up(environment: string, more: readonly string[], options: 
     command: ["pulumi", ...args, ...more],
     session,
     region: config.account.region,
-    variables: { PULUMI_BACKEND_URL: backend.url },
+    variables: backend.variables,
   });
   if (code === 0) tell(`npm run shell -- ${environment} (for kubectl, verify and pulumi)`, "Next: ");
   return code;

@@ -146,5 +146,5 @@ it("doctor doesn't take a resource of the stack for a collision", async () => {
   // The mock provider has created it in the state only.
   await new IAM(account.moto.settings).createRole({ RoleName: "palisade-dev-worker", AssumeRolePolicyDocument: "{}" });
   expectEnd(await enter("npx palisade doctor dev"), 0, "no collision");
-  expect(account.calls.some(({ url }) => url.includes("/.pulumi/stacks/palisade/dev.json"))).toBe(true);
+  expect(account.calls.some(({ url }) => url.includes("/.pulumi/stacks/palisade/dev.json.gz"))).toBe(true);
 });
