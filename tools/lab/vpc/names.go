@@ -19,14 +19,19 @@ func serveNames(file settingsFile) error {
 		}
 
 		for _, question := range request.Question {
-			address, known := now.Names[strings.ToLower(strings.TrimSuffix(question.Name, "."))]
-			if !known {
+			name := strings.ToLower(strings.TrimSuffix(question.Name, "."))
+			header := dns.RR_Header{Name: question.Name, Rrtype: question.Qtype, Class: dns.ClassINET, Ttl: 5}
+			address, known := now.Names[name]
+
+			switch {
+			case !known && len(now.Texts[name]) == 0:
 				reply.Rcode = dns.RcodeNameError
-			} else if question.Qtype == dns.TypeA {
-				reply.Answer = append(reply.Answer, &dns.A{
-					Hdr: dns.RR_Header{Name: question.Name, Rrtype: dns.TypeA, Class: dns.ClassINET, Ttl: 5},
-					A:   net.ParseIP(address),
-				})
+			case known && question.Qtype == dns.TypeA:
+				reply.Answer = append(reply.Answer, &dns.A{Hdr: header, A: net.ParseIP(address)})
+			case question.Qtype == dns.TypeTXT:
+				for _, text := range now.Texts[name] {
+					reply.Answer = append(reply.Answer, &dns.TXT{Hdr: header, Txt: []string{text}})
+				}
 			}
 		}
 

@@ -11,7 +11,9 @@ type settings struct {
 	// Address in the management segment from which programs in the lab call nodes.
 	Management string `json:"management"`
 	// Addresses by name, as the environment's private zone and EC2 would answer.
-	Names    map[string]string `json:"names"`
+	Names map[string]string `json:"names"`
+	// TXT records by name, as a public zone would answer.
+	Texts    map[string][]string `json:"texts"`
 	Balancer struct {
 		Address string   `json:"address"`
 		Port    int      `json:"port"`
