@@ -93,6 +93,31 @@ const ADD_ONS = {
   "lab-probe": ofLab("probe"),
 };
 
+function buildFrom(folder, path, time = "1 minute") {
+  return { sources: [folder], package: path, time };
+}
+
+const CSI = "github.com/kubernetes-csi";
+
+/** The other add-ons that run in `first-up`, and Pebble. The first program of each module compiles its libraries. */
+const WORKLOADS = {
+  "aws-ebs-csi-driver": buildFrom("add-ons", "github.com/kubernetes-sigs/aws-ebs-csi-driver/cmd", "4 minutes"),
+  "csi-snapshotter": buildFrom("add-ons", `${CSI}/external-snapshotter/v8/cmd/csi-snapshotter`),
+  "snapshot-controller": buildFrom("add-ons", `${CSI}/external-snapshotter/v8/cmd/snapshot-controller`),
+  "cert-manager": { sources: ["add-ons", "add-ons/cert-manager"], package: "./cert-manager", time: "2 minutes" },
+  "source-controller": buildFrom("add-ons", "github.com/fluxcd/source-controller", "4 minutes"),
+  "kustomize-controller": buildFrom("add-ons", "github.com/fluxcd/kustomize-controller", "2 minutes"),
+  "kube-bench": buildFrom("add-ons", "github.com/aquasecurity/kube-bench"),
+  "ecr-credential-provider": buildFrom("add-ons", "k8s.io/cloud-provider-aws/cmd/ecr-credential-provider"),
+  pebble: buildFrom("add-ons", "github.com/letsencrypt/pebble/v2/cmd/pebble"),
+  "csi-provisioner": buildFrom("csi", `${CSI}/external-provisioner/v6/cmd/csi-provisioner`, "3 minutes"),
+  "csi-attacher": buildFrom("csi", `${CSI}/external-attacher/v4/cmd/csi-attacher`),
+  "csi-resizer": buildFrom("csi", `${CSI}/external-resizer/v2/cmd/csi-resizer`),
+  livenessprobe: buildFrom("csi", `${CSI}/livenessprobe/cmd/livenessprobe`),
+  "csi-node-driver-registrar": buildFrom("csi", `${CSI}/node-driver-registrar/cmd/csi-node-driver-registrar`),
+  "metrics-server": buildFrom("metrics-server", "sigs.k8s.io/metrics-server/cmd/metrics-server", "3 minutes"),
+};
+
 /** Folders beside this file whose Go sources a program is made of; the first has its go.mod. Times are of two cores. */
 const PROGRAMS = {
   "judge-1.13": { sources: ["talos-1.13", "judge"], package: ".", time: "2 minutes" },
@@ -117,10 +142,11 @@ const PROGRAMS = {
   bridge: { sources: ["bridge"], package: ".", time: "5 minutes" },
   ...LAB,
   ...ADD_ONS,
+  ...WORKLOADS,
 };
 
 /** Names for several programs at once. */
-const GROUPS = { lab: Object.keys(LAB), "add-ons": Object.keys(ADD_ONS) };
+const GROUPS = { lab: Object.keys(LAB), "add-ons": Object.keys(ADD_ONS), workloads: Object.keys(WORKLOADS) };
 
 /** Test programs are compiled for longer than they run: no debug information, and inlining only in the standard library. */
 const FLAGS = ["-trimpath", "-buildvcs=false", "-mod=readonly", "-gcflags=all=-l -dwarf=false", "-gcflags=std="];
