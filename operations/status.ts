@@ -73,7 +73,8 @@ export async function listAlarms(plan: Plan): Promise<readonly MetricAlarm[]> {
 /** The function of an earlier release rejects the request, and its answer has none of these fields. */
 const OUTDATED = ["the reconcile function has no health check; run pulumi up"];
 
-function describeHealth({ status, nodes, metrics = {}, errors = OUTDATED }: Partial<Health>): readonly StatusRow[] {
+function describeHealth(health: Partial<Health>): readonly StatusRow[] {
+  const { status, nodes, addOnOutages, metrics = {}, errors = OUTDATED } = health;
   const alarmOn = (metric: HealthMetric) => HEALTH_ALARMS.find((alarm) => alarm.metric === metric);
   const [percent, quota] = [metrics.EtcdQuotaPercent, alarmOn("EtcdQuotaPercent")];
   const lostNode = alarmOn("MissingVoters")?.runbook;
@@ -113,6 +114,9 @@ function describeHealth({ status, nodes, metrics = {}, errors = OUTDATED }: Part
     agents:
       nodes &&
       evaluate(lacking.length === 0, abridge(lacking) || "none missing", alarmOn("NodesWithoutAgent")?.runbook),
+    "add-ons":
+      addOnOutages &&
+      evaluate(addOnOutages.length === 0, abridge(addOnOutages) || "none down", alarmOn("BrokenAddOns")?.runbook),
   };
   return [
     ...(errors.length === 0 ? [] : [markUnknown("health check", errors.join("; "))]),

@@ -4,6 +4,7 @@ import { ClusterRole, ClusterRoleBinding, Role, RoleBinding } from "@pulumi/kube
 import type * as pulumi from "@pulumi/pulumi";
 import type { CertificateApproverPlan } from "../../model/add-ons/certificate-approver";
 import { API_ON_LOOPBACK, FROM_THE_START, ON_CONTROL_PLANES } from "../../model/add-ons/placement";
+import { APPROVER_REQUESTS } from "../../model/add-ons/workloads";
 import { Component } from "../component";
 
 const RBAC = "rbac.authorization.k8s.io";
@@ -143,7 +144,7 @@ export class CertificateApprover extends Component {
                   env: [...API_ON_LOOPBACK],
                   livenessProbe: { httpGet: { path: "/healthz", ...HEALTH } },
                   readinessProbe: { httpGet: { path: "/healthz", ...HEALTH } },
-                  resources: { requests: { cpu: "20m", memory: "64Mi" }, limits: { memory: "128Mi" } },
+                  resources: { requests: { ...APPROVER_REQUESTS }, limits: { memory: "128Mi" } },
                   securityContext: {
                     allowPrivilegeEscalation: false,
                     readOnlyRootFilesystem: true,

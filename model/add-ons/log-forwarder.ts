@@ -16,6 +16,7 @@ import { chooseImageName } from "../registries";
 import { LOG_FORWARDER } from "./accounts";
 import { FLUENT_BIT_IMAGE } from "./pins";
 import { RESTRICTED_CONTAINER, WORKING_NODES } from "./placement";
+import { FORWARDER_REQUESTS } from "./workloads";
 
 /** Of its counters, which `verify` reads. */
 export const FORWARDER_PORT = 2020;
@@ -71,7 +72,7 @@ function pod(config: StackConfig): object {
         command: ["/fluent-bit/bin/fluent-bit", `--config=${SETTINGS}/fluent-bit.yaml`],
         env: [...env, { name: "NODE_NAME", valueFrom: { fieldRef: { fieldPath: "spec.nodeName" } } }],
         securityContext: { ...RESTRICTED_CONTAINER, capabilities: { drop: ["ALL"], add: ["DAC_OVERRIDE"] } },
-        resources: { requests: { cpu: "20m", memory: "64Mi" }, limits: { memory: "512Mi" } },
+        resources: { requests: FORWARDER_REQUESTS, limits: { memory: "512Mi" } },
         livenessProbe: { httpGet: { path: "/", port: FORWARDER_PORT } },
         volumeMounts: [
           ...volumeMounts,

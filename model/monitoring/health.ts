@@ -10,6 +10,7 @@ export type HealthMetric =
   | "BlockedDrains"
   | "EtcdQuotaPercent"
   | "NodesWithoutAgent"
+  | "BrokenAddOns"
   | "FailedChecks";
 
 export interface HealthAlarm {
@@ -54,6 +55,13 @@ export const HEALTH_ALARMS: readonly HealthAlarm[] = [
     threshold: 1,
     text: "A node has no ready log forwarder or Falco pod",
     runbook: "docs/guides/monitoring.md#a-node-without-an-agent",
+  },
+  {
+    key: "alert-add-ons",
+    metric: "BrokenAddOns",
+    threshold: 1,
+    text: "An add-on has no ready pod, or the gateway's certificate is not issued or not renewed",
+    runbook: "docs/guides/monitoring.md#a-broken-add-on",
   },
   {
     key: "alert-drain",

@@ -3,6 +3,7 @@
 import type { ClusterStatus, ClusterTarget } from "../../model/control-plane/cluster-target";
 import { defined } from "../../model/defined";
 import { HEALTH_NAMESPACE, type HealthMetric } from "../../model/monitoring/health";
+import { listAddOnOutages } from "../kubernetes/add-ons";
 import { type NodeSurvey, surveyNodes } from "../kubernetes/agents";
 import type { LogEntry } from "../log";
 import { messageOf } from "../step-error";
@@ -23,6 +24,7 @@ const JOINING_MILLISECONDS = 10 * 60_000;
 export interface Health {
   readonly status?: ClusterStatus;
   readonly nodes?: NodeSurvey;
+  readonly addOnOutages?: readonly string[];
   readonly metrics: Readonly<Partial<Record<HealthMetric, number>>>;
   readonly errors: readonly string[];
 }
@@ -38,7 +40,7 @@ export async function checkHealth(target: ClusterTarget, dependencies: Dependenc
 
   const { now } = seen;
   const server = seen.nodes.find(({ apiRelease }) => apiRelease !== undefined);
-  const [, nodes, ...usage] = await Promise.all([
+  const [, nodes, addOnOutages, ...usage] = await Promise.all([
     server &&
       attempt(
         "identities",
@@ -48,6 +50,11 @@ export async function checkHealth(target: ClusterTarget, dependencies: Dependenc
       attempt(
         "nodes",
         session.kubernetes(server.target.address).then((api) => surveyNodes(api, now, target.withoutFalco)),
+      ),
+    server &&
+      attempt(
+        "add-ons",
+        session.kubernetes(server.target.address).then((api) => listAddOnOutages(api, now)),
       ),
     ...seen.nodes.map((node) => attempt(`etcd quota of ${node.target.identity}`, readQuotaPercent(session, node))),
   ]);
@@ -60,9 +67,10 @@ export async function checkHealth(target: ClusterTarget, dependencies: Dependenc
     ApiDown: Number(server === undefined && due.length > 0),
     EtcdQuotaPercent: percents.length === 0 ? undefined : Math.max(...percents),
     NodesWithoutAgent: nodes?.isNewCluster ? 0 : nodes?.missingAgents.length,
+    BrokenAddOns: nodes?.isNewCluster ? 0 : addOnOutages?.length,
     FailedChecks: errors.length,
   });
-  return { status: clusterStatusOf(seen, stuck(seen)), ...defined({ nodes }), metrics, errors };
+  return { status: clusterStatusOf(seen, stuck(seen)), ...defined({ nodes, addOnOutages }), metrics, errors };
 }
 
 async function readQuotaPercent(session: Session, { target, etcd }: NodeObservation): Promise<number | undefined> {
@@ -73,7 +81,11 @@ async function readQuotaPercent(session: Session, { target, etcd }: NodeObservat
 }
 
 /** CloudWatch's embedded metric format, which needs neither an IAM permission nor a VPC endpoint. */
-export function formatMetrics(environment: string, { metrics, nodes, errors }: Health, time: Date): LogEntry {
+export function formatMetrics(
+  environment: string,
+  { metrics, nodes, addOnOutages, errors }: Health,
+  time: Date,
+): LogEntry {
   const Metrics = Object.keys(metrics).map((Name) => ({ Name }));
   return {
     step: "health",
@@ -85,6 +97,7 @@ export function formatMetrics(environment: string, { metrics, nodes, errors }: H
     Environment: environment,
     ...metrics,
     missingAgents: nodes?.missingAgents.slice(0, 50),
+    addOnOutages,
     errors,
   };
 }

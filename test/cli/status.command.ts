@@ -20,6 +20,7 @@ const controlPlanes = [..."abc"].map((identity) => ({ identity, state: "voting" 
 const HEALTH = {
   status: { apiReady: true, talos: "v1.14.1", kubernetes: "v1.36.2", controlPlanes, extraMembers: [] },
   nodes: { count: 5, notReady: [], missingAgents: [] },
+  addOnOutages: [],
   metrics: { EtcdQuotaPercent: 12 },
   errors: [],
 };
@@ -94,6 +95,7 @@ versions       ok       Talos v1.14.1, Kubernetes v1.36.2
 etcd           ok       12% of its quota
 nodes          ok       5 of 5 Ready
 agents         ok       none missing
+add-ons        ok       none down
 backup         ok       20 min old
 restore test   ok       passed 3 d ago
 rollouts       ok       none running
@@ -102,7 +104,7 @@ alarms         ok       none firing
 `);
 });
 
-const CLUSTER = "health check,control plane,api,versions,etcd,nodes,agents";
+const CLUSTER = "health check,control plane,api,versions,etcd,nodes,agents,add-ons";
 const changeHealth = (change: object) => ({ health: { ...HEALTH, ...change } });
 const lost = { ...HEALTH.status, controlPlanes: controlPlanes.with(1, { identity: "b", state: "absent" }) };
 const sick = { count: 5, notReady: ["n"], missingAgents: [{ node: "n", agents: ["falco"] }] };
@@ -110,6 +112,7 @@ const sick = { count: 5, notReady: ["n"], missingAgents: [{ node: "n", agents: [
 test.each<[string, number, string, Partial<typeof HEALTHY>]>([
   ["a lost node", 1, "control plane,api", changeHealth({ status: lost })],
   ["a hung worker", 1, "nodes,agents", changeHealth({ nodes: sick })],
+  ["a broken add-on", 1, "add-ons", changeHealth({ addOnOutages: ["kube-system/falco has 0 of 5 pods ready"] })],
   ["a filling etcd", 1, "etcd", changeHealth({ metrics: { EtcdQuotaPercent: 70 } })],
   ["a backup with a future date", 1, "backup", { backupMinutes: -60 }],
   ["an old backup", 1, "backup", { backupMinutes: 3000 }],

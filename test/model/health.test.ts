@@ -11,7 +11,9 @@ import { prod, staging } from "./environments";
 
 test.each([...HEALTH_ALARMS.map(({ runbook }) => runbook), REFRESH_RUNBOOK])("%s exists", (runbook) => {
   const [file = "", anchor = ""] = runbook.split("#");
-  expect(readFileSync(join(ROOT, file), "utf8").toLowerCase()).toContain(`# ${anchor.replaceAll("-", " ")}`);
+  expect(readFileSync(join(ROOT, file), "utf8").toLowerCase().replaceAll("-", " ")).toContain(
+    `# ${anchor.replaceAll("-", " ")}`,
+  );
 });
 
 test("a failed instance refresh alerts only its own environment", () => {

@@ -80,6 +80,65 @@ test("a node doesn't miss Falco where that is turned off", async () => {
   expect((await checkHealth(target, site.dependencies)).metrics.NodesWithoutAgent).toBe(1);
 });
 
+describe("add-ons", () => {
+  const ago = (minutes: number): string => new Date(Date.now() - minutes * 60_000).toISOString();
+  const inDays = (days: number): string => ago(-days * 24 * 60);
+  const createSpec = (container: object): object => ({
+    selector: { matchLabels: { app: "one" } },
+    template: { spec: { containers: [container] } },
+  });
+  const serveDeployment = (name: string, replicas: number, readyReplicas?: number, probe: object | null = {}) =>
+    serve("/apis/apps/v1/namespaces/kube-system/deployments", {
+      metadata: { name },
+      spec: { replicas, ...createSpec(probe === null ? {} : { readinessProbe: probe }) },
+      status: { readyReplicas },
+    });
+  const serveAutoscaler = (readyMinutes: number) => () => {
+    serveDeployment("cluster-autoscaler", 1, 1, null);
+    const conditions = [{ type: "Ready", status: "True", lastTransitionTime: ago(readyMinutes) }];
+    serve(PODS, createObject("falco", 90), { ...createObject("log-forwarder", 90), status: { conditions } });
+  };
+  const serveCertificate = (ready: string, days: number) => () =>
+    site.kubernetes.objects.set("/apis/cert-manager.io/v1/namespaces/gateway/certificates/applications", {
+      status: {
+        notAfter: inDays(days),
+        conditions: [
+          { type: "Ready", status: ready, message: "no Secret" },
+          { type: "Issuing", status: "False", message: "rate limited" },
+        ],
+      },
+    });
+  const serveNodePlugin = () =>
+    serve("/apis/apps/v1/namespaces/kube-system/daemonsets", {
+      metadata: { name: "ebs-csi-node" },
+      spec: createSpec({ readinessProbe: {} }),
+      status: { desiredNumberScheduled: 4, numberReady: 0 },
+    });
+
+  test.each<[string, () => unknown, string | undefined]>([
+    ["no ready replica", () => serveDeployment("ebs-csi-controller", 1), "ebs-csi-controller has 0 of 1 pods ready"],
+    ["one of two replicas", () => serveDeployment("ebs-csi-controller", 2, 1), undefined],
+    ["a Deployment that is scaled to zero", () => serveDeployment("ebs-csi-controller", 0), undefined],
+    ["somebody else's Deployment", () => serveDeployment("other", 1), undefined],
+    ["a DaemonSet without a ready pod", serveNodePlugin, "kube-system/ebs-csi-node has 0 of 4 pods ready"],
+    ["a pod without a probe between two crashes", serveAutoscaler(0.2), "cluster-autoscaler has 0 of 1 pods ready"],
+    ["a pod without a probe that keeps running", serveAutoscaler(2), undefined],
+    ["a certificate that isn't issued", serveCertificate("False", 90), "is not Ready (rate limited)"],
+    ["a certificate with 13 days left", serveCertificate("True", 13), "gateway/applications expires at"],
+    ["a certificate with 15 days left", serveCertificate("True", 15), undefined],
+  ])("%s", async (_, change, expected) => {
+    change();
+    expect((await check()).addOnOutages).toEqual(expected === undefined ? [] : [expect.stringContaining(expected)]);
+    expect(await listBreaches()).toBe(expected === undefined ? "" : "add-ons");
+  });
+
+  test("a new cluster reports them without an alarm", async () => {
+    serve("/api/v1/namespaces", createObject("kube-system", 30));
+    serveNodePlugin();
+    expect(await check()).toMatchObject({ addOnOutages: [expect.any(String)], metrics: { BrokenAddOns: 0 } });
+  });
+});
+
 test("what could not be read has no value", async () => {
   site.secrets.clear();
   expect(await check()).toEqual({ metrics: { FailedChecks: 1 }, errors: [expect.stringContaining("configuration")] });

@@ -17,6 +17,8 @@ export class KubernetesStandIn {
   nodes: readonly NodeObject[] = [];
   /** Items by path, whatever the query. */
   readonly lists = new Map<string, readonly object[]>();
+  /** Single objects by path. */
+  readonly objects = new Map<string, object>();
   readonly port: number;
   readonly #server: Server;
 
@@ -28,7 +30,11 @@ export class KubernetesStandIn {
       if (subject.O !== "system:masters") return void response.writeHead(403).end();
       const [, name] = /^\/api\/v1\/nodes\/(.+)$/.exec(request.url ?? "") ?? [];
       const items = this.lists.get(request.url?.split("?")[0] ?? "");
+      const object = this.objects.get(request.url ?? "");
       if (items !== undefined) response.end(JSON.stringify({ items }));
+      else if (object !== undefined) response.end(JSON.stringify(object));
+      else if (request.url?.startsWith("/apis/apps/")) response.end(JSON.stringify({ items: [] }));
+      else if (request.url?.startsWith("/apis/cert-manager.io/")) response.writeHead(404).end();
       else if (request.url === "/readyz") response.writeHead(this.isReady ? 200 : 500).end();
       else if (request.url === "/version") response.end(JSON.stringify({ gitVersion: this.release }));
       else if (request.method === "DELETE") {

@@ -1,0 +1,120 @@
+/** Finds add-ons that don't work: workloads whose pods aren't ready, and the gateway's certificate. Only reads. */
+import { ADD_ON_WORKLOADS, type AddOnWorkload } from "../../model/add-ons/workloads";
+import { ask, type KubernetesApi, list } from "./api";
+
+/** Without a readiness probe a pod is Ready whenever it runs, also between two crashes. */
+export const SETTLING_SECONDS = 60;
+/** cert-manager renews after two thirds of the lifetime: 30 days before the end of 90, and 15 before the end of 45. */
+export const CERTIFICATE_DAYS = 14;
+const CERTIFICATE = "/apis/cert-manager.io/v1/namespaces/gateway/certificates/applications";
+
+export interface UnreadyWorkload extends Pick<AddOnWorkload, "addOn" | "kind" | "namespace" | "name"> {
+  readonly ready: number;
+  readonly desired: number;
+  /** Label selector of its pods. */
+  readonly selector: string;
+}
+
+interface Condition {
+  readonly type: string;
+  readonly status: string;
+  readonly message?: string;
+  readonly lastTransitionTime?: string;
+}
+
+interface Conditioned {
+  readonly status?: { readonly conditions?: readonly Condition[] };
+}
+
+interface Workload {
+  readonly metadata: { readonly name: string };
+  readonly spec: {
+    readonly replicas?: number;
+    readonly selector: { readonly matchLabels?: Readonly<Record<string, string>> };
+    readonly template: { readonly spec: { readonly containers: readonly { readonly readinessProbe?: object }[] } };
+  };
+  readonly status?: {
+    readonly readyReplicas?: number;
+    readonly numberReady?: number;
+    readonly desiredNumberScheduled?: number;
+  };
+}
+
+/**
+ * The installed add-on workloads with fewer ready pods than desired, the likely cause first. `ready: 0` is an outage;
+ * more may be a rollout or a joining node. A pod without a readiness probe counts after SETTLING_SECONDS, so after a
+ * deployment, call this until it returns nothing. Rejects if the API fails.
+ */
+export async function listUnreadyAddOns(api: KubernetesApi, now: Date): Promise<readonly UnreadyWorkload[]> {
+  const paths = [...new Set(ADD_ON_WORKLOADS.map(formatListPath))];
+  const lists = new Map(await Promise.all(paths.map(async (path) => [path, await list<Workload>(api, path)] as const)));
+  const counted = await Promise.all(
+    ADD_ON_WORKLOADS.map(async (planned) => {
+      const found = lists.get(formatListPath(planned))?.find(({ metadata }) => metadata.name === planned.name);
+      return found === undefined ? [] : [await countPods(api, planned, found, now)];
+    }),
+  );
+  return counted.flat().filter(({ ready, desired }) => ready < desired);
+}
+
+/** One sentence for each workload without any ready pod, and for a problem of the certificate. */
+export async function listAddOnOutages(api: KubernetesApi, now: Date): Promise<readonly string[]> {
+  const [unready, certificate] = await Promise.all([listUnreadyAddOns(api, now), findCertificateProblem(api, now)]);
+  const down = unready.filter(({ ready }) => ready === 0).map(describeUnready);
+  return certificate === undefined ? down : [...down, certificate];
+}
+
+/** "kube-system/ebs-csi-controller has 0 of 1 pods ready" */
+export function describeUnready({ namespace, name, ready, desired }: UnreadyWorkload): string {
+  return `${namespace}/${name} has ${ready} of ${desired} pods ready`;
+}
+
+function formatListPath({ kind, namespace }: AddOnWorkload): string {
+  return `/apis/apps/v1/namespaces/${namespace}/${kind.toLowerCase()}s`;
+}
+
+async function countPods(
+  api: KubernetesApi,
+  { addOn, kind, namespace, name }: AddOnWorkload,
+  { spec, status }: Workload,
+  now: Date,
+): Promise<UnreadyWorkload> {
+  const selector = Object.entries(spec.selector.matchLabels ?? {})
+    .map((label) => label.join("="))
+    .join();
+  const workload = { addOn, kind, namespace, name, selector };
+  const desired = spec.replicas ?? status?.desiredNumberScheduled ?? 0;
+  if (spec.template.spec.containers.some(({ readinessProbe }) => readinessProbe !== undefined)) {
+    return { ...workload, desired, ready: status?.readyReplicas ?? status?.numberReady ?? 0 };
+  }
+  const path = `/api/v1/namespaces/${namespace}/pods?labelSelector=${encodeURIComponent(selector)}`;
+  const settled = (await list<Conditioned>(api, path)).filter((pod) => {
+    const { status: isReady, lastTransitionTime = "" } = findCondition(pod, "Ready") ?? {};
+    return isReady === "True" && now.getTime() - Date.parse(lastTransitionTime) >= SETTLING_SECONDS * 1000;
+  });
+  return { ...workload, desired, ready: settled.length };
+}
+
+/**
+ * What is wrong with the gateway's Certificate; undefined if nothing is, or if cert-manager doesn't manage it. Pulumi
+ * doesn't wait for it, because a failed order at Let's Encrypt would then stop every `up`, also one that repairs a node.
+ */
+export async function findCertificateProblem(api: KubernetesApi, now: Date): Promise<string | undefined> {
+  const { status, text } = await ask(api, "GET", CERTIFICATE);
+  if (status === 404) return undefined;
+  if (status !== 200) throw new Error(`reading ${CERTIFICATE} failed with status ${status}`);
+  const certificate = JSON.parse(text) as Conditioned & { readonly status?: { readonly notAfter?: string } };
+  const ready = findCondition(certificate, "Ready");
+  // A failed order is only in this condition: Ready describes the Secret.
+  const issuing = findCondition(certificate, "Issuing")?.message;
+  const describe = (state: string, reason: string | undefined): string =>
+    `the Certificate gateway/applications ${state}${reason === undefined ? "" : ` (${reason})`}`;
+  if (ready?.status !== "True") return describe("is not Ready", issuing ?? ready?.message);
+  const { notAfter = "" } = certificate.status ?? {};
+  const isExpiring = Date.parse(notAfter) - now.getTime() < CERTIFICATE_DAYS * 86_400_000;
+  return isExpiring ? describe(`expires at ${notAfter}`, issuing) : undefined;
+}
+
+function findCondition({ status }: Conditioned, type: string): Condition | undefined {
+  return status?.conditions?.find((condition) => condition.type === type);
+}
