@@ -74,6 +74,8 @@ export function planCilium(config: StackConfig): ReleasePlan {
       tls: { secretSync: { enabled: false } },
       // No pod belongs there.
       secretsNamespaceLabels: podSecurityLabels("restricted"),
+      // Envoy faces the clients, and doesn't use the Kubernetes API.
+      serviceAccounts: { envoy: { automount: false } },
       // Otherwise a changed setting has no effect until somebody restarts the pods.
       rollOutCiliumPods: true,
       resources: { requests: { cpu: "100m", memory: "384Mi" } },
@@ -88,6 +90,8 @@ export function planCilium(config: StackConfig): ReleasePlan {
       envoy: {
         image: { override: CILIUM.envoy },
         rollOutPods: true,
+        // The chart's 2 could stop both nodes of a gateway at once.
+        updateStrategy: { rollingUpdate: { maxUnavailable: 1 } },
         prometheus: { enabled: false },
         resources: { requests: { cpu: "50m", memory: "64Mi" } },
       },

@@ -54,6 +54,7 @@ const RULES = [
 ].map((one) => ({ ...one, output: `${one.rule} ${WHO}` }));
 
 const off = { enabled: false };
+const IDLE_THREAD_SECONDS = 30 * 86_400;
 const RUNTIME_FOLDER = "/run/containerd";
 
 /** Adds the names of containers and pods to events. It looks for the socket below /host. */
@@ -113,6 +114,9 @@ export function planFalco(config: StackConfig): ReleasePlan {
         json_output: true,
         syslog_output: off,
         log_syslog: false,
+        // Falco forgets an idle thread, and so its pod, unless it finds the thread in /proc. From Talos 1.14 on it finds
+        // none. The timeout only matters for threads whose exit event was dropped.
+        falco_libs: { thread_table_auto_purging_thread_timeout_s: IDLE_THREAD_SECONDS },
       },
     },
   };

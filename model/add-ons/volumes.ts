@@ -65,6 +65,9 @@ export function planVolumeDriver(config: StackConfig): ReleasePlan {
       },
       controller: {
         replicaCount: replicasOf(config),
+        // Helm waits for the replicas minus this number: with the chart's 1, for none of one. The pod's readiness probe
+        // is the first use of an IAM role for a service account.
+        updateStrategy: { rollingUpdate: { maxUnavailable: replicasOf(config) - 1 } },
         // Volumes get the cluster's tag. Its role can't use any other.
         k8sTagClusterId: physicalName(config),
         env: identity.env,
@@ -82,6 +85,8 @@ export function planVolumeDriver(config: StackConfig): ReleasePlan {
         // The node's own volume, which Kubernetes' objects don't show.
         reservedVolumeAttachments: 1,
         enableWindows: false,
+        // Otherwise every worker has a token that may patch all Nodes, to remove a startup taint that no node has.
+        serviceAccount: { disableMutation: true },
       },
       helmTester: { enabled: false },
     },

@@ -8,6 +8,7 @@ import { KUBE_BENCH_IMAGE } from "../add-ons/pins";
 import { CONTROL_PLANE } from "../add-ons/placement";
 import { chooseImageName } from "../registries";
 import { TOKEN_AUDIENCE, TOKEN_FOLDER } from "./aws-identity";
+import { GATEWAY, ISSUER } from "./gateway";
 import { HOSTNAMES, REACHABLE } from "./namespace";
 import { type KubernetesObject, type ObjectGroup, OURS } from "./object";
 import { OPERATORS_PREFIX } from "./people";
@@ -52,7 +53,7 @@ function rules(group: string, resources: readonly string[], operations = ["CREAT
 const ADD_ONS = ["ghcr.io/fluxcd/", "quay.io/jetstack/"];
 
 export function admission(config: StackConfig): ObjectGroup {
-  const { images, domain } = config.applications;
+  const { images, domain, hostedZoneId } = config.applications;
   // `verify` tries the network with kube-bench's image.
   const sources = [...ADD_ONS, chooseImageName(config, KUBE_BENCH_IMAGE), ...images];
   return {
@@ -115,6 +116,7 @@ export function admission(config: StackConfig): ObjectGroup {
         ],
       }),
       ...(domain === undefined ? [] : reserveHostnames(domain)),
+      ...(hostedZoneId === undefined ? [] : reserveIssuer()),
       ...refusal("the-default-namespace-stays-empty", WORKLOADS, {
         matchConditions: [NEW_PODS, { name: "in-default", expression: "request.namespace == 'default'" }],
         validations: [
@@ -196,6 +198,29 @@ function reserveHostnames(domain: string): readonly KubernetesObject[] {
     },
     ["Deny"],
     { paramRef: { selector: { matchLabels: REACHABLE }, parameterNotFoundAction: "Allow" } },
+  );
+}
+
+/**
+ * The ClusterIssuer signs the wildcard of all teams' host names, and cert-manager approves every request. RBAC can't
+ * prevent one: cert-manager itself creates a Certificate for an annotated Ingress. Earlier objects can still be
+ * updated, but get no new CertificateRequest.
+ */
+function reserveIssuer(): readonly KubernetesObject[] {
+  const usesIssuer = (object: string): string =>
+    `${object}.?spec.?issuerRef.?kind.orValue('') == 'ClusterIssuer' && ${object}.spec.issuerRef.name == '${ISSUER}'`;
+  return refusal(
+    "only-the-gateway-uses-its-issuer",
+    [rules("cert-manager.io", ["certificaterequests", "certificates"])],
+    {
+      matchConditions: [{ name: "outside-gateway", expression: `request.namespace != '${GATEWAY}'` }],
+      validations: [
+        {
+          expression: `!(${usesIssuer("object")}) || (oldObject != null && ${usesIssuer("oldObject")})`,
+          message: `the ClusterIssuer ${ISSUER} is reserved for the gateway; use an Issuer in your own namespace`,
+        },
+      ],
+    },
   );
 }
 

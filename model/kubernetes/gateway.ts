@@ -6,10 +6,10 @@ import { POD_NETWORK } from "./cluster-dns";
 import { namespaceObjects, REACHABLE } from "./namespace";
 import { type KubernetesObject, type ObjectGroup, OURS } from "./object";
 
-const GATEWAY = "gateway";
+export const GATEWAY = "gateway";
 /** TLS secret with the applications' certificate. Whoever brings a certificate puts it there. */
 const SECRET = "applications";
-const ISSUER = "lets-encrypt";
+export const ISSUER = "lets-encrypt";
 
 /** Undefined if nobody outside the cluster may reach applications. */
 export function gateway(config: StackConfig): readonly ObjectGroup[] {

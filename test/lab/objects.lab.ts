@@ -56,8 +56,19 @@ function buildService(name: string, externalIPs?: readonly string[]): object {
   };
 }
 
+const GATEWAY_ISSUER = { kind: "ClusterIssuer", name: "lets-encrypt" };
+
+function buildCertificate(kind: string, namespace: string, issuerRef: object, name = "one"): object {
+  const spec = kind === "Certificate" ? { secretName: name, dnsNames: ["*.apps.example.com"] } : { request: btoa("x") };
+  return { apiVersion: "cert-manager.io/v1", kind, metadata: { name, namespace }, spec: { ...spec, issuerRef } };
+}
+
 /** Created before the admission policies that would deny them. */
-const EARLIER = [buildRoute("blog", ["shop"], "HTTPRoute", "earlier"), buildService("earlier", ["203.0.113.10"])];
+const EARLIER = [
+  buildRoute("blog", ["shop"], "HTTPRoute", "earlier"),
+  buildService("earlier", ["203.0.113.10"]),
+  buildCertificate("Certificate", "blog", GATEWAY_ISSUER, "earlier"),
+];
 
 let cluster: LabCluster;
 
@@ -257,6 +268,24 @@ describe("admission", () => {
         await answer(buildRoute(namespace, hosts, kind), `--as=system:serviceaccount:${namespace}:flux`),
       ).toContain(expected);
     }
+  });
+
+  // As an administrator: the policy exempts nobody, so neither a team nor cert-manager, which acts for an Ingress.
+  test.each([
+    ["shop", GATEWAY_ISSUER, "is reserved for the gateway"],
+    ["gateway", GATEWAY_ISSUER, "taken"],
+    ["shop", { name: "lets-encrypt" }, "taken"],
+    ["shop", { kind: "Issuer", name: "lets-encrypt" }, "taken"],
+    ["shop", { kind: "ClusterIssuer", name: "company" }, "taken"],
+  ])("a certificate in %s from %j: %s", async (namespace, issuer, expected) => {
+    for (const kind of ["Certificate", "CertificateRequest"])
+      expect(await answer(buildCertificate(kind, namespace, issuer))).toContain(expected);
+  });
+
+  test("doesn't let a Certificate change to the gateway's issuer", async () => {
+    expect(await apply([buildCertificate("Certificate", "shop", { name: "own" }, "own")])).toMatchObject({ code: 0 });
+    const changed = await apply([buildCertificate("Certificate", "shop", GATEWAY_ISSUER, "own")]);
+    expect(changed.stderr).toContain("is reserved for the gateway");
   });
 
   test("lets earlier routes and Services keep their names and addresses, but not add any", async () => {

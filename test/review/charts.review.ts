@@ -19,6 +19,7 @@ import { TUNING_VALUES } from "../../policy/kubernetes/add-on-values";
 import { everyAddOn, stackConfig } from "../model/stack-config";
 import { type Inputs, resource, stateOf } from "../policy/fixture";
 import { typeOf } from "../policy/kubernetes-fixture";
+import { type Grants, listGrants } from "./grants";
 
 /** Objects of each chart that do not meet a policy, by its name. */
 const ACCEPTED: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = {
@@ -65,6 +66,41 @@ const ACCEPTED: Readonly<Record<string, Readonly<Record<string, readonly string[
       "ClusterRole crd-controller",
     ],
   },
+};
+
+/** What the RBAC objects of each chart grant beyond its own pods on control plane nodes. Other charts grant nothing. */
+const GRANTED: Readonly<Record<string, Partial<Grants>>> = {
+  cilium: {
+    onWorkers: [
+      // Each agent publishes its node and its pods, and allocates their identities.
+      "cilium: write ciliumbgpnodeconfigs/status",
+      "cilium: write ciliumendpoints",
+      "cilium: write ciliumendpoints/status",
+      "cilium: write ciliumidentities",
+      "cilium: write ciliuml2announcementpolicies/status",
+      "cilium: write ciliumnodes",
+      "cilium: write ciliumnodes/status",
+      // The gateway's key, for Envoy.
+      "cilium: read secrets in cilium-secrets",
+    ],
+    // Only with a gateway: it copies the key from there. The chart can't limit this to a namespace.
+    allSecrets: ["cilium-operator"],
+  },
+  // `kubectl top pods`.
+  "metrics-server": { aggregated: ["view: read nodes", "view: read pods"] },
+  "cert-manager": {
+    // For teams' own Issuers. An admission policy reserves the gateway's ClusterIssuer.
+    aggregated: [
+      ...["certificaterequests", "certificates", "certificates/status", "challenges", "issuers", "orders"].map(
+        (resource) => `edit: write ${resource}`,
+      ),
+      ...["certificaterequests", "certificates", "challenges", "issuers", "orders"].map((one) => `view: read ${one}`),
+    ],
+    // One writes the keys of all Certificates, and the other copies CAs into webhook configurations.
+    allSecrets: ["cert-manager", "cert-manager-cainjector"],
+  },
+  // The credentials of repositories are in teams' namespaces. The chart has one role for all controllers.
+  flux: { allSecrets: ["kustomize-controller", "source-controller"] },
 };
 
 const HELM = process.env["PALISADE_HELM"] ?? join(ROOT, ".palisade", "tools", "helm");
@@ -133,6 +169,15 @@ describe.each(releases.map((release) => [release.name, release] as const))("%s",
     expect(unmet(objects)).toEqual(ACCEPTED[name] ?? {});
   });
 
+  it("grants what was reviewed", () => {
+    const { aggregated = [], onWorkers = [], allSecrets = [] } = GRANTED[name] ?? {};
+    expect(listGrants(objects)).toEqual({
+      aggregated: aggregated.toSorted(),
+      onWorkers: onWorkers.toSorted(),
+      allSecrets: allSecrets.toSorted(),
+    });
+  });
+
   for (const path of TUNING_VALUES[release.chart.name] ?? [])
     it(`reads the tuning value ${path}, which adds no finding`, () => {
       // The budget's size counts only where it is enabled.
@@ -171,4 +216,22 @@ test("the EBS driver's image is the one that its chart was released with", () =>
   const objects = JSON.stringify(releases.filter(({ name }) => name === "aws-ebs-csi-driver").flatMap(rendered));
   const [, version] = /"app.kubernetes.io\/version":"([\d.]+)"/.exec(objects) ?? [];
   expect(objects).toContain(`/aws-ebs-csi-driver:v${version}"`);
+});
+
+test.each([
+  // Helm waits for the replicas minus this number.
+  ["aws-ebs-csi-driver", "ebs-csi-controller", 0],
+  ["cilium", "cilium-envoy", 1],
+])("with one control plane node, %s lets %s lose %d pods in a rollout", (name, workload, maxUnavailable) => {
+  const single = { ...config, controlPlane: { ...config.controlPlane, count: 1 as const } };
+  const found = releasesOf(planAddOns(single, planNetwork(single)))
+    .filter((release) => release.name === name)
+    .flatMap(rendered)
+    .find(({ kind, metadata }) => /^(?:DaemonSet|Deployment)$/.test(kind) && metadata.name === workload);
+  expect(JSON.stringify(found)).toContain(`"rollingUpdate":{"maxUnavailable":${maxUnavailable}}`);
+});
+
+test("Falco remembers idle threads for 30 days", () => {
+  const objects = releases.filter(({ name }) => name === "falco").flatMap(rendered);
+  expect(JSON.stringify(objects)).toContain("thread_table_auto_purging_thread_timeout_s: 2592000");
 });

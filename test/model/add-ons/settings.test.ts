@@ -46,6 +46,15 @@ describe("Helm values", () => {
   });
 
   it.each([
+    ["cilium.values.envoy.updateStrategy.rollingUpdate.maxUnavailable", "10%"],
+    ["cilium.values.serviceAccounts.envoy.automount", true],
+    ["aws-ebs-csi-driver.values.node.serviceAccount.disableMutation", false],
+    ["falco.values.falco.falco_libs.thread_table_auto_purging_thread_timeout_s", 300],
+  ])("may replace %s, which nothing depends on", (path, value) => {
+    expect(listProblems([`addOns.${path}`, value])).toEqual([]);
+  });
+
+  it.each([
     [
       "cilium.values.kubeProxyReplacement",
       false,
