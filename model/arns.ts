@@ -177,6 +177,11 @@ export function forwardsGlobalEvents(config: StackConfig): boolean {
   return partitionOf(config.account.region) === "aws" && config.account.region !== GLOBAL_EVENTS_REGION;
 }
 
+/** Regions whose CloudTrail event history has the environment's calls. Those to IAM are global events. */
+export function listEventRegions(config: StackConfig): readonly string[] {
+  return [config.account.region, ...(forwardsGlobalEvents(config) ? [GLOBAL_EVENTS_REGION] : [])];
+}
+
 export function hasOwnTrail(config: StackConfig): boolean {
   return config.logs.trail.mode === "own";
 }

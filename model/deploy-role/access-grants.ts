@@ -4,7 +4,7 @@
  */
 
 import type { StackConfig } from "../../config/schema";
-import { CLUSTER_MARKERS, logGroupArn, roleArnOf, viaService } from "../arns";
+import { CLUSTER_MARKERS, listEventRegions, logGroupArn, roleArnOf, topicArn, viaService } from "../arns";
 import { arn, bucketArn, bucketName, physicalName } from "../names";
 import { TALOS_ROLE_NAMES } from "../talos-roles";
 import { calledIn, ENVIRONMENT_TAG, type Grant, granting, own } from "./grant";
@@ -22,14 +22,27 @@ export function accessGrants(config: StackConfig): readonly Grant[] {
       "AssumeRole",
       TALOS_ROLE_NAMES.map((name) => roleArnOf(config, `talos-${name}`)),
     ),
-    // The command verify looks for its own line in the audit log. AWS documents a log group's ARN in both forms.
+    // The commands verify and diagnose check that lines arrive. AWS documents a log group's ARN in both forms.
     access(
       "AuditLog",
       "logs",
       "FilterLogEvents",
-      ["", ":*"].map((suffix) => logGroupArn(config, "kubernetes-audit") + suffix),
+      (["kubernetes-audit", "nodes"] as const).flatMap((key) =>
+        ["", ":*"].map((end) => logGroupArn(config, key) + end),
+      ),
     ),
+    ...diagnosisGrants(config),
     ...(config.access.bastion === undefined ? [] : tunnelGrants(config)),
+  ];
+}
+
+/** What only the command diagnose reads. The commands for incidents read the consoles of control plane nodes too. */
+function diagnosisGrants(config: StackConfig): readonly Grant[] {
+  return [
+    access("Consoles", "ec2", "GetConsoleOutput", arn(config, "ec2", "instance/*"), own(config)),
+    access("Events", "cloudtrail", "LookupEvents", "*", calledIn(listEventRegions(config))),
+    access("Metrics", "cloudwatch", "GetMetricStatistics", "*", calledIn([config.account.region])),
+    access("Subscribers", "sns", "ListSubscriptionsByTopic", topicArn(config)),
   ];
 }
 
@@ -40,13 +53,6 @@ export function accessGrants(config: StackConfig): readonly Grant[] {
 function firstContactGrants(config: StackConfig): readonly Grant[] {
   const records = `${bucketArn(config, bucketName(config, "backups"))}/${CLUSTER_MARKERS}*`;
   return [
-    access(
-      "Consoles",
-      "ec2",
-      "GetConsoleOutput",
-      arn(config, "ec2", "instance/*"),
-      own(config, { "aws:ResourceTag/palisade:role": "control-plane" }),
-    ),
     access("RecordRead", "s3", "GetObject", records),
     access("RecordOnce", "s3", "PutObject", records, { Null: { "s3:if-none-match": "false" } }),
     access(

@@ -57,14 +57,15 @@ describe("a session", () => {
   });
 });
 
-it("the console of a control plane can be read, and a record of the cluster created once", () => {
-  const console = (role: string) => ({
+it("the consoles of the environment's instances can be read, and a record of the cluster created once", () => {
+  const console = (role: string, environment = "staging") => ({
     action: "ec2:GetConsoleOutput",
     resource: resource(staging, "ec2", "instance/i-0123"),
-    context: { "aws:ResourceTag/palisade:environment": "staging", "aws:ResourceTag/palisade:role": role },
+    context: { "aws:ResourceTag/palisade:environment": environment, "aws:ResourceTag/palisade:role": role },
   });
   expect(may(console("control-plane"), staging)).toBe("allowed");
-  expect(may(console("worker"), staging)).toBe("not allowed");
+  expect(may(console("worker"), staging)).toBe("allowed");
+  expect(may(console("worker", "prod"), staging)).toBe("not allowed");
   const bucket = `arn:aws:s3:::palisade-staging-backups-${staging.account.id}-${staging.account.region}`;
   const make = (context: NonNullable<Request["context"]>, key = "cluster/x.json") =>
     may({ action: "s3:PutObject", resource: `${bucket}/${key}`, context }, staging);
