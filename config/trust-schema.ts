@@ -105,7 +105,8 @@ const imageRule = z.discriminatedUnion("verify", [
     image: imagePattern,
     verify: z.literal("public-key"),
     publicKey: key(checked(z.string(), publicKeyFault), {
-      meaning: "Certificate or public key that images are signed with. Only with `public-key`.",
+      meaning:
+        "Public key that images are signed with. Of a certificate, only the key is used. Only with `public-key`.",
       limits: `PEM, up to ${LONGEST_PEM} characters`,
       example: "-----BEGIN PUBLIC KEY-----\n...\n-----END PUBLIC KEY-----\n",
     }),

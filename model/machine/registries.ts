@@ -1,5 +1,6 @@
 /** Registry mirrors and logins, additional trusted roots, and the signatures that images need. */
 
+import { createPublicKey } from "node:crypto";
 import { parsePasswords } from "../../config/registry-passwords";
 import { getLoginHost } from "../../config/registry-schema";
 import type { StackConfig } from "../../config/schema";
@@ -75,6 +76,19 @@ export function imageVerification({ imageVerification: rules }: ClusterPlan): re
   return [document("ImageVerificationConfig", { rules: rules.map(imageRule) })];
 }
 
+/**
+ * The public key in PEM, or undefined if the text cannot be parsed. Talos names its field `certificate`, but parses only
+ * a public key (internal/pkg/containers/image/verify). A key keeps its bytes, because other bytes replace nodes.
+ */
+export function readSigningKey(pem: string): string | undefined {
+  try {
+    const key = createPublicKey(pem);
+    return pem.includes("BEGIN CERTIFICATE") ? key.export({ type: "spki", format: "pem" }).toString() : pem;
+  } catch {
+    return undefined;
+  }
+}
+
 function imageRule(rule: ClusterPlan["imageVerification"][number]): object {
   const { image } = rule;
   switch (rule.verify) {
@@ -89,7 +103,7 @@ function imageRule(rule: ClusterPlan["imageVerification"][number]): object {
       };
     }
     case "public-key":
-      return { image, publicKey: { certificate: rule.publicKey } };
+      return { image, publicKey: { certificate: readSigningKey(rule.publicKey) ?? rule.publicKey } };
     case "skip":
     case "deny":
       return { image, [rule.verify]: true };

@@ -40,6 +40,7 @@ export function plain(contract: Contract): StackConfig {
 
 /** PEM with only an ASN.1 sequence: enough for a configuration, and not a key. */
 const CERTIFICATE = `-----BEGIN CERTIFICATE-----\n${Buffer.from([0x30, 0x03, 0x02, 0x01, 0x01]).toString("base64")}\n-----END CERTIFICATE-----\n`;
+const PUBLIC_KEY = CERTIFICATE.replaceAll("CERTIFICATE", "PUBLIC KEY");
 
 /** Every setting that adds a document or a field. */
 export function full(contract: Contract): StackConfig {
@@ -70,7 +71,7 @@ export function full(contract: Contract): StackConfig {
           issuer: "https://token.actions.githubusercontent.com",
           subjectRegex: "^https://github\\.com/siderolabs/.*$",
         },
-        { image: "registry.example.com:5000/team/*", verify: "public-key", publicKey: CERTIFICATE },
+        { image: "registry.example.com:5000/team/*", verify: "public-key", publicKey: PUBLIC_KEY },
         { image: "registry.example.com/broken/*", verify: "deny" },
         { image: "*", verify: "skip" },
       ],

@@ -474,9 +474,9 @@ rules:
   - image: registry.example.com:5000/team/*
     publicKey:
       certificate: |
-        -----BEGIN CERTIFICATE-----
+        -----BEGIN PUBLIC KEY-----
         MAMCAQE=
-        -----END CERTIFICATE-----
+        -----END PUBLIC KEY-----
   - image: registry.example.com/broken/*
     deny: true
   - image: "*"
