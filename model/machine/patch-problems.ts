@@ -3,6 +3,7 @@ import type { Problem } from "../../config/error";
 import { renderDocuments } from "../user-data";
 import { createBaseDocuments } from "./documents";
 import { findIncompleteDocuments } from "./incomplete-documents";
+import { findKubeletSysctlProblems } from "./kubelet-sysctls";
 import { findManagedChanges } from "./managed-settings";
 import { allMachines, type ClusterPlan, type MachineNodePlan, type MachinePlan } from "./plan";
 import { NAMED_SECRETS } from "./redaction";
@@ -36,6 +37,7 @@ function checkNode(cluster: ClusterPlan, node: MachineNodePlan): readonly Proble
     }
   }
   problems.push(...findIncompleteDocuments(documents, node.patches, cluster.contract));
+  problems.push(...findKubeletSysctlProblems(documents, node.patches));
   // The limit of a worker is that of its user data, which planProblems checks.
   const bytes = node.role === "worker" ? 0 : Buffer.byteLength(renderDocuments(documents));
   if (bytes > SECRET_LIMIT - KEYS_RESERVE)

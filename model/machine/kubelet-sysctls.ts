@@ -1,0 +1,51 @@
+/** Talos starts the kubelet with `protectKernelDefaults`, so it exits unless six kernel parameters have its own values. */
+import type { Problem } from "../../config/error";
+import { partOf } from "../../config/schema-walk";
+import type { PatchStep } from "../../config/talos/patch-reader";
+
+/**
+ * From setupKernelTunables in Kubernetes' pkg/kubelet/cm. Talos also accepts names with slashes, but then overwrites the
+ * first two with its own defaults.
+ */
+const REQUIRED: Readonly<Record<string, number>> = {
+  "vm.overcommit_memory": 1,
+  "kernel.panic": 10,
+  "vm.panic_on_oom": 0,
+  "vm/panic_on_oom": 0,
+  "kernel.panic_on_oops": 1,
+  "kernel/panic_on_oops": 1,
+  "kernel.keys.root_maxkeys": 1_000_000,
+  "kernel/keys/root_maxkeys": 1_000_000,
+  "kernel.keys.root_maxbytes": 25_000_000,
+  "kernel/keys/root_maxbytes": 25_000_000,
+};
+
+/** `documents` are the result of all `steps`. A problem names the last step that sets the value. */
+export function findKubeletSysctlProblems(
+  documents: readonly object[],
+  steps: readonly PatchStep[],
+): readonly Problem[] {
+  const main = documents.find((document) => partOf(document, "kind") === undefined);
+  const findKind = (kind: string): unknown => documents.find((document) => partOf(document, "kind") === kind);
+  const kubelet = findKind("KubeletConfig") ?? partOf(partOf(main, "machine"), "kubelet");
+  // The kubelet then sets the values itself.
+  if (String(partOf(partOf(kubelet, "extraArgs"), "protect-kernel-defaults")) === "false") return [];
+  return Object.entries(REQUIRED).flatMap(([name, required]): readonly Problem[] => {
+    const value = readSysctl(findKind("SysctlConfig"), name) ?? readSysctl(main, name);
+    if (value === undefined || Number(value) === required) return [];
+    const step = steps.findLast((one) => "merge" in one && readSysctl(one.merge, name) === value);
+    if (step === undefined) return [];
+    return [
+      {
+        path: step.where,
+        message: `${name} must be ${required}`,
+        got: JSON.stringify(String(value).slice(0, 20)),
+        fix: "remove it: the kubelet does not start with another value",
+      },
+    ];
+  });
+}
+
+function readSysctl(document: unknown, name: string): unknown {
+  return partOf(partOf(document, "params") ?? partOf(partOf(document, "machine"), "sysctls"), name);
+}
