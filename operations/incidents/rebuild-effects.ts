@@ -1,4 +1,5 @@
 /** Carries out the decisions of a rebuild with AWS, Talos and Kubernetes. */
+import { status as grpcStatus } from "@grpc/grpc-js";
 import { releasesOf } from "../../model/add-ons/plan";
 import { functionName } from "../../model/arns";
 import type { ClusterStatus } from "../../model/control-plane/cluster-target";
@@ -12,7 +13,9 @@ import { observe } from "../reconcile/observe";
 import { CloudAssumingMarker, type RebuildStep, takeRebuildStep } from "../reconcile/rebuild-step";
 import { Session } from "../reconcile/session";
 import { messageOf } from "../step-error";
-import { reasonOf } from "../talos/client";
+import { adviseOnEtcd } from "../talos/advice";
+import { codeOf, reasonOf } from "../talos/client";
+import { isEtcdStopped } from "../talos/machine-service";
 import { describeKeptDisks } from "./disk-access";
 import { Machines, titleOf } from "./machines";
 import { waitFor } from "./procedure";
@@ -51,7 +54,7 @@ export function createRebuildEffects(given: Deployed, storage: Pick<RebuildEffec
     ensureMarker: () => ensureMarker(deployed),
     wipe: (instance) => machines.renewDisk(instance),
     upload: (snapshot) => upload(deployed, snapshot, log),
-    bootstrap: (address) => bootstrap(deployed, address),
+    bootstrap: async (address) => bootstrapFromSnapshot(await deployed.session(), address),
     joinOthers: () => joinOthers(deployed),
     restartClients: (miss, isRestored) => restartClients(deployed, miss, isRestored),
     compareVolumes: () => compareVolumes(deployed),
@@ -135,14 +138,22 @@ async function* reportProgress(snapshot: Snapshot, log: RebuildEffects["log"]): 
   }
 }
 
-async function bootstrap(deployed: Deployed, address: string): Promise<void> {
-  const session = await deployed.session();
-  await session.withTalos(address, (talos) => talos.bootstrap({ recoverEtcd: true }));
-  await waitFor(
-    `etcd; read talosctl -e ${address} -n ${address} logs etcd`,
-    10,
-    async () => (await observe(session)).members,
-  );
+export async function bootstrapFromSnapshot(session: Session, address: string): Promise<void> {
+  const start = (): Promise<void> =>
+    session
+      .withTalos(address, (talos) => talos.bootstrap({ recoverEtcd: true }))
+      .catch((error: unknown) => {
+        // Talos stops etcd first, which can outlast the call while the image is being pulled.
+        if (codeOf(error) !== grpcStatus.DEADLINE_EXCEEDED) throw error;
+        session.log({ step: "bootstrap", what: "failed", reason: reasonOf(error) });
+      });
+  await start();
+  await waitFor(`etcd; ${adviseOnEtcd(address)}`, 10, async () => {
+    if ((await observe(session)).members !== undefined) return true;
+    // In any other state, a second call could interrupt the restore.
+    if (isEtcdStopped(await session.withTalos(address, (talos) => talos.services()).catch(() => []))) await start();
+    return false;
+  });
 }
 
 async function joinOthers(deployed: Deployed): Promise<void> {

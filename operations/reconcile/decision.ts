@@ -26,6 +26,8 @@ export type Action =
  * leaves it stopped if there is data by then. So nobody asks again before this time has passed.
  */
 export const BOOTSTRAP_SECONDS = 30;
+/** Each call cancels the pull of etcd's image, so the wait doubles. Talos gives up a pull after 20 minutes. */
+const LONGEST_BOOTSTRAP_SECONDS = 16 * 60;
 
 /** Returns the actions that can be taken at the same time. Empty if all is as planned, or if there's nothing to do but wait. */
 export function decide(observation: Observation): readonly Action[] {
@@ -41,9 +43,13 @@ function formation({ nodes, start, now }: Observation): readonly Action[] {
   const ready = nodes.filter((node) => node.isReadyForEtcd);
   // Only the instance that was asked before may be asked again: it knows whether it has data.
   const node = start === undefined ? ready[0] : ready.find(({ instance }) => instance?.id === start.instance);
-  const isOver = start === undefined || now.getTime() - start.at.getTime() > BOOTSTRAP_SECONDS * 1000;
+  const isOver = start === undefined || now.getTime() - start.at.getTime() > getWaitSeconds(start.attempt) * 1000;
   if (node === undefined || !isOver) return configure;
   return [...configure, { do: "bootstrap", node, attempt: (start?.attempt ?? 0) + 1 }];
+}
+
+function getWaitSeconds(attempt: number): number {
+  return Math.min(BOOTSTRAP_SECONDS * 2 ** (attempt - 1), LONGEST_BOOTSTRAP_SECONDS);
 }
 
 /**

@@ -5,7 +5,7 @@ import { defined } from "../../model/defined";
 import { readyRelease } from "../kubernetes/api";
 import type { TalosClient } from "../talos/client";
 import type { EtcdMember } from "../talos/machine-service";
-import { hasLeader } from "../talos/machine-service";
+import { hasLeader, isEtcdStopped } from "../talos/machine-service";
 import type { Instance } from "./cloud";
 import { addressOf, type ExtraMember, type NodeObservation, type Observation } from "./observation";
 import type { Session } from "./session";
@@ -66,9 +66,11 @@ async function observeNode(
 }
 
 async function etcdState(talos: TalosClient): Promise<Pick<NodeObservation, "isReadyForEtcd" | "etcd">> {
-  const service = (await talos.services()).find(({ id }) => id === "etcd");
+  const services = await talos.services();
+  const service = services.find(({ id }) => id === "etcd");
   // "Preparing" comes after everything that etcd waits for. It lasts until the node has joined a cluster or is told to start one.
-  if (service?.state !== "Running") return { isReadyForEtcd: service?.state === "Preparing" };
+  if (service?.state !== "Running")
+    return { isReadyForEtcd: service?.state === "Preparing" || isEtcdStopped(services) };
   const etcd = await answered(talos.etcdStatus());
   return { isReadyForEtcd: false, ...defined({ etcd }) };
 }

@@ -2,6 +2,7 @@
 import { status } from "@grpc/grpc-js";
 import { deleteFormerNodes } from "../kubernetes/api";
 import { type Step, StepError } from "../step-error";
+import { adviseOnEtcd } from "../talos/advice";
 import { codeOf, reasonOf, type TalosClient } from "../talos/client";
 import { fingerprintOf, lastFingerprint } from "../talos/peer";
 import type { Instance } from "./cloud";
@@ -102,7 +103,7 @@ export class Steps {
     log({ step: "record-start", node: target.identity, what: isPermitted ? "done" : "done by another call", attempt });
     // Lambda may have suspended the process in the meantime, so another call could have the next permission by now.
     if (!isPermitted || Date.now() - begun > PERMITTED_MILLISECONDS) return;
-    await this.#step("bootstrap", target.identity, BOOTSTRAP_NEXT, async () => {
+    await this.#step("bootstrap", target.identity, `if this continues, ${adviseOnEtcd(target.address)}`, async () => {
       try {
         await this.#session.withTalos(target.address, (talos) => talos.bootstrap());
       } catch (error) {
@@ -156,7 +157,6 @@ export class Steps {
 }
 
 const CONFIGURE_NEXT = "if this continues, read the node's console";
-const BOOTSTRAP_NEXT = "if this continues, read etcd's log: talosctl logs etcd";
 const MEMBER_NEXT = "if this continues, check the members: talosctl etcd status";
 
 /** Long enough to find it on a console. */

@@ -1,6 +1,7 @@
 /** Finds problems that won't go away by themselves, as far as the function can tell. */
 import { FULL_ETCD_RUNBOOK } from "../../model/monitoring/health";
 import { StepError } from "../step-error";
+import { adviseOnEtcd } from "../talos/advice";
 import { isFull } from "../talos/machine-service";
 import { BOOTSTRAP_SECONDS } from "./decision";
 import { isVoting, type NodeObservation, type Observation } from "./observation";
@@ -73,7 +74,7 @@ function stuckNode(node: NodeObservation, { members = [], now }: Observation): S
       "members",
       identity,
       node.etcd === undefined ? "etcd is not running, or does not answer" : "the etcd member does not vote",
-      `read its log (talosctl -n ${address} logs etcd), and restart the node: Talos then tries again`,
+      `${adviseOnEtcd(address)}; after a restart of the node, Talos tries again`,
     );
   }
   return undefined;

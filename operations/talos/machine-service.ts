@@ -179,6 +179,15 @@ export interface ServiceInfo {
   readonly health: { readonly unknown: boolean; readonly healthy: boolean } | null;
 }
 
+/**
+ * Whether etcd stays stopped until the next Bootstrap call or reboot: "Finished" after a call that ended early, "Failed"
+ * after Talos gave up on its image. In a shutdown etcd stops too, but so does `cri`, before the volumes are unmounted.
+ */
+export function isEtcdStopped(services: readonly ServiceInfo[]): boolean {
+  const getState = (name: string): string => services.find(({ id }) => id === name)?.state ?? "";
+  return ["Finished", "Failed"].includes(getState("etcd")) && getState("cri") === "Running";
+}
+
 /** Request and response of each call. */
 export interface MachineCalls {
   readonly ApplyConfiguration: [{ readonly data: Uint8Array; readonly mode: number }, object];

@@ -31,10 +31,10 @@ function mockDeployed(inside: string): Deployed {
 
 describe("reconcile", () => {
   const fresh = { hadMembers: false };
-  const startB = (seconds: number): Partial<Observation> => ({
+  const startB = (seconds: number, attempt = 1): Partial<Observation> => ({
     ...fresh,
     now: new Date(seconds * 1000),
-    start: { node: "b", instance: "i-b", at: new Date(0), attempt: 1 },
+    start: { node: "b", instance: "i-b", at: new Date(0), attempt },
   });
   const addExtra = (isGone: boolean): Partial<Observation> => ({
     extra: [{ member: createMember(3), address: "", votes: !isGone, isGone }],
@@ -46,6 +46,10 @@ describe("reconcile", () => {
     ["empty ready ready", "", {}],
     ["ready ready ready", "", startB(30)],
     ["ready ready ready", "bootstrap b", startB(31)],
+    ["ready ready ready", "", startB(60, 2)],
+    ["ready ready ready", "bootstrap b", startB(61, 2)],
+    ["ready ready ready", "", startB(480, 5)],
+    ["ready ready ready", "bootstrap b", startB(961, 40)],
     ["ready silent ready", "", startB(31)],
     ["voter voter silent", "", {}],
     ["voter voter new", "configure c", {}],

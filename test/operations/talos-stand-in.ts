@@ -49,6 +49,8 @@ export class TalosStandIn {
   /** Errors for the next call, by name. */
   readonly failures = new Map<string, { readonly code: status; readonly details: string }>();
   member: EtcdMember | undefined;
+  /** States of Talos' services. That of etcd applies while the node is no member. */
+  readonly services = { cri: "Running", etcd: "Preparing" };
   dbSize = 0;
   quota: number | undefined;
   etcdErrors: readonly string[] = [];
@@ -122,6 +124,8 @@ export class TalosStandIn {
       const credentials = ServerCredentials.createSsl(authority, pair, this.#isConfigured);
       server.bindAsync("127.0.0.1:0", credentials, (error, port) => (error === null ? resolve(port) : reject(error)));
     });
+    // Two calls may have configured the node at the same time.
+    this.#server?.forceShutdown();
     this.#server = server;
   }
 
@@ -145,11 +149,11 @@ export class TalosStandIn {
         // It answers first, and gets its new certificate a moment later.
         setTimeout(() => void this.configure(), 20);
         return {};
-      case "ServiceList":
+      case "ServiceList": {
         this.join();
-        return {
-          messages: [{ services: [{ id: "etcd", state: this.member === undefined ? "Preparing" : "Running" }] }],
-        };
+        const states = { ...this.services, ...(this.member && { etcd: "Running" }) };
+        return { messages: [{ services: Object.entries(states).map(([id, state]) => ({ id, state })) }] };
+      }
       case "Bootstrap":
         if (this.member !== undefined)
           return { code: status.ALREADY_EXISTS, details: "etcd data directory is not empty" };

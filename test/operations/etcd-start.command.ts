@@ -1,0 +1,99 @@
+/** Talos stops etcd before it bootstraps it, and leaves it stopped if the call ends in between. */
+import { status } from "@grpc/grpc-js";
+import { bootstrapFromSnapshot } from "../../operations/incidents/rebuild-effects";
+import { readStamp } from "../../operations/incidents/rebuild-snapshot";
+import { observe } from "../../operations/reconcile/observe";
+import { reconcile } from "../../operations/reconcile/reconcile";
+import { Session } from "../../operations/reconcile/session";
+import { TalosClient } from "../../operations/talos/client";
+import { Environment } from "./environment";
+import type { TalosStandIn } from "./talos-stand-in";
+
+let environment: Environment;
+let node: TalosStandIn;
+let session: Session;
+
+beforeEach(async () => {
+  environment = await Environment.make("a");
+  node = environment.node("a");
+  await node.configure();
+  session = await Session.open(environment.target("a"), environment.dependencies);
+});
+
+afterEach(async () => {
+  jest.restoreAllMocks();
+  await environment.stop();
+});
+
+const countBootstraps = (): number => node.calls.filter((name) => name === "Bootstrap").length;
+
+async function readMissingDatabase(): Promise<string | undefined> {
+  jest.spyOn(TalosClient.prototype, "readFile").mockImplementation(() => {
+    throw Object.assign(new Error("no such file"), { code: status.NOT_FOUND });
+  });
+  const [stamp] = await Promise.all((await observe(session)).nodes.map((seen) => readStamp(session, seen)));
+  return stamp;
+}
+
+describe.each(["Finished", "Failed"])("etcd is %s", (state) => {
+  beforeEach(() => {
+    node.services.etcd = state;
+  });
+
+  test("reconcile starts a new cluster", async () => {
+    expect(await reconcile(environment.target("a"), environment.dependencies, 10)).toMatchObject({ cluster: "whole" });
+  });
+
+  test("reconcile leaves it stopped if the cluster had a member", async () => {
+    await session.records.recordFirstMember([]);
+    await reconcile(environment.target("a"), environment.dependencies, 0.2);
+    expect(countBootstraps()).toBe(0);
+  });
+
+  test("rebuild takes a missing database for an empty node", async () => {
+    expect(await readMissingDatabase()).toBeUndefined();
+  });
+
+  test("rebuild does not trust a missing database during a shutdown, which unmounts its volume", async () => {
+    node.services.cri = "Finished";
+    await expect(readMissingDatabase()).rejects.toThrow("no such file");
+  });
+});
+
+test("rebuild repeats a Bootstrap call that timed out and left etcd stopped", async () => {
+  const call = jest.spyOn(TalosClient.prototype, "bootstrap").mockImplementationOnce(async () => {
+    node.services.etcd = "Finished";
+    throw Object.assign(new Error("too late"), { code: status.DEADLINE_EXCEEDED });
+  });
+  await bootstrapFromSnapshot(session, node.address);
+  expect(call.mock.calls).toEqual([[{ recoverEtcd: true }], [{ recoverEtcd: true }]]);
+  expect(environment.etcd.members).toHaveLength(1);
+});
+
+test("rebuild does not interrupt a restore whose Bootstrap call timed out", async () => {
+  const call = jest.spyOn(TalosClient.prototype, "bootstrap").mockImplementationOnce(async () => {
+    setTimeout(() => {
+      node.member = environment.etcd.add(node.address, false);
+    }, 600);
+    throw Object.assign(new Error("too late"), { code: status.DEADLINE_EXCEEDED });
+  });
+  await bootstrapFromSnapshot(session, node.address);
+  expect(call).toHaveBeenCalledTimes(1);
+});
+
+test("rebuild fails at once if Talos rejects the call", async () => {
+  node.failures.set("Bootstrap", { code: status.ALREADY_EXISTS, details: "etcd data directory is not empty" });
+  await expect(bootstrapFromSnapshot(session, node.address)).rejects.toThrow("not empty");
+});
+
+test("the advice for etcd that never started names the kernel log, which has the errors of its image pull", async () => {
+  node.failures.set("Bootstrap", { code: status.UNKNOWN, details: "failed" });
+  const failed = await reconcile(environment.target("a"), environment.dependencies, 0);
+  environment.instances = environment.instances.map((instance) => ({ ...instance, launched: new Date(0) }));
+  const stuck = await reconcile(environment.target("a"), environment.dependencies, 0);
+  const next = expect.stringContaining(`-n ${node.address} dmesg`);
+  expect([failed.problem, stuck.problem]).toMatchObject([
+    { step: "bootstrap", next },
+    { step: "members", next },
+  ]);
+});
