@@ -1,6 +1,7 @@
 import * as cloudwatch from "@pulumi/aws/cloudwatch";
 import * as lambda from "@pulumi/aws/lambda";
 import type * as pulumi from "@pulumi/pulumi";
+import { NEW_ACCOUNT_MEMORY_MIB } from "../config/backups-schema";
 import type { JobPlan } from "../model/jobs";
 import { Component, tagged } from "./component";
 import { callOnEvents, type FunctionSetting, functionInputs } from "./management-function";
@@ -16,8 +17,6 @@ export interface JobArgs extends FunctionSetting {
 
 /** The most that Lambda allows. */
 const TIMEOUT_SECONDS = 900;
-/** From here on Lambda gives a function a whole processor. */
-const MEMORY_MIB = 1769;
 const HOUR = 3600;
 
 /** A function with its schedule and its alarm. */
@@ -34,7 +33,7 @@ export class Job extends Component {
         name: job.name,
         description: job.description,
         handler: `index.${job.handler}`,
-        memorySize: MEMORY_MIB,
+        memorySize: job.memoryMiB ?? NEW_ACCOUNT_MEMORY_MIB,
         timeout: TIMEOUT_SECONDS,
         ...(job.diskMiB === undefined ? {} : { ephemeralStorage: { size: job.diskMiB } }),
         environment: { variables: { ...job.variables, ...args.variables } },

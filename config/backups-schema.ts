@@ -8,6 +8,11 @@ import { whole } from "./text-schema";
 /** Recipients are variables of a function, and Lambda has 4 KB for all of those. */
 const MOST_RECIPIENTS = 10;
 
+/** The most memory that Lambda allows a function in some new accounts. Service Quotas doesn't show this limit. */
+export const NEW_ACCOUNT_MEMORY_MIB = 512;
+/** Lambda assigns CPU time in proportion to memory. */
+const ONE_VCPU_MEMORY_MIB = 1769;
+
 function recipientFault(recipient: string): Fault | undefined {
   if (/^AGE-SECRET-KEY-/i.test(recipient)) {
     return {
@@ -120,6 +125,12 @@ const settings = z.strictObject({
     meaning: "Months that the first backup of each month is kept.",
     limits: "12 to 120",
     example: 24,
+  }),
+  memoryMiB: key(whole(NEW_ACCOUNT_MEMORY_MIB, 10_240, "MiB").default(ONE_VCPU_MEMORY_MIB), {
+    meaning:
+      "Memory of the backup and restore test functions, which sets [their speed](../guides/backups.md#performance). A new AWS account may allow only 512.",
+    limits: "512 to 10240",
+    example: NEW_ACCOUNT_MEMORY_MIB,
   }),
 });
 

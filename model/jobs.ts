@@ -9,6 +9,8 @@ interface JobSettings {
   readonly handler: string;
   readonly schedule: string;
   readonly variables: Readonly<Record<string, string>>;
+  /** By default, as much as every account allows. */
+  readonly memoryMiB?: number;
   readonly diskMiB?: number;
   /** With `overdueHours`, the alarm is raised when no run has succeeded for so long. Otherwise when a run fails. */
   readonly alarm: { readonly text: string; readonly overdueHours?: number };

@@ -1,4 +1,5 @@
 /** The files that `palisade init` creates in a team's project. */
+import { NEW_ACCOUNT_MEMORY_MIB } from "../../config/backups-schema";
 import { AMAZON_LINUX_OWNER, TALOS_IMAGE_OWNER } from "../../config/contracts";
 import { zonesOf } from "../../config/regions";
 import { BASTION_IMAGE, chooseBackupRegion, chooseInstanceType, NO_EMAIL } from "./defaults";
@@ -123,6 +124,8 @@ config:
     # init wrote their identities to ${IDENTITIES}${environment}.
     recipients: [${identities.snapshots.recipient}]
     secretsRecipients: [${identities.secrets.recipient}]
+    # A new AWS account may allow Lambda functions only ${NEW_ACCOUNT_MEMORY_MIB} MiB. Without this key, backups get a whole vCPU.
+    memoryMiB: ${NEW_ACCOUNT_MEMORY_MIB}
   palisade:tags:
     # Change these to yours.
     owner: platform

@@ -52,6 +52,8 @@ config:
     # Nobody has the private keys of these two. npx palisade init creates yours.
     recipients: [age1dmxue97r7f9xukfk35gf5vtpz6gcz4e3dtuwnf0e7gerlc9f4cnsh4uzd9]
     secretsRecipients: [age1dht37y0q2r56k40epa3y2q6qnvduxl6zgptdfvvtgdesdlyp9upqcq9maf]
+    # A new AWS account may allow Lambda functions no more.
+    memoryMiB: 512
   palisade:tags:
     owner: platform
     cost-center: "4711"

@@ -35,7 +35,7 @@ export interface BackupsPlan {
 export function planBackups(config: StackConfig, nodes: readonly ControlPlaneNodePlan[]): BackupsPlan | undefined {
   const { backups, environment } = config;
   if (backups === undefined) return undefined;
-  const { everyHours } = backups;
+  const { everyHours, memoryMiB } = backups;
   const store = {
     ENVIRONMENT: environment,
     ...(backups.signers && { SIGNERS: backups.signers.join(",") }),
@@ -49,6 +49,7 @@ export function planBackups(config: StackConfig, nodes: readonly ControlPlaneNod
     backup: planJob(config, "etcd-backup", {
       description: "Saves etcd and the secrets bundle, encrypted",
       handler: "backup",
+      memoryMiB,
       schedule: `rate(${everyHours} ${everyHours === 1 ? "hour" : "hours"})`,
       variables: {
         ...store,
@@ -64,6 +65,7 @@ export function planBackups(config: StackConfig, nodes: readonly ControlPlaneNod
     restoreTest: planJob(config, "restore-test", {
       description: "Restores the newest snapshot into a scratch etcd",
       handler: "restoreTest",
+      memoryMiB,
       // The first Tuesday of the month, so that a failure comes on a working day.
       schedule: "cron(0 9 ? * 3#1 *)",
       variables: {

@@ -59,3 +59,7 @@ it("a real account may not use the samples' recipients", () => {
     "nobody has",
   );
 });
+
+it.each([0, 511, 10_241, 512.5])("rejects %d MiB of memory", (memoryMiB) => {
+  expect(backupsSchema.safeParse({ ...prod.backups, memoryMiB }).error?.message).toContain("memoryMiB");
+});

@@ -50,6 +50,7 @@ const shared = {
     recipients: [SAMPLE_RECIPIENTS.snapshots],
     secretsRecipients: [SAMPLE_RECIPIENTS.secrets],
     everyHours: 1,
+    memoryMiB: 1769,
     keepDays: 30,
     keepMonths: 12,
   },
