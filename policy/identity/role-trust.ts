@@ -120,7 +120,9 @@ const SERVICE_ACCOUNT = "system:serviceaccount:";
 /** "repo:*" is everybody, and so is "repo:<any>/name:*": anybody can give a repository that name. */
 function isSubject(value: string): boolean {
   if (value.startsWith(SERVICE_ACCOUNT)) return /[^*?:]/.test(value.slice(SERVICE_ACCOUNT.length));
-  const [organisation = ""] = value.replace(BEFORE_ORGANISATION, "").split(/[:/]/);
+  // GitHub appends "@" and the owner's ID, and no name contains that character.
+  const end = value.startsWith("repo:") ? /[:/@]/ : /[:/]/;
+  const [organisation = ""] = value.replace(BEFORE_ORGANISATION, "").split(end);
   return /^[^*?]+$/.test(organisation);
 }
 

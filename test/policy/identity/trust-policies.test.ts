@@ -26,6 +26,7 @@ describe("trust policies", () => {
     { Principal: { AWS: ACCOUNT }, Condition: { ArnLike: { "aws:PrincipalArn": roleArn("sso/*") } } },
     { Principal: ROOT, Condition: { Bool: { "aws:MultiFactorAuthPresent": "true" } } },
     subject("repo:example/infrastructure:ref:refs/heads/main"),
+    subject("repo:example@123456/infrastructure@7890123:environment:prod", "repo:example@*/infrastructure@*:*"),
     subject("repo:example/*", "project_path:example/*:ref_type:branch:ref:main", "organization:example:project:*"),
     subject("system:serviceaccount:*:backup", "system:serviceaccount:backup:*"),
     {
@@ -58,6 +59,8 @@ describe("trust policies", () => {
       sub,
     ],
     [subject("repo:*"), sub],
+    [subject("repo:*@123456/infrastructure@*:*"), sub],
+    [subject("repo:example*@*/infrastructure@*:*"), sub],
     [subject("repo:example/infrastructure:*", "*"), sub],
     [subject("repo:*/infrastructure:*"), sub],
     [subject("repo:example*/infrastructure:*"), sub],
