@@ -6,7 +6,7 @@ import { actions, calledIn, ENVIRONMENT_TAG, type Grant, keepsTag, made, own, st
 
 const READS = actions(
   "ec2",
-  "DescribeAccountAttributes DescribeAddresses DescribeAddressesAttribute DescribeClientVpnEndpoints DescribeFlowLogs DescribeIamInstanceProfileAssociations DescribeImages DescribeInstanceCreditSpecifications DescribeInstanceTypes DescribeInstances DescribeInternetGateways DescribeLaunchTemplateVersions DescribeLaunchTemplates DescribeNatGateways DescribeNetworkAcls DescribeNetworkInterfaces DescribePrefixLists DescribeRouteTables DescribeSecurityGroupRules DescribeSecurityGroups DescribeSubnets DescribeTags DescribeTransitGatewayVpcAttachments DescribeTransitGateways DescribeVolumes DescribeVolumesModifications DescribeVpcEndpoints DescribeVpcs GetTransitGatewayRouteTableAssociations GetTransitGatewayRouteTablePropagations",
+  "DescribeAccountAttributes DescribeAddresses DescribeAddressesAttribute DescribeAvailabilityZones DescribeClientVpnEndpoints DescribeFlowLogs DescribeIamInstanceProfileAssociations DescribeImages DescribeInstanceCreditSpecifications DescribeInstanceTypes DescribeInstances DescribeInternetGateways DescribeLaunchTemplateVersions DescribeLaunchTemplates DescribeNatGateways DescribeNetworkAcls DescribeNetworkInterfaces DescribePrefixLists DescribeRouteTables DescribeSecurityGroupRules DescribeSecurityGroups DescribeSubnets DescribeTags DescribeTransitGatewayVpcAttachments DescribeTransitGateways DescribeVolumes DescribeVolumesModifications DescribeVpcEndpoints DescribeVpcPeeringConnections DescribeVpcs GetTransitGatewayRouteTableAssociations GetTransitGatewayRouteTablePropagations",
 );
 
 interface Making {
@@ -111,12 +111,20 @@ export function ec2Grants(config: StackConfig): readonly Grant[] {
     ec2("UntagOwn", "DeleteTags", anyType, keepsTag(own(config))),
     // The provider empties a VPC's default network ACL before it tags it.
     ec2("EmptyDefaultAcl", "DeleteNetworkAclEntry", of("network-acl"), UNTAGGED),
-    // Lambda's interfaces have no tags. EC2 doesn't delete an interface that is in use.
-    ec2("DeleteLeft", "DeleteNetworkInterface", of("network-interface"), UNTAGGED),
-    // After a refresh, the provider disassociates the address of a NAT gateway that it has already deleted. EC2 finds no
-    // resource, so no tag, and would deny the call instead of answering "not found". A real address has an allocation id.
-    ec2("DisassociateGone", "DisassociateAddress", anyType, {
-      Null: { ...UNTAGGED.Null, "ec2:AllocationId": "true", "ec2:NetworkInterfaceID": "true" },
+    // Lambda's interfaces have no tags. EC2 doesn't delete an interface that is in use. A subnet and a security group both
+    // delete the same one, so for the second it is gone, and has no type.
+    ec2("DeleteLeft", "DeleteNetworkInterface", anyType, UNTAGGED),
+    // An association or attachment ends with the NAT gateway, instance or subnet that the provider has already deleted.
+    // EC2 finds no resource, so no tag, and would deny the call instead of answering "not found". Every address, interface,
+    // instance, subnet, route table and internet gateway that exists has one of these keys.
+    ec2("DisassociateGone", "DetachNetworkInterface DisassociateAddress DisassociateRouteTable", anyType, {
+      Null: {
+        ...UNTAGGED.Null,
+        "ec2:AllocationId": "true",
+        "ec2:InstanceID": "true",
+        "ec2:InternetGatewayID": "true",
+        "ec2:Vpc": "true",
+      },
     }),
     ...transitGateway(config).map((resource) => ec2("Attach", "CreateTransitGatewayVpcAttachment", resource)),
     // The gateway's own route tables. Only an attachment of the environment can be entered there (`Own`).

@@ -2,7 +2,7 @@
 import type { StackConfig } from "../../config/schema";
 import { FUNCTIONS, functionArn, JOBS } from "../arns";
 import { arn, physicalName } from "../names";
-import { type Grant, granting, made, own } from "./grant";
+import { type Grant, granting, limitToNew, made, own } from "./grant";
 
 const grant = granting((service) => (service === "dlm" ? "incidents" : "stores"));
 
@@ -30,10 +30,7 @@ export function functionGrants(config: StackConfig): readonly Grant[] {
       "*",
       made(config, { "aws:RequestedRegion": config.account.region }),
     ),
-    grant("ScheduleTagMade", "dlm", "TagResource", schedules, {
-      ...made(config),
-      StringEqualsIfExists: own(config)["StringEquals"] ?? {},
-    }),
+    grant("ScheduleTagMade", "dlm", "TagResource", "*", limitToNew(config, [config.account.region])),
     grant(
       "Schedules",
       "dlm",

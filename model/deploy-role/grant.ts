@@ -69,6 +69,17 @@ export function made(
   return { StringEquals: { [`aws:RequestTag/${ENVIRONMENT_TAG}`]: config.environment, ...more } };
 }
 
+/**
+ * For the tags of a resource whose creation is authorized against "*", as its tags may then be. Such a request has either
+ * the new resource's account and tag or neither: AWS doesn't document which.
+ */
+export function limitToNew(config: StackConfig, regions: readonly string[]): ConditionBlock {
+  return {
+    ...made(config, { "aws:RequestedRegion": regions }),
+    StringEqualsIfExists: { ...own(config)["StringEquals"], "aws:ResourceAccount": config.account.id },
+  };
+}
+
 /** Changing the tags must not move a resource to another environment. */
 export function staysOwn(config: StackConfig): ConditionBlock {
   return { ...own(config), StringEqualsIfExists: { [`aws:RequestTag/${ENVIRONMENT_TAG}`]: config.environment } };

@@ -128,6 +128,9 @@ function boundaryGrants(config: StackConfig, roles: readonly string[]): readonly
 
 /** Passing roles, service-linked roles, and what this role may never touch. */
 function useGrants(config: StackConfig, autoscaling: string): readonly Grant[] {
+  const firstUse = Object.entries(FIRST_USE).map(([service, name]) =>
+    roleArn(config, `aws-service-role/${service}/${name}`),
+  );
   const grants: readonly Grant[] = [
     ...[...new Set(Object.values(PASSED_TO))].flatMap((service) =>
       service === undefined ? [] : [pass(config, service)],
@@ -141,14 +144,13 @@ function useGrants(config: StackConfig, autoscaling: string): readonly Grant[] {
     identity(
       "AutoScalingRole",
       "DeleteServiceLinkedRole GetRole GetServiceLinkedRoleDeletionStatus TagRole UpdateRoleDescription",
-      autoscaling,
+      matchAnyPath(autoscaling),
     ),
-    identity(
-      "FirstUse",
-      "CreateServiceLinkedRole",
-      Object.entries(FIRST_USE).map(([service, name]) => roleArn(config, `aws-service-role/${service}/${name}`)),
-      { StringEquals: { "iam:AWSServiceName": Object.keys(FIRST_USE) } },
-    ),
+    identity("FirstUse", "CreateServiceLinkedRole", firstUse, {
+      StringEquals: { "iam:AWSServiceName": Object.keys(FIRST_USE) },
+    }),
+    // A service may first check, with the caller's permissions, whether its role exists. GuardDuty does.
+    identity("FirstUseRead", "GetRole", firstUse.map(matchAnyPath)),
     {
       ...identity("NeverItself", SELF, [
         ...deployRoleArns(config),
@@ -159,6 +161,11 @@ function useGrants(config: StackConfig, autoscaling: string): readonly Grant[] {
     },
   ];
   return grants.map((grant) => ({ ...grant, subject: "role-use" }));
+}
+
+/** IAM authorizes a call for a role that doesn't exist, yet or any more, against an ARN without the role's path. */
+function matchAnyPath(role: string): string {
+  return role.replace(/:role\/.*\//, ":role/*");
 }
 
 function pass(config: StackConfig, service: string): Grant {

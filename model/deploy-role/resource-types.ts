@@ -10,9 +10,9 @@ export interface TypeRow {
 }
 
 const TAGS = "CreateTags DeleteTags";
-/** What Elastic Load Balancing looks up with the caller's permissions. */
+/** What Elastic Load Balancing looks up with the caller's permissions, from its managed policy ElasticLoadBalancingFullAccess. */
 const BALANCER_LOOKUPS =
-  "ec2:DescribeAccountAttributes ec2:DescribeAddresses ec2:DescribeInternetGateways ec2:DescribeSecurityGroups ec2:DescribeSubnets ec2:DescribeVpcs";
+  "ec2:DescribeAccountAttributes ec2:DescribeAddresses ec2:DescribeAvailabilityZones ec2:DescribeInternetGateways ec2:DescribeSecurityGroups ec2:DescribeSubnets ec2:DescribeVpcPeeringConnections ec2:DescribeVpcs ec2:GetSecurityGroupsForVpc";
 /** If the gateway belongs to this account and doesn't add new attachments to its default route tables by itself, the provider does. */
 const GATEWAY_ROUTES = "AssociateTransitGatewayRouteTable EnableTransitGatewayRouteTablePropagation";
 /**
@@ -110,7 +110,7 @@ export const RESOURCE_TYPES: Readonly<Record<string, TypeRow>> = {
   "aws:cloudwatch/logGroup:LogGroup": { service: "logs", create: "CreateLogGroup TagResource PutRetentionPolicy", read: "DescribeLogGroups ListTagsForResource", update: "PutRetentionPolicy AssociateKmsKey TagResource UntagResource", delete: "DeleteLogGroup" },
   "aws:cloudwatch/logStream:LogStream": { service: "logs", create: "CreateLogStream", read: "DescribeLogStreams", delete: "DeleteLogStream" },
   "aws:cloudtrail/trail:Trail": { service: "cloudtrail", create: "CreateTrail AddTags StartLogging PutEventSelectors iam:PassRole iam:GetRole", read: "DescribeTrails GetTrail GetTrailStatus GetEventSelectors GetInsightSelectors ListTags", update: "UpdateTrail PutEventSelectors StartLogging StopLogging AddTags RemoveTags iam:PassRole", delete: "DeleteTrail" },
-  "aws:guardduty/detector:Detector": { service: "guardduty", create: "CreateDetector TagResource iam:CreateServiceLinkedRole", read: "GetDetector", update: "UpdateDetector TagResource UntagResource", delete: "DeleteDetector" },
+  "aws:guardduty/detector:Detector": { service: "guardduty", create: "CreateDetector TagResource iam:CreateServiceLinkedRole iam:GetRole", read: "GetDetector", update: "UpdateDetector TagResource UntagResource iam:GetRole", delete: "DeleteDetector" },
   "aws:sns/topic:Topic": { service: "sns", create: "CreateTopic TagResource SetTopicAttributes", read: "GetTopicAttributes ListTagsForResource", update: "SetTopicAttributes TagResource UntagResource", delete: "DeleteTopic" },
   "aws:sns/topicPolicy:TopicPolicy": { service: "sns", create: "SetTopicAttributes", read: "GetTopicAttributes", update: "SetTopicAttributes", delete: "SetTopicAttributes" },
   "aws:sns/topicSubscription:TopicSubscription": { service: "sns", create: "Subscribe", read: "GetSubscriptionAttributes", update: "SetSubscriptionAttributes", delete: "Unsubscribe" },

@@ -12,7 +12,7 @@ import {
 } from "../arns";
 import { arn, partitionOf, pathName, physicalName } from "../names";
 import { planDns } from "../network/dns";
-import { calledIn, type Grant, granting, made } from "./grant";
+import { calledIn, type Grant, granting, limitToNew, made } from "./grant";
 
 /** Rules of the home region. Rules that forward events are in the regions that the events come from. */
 const HOME_RULES = [
@@ -96,6 +96,7 @@ function alarmGrants(config: StackConfig): readonly Grant[] {
 function detectorGrants(config: StackConfig): readonly Grant[] {
   return [
     services("DetectorMake", "guardduty", "CreateDetector", "*", made(config)),
+    services("DetectorTagMade", "guardduty", "TagResource", "*", limitToNew(config, [config.account.region])),
     services(
       "Detector",
       "guardduty",

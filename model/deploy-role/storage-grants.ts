@@ -3,7 +3,7 @@ import type { StackConfig } from "../../config/schema";
 import { type KeyPurpose, keyAlias, secretArnPattern, viaService } from "../arns";
 import { arn, bucketArn, bucketName } from "../names";
 import { BUNDLE_SECRET, MACHINE_CONFIG_SECRET } from "../secrets";
-import { arnsIn, calledIn, type Grant, granting, keepsTag, keyRegions, made, own, staysOwn } from "./grant";
+import { arnsIn, calledIn, type Grant, granting, keepsTag, keyRegions, limitToNew, made, own, staysOwn } from "./grant";
 
 const KEYS: Readonly<Record<KeyPurpose, true>> = {
   volumes: true,
@@ -34,11 +34,7 @@ function keyGrants(config: StackConfig): readonly Grant[] {
     storage("KeyMake", "kms", "CreateKey", "*", {
       StringEquals: { ...made(config)["StringEquals"], ...calledIn(regions)["StringEquals"] },
     }),
-    // A key that is being created has either no tag yet or this one: AWS doesn't document which.
-    storage("KeyTagMade", "kms", "TagResource", keys, {
-      ...made(config),
-      StringEqualsIfExists: own(config)["StringEquals"] ?? {},
-    }),
+    storage("KeyTagMade", "kms", "TagResource", "*", limitToNew(config, regions)),
     storage(
       "KeyOwn",
       "kms",

@@ -212,16 +212,28 @@ function secretUse(config: StackConfig, secret: string, roleArns: readonly strin
 
 /** Log groups, the trail's files, and the data of SSM sessions. */
 export function logsKeyPolicy(config: StackConfig): PolicyDocument {
+  const use = ["kms:Encrypt", "kms:Decrypt", "kms:ReEncrypt*", "kms:GenerateDataKey*", "kms:DescribeKey"];
+  const ofLogGroups = {
+    "kms:EncryptionContext:aws:logs:arn": arn(config, "logs", `log-group:${pathName(config, "*")}`),
+  };
   return keyPolicy(config, [
     {
       Sid: "LogGroups",
       Effect: "Allow",
       Principal: { Service: viaService(config, "logs") },
-      Action: ["kms:Encrypt", "kms:Decrypt", "kms:ReEncrypt*", "kms:GenerateDataKey*", "kms:DescribeKey"],
+      Action: use,
       Resource: THIS_KEY,
-      Condition: {
-        ArnLike: { "kms:EncryptionContext:aws:logs:arn": arn(config, "logs", `log-group:${pathName(config, "*")}`) },
-      },
+      Condition: { ArnLike: ofLogGroups },
+    },
+    // CloudWatch Logs also uses the key as its caller ("Encrypt log data in CloudWatch Logs", step 2). As in the policy
+    // of an AWS managed key, every principal of the account is allowed that, so its permissions for logs alone decide.
+    {
+      ...forAccount(config, "UseThroughLogs", use, {
+        StringEquals: { "kms:ViaService": viaService(config, "logs") },
+        // DescribeKey has no encryption context.
+        ArnLikeIfExists: ofLogGroups,
+      }),
+      Principal: { AWS: "*" },
     },
     ...(hasOwnTrail(config) ? trailStatements(config) : []),
     ...(config.access.bastion === undefined ? [] : sessionStatements(config)),

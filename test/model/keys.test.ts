@@ -55,10 +55,11 @@ describe("every key", () => {
     }
   });
 
-  it("names no wildcard action of the whole service and no wildcard principal", () => {
+  it("names no wildcard action of the whole service, and a wildcard principal only for the account's logs", () => {
     const statements = keys.flatMap((key) => key.policy.Statement);
     expect(statements.flatMap((statement) => statement.Action).filter((action) => action === "kms:*")).toEqual([]);
-    expect(statements.filter((statement) => statement.Principal === "*")).toEqual([]);
+    for (const { Condition } of statements.filter(({ Principal }) => JSON.stringify(Principal).includes("*")))
+      expect(Condition?.["StringEquals"]).toEqual({ ...HOME, "kms:ViaService": expect.stringMatching(/^logs\./) });
   });
 
   it("has a condition on each statement but administration", () => {

@@ -107,6 +107,9 @@ describe.each(ENVIRONMENTS)("%s is closed to", (name) => {
     const open = openTo(name, (request, { account }) => ({
       ...request,
       resource: request.resource.replace(`:${account.id}:`, ":121212121212:"),
+      ...(request.resource.includes(`:${account.id}:`) && {
+        context: { ...request.context, "aws:ResourceAccount": "121212121212" },
+      }),
     }));
     expect(open).toEqual([]);
   });

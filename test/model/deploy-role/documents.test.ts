@@ -54,7 +54,8 @@ describe("the documents", () => {
     const limited = unscoped
       .flatMap(({ Action }) => Action)
       .filter((action) => authorizedTypes(action).some(({ type, required }) => type !== "*" && required));
-    expect(limited).toEqual([]);
+    // AWS authorizes these together with the creation, before the resource has an ARN.
+    expect(limited).toEqual(["kms:TagResource", "dlm:TagResource"]);
   });
 
   it("leave out the actions of types that the program doesn't create", () => {

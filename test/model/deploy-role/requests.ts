@@ -105,6 +105,8 @@ class Asking {
     }
     if (service === "iam" && this.resource.type === "aws:cloudtrail/trail:Trail")
       return this.rolesOf().map(({ role }) => role);
+    if (service === "iam" && this.resource.type === "aws:guardduty/detector:Detector")
+      return [roleArn(this.config, "AWSServiceRoleForAmazonGuardDutyMalwareProtection")];
     if (service === "route53" && !this.resource.type.startsWith("aws:route53/")) {
       return [`arn:${arn(this.config, "s3", "").split(":")[1]}:route53:::hostedzone/Z0123`];
     }
@@ -179,8 +181,15 @@ class Asking {
     switch (action) {
       case "ec2:CreateTags":
         return this.createAction(type);
+      case "ec2:DetachNetworkInterface":
       case "ec2:DisassociateAddress":
-        return { "ec2:AllocationId": "eipalloc-0123", "ec2:NetworkInterfaceID": "eni-0123" };
+      case "ec2:DisassociateRouteTable":
+        return {
+          "ec2:AllocationId": "eipalloc-0123",
+          "ec2:InstanceID": "i-0123",
+          "ec2:InternetGatewayID": "igw-0123",
+          "ec2:Vpc": "vpc-0123",
+        };
       case "ec2:RunInstances":
         return {
           ...(resource.type === "aws:autoscaling/group:Group" ? { "ec2:LaunchTemplate": "lt-0123" } : {}),
