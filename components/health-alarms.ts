@@ -3,6 +3,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import { HEALTH_ALARMS, HEALTH_NAMESPACE } from "../model/monitoring/health";
 import type { Plan } from "../model/plan";
 import { Component, tagged } from "./component";
+import { alarmOnSilence } from "./silence-alarm";
 
 export interface HealthAlarmsArgs {
   readonly plan: Pick<Plan, "environment" | "prefix" | "tags">;
@@ -13,7 +14,7 @@ export interface HealthAlarmsArgs {
 
 const SUSTAINED = { evaluationPeriods: 3, treatMissingData: "missing" } as const;
 /** Shorter, because CloudWatch looks back some more periods before it treats data as missing. */
-const HEARTBEAT = { evaluationPeriods: 2, treatMissingData: "breaching" } as const;
+const HEARTBEAT = { evaluationPeriods: 2, ...alarmOnSilence(10) } as const;
 
 /** Alarms on the metrics of the health check. */
 export class HealthAlarms extends Component {

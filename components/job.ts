@@ -5,6 +5,7 @@ import { NEW_ACCOUNT_MEMORY_MIB } from "../config/backups-schema";
 import type { JobPlan } from "../model/jobs";
 import { Component, tagged } from "./component";
 import { callOnEvents, type FunctionSetting, functionInputs } from "./management-function";
+import { alarmOnSilence } from "./silence-alarm";
 
 export interface JobArgs extends FunctionSetting {
   readonly job: JobPlan;
@@ -70,7 +71,7 @@ export class Job extends Component {
           : {
               statistic: "Minimum",
               evaluationPeriods: overdueHours,
-              treatMissingData: "breaching",
+              ...alarmOnSilence(overdueHours * 60),
               okActions: topics,
             }),
         tags: tagged(tags, job.name),

@@ -2,6 +2,7 @@ import * as cloudwatch from "@pulumi/aws/cloudwatch";
 import type * as pulumi from "@pulumi/pulumi";
 import type { LogAlarmPlan } from "../model/monitoring/log-alarms";
 import { Component, tagged } from "./component";
+import { alarmOnSilence } from "./silence-alarm";
 
 export interface LogAlarmsArgs {
   readonly alarms: readonly LogAlarmPlan[];
@@ -15,7 +16,7 @@ const ANY_LINE = { comparisonOperator: "GreaterThanThreshold", period: 300, trea
 const NO_LINE = {
   comparisonOperator: "LessThanOrEqualToThreshold",
   period: 3600,
-  treatMissingData: "breaching",
+  ...alarmOnSilence(60),
 } as const;
 
 /** Alarms on the number of lines that reach a log group, which CloudWatch counts by itself. */

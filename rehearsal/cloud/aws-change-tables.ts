@@ -162,6 +162,7 @@ export const UPDATED_BY: Readonly<Record<string, readonly string[]>> = {
     "tags",
     "threshold",
     "treatMissingData",
+    "warmUpConfiguration",
   ],
   "aws:dlm/lifecyclePolicy:LifecyclePolicy": ["description", "executionRoleArn", "policyDetails", "state", "tags"],
   "aws:ec2/defaultNetworkAcl:DefaultNetworkAcl": ["egress", "ingress", "tags"],

@@ -63,3 +63,8 @@ it("a real account may not use the samples' recipients", () => {
 it.each([0, 511, 10_241, 512.5])("rejects %d MiB of memory", (memoryMiB) => {
   expect(backupsSchema.safeParse({ ...prod.backups, memoryMiB }).error?.message).toContain("memoryMiB");
 });
+
+it("gives both functions the configured memory", () => {
+  const { backups } = buildPlan({ ...prod, backups: prod.backups && { ...prod.backups, memoryMiB: 640 } });
+  expect([backups?.backup.memoryMiB, backups?.restoreTest.memoryMiB]).toEqual([640, 640]);
+});

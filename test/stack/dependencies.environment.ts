@@ -39,3 +39,21 @@ it("creates the backup schedule, and each alarm that missing data raises, after 
   for (const { dependencies } of waiting)
     expect(dependencies).toContainEqual(expect.stringMatching(/providers:kubernetes::|DaemonSet::.*log-forwarder/));
 });
+
+it("evaluates no alarm that missing data raises for periods before its creation", async () => {
+  const alarms = (await recordedResources("prod")).filter(({ inputs }) => inputs["treatMissingData"] === "breaching");
+  expect(alarms).not.toEqual([]);
+  for (const { inputs } of alarms) {
+    const warmUp = inputs["warmUpConfiguration"] as { readonly warmUpPeriodDurationInMinutes: number } | undefined;
+    const minutes = (Number(inputs["period"]) * Number(inputs["evaluationPeriods"])) / 60;
+    expect(warmUp?.warmUpPeriodDurationInMinutes).toBeGreaterThanOrEqual(minutes);
+  }
+});
+
+it("gives only the backup functions more memory than a new account allows, as backups.memoryMiB says", async () => {
+  const large = (await recordedResources("prod")).filter(({ inputs }) => Number(inputs["memorySize"]) > 512);
+  expect(large.map((one) => `${label(one)} ${one.inputs["memorySize"]}`).sort()).toEqual([
+    "Function backups-etcd 1769",
+    "Function backups-test 1769",
+  ]);
+});
