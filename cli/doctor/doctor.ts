@@ -11,6 +11,7 @@ import { ExitCode } from "../exit";
 import { paint, progress, WIDTH, withProgress } from "../terminal";
 import { checkGuardDuty, checkNames, checkPublicAccess } from "./account";
 import { checkImages, checkInstanceTypes } from "./machines";
+import { checkNewAccount } from "./new-account";
 import { checkQuotas } from "./quotas";
 import { gather, type Result, type Results, report } from "./result";
 import { checkBackend, checkDeployRole, checkIdentity, checkTools } from "./setup";
@@ -34,6 +35,7 @@ export async function doctor(environment: string, json: boolean): Promise<number
     tools: checkTools(plan),
     "stack file": Promise.resolve(report(problem === undefined ? "pass" : "fail", problem ?? "no unverified value")),
     identity: inAccount((known) => checkIdentity(config, known), String(caller)),
+    "new account": inAccount(() => checkNewAccount(plan)),
     quotas: inAccount(() => checkQuotas(plan)),
     AMIs: inAccount(() => checkImages(loaded)),
     "instance types": inAccount(() => checkInstanceTypes(plan)),

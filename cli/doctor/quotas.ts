@@ -146,6 +146,14 @@ async function compare({ account }: Plan, demand: Demand): Promise<Results> {
   if (most <= free) return report("pass", found);
   return report(
     needed <= free ? "warn" : "fail",
-    `${found}; run aws service-quotas request-service-quota-increase --region ${account.region} --service-code ${ServiceCode} --quota-code ${QuotaCode} --desired-value ${usedByOthers + most}`,
+    `${found}; ${describeIncrease(account.region, demand, usedByOthers + most)}`,
   );
+}
+
+export function describeIncrease(
+  region: string,
+  { ServiceCode, QuotaCode }: { readonly ServiceCode: string; readonly QuotaCode: string },
+  value: number,
+): string {
+  return `run aws service-quotas request-service-quota-increase --region ${region} --service-code ${ServiceCode} --quota-code ${QuotaCode} --desired-value ${value}`;
 }

@@ -15,6 +15,8 @@ export function accessGrants(config: StackConfig): readonly Grant[] {
   return [
     // The bundle's name ends with a suffix that AWS chooses. This lists names, not values.
     access("SecretNames", "secretsmanager", "ListSecrets", "*", calledIn([config.account.region])),
+    // The limit on concurrency shows whether the account is new, which explains some failures of `up`.
+    access("AccountLimits", "lambda", "GetAccountSettings", "*", calledIn([config.account.region])),
     ...firstContactGrants(config),
     access(
       "Talosconfigs",

@@ -71,6 +71,7 @@ const REQUESTS: readonly (readonly [role: string, service: string, actions: stri
   ["volume-snapshots", "kms", "CreateGrant Encrypt GenerateDataKeyWithoutPlaintext ReEncryptTo", arn("kms", "key/volumes", "eu-west-1"), viaEc2("eu-west-1")],
   ["pod-volumes", "ec2", "CreateVolume", SNAPSHOT],
   ["deploy", "ec2", "DescribeSnapshots DescribeVolumes", "*", { "aws:RequestedRegion": "eu-west-1" }],
+  ["deploy", "lambda", "GetAccountSettings", "*"],
   ["provisioning", "autoscaling", "DescribeAutoScalingGroups", "*"],
   ["provisioning", "autoscaling", "CancelInstanceRefresh RecordLifecycleActionHeartbeat", arn("autoscaling", "autoScalingGroup:1:autoScalingGroupName/palisade-prod-worker-general-a")],
   ["provisioning", "ec2", "CreateNetworkInterface DeleteNetworkInterface", arn("ec2", "network-interface/eni-1")],

@@ -153,7 +153,9 @@ export class Account {
     return text === undefined ? undefined : { text };
   }
 
-  #answerQuota({ action, body }: AwsCall): Reply | undefined {
+  #answerQuota({ action, url, body }: AwsCall): Reply | undefined {
+    if (url.includes("/account-settings"))
+      return { text: JSON.stringify({ AccountLimit: { ConcurrentExecutions: 1000 } }) };
     if (action !== "servicequotas:GetServiceQuota") return undefined;
     const Value = this.quotas[(JSON.parse(String(body)) as { readonly QuotaCode: string }).QuotaCode];
     return Value === undefined ? undefined : { text: JSON.stringify({ Quota: { Value } }) };

@@ -270,6 +270,7 @@ describe("doctor", () => {
     account.edit("Pulumi.bad.yaml", (text) =>
       `${text}  palisade:encryption:\n    diskKey: tpm\n`
         .replace("20260914", "20200101")
+        .replace("memoryMiB: 512", "memoryMiB: 1024")
         .replace("nat: single", `nat: single\n    destinations: [${database}]`)
         .replace("retentionDays: 30", "threatDetection: own"),
     );
@@ -287,6 +288,7 @@ describe("doctor", () => {
       CreateBucketConfiguration: { LocationConstraint: REGION },
     });
     account.intercept = ({ action, url }) => {
+      if (url.includes("/account-settings")) return { text: '{"AccountLimit":{"ConcurrentExecutions":10}}' };
       if (action === "ec2:DescribeInstanceTypeOfferings") return { text: "<Response></Response>" };
       if (action === "ec2:DescribeAvailabilityZones") {
         const zone = `<item><zoneName>${REGION}a</zoneName></item>`;
@@ -302,6 +304,8 @@ describe("doctor", () => {
       1,
       "fail tools pulumi 3.215 or newer",
       "install the AWS CLI 2",
+      "warn new account Lambda allows 10 concurrent executions",
+      "set backups.memoryMiB to 512",
       "fail quotas On-Demand Standard vCPUs: needs 6 (10 at most), has 4 left of 32",
       "--quota-code L-1216C47A --desired-value 38",
       "has no AMI al2023-ami-2023.12.20200101",
@@ -333,7 +337,7 @@ describe("doctor", () => {
       readonly results: readonly Record<string, string>[];
     };
     const remote = results.filter(({ check = "" }) => !["tools", "stack file", "identity"].includes(check));
-    expect(new Set(remote.map(({ check }) => check)).size).toBe(8);
+    expect(new Set(remote.map(({ check }) => check)).size).toBe(9);
     for (const result of remote)
       expect(result).toMatchObject({ status: "unknown", message: expect.stringContaining("AWS denied") });
   });
