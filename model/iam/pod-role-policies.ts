@@ -29,6 +29,10 @@ export function volumeDriverPolicy(config: StackConfig): PolicyDocument {
       "*",
     ),
     allow("Make", ["ec2:CreateSnapshot", "ec2:CreateVolume"], [volumes, snapshots], requested),
+    // The driver reads a volume type's limit from the error of a dry run. Denied, it silently caps gp3 at 16,000 IOPS.
+    allow("ReadIopsLimit", ["ec2:CreateVolume"], volumes, {
+      StringEquals: { "aws:RequestTag/CSIVolumeName": "IopsLimitDryRun" },
+    }),
     // The clone. Its source is authorized by the next statement.
     allow("Clone", ["ec2:CopyVolumes"], volumes, requested),
     allow(
@@ -56,12 +60,19 @@ export function volumeDriverPolicy(config: StackConfig): PolicyDocument {
       StringEquals: { "ec2:CreateAction": ["CopyVolumes", "CreateSnapshot", "CreateVolume"] },
     }),
     // For a VolumeAttributesClass. The tags that this policy, backups and restores go by stay as they are.
+    // The driver's other tags hold the parameters iopsPerGB and allowAutoIOPSIncreaseOnModify.
     allow("Retag", ["ec2:CreateTags", "ec2:DeleteTags"], volumes, {
       ...owned,
       // A call without keys would remove all tags.
       Null: { "aws:TagKeys": "false" },
       "ForAllValues:StringNotLike": {
-        "aws:TagKeys": ["palisade:*", "kubernetes.io/*", "ebs.csi.aws.com/*", "CSIVolumeName", "KubernetesCluster"],
+        "aws:TagKeys": [
+          "palisade:*",
+          "kubernetes.io/*",
+          "ebs.csi.aws.com/cluster*",
+          "CSIVolumeName",
+          "KubernetesCluster",
+        ],
       },
       // aws:ResourceTag finds a key in any case, but StringNotLike does not.
       "ForAllValues:StringNotEqualsIgnoreCase": { "aws:TagKeys": ["palisade:disposable", "palisade:environment", tag] },

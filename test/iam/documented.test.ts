@@ -84,6 +84,10 @@ const REQUESTS: readonly (readonly [role: string, service: string, actions: stri
   ["pod-volumes", "ec2", "DescribeAvailabilityZones DescribeInstances DescribeInstanceTypes DescribeSnapshots DescribeVolumes DescribeVolumesModifications DescribeVolumeStatus", "*"],
   ["pod-volumes", "ec2", "CreateVolume CopyVolumes", arn("ec2", "volume/new"), TAGGED],
   ["pod-volumes", "ec2", "CreateTags", arn("ec2", "volume/new"), { "ec2:CreateAction": "CopyVolumes" }],
+  ["pod-volumes", "ec2", "CreateVolume", arn("ec2", "volume/new"), { "aws:RequestTag/CSIVolumeName": "IopsLimitDryRun" }],
+  ["pod-volumes", "ec2", "CreateTags", arn("ec2", "volume/new"), { "ec2:CreateAction": "CreateVolume" }],
+  ["pod-volumes", "ec2", "CreateSnapshot", arn("ec2", "snapshot/new").replace("111122223333", ""), TAGGED],
+  ["pod-volumes", "ec2", "DeleteSnapshot", SNAPSHOT],
   ["pod-volumes", "ec2", "AttachVolume CreateSnapshot DetachVolume ModifyVolume", arn("ec2", "volume/vol-1")],
   ["pod-volumes", "kms", "CreateGrant GenerateDataKeyWithoutPlaintext", arn("kms", "key/volumes"), { "kms:ViaService": `ec2.${HOME}.amazonaws.com`, "kms:GrantIsForAWSResource": "true" }],
   ["deploy", "s3", "GetObject PutObject", `arn:aws:s3:::${BACKEND.bucket}/.pulumi/stacks/platform/prod.json`],
@@ -120,6 +124,9 @@ it.each([
   [["Palisade:Disposable"], false],
   [["kubernetes.io/cluster/palisade-prod"], false],
   [["kubernetes.io/created-for/pvc/name"], false],
+  [["ebs.csi.aws.com/IOPSPerGb", "ebs.csi.aws.com/AllowAutoIOPSIncreaseOnModify"], true],
+  [["ebs.csi.aws.com/cluster"], false],
+  [["ebs.csi.aws.com/cluster-name"], false],
   [[], false],
 ])("the EBS driver changes a volume's tags %j: %s", (keys, isAllowed) => {
   const context = keys.length === 0 ? {} : { "aws:TagKeys": keys };
@@ -131,6 +138,7 @@ it.each([
 
 it.each([
   ["pod-volumes", "ec2:DeleteSnapshot", COPY],
+  ["pod-volumes", "ec2:CreateVolume", arn("ec2", "volume/new")],
   // The driver offers both. One is billed by the hour, and the other can make a snapshot undeletable for years.
   ["pod-volumes", "ec2:EnableFastSnapshotRestores", SNAPSHOT],
   ["pod-volumes", "ec2:LockSnapshot", SNAPSHOT],
