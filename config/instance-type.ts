@@ -87,3 +87,34 @@ export function isTiny(instanceType: string): boolean {
 export function isAccelerated(instanceType: string): boolean {
   return /^(?:gr?|p|dl|inf|trn)\d/.test(instanceType);
 }
+
+export interface InstanceSize {
+  readonly vCpus: number;
+  readonly memoryMiB: number;
+  /** False if the name gives only a lower bound. */
+  readonly isExact: boolean;
+}
+
+const T_SIZES: Readonly<Record<string, readonly [vCpus: number, gib: number]>> = {
+  nano: [2, 0.5],
+  micro: [2, 1],
+  small: [2, 2],
+  medium: [2, 4],
+};
+/** Families whose sizes up to 8xlarge all have this much memory for each vCPU. c5n has a little more. */
+const GIB_PER_VCPU: readonly (readonly [family: RegExp, gib: number])[] = [
+  [/^(?:a1|c(?!5n)\d)/, 2],
+  [/^[mt]\d/, 4],
+  [/^r\d/, 8],
+];
+
+/** What the name says. Any other family has at least 2 GiB for each vCPU, and any larger size at least 16 vCPUs. */
+export function estimateSize(instanceType: string): InstanceSize {
+  const size = sizeOf(instanceType);
+  const burstable = isBurstable(instanceType) ? T_SIZES[size] : undefined;
+  if (burstable !== undefined) return { vCpus: burstable[0], memoryMiB: burstable[1] * 1024, isExact: true };
+  const named = { medium: 1, large: 2, xlarge: 4, "2xlarge": 8, "4xlarge": 16, "8xlarge": 32 }[size];
+  const vCpus = named ?? (size === "3xlarge" ? 12 : 16);
+  const gib = GIB_PER_VCPU.find(([family]) => family.test(instanceType))?.[1];
+  return { vCpus, memoryMiB: vCpus * (gib ?? 2) * 1024, isExact: named !== undefined && gib !== undefined };
+}

@@ -87,7 +87,7 @@ const nodeTypeSchema = checked(instanceTypeSchema, (value) =>
   isTiny(value)
     ? {
         wrong: "is too small for a node",
-        fix: "use at least the size small: Talos needs 2 GiB of memory on a control plane, and 1 GiB on a worker besides what pods need",
+        fix: "use at least 4 GiB of memory for a control plane node, such as t3.medium, and 2 GiB for a worker",
       }
     : undefined,
 );

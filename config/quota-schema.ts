@@ -12,7 +12,7 @@ export interface Quota {
 /** Room for an ordinary application with a database. */
 export const DEFAULT_QUOTA: Quota = { cpu: "8", memory: "16Gi", storage: "200Gi", pods: "50" };
 
-const QUANTITY = /^(?:\d+\.?\d*|\.\d+)(?:[KMGTPE]i|[mkMGTPE]|[eE]\d+)?$/;
+export const QUANTITY = /^(?:\d+\.?\d*|\.\d+)(?:[KMGTPE]i|[mkMGTPE]|[eE]\d+)?$/;
 
 function defineLimit(name: keyof Quota, meaning: string): z.ZodOptional<z.ZodType<string>> {
   const example = DEFAULT_QUOTA[name];

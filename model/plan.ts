@@ -33,6 +33,7 @@ import { type Flow, planFlows, type Role } from "./network/ports";
 import { findQuotaProblems } from "./network/quotas";
 import { planSecurityGroups, type SecurityGroupPlan } from "./network/security-groups";
 import { type ControlPlanePlan, planControlPlane, planWorkers, type WorkerGroupPlan } from "./nodes";
+import { checkPodFit } from "./pod-fit";
 import { planSecrets, type SecretsPlan } from "./secrets";
 import { planStorage, type StoragePlan } from "./storage";
 import { planTalosAccess, type TalosAccessPlan } from "./talos-access";
@@ -108,6 +109,7 @@ export function planProblems(config: StackConfig): readonly Problem[] {
     ...quotas,
     ...findIamProblems(config),
     ...findAddOnProblems(config, network),
+    ...checkPodFit(config).problems,
     ...patchProblems,
     ...userDataProblems("palisade:controlPlane", planBootFirewall(config, network, flows)),
     // One for each kind of node: only the first of several pools that are alike.

@@ -4,8 +4,7 @@ import { type Edit, messagesAfter } from "./sample";
 
 const pool = (instanceType: string): Edit => ["workers.0.instanceType", instanceType];
 const disposable: Edit = ["protection.disposable", true];
-const TOO_SMALL =
-  "use at least the size small: Talos needs 2 GiB of memory on a control plane, and 1 GiB on a worker besides what pods need";
+const TOO_SMALL = "use at least 4 GiB of memory for a control plane node, such as t3.medium, and 2 GiB for a worker";
 
 test.each<[string, readonly Edit[], readonly string[]]>([
   [
@@ -50,7 +49,7 @@ test.each<[string, readonly Edit[], readonly string[]]>([
 
 test.each<[string, readonly Edit[]]>([
   ["nano as bastion", [["access.bastion.instanceType", "t3.nano"]]],
-  ["small as control plane", [["controlPlane.instanceType", "t3.small"], disposable]],
+  ["small as worker", [pool("t3.small")]],
   ["a family with a dash", [pool("m7i-flex.large")]],
   ["metal of a size", [pool("m7i.metal-24xl")]],
   ["much memory", [pool("u7in-16tb.224xlarge")]],

@@ -10,10 +10,14 @@ import { getCharts } from "../../cli/charts";
 import { judge } from "../../cli/judge";
 import { ROOT } from "../../cli/root";
 import { stampValues } from "../../components/add-ons/add-ons";
+import type { StackConfig } from "../../config/schema";
 import { logForwarder } from "../../model/add-ons/log-forwarder";
+import { CONTROL_PLANE } from "../../model/add-ons/placement";
 import { planAddOns, releasesOf } from "../../model/add-ons/plan";
 import { chartFile, type ReleasePlan } from "../../model/add-ons/release";
+import { addUp, listPlannedPods, parseRequests } from "../../model/add-ons/requests";
 import { applyOverrides, findValueProblems } from "../../model/add-ons/values";
+import { ADD_ON_WORKLOADS } from "../../model/add-ons/workloads";
 import { planNetwork } from "../../model/network/network";
 import { TUNING_VALUES } from "../../policy/kubernetes/add-on-values";
 import { everyAddOn, stackConfig } from "../model/stack-config";
@@ -150,6 +154,35 @@ function unmet(objects: readonly KubernetesObject[]): Readonly<Record<string, re
   return Object.fromEntries(Object.entries(found).map(([policy, names]) => [policy, [...names].sort()]));
 }
 
+interface Workload {
+  readonly kind: string;
+  readonly metadata: { readonly name: string; readonly namespace: string };
+  readonly spec: {
+    readonly replicas?: number;
+    readonly template: {
+      readonly spec: {
+        readonly nodeSelector?: Readonly<Record<string, string>>;
+        readonly containers: readonly { readonly resources?: { readonly requests?: object } }[];
+      };
+    };
+  };
+}
+
+/** The preview's check of node sizes and the health check rely on the table of workloads. */
+function expectPlannedPods(from: StackConfig, addOn: string, objects: readonly object[]): void {
+  const found = (objects as readonly Workload[])
+    .filter(({ kind }) => /^(?:DaemonSet|Deployment|StatefulSet)$/.test(kind))
+    .map(({ kind, metadata: { name, namespace }, spec: { replicas = 1, template } }) => {
+      const nodes = template.spec.nodeSelector?.[CONTROL_PLANE] === undefined ? "all" : "control-plane";
+      const requests = addUp(template.spec.containers.map(({ resources }) => parseRequests(resources?.requests)));
+      return [`${namespace}/${name}`, { addOn, kind, name, nodes, replicas, requests }];
+    });
+  const planned = listPlannedPods(planAddOns(from, planNetwork(from)))
+    .filter((pods) => pods.addOn === addOn)
+    .map((pods) => [`${ADD_ON_WORKLOADS.find(({ name }) => name === pods.name)?.namespace}/${pods.name}`, pods]);
+  expect(Object.fromEntries(planned)).toEqual(Object.fromEntries(found));
+}
+
 beforeAll(async () => {
   if (FOLDER === undefined) await getCharts();
 });
@@ -167,6 +200,10 @@ describe.each(releases.map((release) => [release.name, release] as const))("%s",
 
   it("installs what was reviewed", () => {
     expect(unmet(objects)).toEqual(ACCEPTED[name] ?? {});
+  });
+
+  it("has the planned workloads, replicas and requests", () => {
+    expectPlannedPods(config, name, objects);
   });
 
   it("grants what was reviewed", () => {
@@ -189,6 +226,7 @@ describe.each(releases.map((release) => [release.name, release] as const))("%s",
       const changed = rendered(applyOverrides(tuned, release));
       expect(changed).not.toEqual(objects);
       expect(unmet(changed)).toEqual(ACCEPTED[name] ?? {});
+      expectPlannedPods(tuned, name, changed);
     });
 });
 
