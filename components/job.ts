@@ -1,7 +1,6 @@
 import * as cloudwatch from "@pulumi/aws/cloudwatch";
 import * as lambda from "@pulumi/aws/lambda";
 import type * as pulumi from "@pulumi/pulumi";
-import { NEW_ACCOUNT_MEMORY_MIB } from "../config/backups-schema";
 import type { JobPlan } from "../model/jobs";
 import { Component, tagged } from "./component";
 import { callOnEvents, type FunctionSetting, functionInputs } from "./management-function";
@@ -34,7 +33,7 @@ export class Job extends Component {
         name: job.name,
         description: job.description,
         handler: `index.${job.handler}`,
-        memorySize: job.memoryMiB ?? NEW_ACCOUNT_MEMORY_MIB,
+        memorySize: job.memoryMiB,
         timeout: TIMEOUT_SECONDS,
         ...(job.diskMiB === undefined ? {} : { ephemeralStorage: { size: job.diskMiB } }),
         environment: { variables: { ...job.variables, ...args.variables } },

@@ -1,4 +1,5 @@
 /** Functions that run on a schedule, each with a role, a log group and an alarm of the same name. */
+import { NEW_ACCOUNT_MEMORY_MIB } from "../config/backups-schema";
 import type { StackConfig } from "../config/schema";
 import { functionName, type JobKey, logGroupName } from "./arns";
 import { arn } from "./names";
@@ -20,10 +21,12 @@ export interface JobPlan extends JobSettings {
   readonly key: JobKey;
   readonly name: string;
   readonly ruleArn: string;
+  readonly memoryMiB: number;
 }
 
 export function planJob(config: StackConfig, key: JobKey, settings: JobSettings): JobPlan {
   const name = functionName(config, key);
   const text = `${settings.alarm.text}. The log group ${logGroupName(config, key)} has the reason.`;
-  return { ...settings, key, name, ruleArn: arn(config, "events", `rule/${name}`), alarm: { ...settings.alarm, text } };
+  const ruleArn = arn(config, "events", `rule/${name}`);
+  return { memoryMiB: NEW_ACCOUNT_MEMORY_MIB, ...settings, key, name, ruleArn, alarm: { ...settings.alarm, text } };
 }
