@@ -56,7 +56,7 @@ export function deployPolicies(
   backend: StateBackend,
 ): readonly DeployPolicy[] {
   const used = actionsOfTypes(types);
-  const grants = [
+  const grants = mergeGrants([
     ...resourceGrants(config).flatMap((grant) => {
       const kept = grant.effect === "Deny" ? grant.actions : grant.actions.filter((action) => used.has(action));
       return kept.length === 0 ? [] : [{ ...grant, actions: kept }];
@@ -64,7 +64,7 @@ export function deployPolicies(
     // Only if there is a cluster to connect to.
     ...(used.has("secretsmanager:GetSecretValue") ? [...accessGrants(config), ...incidentGrants(config)] : []),
     ...stateGrants(config, backend),
-  ];
+  ]);
   const policies = SUBJECTS.map((subject) => ({
     name: physicalName(config, "deploy", subject),
     document: {
@@ -74,6 +74,17 @@ export function deployPolicies(
   }));
   rebalance(policies.map(({ document }) => document));
   return policies;
+}
+
+/** Grants that differ only in their actions share a statement, with the first one's Sid and subject. That saves room. */
+function mergeGrants(grants: readonly Grant[]): readonly Grant[] {
+  const byScope = new Map<string, Grant>();
+  for (const grant of grants) {
+    const scope = JSON.stringify([grant.effect, grant.resources, grant.condition]);
+    const first = byScope.get(scope) ?? grant;
+    byScope.set(scope, { ...first, actions: [...new Set([...first.actions, ...grant.actions])] });
+  }
+  return [...byScope.values()];
 }
 
 /**

@@ -55,7 +55,7 @@ describe("the documents", () => {
       .flatMap(({ Action }) => Action)
       .filter((action) => authorizedTypes(action).some(({ type, required }) => type !== "*" && required));
     // AWS authorizes these together with the creation, before the resource has an ARN.
-    expect(limited).toEqual(["kms:TagResource", "dlm:TagResource"]);
+    expect(limited.sort()).toEqual(["dlm:TagResource", "kms:TagResource"]);
   });
 
   it("leave out the actions of types that the program doesn't create", () => {
