@@ -5,6 +5,7 @@ import { defined } from "../model/defined";
 import { accessCommands } from "./access/commands";
 import { backupCommands } from "./backups/commands";
 import { addBootstrapCommand } from "./bootstrap/commands";
+import { addDiagnoseCommand } from "./diagnose/commands";
 import { addDoctorCommand } from "./doctor/commands";
 import { addRaiseQuotaCommand } from "./etcd/commands";
 import { gateCommand } from "./gate/commands";
@@ -66,6 +67,7 @@ Exit codes:
   addBootstrapCommand(program);
   addDoctorCommand(program);
   addUpCommand(program);
+  addDiagnoseCommand(program);
   recoverCommand(program);
 
   program.commandsGroup("Review a change, without AWS credentials:");

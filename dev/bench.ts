@@ -15,6 +15,7 @@ import { BENCH_PARTS, type BenchPart } from "./bench/parts";
 import { policiesReport } from "./bench/policies";
 import { processRun, type Run, spreadOf } from "./bench/process-run";
 import { reachabilityReport } from "./bench/reachability";
+import { reportStateTraffic } from "./bench/state-traffic";
 
 /** About the number of resources for which the goal of 1 ms a resource is set. */
 const LARGE = 5000;
@@ -47,6 +48,7 @@ export async function bench(options: { readonly runs: string; readonly only?: Be
     reachability: async () => reachabilityReport(runs),
     backups: backupsReport,
     engine: async () => engineReport(await engineTimes(runs)),
+    state: reportStateTraffic,
   };
   for (const part of options.only === undefined ? BENCH_PARTS : [options.only]) {
     const text = await parts[part]().finally(progressDone);

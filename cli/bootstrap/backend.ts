@@ -60,17 +60,21 @@ export class Backend {
 
   /** Key of the stack's state. Undefined if the stack isn't initialized. */
   async findState(): Promise<string | undefined> {
+    return (await this.findStateObject())?.Key;
+  }
+
+  async findStateObject(): Promise<S3Object | undefined> {
     const objects = (await this.#listObjects(this.#stateFile)) ?? [];
     // As Pulumi chooses: the newest format, and of two that are equally old the compressed one, which is listed later.
-    const findNewest = (pattern: RegExp): string | undefined =>
+    const findNewest = (pattern: RegExp): S3Object | undefined =>
       objects
         .filter(({ Key = "" }) => pattern.test(Key.slice(this.#stateFile.length)))
         .toSorted((a, b) => (a.LastModified?.getTime() ?? 0) - (b.LastModified?.getTime() ?? 0))
-        .at(-1)?.Key;
+        .at(-1);
     const [state, backup] = [findNewest(/^(?:\.gz|\.zst)?$/), findNewest(/^(?:\.gz|\.zst)?\.bak$/)];
     // Pulumi removes the former format first. `pulumi stack rm` leaves a backup too, but no lock.
     if (state !== undefined || backup === undefined || !(await this.list(this.#locks))?.length) return state;
-    const url = `s3://${this.bucket.Bucket}/${backup}`;
+    const url = `s3://${this.bucket.Bucket}/${backup.Key}`;
     throw new ExpectedError(
       `the state is missing, because Pulumi was stopped while it changed the state's format; if Pulumi no longer runs, run aws s3 cp ${url} ${url.replace(/\.bak$/, "")}, and then pulumi cancel`,
     );

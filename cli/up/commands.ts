@@ -4,8 +4,8 @@ import { ENVIRONMENT } from "../options";
 import type { MfaOptions } from "./role-session";
 import type { UpOptions } from "./up";
 
-const MFA_CODE = ["--mfa-code <code>", "an IAM user's MFA code (default: ask for it)"] as const;
-const MFA_DEVICE = ["--mfa-device <arn>", "its device (default: the user's only one)"] as const;
+export const MFA_CODE = ["--mfa-code <code>", "an IAM user's MFA code (default: ask for it)"] as const;
+export const MFA_DEVICE = ["--mfa-device <arn>", "its device (default: the user's only one)"] as const;
 
 export function addUpCommand(program: Command): void {
   program
@@ -21,7 +21,8 @@ export function addUpCommand(program: Command): void {
       "after",
       `
 Selects backend and stack for this run only, and renews the role's session for
-as long as Pulumi runs.
+as long as Pulumi runs. Then checks the add-ons, or runs diagnose after a
+failure.
 
 Examples:
   npm run up -- dev

@@ -69,6 +69,17 @@ export async function assumeDeployRole(config: StackConfig, caller: Caller, mfa:
   );
 }
 
+/** For the AWS clients that this process creates from now on, and for the programs that it starts. */
+export function adoptCredentials({ accessKeyId, secretAccessKey, sessionToken }: Credentials): void {
+  // The SDK prefers a profile to the variables.
+  for (const name of ["AWS_PROFILE", "AWS_DEFAULT_PROFILE", "AWS_CREDENTIAL_EXPIRATION"]) delete process.env[name];
+  Object.assign(process.env, {
+    AWS_ACCESS_KEY_ID: accessKeyId,
+    AWS_SECRET_ACCESS_KEY: secretAccessKey,
+    AWS_SESSION_TOKEN: sessionToken,
+  });
+}
+
 async function assumeAny(sts: STS, [role = "", ...others]: readonly string[], caller: Caller): Promise<RoleSession> {
   // CloudTrail shows the name with every call.
   const RoleSessionName = caller.arn.split("/").at(-1)?.padEnd(2, "_");

@@ -1,16 +1,21 @@
 /** `palisade up`: assumes the deploy role, selects backend and stack, and runs `pulumi up` with the policy pack. */
-import { relative } from "node:path";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, relative, resolve } from "node:path";
 import { render } from "../../config/secret-text";
 import { isFailure, retryUntilVisible } from "../../operations/aws-error";
 import { requireCaller } from "../../operations/aws-identity";
+import { messageOf } from "../../operations/step-error";
 import { Backend, describeUnfinished } from "../bootstrap/backend";
 import { StackText } from "../bootstrap/stack-text";
+import { readEventLog } from "../diagnose/last-run";
 import { loadEnvironment } from "../environment";
 import { ExpectedError } from "../exit";
 import { preparePolicyPack } from "../policy-pack";
 import { levelsFile } from "../policy-settings";
 import { PROJECT_FOLDER } from "../root";
 import { shellLine, tell, withProgress } from "../terminal";
+import { reportOutcome } from "./outcome";
 import { requirePulumi } from "./pulumi";
 import { runAsRole } from "./role-process";
 import { assumeDeployRole, isDeployRole, type MfaOptions, PROPAGATION_SECONDS } from "./role-session";
@@ -36,7 +41,8 @@ export async function up(environment: string, more: readonly string[], options: 
       `up: needs the preview, or stack policies run only after the change, got ${render(skip)}; leave it out`,
     );
   }
-  const { config } = loadEnvironment({ environment });
+  const loaded = loadEnvironment({ environment });
+  const { config } = loaded;
   const levels = levelsFile(environment);
   const caller = await withProgress(requireCaller(config.account));
   const problem = new StackText(environment).findProblem();
@@ -67,12 +73,34 @@ export async function up(environment: string, more: readonly string[], options: 
   tell(backend.url, "Backend: ");
   // Without the user's options, which may hold a secret.
   tell(shellLine(["pulumi", ...args]), "Running: ");
+  // Only its owner can read the folder. The log has the inputs of all resources.
+  const folder = mkdtempSync(join(tmpdir(), "palisade-up-"));
+  const removeFolder = (): void => rmSync(folder, { recursive: true, force: true });
+  process.once("exit", removeFolder);
+  const ownLog = findEventLog(more);
+  const eventLog = resolve(ownLog ?? join(folder, "events.json"));
+  let isInterrupted = false;
   const code = await runAsRole({
-    command: ["pulumi", ...args, ...more],
+    command: ["pulumi", ...args, ...(ownLog === undefined ? ["--event-log", eventLog] : []), ...more],
     session,
     region: config.account.region,
-    variables: backend.variables,
+    // Pulumi has --event-log only with this variable.
+    variables: { ...backend.variables, PULUMI_DEBUG_COMMANDS: "true" },
+    onSignal: () => {
+      isInterrupted = true;
+    },
   });
-  if (code === 0) tell(`npm run shell -- ${environment} (for kubectl, verify and pulumi)`, "Next: ");
+  if (isInterrupted) return code;
+  try {
+    await reportOutcome(loaded, session, code, await readEventLog(eventLog));
+  } catch (error) {
+    tell(`The environment was not checked: ${messageOf(error)}. Run npx palisade diagnose ${environment}.`);
+  }
   return code;
+}
+
+/** Pulumi writes only one. */
+function findEventLog(args: readonly string[]): string | undefined {
+  const index = args.findLastIndex((arg) => /^--event-log(?:=|$)/.test(arg));
+  return index < 0 ? undefined : (/=(.*)/s.exec(args[index] ?? "")?.[1] ?? args[index + 1]);
 }

@@ -6,6 +6,7 @@ export const BENCH_PARTS = [
   "reachability",
   "machine-configs",
   "engine",
+  "state",
   "backups",
 ] as const;
 export type BenchPart = (typeof BENCH_PARTS)[number];

@@ -6,13 +6,12 @@ import { json } from "node:stream/consumers";
 import { IAM } from "@aws-sdk/client-iam";
 import { STS } from "@aws-sdk/client-sts";
 import { parseDocument } from "yaml";
-import { compilePolicyPack } from "../../cli/policy-pack";
 import { ROOT } from "../../cli/root";
 import { messageOf } from "../../operations/step-error";
 import { awsVariables } from "../aws-api/aws-api";
 import { CLOUD_FOLDER } from "../cloud/cloud";
 import { writeCharts, writeCommands } from "../engine/lab-project";
-import { copyProgram } from "../engine/project";
+import { copyProgram, linkPolicyPack } from "../engine/project";
 import { findPulumi } from "../engine/pulumi-command";
 import { writeStandIns } from "../engine/stand-ins";
 import { builtProgram } from "../lab/programs";
@@ -74,12 +73,7 @@ export class Project {
     writeStandIns(site.file("bin"), (await findPulumi("tools")).command.command);
     writeRealPlugins(site.file("bin"), { real: ["kubernetes"] });
     writeCharts(this.file(), site.plan);
-    compilePolicyPack({ silent: true });
-    // A folder of its own, for the project's suppressions.
-    mkdirSync(this.file("policy/dist"), { recursive: true });
-    for (const name of ["policy/PulumiPolicy.yaml", "policy/package.json"]) cpSync(join(ROOT, name), this.file(name));
-    const [pack, folder] = [join(ROOT, "policy/dist/start"), this.file("policy")].map((path) => JSON.stringify(path));
-    writeFileSync(this.file("policy/dist/index.js"), `require(${pack}).startPolicyPack(${folder});\n`);
+    linkPolicyPack(this.file());
     cpSync(join(ROOT, PROGRAM), this.file(PROGRAM), { recursive: true });
     writeFileSync(this.file("index.ts"), `module.exports = require("./${PROGRAM}/index").deployDrill;\n`);
     const server = createServer(async (request, response) => {

@@ -4,6 +4,7 @@ import { cpSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync
 import { dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { parse, stringify } from "yaml";
+import { compilePolicyPack } from "../../cli/policy-pack";
 import { ROOT } from "../../cli/root";
 import { chartFile } from "../../model/add-ons/release";
 import { ETCD_RELEASE } from "../../model/backups/backups";
@@ -53,6 +54,15 @@ export function copyProgram(folder: string): void {
   writeFileSync(join(folder, "cli", "start.mjs"), COMMANDS);
   symlinkSync(join(ROOT, "node_modules"), join(folder, "node_modules"), "dir");
   standInForEtcd(folder);
+}
+
+/** Gives the project a folder of its own for suppressions and levels, which starts the checkout's pack. */
+export function linkPolicyPack(project: string): void {
+  compilePolicyPack({ silent: true });
+  mkdirSync(join(project, "policy/dist"), { recursive: true });
+  for (const name of ["policy/PulumiPolicy.yaml", "policy/package.json"]) cpSync(join(ROOT, name), join(project, name));
+  const [pack, folder] = [join(ROOT, "policy/dist/start"), join(project, "policy")].map((path) => JSON.stringify(path));
+  writeFileSync(join(project, "policy/dist/index.js"), `require(${pack}).startPolicyPack(${folder});\n`);
 }
 
 /** The engine reads every archive, to notice changes. An empty one stands in for etcd's release. */

@@ -5,20 +5,23 @@ import { join } from "node:path";
 import { DescribeInstancesCommand, EC2Client } from "@aws-sdk/client-ec2";
 import { GetFunctionCommand, LambdaClient, ResourceNotFoundException } from "@aws-sdk/client-lambda";
 import { ClusterModel } from "../cloud/cluster-model";
-import { type Moto, type Observer, type Reply, startMoto } from "../drill/moto";
+import { type Interceptor, type Moto, type Observer, type Reply, startMoto } from "../drill/moto";
 import { MotoGaps } from "./moto-gaps";
 
 /** The result's `address` is the `awsEndpoint` of an EngineStack. */
 export async function startAwsEmulator(
   account: { readonly id: string; readonly region: string },
   observe?: Observer,
+  intercept?: Interceptor,
 ): Promise<Moto> {
   const gaps = new MotoGaps(account.id);
   const folder = mkdtempSync(join(tmpdir(), "palisade-cluster-"));
   const moto: Moto = await startMoto(
     account,
     undefined,
-    (call) => {
+    async (call) => {
+      const intercepted = await intercept?.(call);
+      if (intercepted !== undefined) return intercepted;
       const [, name] = /\/functions\/([^/]+)\/invocations/.exec(call.url) ?? [];
       return name === undefined
         ? gaps.answer(call, moto.settings.endpoint)

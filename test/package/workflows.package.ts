@@ -163,7 +163,10 @@ it("deploy runs pulumi up in the environment's backend, with the policy pack and
   const job = await runJob("deploy", "deploy", project, { ENVIRONMENT: "dev" });
   done(job);
   const policies = "--policy-pack policy --policy-pack-config policy/config/dev.json";
-  expect(job.calls.at(-1)).toBe(`pulumi up --stack dev ${policies} --yes --non-interactive  ${BACKEND}`);
+  expect(job.calls.at(-1)?.replace(/ --event-log \S+/, "")).toBe(
+    `pulumi up --stack dev ${policies} --yes --non-interactive  ${BACKEND}`,
+  );
+  expect(job.stderr).toContain("The add-ons were not checked");
 });
 
 it("drift changes nothing, and reports in one issue", async () => {

@@ -1,0 +1,170 @@
+/** Checks the add-ons, and collects the events and the log of a pod that isn't ready. */
+import { ADD_ON_WORKLOADS } from "../../model/add-ons/workloads";
+import {
+  describeUnready,
+  findCertificateProblem,
+  listUnreadyAddOns,
+  type UnreadyWorkload,
+} from "../kubernetes/add-ons";
+import { ask, type KubernetesApi, list } from "../kubernetes/api";
+import { messageOf } from "../step-error";
+import { type Evidence, type Finding, type Findings, passIfEmpty } from "./finding";
+import type { Subject } from "./subject";
+
+interface ContainerStatus {
+  readonly name: string;
+  readonly image: string;
+  readonly ready: boolean;
+  readonly restartCount: number;
+  readonly state?: { readonly waiting?: { readonly reason?: string } };
+  readonly lastState?: { readonly terminated?: { readonly reason?: string; readonly exitCode: number } };
+}
+
+interface Pod {
+  readonly metadata: { readonly name: string; readonly creationTimestamp: string };
+  readonly spec?: { readonly nodeName?: string };
+  readonly status?: {
+    readonly initContainerStatuses?: readonly ContainerStatus[];
+    readonly containerStatuses?: readonly ContainerStatus[];
+  };
+}
+
+interface KubernetesEvent {
+  readonly type?: string;
+  readonly reason?: string;
+  readonly message?: string;
+  readonly lastTimestamp?: string | null;
+  readonly eventTime?: string | null;
+}
+
+interface PodProblem {
+  readonly what: string;
+  readonly next: string;
+  /** More than a slow start. */
+  readonly isBroken: boolean;
+}
+
+const EVENTS = 5;
+const LOG_LINES = 10;
+
+export async function checkAddOns(subject: Subject, api: KubernetesApi): Promise<Findings> {
+  const now = new Date();
+  const [unready, absent, certificate] = await Promise.all([
+    listUnreadyAddOns(api, now),
+    listAbsent(subject, api),
+    findCertificateProblem(api, now),
+  ]);
+  const findings = await Promise.all(unready.map((one) => explainWorkload(subject, api, one, absent.length > 0)));
+  if (absent.length > 0) {
+    const next = `Run npx palisade up ${subject.plan.environment}.`;
+    findings.push({ status: "pending", summary: `not installed: ${absent.join(", ")}`, next });
+  }
+  if (certificate !== undefined) {
+    const next =
+      "A new certificate takes some minutes. Then run kubectl -n gateway describe certificate,order,challenge.";
+    findings.push({ status: "warn", summary: certificate, next });
+  }
+  return passIfEmpty(findings, "all pods are ready");
+}
+
+/** Planned add-ons that have none of their workloads. */
+async function listAbsent({ plan }: Subject, api: KubernetesApi): Promise<readonly string[]> {
+  const absent = await Promise.all(
+    plan.addOns.parts.map(async ({ name: addOn }) => {
+      const first = ADD_ON_WORKLOADS.find((one) => one.addOn === addOn);
+      if (first === undefined) return [];
+      const path = `/apis/apps/v1/namespaces/${first.namespace}/${first.kind.toLowerCase()}s`;
+      const found = await list<Pick<Pod, "metadata">>(api, `${path}?fieldSelector=metadata.name%3D${first.name}`);
+      return found.length === 0 ? [addOn] : [];
+    }),
+  );
+  return absent.flat();
+}
+
+/** `isIncomplete`: the pod may only wait for an add-on that isn't installed yet. */
+async function explainWorkload(
+  subject: Subject,
+  api: KubernetesApi,
+  workload: UnreadyWorkload,
+  isIncomplete: boolean,
+): Promise<Finding> {
+  const { namespace, selector, kind, name } = workload;
+  const base = `/api/v1/namespaces/${namespace}`;
+  const pods = await list<Pod>(api, `${base}/pods?labelSelector=${encodeURIComponent(selector)}`);
+  const explained = pods.flatMap((pod) => {
+    const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
+    const containers = [...initContainerStatuses, ...containerStatuses];
+    // Without a readiness probe, a container is ready between two crashes.
+    const container = containers.find(({ ready }) => !ready) ?? containers.find(({ restartCount }) => restartCount > 0);
+    return container === undefined && containers.length > 0 ? [] : [{ pod, container, ...describePod(pod, container) }];
+  });
+  const worst = explained.find(({ isBroken }) => isBroken) ?? explained[0];
+  if (worst === undefined) {
+    const next = `Run kubectl -n ${namespace} describe ${kind.toLowerCase()} ${name}.`;
+    // A controller that may not create its pods reports that on itself, or on its ReplicaSet.
+    const events = await readEvents(api, base, "reason=FailedCreate");
+    const isRejected = pods.length < workload.desired && events.lines.length > 0;
+    return { status: isRejected ? "fail" : "pending", summary: describeUnready(workload), evidence: [events], next };
+  }
+  const { pod, container, what, next, isBroken } = worst;
+  const isLate = !isIncomplete && !subject.isStarting(new Date(pod.metadata.creationTimestamp));
+  const hasRun = container !== undefined && (container.restartCount > 0 || container.state?.waiting === undefined);
+  return {
+    status: isBroken || isLate ? "fail" : "pending",
+    summary: `${describeUnready(workload)}: the pod ${pod.metadata.name} ${what}`,
+    evidence: await Promise.all([
+      readEvents(api, base, `involvedObject.name=${pod.metadata.name}`),
+      ...(hasRun ? [readLog(api, `${base}/pods/${pod.metadata.name}`, container)] : []),
+    ]),
+    next,
+  };
+}
+
+function describePod({ spec }: Pod, container: ContainerStatus | undefined): PodProblem {
+  if (spec?.nodeName === undefined) {
+    return { what: "fits no node", next: "Add nodes or use larger ones, as its events say.", isBroken: false };
+  }
+  const reason = container?.state?.waiting?.reason ?? "";
+  if (/Image/.test(reason)) {
+    return {
+      what: `cannot pull ${container?.image}`,
+      next: "Check that the registry or mirror has the image, and that nodes reach it. npx palisade images lists what a mirror must contain.",
+      isBroken: true,
+    };
+  }
+  const ended = container?.lastState?.terminated;
+  if (ended !== undefined) {
+    return {
+      what: `restarts: ${container?.name} exited with code ${ended.exitCode} (${ended.reason})`,
+      next:
+        ended.reason === "OOMKilled" ? "Raise its memory limit (docs/guides/add-ons.md)." : "Fix what its log names.",
+      // A container may fail once or twice while what it needs is starting.
+      isBroken: (container?.restartCount ?? 0) > 2,
+    };
+  }
+  const what = reason === "" ? "is not ready" : `waits (${reason})`;
+  return { what, next: "Fix what its events and its log name.", isBroken: reason.endsWith("Error") };
+}
+
+async function readEvents(api: KubernetesApi, base: string, selector: string): Promise<Evidence> {
+  const timeOf = (event: KubernetesEvent): string => event.lastTimestamp ?? event.eventTime ?? "";
+  try {
+    const events = await list<KubernetesEvent>(api, `${base}/events?fieldSelector=${encodeURIComponent(selector)}`);
+    const warnings = events.filter(({ type }) => type === "Warning");
+    const lines = (warnings.length > 0 ? warnings : events)
+      .toSorted((a, b) => timeOf(a).localeCompare(timeOf(b)))
+      .map(({ reason, message }) => `${reason}: ${message}`);
+    return { title: "Events", lines: [...new Set(lines)].slice(-EVENTS) };
+  } catch (error) {
+    return { title: "The events could not be read", lines: [messageOf(error)] };
+  }
+}
+
+async function readLog(api: KubernetesApi, pod: string, { name, lastState }: ContainerStatus): Promise<Evidence> {
+  const query = `container=${name}&tailLines=${LOG_LINES}&limitBytes=65536&previous=${lastState?.terminated !== undefined}`;
+  const { status, text } = await ask(api, "GET", `${pod}/log?${query}`).catch((error: unknown) => ({
+    status: 0,
+    text: messageOf(error),
+  }));
+  return { title: status === 200 ? `Log of ${name}` : "The log could not be read", lines: text.trimEnd().split("\n") };
+}

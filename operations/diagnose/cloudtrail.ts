@@ -1,0 +1,57 @@
+/** Finds denials and limits in CloudTrail's event history: also those of a run elsewhere, and those that stopped nothing. */
+import { CloudTrail, type LookupAttribute, paginateLookupEvents } from "@aws-sdk/client-cloudtrail";
+import { deployRoleArns, listEventRegions } from "../../model/arns";
+import { type Findings, passIfEmpty } from "./finding";
+import { explainErrors } from "./run-errors";
+import { callAws, type Subject } from "./subject";
+
+const HOURS = 3;
+/** Of 50 events each, newest first. CloudTrail answers two requests a second. */
+const PAGES = 15;
+
+interface TrailEvent {
+  readonly eventSource?: string;
+  readonly eventName?: string;
+  readonly errorCode?: string;
+  readonly errorMessage?: string;
+  readonly userIdentity?: { readonly arn?: string };
+}
+
+const WRITES: LookupAttribute = { AttributeKey: "ReadOnly", AttributeValue: "false" };
+/** Services use keys with the caller's permissions, in events that count as reads. */
+const KEY_USE: LookupAttribute = { AttributeKey: "EventSource", AttributeValue: "kms.amazonaws.com" };
+
+export async function checkCloudTrail(subject: Subject): Promise<Findings> {
+  const { config, plan } = subject;
+  const events = await Promise.all([
+    ...listEventRegions(config).map((region) => lookUp(subject, region, WRITES)),
+    lookUp(subject, plan.account.region, KEY_USE),
+  ]);
+  const roles = [...plan.roles.map(({ name }) => name), ...deployRoleArns(config).map((arn) => arn.split("/").at(-1))];
+  const own = events.flat().filter(({ userIdentity }) => roles.includes(userIdentity?.arn?.split("/")[1]));
+  const errors = own
+    .filter(({ errorCode }) => errorCode !== undefined)
+    .map(({ eventSource = "", eventName, errorCode, errorMessage = "" }) => ({
+      message: `operation error ${eventSource.split(".")[0]}: ${eventName}, ${errorCode}: ${errorMessage}`,
+    }));
+  // An event stays after its cause is fixed, and the provider expects some errors.
+  const warnings = explainErrors(config, errors).causes.map((finding) => ({ ...finding, status: "warn" as const }));
+  return passIfEmpty(warnings, `no denial in ${own.length} recent events; one takes up to 15 minutes to appear`);
+}
+
+async function lookUp(
+  { settings, now, signal }: Subject,
+  region: string,
+  attribute: LookupAttribute,
+): Promise<TrailEvent[]> {
+  const client = new CloudTrail({ ...settings, region, maxAttempts: 6 });
+  const query = { LookupAttributes: [attribute], StartTime: new Date(now.getTime() - HOURS * 3_600_000) };
+  const pages = paginateLookupEvents({ client }, query);
+  const events: TrailEvent[] = [];
+  for (let count = 0; count < PAGES && !signal.aborted; count++) {
+    const { value, done } = await callAws("cloudtrail:LookupEvents", pages.next());
+    if (done) break;
+    events.push(...(value.Events ?? []).map(({ CloudTrailEvent = "{}" }) => JSON.parse(CloudTrailEvent) as TrailEvent));
+  }
+  return events;
+}

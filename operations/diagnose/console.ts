@@ -1,0 +1,144 @@
+/** Finds the lines of a Talos console that explain why the node doesn't join. */
+import { lastFingerprint } from "../talos/peer";
+import type { Evidence } from "./finding";
+
+export interface ConsoleCause {
+  readonly summary: string;
+  readonly next: string;
+  /** A node that has just started may have it for a moment. */
+  readonly isTransient?: true;
+}
+
+export interface ConsoleReading {
+  readonly cause: ConsoleCause | undefined;
+  readonly evidence: readonly Evidence[];
+  /** Both are absent if the console could not be read. */
+  readonly hasFingerprint?: boolean;
+  readonly isApiRunning?: boolean;
+}
+
+const PULL = /pull(?:ing)? image|resolve reference|resolve image|image verification|verify image/i;
+
+/** For lines about an image pull. The first match counts. */
+const PULL_CAUSES: readonly (readonly [RegExp, ConsoleCause])[] = [
+  [
+    /certificate signed by unknown authority/,
+    {
+      summary: "it doesn't trust the certificate of the registry or mirror",
+      next: "Put the CA that signed the mirror's certificate into talos.trustedRoots, or correct registryMirrors (docs/guides/images.md#mirrors).",
+    },
+  ],
+  [
+    /x509: /,
+    {
+      summary: "the certificate of the registry or mirror has expired, or is for another name",
+      next: "Renew the certificate, or correct the endpoint in registryMirrors.",
+    },
+  ],
+  [
+    /image verification|verify image|signature|Public key PEM/i,
+    {
+      summary: "an image fails its signature check",
+      next: "Check talos.imageVerification, and that a mirror has the signatures too (docs/guides/images.md#signatures).",
+    },
+  ],
+  [
+    /\b40[13] (?:Unauthorized|Forbidden)|pull access denied|authorization failed/,
+    {
+      summary: "the registry or mirror denies an image pull",
+      next: "Check the registry's login. If the error names an S3 bucket, add it to network.workloadBuckets.",
+    },
+  ],
+  [
+    /not found/i,
+    {
+      summary: "the registry or mirror lacks an image",
+      next: "npx palisade images lists what a mirror must contain.",
+    },
+  ],
+  [
+    /no such host|server misbehaving|timeout|deadline exceeded|connection refused|no route to host|network is unreachable/,
+    {
+      summary: "it cannot reach the registry or mirror",
+      next: "Check the NAT gateways. For a mirror, check its name, and the cidrs of its entry in registryMirrors.",
+      isTransient: true,
+    },
+  ],
+  [
+    /context canceled/,
+    {
+      summary: "an image pull is slow, and was restarted",
+      next: "Check the bandwidth to the registry or mirror. Each attempt gets more time.",
+      isTransient: true,
+    },
+  ],
+];
+
+const OTHER_CAUSES: readonly (readonly [RegExp, ConsoleCause])[] = [
+  [
+    /service\[kubelet\]\(Waiting\): Error running/,
+    {
+      summary: "its kubelet keeps exiting",
+      next: "Check your patches of the kubelet and of kernel parameters. talosctl logs kubelet has the error.",
+      isTransient: true,
+    },
+  ],
+  [/Kernel panic/, { summary: "its kernel panicked", next: "Check that the AMI fits the instance type." }],
+  [
+    /failed to (?:load|validate) config/,
+    { summary: "Talos rejects its machine configuration", next: "Correct the patch that the line names." },
+  ],
+];
+
+const PROBLEM = /error|fail|panic|denied|invalid|timeout|unable|service\[\w+\]\(Waiting\)/i;
+/** Every boot has the first, for Palisade's own kernel parameters. The others only say that no API server runs yet. */
+const NOISE = /overriding KSPP|"controller": "k8s\.|kubernetes endpoint watch error|Waiting for (?:volumes|service)/;
+
+const SHOWN_LINES = 6;
+const BUNDLE_LINES = 200;
+
+export function readConsole(instance: string, text: string): ConsoleReading {
+  const all = text.split(/\r*\n/).filter((line) => line.trim() !== "");
+  // What an earlier boot wrote says nothing about this one, unless a panic has ended it.
+  const boot = all.findLastIndex((line) => /\] Linux version \d/.test(line));
+  const lines = all.filter((line, index) => index >= boot || line.includes("Kernel panic"));
+  const causes = lines.map(findCause);
+  // A failed pull is over when its service starts, and a crash when the service is healthy.
+  const isOver = (line: string, index: number): boolean =>
+    ["kubelet", "etcd"].some((name) => {
+      const recovery = `service[${name}](Running)${PULL.test(line) ? "" : ": Health check successful"}`;
+      return line.includes(name) && lines.slice(index).some((later) => later.includes(recovery));
+    });
+  const open = lines.flatMap((line, index) => (causes[index] && !isOver(line, index) ? [{ line, index }] : []));
+  const cause = causes[(open.findLast(({ index }) => !causes[index]?.isTransient) ?? open.at(-1))?.index ?? -1];
+  const hasFingerprint = lastFingerprint(lines.join("\n")) !== undefined;
+  const api = lines.findLast((line) => line.includes("service[apid]("));
+  const problems =
+    cause === undefined
+      ? lines.filter((line) => PROBLEM.test(line) && !NOISE.test(line))
+      : open.filter(({ index }) => causes[index] === cause).map(({ line }) => line);
+  const shown = dropRepeats(problems).slice(cause === undefined ? -SHOWN_LINES : -2);
+  const last = dropRepeats(lines.filter((line) => !NOISE.test(line))).slice(-3);
+  return {
+    cause,
+    hasFingerprint,
+    isApiRunning: api === undefined ? hasFingerprint : api.includes("(Running)"),
+    evidence: [
+      {
+        title: `Console of ${instance}`,
+        lines: cause ? shown : [...shown.filter((one) => !last.includes(one)), ...last],
+      },
+      { title: `End of the console of ${instance}`, lines: all.slice(-BUNDLE_LINES), isForBundle: true },
+    ],
+  };
+}
+
+function findCause(line: string): ConsoleCause | undefined {
+  return (PULL.test(line) ? PULL_CAUSES : OTHER_CAUSES).find(([pattern]) => pattern.test(line))?.[1];
+}
+
+/** Keeps the last of the lines that differ only in times and counters. */
+function dropRepeats(lines: readonly string[]): readonly string[] {
+  const shapes = lines.map((line) => line.replaceAll(/[\d\s]+/g, ""));
+  return lines.filter((_, index) => shapes.lastIndexOf(shapes[index] ?? "") === index);
+}

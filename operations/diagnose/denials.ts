@@ -1,0 +1,148 @@
+/** Explains AWS' denials. The formats are in the IAM User Guide, "Troubleshoot access denied error messages". */
+import type { StackConfig } from "../../config/schema";
+import { deployRoleArns } from "../../model/arns";
+import { arn } from "../../model/names";
+import type { Finding } from "./finding";
+
+export interface Denial {
+  /** Name of the role or user, if AWS gave it. */
+  readonly principal: string | undefined;
+  readonly action: string;
+  readonly resource: string;
+  /** Such as "because no identity-based policy allows ...". Empty if AWS gave none. */
+  readonly reason: string;
+}
+
+const DENIED = /AccessDenied|UnauthorizedOperation|AuthorizationError|not authorized to perform/;
+const DETAILED =
+  /(?:User: (\S+) )?is not authorized to perform:? ([A-Za-z0-9-]+:\w+)(?: on resource:? "?((?:[a-zA-Z ]{1,20} (?!because|with))?[^\s"]+)"?)?(?: ((?:because|with an explicit deny) [^\n]*))?/;
+/** GuardDuty reports a permission that it needs from the caller as a bad request. */
+const REQUIRED = /do not have the required ([a-z0-9-]+:\w+) permission/;
+
+export function isDenied(message: string): boolean {
+  return DENIED.test(message) || REQUIRED.test(message);
+}
+
+/** Undefined if the message names no action. */
+export function parseDenial(config: StackConfig, message: string): Denial | undefined {
+  const [, user, named = REQUIRED.exec(message)?.[1], resource = "*", reason = ""] = DETAILED.exec(message) ?? [];
+  if (named === undefined) return undefined;
+  // SNS writes its prefix in upper case, which the stack file doesn't take.
+  const action = named.replace(/^[^:]+/, (service) => service.toLowerCase());
+  const principal = /:assumed-role\/([^/]+)/.exec(user ?? "")?.[1] ?? user?.split("/").at(-1);
+  return { principal, action, reason, resource: toArn(config, action, resource.replace(/[.,:]$/, "")) };
+}
+
+/** IAM and Secrets Manager name a resource that doesn't exist yet as the request did. */
+function toArn(config: StackConfig, action: string, resource: string): string {
+  const [, whole] = /(?:^| )(arn:(?:[a-z0-9*-]*:){4}[!-~]+)$/.exec(resource) ?? [];
+  if (whole !== undefined) return whole;
+  const [, kind, name] = /^(role|policy|instance profile) ([\w+=,.@-]+)$/.exec(resource) ?? [];
+  // The first wildcard is for a path.
+  if (action.startsWith("iam:") && kind) return arn(config, "iam", `${kind.replace(" ", "-")}/*${name}`, "");
+  if (action.startsWith("secretsmanager:") && /^[\w/+=.@-]+$/.test(resource)) {
+    return arn(config, "secretsmanager", `secret:${resource}-??????`);
+  }
+  return "*";
+}
+
+/** `messages`: all for which `isDenied` is true. Those that the stack file can fix become one finding. */
+export function explainDenials(config: StackConfig, messages: readonly string[]): readonly Finding[] {
+  const explained = messages.map((message) => {
+    const denial = parseDenial(config, message);
+    return {
+      message,
+      denial,
+      obstacle: denial === undefined ? adviseWithoutAction(message) : findObstacle(config, denial),
+    };
+  });
+  const fixable = explained.filter(({ obstacle }) => obstacle === undefined);
+  const denials = [...new Map(fixable.flatMap(({ denial }) => (denial ? [[describe(denial), denial]] : []))).values()];
+  const [first] = denials;
+  return explained.flatMap((one): readonly Finding[] => {
+    const { message, denial, obstacle } = one;
+    const evidence = [{ title: "Error", lines: [message] }];
+    if (obstacle !== undefined) {
+      const summary = denial === undefined ? `AWS denied ${nameOperation(message)}` : describe(denial);
+      return [{ status: "fail", summary, evidence, next: obstacle }];
+    }
+    if (one !== fixable[0] || first === undefined) return [];
+    const summary = describe(first) + (denials.length > 1 ? `, and ${denials.length - 1} more` : "");
+    return [{ status: "fail", summary, evidence, ...adviseEntries(config, denials) }];
+  });
+}
+
+function describe({ action, resource }: Denial): string {
+  return `AWS denied ${action} on ${resource}`;
+}
+
+/** As the AWS SDK for Go words its errors. */
+function nameOperation(message: string): string {
+  const [, service, operation] = /operation error ([\w -]+): (\w+)/.exec(message) ?? [];
+  return operation === undefined ? "a call" : `the call ${operation} of ${service}`;
+}
+
+function adviseWithoutAction(message: string): string {
+  return message.includes("Encoded authorization failure message")
+    ? "As an administrator, pass the encoded message of Pulumi's error to aws sts decode-authorization-message, which names the action and the resource."
+    : "AWS named no action. The call's event in CloudTrail's event history may name it, within 15 minutes. Then add it to account.deployPermissions (docs/guides/iam.md).";
+}
+
+/** What to do if an Allow statement of the deploy role would not help. */
+function findObstacle(config: StackConfig, { principal, action, resource, reason }: Denial): string | undefined {
+  const bootstrap = `npx palisade bootstrap ${config.environment}`;
+  const isDeployRole = principal === undefined || deployRoleArns(config).some((one) => one.endsWith(`/${principal}`));
+  if (/(?:service|resource) control policy/i.test(reason)) {
+    return `A policy of your AWS organization denies this, and no stack file entry overrides it. Ask the organization's administrators to allow ${action}.`;
+  }
+  if (/block public access/i.test(reason)) {
+    return `S3 Block Public Access rejects the policy. npx palisade doctor ${config.environment} shows what to change.`;
+  }
+  if (/resource-based policy|trust policy/.test(reason)) {
+    return `The resource's own policy doesn't allow ${principal ?? "the caller"}. If the resource is Palisade's, deploy as the deploy role, or list the role in account.deployRoleArns.`;
+  }
+  if (/VPC endpoint policy/.test(reason)) {
+    return "A VPC endpoint policy denies this, so no permission of the role helps. Change that policy, or run up from outside the VPC.";
+  }
+  if (/permissions boundary/.test(reason)) {
+    return isDeployRole
+      ? `The deploy role has a permissions boundary that doesn't allow this, so no stack file entry helps. Ask the boundary's owner to allow ${action}.`
+      : `The permissions boundary of ${principal} doesn't allow this. As an administrator, run ${bootstrap}, which updates it. For a PodRole, first add the action to account.podPermissions.`;
+  }
+  if (!isDeployRole) {
+    return `The caller was ${principal}, to which account.deployPermissions doesn't apply. Deploy with npx palisade up ${config.environment}, which also updates the policies of the environment's roles.`;
+  }
+  if (/explicit deny/.test(reason)) {
+    return "A Deny statement applies to the deploy role, and no stack file entry overrides it. Palisade's denials protect the role, its boundaries and the keys of the state: have an administrator make this change.";
+  }
+  if (/session policy/.test(reason))
+    return `Assume the deploy role without a session policy, or allow ${action} in it.`;
+  if (reason !== "" && !/identity-based policy/.test(reason)) return "Follow the reason that AWS gives in the error.";
+  const isListed = config.account.deployPermissions?.some(
+    (entry) => entry.condition === undefined && entry.actions.includes(action) && entry.resources.includes(resource),
+  );
+  return isListed
+    ? `account.deployPermissions has this entry, but the role didn't yet. As an administrator, run ${bootstrap}, and then up again.`
+    : undefined;
+}
+
+function adviseEntries({ environment }: StackConfig, denials: readonly Denial[]): Pick<Finding, "next" | "entry"> {
+  const needsReview = denials.some(
+    ({ action, resource }) => resource === "*" || /^(?:iam|sts):(?!Get|List)/.test(action),
+  );
+  return {
+    next: [
+      `Add this to Pulumi.${environment}.yaml. Then run npx palisade bootstrap ${environment} as an administrator, and up again.`,
+      "After an upgrade of Palisade or with a new resource type, try bootstrap alone first.",
+      ...(needsReview ? ["Review the entry: it applies to all resources, or can extend other permissions."] : []),
+    ].join(" "),
+    entry: [
+      "palisade:account:",
+      "  deployPermissions:",
+      ...denials.flatMap(({ action, resource }) => [
+        `    - actions: [${JSON.stringify(action)}]`,
+        `      resources: [${JSON.stringify(resource)}]`,
+      ]),
+    ],
+  };
+}

@@ -1,0 +1,109 @@
+/** Runs the checks of `diagnose` concurrently, and returns their results in the order of a deployment. Only reads. */
+import { setTimeout as sleep } from "node:timers/promises";
+import { isFailure } from "../aws-error";
+import type { KubernetesApi } from "../kubernetes/api";
+import { messageOf } from "../step-error";
+import { checkAddOns } from "./add-ons";
+import { checkCloudTrail } from "./cloudtrail";
+import type { CheckResult, Findings } from "./finding";
+import { checkNetwork, checkWorkerGroups } from "./infrastructure";
+import { checkAlarms, checkIssuer, checkNodeLogs, checkNotifications } from "./monitoring";
+import { checkControlPlane, checkNodes } from "./nodes";
+import { explainErrors, type FailedRun } from "./run-errors";
+import { Subject } from "./subject";
+import { Tunnel } from "./tunnel";
+
+export const CHECK_SECONDS = 60;
+const PAUSE_MILLISECONDS = 5_000;
+
+export type Checks = Readonly<Record<string, () => Promise<Findings>>>;
+
+export interface DiagnosisOptions extends Pick<Subject, "config" | "plan"> {
+  cleanUpOnSignal(cleanUp: () => Promise<void>): void;
+}
+
+export function diagnoseEnvironment(options: DiagnosisOptions, run?: FailedRun): Promise<readonly CheckResult[]> {
+  const { causes, symptoms } = explainErrors(options.config, run?.errors ?? []);
+  return withSubject(options, (subject, tunnel) =>
+    runChecks(subject.plan.environment, {
+      "AWS calls": async () => causes,
+      network: () => checkNetwork(subject),
+      "control plane": () => checkControlPlane(subject),
+      "worker groups": () => checkWorkerGroups(subject),
+      "API access": async () => (await tunnel.open()).findings,
+      nodes: () => withApi(tunnel, (api) => checkNodes(subject, api)),
+      "add-ons": () => withApi(tunnel, (api) => checkAddOns(subject, api)),
+      "last up": async () => symptoms,
+      CloudTrail: () => checkCloudTrail(subject),
+      "OIDC issuer": () => checkIssuer(subject),
+      notifications: () => checkNotifications(subject),
+      alarms: () => checkAlarms(subject),
+      "node logs": () => checkNodeLogs(subject),
+    }),
+  );
+}
+
+/** Checks the add-ons until none is starting any more, or the time is over. */
+export function awaitAddOns(options: DiagnosisOptions, seconds: number): Promise<readonly CheckResult[]> {
+  const end = Date.now() + seconds * 1000;
+  return withSubject(options, async (subject, tunnel) => {
+    for (;;) {
+      const check = () => withApi(tunnel, (api) => checkAddOns(subject, api));
+      const results = await runChecks(subject.plan.environment, { "add-ons": check });
+      const has = (wanted: CheckResult["status"]): boolean => results.some(({ status }) => status === wanted);
+      if (has("fail") || !has("pending") || Date.now() >= end) return results;
+      await sleep(PAUSE_MILLISECONDS);
+    }
+  });
+}
+
+/** A check that rejects or exceeds its time is unknown, and hides no other. */
+export async function runChecks(
+  environment: string,
+  checks: Checks,
+  seconds = CHECK_SECONDS,
+): Promise<readonly CheckResult[]> {
+  let timer: NodeJS.Timeout | undefined;
+  const late = new Promise<Findings>((resolve) => {
+    timer = setTimeout(
+      () => resolve([{ status: "unknown", summary: `no result within ${seconds} s` }]),
+      seconds * 1000,
+    );
+  });
+  const explain = (error: unknown): Findings => {
+    const [summary = "", ...advice] = messageOf(error).split("; ");
+    const next = isFailure(error, "denied")
+      ? `Run diagnose as the deploy role. If you did, an administrator updates the role with npx palisade bootstrap ${environment}.`
+      : advice.join("; ");
+    return [{ status: "unknown", summary, ...(next === "" ? {} : { next }) }];
+  };
+  const results = await Promise.all(
+    Object.entries(checks).map(async ([check, run]) => {
+      const findings = await Promise.race([run().catch(explain), late]);
+      return [...new Map(findings.map((one) => [one.summary, { check, ...one }])).values()];
+    }),
+  );
+  clearTimeout(timer);
+  return results.flat();
+}
+
+async function withSubject<T>(
+  options: DiagnosisOptions,
+  work: (subject: Subject, tunnel: Tunnel) => Promise<T>,
+): Promise<T> {
+  const done = new AbortController();
+  const subject = new Subject(options, done.signal);
+  const tunnel = new Tunnel(subject);
+  options.cleanUpOnSignal(() => tunnel.close());
+  try {
+    return await work(subject, tunnel);
+  } finally {
+    done.abort();
+    await tunnel.close();
+  }
+}
+
+async function withApi(tunnel: Tunnel, check: (api: KubernetesApi) => Promise<Findings>): Promise<Findings> {
+  const { api } = await tunnel.open();
+  return api === undefined ? [{ status: "unknown", summary: "needs the Kubernetes API" }] : await check(api);
+}

@@ -1,0 +1,91 @@
+/** Checks what AWS creates in the background, where a failure may come after Pulumi's call has succeeded. */
+import { AutoScaling } from "@aws-sdk/client-auto-scaling";
+import { type Finding, type Findings, passIfEmpty } from "./finding";
+import { explainLimit } from "./limits";
+import { callAws, type Subject } from "./subject";
+
+export async function checkNetwork({ ec2, filters: Filters, plan, config }: Subject): Promise<Findings> {
+  const [{ Vpcs = [] }, { NatGateways = [] }, { VpcEndpoints = [] }, attachments] = await Promise.all([
+    callAws("ec2:DescribeVpcs", ec2.describeVpcs({ Filters })),
+    callAws("ec2:DescribeNatGateways", ec2.describeNatGateways({ Filter: Filters })),
+    callAws("ec2:DescribeVpcEndpoints", ec2.describeVpcEndpoints({ Filters })),
+    config.access.transitGatewayId === undefined
+      ? undefined
+      : callAws("ec2:DescribeTransitGatewayVpcAttachments", ec2.describeTransitGatewayVpcAttachments({ Filters })),
+  ]);
+  const next = `Run npx palisade up ${plan.environment}.`;
+  if (Vpcs.length === 0) return [{ status: "pending", summary: "the VPC does not exist", next }];
+  const compare = (kind: string, planned: number, found: readonly (readonly [string?, string?])[]): Findings => {
+    // AWS lists failed and deleted ones for an hour, beside their replacements.
+    const [available, others] = [true, false].map((is) =>
+      found.filter(([state = ""]) => /^available$/i.test(state) === is),
+    );
+    if ((available?.length ?? 0) >= planned) return [];
+    const lines = (others ?? []).map((parts) => parts.join(" ").trim());
+    const isUnaccepted = lines.some((line) => /^pendingAcceptance/i.test(line));
+    return [
+      {
+        status: isUnaccepted || lines.some((line) => /^(?:fail|reject)/i.test(line)) ? "fail" : "pending",
+        summary: `${available?.length} of ${planned} ${kind} are available`,
+        evidence: [{ title: "States", lines }],
+        next: isUnaccepted ? "Have the owner of the transit gateway accept the attachment, and run up again." : next,
+      },
+    ];
+  };
+  return passIfEmpty(
+    [
+      ...compare(
+        "NAT gateways",
+        plan.network.natZoneKeys.length,
+        NatGateways.map(({ State = "", FailureMessage = "" }) => [State, FailureMessage]),
+      ),
+      ...compare(
+        "VPC endpoints",
+        plan.endpoints.interfaces.length + 1,
+        VpcEndpoints.map(({ State = "", ServiceName = "" }) => [State, ServiceName]),
+      ),
+      ...compare(
+        "transit gateway attachments",
+        attachments === undefined ? 0 : 1,
+        (attachments?.TransitGatewayVpcAttachments ?? []).map(({ State = "" }) => [State]),
+      ),
+    ],
+    "gateways and VPC endpoints are available",
+  );
+}
+
+export async function checkWorkerGroups({ plan, settings }: Subject): Promise<Findings> {
+  const client = new AutoScaling(settings);
+  const findings = await Promise.all(
+    plan.workers.map(async ({ name, key }): Promise<Finding | []> => {
+      const { AutoScalingGroups: [group] = [] } = await callAws(
+        "autoscaling:DescribeAutoScalingGroups",
+        client.describeAutoScalingGroups({ AutoScalingGroupNames: [name] }),
+      );
+      if (group === undefined) {
+        return {
+          status: "pending",
+          summary: `${key} does not exist`,
+          next: `Run npx palisade up ${plan.environment}.`,
+        };
+      }
+      const [count, desired] = [group.Instances?.length ?? 0, group.DesiredCapacity ?? 0];
+      if (count >= desired) return [];
+      const { Activities = [] } = await callAws(
+        "autoscaling:DescribeScalingActivities",
+        client.describeScalingActivities({ AutoScalingGroupName: name, MaxRecords: 10 }),
+      );
+      const summary = `${key} has ${count} of ${desired} instances`;
+      const { StatusCode = "", StatusMessage = "" } = Activities.find(({ EndTime }) => EndTime !== undefined) ?? {};
+      if (!["Failed", "Cancelled"].includes(StatusCode)) return { status: "pending", summary };
+      const limit = explainLimit(plan.environment, StatusMessage);
+      return {
+        status: "fail",
+        summary: `${summary}: ${limit?.summary ?? "its last launch failed"}`,
+        evidence: [{ title: "Scaling activity", lines: [StatusMessage] }],
+        next: limit?.next ?? "Fix what the activity names. Auto Scaling tries again by itself.",
+      };
+    }),
+  );
+  return passIfEmpty(findings.flat(), "all have their instances");
+}

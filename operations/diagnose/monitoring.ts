@@ -1,0 +1,129 @@
+/** Checks what fails silently after a successful deployment: the OIDC issuer, notifications, metrics and logs. */
+import { CloudWatch } from "@aws-sdk/client-cloudwatch";
+import { CloudWatchLogs, paginateFilterLogEvents } from "@aws-sdk/client-cloudwatch-logs";
+import { S3 } from "@aws-sdk/client-s3";
+import { SNS } from "@aws-sdk/client-sns";
+import { eventRuleName, logGroupName } from "../../model/arns";
+import { ISSUER_FILES } from "../../model/iam/bucket-policies";
+import { HEALTH_ALARMS } from "../../model/monitoring/health";
+import { issuerUrl } from "../../model/storage";
+import { ignoreMissing, isFailure } from "../aws-error";
+import { listAlarms } from "../status";
+import { type Finding, type Findings, passIfEmpty } from "./finding";
+import { callAws, type Subject } from "./subject";
+
+const DAY_SECONDS = 86_400;
+
+function warn(summary: string, next: string): Findings {
+  return [{ status: "warn", summary, next }];
+}
+
+function reportAbsent(what: string, { plan }: Subject): Findings {
+  return [{ status: "pending", summary: `${what} does not exist`, next: `Run npx palisade up ${plan.environment}.` }];
+}
+
+/** Without a signature, as STS reads it. */
+export async function checkIssuer(subject: Subject): Promise<Findings> {
+  const { config, plan, settings } = subject;
+  const Bucket = plan.storage.buckets.find(({ key }) => key === "issuer")?.name;
+  const s3 = new S3({ ...settings, signer: { sign: async (request) => request } });
+  try {
+    const { Body } = await callAws("s3:GetObject", s3.getObject({ Bucket, Key: ISSUER_FILES.configuration }));
+    const { issuer } = JSON.parse((await Body?.transformToString()) ?? "{}") as { readonly issuer?: string };
+    if (issuer === issuerUrl(config)) return [{ status: "pass", summary: "the discovery document is public" }];
+    return warn(`the discovery document names the issuer ${issuer}`, "Run up with --refresh.");
+  } catch (error) {
+    if (!isFailure(error, "denied")) return ignoreMissing(error) ?? reportAbsent("the discovery document", subject);
+    return warn(
+      "the discovery document is missing or not public, so no pod can assume a role",
+      `If up has finished, npx palisade doctor ${plan.environment} checks S3 Block Public Access.`,
+    );
+  }
+}
+
+export async function checkNotifications(subject: Subject): Promise<Findings> {
+  const { config, plan, settings, now } = subject;
+  const cloudWatch = new CloudWatch(settings);
+  const sum = async (MetricName: string): Promise<number> => {
+    const { Datapoints = [] } = await callAws(
+      "cloudwatch:GetMetricStatistics",
+      cloudWatch.getMetricStatistics({
+        Namespace: "AWS/Events",
+        MetricName,
+        Dimensions: [{ Name: "RuleName", Value: eventRuleName(config, "security-group-change") }],
+        StartTime: new Date(now.getTime() - DAY_SECONDS * 1000),
+        EndTime: now,
+        Period: DAY_SECONDS,
+        Statistics: ["Sum"],
+      }),
+    );
+    return Datapoints.reduce((all, { Sum = 0 }) => all + Sum, 0);
+  };
+  const listing = new SNS(settings).listSubscriptionsByTopic({ TopicArn: plan.audit.topic.arn });
+  const [topic, failed, triggered] = await Promise.all([
+    callAws("sns:ListSubscriptionsByTopic", listing).catch(ignoreMissing),
+    sum("FailedInvocations"),
+    sum("TriggeredRules"),
+  ]);
+  if (topic === undefined) return reportAbsent("the SNS topic", subject);
+  const { Subscriptions: all = [] } = topic;
+  // Not the endpoints: a webhook's URL is a secret.
+  const open = all.filter(({ SubscriptionArn }) => !SubscriptionArn?.startsWith("arn:")).map((one) => one.Protocol);
+  const findings: Finding[] = [];
+  if (all.length === 0) findings.push(...warn("alarms reach nobody", "Set logs.alarmEmails."));
+  if (open.length > 0) {
+    findings.push(
+      ...warn(`unconfirmed subscriptions: ${open.join(", ")}`, "Follow the link that AWS has sent to each."),
+    );
+  }
+  if (failed > 0) {
+    findings.push(
+      ...warn(`${failed} events did not reach the SNS topic`, "Run up with --refresh to restore its policy."),
+    );
+  }
+  if (triggered > 0) {
+    const next = "If only Palisade has changed them, this is a bug: please report it.";
+    findings.push(...warn(`${triggered} changes of security groups raised an alarm within a day`, next));
+  }
+  return passIfEmpty(findings, `${all.length} of ${all.length} subscriptions are confirmed`);
+}
+
+export async function checkAlarms(subject: Subject): Promise<Findings> {
+  const { plan } = subject;
+  const names = HEALTH_ALARMS.map(({ key }) => `${plan.prefix}-${key}`);
+  const alarms = (await callAws("cloudwatch:DescribeAlarms", listAlarms(plan))).filter(({ AlarmName = "" }) =>
+    names.includes(AlarmName),
+  );
+  if (alarms.length < names.length) return reportAbsent("a health alarm", subject);
+  const others = alarms.filter(({ StateValue }) => StateValue !== "OK");
+  if (others.length === 0) return [{ status: "pass", summary: `${alarms.length} health alarms are OK` }];
+  return warn(
+    others
+      .map(({ AlarmName = "", StateValue }) => `${AlarmName.slice(plan.prefix.length + 1)} ${StateValue}`)
+      .join(", "),
+    `New alarms need some minutes of data. Then run npx palisade status ${plan.environment}.`,
+  );
+}
+
+export async function checkNodeLogs(subject: Subject): Promise<Findings> {
+  const { config, settings, now } = subject;
+  const [newest] = await subject.listInstances("control-plane", "worker");
+  if (newest === undefined) return reportAbsent("a node", subject);
+  const startTime = now.getTime() - DAY_SECONDS * 1000;
+  // The kernel may be silent after its boot.
+  const hasBooted = (newest.LaunchTime?.getTime() ?? 0) > startTime;
+  const group = logGroupName(config, "nodes");
+  const query = { logGroupName: group, startTime, limit: 1, ...(hasBooted ? { filterPattern: '"/kernel.log"' } : {}) };
+  const search = async (): Promise<boolean> => {
+    for await (const { events = [] } of paginateFilterLogEvents({ client: new CloudWatchLogs(settings) }, query)) {
+      if (events.length > 0) return true;
+      subject.signal.throwIfAborted();
+    }
+    return false;
+  };
+  const isFound = await callAws("logs:FilterLogEvents", search()).catch(ignoreMissing);
+  if (isFound === undefined) return reportAbsent(group, subject);
+  const what = hasBooted ? "kernel lines" : "lines";
+  if (isFound) return [{ status: "pass", summary: `${what} arrive` }];
+  return warn(`${group} has no ${what} of the last day`, "Run kubectl -n kube-system logs daemonset/log-forwarder.");
+}

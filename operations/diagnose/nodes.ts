@@ -1,0 +1,167 @@
+/** Checks that nodes join: control plane nodes as the reconcile function sees them, then all in Kubernetes. */
+import type { Instance } from "@aws-sdk/client-ec2";
+import { logGroupName } from "../../model/arns";
+import { type ClusterStatus, type ControlPlaneStatus, ISOLATED_TAG } from "../../model/control-plane/cluster-target";
+import { tagOf } from "../aws-call";
+import { type KubernetesApi, list } from "../kubernetes/api";
+import { TALOS_PORT } from "../talos/client";
+import type { ConsoleReading } from "./console";
+import { type Finding, type Findings, passIfEmpty } from "./finding";
+import type { Subject } from "./subject";
+
+/** Nodes of one cluster mostly fail for one reason. */
+const MOST_CONSOLES = 3;
+
+interface Obstacle {
+  readonly step: string;
+  readonly what: string;
+  readonly next: string;
+}
+
+export async function checkControlPlane(subject: Subject): Promise<Findings> {
+  const { plan, config } = subject;
+  const [status, instances] = await Promise.all([subject.look(), subject.listInstances("control-plane")]);
+  const up = `Run npx palisade up ${plan.environment}.`;
+  if (status === undefined) return [{ status: "pending", summary: "the reconcile function does not exist", next: up }];
+  if ("failure" in status) {
+    const evidence = [{ title: "Error", lines: [status.failure] }];
+    const next = `Read the log group ${logGroupName(config, "reconcile")}.`;
+    return [{ status: "fail", summary: "the reconcile function fails", evidence, next }];
+  }
+  const ofNodes = await Promise.all(
+    status.controlPlanes.map(async (node): Promise<Finding | []> => {
+      const name = `control plane node ${node.identity}`;
+      const instance = instances.find(({ InstanceId }) => InstanceId === node.instance);
+      if (instance === undefined) return { status: "pending", summary: `${name} has no instance`, next: up };
+      if (node.state === "voting" && node.apiDown !== true) return [];
+      if (node.isolated) return { status: "warn", summary: `${name} is isolated` };
+      return await explainNode(subject, name, instance, (reading) => findObstacle(subject, node, instance, reading));
+    }),
+  );
+  const count = status.controlPlanes.length;
+  return passIfEmpty([...ofNodes.flat(), ...describeProblem(status)], `${count} of ${count} vote and serve the API`);
+}
+
+function describeProblem({ problem }: ClusterStatus): Findings {
+  if (problem === undefined) return [];
+  return [{ status: "fail", summary: `step ${problem.step}: ${problem.message}`, next: problem.next }];
+}
+
+function findObstacle(
+  { plan: { environment } }: Subject,
+  { state }: ControlPlaneStatus,
+  { PrivateIpAddress: address }: Instance,
+  { hasFingerprint, isApiRunning }: ConsoleReading,
+): Obstacle {
+  const talosctl = (command: string) =>
+    `npx palisade talosconfig ${environment} --exec 'talosctl -n ${address} ${command}'`;
+  switch (state) {
+    case "absent":
+    case "booting":
+      return isApiRunning
+        ? {
+            step: "connect",
+            what: `Talos runs, but the reconcile function gets no answer from ${address} on port ${TALOS_PORT}`,
+            next: `Something blocks the port. Check the security groups, network ACLs and host firewall: npx palisade up ${environment} --refresh restores the planned rules, but removes none that others added.`,
+          }
+        : {
+            step: "boot",
+            what: "Talos does not answer",
+            next: "Fix what its console shows. If it is empty, check that talos.image is a Talos AMI.",
+          };
+    case "waiting":
+      return hasFingerprint !== false
+        ? {
+            step: "configure",
+            what: "it is still in maintenance mode",
+            next: `Run npx palisade reconcile ${environment}, which sends the configuration or says why it cannot.`,
+          }
+        : {
+            step: "read-console",
+            what: "its console shows no fingerprint, so it gets no configuration",
+            next: "Check that talos.image is an AMI of talos.version with a serial console.",
+          };
+    case "configured":
+      return {
+        step: "etcd",
+        what: "etcd has not started",
+        next: `Run npx palisade reconcile ${environment}, which starts etcd if it has stopped. Then run ${talosctl("service etcd")}.`,
+      };
+    case "learning":
+      return { step: "etcd", what: "its etcd member does not vote", next: `Run ${talosctl("logs etcd")}.` };
+    case "voting":
+      return { step: "api", what: "its API server is not ready", next: `Run ${talosctl("logs kubelet")}.` };
+  }
+}
+
+async function explainNode(
+  subject: Subject,
+  name: string,
+  { InstanceId: id = "", State, LaunchTime }: Instance,
+  find: (reading: ConsoleReading) => Obstacle,
+): Promise<Finding> {
+  if (State?.Name?.startsWith("stop")) {
+    const next = `Run aws ec2 start-instances --instance-ids ${id}.`;
+    return { status: "fail", summary: `${name} is ${State.Name}`, next };
+  }
+  const reading = await subject.readConsole(id);
+  const { step, what, next } = find(reading);
+  const { cause, evidence } = reading;
+  const mayPass = subject.isStarting(LaunchTime) && (cause === undefined || cause.isTransient === true);
+  return {
+    status: mayPass ? "pending" : "fail",
+    summary: `${name}, step ${step}: ${what}${cause === undefined ? "" : `, because ${cause.summary}`}`,
+    evidence,
+    next: `${mayPass ? "The instance is new: wait a few minutes. If this stays: " : ""}${cause?.next ?? next}`,
+  };
+}
+
+interface KubernetesNode {
+  readonly status?: {
+    readonly addresses?: readonly { readonly address: string }[];
+    readonly conditions?: readonly { readonly type: string; readonly status: string; readonly message?: string }[];
+  };
+}
+
+export async function checkNodes(subject: Subject, api: KubernetesApi): Promise<Findings> {
+  const [nodes, all] = await Promise.all([
+    list<KubernetesNode>(api, "/api/v1/nodes"),
+    subject.listInstances("control-plane", "worker"),
+  ]);
+  // The oldest first, because they have had the most time.
+  const instances = all.filter((one) => tagOf(one, ISOLATED_TAG) === undefined).reverse();
+  const unready = instances.flatMap((instance) => {
+    const node = nodes.find(({ status }) =>
+      status?.addresses?.some((one) => one.address === instance.PrivateIpAddress),
+    );
+    const ready = node?.status?.conditions?.find(({ type }) => type === "Ready");
+    return ready?.status === "True"
+      ? []
+      : [{ instance, isRegistered: node !== undefined, message: ready?.message ?? "" }];
+  });
+  // Cilium is an add-on, and has its own check.
+  const broken = unready.filter(({ message }) => !/NetworkPluginNotReady/.test(message));
+  const findings = await Promise.all(
+    broken.slice(0, MOST_CONSOLES).map(({ instance, isRegistered, message }) =>
+      explainNode(subject, `${tagOf(instance, "palisade:role")} ${instance.InstanceId}`, instance, () =>
+        isRegistered
+          ? { step: "ready", what: `its node is not Ready (${message})`, next: "See docs/runbooks/lost-node.md." }
+          : {
+              step: "register",
+              what: "its kubelet has not registered",
+              next: "If kubectl get csr shows a Pending request of the node, read the reconcile function's log. Otherwise check that the node reaches the control plane on ports 6443 and 50001.",
+            },
+      ),
+    ),
+  );
+  const count = (number: number, what: string): Findings =>
+    number > 0 ? [{ status: "pending", summary: `${number} of ${instances.length} nodes ${what}` }] : [];
+  return passIfEmpty(
+    [
+      ...findings,
+      ...count(broken.length > MOST_CONSOLES ? broken.length : 0, "have not joined"),
+      ...count(unready.length - broken.length, "wait for Cilium"),
+    ],
+    `${instances.length} of ${instances.length} are Ready`,
+  );
+}

@@ -1,0 +1,102 @@
+/** The environment that is diagnosed, and what several checks read of it. Each is read once. */
+import { EC2, type Instance, paginateDescribeInstances } from "@aws-sdk/client-ec2";
+import { Lambda } from "@aws-sdk/client-lambda";
+import type { StackConfig } from "../../config/schema";
+import { type ClusterStatus, parseClusterStatus } from "../../model/control-plane/cluster-target";
+import { ENVIRONMENT_TAG } from "../../model/deploy-role/grant";
+import type { Plan } from "../../model/plan";
+import { LIMITS, tagOf } from "../aws-call";
+import { AwsError, ignoreMissing } from "../aws-error";
+import { messageOf } from "../step-error";
+import { type ConsoleReading, readConsole } from "./console";
+
+/** A node answers within two minutes of its launch, and a pod's image is pulled in less. */
+const STARTING_MINUTES = 5;
+/** The function waits for each node that doesn't answer. */
+const LOOK_MILLISECONDS = 40_000;
+
+/** The function failed, or Lambda didn't start it. */
+export interface LookFailure {
+  readonly failure: string;
+}
+
+export class Subject {
+  readonly config: StackConfig;
+  readonly plan: Plan;
+  /** For AWS clients. */
+  readonly settings: typeof LIMITS & { readonly region: string };
+  readonly ec2: EC2;
+  readonly now = new Date();
+  /** Aborted when no check's result is awaited any more. */
+  readonly signal: AbortSignal;
+  /** For EC2's resources. */
+  readonly filters: { Name: string; Values: string[] }[];
+  #instances: Promise<readonly Instance[]> | undefined;
+  #status: Promise<ClusterStatus | LookFailure | undefined> | undefined;
+
+  constructor({ config, plan }: Pick<Subject, "config" | "plan">, signal: AbortSignal) {
+    this.signal = signal;
+    this.config = config;
+    this.plan = plan;
+    this.settings = { ...LIMITS, region: plan.account.region };
+    this.ec2 = new EC2(this.settings);
+    this.filters = [{ Name: `tag:${ENVIRONMENT_TAG}`, Values: [plan.environment] }];
+  }
+
+  isStarting(since: Date | undefined): boolean {
+    return this.now.getTime() - (since?.getTime() ?? 0) < STARTING_MINUTES * 60_000;
+  }
+
+  /** Newest first. */
+  async listInstances(...roles: readonly string[]): Promise<readonly Instance[]> {
+    this.#instances ??= callAws("ec2:DescribeInstances", this.#describeInstances());
+    return (await this.#instances).filter((one) => roles.includes(tagOf(one, "palisade:role") ?? ""));
+  }
+
+  /** What the reconcile function sees from inside the VPC. Undefined if the function doesn't exist. */
+  look(): Promise<ClusterStatus | LookFailure | undefined> {
+    this.#status ??= this.#invokeLook();
+    return this.#status;
+  }
+
+  /** Never rejects: a finding stands without its console. */
+  async readConsole(InstanceId: string): Promise<ConsoleReading> {
+    try {
+      const { Output = "" } = await callAws(
+        "ec2:GetConsoleOutput",
+        this.ec2.getConsoleOutput({ InstanceId, Latest: true }),
+      );
+      return readConsole(InstanceId, Buffer.from(Output, "base64").toString());
+    } catch (error) {
+      return { cause: undefined, evidence: [{ title: "The console could not be read", lines: [messageOf(error)] }] };
+    }
+  }
+
+  async #describeInstances(): Promise<readonly Instance[]> {
+    const states = { Name: "instance-state-name", Values: ["pending", "running", "stopping", "stopped"] };
+    const instances: Instance[] = [];
+    for await (const page of paginateDescribeInstances({ client: this.ec2 }, { Filters: [...this.filters, states] })) {
+      instances.push(...(page.Reservations ?? []).flatMap(({ Instances = [] }) => Instances));
+    }
+    return instances.sort((a, b) => (b.LaunchTime?.getTime() ?? 0) - (a.LaunchTime?.getTime() ?? 0));
+  }
+
+  async #invokeLook(): Promise<ClusterStatus | LookFailure | undefined> {
+    const requestHandler = { ...LIMITS.requestHandler, requestTimeout: LOOK_MILLISECONDS };
+    const lambda = new Lambda({ ...this.settings, maxAttempts: 1, requestHandler });
+    const call = lambda.invoke({ FunctionName: this.plan.reconcile.name, Payload: '{"request":"look"}' });
+    const answer = await callAws("lambda:InvokeFunction", call).catch(ignoreMissing);
+    if (answer === undefined) return undefined;
+    const text = answer.Payload?.transformToString() ?? "";
+    return answer.FunctionError === undefined ? parseClusterStatus(text) : { failure: text };
+  }
+}
+
+/** Rejects with AwsError. */
+export async function callAws<T>(action: string, call: Promise<T>): Promise<T> {
+  try {
+    return await call;
+  } catch (error) {
+    throw new AwsError(action, error);
+  }
+}

@@ -1,0 +1,71 @@
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { loadFailedRun, readEventLog, saveFailedRun } from "../../../cli/diagnose/last-run";
+import { loadEnvironment } from "../../../cli/environment";
+import { reportOutcome } from "../../../cli/up/outcome";
+import { awaitAddOns, diagnoseEnvironment } from "../../../operations/diagnose/diagnose";
+import type { Finding } from "../../../operations/diagnose/finding";
+
+jest.mock("../../../operations/diagnose/diagnose", () => ({ awaitAddOns: jest.fn(), diagnoseEnvironment: jest.fn() }));
+
+const environment = `u${process.pid}`;
+const loaded = loadEnvironment({ environment, file: "test/stack/files/Pulumi.staging.yaml" });
+const folder = mkdtempSync(join(tmpdir(), "palisade-events-"));
+const PREVIEW = { summaryEvent: { isPreview: true } };
+const UPDATE = { summaryEvent: { isPreview: false } };
+const ERROR = {
+  diagnosticEvent: { severity: "error", urn: "u", message: "<{%reset%}>no token=abcdefgh<{%reset%}>\n" },
+};
+
+afterAll(() => {
+  saveFailedRun(environment, undefined);
+  rmSync(folder, { recursive: true });
+});
+
+/** Returns what `up` prints after Pulumi's output. */
+async function end(code: number, events: readonly object[], addOns: Finding = { status: "pass", summary: "" }) {
+  jest.mocked(awaitAddOns).mockResolvedValue([{ check: "add-ons", ...addOns }]);
+  jest.mocked(diagnoseEnvironment).mockResolvedValue([{ check: "network", status: "fail", summary: "no route" }]);
+  const file = join(folder, "events.json");
+  writeFileSync(file, `${events.map((event) => JSON.stringify(event)).join("\n")}\n{"cut`);
+  const write = jest.spyOn(process.stderr, "write").mockReturnValue(true);
+  try {
+    await reportOutcome(loaded, undefined, code, await readEventLog(file));
+    return write.mock.calls
+      .map(([text]) => text)
+      .join("")
+      .replaceAll(/\s+/g, " ");
+  } finally {
+    write.mockRestore();
+  }
+}
+
+test("a failure is diagnosed, and its errors are kept without secrets until a run succeeds", async () => {
+  const conclusion = { diagnosticEvent: { severity: "error", message: "update failed\n" } };
+  expect(await end(255, [ERROR, conclusion, UPDATE])).toContain("First problem: no route");
+  expect(loadFailedRun(environment)?.errors).toEqual([{ urn: "u", message: "no token=[secret]" }]);
+  expect(jest.mocked(diagnoseEnvironment).mock.lastCall?.[1]).toEqual(loadFailedRun(environment));
+  expect(await end(0, [UPDATE])).toMatch(/The add-ons are ready\. Next: npx palisade shell/);
+  expect(loadFailedRun(environment)).toBeUndefined();
+});
+
+test.each([
+  ["a declined prompt", 1, [PREVIEW]],
+  ["Ctrl-C", 255, [{ stdoutEvent: { message: "^C received; cancelling." } }, ERROR, UPDATE]],
+  ["a policy violation", 255, [{ policyEvent: { enforcementLevel: "mandatory" } }, ERROR, PREVIEW]],
+  ["a preview alone", 0, [PREVIEW]],
+])("nothing follows %s", async (_, code, events) => {
+  expect(await end(code, events)).toBe("");
+});
+
+test.each([
+  ["fail", "An add-on is not ready: falco"],
+  ["pending", "An add-on is not ready: falco"],
+  ["warn", "An add-on is not ready: falco"],
+  ["unknown", "The add-ons were not checked: falco"],
+] as const)("a success with the add-on status %s ends with a warning", async (status, warning) => {
+  const printed = await end(0, [UPDATE], { status, summary: "falco" });
+  expect(printed).toContain(warning);
+  expect(printed).toMatch(/npx palisade diagnose \w+ $/);
+});

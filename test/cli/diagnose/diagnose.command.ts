@@ -1,0 +1,157 @@
+/** The command with the real SDK, against mocks on loopback. */
+import { randomBytes } from "node:crypto";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { parseDocument } from "yaml";
+import { saveFailedRun } from "../../../cli/diagnose/last-run";
+import { loadEnvironment } from "../../../cli/environment";
+import { ROOT } from "../../../cli/root";
+import { topicArn } from "../../../model/arns";
+import type { CheckResult } from "../../../operations/diagnose/finding";
+import { awsVariables } from "../../../rehearsal/aws-api/aws-api";
+import { may } from "../../model/deploy-role/decision";
+import { AwsCli } from "../access/aws-cli";
+import { run } from "../command";
+import { EnvironmentMock, type Facts, HEALTHY } from "./environment-mock";
+import { plantSecrets } from "./planted-secrets";
+
+/** Unique to this process, because the record of a failed run has its name. */
+const environment = `d${process.pid}`;
+const folder = mkdtempSync(join(tmpdir(), "palisade-diagnose-"));
+const file = join(folder, "stack.yaml");
+const [inPatch, inValues, ciphertext] = [1, 2, 3].map(() => `w${randomBytes(5).toString("hex")}`);
+const stack = parseDocument(readFileSync(join(ROOT, "test/stack/files/Pulumi.staging.yaml"), "utf8"));
+stack.setIn(["config", "palisade:talos", "patches"], [{ machine: { env: { LICENSE: inPatch } } }]);
+stack.setIn(["config", "palisade:addOns"], { falco: { values: { podAnnotations: { license: inValues } } } });
+stack.setIn(["config", "palisade:alarmWebhook"], { secure: `v1:${ciphertext}:${ciphertext}` });
+writeFileSync(file, String(stack));
+const loaded = loadEnvironment({ environment, file });
+const mock = new EnvironmentMock(loaded);
+const variables = { ...process.env };
+let cli: AwsCli;
+
+beforeAll(async () => {
+  await mock.start();
+  cli = new AwsCli(folder, mock.ports.api);
+  delete process.env["AWS_PROFILE"];
+  Object.assign(process.env, awsVariables(`http://127.0.0.1:${mock.ports.aws}`), {
+    PATH: `${cli.bin}:${process.env["PATH"]}`,
+  });
+});
+afterEach(() => {
+  cli.refuse("");
+  saveFailedRun(environment, undefined);
+  expect(cli.sessions()).toEqual([]);
+});
+afterAll(() => {
+  process.env = variables;
+  mock.stop();
+  rmSync(folder, { recursive: true });
+});
+
+async function diagnose(facts: Partial<Facts>, ...options: readonly string[]) {
+  mock.facts = { ...HEALTHY, ...facts };
+  const ended = await run("diagnose", environment, "--config", file, ...options);
+  const [rows = "", problem = ""] = ended.stdout.split("First problem: ");
+  const flatten = (text: string): string => text.replaceAll(/\n {2}\| {3}|\s+/g, " ");
+  return { ...ended, rows: flatten(rows), problem: flatten(problem) };
+}
+
+function failWith(urn: string, message: string): void {
+  const errors = [{ urn: `urn:pulumi:dev::palisade::${urn}`, message }];
+  saveFailedRun(environment, { ended: new Date().toISOString(), errors });
+}
+
+test("a healthy environment passes, with calls that only read", async () => {
+  const { code, stdout } = await diagnose({}, "--json");
+  const { results } = JSON.parse(stdout) as { readonly results: readonly CheckResult[] };
+  expect([code, results.length, results.filter(({ status }) => status !== "pass")]).toEqual([0, 11, []]);
+  const others = mock.calls.filter((call) => !/:(?:GET$|Get|List|Describe|Lookup|Filter)/.test(call));
+  expect(others).toEqual(['lambda:{"request":"look"}']);
+});
+
+test.each([
+  ["cloudtrail:LookupEvents", "*", "us-east-1"],
+  ["cloudwatch:GetMetricStatistics", "*"],
+  ["autoscaling:DescribeScalingActivities", "*"],
+  ["sns:ListSubscriptionsByTopic", topicArn(loaded.config)],
+  ["logs:FilterLogEvents", `arn:aws:logs:eu-central-1:111122223333:log-group:/palisade/${environment}/nodes`],
+])("the deploy role may call %s", (action, resource, region = "eu-central-1") => {
+  expect(may({ action, resource, context: { "aws:RequestedRegion": region } }, loaded.config)).toBe("allowed");
+});
+
+test("in an empty account nothing of the environment passes", async () => {
+  const { code, rows, problem } = await diagnose({ isDeployed: false });
+  expect([code, rows.match(/pass \w+/g)]).toEqual([1, ["pass CloudTrail"]]);
+  expect(problem).toBe(`the VPC does not exist Next: Run npx palisade up ${environment}. `);
+});
+
+test("a check that could not run doesn't count as passed", async () => {
+  const { code, rows } = await diagnose({ denied: "secretsmanager" });
+  expect(code).toBe(2);
+  expect(rows).toContain("unknown add-ons AWS denied secretsmanager:ListSecrets");
+  expect(rows).toContain("not every check could run");
+});
+
+test("what AWS rejected comes before what is missing", async () => {
+  failWith(
+    "aws:lb/loadBalancer:LoadBalancer::api",
+    "This AWS account currently does not support creating load balancers",
+  );
+  expect((await diagnose({ isDeployed: false })).problem).toMatch(/^the account may not create load balancers/);
+});
+
+test("a crashing add-on comes before Helm's timeout, with its events and its log", async () => {
+  failWith("kubernetes:helm.sh/v3:Release::falco", "failed to become available within allocated timeout");
+  const { code, rows, problem } = await diagnose({ crash: "no BTF" });
+  expect([code, rows]).toEqual([1, expect.stringContaining("fail last up kubernetes:helm.sh/v3:Release falco failed")]);
+  expect(problem).toMatch(/the pod falco-x2x4z restarts.* Events: \| BackOff: no BTF Log of falco: \| no BTF Next:/);
+});
+
+test("a worker that doesn't register has its console lines", async () => {
+  const console = 'failed to pull image "ghcr.io/siderolabs/kubelet:v1": not found';
+  const { problem } = await diagnose({ isWorkerRegistered: false, console, crash: "a symptom" });
+  expect(problem).toMatch(/^worker i-worker, step register: .* lacks an image Console of i-worker: \| failed to pull/);
+});
+
+test("a failed launch names the quota", async () => {
+  const { problem } = await diagnose({
+    failedLaunch: "You have requested more vCPU capacity than your current vCPU limit",
+  });
+  expect(problem).toMatch(/has 0 of 1 instances: the account's quota of vCPUs is used up/);
+});
+
+test("a tunnel that doesn't open has the bastion's console", async () => {
+  cli.refuse("An error occurred (TargetNotConnected) when calling the StartSession operation");
+  const { rows, problem } = await diagnose({ console: "SSM Agent unable to acquire credentials" });
+  expect(problem).toMatch(/^the tunnel does not open: the bastion is not connected.*SSM Agent unable/);
+  expect(rows).toContain("unknown add-ons needs the Kubernetes API");
+});
+
+test("CloudTrail's denials of the environment's roles warn, as unconfirmed subscriptions do", async () => {
+  const trailEvents = [`palisade-${environment}-deploy`, "other"].map((role) => {
+    const arn = `arn:aws:sts::111122223333:assumed-role/${role}/alice`;
+    const errorMessage = `User: ${arn} is not authorized to perform: sqs:CreateQueue on resource: arn:aws:sqs:::${role}`;
+    return { userIdentity: { arn }, errorCode: "AccessDenied", errorMessage };
+  });
+  const { code, rows } = await diagnose({ trailEvents, subscription: "PendingConfirmation" });
+  expect([code, rows.includes("other")]).toEqual([0, false]);
+  expect(rows).toMatch(/unconfirmed subscriptions: email.*- actions: \["sqs:CreateQueue"\]/);
+});
+
+test("neither the bundle nor the terminal gets a planted secret or a control character", async () => {
+  const planted = Object.values(plantSecrets());
+  const text = ["error \u001b[2J\u0007\u202e\r::warning::", ...planted.map((one) => `error ${one.text}`)].join("\n");
+  failWith("aws:ec2/vpc:Vpc::main", `in-error ${text}`);
+  const out = join(folder, "bundle.json");
+  const facts = { console: `in-console ${text}`, crash: `in-pod ${text}`, isWorkerRegistered: false };
+  const { stdout, stderr } = await diagnose(facts, "--out", out);
+  const bundle = readFileSync(out, "utf8");
+  for (const part of ["in-error", "in-console", "BackOff: in-pod", '"in-pod', "vpcCidr"])
+    expect(bundle).toContain(part);
+  const secrets = [...planted.flatMap(({ parts }) => parts), inPatch, inValues, ciphertext];
+  expect(secrets.filter((secret = "") => (bundle + stdout + stderr).includes(secret))).toEqual([]);
+  expect(stdout.replaceAll("\n", "")).not.toMatch(/\p{C}/u);
+  expect(stdout).not.toMatch(/^\s*::/m);
+});

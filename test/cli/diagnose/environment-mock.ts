@@ -1,0 +1,222 @@
+/** A healthy environment on loopback, which a test can break: mocks of AWS, of its CLI and of the Kubernetes API. */
+import { once } from "node:events";
+import { createServer, type Server } from "node:http";
+import { createServer as createTlsServer } from "node:https";
+import type { AddressInfo } from "node:net";
+import { text } from "node:stream/consumers";
+import type { LoadedEnvironment } from "../../../cli/environment";
+import { ADD_ON_WORKLOADS } from "../../../model/add-ons/workloads";
+import type { ClusterStatus } from "../../../model/control-plane/cluster-target";
+import { issuerUrl } from "../../../model/storage";
+import { renderBundle } from "../../../pki/bundle-yaml";
+import { newBundle } from "../../../pki/new-bundle";
+import { serverCertificate } from "../access/api-server";
+
+export interface Facts {
+  /** False for an empty account. */
+  isDeployed: boolean;
+  /** IAM's prefix of a service. */
+  denied: string;
+  look: Partial<ClusterStatus>;
+  console: string;
+  isWorkerRegistered: boolean;
+  /** The message of a failed scaling activity. */
+  failedLaunch: string | undefined;
+  trailEvents: readonly object[];
+  subscription: string;
+  /** Text of the events and the log of a Falco pod that crashes. */
+  crash: string | undefined;
+}
+
+export const HEALTHY: Readonly<Facts> = {
+  isDeployed: true,
+  denied: "",
+  look: {},
+  console: "",
+  isWorkerRegistered: true,
+  failedLaunch: undefined,
+  trailEvents: [],
+  subscription: "arn:aws:sns:eu-central-1:111122223333:alarms:1",
+  crash: undefined,
+};
+
+const OLD = new Date(Date.now() - 3_600_000).toISOString();
+const INSTANCES = { "control-plane": "127.0.0.3", worker: "127.0.0.4", bastion: "127.0.0.5" };
+const MISSING = Symbol("missing");
+
+/** `path`: tags from the outside in. */
+function nest(path: string, inner: string | number): string {
+  return path.split(" ").reduceRight((xml, tag) => `<${tag}>${xml}</${tag}>`, String(inner));
+}
+
+export class EnvironmentMock {
+  facts: Facts = { ...HEALTHY };
+  /** Such as "ec2:DescribeVpcs", "lambda:{...}" with the payload, and "kubernetes:GET". */
+  readonly calls: string[] = [];
+  readonly ports = { aws: 0, api: 0 };
+  readonly #loaded: LoadedEnvironment;
+  readonly #servers: Server[] = [];
+  #bundle = "";
+
+  constructor(loaded: LoadedEnvironment) {
+    this.#loaded = loaded;
+  }
+
+  async start(): Promise<void> {
+    const bundle = await newBundle(new Date());
+    this.#bundle = renderBundle(bundle);
+    const aws = createServer(async (request, response) => {
+      const body = await text(request);
+      const service = /(\w+)\/aws4_request/.exec(request.headers.authorization ?? "")?.[1] ?? "anonymous";
+      const target = String(request.headers["x-amz-target"] ?? "")
+        .split(".")
+        .at(-1);
+      const action = new URLSearchParams(body).get("Action") ?? (target || body || String(request.method));
+      this.calls.push(`${service}:${action}`);
+      const answer = service === this.facts.denied ? undefined : this.#answerAws(service, action, body);
+      if (typeof answer === "string") return void response.end(answer);
+      const code = answer === MISSING ? "ResourceNotFoundException" : "AccessDeniedException";
+      const error = nest("Error Code", code);
+      const xml = { ec2: nest("Response Errors", error), sns: nest("ErrorResponse", error), anonymous: error }[service];
+      response.writeHead(answer === MISSING ? 404 : 403).end(xml ?? JSON.stringify({ __type: code }));
+    });
+    const own = await serverCertificate(bundle.certs.k8s, this.#loaded.plan.access.kubernetes.serverName);
+    const api = createTlsServer({ ...own, ca: bundle.certs.k8s.crt, requestCert: true }, (request, response) => {
+      this.calls.push(`kubernetes:${request.method}`);
+      const answer = this.#answerApi(request.url ?? "");
+      response.writeHead(answer === undefined ? 404 : 200);
+      response.end(typeof answer === "string" ? answer : JSON.stringify({ items: answer }));
+    });
+    for (const [name, server] of [
+      ["aws", aws],
+      ["api", api],
+    ] as const) {
+      await once(server.listen(0, "127.0.0.1"), "listening");
+      this.ports[name] = (server.address() as AddressInfo).port;
+      this.#servers.push(server);
+    }
+  }
+
+  stop(): void {
+    for (const server of this.#servers) server.close().closeAllConnections();
+  }
+
+  #answerAws(service: string, action: string, body: string): string | typeof MISSING {
+    const { facts } = this;
+    const { config, plan } = this.#loaded;
+    const ifDeployed = <T>(items: readonly T[]): readonly T[] => (facts.isDeployed ? items : []);
+    const ec2 = (set: string, items: readonly string[]) =>
+      nest(
+        `Response ${set}`,
+        ifDeployed(items)
+          .map((item) => nest("item", item))
+          .join(""),
+      );
+    const query = (path: string, inner: string) => nest(`Response ${action}Result ${path}`, inner);
+    const json = (value: object) => (facts.isDeployed ? JSON.stringify(value) : MISSING);
+    const available = Array<string>(20).fill(nest("state", "available"));
+    if (service === "anonymous") return json({ issuer: issuerUrl(config) });
+    if (service === "s3") return nest("ListBucketResult", "");
+    if (service === "lambda") {
+      const controlPlanes = [{ identity: "a", state: "voting", instance: "i-control-plane" }];
+      const whole = { version: 1, cluster: "whole", settled: true, apiReady: true, controlPlanes, extraMembers: [] };
+      return json({ ...whole, ...facts.look });
+    }
+    switch (action) {
+      case "GetCallerIdentity":
+        return query("Arn", `arn:aws:sts::${plan.account.id}:assumed-role/${plan.prefix}-deploy/alice`);
+      case "DescribeVpcs":
+        return ec2("vpcSet", [nest("vpcId", "vpc-1")]);
+      case "DescribeNatGateways":
+        return ec2("natGatewaySet", available);
+      case "DescribeVpcEndpoints":
+        return ec2("vpcEndpointSet", available);
+      case "DescribeTransitGatewayVpcAttachments":
+        return ec2("transitGatewayVpcAttachments", available);
+      case "DescribeNetworkInterfaces":
+        // Nothing listens there, so the route is the bastion.
+        return ec2("networkInterfaceSet", [nest("privateIpAddress", "127.0.0.2")]);
+      case "DescribeInstances":
+        return ec2(
+          "reservationSet",
+          Object.entries(INSTANCES)
+            .filter(([role]) => role === "bastion" || !body.includes("bastion"))
+            .map(([role, address]) => {
+              const tags = nest("tagSet item", nest("key", "palisade:role") + nest("value", role));
+              const fields = [
+                nest("instanceId", `i-${role}`),
+                nest("privateIpAddress", address),
+                nest("launchTime", OLD),
+              ];
+              return nest("instancesSet item", fields.join("") + tags);
+            }),
+        );
+      case "GetConsoleOutput":
+        return nest("Response output", Buffer.from(facts.console).toString("base64"));
+      case "DescribeAutoScalingGroups":
+        return query(
+          "AutoScalingGroups",
+          ifDeployed([nest("member DesiredCapacity", facts.failedLaunch ? 1 : 0)]).join(""),
+        );
+      case "DescribeScalingActivities":
+        return query(
+          "Activities member",
+          nest("StatusCode", "Failed") + nest("EndTime", OLD) + nest("StatusMessage", facts.failedLaunch ?? ""),
+        );
+      case "ListSecrets":
+        return JSON.stringify({
+          SecretList: ifDeployed([{ ARN: `arn:aws:secretsmanager::${plan.account.id}:secret:b` }]),
+        });
+      case "GetSecretValue":
+        return json({ SecretString: this.#bundle });
+      case "LookupEvents":
+        return JSON.stringify({ Events: facts.trailEvents.map((one) => ({ CloudTrailEvent: JSON.stringify(one) })) });
+      case "ListSubscriptionsByTopic":
+        if (!facts.isDeployed) return MISSING;
+        return query("Subscriptions member", nest("Protocol", "email") + nest("SubscriptionArn", facts.subscription));
+      case "GetMetricStatistics":
+        return "{}";
+      case "DescribeAlarms": {
+        const { AlarmNames } = JSON.parse(body) as { readonly AlarmNames: readonly string[] };
+        return JSON.stringify({
+          MetricAlarms: ifDeployed(AlarmNames).map((AlarmName) => ({ AlarmName, StateValue: "OK" })),
+        });
+      }
+      case "FilterLogEvents":
+        return json({ events: [{}] });
+      default:
+        return MISSING;
+    }
+  }
+
+  #answerApi(url: string): readonly object[] | string | undefined {
+    const { crash, isWorkerRegistered } = this.facts;
+    const [path = ""] = url.split("?");
+    const kind = path.split("/").at(-1);
+    switch (kind) {
+      case "nodes":
+        return [INSTANCES["control-plane"], ...(isWorkerRegistered ? [INSTANCES.worker] : [])].map((address) => ({
+          status: { addresses: [{ address }], conditions: [{ type: "Ready", status: "True" }] },
+        }));
+      case "deployments":
+      case "daemonsets":
+        return ADD_ON_WORKLOADS.map(({ name }) => ({
+          metadata: { name },
+          spec: { replicas: 1, selector: {}, template: { spec: { containers: [{ readinessProbe: {} }] } } },
+          status: { readyReplicas: name === "falco" && crash !== undefined ? 0 : 1 },
+        }));
+      case "pods": {
+        const lastState = { terminated: { exitCode: 1, reason: "Error" } };
+        const containerStatuses = [{ name: "falco", ready: false, restartCount: 4, lastState }];
+        const metadata = { name: "falco-x2x4z", creationTimestamp: OLD };
+        return [{ metadata, spec: { nodeName: "a" }, status: { containerStatuses } }];
+      }
+      case "events":
+        return [{ type: "Warning", reason: "BackOff", message: crash }];
+      case "log":
+        return url.includes("previous=true") ? crash : "";
+      default:
+        return undefined;
+    }
+  }
+}

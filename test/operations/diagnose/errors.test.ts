@@ -1,0 +1,158 @@
+import { parse } from "yaml";
+import { sanitize } from "../../../cli/diagnose/render";
+import { checkedEnvironment, loadEnvironment } from "../../../cli/environment";
+import type { StackConfig } from "../../../config/schema";
+import { deployPolicies } from "../../../model/deploy-role/policies";
+import { buildInlinePolicy } from "../../../model/deploy-role/team-permissions";
+import type { Finding } from "../../../operations/diagnose/finding";
+import { explainErrors } from "../../../operations/diagnose/run-errors";
+import { BACKEND } from "../../model/deploy-role/backend";
+import { TYPES } from "../../model/deploy-role/decision";
+import { type Decision, decide } from "../../model/iam-evaluator";
+
+const { config, stackFile } = loadEnvironment({ environment: "staging", file: "test/stack/files/Pulumi.staging.yaml" });
+const { id, region } = config.account;
+const QUEUE = `arn:aws:sqs:${region}:${id}:orders`;
+const URN = "urn:pulumi:staging::palisade::palisade:index:Environment$aws:sqs/queue:Queue::orders";
+
+function deny(action: string, resource: string, reason?: string, role = "palisade-staging-deploy"): string {
+  const user = `User: arn:aws:sts::${id}:assumed-role/${role}/alice`;
+  const because = reason ?? `because no identity-based policy allows the ${action} action`;
+  return `creating it: operation error SQS: CreateQueue, https response error StatusCode: 403, api error AccessDenied: ${user} is not authorized to perform: ${action}${resource && ` on resource: ${resource}`} ${because}`;
+}
+
+function explain(messages: readonly string[], of = config): readonly Finding[] {
+  const errors = messages.map((message) => ({ urn: URN, message }));
+  return explainErrors(of, errors).causes.map((finding) => sanitize({ check: "", ...finding }));
+}
+
+/** Throws if the stack file is invalid with the printed entry. */
+function addEntry([finding]: readonly Finding[]): StackConfig {
+  const key = "palisade:account";
+  const added = (parse(finding?.entry?.join("\n") ?? "") as Record<string, object>)[key];
+  const account = JSON.stringify({ ...(JSON.parse(stackFile.values[key] ?? "") as object), ...added });
+  return checkedEnvironment({ ...stackFile, values: { ...stackFile.values, [key]: account } }).config;
+}
+
+function evaluate(of: StackConfig, action: string, resource: string): Decision {
+  const policies = [...deployPolicies(of, TYPES, BACKEND), buildInlinePolicy(of)];
+  return decide({ Statement: policies.flatMap((policy) => policy?.document.Statement ?? []) }, { action, resource });
+}
+
+describe("the entry for a denied call is valid, and IAM allows the call with it", () => {
+  const secret = `arn:aws:secretsmanager:${region}:${id}:secret:shop/db-AbC123`;
+  test.each([
+    ["an ARN", "sqs:CreateQueue", QUEUE, QUEUE],
+    ["a prefix in upper case", "SNS:CreateTopic", `arn:aws:sns:${region}:${id}:a`, `arn:aws:sns:${region}:${id}:a`],
+    ["an ARN in quotes", "s3:CreateBucket", '"arn:aws:s3:::shop"', "arn:aws:s3:::shop"],
+    [
+      "a wildcard",
+      "ec2:CreateKeyPair",
+      `arn:aws:ec2:${region}:${id}:key-pair/*`,
+      `arn:aws:ec2:${region}:${id}:key-pair/a`,
+    ],
+    ["a secret's ARN", "secretsmanager:DescribeSecret", secret, secret],
+    ["a secret's name", "secretsmanager:CreateSecret", "shop/db", secret],
+    ["a role's name", "iam:GetRole", "role shop", `arn:aws:iam::${id}:role/team/shop`],
+    ["a profile's name", "iam:GetInstanceProfile", "instance profile shop", `arn:aws:iam::${id}:instance-profile/shop`],
+    ["a kind and an ARN", "iam:GetPolicy", `policy arn:aws:iam::${id}:policy/shop`, `arn:aws:iam::${id}:policy/shop`],
+    ["no resource", "rds:DescribeDBEngineVersions", "", "*"],
+  ])("%s", (_, action, named, resource) => {
+    expect(evaluate(config, action, resource)).toBe("not allowed");
+    expect(evaluate(addEntry(explain([deny(action, named)])), action, resource)).toBe("allowed");
+  });
+
+  test("a permission that GuardDuty asks of the caller", () => {
+    const findings = explain(["BadRequestException: ... because you do not have the required iam:GetRole permission."]);
+    expect(evaluate(addEntry(findings), "iam:GetRole", `arn:aws:iam::${id}:role/other`)).toBe("allowed");
+    expect(findings[0]?.next).toContain("Review the entry");
+  });
+
+  test("all denials of a run, and nothing else", () => {
+    const findings = explain(["CreateQueue", "TagQueue", "TagQueue"].map((name) => deny(`sqs:${name}`, QUEUE)));
+    expect(findings.map(({ summary }) => summary)).toEqual([`AWS denied sqs:CreateQueue on ${QUEUE}, and 1 more`]);
+    const fixed = addEntry(findings);
+    expect(["CreateQueue", "TagQueue", "DeleteQueue"].map((name) => evaluate(fixed, `sqs:${name}`, QUEUE))).toEqual([
+      "allowed",
+      "allowed",
+      "not allowed",
+    ]);
+    expect(evaluate(fixed, "sqs:CreateQueue", `${QUEUE}2`)).toBe("not allowed");
+  });
+});
+
+describe("no entry is offered where it would not help", () => {
+  test.each([
+    ["with an explicit deny in a service control policy", "organization"],
+    ["because no service control policy allows the sqs:CreateQueue action", "organization"],
+    ["with an explicit deny in a resource control policy", "organization"],
+    ["because no permissions boundary allows the sqs:CreateQueue action", "boundary's owner"],
+    ["with an explicit deny in a permissions boundary", "boundary's owner"],
+    ["with an explicit deny in an identity-based policy", "Deny statement"],
+    ["with an explicit deny in a resource-based policy", "resource's own policy"],
+    ["because no resource-based policy allows the sqs:CreateQueue action", "resource's own policy"],
+    ["because no session policy allows the sqs:CreateQueue action", "session policy"],
+    ["because no VPC endpoint policy allows the sqs:CreateQueue action", "VPC endpoint policy"],
+    [
+      "because public policies are blocked by the BlockPublicPolicy block public access setting.",
+      "Block Public Access",
+    ],
+  ])("%s", (reason, advice) => {
+    expect(explain([deny("sqs:CreateQueue", QUEUE, reason)])).toEqual([
+      {
+        check: "",
+        status: "fail",
+        summary: `AWS denied sqs:CreateQueue on ${QUEUE}`,
+        evidence: expect.anything(),
+        next: expect.stringContaining(advice),
+      },
+    ]);
+  });
+
+  test("IAM agrees: an entry doesn't override Palisade's denial", () => {
+    const [action, role] = ["iam:PutRolePolicy", `arn:aws:iam::${id}:role/palisade-staging-deploy`];
+    expect(evaluate(addEntry(explain([deny(action, role)])), action, role)).toBe("denied");
+  });
+
+  test("another role", () => {
+    const explainFor = (reason?: string) =>
+      explain([deny("sqs:CreateQueue", QUEUE, reason, "palisade-staging-worker")]);
+    expect(explainFor()[0]?.next).toContain("account.deployPermissions doesn't apply");
+    expect(explainFor("because no permissions boundary allows it")[0]?.next).toContain("bootstrap staging");
+  });
+
+  test("an entry that the stack file has already", () => {
+    const messages = [deny("sqs:CreateQueue", QUEUE)];
+    const [finding] = explain(messages, addEntry(explain(messages)));
+    expect([finding?.entry, finding?.next]).toEqual([undefined, expect.stringContaining("has this entry")]);
+  });
+
+  test("a denial without an action", () => {
+    const message =
+      "operation error EC2: RunInstances, api error UnauthorizedOperation: You are not authorized to perform this operation. Encoded authorization failure message: x";
+    expect(explain([message])).toMatchObject([
+      { summary: "AWS denied the call RunInstances of EC2", next: expect.stringContaining("decode-authorization") },
+    ]);
+  });
+
+  test("a denial that a pod has printed", () => {
+    const urn = "urn:pulumi:staging::palisade::kubernetes:helm.sh/v3:Release::falco";
+    const { causes, symptoms } = explainErrors(config, [{ urn, message: deny("iam:CreateUser", "*") }]);
+    expect([causes, symptoms.map(({ summary }) => summary)]).toEqual([
+      [],
+      ["kubernetes:helm.sh/v3:Release falco failed"],
+    ]);
+  });
+});
+
+test.each([
+  ["'MemorySize' value failed to satisfy constraint: Member must have value less than or equal to 512", "512 MB"],
+  ["OperationNotPermitted: This AWS account currently does not support creating load balancers.", "load balancers"],
+  ["api error VcpuLimitExceeded", "vCPUs"],
+  ["api error AddressLimitExceeded", "Elastic IPs"],
+  ["api error VpcLimitExceeded", "VPCs"],
+  ["api error NatGatewayLimitExceeded", "(NatGatewayLimitExceeded)"],
+  ["api error RequestLimitExceeded", "aws:sqs/queue:Queue orders failed"],
+])("%s", (message, summary) => {
+  expect(explain([message])).toMatchObject([{ status: "fail", summary: expect.stringContaining(summary) }]);
+});
