@@ -70,6 +70,12 @@ test("a day later, its node lacks both agents", async () => {
   });
 });
 
+test("CoreDNS, which has no image here, is the only broken add-on", async () => {
+  const isReported = async (): Promise<boolean> => (await check()).addOnOutages?.length === 1;
+  await until(isReported, 60, 2);
+  expect(await check()).toMatchObject({ addOnOutages: ["kube-system/coredns has 0 of 2 pods ready"], errors: [] });
+});
+
 test.each(["running", "hung"])("a %s node reboots with its configuration and data", async (state) => {
   const [name = ""] = Object.keys(cluster.lab.nodes);
   expect((await cluster.kubectl(["create", "configmap", state])).stderr).toBe("");
