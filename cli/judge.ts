@@ -11,6 +11,7 @@ import type { PricedResource } from "./cost/cost";
 import { findNotEvaluated } from "./not-evaluated";
 import { inputsView, outputsView, type StateResource } from "./state-view";
 import { type Finding, isAdvice, type RuleResult, type Verdict } from "./verdict";
+import { collectWarnings } from "./warnings";
 
 /** The part of `pulumi stack export` and state.json that rules read. */
 export interface State {
@@ -32,7 +33,7 @@ export function judge(
   const judgedBy = (rule: Rule) => {
     const level = levelOf(levels, rule);
     const judgements = level === "disabled" ? [] : judgementsOf(rule, inputs, stack);
-    const findings = findingsOf(rule, level, judgements, suppressions);
+    const findings = findingsOf(rule, level, judgements, suppressions, stack);
     const remedied = correcting.includes(rule)
       ? corrected.filter(isCorrectedBy(rule)).map(({ resource }) => resource.urn)
       : [];
@@ -43,8 +44,9 @@ export function judge(
   const judged = rules.map(judgedBy);
   const found = judged.flatMap(({ findings }) => findings);
   return verdictOf(
-    suppressions === NO_SUPPRESSIONS ? judged : [...judged, judgedBy(suppressionRule(suppressions, found))],
+    suppressions === NO_SUPPRESSIONS ? judged : [...judged, judgedBy(suppressionRule(suppressions))],
     findNotEvaluated(stack, state.deployment.resources as readonly PricedResource[]),
+    collectWarnings(stack, suppressions, found),
   );
 }
 
@@ -113,7 +115,11 @@ interface Judged {
   readonly result: RuleResult;
 }
 
-function verdictOf(judged: readonly Judged[], notEvaluated: Verdict["notEvaluated"]): Verdict {
+function verdictOf(
+  judged: readonly Judged[],
+  notEvaluated: Verdict["notEvaluated"],
+  warnings: Verdict["warnings"],
+): Verdict {
   const results = judged.map(({ result }) => result);
   const holding = results.filter(({ lowered }) => lowered !== true);
   const advice = holding.filter(isAdvice);
@@ -139,6 +145,7 @@ function verdictOf(judged: readonly Judged[], notEvaluated: Verdict["notEvaluate
     rules: results,
     findings: judged.flatMap(({ findings }) => findings),
     notEvaluated,
+    warnings,
   };
 }
 
@@ -190,10 +197,11 @@ function findingsOf(
   level: Level,
   judgements: readonly Judgement[],
   suppressions: Suppressions,
+  stack: StackView,
 ): readonly Finding[] {
   return judgements.flatMap(({ urn, outcome, message, digest }) => {
     if (outcome === "pass") return [];
-    const accepted = suppressionOf(suppressions, { id, policy, urn, digest });
+    const accepted = suppressionOf(suppressions, { id, policy, urn, digest, severity }, stack);
     const remediation = findStackFileAdvice(policy, urn) ?? general;
     const finding = {
       id,

@@ -56,6 +56,8 @@ export interface Verdict {
   readonly rules: readonly RuleResult[];
   readonly findings: readonly Finding[];
   readonly notEvaluated: NotEvaluated;
+  /** About the stack file, the program and the suppressions, as plain text. They fail nothing. */
+  readonly warnings: readonly string[];
 }
 
 /** Whether a rule has findings that are only advice. */

@@ -1,10 +1,12 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { Allowed } from "../config/allow";
 import type { Quota } from "../config/quota-schema";
+import { resolveAllow } from "../model/kubernetes/ambiguous-allow";
 import { checkNamespace, namespaceObjects } from "../model/kubernetes/namespace";
 import { makeObjects } from "./add-ons/add-ons";
 import type { ApplicationHome } from "./application-home";
 import { Component } from "./component";
+import { reportWarnings } from "./warnings";
 
 const NO_INTERNET =
   'to: "internet" is blocked by the routes of the workers\' subnets, because network.mode is isolated. It reaches only the VPC\'s endpoints; write to: "aws" for those';
@@ -35,16 +37,17 @@ export interface ApplicationNamespaceArgs {
 export class ApplicationNamespace extends Component {
   constructor(name: string, args: ApplicationNamespaceArgs, opts?: pulumi.ComponentResourceOptions) {
     super("palisade:kubernetes:ApplicationNamespace", name, opts);
-    const { cluster, ...options } = args;
+    const { cluster, ...given } = args;
     const { surroundings } = cluster.applications;
-    const problems = checkNamespace({ name, ...options }, surroundings);
+    const allow = resolveAllow(given.allow, { namespace: name, destinations: surroundings.destinations ?? [] });
+    const options = { name, ...given, allow: allow.value };
+    const problems = checkNamespace(options, surroundings);
     if (problems !== undefined) throw new pulumi.RunError(problems);
     // Only a warning: before "aws" existed, this was how pods of an isolated cluster reached the VPC's endpoints.
-    if (surroundings.isolated && Object.values(options.allow ?? {}).some(({ to }) => to === "internet")) {
-      void pulumi.log.warn(`ApplicationNamespace ${name}: ${NO_INTERNET}`);
-    }
-    const objects = namespaceObjects({ name, ...options }, surroundings);
-    makeObjects(name, objects, this.child({ ...cluster.kubernetes }));
-    this.registerOutputs({});
+    const lacksInternet =
+      surroundings.isolated && Object.values(options.allow ?? {}).some(({ to }) => to === "internet");
+    const warnings = [...allow.warnings, ...(lacksInternet ? [NO_INTERNET] : [])];
+    makeObjects(name, namespaceObjects(options, surroundings), this.child({ ...cluster.kubernetes }));
+    this.registerOutputs({ warnings: reportWarnings(warnings.map((one) => `ApplicationNamespace ${name}: ${one}`)) });
   }
 }

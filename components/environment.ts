@@ -31,6 +31,7 @@ import { SecurityGroups } from "./security-groups";
 import { TalosAccess } from "./talos-access";
 import { TokenIssuer } from "./token-issuer";
 import { VolumeGuard } from "./volume-guard";
+import { reportWarnings } from "./warnings";
 import { WebLoadBalancer } from "./web-load-balancer";
 
 export interface EnvironmentArgs {
@@ -197,7 +198,12 @@ export class Environment extends Component {
         worker: this.securityGroups.id("worker"),
       },
     };
-    this.registerOutputs({ ...policyFacts(plan), vpcId: this.vpcId, alarmTopicArn: this.alarmTopicArn });
+    this.registerOutputs({
+      ...policyFacts(plan),
+      vpcId: this.vpcId,
+      alarmTopicArn: this.alarmTopicArn,
+      warnings: reportWarnings(plan.warnings),
+    });
   }
 
   /** The SDK awaits this before it lists the children for a `dependsOn`, such as that of the destroy guard. */

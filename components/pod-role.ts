@@ -2,7 +2,7 @@ import * as iam from "@pulumi/aws/iam";
 import * as pulumi from "@pulumi/pulumi";
 import { defined } from "../model/defined";
 import { IAM_LIMITS } from "../model/iam/iam-document";
-import { findPodRoleProblems } from "../model/iam/pod-role-problems";
+import { findPodRoleProblems, findPodRoleWarnings } from "../model/iam/pod-role-problems";
 import { AWS_ROLE } from "../model/kubernetes/admission";
 import { type PodIdentity, podIdentityFor } from "../model/kubernetes/aws-identity";
 import { OURS } from "../model/kubernetes/object";
@@ -10,6 +10,7 @@ import { makeObjects } from "./add-ons/add-ons";
 import type { ApplicationHome } from "./application-home";
 import { Component, tagged } from "./component";
 import { refusal } from "./imported-secrets";
+import { reportWarnings } from "./warnings";
 
 export interface PodRoleArgs {
   /** What `deploy()` returned. */
@@ -39,7 +40,7 @@ export class PodRole extends Component {
       );
     }
     const check = (given: string | object, isSecret: boolean): string => {
-      const text = typeof given === "string" ? given : JSON.stringify(given);
+      const text = toText(given);
       const problems = findPodRoleProblems(text, isSecret, cluster.applications);
       if (problems.length > 0) throw refusal(problems.map((problem) => `PodRole ${name}: ${problem}`).join("\n"));
       return text;
@@ -89,8 +90,16 @@ export class PodRole extends Component {
       ],
       this.child({ ...cluster.kubernetes }),
     );
-    this.registerOutputs({ roleArn: this.roleArn });
+    const warnings = document.apply(async (given) => {
+      const found = findPodRoleWarnings(toText(given), await pulumi.isSecret(document), cluster.applications);
+      return reportWarnings(found.map((warning) => `PodRole ${name}: ${warning}`));
+    });
+    this.registerOutputs({ roleArn: this.roleArn, warnings: pulumi.unsecret(warnings) });
   }
+}
+
+function toText(policy: string | object): string {
+  return typeof policy === "string" ? policy : JSON.stringify(policy);
 }
 
 function isPlain(value: unknown): boolean {

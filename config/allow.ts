@@ -4,12 +4,27 @@ import { isObject } from "./schema-walk";
 import { nearest, unknownNameFix } from "./suggestion";
 import { DNS_LABEL } from "./text-schema";
 
-/** Selects pods by their labels. With the key `namespace` they are pods of that namespace, otherwise of this one. */
-export type Pods = Readonly<Record<string, string>>;
+type Labels = Readonly<Record<string, string>>;
+
+/**
+ * Selects pods by their labels: those of `namespace`, or else of this one. Labels can also be written directly, and then
+ * the key `namespace` is no label.
+ */
+export type Pods = Labels | { readonly namespace?: string; readonly podLabels: Labels };
+
+export function readPods(pods: Pods): { readonly namespace: string | undefined; readonly labels: Labels } {
+  const { namespace, ...rest } = pods;
+  return { namespace, labels: (hasPodLabels(pods) ? pods.podLabels : rest) as Labels };
+}
+
+/** A label's value is a string, so no map of labels has this form. */
+export function hasPodLabels(side: unknown): side is { readonly podLabels: Entry } {
+  return isObject(side) && isObject(side["podLabels"]);
+}
 
 /** One kind of traffic. Without `from` or `to`, that side is every pod of the namespace. */
 export type Allowed =
-  /** Pods call pods. `ports` are TCP ports of the containers, not of a Service. */
+  /** Pods call pods. `ports` are TCP ports of the containers, not of a Service. Within a namespace, `[]` is every port. */
   | { readonly from?: Pods; readonly to: Pods; readonly ports: readonly number[] }
   /** Pods, or the API server for a webhook, call pods of this namespace. */
   | { readonly from: Pods | "kubernetes-api"; readonly to?: Pods; readonly ports: readonly number[] }
@@ -66,18 +81,20 @@ function checkName(name: string, allow: Entry, { namespace }: AllowContext): rea
   }
   // Traffic within the namespace takes two policies, and the second has this suffix.
   const other = name.endsWith("-out") ? allow[name.slice(0, -"-out".length)] : undefined;
-  const isLocal = (side: unknown = {}): boolean =>
-    isObject(side) && !("destination" in side) && !isElsewhere(side, namespace);
-  return isObject(other) && isLocal(other["from"]) && isLocal(other["to"])
+  return isObject(other) && isLocal(other["from"], namespace) && isLocal(other["to"], namespace)
     ? [{ wrong: 'has the name of a policy of the entry without "-out"', fix: "use another name" }]
     : [];
+}
+
+function isLocal(side: unknown, namespace: string | undefined): boolean {
+  return side === undefined || (isObject(side) && !("destination" in side) && !isElsewhere(side, namespace));
 }
 
 function isElsewhere(side: unknown, namespace: string | undefined): boolean {
   return isObject(side) && (side["namespace"] ?? namespace) !== namespace;
 }
 
-function checkEntry(entry: unknown, context: AllowContext): readonly Fault[] {
+export function checkEntry(entry: unknown, context: AllowContext): readonly Fault[] {
   if (!isObject(entry)) return [{ wrong: "must be a map", fix: `write for example ${EXAMPLE}` }];
   const unknown = Object.keys(entry).filter((name) => !KEYS.includes(name));
   return [
@@ -106,7 +123,7 @@ function checkSide(side: "from" | "to", value: unknown, { destinations }: AllowC
     const names = NAMES[side].map((name) => `"${name}"`).join(", ");
     return [{ wrong: `must be a map of pod labels, or ${names}`, fix: suggestSide(side, value) }];
   }
-  if (!("destination" in value)) return Object.entries(value).flatMap(([key, text]) => checkLabel(key, text));
+  if (!("destination" in value)) return checkPods(value);
   if (side === "from") return [{ wrong: "cannot be a destination", fix: "use it as to: pods open the connection" }];
   const names = destinations?.map(({ name }) => name);
   const { destination, ...labels } = value;
@@ -124,21 +141,32 @@ function suggestSide(side: "from" | "to", value: unknown): string {
   const near = nearest(String(value), NAMES[side]);
   if (near !== undefined) return `did you mean "${near}"?`;
   return side === "to"
-    ? 'write { app: "api" }, { namespace: "stock" } or { destination: "orders-db" }'
-    : 'write { app: "web" } or { namespace: "shop" }; for requests from outside the cluster, set reachable';
+    ? 'write { app: "api" }, { namespace: "stock", podLabels: {} } or { destination: "orders-db" }'
+    : 'write { app: "web" } or { namespace: "shop", podLabels: {} }; for requests from outside the cluster, set reachable';
+}
+
+function checkPods(pods: Entry): readonly Fault[] {
+  return Object.entries(pods).flatMap(([key, value]): readonly Fault[] => {
+    const report = (wrong: string, fix: string): readonly Fault[] => [{ at: [key], wrong, fix }];
+    if (key === "namespace" && typeof value === "string") {
+      return DNS_LABEL.test(value) ? [] : report("must be a DNS label", "use the name of one namespace");
+    }
+    if (key === "podLabels" && isObject(value)) {
+      const faults = Object.entries(value).flatMap(([name, text]) => checkLabel(name, text));
+      return placeBelow([key], faults);
+    }
+    if (key !== "namespace" && hasPodLabels(pods))
+      return report("cannot be beside podLabels", "move it into podLabels");
+    const isAddress = ADDRESS_KEY.test(key) && (typeof value !== "string" || value.includes("."));
+    return isAddress ? report("is an address, not a pod label", DECLARE) : checkLabel(key, value);
+  });
 }
 
 function checkLabel(key: string, value: unknown): readonly Fault[] {
   const report = (wrong: string, fix: string): readonly Fault[] => [{ at: [key], wrong, fix }];
-  if (NAMESPACE_KEY.test(key)) return report("is not a pod label", 'write namespace: "NAME"');
-  if (ADDRESS_KEY.test(key) && (typeof value !== "string" || value.includes("."))) {
-    return report("is an address, not a pod label", DECLARE);
-  }
+  if (NAMESPACE_KEY.test(key)) return report("is not a pod label", 'write { namespace: "NAME", podLabels: {} }');
   if (typeof value !== "string") {
     return report("must be a string", 'write pod labels directly and in quotes, for example { app: "web" }');
-  }
-  if (key === "namespace") {
-    return DNS_LABEL.test(value) ? [] : report("must be a DNS label", "use the name of one namespace");
   }
   const slash = key.indexOf("/");
   if (!LABEL_TEXT.test(key.slice(slash + 1)) || (slash >= 0 && !SUBDOMAIN.test(key.slice(0, slash)))) {
@@ -147,14 +175,15 @@ function checkLabel(key: string, value: unknown): readonly Fault[] {
   return value === "" || LABEL_TEXT.test(value) ? [] : report("is not a valid label value", LABEL_FIX);
 }
 
-function checkPorts({ to, ports }: Entry, { destinations = [] }: AllowContext): readonly Fault[] {
+function checkPorts({ from, to, ports }: Entry, { namespace, destinations = [] }: AllowContext): readonly Fault[] {
   const name = isObject(to) ? to["destination"] : undefined;
   if (ports === undefined) {
     const isImplied = typeof to === "string" || name !== undefined;
     return isImplied ? [] : [{ wrong: "is missing", fix: "list the container ports, for example [8080]" }];
   }
-  // Kubernetes reads an empty list as every port.
-  if (!Array.isArray(ports) || ports.length === 0) {
+  // A NetworkPolicy reads an empty list as every port, and Cilium's own policies read it as none.
+  const mayBeEmpty = typeof to === "string" || (isLocal(from, namespace) && isLocal(to, namespace));
+  if (!Array.isArray(ports) || (ports.length === 0 && !mayBeEmpty)) {
     return [{ wrong: "must be a list of at least one port", fix: "write for example [8080]" }];
   }
   const fixed = FIXED_PORTS.get(to as string);

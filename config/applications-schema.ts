@@ -66,6 +66,12 @@ export const applicationsSchema = z.strictObject({
     limits: `at most ${MOST_SOURCES}; registry and path, with a slash at the end`,
     example: ["ghcr.io/example/"],
   }),
+  ecrCredentialProvider: key(z.boolean().optional(), {
+    meaning:
+      "Whether workers sign in to the ECR registries in `images` with their IAM role, for which a custom AMI needs an extension. With `false`, pods need `imagePullSecrets`. Changing it replaces the workers.",
+    absent: "as `true`, with a warning for a custom AMI",
+    example: true,
+  }),
   pool: key(z.string().optional(), {
     meaning:
       "Worker pool that takes the traffic. Its nodes are the load balancer's targets, and no other node listens for requests. Changing it replaces the nodes of both pools.",

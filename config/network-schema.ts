@@ -10,6 +10,12 @@ const VPC: CidrLimits = {
   addresses: "private",
   reason: "a VPC holds at most a /16, and below a /20 a zone's subnet is too small for endpoints and load balancers",
 };
+const PROVISIONING: CidrLimits = {
+  widest: 21,
+  narrowest: 26,
+  addresses: "private",
+  reason: "it is a part of the management block, with a /28 for each zone",
+};
 const POD: CidrLimits = {
   widest: 10,
   narrowest: 20,
@@ -63,6 +69,13 @@ export const networkSchema = z.strictObject({
     meaning: "Addresses of Kubernetes services.",
     limits: cidrLimits(SERVICE),
     example: "10.96.0.0/12",
+  }),
+  provisioningCidr: key(cidr(PROVISIONING).optional(), {
+    meaning:
+      "Addresses of the `reconcile` function's subnets, which alone reach a node in maintenance mode. Set it if subnets of your own are in the way. Changing it replaces the control plane nodes.",
+    limits: `${cidrLimits(PROVISIONING)}; in the management block (the VPC's third sixteenth), outside the zones' subnets`,
+    absent: "the last quarter of the management block",
+    example: "10.20.40.0/24",
   }),
   workloadBuckets: key(
     checked(z.array(bucketName), (names) =>

@@ -1,6 +1,5 @@
 /** Talos and Kubernetes versions, and the machine image. */
 import { z } from "zod";
-import { OLDEST_KUBERNETES } from "./add-ons-schema";
 import { CONTRACTS, contractOf, TALOS_IMAGE_SCHEMATIC } from "./contracts";
 import { checked, key } from "./key";
 import { createPatchesKey } from "./talos/patch-schema";
@@ -87,8 +86,7 @@ export const kubernetesSchema = z.strictObject({
     {
       meaning: "Kubernetes release of the control plane and of every kubelet.",
       limits: CONTRACTS.map(
-        ({ talos, kubernetes }) =>
-          `Talos ${talos}: 1.${Math.max(kubernetes.lowest, OLDEST_KUBERNETES)} to 1.${kubernetes.highest}`,
+        ({ talos, kubernetes }) => `Talos ${talos}: 1.${kubernetes.lowest} to 1.${kubernetes.highest}`,
       ).join("; "),
       example: "1.36.2",
     },

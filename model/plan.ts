@@ -26,7 +26,7 @@ import { type ApiLoadBalancerPlan, planApiLoadBalancers } from "./network/api-lo
 import { type DnsPlan, planDns } from "./network/dns";
 import { type EndpointsPlan, planEndpoints } from "./network/endpoints";
 import { type HostFirewallDocument, planBootFirewall } from "./network/host-firewall";
-import { type NetworkPlan, planNetwork, type SegmentName } from "./network/network";
+import { findProvisioningProblems, type NetworkPlan, planNetwork, type SegmentName } from "./network/network";
 import { type NetworkAclPlan, planNetworkAcls } from "./network/network-acl";
 import { activeRoles, externalCidrs, NAMED_NETWORKS, ROLE_SEGMENTS } from "./network/peers";
 import { type Flow, planFlows, type Role } from "./network/ports";
@@ -38,6 +38,7 @@ import { planSecrets, type SecretsPlan } from "./secrets";
 import { planStorage, type StoragePlan } from "./storage";
 import { planTalosAccess, type TalosAccessPlan } from "./talos-access";
 import { SECRETS_RESERVE, userDataProblems } from "./user-data";
+import { findStackFileWarnings } from "./warnings";
 
 export interface Plan {
   readonly project: string;
@@ -79,6 +80,7 @@ export interface Plan {
   readonly access: AccessPlan;
   readonly addOns: AddOnsPlan;
   readonly images: readonly ImageReference[];
+  readonly warnings: readonly string[];
   /** What policy rules need to know about the configuration. Registered as outputs of the root component. */
   readonly facts: {
     readonly adminCidrs: readonly string[];
@@ -107,6 +109,7 @@ export function planProblems(config: StackConfig): readonly Problem[] {
   const configurationKeys = workers.map(configurationKey);
   return [
     ...quotas,
+    ...findProvisioningProblems(config, network),
     ...findIamProblems(config),
     ...findAddOnProblems(config, network),
     ...checkPodFit(config).problems,
@@ -169,6 +172,7 @@ export function buildPlan(config: StackConfig): Plan {
     access: planAccess(config, network),
     addOns,
     images: planImages(config, addOns),
+    warnings: findStackFileWarnings(config),
     facts: {
       adminCidrs: config.access.adminCidrs,
       apiAllowListCidrs: config.access.api.exposure === "allow-list" ? config.access.api.cidrs : [],

@@ -1,14 +1,16 @@
 /** Private ECR repositories that workers pull from, and the registries of the add-ons that also publish on Docker Hub. */
 import { TALOS_IMAGE_OWNER, TALOS_IMAGE_SCHEMATIC } from "../config/contracts";
 import { listEcrSources } from "../config/ecr";
+import type { Problem } from "../config/error";
 import type { StackConfig } from "../config/schema";
 import { partitionOf } from "./names";
 
 /** As in AWS' managed policy AmazonEC2ContainerRegistryPullOnly, without its action for pull-through caches. */
 export const ECR_PULL_ACTIONS = ["ecr:BatchGetImage", "ecr:GetDownloadUrlForLayer"] as const;
 
-/** ARN patterns, sorted and without duplicates. Empty if `applications.images` names no ECR registry. */
+/** ARN patterns, sorted and without duplicates. Empty if `applications.images` names no ECR registry, or workers don't sign in. */
 export function listEcrRepositories({ applications, registryMirrors }: StackConfig): readonly string[] {
+  if (applications.ecrCredentialProvider === false) return [];
   const arns = listEcrSources(applications.images, registryMirrors).map(
     ({ account, region, prefix }) => `arn:${partitionOf(region)}:ecr:${region}:${account}:repository/${prefix}*`,
   );
@@ -16,8 +18,9 @@ export function listEcrRepositories({ applications, registryMirrors }: StackConf
 }
 
 /** The kubelet does not start if its credential provider is missing, and nothing tells what another AMI contains. */
-export function warnOfCustomAmis(config: StackConfig): readonly string[] {
-  const { talos, workers } = config;
+export function warnOfCustomAmis(config: StackConfig): readonly Problem[] {
+  const { applications, talos, workers } = config;
+  if (applications.ecrCredentialProvider !== undefined) return [];
   const pools = workers.filter(({ image: own }) => {
     const image = own ?? talos.image;
     const isOfficial = "owner" in image && image.owner === TALOS_IMAGE_OWNER;
@@ -25,7 +28,11 @@ export function warnOfCustomAmis(config: StackConfig): readonly string[] {
   });
   if (pools.length === 0 || listEcrRepositories(config).length === 0) return [];
   return [
-    `applications.images names ECR, so the AMI of the pool ${pools.map(({ name }) => name).join(", ")} must have the extension siderolabs/ecr-credential-provider, or its kubelet does not start (docs/guides/images.md)`,
+    {
+      path: "palisade:applications.images",
+      message: `names ECR, so the AMI of the pool ${pools.map(({ name }) => name).join(", ")} must have the extension siderolabs/ecr-credential-provider, or its kubelet does not start`,
+      fix: "set applications.ecrCredentialProvider to true if it has, or to false to pull with imagePullSecrets (docs/guides/images.md)",
+    },
   ];
 }
 

@@ -7,6 +7,7 @@ import type {
   StackValidationArgs,
 } from "@pulumi/policy";
 import { describeUncoveredTypes, findUncoveredTypes } from "./coverage";
+import { warnOfReservedHostnames } from "./kubernetes/reserved-hostnames";
 import { changesOf, writeChanges } from "./remediation";
 import { guarded, type Judgement, type Rule, type RuleFacts } from "./rule";
 import { commonType, type ResourceView, StackView } from "./stack/stack";
@@ -25,7 +26,7 @@ const NO_COSTS = "No costs: npx palisade preview estimates them";
 
 /**
  * `suppressions`: what somebody has accepted is no violation; the file that says so is a policy of its own. `notify` gets
- * what was not evaluated. That is no violation, because a level such as `"all": "mandatory"` would turn it into a failure.
+ * warnings, and what was not evaluated. That is no violation, because a level such as `"all": "mandatory"` would turn it into a failure.
  */
 export function policiesOf(
   rules: readonly Rule[],
@@ -37,6 +38,7 @@ export function policiesOf(
   const stackFor = viewsByRequest(inputs, (stack) => {
     const types = describeUncoveredTypes(findUncoveredTypes(stack));
     if (types.length > 0) notify(`Not evaluated by Palisade: ${[...types, NO_COSTS].join(". ")}.`);
+    for (const warning of warnOfReservedHostnames(stack)) notify(`warning: ${warning}`);
   });
   return all.map((rule) => {
     const metadata = {
@@ -52,12 +54,12 @@ export function policiesOf(
       return {
         ...metadata,
         validateStack: ({ resources }: StackValidationArgs, reportViolation: ReportViolation) => {
-          report(
-            rule,
-            guarded(resources[0]?.urn ?? "", () => rule.judge(stackFor(rule, resources))),
-            suppressions,
-            reportViolation,
-          );
+          let stack: StackView | undefined;
+          const judgements = guarded(resources[0]?.urn ?? "", () => {
+            stack = stackFor(rule, resources);
+            return rule.judge(stack);
+          });
+          report(rule, judgements, suppressions, reportViolation, stack);
         },
       };
     }
@@ -112,13 +114,14 @@ function viewsByRequest(
 
 /** An undecided mandatory rule is a violation like any other: the SDK's own answer would be a remark and a pass. */
 function report(
-  { id, name: policy }: RuleFacts,
+  { id, name: policy, severity }: RuleFacts,
   judgements: readonly Judgement[],
   suppressions: Suppressions,
   reportViolation: ReportViolation,
+  stack?: StackView,
 ): void {
   for (const { urn, outcome, message, digest } of judgements) {
-    if (suppressionOf(suppressions, { id, policy, urn, digest }) !== undefined) continue;
+    if (suppressionOf(suppressions, { id, policy, urn, digest, severity }, stack) !== undefined) continue;
     // A policy has one remediation for all resources, so this one goes into the message.
     const advice = findStackFileAdvice(policy, urn);
     const text = advice === undefined ? message : `${message}\n${advice}`;

@@ -1,12 +1,14 @@
 /**
- * Findings that somebody has accepted until a day (checklist CMP-04). A suppression that is malformed, expired or matches nothing is a finding itself: what
- * is accepted once must not be accepted for ever, nor hide what comes later.
+ * Findings that somebody has accepted until a day (checklist CMP-04). A suppression that is malformed or expired is a finding itself. One that
+ * matches nothing gets a warning, because an upgrade that relaxes a policy must not fail the gate.
  */
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { isMap, isScalar, isSeq, LineCounter, parseDocument } from "yaml";
 import { z } from "zod";
+import { findEarlierFinding } from "./kubernetes/earlier-chart-findings";
 import { fail, judged, type RuleFacts, type StackRule, stackRule } from "./rule";
+import type { StackView } from "./stack/stack";
 import { matchesStars } from "./stack/wildcard";
 
 /** Below the folder that holds the team's stack files, and in every message. */
@@ -40,6 +42,7 @@ interface Found {
   readonly policy: string;
   readonly urn: string;
   readonly digest?: string | undefined;
+  readonly severity?: RuleFacts["severity"];
 }
 
 export interface Suppressions {
@@ -180,7 +183,15 @@ export function dayOf(moment: Date): string {
   return moment.toISOString().slice(0, 10);
 }
 
-export function suppressionOf({ entries }: Suppressions, finding: Found): Suppression | undefined {
+/** With `stack`, an entry that accepted a Helm chart before charts had digests counts too, except for a critical finding. */
+export function suppressionOf(suppressions: Suppressions, finding: Found, stack?: StackView): Suppression | undefined {
+  const entry = findEntry(suppressions, finding);
+  if (entry !== undefined || stack === undefined || finding.severity === "critical") return entry;
+  const earlier = findEarlierFinding(stack, finding);
+  return earlier === undefined ? undefined : findEntry(suppressions, earlier);
+}
+
+function findEntry({ entries }: Suppressions, finding: Found): Suppression | undefined {
   return entries.find(
     ({ id, policy, urn, digest }) =>
       id === finding.id &&
@@ -209,34 +220,51 @@ export function unmatched(
   });
 }
 
+/** `findings`: of all rules. The engine evaluates each rule alone, so only the preview and the gate can tell. */
+export function warnOfSuppressions(
+  suppressions: Suppressions,
+  stack: StackView,
+  findings: readonly Found[],
+): readonly string[] {
+  const urns = stack.resources.map(({ urn }) => urn);
+  const ofCharts = new Set(
+    findings
+      .filter((finding) => findEntry(suppressions, finding) === undefined)
+      .map((finding) => suppressionOf(suppressions, finding, stack)),
+  );
+  const stale = unmatched(suppressions, urns, findings);
+  return suppressions.entries.flatMap((entry) => {
+    const place = `${SUPPRESSIONS_FILE}:${entry.line}`;
+    if (ofCharts.has(entry)) {
+      return `${place}: accepts Helm charts without a digest, so also every later change to them; remove it, and suppress the findings that appear (docs/guides/add-ons.md#accept-by-digest)`;
+    }
+    return stale.includes(entry)
+      ? `${place}: ${entry.policy ?? entry.id} finds nothing that this entry accepts; remove it`
+      : [];
+  });
+}
+
 /** "staging" of "urn:pulumi:staging::palisade::...". */
 function stackOf(urn: string): string {
   return urn.split(":")[2] ?? "";
 }
 
-/**
- * What is wrong with the file, as a rule, so that every way of judging a stack reports it on the stack itself. `findings`: of all other rules, where they are at
- * hand (the engine judges each rule alone): an entry that matches none of them is wrong, too.
- */
-export function suppressionRule(suppressions: Suppressions, findings?: readonly Found[]): StackRule {
+/** What is wrong with the file, as a rule, so that every way of judging a stack reports it on the stack itself. */
+export function suppressionRule(suppressions: Suppressions): StackRule {
   return stackRule({
     id: "CMP-04",
     name: "suppressions-must-be-current",
-    statement: "Every accepted finding has a reason, an owner and a last day, and is still found",
+    statement: "Every accepted finding has a reason, an owner and a last day",
     severity: "high",
     remediation: `Correct the entry in ${SUPPRESSIONS_FILE}: id, urn, reason, owner, created and expires, at most ${LONGEST_DAYS} days; remove what is fixed.`,
     judge: ({ resources }) => {
       const stack = resources.find(({ type }) => type === "pulumi:pulumi:Stack") ?? resources[0];
       const { entries, problems } = suppressions;
       if (stack === undefined || entries.length + problems.length === 0) return [];
-      const urns = resources.map(({ urn }) => urn);
-      const dead = findings === undefined ? [] : unmatched(suppressions, urns, findings);
-      return judged(stack.urn, [
-        ...problems.map(({ line, message }) => fail(`${SUPPRESSIONS_FILE}:${line}: ${message}`)),
-        ...dead.map(({ line, policy, id }) =>
-          fail(`${SUPPRESSIONS_FILE}:${line}: ${policy ?? id} finds nothing that this entry accepts; remove it`),
-        ),
-      ]);
+      return judged(
+        stack.urn,
+        problems.map(({ line, message }) => fail(`${SUPPRESSIONS_FILE}:${line}: ${message}`)),
+      );
     },
     needsNoSubject: true,
   });

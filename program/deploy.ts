@@ -16,7 +16,7 @@ import { podTrust } from "../model/iam/pod-identity";
 import { hasMutations } from "../model/kubernetes/admission";
 import { roleArn } from "../model/names";
 import { buildPlan, planProblems } from "../model/plan";
-import { warnOfCustomAmis } from "../model/registries";
+import { limitObjectTags } from "./object-tags";
 import { prepareDeployment, watchCluster } from "./preparation";
 import { failIfUnfinished } from "./unfinished";
 
@@ -79,7 +79,6 @@ export function deploy(): Promise<Cluster> {
 async function makeCluster(): Promise<Cluster> {
   const { config, secrets } = load();
   const plan = buildPlan(config);
-  for (const warning of warnOfCustomAmis(config)) await pulumi.log.warn(warning);
   await prepareDeployment(plan);
 
   // The account is refused before anything is created: credentials of another environment cannot build this one.
@@ -89,6 +88,7 @@ async function makeCluster(): Promise<Cluster> {
     // For a team's resources: the deploy role and the policies require these tags. Palisade's own set them anyway.
     defaultTags: { tags: plan.tags },
   });
+  pulumi.runtime.registerStackTransformation(limitObjectTags(provider, plan.tags));
 
   const environment = new Environment(
     "environment",

@@ -30,10 +30,15 @@ export function junitReport(report: GateReport): string {
       }
     }
   }
-  const left = describeNotEvaluated(report.notEvaluated);
-  const suite = left.length === 0 ? undefined : xml.testSuite().name("Not evaluated");
-  // CI systems show the names of skipped tests, but rarely their output.
-  for (const text of left) suite?.testCase().className("palisade.not-evaluated").name(text).skipped();
+  const notices = [
+    ["Warnings", "warnings", report.warnings],
+    ["Not evaluated", "not-evaluated", describeNotEvaluated(report.notEvaluated)],
+  ] as const;
+  for (const [title, name, texts] of notices) {
+    const suite = texts.length === 0 ? undefined : xml.testSuite().name(title);
+    // CI systems show the names of skipped tests, but rarely their output.
+    for (const text of texts) suite?.testCase().className(`palisade.${name}`).name(text).skipped();
+  }
   return `${xml.build()}\n`;
 }
 

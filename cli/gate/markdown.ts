@@ -22,6 +22,7 @@ export function markdownComment(report: GateReport, difference: Difference | und
     `### Palisade: ${report.stack} ${passed ? "passed" : "**failed**"}${knownText(passed, difference)}`,
     "",
     ...(difference === undefined ? [] : impactLines(difference)),
+    ...listWarnings(report),
     "| | |",
     "|---|---|",
     `| policies | ${tallyText(tallyOf(report)).join(", ")} |`,
@@ -40,6 +41,11 @@ export function markdownComment(report: GateReport, difference: Difference | und
     ...(difference === undefined ? [] : changedLists(difference)),
   ];
   return `${lines.join("\n").trimEnd()}\n`;
+}
+
+/** Not folded: a warning may be the only sign that an input means something else than its author thinks. */
+function listWarnings({ warnings }: GateReport): readonly string[] {
+  return warnings.length === 0 ? [] : ["**Warnings**", ...shorten(warnings.map((one) => `- ${text(one)}`)), ""];
 }
 
 function impactLines({ impact }: Difference): readonly string[] {
@@ -169,9 +175,12 @@ function findingLines(findings: readonly ReportedFinding[]): readonly string[] {
 
 function folded(title: string, lines: readonly string[]): readonly string[] {
   if (lines.length === 0) return [];
+  return [`<details><summary>${title}</summary>`, "", ...shorten(lines), "", "</details>"];
+}
+
+function shorten(lines: readonly string[]): readonly string[] {
   const rest = lines.length - SHOWN;
-  const shown = rest > 0 ? [...lines.slice(0, SHOWN), `- and ${rest} more`] : lines;
-  return [`<details><summary>${title}</summary>`, "", ...shown, "", "</details>"];
+  return rest > 0 ? [...lines.slice(0, SHOWN), `- and ${rest} more`] : lines;
 }
 
 /** Names in a stack may have characters that are special in Markdown or HTML. */

@@ -35,6 +35,7 @@ export interface GateReport {
   readonly rules: readonly RuleResult[];
   readonly findings: readonly ReportedFinding[];
   readonly notEvaluated: Verdict["notEvaluated"];
+  readonly warnings: Verdict["warnings"];
   /** Digest of each resource's inputs, by URN. The values of secrets and certificates don't count. */
   readonly resources: Readonly<Record<string, string>>;
   /** Short digests of each input and option, to find out which ones differ. */
@@ -77,6 +78,7 @@ export function gateReport(
     counts: verdict.counts,
     rules: verdict.rules,
     notEvaluated: verdict.notEvaluated,
+    warnings: verdict.warnings,
     findings: verdict.findings.map((finding) => {
       const source = isFromStackFile(finding.urn) ? undefined : sources.get(finding.urn);
       return {

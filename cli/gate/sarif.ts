@@ -31,10 +31,10 @@ export function sarifLog(report: GateReport, version: string): Log {
         invocations: [
           {
             executionSuccessful: true,
-            toolExecutionNotifications: describeNotEvaluated(report.notEvaluated).map((sentence) => ({
-              level: "warning",
-              message: { text: `Not evaluated: ${sentence}.` },
-            })),
+            toolExecutionNotifications: [
+              ...report.warnings,
+              ...describeNotEvaluated(report.notEvaluated).map((sentence) => `Not evaluated: ${sentence}.`),
+            ].map((text) => ({ level: "warning", message: { text } })),
           },
         ],
         columnKind: "utf16CodeUnits",

@@ -49,6 +49,7 @@ export function renderFirstScreen(screen: FirstScreen): string {
     ["Access", ...waysIn(plan)],
     ["Reachable", ...reachable(screen)],
     ["Cost", costLine(cost, account.region, firstNames)],
+    ["Warnings", ...few(verdict.warnings, 3)],
     ["Unchecked", ...describeUncoveredTypes(verdict.notEvaluated, (types) => firstNames(types, 4))],
     // If the stack fails, the failures are enough to read.
     ...(verdict.passed ? [["Advice", ...few([...costAdvice(plan), ...advice(verdict)], 3)] as const] : []),

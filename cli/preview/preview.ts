@@ -103,6 +103,7 @@ function summaryOf({ plan, source, recorded, verdict, cost, timings }: Preview) 
     rules: verdict.rules,
     findings: verdict.findings,
     notEvaluated: verdict.notEvaluated,
+    warnings: verdict.warnings,
     cost,
     timings,
     peakMemoryMiB: Math.round(process.resourceUsage().maxRSS / 1024),

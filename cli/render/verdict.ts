@@ -41,8 +41,19 @@ export function renderVerdict(verdict: Verdict, rules: "all" | "with-findings"):
   const open = renderOpen(verdict.findings.filter(({ suppression }) => suppression !== undefined));
   const advice = verdict.rules.filter(isAdvice).map((rule) => renderAdvice(rule, verdict.findings));
   const remedied = verdict.rules.flatMap((rule) => (rule.remedied === undefined ? [] : [renderRemedied(rule)]));
-  const details = [...renderNotEvaluated(verdict), ...advice, ...remedied, ...open, ...findings];
+  const details = [
+    ...renderNotEvaluated(verdict),
+    ...verdict.warnings.map(renderWarning),
+    ...advice,
+    ...remedied,
+    ...open,
+    ...findings,
+  ];
   return [...(shown.length === 0 ? [] : [results]), ...details].join("\n\n");
+}
+
+function renderWarning(warning: string): string {
+  return [paint.yellow("warning"), ...indented(warning.split(" "))].join("\n");
 }
 
 function renderNotEvaluated({ notEvaluated }: Verdict): readonly string[] {

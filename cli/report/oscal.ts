@@ -19,7 +19,10 @@ const NAMESPACE = "6f0d4c52-3b0e-4c38-9a55-0f6f4f9c6a1e";
  */
 export function assessmentResults({ report, made }: ReportSubject, version: string) {
   const { stack, from } = report;
-  const left = describeNotEvaluated(report.notEvaluated).map((text) => ` Not evaluated: ${line(text)}.`);
+  const left = [
+    ...report.warnings.map((text) => ` Warning: ${line(text)}.`),
+    ...describeNotEvaluated(report.notEvaluated).map((text) => ` Not evaluated: ${line(text)}.`),
+  ];
   const time = made.toISOString();
   const id = (...names: readonly string[]) => uuidOf([stack, ...names]);
   const groups = reportedGroups(report);

@@ -31,7 +31,7 @@ export function summary(
     passed === items.length ? "" : "The others say below what they lack."
   }</p>
 <p>${OWN_CHECKLIST}</p>
-${describeNotEvaluated(report.notEvaluated).map((text) => html`<p class="warning">Not evaluated: ${text}.</p>`)}
+${report.warnings.map((text) => html`<p class="warning">Warning: ${text}</p>`)}${describeNotEvaluated(report.notEvaluated).map((text) => html`<p class="warning">Not evaluated: ${text}.</p>`)}
 ${plan?.facts.disposable ? html`<p class="warning">Disposable: nothing in this environment is protected from deletion.</p>` : NOTHING}
 <dl class="facts">${facts.map(([name, value]) => html`<div><dt>${name}</dt><dd>${value}</dd></div>`)}</dl>
 <table role="table" class="groups">

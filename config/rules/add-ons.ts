@@ -1,15 +1,7 @@
-/** Checks that the add-ons can run on the Kubernetes version, that their settings have an effect, and that pools scale safely. */
-import { type AddOnName, OLDEST_KUBERNETES } from "../add-ons-schema";
+/** Checks that the add-ons' settings have an effect, and that pools scale safely. */
+import type { AddOnName } from "../add-ons-schema";
 import { architectureOf, sizeOf } from "../instance-type";
 import { type Finding, type Rule, when } from "./rule";
-
-const checkKubernetesVersion: Rule = ({ kubernetes }) =>
-  when(
-    Number(/^1\.(\d+)\./.exec(kubernetes?.version ?? "")?.[1]) < OLDEST_KUBERNETES,
-    ["kubernetes", "version"],
-    "is too old for the add-ons",
-    `use 1.${OLDEST_KUBERNETES} or later; upgrade an older cluster with the version of Palisade that deployed it`,
-  );
 
 const checkInstalled: Rule = ({ addOns, applications, gitOps, workers }) => {
   const requireKey = (name: AddOnName, isAbsent: boolean, fix: string): readonly Finding[] =>
@@ -35,17 +27,6 @@ const checkInstalled: Rule = ({ addOns, applications, gitOps, workers }) => {
   ];
 };
 
-/** The gateway is a DaemonSet: its nodes look empty to the autoscaler, and no pending pod asks for a new one. */
-const checkGatewayPool: Rule = ({ applications, workers }) =>
-  (workers ?? []).flatMap((pool, index) =>
-    when(
-      pool?.min === 0 && pool.name !== undefined && pool.name === applications?.pool,
-      ["workers", index, "min"],
-      "must be at least 1 in the gateway's pool (applications.pool)",
-      "use 2 or more to survive the loss of a node; with 0, the pool can scale to no nodes and stay there",
-    ),
-  );
-
 /** The autoscaler takes a group's first type for all of them, and all boot the same AMI. */
 const checkAdditionalTypes: Rule = ({ workers }) =>
   (workers ?? []).flatMap((pool, index) =>
@@ -65,9 +46,4 @@ const checkAdditionalTypes: Rule = ({ workers }) =>
     }),
   );
 
-export const ADD_ON_RULES: readonly Rule[] = [
-  checkKubernetesVersion,
-  checkInstalled,
-  checkGatewayPool,
-  checkAdditionalTypes,
-];
+export const ADD_ON_RULES: readonly Rule[] = [checkInstalled, checkAdditionalTypes];

@@ -6,7 +6,7 @@ import { type Finding, type Rule, when } from "./rule";
 
 const ecrSources: Rule = ({ account, applications, network, registryMirrors }) => {
   const home = account?.region;
-  if (home === undefined) return [];
+  if (home === undefined || applications?.ecrCredentialProvider === false) return [];
   const images = applications?.images ?? [];
   const sources = listEcrSources(images, registryMirrors ?? []);
   const example = `${account?.id}.dkr.ecr.${home}.amazonaws.com/shop/`;

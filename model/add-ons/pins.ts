@@ -22,10 +22,10 @@ export const CILIUM = {
 /** Images by the minor version of Kubernetes that they are released for. */
 type ImagesByMinor = Readonly<Record<number, string>>;
 
-/** The image for a Kubernetes version such as "1.36.2", or the newest older one while its own isn't pinned. */
+/** The image for a Kubernetes version such as "1.36.2", or the newest older one while its own isn't pinned, or else the oldest. */
 export function selectImage(images: ImagesByMinor, kubernetesVersion: string): string {
   const minor = Number(kubernetesVersion.split(".")[1]);
-  const image = Object.entries(images).findLast(([since]) => Number(since) <= minor)?.[1];
+  const image = Object.entries(images).findLast(([since]) => Number(since) <= minor)?.[1] ?? Object.values(images)[0];
   if (image === undefined) throw new Error(`no add-on image is pinned for Kubernetes ${kubernetesVersion}`);
   return image;
 }

@@ -1,5 +1,6 @@
 /** The managed policies of the role that runs `pulumi preview`, `up`, `refresh` and `destroy` for one environment. */
 
+import { ConfigError } from "../../config/error";
 import type { StackConfig } from "../../config/schema";
 import { defined } from "../defined";
 import { IAM_LIMITS, measurePolicy, type PolicyDocument, type Statement } from "../iam/iam-document";
@@ -98,7 +99,13 @@ function rebalance(documents: readonly { readonly Statement: Statement[] }[]): v
       const [target = document] = documents.toSorted(bySize);
       const [smallest] = document.Statement.toSorted(bySize);
       if (smallest === undefined || measurePolicy(target) + measurePolicy(smallest) >= IAM_LIMITS.managed)
-        throw new Error(`deploy role: its permissions do not fit into ${documents.length} managed policies`);
+        throw new ConfigError("The deploy role", [
+          {
+            path: "palisade:account.deployRoleArns",
+            message: `leaves too little room for its permissions in ${documents.length} managed policies`,
+            fix: "name fewer roles, or roles with shorter paths",
+          },
+        ]);
       target.Statement.push(...document.Statement.splice(document.Statement.indexOf(smallest), 1));
     }
   }

@@ -8,19 +8,29 @@ import { TALOS_ROLE_NAMES } from "../talos-roles";
 import { IAM_LIMITS, measurePolicy } from "./iam-document";
 import { planWorkerRole } from "./roles";
 
+/** Not a problem, because an account can have this quota raised. */
+export function warnOfTrustPolicies(config: StackConfig): readonly Problem[] {
+  return TALOS_ROLE_NAMES.flatMap((role) => {
+    const size = measurePolicy(talosRoleTrust(config, role));
+    if (size <= IAM_LIMITS.trust) return [];
+    return {
+      path: `palisade:access.talos.${role}`,
+      message: `exceeds IAM's default quota for a trust policy, ${IAM_LIMITS.trust} characters`,
+      got: String(size),
+      fix: 'have the quota "Role trust policy length" raised, shorten the ARNs with *, or name fewer here and in account.deployRoleArns',
+    };
+  });
+}
+
 /** All other documents fit for the longest values that the schema accepts (test/model/iam-limits.test.ts). */
 export function findIamProblems(config: StackConfig): readonly Problem[] {
   const { permissionsBoundaryArn, podBoundaryArn, podPermissions = [] } = config.account;
   const problems: Problem[] = [];
-  const checkSize = (path: string, document: object, kind: "trust" | "managed" | "inline", fix: string): void => {
+  const checkSize = (path: string, document: object, kind: "managed" | "inline", fix: string): void => {
     const [size, limit] = [measurePolicy(document), IAM_LIMITS[kind]];
     const message = `must fit into an IAM ${kind} policy of ${limit} characters`;
     if (size > limit) problems.push({ path: `palisade:${path}`, message, got: String(size), fix });
   };
-  for (const role of TALOS_ROLE_NAMES) {
-    const fix = "shorten the ARNs with *, or name fewer here and in account.deployRoleArns";
-    checkSize(`access.talos.${role}`, talosRoleTrust(config, role), "trust", fix);
-  }
   checkSize("account.podPermissions", buildPodBoundary(config).document, "managed", "combine entries with *");
   checkSize("account.deployPermissions", buildInlinePolicy(config)?.document ?? {}, "inline", "combine entries with *");
   const ofWorkers = planWorkerRole(config).policies.map(({ document }) => document);

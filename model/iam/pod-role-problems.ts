@@ -6,6 +6,7 @@ import { IAM_LIMITS, measurePolicy, type Statement } from "./iam-document";
 export interface PodLimits extends PodBoundary {
   readonly region: string;
   readonly endpoints?: EndpointsPlan;
+  readonly surroundings?: { readonly isolated?: boolean };
 }
 
 /** Each problem names the key to change. Those of a secret policy quote no part of it. */
@@ -13,18 +14,14 @@ export function findPodRoleProblems(text: string, isSecret: boolean, limits: Pod
   const size = measurePolicy(text);
   if (size > IAM_LIMITS.inline)
     return [`IAM allows a policy of ${IAM_LIMITS.inline} characters, got ${size}; combine resources with *`];
-  let policy: unknown;
-  try {
-    policy = JSON.parse(text);
-  } catch {
-    return ["its policy is not valid JSON; pass the document as an object"];
-  }
+  const policy = parsePolicy(text);
+  if (policy === undefined) return ["its policy is not valid JSON; pass the document as an object"];
   const describe = (who: string, denied: readonly string[], fix: string): readonly string[] =>
     denied.length === 0
       ? []
       : [`${who} does not allow ${isSecret ? "all of its secret policy" : denied.join(", ")}; ${fix}`];
   const { knownBoundary } = limits;
-  const blocked = findBlocked(policy, limits);
+  const blocked = findBlocked(policy, limits).filter((one) => !mayBypassEndpoint(one, limits));
   const listBlocked = (isWanted: (action: string, resource: string) => boolean): readonly string[] =>
     blocked
       .filter(({ action, resource }) => isWanted(action, resource))
@@ -52,6 +49,29 @@ export function findPodRoleProblems(text: string, isSecret: boolean, limits: Pod
       "add the resource's account to network.workloadAccounts",
     ),
   ];
+}
+
+/** Permissions that work only if their bucket is in another region. */
+export function findPodRoleWarnings(text: string, isSecret: boolean, limits: PodLimits): readonly string[] {
+  const doubtful = findBlocked(parsePolicy(text) ?? {}, limits).filter((one) => mayBypassEndpoint(one, limits));
+  if (doubtful.length === 0) return [];
+  const denied = doubtful.map(({ action, resource }) => `${action} on ${resource}`).join(", ");
+  return [
+    `the policy of the VPC's S3 endpoint does not allow ${isSecret ? "all of its secret policy" : denied}, so calls work only for a bucket outside ${limits.region}; add the bucket's name to network.workloadBuckets`,
+  ];
+}
+
+function parsePolicy(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}
+
+/** A bucket's ARN has no region, and calls to other regions leave through the NAT gateway instead of the endpoint. */
+function mayBypassEndpoint({ resource }: Permission, { surroundings }: PodLimits): boolean {
+  return surroundings?.isolated !== true && /^arn:[^:]+:s3::/.test(resource);
 }
 
 interface Permission {

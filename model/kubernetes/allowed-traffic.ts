@@ -2,7 +2,7 @@
  * Exceptions from a namespace's default deny. Kubernetes' own policies say what they can. They can't name the API server
  * or the gateway, whose traffic has a node's address: for those there are Cilium's.
  */
-import type { Allowed, Pods } from "../../config/allow";
+import { type Allowed, type Pods, readPods } from "../../config/allow";
 import type { DestinationPlan } from "../network/destinations";
 import { type KubernetesObject, OURS } from "./object";
 
@@ -70,7 +70,7 @@ export function allowObjects(
       return [egress(metadata, from, blocks, [port(443)])];
     }
     default: {
-      if (to["destination"] === undefined) return connectPods(metadata, from, to, ports ?? []);
+      if (!("destination" in to)) return connectPods(metadata, from, to, ports ?? []);
       const destination = surroundings.destinations?.find((candidate) => candidate.name === to["destination"]);
       if (destination === undefined) throw new Error(`the plan has no destination ${to["destination"]}`);
       const annotations = { "palisade/destination": destination.name };
@@ -89,9 +89,9 @@ function connectPods(
   numbers: readonly number[],
 ): readonly KubernetesObject[] {
   const ports = numbers.map((number) => port(number));
-  const isLocal = ({ namespace = metadata.namespace }: Pods): boolean => namespace === metadata.namespace;
+  const isLocal = (pods: Pods): boolean => (readPods(pods).namespace ?? metadata.namespace) === metadata.namespace;
   const selectPeer = (pods: Pods): object => ({
-    ...(isLocal(pods) ? {} : { namespaceSelector: { matchLabels: { [NAMESPACE_NAME]: pods["namespace"] } } }),
+    ...(isLocal(pods) ? {} : { namespaceSelector: { matchLabels: { [NAMESPACE_NAME]: readPods(pods).namespace } } }),
     podSelector: selector(pods),
   });
   if (!isLocal(to)) return [egress(metadata, from, [selectPeer(to)], ports)];
@@ -153,7 +153,8 @@ function cilium(metadata: Metadata, pods: Pods, rules: object): KubernetesObject
   };
 }
 
-function selector({ namespace: _, ...labels }: Pods): object {
+function selector(pods: Pods): object {
+  const { labels } = readPods(pods);
   return Object.keys(labels).length === 0 ? {} : { matchLabels: labels };
 }
 

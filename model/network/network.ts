@@ -1,4 +1,5 @@
 /** The VPC as data: segments, subnets, route tables and NAT. Each segment is one CIDR block over all zones. */
+import type { Problem } from "../../config/error";
 import { zonesOf } from "../../config/regions";
 import type { StackConfig } from "../../config/schema";
 import { defined } from "../defined";
@@ -118,7 +119,7 @@ export function planNetwork(config: StackConfig): NetworkPlan {
     mode,
     internetGateway: mode === "public-egress",
     segments,
-    provisioning: planProvisioning(segments),
+    provisioning: planProvisioning(segments, config.network.provisioningCidr),
     natZoneKeys,
     routeTables: planRouteTables(config, zoneKeys, natZoneKeys),
     ...defined({ transitGateway }),
@@ -205,17 +206,18 @@ function planSegments(config: StackConfig): readonly SegmentPlan[] {
 const PROVISIONING_PREFIX = 28;
 
 /**
- * Takes the last two eighths of the management segment that no zone uses: those of g and h, unless a region has such
+ * By default, takes the last two eighths of the management segment that no zone uses: those of g and h, unless a region has such
  * zones. In a /20 VPC they hold only four subnets, so of a and e, or b and f, only the first zone gets one.
  */
-function planProvisioning(segments: readonly SegmentPlan[]): ProvisioningPlan {
+function planProvisioning(segments: readonly SegmentPlan[], chosen: string | undefined): ProvisioningPlan {
   const management = segments.find(({ name }) => name === "management");
   if (management === undefined) throw new Error("the network has no management segment");
   const split = (cidr: string, prefix: number): readonly string[] =>
     Array.from({ length: 2 ** (prefix - Number(cidr.split("/")[1])) }, (_, index) => subCidr(cidr, prefix, index));
-  const free = split(management.cidr, Number(management.cidr.split("/")[1]) + ZONE_BITS)
+  const unused = split(management.cidr, Number(management.cidr.split("/")[1]) + ZONE_BITS)
     .filter((block) => !management.subnets.some(({ cidr }) => cidr === block))
     .slice(-2);
+  const free = chosen === undefined ? unused : [chosen];
   const subnets = free
     .flatMap((block) => split(block, PROVISIONING_PREFIX))
     .flatMap((cidr, index, { length }) => {
@@ -223,6 +225,24 @@ function planProvisioning(segments: readonly SegmentPlan[]): ProvisioningPlan {
       return zone === undefined ? [] : { ...zone, cidr };
     });
   return { cidrs: mergeCidrs(free), subnets };
+}
+
+/** The provisioning subnets rely on the management segment's network ACL rules and host firewall rules. */
+export function findProvisioningProblems(config: StackConfig, network: NetworkPlan): readonly Problem[] {
+  const chosen = config.network.provisioningCidr;
+  if (chosen === undefined) return [];
+  const { cidr: block, subnets } = segmentOf(network, "management");
+  const taken = subnets.map(({ cidr }) => cidr);
+  const isFree = !taken.some((cidr) => cidrContains(cidr, chosen) || cidrContains(chosen, cidr));
+  if (isFree && cidrContains(block, chosen)) return [];
+  return [
+    {
+      path: "palisade:network.provisioningCidr",
+      message: "must be a free part of the management block",
+      got: JSON.stringify(chosen),
+      fix: `use a part of ${block} outside ${taken.join(", ")}`,
+    },
+  ];
 }
 
 function planTransitGateway(config: StackConfig): TransitGatewayPlan | undefined {

@@ -69,7 +69,7 @@ function findPolicyHop(flow: Flow, policiesIn: ReturnType<typeof byNamespace>): 
   const isClosed =
     policiesIn(peer.namespace).some((policy) => isOurs(policy, /^default-deny$/)) &&
     ![...listPolicies(other), ...policiesIn(UNKNOWN)].some((policy) => mayAllow(policy, other));
-  const entry = `{ ${direction === "egress" ? "from" : "to"}: { namespace: "${own.namespace}" }, ports: [${port}] }`;
+  const entry = `{ ${direction === "egress" ? "from" : "to"}: { namespace: "${own.namespace}", podLabels: {} }, ports: [${port}] }`;
   const missing = `the default deny of ${peer.namespace}: add ${entry} to its allow`;
   return findDenial(flow) ?? findDenial(other) ?? (isClosed ? missing : undefined);
 }

@@ -17,7 +17,7 @@ export const maintenanceMode = stackRule({
   severity: "critical",
   references: ["NSA Kubernetes Hardening Guide: network separation"],
   remediation:
-    "Admit only the provisioning subnets in the user data, and put nothing but the reconcile function there.",
+    "Admit only the provisioning subnets in the user data, and put nothing but the reconcile function there. If a subnet of your own is in their block, move them with network.provisioningCidr.",
   judge: (stack) => {
     const nodes = new Map(stack.resources.filter((one) => hasRole(one, "control-plane")).map((one) => [one.urn, one]));
     return carriersOf(stack)

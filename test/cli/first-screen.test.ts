@@ -32,6 +32,7 @@ function rendered(passed: boolean, id: Finding["id"] = "K8S-18"): readonly strin
     rules,
     findings,
     notEvaluated,
+    warnings: [],
   };
   return renderFirstScreen({
     plan: { ...plan, workers: pools },

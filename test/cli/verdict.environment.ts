@@ -78,6 +78,7 @@ it("folds findings that say the same into one, with a count and the first names"
     {
       passed: false,
       notEvaluated: { types: [], generalChecksOnly: [], costs: [] },
+      warnings: [],
       counts: { ...counts, "not-applicable": 0, disabled: 0, lowered: 0 },
       rules: [],
       findings: Array.from({ length: 161 }, (_, index) => finding(index)),
@@ -129,6 +130,7 @@ it("prints advice once for all its resources, within 80 columns, and doesn't cou
   const verdict: Verdict = {
     passed: true,
     notEvaluated: { types: [], generalChecksOnly: [], costs: [] },
+    warnings: [],
     counts,
     rules: [rule("mandatory", "pass"), rule("advisory", "fail")],
     findings: Array.from({ length: 30 }, (_, index) => finding(index)),

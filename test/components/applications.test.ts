@@ -71,16 +71,28 @@ it("rejects every wrong entry of allow in one error", async () => {
 });
 
 it("warns that an isolated cluster has no route to the internet", async () => {
-  const warn = jest.spyOn(console, "warn").mockReturnValue();
-  for (const to of ["aws", "internet"] as const) {
-    await Recording.of(() => {
-      const base = home(true);
-      const cluster = { ...base, applications: { ...base.applications, surroundings: { isolated: true } } };
-      new ApplicationNamespace(to, { cluster, allow: { out: { to } } });
-    });
-  }
-  expect(warn.mock.calls).toEqual([[expect.stringMatching(/ApplicationNamespace internet: .* blocked by the routes/)]]);
-  warn.mockRestore();
+  const made = await Recording.of(() => {
+    const base = home(true);
+    const cluster = { ...base, applications: { ...base.applications, surroundings: { isolated: true } } };
+    for (const to of ["aws", "internet"] as const) new ApplicationNamespace(to, { cluster, allow: { out: { to } } });
+  });
+  expect(made.all("palisade:kubernetes:ApplicationNamespace").map(({ outputs }) => outputs["warnings"])).toEqual([
+    undefined,
+    [expect.stringMatching(/ApplicationNamespace internet: .* blocked by the routes/)],
+  ]);
+});
+
+it("warns of a bucket that the S3 endpoint denies, without quoting a secret policy", async () => {
+  const made = await Recording.of(() => {
+    const base = home(true);
+    const cluster = { ...base, applications: { ...base.applications, endpoints: planEndpoints(config) } };
+    const policy = { Statement: [{ Effect: "Allow", Action: "s3:GetObject", Resource: "arn:aws:s3:::hidden/*" }] };
+    new PodRole("reader", { cluster, namespace: "shop", serviceAccount: "web", policy: pulumi.secret(policy) });
+  });
+  expect(made.one("palisade:kubernetes:PodRole", "reader").outputs["warnings"]).toEqual([
+    expect.stringContaining("does not allow all of its secret policy, so calls work only for a bucket outside"),
+  ]);
+  expect(JSON.stringify(made.stack.deployment)).not.toContain("hidden");
 });
 
 it("makes a role for one service account, and tells the API server of it", async () => {
@@ -139,10 +151,11 @@ describe("a PodRole with a boundary", () => {
     await expect(createRole({ podBoundaryArn })).rejects.toThrow("does not allow s3:PutObject on *; add that to");
   });
 
-  it("is rejected if the S3 endpoint would deny its calls", async () => {
+  it("is rejected if the S3 endpoint would deny its calls, and there is no other way", async () => {
     const recording = Recording.of(() => {
       const base = home(false);
-      const cluster = { ...base, applications: { ...base.applications, endpoints: planEndpoints(config) } };
+      const limits = { endpoints: planEndpoints(config), surroundings: { isolated: true } };
+      const cluster = { ...base, applications: { ...base.applications, ...limits } };
       const Statement = [{ Effect: "Allow", Action: "s3:PutObject", Resource: "arn:aws:s3:::shop/*" }];
       new PodRole("uploads", { cluster, namespace: "shop", serviceAccount: "web", policy: { Statement } });
     });

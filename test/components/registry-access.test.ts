@@ -49,11 +49,23 @@ it("replaces control plane nodes for a login's new revision, and not for ECR", (
 
 it("warns of an AMI that may lack the credential provider", () => {
   const warn = (talos: Partial<StackConfig["talos"]>): readonly string[] =>
-    warnOfCustomAmis({ ...config, talos: { ...config.talos, ...talos } });
+    warnOfCustomAmis({ ...config, talos: { ...config.talos, ...talos } }).map(({ message }) => message);
   expect(warn({})).toEqual([expect.stringContaining("pool web must have the extension")]);
   expect(warn({ schematic: TALOS_IMAGE_SCHEMATIC })).toEqual([]);
   expect(warn({ image: { owner: TALOS_IMAGE_OWNER, name: "talos" } })).toEqual([]);
   expect(warnOfCustomAmis({ ...config, applications: { ...config.applications, images: [] } })).toEqual([]);
+});
+
+it("has an explicit setting for ECR with a custom AMI, and for pulling without the provider", () => {
+  const plan = (applications: Partial<StackConfig["applications"]>) =>
+    buildPlan({ ...config, applications: { ...config.applications, ...applications } });
+  const [unset, on, off] = [plan({}), plan({ ecrCredentialProvider: true }), plan({ ecrCredentialProvider: false })];
+  expect([unset, on, off].map(({ warnings }) => warnings.length)).toEqual([1, 0, 0]);
+  expect(on).toEqual({ ...unset, warnings: [] });
+  const { machines, roles, endpoints } = plan({ images: [] });
+  expect([off.machines, off.roles, off.endpoints]).toEqual([machines, roles, endpoints]);
+  expect(off.machines).not.toEqual(on.machines);
+  expect(off.facts.imageSources).toEqual(config.applications.images);
 });
 
 it("names an add-on's image on Docker Hub only where that has a mirror or a rule for signatures", () => {

@@ -21,12 +21,15 @@ test.each([
   { to: { destination: "orders-db" }, ports: [5432] },
   { to: "internet", ports: [443] },
   { to: { host: "primary" }, ports },
+  { to: { app: "api" }, ports: [] },
+  { to: { namespace: "stock", podLabels: {} }, ports },
+  { to: { podLabels: { namespace: "Orders", destination: "a", host: "a.example.com" } }, ports },
 ])("accepts %j", (entry) => {
   expect(check({ allow: { one: entry } })).toEqual([]);
 });
 
 test.each<readonly [unknown, string]>([
-  [{ to: { "kubernetes.io/metadata.name": "stock" }, ports }, 'is not a pod label, got "stock"; write namespace:'],
+  [{ to: { "kubernetes.io/metadata.name": "stock" }, ports }, 'is not a pod label, got "stock"; write { namespace:'],
   [{ to: { cidr: "10.50.0.0/24" }, ports }, "to.cidr: is an address, not a pod label"],
   [{ to: { host: "api.example.com" }, ports }, "to.host: is an address, not a pod label"],
   [{ to: "internet", ports: [587] }, 'ports[0]: has no effect: "internet" opens only port 443, got 587; for a host'],
@@ -46,7 +49,11 @@ test.each<readonly [unknown, string]>([
   [{ from: { namespace: "a" }, to: { namespace: "b" }, ports }, "must have pods of this namespace on one side"],
   [{ from: "kubernetes-api", to: "internet" }, "must have pods of this namespace on one side"],
   [{ to: { app: "api" } }, "ports: is missing"],
-  [{ to: { app: "api" }, ports: [] }, "at least one port"],
+  [{ to: { destination: "orders-db" }, ports: [] }, "at least one port"],
+  [{ to: { namespace: "stock" }, ports: [] }, "at least one port"],
+  [{ from: "kubernetes-api", ports: [] }, "at least one port"],
+  [{ to: { podLabels: {}, app: "api" }, ports }, "to.app: cannot be beside podLabels"],
+  [{ to: { podLabels: { app: "a b" } }, ports }, "to.podLabels.app: is not a valid label value"],
   [{ to: { app: "api" }, ports: ["80"] }, "must be a number from 1 to 65535"],
   [{ to: { app: "api" }, ports: [65536] }, "must be a number from 1 to 65535"],
   [{ to: "internet", port: 587 }, 'did you mean "ports"?'],

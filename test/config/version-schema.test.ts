@@ -72,7 +72,6 @@ const cases: readonly (readonly [name: string, edits: readonly Edit[], told: rea
     [["kubernetes.version", "1.31.9"]],
     [
       'palisade:kubernetes.version: is outside the range of Talos 1.14, got "1.31.9"; use a release from 1.34 to 1.37, or another Talos version',
-      'palisade:kubernetes.version: is too old for the add-ons, got "1.31.9"; use 1.34 or later; upgrade an older cluster with the version of Palisade that deployed it',
     ],
   ],
   [

@@ -140,10 +140,14 @@ it.each(["docs/guides/getting-started.md", "docs/guides/upgrades.md", "docs/desi
 
 it("has every page and heading that the source names", () => {
   const pattern = String.raw`docs/[A-Za-z/-]+\.md(#[a-z0-9-]+)?`;
-  const { stdout } = spawnSync("git", ["grep", "-oE", pattern, "--", ".", ":!test/released/27*", ":!CHANGELOG.md"], {
-    cwd: ROOT,
-    encoding: "utf8",
-  });
+  const { stdout } = spawnSync(
+    "git",
+    ["grep", "-oE", pattern, "--", ".", ":!test/released/27*", ":!test/released/7b*", ":!CHANGELOG.md"],
+    {
+      cwd: ROOT,
+      encoding: "utf8",
+    },
+  );
   const found = stdout.split("\n").filter((line) => line !== "" && !line.includes("RUNBOOK"));
   expect(found.length).toBeGreaterThan(50);
   expect(found.filter((line) => !isPresent(line.replace(/^.*:/, "")))).toEqual([]);

@@ -10,7 +10,13 @@ import { ClusterModel } from "../../rehearsal/cloud/cluster-model";
 import type { EngineRun, EngineStack } from "../../rehearsal/engine/engine-stack";
 import { netChanges } from "../../rehearsal/engine/operations";
 import { copyProgram, type SourceEdit } from "../../rehearsal/engine/project";
-import { addBackups, type ReleasedProject, readReleasedProgram, readReleasedStack } from "../released/projects";
+import {
+  addBackups,
+  type ReleasedProject,
+  readReleasedProgram,
+  readReleasedStack,
+  STACKS_OF_7B8E0DB,
+} from "../released/projects";
 import { changed } from "../stack/changed-settings";
 import { onEngine, removeStacks, succeeded } from "./engine-run";
 
@@ -189,4 +195,37 @@ test("a first deployment of 27369fb that stopped at the aggregator CA is complet
 
   installCurrent(stack, "27369fb-init");
   expect(listLosses(await stack.up(NO_POLICIES))).toEqual([]);
+});
+
+test.each(STACKS_OF_7B8E0DB)(
+  "%s updates %s with the policy pack, and keeps its nodes",
+  async (project, environment) => {
+    const { stack } = await onEngine(readReleasedStack(project, environment));
+    installRelease(stack, project);
+    succeeded(await stack.up(NO_POLICIES));
+
+    installCurrent(stack, project);
+    const updated = await stack.up();
+    expect(listLosses(updated)).toEqual([]);
+    // A new version of a launch template replaces workers.
+    expect(updated.log.changes.filter(({ urn }) => /:(?:Instance|LaunchTemplate)::/.test(urn))).toEqual([]);
+  },
+);
+
+test("the applications of 27369fb keep their resources, and the update warns of the one that changes", async () => {
+  const project = "27369fb-applications";
+  const { stack } = await onEngine(readReleasedStack(project, "dev"));
+  installRelease(stack, project);
+  succeeded(await stack.up(NO_POLICIES));
+
+  installCurrent(stack, project);
+  const updated = await stack.up(NO_POLICIES);
+  expect(listLosses(updated)).toEqual([]);
+  const policies = updated.log.changes.flatMap(({ urn }) => /NetworkPolicy::(shop-.*)/.exec(urn)?.[1] ?? []);
+  expect(new Set(policies)).toEqual(new Set(["shop-allow-db", "shop-allow-db-out"]));
+  expect(updated.printed).toMatch(
+    /warning: ApplicationNamespace shop: allow.db.to selects pods in the namespace orders/,
+  );
+  expect(updated.printed).toMatch(/warning: palisade:applications.images: names ECR/);
+  expect(updated.printed).toMatch(/warning: PodRole reader: /);
 });

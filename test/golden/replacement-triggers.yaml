@@ -41,3 +41,90 @@
 27369fb-init/dev/control-plane-a:
   meaning: "188e925776821931"
   bytes: 964da9018de3eaaf
+7b8e0db/staging/boot-firewall:
+  meaning: 79dbff0eb9413cd1
+  bytes: 5e9414fc6c8fe0d3
+7b8e0db/staging/worker-general:
+  meaning: 5fb85acbfdd0631f
+  bytes: 9a55a6bfad8fefa9
+7b8e0db/staging/control-plane-a:
+  meaning: a403285b1c2a0dfc
+  bytes: 59dd040b5508adec
+7b8e0db/prod/boot-firewall:
+  meaning: 71be81800c71a1b8
+  bytes: 766a47e962046483
+7b8e0db/prod/worker-general:
+  meaning: eb65d2d2dc0ceef0
+  bytes: f35df2e9b812e9e6
+7b8e0db/prod/worker-ingress:
+  meaning: 3da66d6155679dd1
+  bytes: cc38bed958831c4e
+7b8e0db/prod/control-plane-a:
+  meaning: 23b6c69d51979199
+  bytes: b415383efb48039f
+7b8e0db-init/dev/boot-firewall:
+  meaning: 79dbff0eb9413cd1
+  bytes: 5e9414fc6c8fe0d3
+7b8e0db-init/dev/worker-general:
+  meaning: b6ad13a080979e71
+  bytes: 9952f822078d80a2
+7b8e0db-init/dev/control-plane-a:
+  meaning: "188e925776821931"
+  bytes: 964da9018de3eaaf
+7b8e0db-init/prod/boot-firewall:
+  meaning: 71be81800c71a1b8
+  bytes: 766a47e962046483
+7b8e0db-init/prod/worker-general:
+  meaning: 099f13a0d9163607
+  bytes: e57224df592ed0ea
+7b8e0db-init/prod/control-plane-a:
+  meaning: 4e12191110a927cb
+  bytes: c3f3634820b4b759
+7b8e0db-air-gapped/prod/boot-firewall:
+  meaning: 08a0515e39cd2e8e
+  bytes: a286fe3b5367f58a
+7b8e0db-air-gapped/prod/worker-general:
+  meaning: eae21e8add46e38a
+  bytes: 63d76bdead737bd1
+7b8e0db-air-gapped/prod/control-plane-a:
+  meaning: dfc6a291dfff177f
+  bytes: 0a4866f39ea1f05d
+7b8e0db-minimal/dev/boot-firewall:
+  meaning: 79dbff0eb9413cd1
+  bytes: 5e9414fc6c8fe0d3
+7b8e0db-minimal/dev/worker-general:
+  meaning: 206ee56e43a658af
+  bytes: e4adef7735010139
+7b8e0db-minimal/dev/control-plane-a:
+  meaning: 536edf27b25eb09a
+  bytes: 4de5bd70e3b404c2
+7b8e0db-production/prod/boot-firewall:
+  meaning: 71be81800c71a1b8
+  bytes: 766a47e962046483
+7b8e0db-production/prod/worker-general:
+  meaning: eb65d2d2dc0ceef0
+  bytes: f35df2e9b812e9e6
+7b8e0db-production/prod/worker-batch:
+  meaning: 9ee9e00f7f02a3e8
+  bytes: 47f209b9a23f2ea0
+7b8e0db-production/prod/control-plane-a:
+  meaning: fb5979bbef59233c
+  bytes: a1ad56583669fc85
+7b8e0db-shop/staging/boot-firewall:
+  meaning: 79dbff0eb9413cd1
+  bytes: 5e9414fc6c8fe0d3
+7b8e0db-shop/staging/worker-general:
+  meaning: d89a580cdcec6c16
+  bytes: d4537575f4dc04c7
+7b8e0db-shop/staging/control-plane-a:
+  meaning: 1038ffb63f6371a0
+  bytes: bdf888247c176f15
+27369fb-ecr/dev/boot-firewall:
+  meaning: 79dbff0eb9413cd1
+  bytes: 5e9414fc6c8fe0d3
+27369fb-ecr/dev/worker-general:
+  meaning: 1eff92d99a2fd26f
+  bytes: 7e54b9184861d143
+27369fb-ecr/dev/control-plane-a:
+  meaning: "188e925776821931"
+  bytes: 964da9018de3eaaf

@@ -4,7 +4,7 @@ import type { StackConfig } from "../../config/schema";
 import { deployPolicies } from "../../model/deploy-role/policies";
 import { buildInlinePolicy, findUncoveredTypes } from "../../model/deploy-role/team-permissions";
 import { findIamProblems } from "../../model/iam/iam-problems";
-import { findPodRoleProblems } from "../../model/iam/pod-role-problems";
+import { findPodRoleProblems, findPodRoleWarnings } from "../../model/iam/pod-role-problems";
 import { planEndpoints } from "../../model/network/endpoints";
 import { messagesAfter } from "../config/sample";
 import { BACKEND } from "../model/deploy-role/backend";
@@ -88,6 +88,7 @@ describe("a PodRole behind the VPC endpoints", () => {
     findPodRoleProblems(JSON.stringify({ Statement: [{ Effect: "Allow", ...statement }] }), isSecret, {
       region: "eu-central-1",
       endpoints,
+      surroundings: { isolated: true },
     });
   const secretOf = (account: string, region = "eu-central-1"): string =>
     `arn:aws:secretsmanager:${region}:${account}:secret:db-AbCdEf`;
@@ -108,6 +109,17 @@ describe("a PodRole behind the VPC endpoints", () => {
     const context = { "aws:PrincipalAccount": OWN, "aws:ResourceAccount": resource.split(":")[4] || OWN };
     expect(decide(endpoint.policy, { action, resource, context })).toBe(fix === undefined ? "allowed" : "not allowed");
     expect(check({ Action: action, Resource: resource })).toEqual(fix ? [expect.stringContaining(fix)] : []);
+  });
+
+  it("only warns of a bucket where a NAT gateway leads to other regions", () => {
+    const review = (Resource: string): readonly number[] =>
+      [findPodRoleProblems, findPodRoleWarnings].map((find) => {
+        const text = JSON.stringify({ Statement: [{ Effect: "Allow", Action: "s3:GetObject", Resource }] });
+        return find(text, false, { region: "eu-central-1", endpoints }).length;
+      });
+    expect(review("arn:aws:s3:::elsewhere/*")).toEqual([0, 1]);
+    expect(review("arn:aws:s3:::shop-uploads/*")).toEqual([0, 0]);
+    expect(review(`arn:aws:s3:eu-central-1:${OWN}:accesspoint/shop/object/a`)).toEqual([1, 0]);
   });
 
   it.each([

@@ -4,7 +4,7 @@ import type { StackConfig } from "../../config/schema";
 import { boundaryPolicy } from "../../model/deploy-role/boundary";
 import { deployPolicies } from "../../model/deploy-role/policies";
 import { TYPE_ACTIONS } from "../../model/deploy-role/type-actions";
-import { findIamProblems } from "../../model/iam/iam-problems";
+import { findIamProblems, warnOfTrustPolicies } from "../../model/iam/iam-problems";
 import { planRoles } from "../../model/iam/roles";
 import { partitionOf } from "../../model/names";
 import { buildPlan, planProblems } from "../../model/plan";
@@ -56,6 +56,10 @@ function buildLargest([region = "", ...backupRegions]: readonly string[], roles:
   };
 }
 
+function isWithinQuotas(config: StackConfig): boolean {
+  return findIamProblems(config).length + warnOfTrustPolicies(config).length === 0;
+}
+
 function expectToFit(config: StackConfig): void {
   const { region } = config.account;
   const key = `arn:${partitionOf(region)}:kms:${region}:111122223333:key/${"0".repeat(36)}`;
@@ -77,34 +81,49 @@ function expectToFit(config: StackConfig): void {
 
 it.each(REGIONS.map((regions) => [regions]))("the largest configuration fits in %j", (regions) => {
   let length = 512;
-  while (findIamProblems(buildLargest(regions, Array(5).fill(length))).length > 0) length -= 1;
-  const config = buildLargest(regions, Array(5).fill(length));
-  expectToFit(config);
+  while (!isWithinQuotas(buildLargest(regions, Array(5).fill(length)))) length -= 1;
+  expectToFit(buildLargest(regions, Array(5).fill(length)));
+  // Resource policies also fit where the quota for trust policies was raised.
+  const config = buildLargest(regions, Array(5).fill(512));
   const sizes: number[] = [];
-  JSON.stringify(buildPlan(config), (_, value: { readonly Statement?: unknown } | undefined) => {
-    if (value?.Statement !== undefined) sizes.push(measure(value));
+  const plan = buildPlan(config);
+  const ofKeys = new Set<unknown>(
+    [...plan.keys, ...plan.storage.replicas.map(({ key }) => key)].map(({ policy }) => policy),
+  );
+  expect(Math.max(...[...ofKeys].map(measure))).toBeLessThanOrEqual(32_768);
+  JSON.stringify(plan, (_, value: { readonly Statement?: unknown } | undefined) => {
+    if (value?.Statement !== undefined && !ofKeys.has(value)) sizes.push(measure(value));
     return value;
   });
-  expect(sizes.length).toBeGreaterThan(50);
-  // The limit of buckets, secrets and endpoints. Keys and topics allow more.
+  expect(sizes.length + ofKeys.size).toBeGreaterThan(50);
+  // The limit of buckets, secrets and endpoints. Topics allow more.
   expect(Math.max(...sizes)).toBeLessThanOrEqual(20_480);
 });
 
-it("so does every accepted list of deploy roles", () => {
+it("so does every list of deploy roles that gets no warning", () => {
   const lengths = fc.array(fc.integer({ min: 1, max: 512 }), { minLength: 1, maxLength: 5 });
   fc.assert(
     fc.property(fc.constantFrom(...REGIONS), lengths, (regions, roles) => {
       const config = buildLargest(regions, roles);
-      fc.pre(findIamProblems(config).length === 0);
+      fc.pre(isWithinQuotas(config));
       expectToFit(config);
     }),
     { numRuns: 20 },
   );
 });
 
+it("names the key if the deploy role's own policies cannot hold the deploy roles", () => {
+  expect(() => expectToFit(buildLargest(REGIONS[0] ?? [], Array(12).fill(512)))).toThrow("account.deployRoleArns");
+});
+
+it("only warns of a trust policy above the default quota", () => {
+  const config = { ...prod, account: { ...prod.account, deployRoleArns: Array(4).fill("r".repeat(500)) } };
+  expect(planProblems(config)).toEqual([]);
+  expect(buildPlan(config).warnings).toContainEqual(expect.stringContaining("trust policy, 2048 characters"));
+});
+
 const entry = { actions: ["s3:PutObject"], resources: ["arn:aws:s3:::example-uploads/*"] };
 it.each([
-  [{ deployRoleArns: Array(4).fill("r".repeat(500)) }, "trust policy of 2048"],
   [{ podPermissions: Array(80).fill(entry) }, "managed policy of 6144"],
   [{ podPermissions: [entry] }, "no effect without account.podBoundaryArn"],
   [{ podBoundaryArn: "arn:aws:iam::111122223333:policy/pods" }, "needs a different policy"],

@@ -58,10 +58,10 @@ it("bootstrap warns of the team's types, applies their permissions, and removes 
   expect((await iam.listRolePolicies({ RoleName })).PolicyNames).toEqual(["by-hand"]);
 });
 
-it("the preview fails for a PodRole whose policy contains outputs, and names both keys without a stack trace", async () => {
+it("the preview fails for a PodRole whose policy contains outputs, and names the key without a stack trace", async () => {
   writeProgram(`const Statement = [{ Effect: "Allow", Action: "s3:ListBucket", Resource: bucket.arn }];
   new PodRole("web", { cluster, namespace: "shop", serviceAccount: "web", policy: { Statement } });`);
   const ended = await palisade("preview dev");
-  expectEnd(ended, 2, "s3:ListBucket on arn:aws:s3:::shop", "account.podPermissions", "network.workloadBuckets");
+  expectEnd(ended, 2, "s3:ListBucket on arn:aws:s3:::shop", "account.podPermissions");
   expect(ended.output).not.toMatch(/^\s+at /m);
 });

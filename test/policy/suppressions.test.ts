@@ -216,12 +216,10 @@ describe("a verdict", () => {
     ]);
   });
 
-  it("fails for an entry that finds nothing", () => {
-    const { passed, findings } = verdict(file({}, { urn: "urn:pulumi:test::*::gone" }), ONE);
-    expect(passed).toBe(false);
-    expect(findings.map(({ message }) => message)).toContain(
-      "policy/suppressions.yaml:1: BCK-01 finds nothing that this entry accepts; remove it",
-    );
+  it("only warns of an entry that finds nothing", () => {
+    const { passed, warnings } = verdict(file({}, { urn: "urn:pulumi:test::*::gone" }), ONE);
+    expect(passed).toBe(true);
+    expect(warnings).toEqual(["policy/suppressions.yaml:1: BCK-01 finds nothing that this entry accepts; remove it"]);
   });
 
   it("has no rule about the file if there is none", () => {

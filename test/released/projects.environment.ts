@@ -1,41 +1,17 @@
 /** Released programs and stack files on the current code. test/engine/released.engine.ts updates their state. */
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
-import { transformSync } from "@swc/core";
+import { formOf } from "../../cli/gate/forms";
+import { gateReport } from "../../cli/gate/report";
 import { judge } from "../../cli/judge";
-import { ROOT } from "../../cli/root";
 import type { Verdict } from "../../cli/verdict";
-import type { StackFile } from "../../config/stack-file";
 import { RULES } from "../../policy/catalogue";
 import { readSuppressions } from "../../policy/suppressions";
-import type { Deployment } from "../../sandbox/deployment";
-import { KeptKeys } from "../stack/kept-keys";
+import type { Deployment, PropertyMap } from "../../sandbox/deployment";
+import { changed } from "../stack/changed-settings";
 import { addBackups, readReleasedProgram, readReleasedStack } from "./projects";
+import { evaluate, listFailures, runProgram } from "./run";
 
-const keys = new KeptKeys();
-
-async function runProgram(source: string, { environment, values, secretKeys }: StackFile): Promise<Deployment> {
-  jest.resetModules();
-  const { record } = require("../../sandbox/recorder") as typeof import("../../sandbox/recorder");
-  const { code } = transformSync(source, {
-    jsc: { parser: { syntax: "typescript" }, target: "es2024" },
-    module: { type: "commonjs" },
-  });
-  const load = (name: string): unknown => require(name.startsWith(".") ? join(ROOT, name) : name);
-  const { judged } = await record(
-    { project: "palisade", stack: environment, config: values, secretKeys, ids: "recorded", keys },
-    () => {
-      const program = { exports: {} };
-      new Function("module", "exports", "require", code)(program, program.exports, load);
-      return program.exports;
-    },
-  );
-  return judged;
-}
-
-function listFailures({ findings }: Verdict): readonly string[] {
-  const failures = findings.filter(({ level, suppression }) => level === "mandatory" && suppression === undefined);
-  return [...new Set(failures.map(({ id }) => id))].sort();
+function findInputs({ deployment }: Deployment, urnEnd: string): PropertyMap | undefined {
+  return deployment.resources.find(({ urn }) => urn.endsWith(urnEnd))?.inputs;
 }
 
 const OUTPUTS = [
@@ -48,21 +24,119 @@ const OUTPUTS = [
   "waysIn",
 ];
 
-// CMP-04: the gate asks to delete suppressions whose findings are gone. The engine does not.
+const STALE = /^policy\/suppressions.yaml:\d+: \S+ finds nothing/;
+
+// K8S-20: that sample's Talos release has known bugs. The other projects of 7b8e0db are in the engine's suite.
 test.each([
-  ["27aa7bf", "staging", ["CMP-04"]],
-  ["27aa7bf", "prod", ["CMP-04", "K8S-20"]],
-  ["27369fb", "staging", []],
-  ["27369fb", "prod", []],
-  ["27369fb-init", "dev", []],
-] as const)("%s runs %s unchanged, and fails only %j", async (project, environment, failures) => {
+  ["27aa7bf", "staging", [], [STALE]],
+  ["27aa7bf", "prod", ["K8S-20"], [STALE]],
+  ["27369fb", "staging", [], []],
+  ["27369fb", "prod", [], []],
+  ["27369fb-init", "dev", [], []],
+  ["7b8e0db-init", "dev", [], []],
+] as const)("%s runs %s unchanged, and fails only %j", async (project, environment, failures, warnings) => {
   const state = await runProgram(readReleasedProgram(project), readReleasedStack(project, environment));
   const { resources } = state.deployment;
   expect(resources.filter(({ urn }) => urn.endsWith("aws:lambda/function:Function::reconcile"))).toHaveLength(1);
-  const suppressions = project === "27aa7bf" ? readFileSync(join(__dirname, project, "suppressions.yaml"), "utf8") : "";
-  expect(listFailures(judge(state, RULES, readSuppressions(suppressions, RULES, "2027-01-01")))).toEqual(failures);
+  const verdict = evaluate(project, state);
+  expect(listFailures(verdict)).toEqual(failures);
+  expect(new Set(verdict.warnings.map((one) => (STALE.test(one) ? STALE : one)))).toEqual(new Set(warnings));
   const outputs = resources.find(({ type }) => type === "pulumi:pulumi:Stack")?.outputs ?? {};
   expect(Object.keys(outputs)).toEqual(expect.arrayContaining(OUTPUTS));
+});
+
+describe("the applications of 27369fb", () => {
+  const project = "27369fb-applications";
+  const WEB = { podSelector: { matchLabels: { app: "web" } } };
+  let state: Deployment;
+  let verdict: Verdict;
+  const findPolicy = (name: string): unknown => findInputs(state, `:NetworkPolicy::shop-allow-${name}`)?.["spec"];
+  beforeAll(async () => {
+    state = await runProgram(readReleasedProgram(project), readReleasedStack(project, "dev"));
+    verdict = evaluate(project, state);
+  });
+
+  it("pass, and the pull request comment has a warning for each doubtful input", () => {
+    expect(listFailures(verdict)).toEqual([]);
+    const report = gateReport("dev", "Pulumi.dev.yaml", state, verdict);
+    const { passed } = verdict;
+    const comment = formOf("markdown", { report, verdict, difference: undefined, passed, disposable: true });
+    expect(comment).toMatch(/^### Palisade: dev passed\n\n\*\*Warnings\*\*\n/);
+    const lines = comment.split("\n\n")[1]?.replaceAll("\\", "").split("\n").slice(1);
+    expect(lines).toEqual(
+      [
+        /shop: allow.db.to selects pods in the namespace orders.*{"podLabels":{"namespace":"orders","app":"db"}}/,
+        /shop: allow.export is read as pod labels.*"to":{"podLabels":{"destination":"warehouse"}}/,
+        /applications.images: names ECR.* applications.ecrCredentialProvider to true .* or to false/,
+        /workers\[0\].min: lets the gateway's pool/,
+        /kubernetes.version: is older than the add-ons/,
+        /access.talos.admin: exceeds IAM's default quota/,
+        /PodRole reader: .* only for a bucket outside eu-west-1/,
+        /HTTPRoute web: blog.apps.example.com is reserved for the namespace blog/,
+        /suppressions.yaml:2: accepts Helm charts without a digest/,
+        /suppressions.yaml:9: ACC-12 finds nothing/,
+      ].map((pattern) => expect.stringMatching(pattern)),
+    );
+  });
+
+  it("read the key namespace as 7b8e0db does", () => {
+    const peer = {
+      namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": "orders" } },
+      podSelector: { matchLabels: { app: "db" } },
+    };
+    expect(findPolicy("db")).toMatchObject({ ...WEB, egress: [{ to: [peer], ports: [{ port: 5432 }] }] });
+  });
+
+  it("keep the label destination, and all ports for an empty list", () => {
+    const warehouse = { podSelector: { matchLabels: { destination: "warehouse" } } };
+    const ports = [{ port: 8080, protocol: "TCP" }];
+    expect(findPolicy("export")).toEqual({ ...warehouse, policyTypes: ["Ingress"], ingress: [{ from: [WEB], ports }] });
+    expect(findPolicy("export-out")).toEqual({ ...WEB, policyTypes: ["Egress"], egress: [{ to: [warehouse], ports }] });
+    const brokers = [{ podSelector: { matchLabels: { app: "broker" } } }];
+    expect(findPolicy("brokers")).toMatchObject({ ingress: [{ from: brokers, ports: [] }] });
+    expect(findPolicy("brokers-out")).toMatchObject({ egress: [{ to: brokers, ports: [] }] });
+  });
+
+  it("give the S3 object only its own tags, and the bucket the environment's too", () => {
+    expect(findInputs(state, "BucketObjectv2::settings")?.["overrideProvider"]).toEqual({ defaultTags: { tags: {} } });
+    expect(findInputs(state, "Bucket::uploads")).not.toHaveProperty("overrideProvider");
+  });
+
+  it("suppress only the Helm release", () => {
+    const suppressed = verdict.findings.filter(({ suppression }) => suppression !== undefined);
+    expect(suppressed.map(({ urn }) => urn.split("::").at(-1))).toEqual(["podinfo"]);
+  });
+});
+
+test("a subnet of 27369fb in the provisioning block passes with the key that its finding names", async () => {
+  const project = "27369fb-subnet";
+  const [program, stackFile] = [readReleasedProgram(project), readReleasedStack(project, "dev")];
+  const { findings } = evaluate(project, await runProgram(program, stackFile));
+  expect(findings.filter(({ level }) => level === "mandatory")).toMatchObject([
+    { id: "INF-03", remediation: expect.stringContaining("network.provisioningCidr") },
+  ]);
+  const state = await runProgram(program, changed(stackFile, "network", { provisioningCidr: "10.20.40.0/24" }));
+  expect(listFailures(evaluate(project, state))).toEqual([]);
+  expect(findInputs(state, "provisioning-a")).toMatchObject({ cidrBlock: "10.20.40.0/28" });
+});
+
+test("the shop of 7b8e0db keeps its traffic between namespaces and to its database", async () => {
+  const project = "7b8e0db-shop";
+  const state = await runProgram(readReleasedProgram(project), readReleasedStack(project, "staging"));
+  const verdict = evaluate(project, state);
+  expect(listFailures(verdict)).toEqual([]);
+  expect(verdict.warnings).toEqual([
+    expect.stringContaining('write {"namespace":"stock","podLabels":{"app":"api"}} for the namespace'),
+    expect.stringContaining('write {"namespace":"shop","podLabels":{"app":"web"}} for the namespace'),
+  ]);
+  const select = (name: string): object => ({
+    namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": name } },
+  });
+  expect(findInputs(state, "::shop-allow-stock")).toMatchObject({ spec: { egress: [{ to: [select("stock")] }] } });
+  expect(findInputs(state, "::stock-allow-shop")).toMatchObject({ spec: { ingress: [{ from: [select("shop")] }] } });
+  expect(findInputs(state, "::shop-allow-orders")).toMatchObject({
+    spec: { egress: [{ to: [{ ipBlock: expect.anything() }], ports: [{ port: 5432 }] }] },
+  });
 });
 
 describe("production of 27aa7bf after the steps of the changelog", () => {

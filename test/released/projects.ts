@@ -1,10 +1,25 @@
-/** Projects as users have them: the samples of each release, and what its `init` wrote. Never edit these files. */
+/** Projects as users have them: the samples and examples of each release, what its `init` wrote, and inputs that a later release once broke. Never edit these files. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { readStackFile, type StackFile } from "../../config/stack-file";
 import { changed } from "../stack/changed-settings";
 
-export type ReleasedProject = "27aa7bf" | "27369fb" | "27369fb-init";
+export const STACKS_OF_7B8E0DB = [
+  ["7b8e0db", "staging"],
+  ["7b8e0db", "prod"],
+  ["7b8e0db-init", "dev"],
+  ["7b8e0db-init", "prod"],
+  ["7b8e0db-air-gapped", "prod"],
+  ["7b8e0db-minimal", "dev"],
+  ["7b8e0db-production", "prod"],
+  ["7b8e0db-shop", "staging"],
+] as const;
+
+export type ReleasedProject =
+  | "27aa7bf"
+  | "27369fb"
+  | `27369fb-${"init" | "applications" | "ecr" | "subnet"}`
+  | (typeof STACKS_OF_7B8E0DB)[number][0];
 
 export function readReleasedStack(project: ReleasedProject, environment: string): StackFile {
   return readStackFile(join(__dirname, project), environment);
@@ -12,7 +27,9 @@ export function readReleasedStack(project: ReleasedProject, environment: string)
 
 /** The source of index.ts, to be run from the root of a checkout. */
 export function readReleasedProgram(project: ReleasedProject): string {
-  return readFileSync(join(__dirname, project, "index.ts.txt"), "utf8").replace('"palisade"', '"./program/deploy"');
+  return readFileSync(join(__dirname, project, "index.ts.txt"), "utf8")
+    .replace('from "palisade"', 'from "./program/deploy"')
+    .replace("__dirname", JSON.stringify(join(__dirname, project)));
 }
 
 /** The one edit of a stack file that CHANGELOG.md asks of users of 27aa7bf. */

@@ -116,6 +116,7 @@ describe("an add-on that is turned off", () => {
 
 describe("Kubernetes versions", () => {
   it.each([
+    ["1.32.9", "34", "34"],
     ["1.34.3", "34", "34"],
     ["1.35.4", "35", "35"],
     ["1.36.2", "36", "36"],
@@ -130,9 +131,9 @@ describe("Kubernetes versions", () => {
     );
   });
 
-  it("before 1.34 are refused", () => {
-    expect(listProblems(["kubernetes.version", "1.33.9"])).toEqual([
-      expect.stringContaining("too old for the add-ons"),
+  it("before 1.34 get a warning", () => {
+    expect(planWith(["kubernetes.version", "1.33.9"]).warnings).toEqual([
+      expect.stringContaining("older than the add-ons"),
     ]);
   });
 });
@@ -148,11 +149,11 @@ test("add-ons come from Docker Hub only through its mirror", () => {
 });
 
 describe("pools", () => {
-  it("may scale to zero, except the gateway's", () => {
+  it("may scale to zero, with a warning for the gateway's", () => {
     const gateway: Edit = ["applications", { exposure: "internet", pool: "general", domain: "apps.example.com" }];
-    expect(listProblems(["workers.0.min", 0])).toEqual([]);
-    expect(listProblems(gateway, ["workers.0.min", 0])).toEqual([
-      expect.stringContaining("palisade:workers[0].min: must be at least 1 in the gateway's pool"),
+    expect(planWith(["workers.0.min", 0]).warnings).toEqual([]);
+    expect(planWith(gateway, ["workers.0.min", 0]).warnings).toEqual([
+      expect.stringContaining("palisade:workers[0].min: lets the gateway's pool"),
     ]);
   });
 

@@ -13,7 +13,7 @@ import { machineDocuments } from "../../../model/machine/documents";
 import { NAMED_SECRETS } from "../../../model/machine/redaction";
 import { buildPlan } from "../../../model/plan";
 import { encodeUserData, renderCanonical } from "../../../model/user-data";
-import { readReleasedStack } from "../../released/projects";
+import { readReleasedStack, STACKS_OF_7B8E0DB } from "../../released/projects";
 
 interface Trigger {
   readonly meaning: string;
@@ -26,6 +26,9 @@ const STACKS = [
   ["27369fb", "prod"],
   ["27369fb", "staging"],
   ["27369fb-init", "dev"],
+  ...STACKS_OF_7B8E0DB,
+  // A custom AMI with an ECR source.
+  ["27369fb-ecr", "dev"],
 ] as const;
 
 function digest(text: string): string {

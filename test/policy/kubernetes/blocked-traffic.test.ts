@@ -18,7 +18,7 @@ const shop = createNamespace("shop", { from: { app: "web" }, to: { namespace: "s
 const stock = createNamespace("stock", { from: { namespace: "shop" }, ports });
 const TO_STOCK = "8080/tcp to the namespace stock is blocked by the";
 const NO_COUNTERPART = findings("shop-allow-one", [
-  `${TO_STOCK} default deny of stock: add { from: { namespace: "shop" }, ports: [8080] } to its allow`,
+  `${TO_STOCK} default deny of stock: add { from: { namespace: "shop", podLabels: {} }, ports: [8080] } to its allow`,
 ]);
 
 test("passes where both namespaces agree, or the other one is not in the stack", () => {
@@ -30,7 +30,7 @@ test("names the missing counterpart in both directions", () => {
   expect(told(blockedTraffic, ...shop, ...createNamespace("stock"))).toEqual(NO_COUNTERPART);
   expect(told(blockedTraffic, ...stock, ...createNamespace("shop"))).toEqual(
     findings("stock-allow-one", [
-      '8080/tcp from the namespace shop is blocked by the default deny of shop: add { to: { namespace: "stock" }, ports: [8080] } to its allow',
+      '8080/tcp from the namespace shop is blocked by the default deny of shop: add { to: { namespace: "stock", podLabels: {} }, ports: [8080] } to its allow',
     ]),
   );
 });

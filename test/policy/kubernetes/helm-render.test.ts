@@ -33,7 +33,8 @@ describe.each([HELM_RELEASE, HELM_CHART])("a remote %s", (type) => {
   it("is accepted only with its digest, and until it changes", () => {
     const entry = { urn: release.urn, digest: finding?.digest };
     expect(listOpenFindings([release], entry)).toEqual([]);
-    expect(listOpenFindings([release], { urn: release.urn })).toHaveLength(1);
+    // See earlier-chart-findings.test.ts for a Chart.
+    expect(listOpenFindings([release], { urn: release.urn })).toHaveLength(type === HELM_RELEASE ? 1 : 0);
     for (const change of [{ version: "1.2.4" }, { values: { privileged: true } }, { namespace: "kube-system" }]) {
       expect(listOpenFindings([createRelease({ ...REMOTE, ...change }, type)], entry)).toHaveLength(1);
     }

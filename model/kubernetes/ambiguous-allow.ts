@@ -1,0 +1,52 @@
+/** In 27369fb, every key in `from` and `to` of an `ApplicationNamespace` was a pod label. Later, some got a meaning. */
+import { type AllowContext, checkEntry, hasPodLabels } from "../../config/allow";
+import { isObject } from "../../config/schema-walk";
+
+type Entry = Readonly<Record<string, unknown>>;
+
+export interface Resolved<Value> {
+  readonly value: Value;
+  readonly warnings: readonly string[];
+}
+
+/**
+ * An entry that is valid both ways has the later meaning. One that is valid only as pod labels is rewritten to say so.
+ * Both get a warning. Everything else is left to `checkAllow`.
+ */
+export function resolveAllow<Allow>(allow: Allow, context: AllowContext): Resolved<Allow> {
+  if (!isObject(allow)) return { value: allow, warnings: [] };
+  const entries = Object.entries(allow).map(([name, entry]) => ({ name, ...resolveEntry(entry, context) }));
+  return {
+    value: Object.fromEntries(entries.map(({ name, value }) => [name, value])) as Allow,
+    warnings: entries.flatMap(({ name, warnings }) => warnings.map((warning) => `allow.${name}${warning}`)),
+  };
+}
+
+function resolveEntry(entry: unknown, context: AllowContext): Resolved<unknown> {
+  if (!isObject(entry) || usesLaterFeature(entry, context)) return { value: entry, warnings: [] };
+  const sides = ["from", "to"].flatMap((side) => {
+    const labels = entry[side];
+    return isObject(labels) ? [{ side, labels }] : [];
+  });
+  const asLabels = { ...entry, ...Object.fromEntries(sides.map(({ side, labels }) => [side, { podLabels: labels }])) };
+  if (checkEntry(asLabels, context).length > 0) return { value: entry, warnings: [] };
+  const [fault] = checkEntry(entry, context);
+  if (fault !== undefined) {
+    const { at = [], wrong, fix } = fault;
+    const place = at.length === 0 ? "it" : at.join(".");
+    const warning = ` is read as pod labels of this namespace; write ${JSON.stringify(asLabels)} if you mean that. Otherwise ${place} ${wrong}; ${fix}`;
+    return { value: asLabels, warnings: [warning] };
+  }
+  const warnings = sides.flatMap(({ side, labels }) => {
+    const { namespace, ...podLabels } = labels;
+    if (namespace === undefined) return [];
+    return `.${side} selects pods in the namespace ${String(namespace)}, but Palisade 0.1.0 read "namespace" as a pod label; write ${JSON.stringify({ namespace, podLabels })} for the namespace, or ${JSON.stringify({ podLabels: labels })} for the label`;
+  });
+  return { value: entry, warnings };
+}
+
+/** Such an entry was not written for 27369fb. So where the stack file has destinations, a misspelled one is an error. */
+function usesLaterFeature({ from, to }: Entry, { destinations = [] }: AllowContext): boolean {
+  const isDestination = destinations.length > 0 && [from, to].some((side) => isObject(side) && "destination" in side);
+  return isDestination || to === "aws" || hasPodLabels(from) || hasPodLabels(to);
+}

@@ -1,0 +1,38 @@
+/** Warnings about a valid stack file: settings that are risky, or that releases have read differently. */
+import { OLDEST_KUBERNETES } from "../config/add-ons-schema";
+import { formatProblem, type Problem } from "../config/error";
+import type { StackConfig } from "../config/schema";
+import { warnOfTrustPolicies } from "./iam/iam-problems";
+import { warnOfCustomAmis } from "./registries";
+
+export function findStackFileWarnings(config: StackConfig): readonly string[] {
+  return [warnOfCustomAmis, warnOfGatewayPool, warnOfOldKubernetes, warnOfTrustPolicies]
+    .flatMap((warn) => warn(config))
+    .map(formatProblem);
+}
+
+/** The gateway is a DaemonSet: its nodes look empty to the autoscaler, and no pending pod asks for a new one. */
+function warnOfGatewayPool({ applications, workers }: StackConfig): readonly Problem[] {
+  return workers.flatMap(({ min, name }, index) =>
+    min === 0 && name === applications.pool
+      ? {
+          path: `palisade:workers[${index}].min`,
+          message: "lets the gateway's pool (applications.pool) scale to no nodes and stay there",
+          got: "0",
+          fix: "use 1, or 2 to survive the loss of a node",
+        }
+      : [],
+  );
+}
+
+function warnOfOldKubernetes({ kubernetes: { version } }: StackConfig): readonly Problem[] {
+  if (Number(version.split(".")[1]) >= OLDEST_KUBERNETES) return [];
+  return [
+    {
+      path: "palisade:kubernetes.version",
+      message: `is older than the add-ons, which are released for 1.${OLDEST_KUBERNETES} and later`,
+      got: JSON.stringify(version),
+      fix: "upgrade by one minor version at a time (docs/guides/upgrades.md)",
+    },
+  ];
+}

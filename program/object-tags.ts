@@ -1,0 +1,33 @@
+/** S3 allows an object 10 tags. The provider's default tags count, and an environment can have more than that. */
+import * as pulumi from "@pulumi/pulumi";
+
+const MOST_TAGS = 10;
+const WITH_OVERRIDE = ["aws:s3/bucketObjectv2:BucketObjectv2", "aws:s3/objectCopy:ObjectCopy"];
+/** Deprecated, and without `overrideProvider`. */
+const WITHOUT_OVERRIDE = "aws:s3/bucketObject:BucketObject";
+
+type Tags = Readonly<Record<string, unknown>>;
+
+/** Leaves out the default tags of `provider` from an object that S3 would reject with them. */
+export function limitObjectTags(provider: pulumi.ProviderResource, defaults: Tags): pulumi.ResourceTransformation {
+  return ({ type, name, props, opts }) => {
+    if (![...WITH_OVERRIDE, WITHOUT_OVERRIDE].includes(type)) return undefined;
+    const isRead = opts.id !== undefined || opts.urn !== undefined;
+    if (isRead || (opts.provider ?? opts.parent?.getProvider(type)) !== provider) return undefined;
+    if (props["overrideProvider"] !== undefined) return undefined;
+    const selectOverride = (own: Tags | undefined): object | undefined => {
+      const count = Object.keys({ ...defaults, ...own }).length;
+      if (count <= MOST_TAGS) return undefined;
+      if (type !== WITHOUT_OVERRIDE) return { defaultTags: { tags: {} } };
+      throw new pulumi.RunError(
+        `BucketObject ${name}: S3 allows ${MOST_TAGS} tags, got ${count} with those of the environment; use aws.s3.BucketObjectv2 with the option aliases: [{ type: "${WITHOUT_OVERRIDE}" }]`,
+      );
+    };
+    const tags: pulumi.Input<Tags> | undefined = props["tags"];
+    const overrideProvider =
+      pulumi.Output.isInstance(tags) || tags instanceof Promise
+        ? pulumi.output(tags as pulumi.Input<Tags>).apply(selectOverride)
+        : selectOverride(tags as Tags | undefined);
+    return { props: { ...props, overrideProvider }, opts };
+  };
+}

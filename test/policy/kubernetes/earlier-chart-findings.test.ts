@@ -1,0 +1,97 @@
+/** Suppressions of Helm charts as 27369fb needed them: they accept what they accepted then, and nothing else. */
+import { judge } from "../../../cli/judge";
+import type { StateResource } from "../../../cli/state-view";
+import { RULES } from "../../../policy/catalogue";
+import { HELM_CHART, HELM_RELEASE } from "../../../policy/kubernetes/helm-render";
+import { policiesOf } from "../../../policy/pack";
+import { readSuppressions, type Suppressions } from "../../../policy/suppressions";
+import { resource, stateOf } from "../fixture";
+import { call, server, stackRequest } from "../sdk-handlers";
+import { createRelease } from "./helm-fixture";
+
+const POD = { metadata: { name: "web" }, spec: { hostPID: true, containers: [] } };
+const FOR_EVERYBODY = {
+  apiVersion: "rbac.authorization.k8s.io/v1",
+  kind: "ClusterRoleBinding",
+  metadata: { name: "open" },
+  roleRef: { kind: "ClusterRole", name: "cluster-admin" },
+  subjects: [{ kind: "Group", name: "system:authenticated" }],
+};
+const mockDocuments = [{ apiVersion: "v1", kind: "Pod", ...POD }, FOR_EVERYBODY];
+
+// Helm is not needed to tell whose findings they are. test/review/team-charts.review.ts renders charts.
+jest.mock("../../../policy/kubernetes/helm-render", () => {
+  const real = jest.requireActual("../../../policy/kubernetes/helm-render");
+  return {
+    ...real,
+    renderChart: (view: { props: { chart: string } }) =>
+      view.props.chart === "local" ? { documents: mockDocuments, namespace: "shop" } : real.renderChart(view),
+  };
+});
+
+const ROOT = resource("pulumi:pulumi:Stack", "palisade-test");
+const REMOTE = { chart: "shop", repositoryOpts: { repo: "https://charts.example.com" } };
+const VISIBLE = "kubernetes-objects-must-be-in-the-stack";
+
+function suppress(urn: string, policy = VISIBLE, today = "2026-12-02"): Suppressions {
+  const days = { created: "2026-12-01", expires: "2026-12-31" };
+  const entry = { id: "K8S-10", policy, urn, reason: "the platform team has read it", owner: "platform", ...days };
+  return readSuppressions(JSON.stringify({ suppressions: [entry] }), RULES, today);
+}
+
+function listOpen(suppressions: Suppressions, ...resources: readonly StateResource[]): readonly string[] {
+  return judge(stateOf(ROOT, ...resources), RULES, suppressions)
+    .findings.filter(({ suppression }) => suppression === undefined)
+    .map(({ policy }) => policy);
+}
+
+test("an entry on the stack accepts a remote Release with a warning, until it expires", () => {
+  const release = createRelease(REMOTE);
+  expect(listOpen(suppress(ROOT.urn), release)).toEqual([]);
+  expect(judge(stateOf(ROOT, release), RULES, suppress(ROOT.urn)).warnings).toEqual([
+    expect.stringContaining("accepts Helm charts without a digest"),
+  ]);
+  expect(listOpen(suppress(ROOT.urn, VISIBLE, "2027-01-01"), release)).toContain(VISIBLE);
+  expect(listOpen(suppress(ROOT.urn, "root-file-systems-must-be-read-only"), release)).toEqual([VISIBLE]);
+});
+
+test("it accepts what a Release installs, except for a critical finding", () => {
+  const release = createRelease({ chart: "local" });
+  expect(listOpen(suppress("urn:pulumi:other::*::none"), release).length).toBeGreaterThan(1);
+  expect(listOpen(suppress(ROOT.urn), release)).toEqual(["cluster-rights-must-not-be-for-everybody"]);
+});
+
+test("it accepts no Chart, no ConfigGroup, and no resource whose parent is a Release", () => {
+  const release = createRelease(REMOTE);
+  const pod = resource("kubernetes:core/v1:Pod", "web", POD);
+  const child = { ...pod, urn: pod.urn.replace(pod.type, `${HELM_RELEASE}$${pod.type}`), parent: release.urn };
+  const others = [
+    createRelease(REMOTE, HELM_CHART),
+    createRelease({ chart: "local" }, HELM_CHART),
+    resource("kubernetes:yaml/v2:ConfigFile", "file", { file: "a.yaml" }),
+    child,
+  ];
+  for (const other of others) {
+    const alone = listOpen(suppress("urn:pulumi:other::*::none"), other);
+    expect(alone).not.toEqual([]);
+    expect(listOpen(suppress(ROOT.urn), release, other)).toEqual(alone);
+  }
+});
+
+test("an entry on a Chart accepts that it was not rendered, and none of its objects", () => {
+  const chart = createRelease(REMOTE, HELM_CHART);
+  expect(listOpen(suppress(chart.urn), chart)).toEqual([]);
+  expect(listOpen(suppress(chart.urn), createRelease({ chart: "local" }, HELM_CHART))).toContain(
+    "workloads-must-meet-the-restricted-standard",
+  );
+});
+
+test("the policy pack accepts the same", async () => {
+  const request = stackRequest(stateOf(ROOT, createRelease(REMOTE)));
+  const analyze = async (urn: string): Promise<string> => {
+    const handler = server.makeAnalyzeStackRpcFun("palisade", "0.1.0", "advisory", policiesOf(RULES, suppress(urn)));
+    return JSON.stringify((await call(handler, request)).toObject());
+  };
+  expect(await analyze(ROOT.urn)).not.toContain("the chart was not checked");
+  expect(await analyze("urn:pulumi:other::*::none")).toContain("the chart was not checked");
+});
