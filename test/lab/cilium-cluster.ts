@@ -19,6 +19,13 @@ import { prepareCharts } from "../../rehearsal/lab/real-add-ons";
 const MINUTES = 9;
 const NFTABLES = ["nftables", "libnftables1", "libnftnl11", "libmnl0", "libxtables12", "libjansson4", "libedit2"];
 
+/** Runs nft on the lab's router. */
+export function runNft({ lab }: LabCluster, input: string): Promise<string> {
+  const folder = unpackPackages(NFTABLES);
+  const command = [`LD_LIBRARY_PATH=${folder}/usr/lib/x86_64-linux-gnu`, `${folder}/usr/sbin/nft`, input];
+  return readOutput(lab.run("env", command));
+}
+
 /** The output of a program that must succeed. */
 export async function readOutput(run: Promise<Captured>): Promise<string> {
   const { code, stdout, stderr } = await run;
@@ -93,11 +100,8 @@ export class CiliumCluster {
     return JSON.parse(await this.exec(pod, `probe dial ${targets.join(" ")}`)) as Record<string, string>;
   }
 
-  /** Runs nft on the lab's router. */
   nft(input: string): Promise<string> {
-    const folder = unpackPackages(NFTABLES);
-    const command = [`LD_LIBRARY_PATH=${folder}/usr/lib/x86_64-linux-gnu`, `${folder}/usr/sbin/nft`, input];
-    return readOutput(this.cluster.lab.run("env", command));
+    return runNft(this.cluster, input);
   }
 
   /**

@@ -7,6 +7,7 @@ import { readState, writeState } from "../../rehearsal/lab/lab-state";
 import { KUBERNETES } from "../../rehearsal/lab/programs";
 import { serverCertificate } from "../cli/access/api-server";
 import { recordDiagnosis } from "../cli/diagnose/transcript";
+import { runNft } from "./cilium-cluster";
 
 const MIRROR = "mirror.example.com";
 /** Nodes start without this kubelet's image, so they have to pull it. */
@@ -22,7 +23,7 @@ let authorities: Readonly<Record<"right" | "wrong", string>>;
 async function start(name: string): Promise<void> {
   const { k8s: right, etcd: wrong } = (await newBundle(new Date())).certs;
   authorities = { right: right.crt, wrong: wrong.crt };
-  site = await Site.start(name, { "controlPlane.count": 1 });
+  site = await Site.start(name, { "controlPlane.count": 1, "protection.disposable": true });
   const { lab } = site.cluster;
   const state = readState(lab.folder);
   writeState(lab.folder, { ...state, names: { ...state.names, [MIRROR]: state.management } });
@@ -52,10 +53,6 @@ async function diagnose(fault: string, check: string): Promise<string> {
   }
 }
 
-async function runNft(rules: string): Promise<void> {
-  expect(await site.cluster.lab.run("nft", ["--file", "-"], { input: rules })).toMatchObject({ code: 0 });
-}
-
 const UNTRUSTED =
   /because it doesn't trust the certificate .* x509: certificate signed by unknown authority.* talos\.trustedRoots/;
 
@@ -65,7 +62,7 @@ describe("a control plane node that doesn't join", () => {
 
   test("because port 50000 is blocked", async () => {
     // The function calls from the router's address.
-    await runNft("table inet planted {\nchain out {\ntype filter hook output priority 0\ntcp dport 50000 drop\n}\n}\n");
+    await runNft(site.cluster, "table inet planted { chain out { type filter hook output priority 0; tcp dport 50000 drop; }; }");
     await site.launch("control-plane-a");
     expect(await diagnose("blocked-port", "control plane")).toMatch(
       /^control plane node a, step connect: Talos runs, but .* on port 50000 Console of i-.* security groups/,
@@ -73,7 +70,7 @@ describe("a control plane node that doesn't join", () => {
   });
 
   test("because the mirror has another CA", async () => {
-    await runNft("delete table inet planted\n");
+    await runNft(site.cluster, "delete table inet planted");
     await useMirror("wrong", { "kubernetes.version": OTHER_KUBERNETES });
     await site.reconcile(({ controlPlanes: [node] }) => !["booting", "waiting"].includes(node?.state ?? "booting"));
     while (!site.cluster.lab.console("control-plane-a").includes("x509")) await sleep(1_000);
