@@ -25,7 +25,8 @@ export interface ExplainedErrors {
 }
 
 export function explainErrors(config: StackConfig, errors: readonly RunError[]): ExplainedErrors {
-  const [denied, rejected, symptoms]: [string[], Finding[], Finding[]] = [[], [], []];
+  const denied: string[] = [];
+  const [limits, rejected, symptoms]: [Finding[], Finding[], Finding[]] = [[], [], []];
   for (const { urn = "", message } of errors) {
     const [, , types = "", name] = urn.split("::");
     const type = types.split("$").at(-1) ?? "";
@@ -33,7 +34,7 @@ export function explainErrors(config: StackConfig, errors: readonly RunError[]):
     const isOfCluster = type.startsWith("kubernetes:");
     const limit = isOfCluster ? undefined : explainLimit(config.environment, message);
     if (!isOfCluster && isDenied(message)) denied.push(message);
-    else if (limit !== undefined) rejected.push(limit);
+    else if (limit !== undefined) limits.push(limit);
     else {
       (type.startsWith("aws:") ? rejected : symptoms).push({
         status: "fail",
@@ -43,5 +44,6 @@ export function explainErrors(config: StackConfig, errors: readonly RunError[]):
       });
     }
   }
-  return { causes: [...explainDenials(config, denied), ...rejected], symptoms };
+  // Errors of one run are independent, so those with a known fix come first.
+  return { causes: [...explainDenials(config, denied), ...limits, ...rejected], symptoms };
 }

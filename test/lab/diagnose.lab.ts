@@ -62,7 +62,10 @@ describe("a control plane node that doesn't join", () => {
 
   test("because port 50000 is blocked", async () => {
     // The function calls from the router's address.
-    await runNft(site.cluster, "table inet planted { chain out { type filter hook output priority 0; tcp dport 50000 drop; }; }");
+    await runNft(
+      site.cluster,
+      "table inet planted { chain out { type filter hook output priority 0; tcp dport 50000 drop; }; }",
+    );
     await site.launch("control-plane-a");
     expect(await diagnose("blocked-port", "control plane")).toMatch(
       /^control plane node a, step connect: Talos runs, but .* on port 50000 Console of i-.* security groups/,

@@ -156,3 +156,7 @@ test.each([
 ])("%s", (message, summary) => {
   expect(explain([message])).toMatchObject([{ status: "fail", summary: expect.stringContaining(summary) }]);
 });
+
+test("a limit comes before an error that has no known fix", () => {
+  expect(explain(["api error InternalFailure", "api error VcpuLimitExceeded"])[0]?.summary).toContain("vCPUs");
+});
