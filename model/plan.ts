@@ -172,7 +172,7 @@ export function buildPlan(config: StackConfig): Plan {
     access: planAccess(config, network),
     addOns,
     images: planImages(config, addOns),
-    warnings: findStackFileWarnings(config),
+    warnings: findStackFileWarnings(config, machines),
     facts: {
       adminCidrs: config.access.adminCidrs,
       apiAllowListCidrs: config.access.api.exposure === "allow-list" ? config.access.api.cidrs : [],

@@ -3,11 +3,14 @@ import { OLDEST_KUBERNETES } from "../config/add-ons-schema";
 import { formatProblem, type Problem } from "../config/error";
 import type { StackConfig } from "../config/schema";
 import { warnOfTrustPolicies } from "./iam/iam-problems";
+import type { MachinePlan } from "./machine/plan";
+import { warnOfMachines } from "./machine/warnings";
 import { warnOfCustomAmis } from "./registries";
 
-export function findStackFileWarnings(config: StackConfig): readonly string[] {
+export function findStackFileWarnings(config: StackConfig, machines: MachinePlan): readonly string[] {
   return [warnOfCustomAmis, warnOfGatewayPool, warnOfOldKubernetes, warnOfTrustPolicies]
     .flatMap((warn) => warn(config))
+    .concat(warnOfMachines(machines))
     .map(formatProblem);
 }
 
