@@ -5,13 +5,18 @@ import type { StackConfig } from "../config/schema";
 import { warnOfTrustPolicies } from "./iam/iam-problems";
 import type { MachinePlan } from "./machine/plan";
 import { warnOfMachines } from "./machine/warnings";
+import { checkPodFit } from "./pod-fit";
 import { warnOfCustomAmis } from "./registries";
 
 export function findStackFileWarnings(config: StackConfig, machines: MachinePlan): readonly string[] {
-  return [warnOfCustomAmis, warnOfGatewayPool, warnOfOldKubernetes, warnOfTrustPolicies]
+  return [warnOfCustomAmis, warnOfGatewayPool, warnOfOldKubernetes, warnOfSmallNodes, warnOfTrustPolicies]
     .flatMap((warn) => warn(config))
     .concat(warnOfMachines(machines))
     .map(formatProblem);
+}
+
+function warnOfSmallNodes(config: StackConfig): readonly Problem[] {
+  return checkPodFit(config).warnings;
 }
 
 /** The gateway is a DaemonSet: its nodes look empty to the autoscaler, and no pending pod asks for a new one. */

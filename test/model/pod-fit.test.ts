@@ -3,6 +3,7 @@ import { formatProblem } from "../../config/error";
 import { parseRequests } from "../../model/add-ons/requests";
 import { planProblems } from "../../model/plan";
 import { checkPodFit } from "../../model/pod-fit";
+import { findStackFileWarnings } from "../../model/warnings";
 import { flat } from "../config/arbitrary";
 import { type Edit, edited } from "../config/sample";
 import { prod, staging } from "./environments";
@@ -36,7 +37,7 @@ test("a control plane node with 2 GiB is rejected", () => {
 test("a single t3.medium is tight with cert-manager and Flux", () => {
   const config = load(controlPlane("t3.medium", 1));
   expect(check(config)).toEqual([]);
-  expect(checkPodFit(everyAddOn(config)).warnings.map(formatProblem)).toEqual([
+  expect(findStackFileWarnings(everyAddOn(config))).toEqual([
     `palisade:controlPlane.instanceType: may be too small: Palisade's own pods request 2968 MiB of memory on a node (about 3176 allocatable), got "t3.medium"; use for example t3.large`,
   ]);
 });
