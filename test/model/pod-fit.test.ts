@@ -1,9 +1,8 @@
 import { checkConfig } from "../../config/check";
 import { formatProblem } from "../../config/error";
 import { parseRequests } from "../../model/add-ons/requests";
-import { planProblems } from "../../model/plan";
+import { buildPlan, planProblems } from "../../model/plan";
 import { checkPodFit } from "../../model/pod-fit";
-import { findStackFileWarnings } from "../../model/warnings";
 import { flat } from "../config/arbitrary";
 import { type Edit, edited } from "../config/sample";
 import { prod, staging } from "./environments";
@@ -37,7 +36,7 @@ test("a control plane node with 2 GiB is rejected", () => {
 test("a single t3.medium is tight with cert-manager and Flux", () => {
   const config = load(controlPlane("t3.medium", 1));
   expect(check(config)).toEqual([]);
-  expect(findStackFileWarnings(everyAddOn(config))).toEqual([
+  expect(buildPlan(everyAddOn(config)).warnings).toEqual([
     `palisade:controlPlane.instanceType: may be too small: Palisade's own pods request 2968 MiB of memory on a node (about 3176 allocatable), got "t3.medium"; use for example t3.large`,
   ]);
 });
