@@ -32,6 +32,7 @@ export function volumeDriverPolicy(config: StackConfig): PolicyDocument {
     // The driver reads a volume type's limit from the error of a dry run. Denied, it silently caps gp3 at 16,000 IOPS.
     allow("ReadIopsLimit", ["ec2:CreateVolume"], volumes, {
       StringEquals: { "aws:RequestTag/CSIVolumeName": "IopsLimitDryRun" },
+      "ForAllValues:StringEquals": { "aws:TagKeys": ["CSIVolumeName"] },
     }),
     // The clone. Its source is authorized by the next statement.
     allow("Clone", ["ec2:CopyVolumes"], volumes, requested),

@@ -103,6 +103,12 @@ it.each(REQUESTS.map((row) => ({ row, title: row.slice(0, 3).join(" ") })))("all
   expect(allowedTo("worker")).toEqual([]);
 });
 
+it("the tag of the EBS driver's dry run allows no volume with other tags", () => {
+  const context = { "aws:RequestTag/CSIVolumeName": "IopsLimitDryRun", "aws:TagKeys": ["CSIVolumeName", "team"] };
+  const request = { action: "ec2:CreateVolume", resource: arn("ec2", "volume/new"), context };
+  expect(audit.decide("pod-volumes", request)).toBe("not allowed");
+});
+
 it.each([
   { disposable: false, tag: undefined, isAllowed: false },
   { disposable: false, tag: "false", isAllowed: false },
