@@ -30,6 +30,7 @@ const engineEvent = z.object({
 const failedRun = z.object({
   ended: z.iso.datetime(),
   errors: z.array(z.object({ urn: z.string().exactOptional(), message: z.string() })),
+  isHarmless: z.literal(true).exactOptional(),
 });
 
 /** Pulumi's own markup for colors. */

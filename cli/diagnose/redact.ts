@@ -3,15 +3,19 @@ import { stripVTControlCharacters } from "node:util";
 import { isNoSecret, isSecretName, looksSecret } from "../../config/secret-form";
 
 const HIDDEN = "[secret]";
-const LONGEST_LINE = 600;
+/** The rest of a line is dropped, so that the patterns take bounded time. */
+const LONGEST_LINE = 6000;
 
 /** Also one whose end was cut off. Lines whose beginning was cut off count as random words. */
 const PEM = /-----BEGIN [A-Z0-9 ]{0,40}-----[\s\S]*?(?:-----END [A-Z0-9 ]{0,40}-----|$)/g;
-/** name=value, name: value, "name":"value" and --name value. */
+/** name=value, name: value, name:value, "name":"value" and --name value. */
 const ASSIGNMENT =
-  /(?<![\w.-])(?=([\w.-]{1,80})(\\?["']?(?:\s{0,3}=\s{0,3}|:\s{1,3}|(?<=["']):)|(?<=--[\w.-]{1,80}) ))\1\2/g;
+  /(?<![\w.-])(?=([\w.-]{1,80})(\\?["']?(?:\s{0,3}=\s{0,3}|:\s{1,3}|(?<=["']):|(?<![:/][\w.-]{1,80}):(?![\w.-]{0,80}:))|(?<=--[\w.-]{1,80}) ))\1\2/g;
 const VALUE = /^(?:(?:Basic|Bearer|Token) \S+|\\?"[^"]*"?|'[^']*'?|[^\s,;&]+)/i;
-const OTHER_SECRET_NAMES = /(?:credentials?|cookie|webhook|encryptedkey|key-?data|session-?id)$/i;
+/** In YAML, a value without quotes may have spaces, and may begin on the next line. */
+const YAML_ENTRY = /^([ \t]*([\w.-]{1,80}):)(?:[ \t]*\r?\n[ \t]+|[ \t]+)(\S.*)/gm;
+const OTHER_SECRET_NAMES =
+  /(?:(?:^|[-_.])(?:pass|auth)|credentials?|cookie|webhook|encryptedkey|key-?data|session-?id)$/i;
 const RANDOM_WORD = /[A-Za-z0-9+/_-]{24,}={0,2}/g;
 
 export function redact(text: string): string {
@@ -19,17 +23,19 @@ export function redact(text: string): string {
   for (const [name, value = ""] of Object.entries(process.env)) {
     if (isSecretName(name) && value.length >= 8 && !isNoSecret(value)) rest = rest.replaceAll(value, HIDDEN);
   }
+  rest = rest.replace(YAML_ENTRY, (entry, start: string, name: string, value: string) =>
+    hidesValue(name) && !isNoSecret(value) ? `${start} ${HIDDEN}` : entry,
+  );
   return rest.split("\n").map(redactLine).join("\n");
 }
 
 function redactLine(whole: string): string {
-  const line = hideAssigned(whole.slice(0, 10 * LONGEST_LINE))
+  const line = hideAssigned(whole.slice(0, LONGEST_LINE))
     .replace(/\bBearer \S+/gi, `Bearer ${HIDDEN}`)
     .replace(/(:\/\/[^\s?"]{1,2000})\?[^\s"]+/g, `$1?${HIDDEN}`)
-    .replace(/:\/\/[^/\s@"]{1,400}@/g, "://")
+    .replace(/:\/\/[^/\s@":]{0,200}(?::(?!\d{1,5}\/)[^\s@"]{0,200})?@/g, "://")
     .replace(/[^\s"']+/g, hideWord);
-  if (looksSecret(line)) return HIDDEN;
-  return line.length > LONGEST_LINE ? `${line.slice(0, LONGEST_LINE)}...` : line;
+  return looksSecret(line) ? HIDDEN : line;
 }
 
 function hideAssigned(line: string): string {

@@ -14,6 +14,7 @@ const COLORS: Readonly<Record<Status, (text: string) => string>> = {
 };
 const [STATUS, CHECK] = [8, 15];
 const MOST_LINES = 12;
+const LONGEST_LINE = 1200;
 
 /** Every result passes through this before it is printed or written. */
 export function sanitize({ check, status, summary, evidence, next, entry }: CheckResult): CheckResult {
@@ -21,6 +22,7 @@ export function sanitize({ check, status, summary, evidence, next, entry }: Chec
     redact(lines.join("\n"))
       .split(/\r*\n/)
       .map((line) => visible(line.replaceAll("\t", " ")))
+      .map((line) => (line.length > LONGEST_LINE ? `${line.slice(0, LONGEST_LINE)}...` : line))
       .filter((line) => line.trim() !== "");
   const clean = (text: string): string => cleanLines([text]).join(" ");
   return {
@@ -69,7 +71,12 @@ export function renderDiagnosis(results: readonly CheckResult[]): string {
   // Beside a failure they would distract.
   const others = first?.status === "fail" ? [] : results.filter(({ status }) => status === "warn");
   const hints = first === undefined ? [...new Map(unknown.map((one) => [one.next, one])).values()] : [];
-  const conclusion = unknown.length === 0 ? "No problem found." : `No problem found, but not every check could run.`;
+  const outcome = others.length === 0 ? "No problem found" : "Nothing has failed";
+  const caveats = [
+    ...(others.length === 0 ? [] : ["see the warnings"]),
+    ...(unknown.length === 0 ? [] : ["not every check could run"]),
+  ];
+  const conclusion = caveats.length === 0 ? `${outcome}.` : `${outcome}, but ${caveats.join(", and ")}.`;
   return `${[
     results.map(renderRow).join("\n"),
     ...others.map((one) => renderProblem("Warning", one)),

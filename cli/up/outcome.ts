@@ -24,7 +24,7 @@ export async function reportOutcome(
   const hasFailed = code !== 0 && errors.length > 0 && !violatesPolicy;
   if (isCancelled || (code === 0 ? isPreview : !hasFailed)) return;
   const run = hasFailed ? { ended: new Date().toISOString(), errors } : undefined;
-  saveFailedRun(environment, run);
+  saveFailedRun(environment, run && isPreview ? { ...run, isHarmless: true } : run);
   if (session !== undefined) adoptCredentials(await session.renew().catch(() => session.first));
   if (run === undefined) return await reportAddOns(loaded);
   process.stderr.write(`${renderDiagnosis(await runDiagnosis(loaded, run))}\n`);

@@ -4,6 +4,7 @@ import {
   describeUnready,
   findCertificateProblem,
   listUnreadyAddOns,
+  SETTLING_SECONDS,
   type UnreadyWorkload,
 } from "../kubernetes/add-ons";
 import { ask, type KubernetesApi, list } from "../kubernetes/api";
@@ -16,7 +17,10 @@ interface ContainerStatus {
   readonly image: string;
   readonly ready: boolean;
   readonly restartCount: number;
-  readonly state?: { readonly waiting?: { readonly reason?: string } };
+  readonly state?: {
+    readonly waiting?: { readonly reason?: string };
+    readonly running?: { readonly startedAt: string };
+  };
   readonly lastState?: { readonly terminated?: { readonly reason?: string; readonly exitCode: number } };
 }
 
@@ -95,7 +99,7 @@ async function explainWorkload(
     const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
     const containers = [...initContainerStatuses, ...containerStatuses];
     // Without a readiness probe, a container is ready between two crashes.
-    const container = containers.find(({ ready }) => !ready) ?? containers.find(({ restartCount }) => restartCount > 0);
+    const container = containers.find(({ ready }) => !ready) ?? containers.find(hasJustRestarted);
     return container === undefined && containers.length > 0 ? [] : [{ pod, container, ...describePod(pod, container) }];
   });
   const worst = explained.find(({ isBroken }) => isBroken) ?? explained[0];
@@ -118,6 +122,10 @@ async function explainWorkload(
     ]),
     next,
   };
+}
+
+function hasJustRestarted({ restartCount, state }: ContainerStatus): boolean {
+  return restartCount > 0 && Date.now() - Date.parse(state?.running?.startedAt ?? "") < SETTLING_SECONDS * 1000;
 }
 
 function describePod({ spec }: Pod, container: ContainerStatus | undefined): PodProblem {

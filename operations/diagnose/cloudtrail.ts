@@ -36,7 +36,7 @@ export async function checkCloudTrail(subject: Subject): Promise<Findings> {
     }));
   // An event stays after its cause is fixed, and the provider expects some errors.
   const warnings = explainErrors(config, errors).causes.map((finding) => ({ ...finding, status: "warn" as const }));
-  return passIfEmpty(warnings, `no denial in ${own.length} recent events; one takes up to 15 minutes to appear`);
+  return passIfEmpty(warnings, `no denial in the ${own.length} newest events; one takes up to 15 minutes to appear`);
 }
 
 async function lookUp(

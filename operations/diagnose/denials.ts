@@ -132,7 +132,7 @@ function adviseEntries({ environment }: StackConfig, denials: readonly Denial[])
   );
   return {
     next: [
-      `Add this to Pulumi.${environment}.yaml. Then run npx palisade bootstrap ${environment} as an administrator, and up again.`,
+      `Merge this into the same section of Pulumi.${environment}.yaml. Then run npx palisade bootstrap ${environment} as an administrator, and up again.`,
       "After an upgrade of Palisade or with a new resource type, try bootstrap alone first.",
       ...(needsReview ? ["Review the entry: it applies to all resources, or can extend other permissions."] : []),
     ].join(" "),

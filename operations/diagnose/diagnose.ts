@@ -24,16 +24,18 @@ export interface DiagnosisOptions extends Pick<Subject, "config" | "plan"> {
 
 export function diagnoseEnvironment(options: DiagnosisOptions, run?: FailedRun): Promise<readonly CheckResult[]> {
   const { causes, symptoms } = explainErrors(options.config, run?.errors ?? []);
+  const weigh = (findings: Findings): Findings =>
+    run?.isHarmless ? findings.map((finding) => ({ ...finding, status: "warn" })) : findings;
   return withSubject(options, (subject, tunnel) =>
     runChecks(subject.plan.environment, {
-      "AWS calls": async () => causes,
+      "AWS calls": async () => weigh(causes),
       network: () => checkNetwork(subject),
       "control plane": () => checkControlPlane(subject),
       "worker groups": () => checkWorkerGroups(subject),
       "API access": async () => (await tunnel.open()).findings,
       nodes: () => withApi(tunnel, (api) => checkNodes(subject, api)),
       "add-ons": () => withApi(tunnel, (api) => checkAddOns(subject, api)),
-      "last up": async () => symptoms,
+      "last up": async () => weigh(symptoms),
       CloudTrail: () => checkCloudTrail(subject),
       "OIDC issuer": () => checkIssuer(subject),
       notifications: () => checkNotifications(subject),

@@ -39,7 +39,17 @@ export async function checkControlPlane(subject: Subject): Promise<Findings> {
     }),
   );
   const count = status.controlPlanes.length;
-  return passIfEmpty([...ofNodes.flat(), ...describeProblem(status)], `${count} of ${count} vote and serve the API`);
+  const unregistered = (status.unregistered ?? []).map(
+    (identity): Finding => ({
+      status: "pending",
+      summary: `control plane node ${identity} is not in the API's load balancer`,
+      next: `Run npx palisade reconcile ${plan.environment}, which registers it or says why it cannot.`,
+    }),
+  );
+  return passIfEmpty(
+    [...ofNodes.flat(), ...describeProblem(status), ...unregistered],
+    `${count} of ${count} vote and serve the API`,
+  );
 }
 
 function describeProblem({ problem }: ClusterStatus): Findings {

@@ -15,6 +15,8 @@ export interface FailedRun {
   readonly ended: string;
   /** In the order in which Pulumi reported them. */
   readonly errors: readonly RunError[];
+  /** It was only a preview, so its errors say nothing about the environment as it is. */
+  readonly isHarmless?: true;
 }
 
 export interface ExplainedErrors {

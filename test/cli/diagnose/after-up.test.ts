@@ -50,6 +50,18 @@ test("a failure is diagnosed, and its errors are kept without secrets until a ru
   expect(loadFailedRun(environment)).toBeUndefined();
 });
 
+test("a long error keeps its end, where AWS names the reason for a denial", async () => {
+  const message = `${"operation error EC2, ".repeat(40)}with an explicit deny in a service control policy`;
+  await end(255, [{ diagnosticEvent: { severity: "error", message } }, UPDATE]);
+  expect(loadFailedRun(environment)?.errors).toEqual([{ message }]);
+});
+
+test("the errors of a preview fail only that run, because the environment has not changed", async () => {
+  await end(255, [ERROR, PREVIEW]);
+  expect(jest.mocked(diagnoseEnvironment).mock.lastCall?.[1]?.isHarmless).toBeUndefined();
+  expect(loadFailedRun(environment)?.isHarmless).toBe(true);
+});
+
 test.each([
   ["a declined prompt", 1, [PREVIEW]],
   ["Ctrl-C", 255, [{ stdoutEvent: { message: "^C received; cancelling." } }, ERROR, UPDATE]],

@@ -94,6 +94,17 @@ test("a check that could not run doesn't count as passed", async () => {
   expect(rows).toContain("not every check could run");
 });
 
+test("a node that the load balancer lacks is named", async () => {
+  const { code, problem } = await diagnose({ look: { unregistered: ["a"] } });
+  expect([code, problem]).toEqual([1, expect.stringContaining("node a is not in the API's load balancer")]);
+});
+
+test("the errors of a failed preview only warn later", async () => {
+  saveFailedRun(environment, { ended: new Date().toISOString(), errors: [{ message: "a typo" }], isHarmless: true });
+  const { code, rows } = await diagnose({});
+  expect([code, rows]).toEqual([0, expect.stringContaining("warn last up the program failed")]);
+});
+
 test("what AWS rejected comes before what is missing", async () => {
   failWith(
     "aws:lb/loadBalancer:LoadBalancer::api",

@@ -20,6 +20,9 @@ test.each([
   "on resource: arn:aws:secretsmanager:eu-west-1:111122223333:secret:/palisade/dev/bundle-AbC123",
   "ec2:DescribeTransitGatewayVpcAttachments failed for i-0123456789abcdef0",
   "ec2:GetTransitGatewayRouteTablePropagations and AWSServiceRoleForAmazonGuardDutyMalwareProtection",
+  "is not authorized to perform: secretsmanager:GetSecretValue or ec2:GetPasswordData",
+  'Head "https://mirror.example:5000/v2/etcd@sha256": not found',
+  "aws:secretsmanager/secret:Secret bundle failed",
   "kube-system/aws-cloud-controller-manager-7d9f8c6b5-x2x4z: NetworkPluginNotReady",
   "aws:ec2/launchTemplate:LaunchTemplate and aws:s3/bucketServerSideEncryptionConfiguration:BucketServerSideEncryptionConfiguration",
 ])("keeps %s", (text) => {

@@ -1,0 +1,54 @@
+import { renderDiagnosis } from "../../../cli/diagnose/render";
+import { checkAddOns } from "../../../operations/diagnose/add-ons";
+import { findCertificateProblem, listUnreadyAddOns } from "../../../operations/kubernetes/add-ons";
+import { list } from "../../../operations/kubernetes/api";
+
+jest.mock("../../../operations/kubernetes/api", () => ({
+  list: jest.fn(),
+  ask: async () => ({ status: 200, text: "" }),
+}));
+jest.mock("../../../operations/kubernetes/add-ons", () => ({
+  ...jest.requireActual("../../../operations/kubernetes/add-ons"),
+  listUnreadyAddOns: jest.fn(),
+  findCertificateProblem: jest.fn(),
+}));
+
+const ago = (seconds: number) => new Date(Date.now() - seconds * 1000).toISOString();
+const createPod = (name: string, age: number, container: object) => ({
+  metadata: { name, creationTimestamp: ago(age) },
+  spec: { nodeName: "node" },
+  status: { containerStatuses: [{ name: "agent", image: "agent:1", restartCount: 0, ...container }] },
+});
+const restarted = (seconds: number) =>
+  createPod("old", 86_400, {
+    ready: true,
+    restartCount: 3,
+    state: { running: { startedAt: ago(seconds) } },
+    lastState: { terminated: { reason: "Error", exitCode: 1 } },
+  });
+
+async function check(...pods: readonly object[]) {
+  const workload = { addOn: "falco", kind: "DaemonSet", namespace: "kube-system", name: "falco" } as const;
+  jest.mocked(listUnreadyAddOns).mockResolvedValue([{ ...workload, ready: 1, desired: 2, selector: "app=falco" }]);
+  jest.mocked(findCertificateProblem).mockResolvedValue(undefined);
+  jest.mocked(list).mockImplementation(async (_, path) => (path.includes("/pods?") ? pods : []));
+  const subject = { plan: { addOns: { parts: [] } }, isStarting: (date: Date) => date.getTime() > Date.now() - 60_000 };
+  return (await checkAddOns(subject as never, {} as never))[0];
+}
+
+test("a pod that restarted long ago is not blamed for one that is starting", async () => {
+  const starting = createPod("new", 5, { ready: false, state: { waiting: { reason: "ContainerCreating" } } });
+  expect(await check(restarted(3600), starting)).toMatchObject({
+    status: "pending",
+    summary: expect.stringContaining("the pod new waits"),
+  });
+});
+
+test("a pod that is ready between two crashes is named", async () => {
+  expect(await check(restarted(5))).toMatchObject({ status: "fail", summary: expect.stringContaining("old restarts") });
+});
+
+test("a warning is no all-clear", () => {
+  const text = renderDiagnosis([{ check: "add-ons", status: "warn", summary: "the certificate expires" }]);
+  expect(text).toMatch(/Nothing has failed, but see the warnings\.\n$/);
+});
