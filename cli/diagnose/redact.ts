@@ -12,8 +12,10 @@ const PEM = /-----BEGIN [A-Z0-9 ]{0,40}-----[\s\S]*?(?:-----END [A-Z0-9 ]{0,40}-
 const ASSIGNMENT =
   /(?<![\w.-])(?=([\w.-]{1,80})(\\?["']?(?:\s{0,3}=\s{0,3}|:\s{1,3}|(?<=["']):|(?<![:/][\w.-]{1,80}):(?![\w.-]{0,80}:))|(?<=--[\w.-]{1,80}) ))\1\2/g;
 const VALUE = /^(?:(?:Basic|Bearer|Token) \S+|\\?"[^"]*"?|'[^']*'?|[^\s,;&]+)/i;
-/** In YAML, a value without quotes may have spaces, and may begin on the next line. */
-const YAML_ENTRY = /^([ \t]*([\w.-]{1,80}):)(?:[ \t]*\r?\n[ \t]+|[ \t]+)(\S.*)/gm;
+/** In YAML, a value may begin on the next line. */
+const NAME_AT_END = /(?<![\w.-])([\w.-]{1,80}):[ \t]{0,3}\r?\n[ \t]+/g;
+/** Only passwords have spaces. After "token: " or "credentials: ", the rest of a line is usually an error's cause. */
+const PASSWORD = /(pass(?:word|phrase): )\S.*/gi;
 const OTHER_SECRET_NAMES =
   /(?:(?:^|[-_.])(?:pass|auth)|credentials?|cookie|webhook|encryptedkey|key-?data|session-?id)$/i;
 const RANDOM_WORD = /[A-Za-z0-9+/_-]{24,}={0,2}/g;
@@ -23,9 +25,9 @@ export function redact(text: string): string {
   for (const [name, value = ""] of Object.entries(process.env)) {
     if (isSecretName(name) && value.length >= 8 && !isNoSecret(value)) rest = rest.replaceAll(value, HIDDEN);
   }
-  rest = rest.replace(YAML_ENTRY, (entry, start: string, name: string, value: string) =>
-    hidesValue(name) && !isNoSecret(value) ? `${start} ${HIDDEN}` : entry,
-  );
+  rest = rest
+    .replace(NAME_AT_END, (text, name: string) => (hidesValue(name) ? `${name}: ` : text))
+    .replace(PASSWORD, `$1${HIDDEN}`);
   return rest.split("\n").map(redactLine).join("\n");
 }
 
