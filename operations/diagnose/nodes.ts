@@ -35,7 +35,10 @@ export async function checkControlPlane(subject: Subject): Promise<Findings> {
       if (instance === undefined) return { status: "pending", summary: `${name} has no instance`, next: up };
       if (node.state === "voting" && node.apiDown !== true) return [];
       if (node.isolated) return { status: "warn", summary: `${name} is isolated` };
-      return await explainNode(subject, name, instance, (reading) => findObstacle(subject, node, instance, reading));
+      // The function looks later, and so may already count a node as stuck. Its message lacks the console.
+      const isStarting = subject.isStarting(instance.LaunchTime) && status.problem?.node !== node.identity;
+      const find = (reading: ConsoleReading): Obstacle => findObstacle(subject, node, instance, reading);
+      return await explainNode(subject, name, instance, find, isStarting);
     }),
   );
   const count = status.controlPlanes.length;
@@ -109,6 +112,7 @@ async function explainNode(
   name: string,
   { InstanceId: id = "", State, LaunchTime }: Instance,
   find: (reading: ConsoleReading) => Obstacle,
+  isStarting = subject.isStarting(LaunchTime),
 ): Promise<Finding> {
   if (State?.Name?.startsWith("stop")) {
     const next = `Run aws ec2 start-instances --instance-ids ${id}.`;
@@ -117,7 +121,7 @@ async function explainNode(
   const reading = await subject.readConsole(id);
   const { step, what, next } = find(reading);
   const { cause, evidence } = reading;
-  const mayPass = subject.isStarting(LaunchTime) && (cause === undefined || cause.isTransient === true);
+  const mayPass = isStarting && (cause === undefined || cause.isTransient === true);
   return {
     status: mayPass ? "pending" : "fail",
     summary: `${name}, step ${step}: ${what}${cause === undefined ? "" : `, because ${cause.summary}`}`,

@@ -126,6 +126,20 @@ test("a worker that doesn't register has its console lines", async () => {
   expect(problem).toMatch(/^worker i-worker, step register: .* lacks an image Console of i-worker: \| failed to pull/);
 });
 
+test("a new control plane node is pending, until the function reports it", async () => {
+  const look = { controlPlanes: [{ identity: "a", state: "booting", instance: "i-control-plane" }] } as const;
+  const facts = {
+    look,
+    launched: new Date().toISOString(),
+    console: "service[apid](Running): Health check successful",
+  };
+  expect((await diagnose(facts)).rows).toContain("pending control plane control plane node a, step connect");
+  const problem = { node: "a", step: "connect", message: "Talos does not answer", next: "read the console" };
+  expect((await diagnose({ ...facts, look: { ...look, problem } })).problem).toMatch(
+    /^control plane node a, .* port 50000/,
+  );
+});
+
 test("a failed launch names the quota", async () => {
   const { problem } = await diagnose({
     failedLaunch: "You have requested more vCPU capacity than your current vCPU limit",

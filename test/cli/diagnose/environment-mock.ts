@@ -19,6 +19,8 @@ export interface Facts {
   denied: string;
   look: Partial<ClusterStatus>;
   console: string;
+  /** ISO time, for every instance. */
+  launched: string;
   isWorkerRegistered: boolean;
   /** The message of a failed scaling activity. */
   failedLaunch: string | undefined;
@@ -28,11 +30,14 @@ export interface Facts {
   crash: string | undefined;
 }
 
+const OLD = new Date(Date.now() - 3_600_000).toISOString();
+
 export const HEALTHY: Readonly<Facts> = {
   isDeployed: true,
   denied: "",
   look: {},
   console: "",
+  launched: OLD,
   isWorkerRegistered: true,
   failedLaunch: undefined,
   trailEvents: [],
@@ -40,7 +45,6 @@ export const HEALTHY: Readonly<Facts> = {
   crash: undefined,
 };
 
-const OLD = new Date(Date.now() - 3_600_000).toISOString();
 const INSTANCES = { "control-plane": "127.0.0.3", worker: "127.0.0.4", bastion: "127.0.0.5" };
 const MISSING = Symbol("missing");
 
@@ -146,7 +150,7 @@ export class EnvironmentMock {
               const fields = [
                 nest("instanceId", `i-${role}`),
                 nest("privateIpAddress", address),
-                nest("launchTime", OLD),
+                nest("launchTime", facts.launched),
               ];
               return nest("instancesSet item", fields.join("") + tags);
             }),
