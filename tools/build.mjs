@@ -91,6 +91,7 @@ const ADD_ONS = {
   },
   "lab-guard": ofLab("guard"),
   "lab-probe": ofLab("probe"),
+  "lab-usage": ofLab("usage"),
 };
 
 function buildFrom(folder, path, time = "1 minute") {
@@ -146,7 +147,7 @@ const PROGRAMS = {
 };
 
 /** Names for several programs at once. */
-const GROUPS = { lab: Object.keys(LAB), "add-ons": Object.keys(ADD_ONS), workloads: Object.keys(WORKLOADS) };
+const GROUPS = { lab: Object.keys(LAB), "add-ons": Object.keys({ ...ADD_ONS, ...WORKLOADS }) };
 
 /** Test programs are compiled for longer than they run: no debug information, and inlining only in the standard library. */
 const FLAGS = ["-trimpath", "-buildvcs=false", "-mod=readonly", "-gcflags=all=-l -dwarf=false", "-gcflags=std="];

@@ -48,7 +48,7 @@ export function writeCharts(project: string, plan: Plan, real: Readonly<Record<s
       for (const file of files) cpSync(file, join(folder, "crds", basename(file)));
     }
     const target = join(project, chartFile(chart));
-    if (chart.isManifest) cpSync(folder, target, { recursive: true });
+    if (chart.isManifest || folder.endsWith(".tgz")) cpSync(folder, target, { recursive: true });
     else
       execFileSync("tar", ["--create", "--gzip", "--file", target, "--directory", dirname(folder), basename(folder)]);
   }

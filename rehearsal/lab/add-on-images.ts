@@ -5,7 +5,7 @@
 import { execFileSync } from "node:child_process";
 import { copyFileSync, cpSync, existsSync, mkdirSync, readdirSync, symlinkSync } from "node:fs";
 import { basename, join } from "node:path";
-import { CILIUM, CLOUD_CONTROLLER, KUBE_BENCH_IMAGE } from "../../model/add-ons/pins";
+import { CILIUM, CLOUD_CONTROLLER } from "../../model/add-ons/pins";
 import { pinsOf } from "../../model/images";
 import type { Image } from "./images";
 import { builtProgram, LabError, moduleSources, packaged, TALOS, unpackPackages } from "./programs";
@@ -22,6 +22,7 @@ const AGENT_PACKAGES = [
   ...["iptables", "libxtables12", "libnftnl11", "libmnl0", "libnetfilter-conntrack3", "libnfnetlink0"],
 ];
 const LIBRARIES = "usr/lib/x86_64-linux-gnu";
+const LOADER = "/lib64/ld-linux-x86-64.so.2";
 /** `envoy.healthPort` of Cilium's chart. */
 const ENVOY_HEALTH_PORT = 9878;
 
@@ -38,9 +39,7 @@ export function listAddOnImages(): readonly Image[] {
         "usr/bin/cilium-agent": { text: '#!/bin/sh\nexec lab-guard /usr/libexec/cilium-agent "$@"\n' },
         "usr/libexec/cilium-agent": { from: builtProgram("cilium-agent") },
         "opt/cni/bin/cilium-cni": { from: builtProgram("cilium-cni") },
-        "lib64/ld-linux-x86-64.so.2": { from: "/lib64/ld-linux-x86-64.so.2" },
         "etc/protocols": { from: "/etc/protocols" },
-        lib: { link: "usr/lib" },
         "var/run": { link: "../run" },
       },
       env: ["HUBBLE_SERVER=unix:///var/run/cilium/hubble.sock"],
@@ -63,10 +62,12 @@ export function listAddOnImages(): readonly Image[] {
       },
       complete: addBusyBox,
     },
-    // Without kube-bench itself: `verify` tries the network with this image's BusyBox.
-    { name: KUBE_BENCH_IMAGE, files: probe, complete: addBusyBox },
   ];
-  return images.map((image) => ({ ...image, name: image.name.replace(/:[^:/@]+@/, "@"), namespace: "k8s.io" }));
+  return images.map(nameByPin);
+}
+
+export function nameByPin(image: Omit<Image, "namespace">): Image {
+  return { ...image, name: image.name.replace(/:[^:/@]+@/, "@"), namespace: "k8s.io" };
 }
 
 export function addBusyBox(tree: string): void {
@@ -78,6 +79,15 @@ export function addBusyBox(tree: string): void {
   }
 }
 
+/** Copies dynamically linked programs to /usr/bin, with their libraries and the loader. */
+export function addLinkedPrograms(tree: string, programs: readonly string[], libraries: Iterable<string>): void {
+  for (const path of ["lib64", LIBRARIES]) mkdirSync(join(tree, path), { recursive: true });
+  symlinkSync("usr/lib", join(tree, "lib"));
+  copyFileSync(LOADER, join(tree, LOADER));
+  for (const program of programs) copyFileSync(program, join(tree, "usr/bin", basename(program)));
+  for (const library of libraries) copyFileSync(library, join(tree, LIBRARIES, basename(library)));
+}
+
 function addAgentFiles(tree: string): void {
   const packages = unpackPackages(AGENT_PACKAGES);
   const programs = [
@@ -87,15 +97,13 @@ function addAgentFiles(tree: string): void {
     "/bin/bash",
     "/bin/ip",
   ];
-  for (const program of programs) copyFileSync(program, join(tree, "usr/bin", basename(program)));
+  const extensions = join(packages, LIBRARIES, "xtables");
+  const plugins = readdirSync(extensions).map((name) => join(extensions, name));
+  addLinkedPrograms(tree, programs, findLibraries([...programs, ...plugins], packages));
   for (const name of ["iptables", "ip6tables"].flatMap((name) => [name, `${name}-save`, `${name}-restore`])) {
     symlinkSync("xtables-nft-multi", join(tree, "usr/bin", name));
   }
-  const extensions = join(packages, LIBRARIES, "xtables");
   cpSync(extensions, join(tree, LIBRARIES, "xtables"), { recursive: true, verbatimSymlinks: true });
-  const linked = [...programs, ...readdirSync(extensions).map((name) => join(extensions, name))];
-  for (const library of findLibraries(linked, packages))
-    copyFileSync(library, join(tree, LIBRARIES, basename(library)));
   addBusyBox(tree);
 
   const sources = moduleSources("cilium", "github.com/cilium/cilium");

@@ -86,7 +86,8 @@ function answerImds(path: string, caller: string | undefined): Answer {
   const instance = listInstances().find(({ address }) => address === caller);
   if (instance === undefined) return [403, ""];
   const credentials = {
-    AccessKeyId: "mock",
+    // Tells other mocks which instance signed a request.
+    AccessKeyId: instance.id,
     SecretAccessKey: "mock",
     Token: "mock",
     Expiration: "2099-01-01T00:00:00Z",

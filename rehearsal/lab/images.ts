@@ -24,6 +24,9 @@ export interface Image {
   >;
   /** Variables besides PATH, as NAME=value. */
   readonly env?: readonly string[];
+  /** Numeric. Charts that set `runAsNonRoot` without a user rely on the image's. */
+  readonly user?: string;
+  readonly workingDirectory?: string;
   /** Adds files that are too many to list. */
   readonly complete?: (tree: string) => void;
 }
@@ -76,7 +79,8 @@ export function labImages(): readonly Image[] {
 }
 
 /** Writes the image as an archive in the OCI layout, and returns its path. `folder` belongs to the caller, and is empty. */
-export function writeArchive({ name, files, env = [], complete }: Image, folder: string): string {
+export function writeArchive(image: Image, folder: string): string {
+  const { name, files, env = [], user, workingDirectory, complete } = image;
   const tree = join(folder, "tree");
   for (const path of ["tmp", "etc", "var/lib"]) mkdirSync(join(tree, path), { recursive: true });
   chmodSync(join(tree, "tmp"), 0o1777);
@@ -111,7 +115,12 @@ export function writeArchive({ name, files, env = [], complete }: Image, folder:
   const packedLayer = put(`${OCI}.layer.v1.tar`, layer);
   const config = putJson(`${OCI}.config.v1+json`, {
     ...PLATFORM,
-    config: { Env: ["PATH=/usr/local/bin:/usr/bin:/bin", ...env], Entrypoint: [`/${Object.keys(files)[0]}`] },
+    config: {
+      Env: ["PATH=/usr/local/bin:/usr/bin:/bin", ...env],
+      Entrypoint: [`/${Object.keys(files)[0]}`],
+      User: user,
+      WorkingDir: workingDirectory,
+    },
     rootfs: { type: "layers", diff_ids: [packedLayer.digest] },
   });
   const manifest = putJson(`${OCI}.manifest.v1+json`, { ...MANIFEST, config, layers: [packedLayer] });

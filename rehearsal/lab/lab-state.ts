@@ -10,6 +10,8 @@ export interface LabState {
   readonly balancer: { readonly address: string; readonly port: number; readonly targets: readonly string[] };
   /** Addresses by name, for the resolver. */
   readonly names: Readonly<Record<string, string>>;
+  /** TXT records by name. */
+  readonly texts?: Readonly<Record<string, readonly string[]>>;
   readonly podCidr: string;
   readonly realAddOns: boolean;
   readonly nodes: Readonly<Record<string, NodePlace>>;

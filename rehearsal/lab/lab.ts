@@ -45,7 +45,7 @@ export interface LabNode {
 export interface LabOptions {
   readonly stay?: boolean;
   /**
-   * Nodes get the images of Cilium, CoreDNS and the cloud controller, and no pod network until Cilium is installed. They
+   * Nodes get the images of the add-ons that the lab can build, and no pod network until Cilium is installed. They
    * run without a user namespace, so this needs PALISADE_LAB_PRIVILEGED=1.
    */
   readonly realAddOns?: boolean;

@@ -22,6 +22,7 @@ import { capture } from "./capture";
 import { type Image, labImages, writeArchive } from "./images";
 import { PLUGIN_FOLDER, PLUGIN_SETTING } from "./network-plugin";
 import { builtProgram, LAB_FOLDER, LabError, packaged, TALOS, talosSources } from "./programs";
+import { addCredentialProvider, listWorkloadImages } from "./workload-images";
 
 export interface NodeFiles {
   /** The node's root file system, read-only and shared by all nodes. */
@@ -34,7 +35,7 @@ const NODE_PROGRAMS = ["machined", "containerd", "containerd-shim-runc-v2", "ctr
 
 /** Takes about 20 seconds the first time, and no time after that. */
 export async function nodeFiles(realAddOns: boolean): Promise<NodeFiles> {
-  const images = [...labImages(), ...(realAddOns ? listAddOnImages() : [])];
+  const images = [...labImages(), ...(realAddOns ? [...listAddOnImages(), ...listWorkloadImages()] : [])];
   const prefix = realAddOns ? "node-cilium-" : "node-bridge-";
   const folder = join(LAB_FOLDER, `${prefix}${stampOf(images)}`);
   if (!existsSync(folder)) {
@@ -71,7 +72,7 @@ function stampOf(images: readonly Image[]): string {
   const sources = images.flatMap(({ files }) =>
     Object.values(files).flatMap((file) => ("from" in file ? file.from : [])),
   );
-  const recipes = [__filename, join(__dirname, "images.ts"), join(__dirname, "add-on-images.ts")];
+  const recipes = [__filename, ...["images", "add-on-images", "workload-images"].map((name) => join(__dirname, `${name}.ts`))];
   for (const path of [...recipes, ...NODE_PROGRAMS.map(builtProgram), ...sources]) {
     hash.update(readFileSync(existsSync(`${path}.stamp`) ? `${path}.stamp` : path));
   }
@@ -132,9 +133,10 @@ function writeImage(root: string, realAddOns: boolean): void {
     join(root, "etc/os-release"),
     `NAME="Talos"\nID=talos\nVERSION_ID=${TALOS}\nPRETTY_NAME="Talos (${TALOS})"\n`,
   );
-  // The kubelet doesn't start without a provider that its configuration names. The lab pulls no images.
+  // The kubelet doesn't start without a provider that its configuration names.
   const provider = join(root, "usr/local/lib/kubelet/credentialproviders/ecr-credential-provider");
-  writeFileSync(provider, "#!/bin/sh\nexit 1\n", { mode: 0o755 });
+  if (realAddOns) addCredentialProvider(provider);
+  else writeFileSync(provider, "#!/bin/sh\nexit 1\n", { mode: 0o755 });
   // Talos takes this file as the sign that it runs in a container.
   writeFileSync(join(root, "usr/etc/in-container"), "true\n");
 

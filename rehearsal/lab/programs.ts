@@ -21,10 +21,16 @@ export function builtProgram(name: string): string {
   return path;
 }
 
+/** A folder of tools/ with a go.mod. */
+type ToolModule = "add-ons" | "cilium" | "kinds" | "kubernetes" | "lab";
+
 /** Version of a module that the lab is built from, such as "v1.36.2". */
-export function pinnedVersion(tool: "lab" | "cilium" | "kinds" | "kubernetes", module: string): string {
+export function pinnedVersion(tool: ToolModule, module: string): string {
   const lines = readFileSync(join(ROOT, "tools", tool, "go.mod"), "utf8").split("\n");
-  const words = lines.map((line) => line.replace("require ", "").trim().split(" ")).find(([name]) => name === module);
+  // A tool directive has the module's name too, but no version.
+  const words = lines
+    .map((line) => line.replace("require ", "").trim().split(" "))
+    .find(([name, version]) => name === module && version !== undefined);
   if (words?.[1] === undefined) throw new Error(`tools/${tool}/go.mod requires no ${module}`);
   return words[1];
 }
@@ -35,7 +41,7 @@ export function talosSources(): string {
 }
 
 /** Folder with the sources of a pinned Go module, which are downloaded if they are missing. */
-export function moduleSources(tool: "lab" | "cilium" | "kinds", module: string): string {
+export function moduleSources(tool: ToolModule, module: string): string {
   const cwd = join(ROOT, "tools", tool);
   const args = ["mod", "download", "-json", `${module}@${pinnedVersion(tool, module)}`];
   const told = execFileSync("go", args, { cwd, encoding: "utf8", env: { ...process.env, GOWORK: "off" } });

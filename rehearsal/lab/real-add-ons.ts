@@ -1,8 +1,10 @@
-/** What a lab with `realAddOns` needs to install Cilium and the cloud controller with their planned values. */
+/** What a lab with `realAddOns` needs to install the add-ons with their planned values. */
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
+import { getCharts } from "../../cli/charts";
+import { ROOT } from "../../cli/root";
 import { CILIUM, CLOUD_CONTROLLER, GATEWAY_API } from "../../model/add-ons/pins";
-import { aroundManifest } from "../../model/add-ons/release";
+import { aroundManifest, type Chart, chartFile } from "../../model/add-ons/release";
 import type { Plan } from "../../model/plan";
 import { AWS_MOCK } from "./add-on-images";
 import type { MockSettings } from "./cloud-controller-mock";
@@ -30,6 +32,18 @@ export function prepareCharts(lab: Lab): Readonly<Record<string, string>> {
       CLOUD_CONTROLLER.chart.name,
     ),
   };
+}
+
+/**
+ * Pinned charts by name: the published archives, which are downloaded if they are missing, or the folders in
+ * PALISADE_CHARTS.
+ */
+export async function findPinnedCharts(charts: readonly Chart[]): Promise<Readonly<Record<string, string>>> {
+  const unpacked = process.env["PALISADE_CHARTS"];
+  if (unpacked === undefined) await getCharts(charts, ROOT);
+  const locate = (chart: Chart): string =>
+    unpacked === undefined ? join(ROOT, chartFile(chart)) : resolve(unpacked, chart.name);
+  return Object.fromEntries(charts.map((chart) => [chart.name, locate(chart)]));
 }
 
 /** Starts the cloud controller's AWS mock, which ends with the lab. Returns the path of its log of actions. */

@@ -1,9 +1,16 @@
 /** From nothing to a pod that answers, in one `pulumi up`. CONTRIBUTING.md lists what is real here. */
+import { X509Certificate } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { listDeployDocuments } from "../../cli/deploy-role";
 import { netChanges } from "../../rehearsal/engine/operations";
+import { findAuthority } from "../../rehearsal/lab/authority";
 import { until } from "../../rehearsal/lab/until";
+import { Audit } from "../iam/audit";
+import { BACKEND } from "../model/deploy-role/backend";
 import { changed } from "../stack/changed-settings";
 import { ownStackFile } from "../stack/own-environments";
 import { startLabStack } from "./lab-stack";
+import { REPOSITORY } from "./services/git-server";
 
 const SETTINGS = {
   controlPlane: { count: Number(process.env["PALISADE_CONTROL_PLANES"] ?? 1) },
@@ -11,16 +18,24 @@ const SETTINGS = {
   network: { workloadBuckets: ["shop-uploads"] },
   applications: {
     exposure: "internet",
-    pool: "general",
+    pool: "ingress",
     domain: "apps.example.com",
     hostedZoneId: "Z0123456789ABCDEFGHIJ",
-    images: ["public.ecr.aws/aquasecurity/"],
+    images: ["public.ecr.aws/aquasecurity/", "111122223333.dkr.ecr.eu-central-1.amazonaws.com/shop/"],
   },
+  gitOps: { repositories: [{ namespace: "team", url: REPOSITORY }] },
+  talos: { trustedRoots: [{ name: "lab", certificates: readFileSync(findAuthority().certificate, "utf8") }] },
 };
-const stackFile = Object.entries(SETTINGS).reduce(
-  (file, [section, settings]) => changed(file, section, settings),
-  ownStackFile("staging"),
-);
+/**
+ * Only the first pool gets a lab node. On a node with the gateway's listener, Cilium waits for Envoy to acknowledge
+ * the policy of each new pod, which its placeholder never does.
+ */
+const POOLS = ["general", "ingress"].map((name) => ({ name, instanceType: "m7i.large", size: 2, min: 2, max: 4 }));
+const staging = ownStackFile("staging");
+const stackFile = Object.entries(SETTINGS).reduce((file, [section, settings]) => changed(file, section, settings), {
+  ...staging,
+  values: { ...staging.values, "palisade:workers": JSON.stringify(POOLS) },
+});
 const MILESTONES =
   /(Instance::control-plane-.|providers:kubernetes::.*|Release::.*|Namespace::shop-shop|Deployment::web)$/;
 
@@ -38,7 +53,22 @@ async function run(operation: Parameters<typeof site.run>[0], onStep?: (urn: str
   return { log, changes };
 }
 
-const get = async (...args: string[]) => JSON.parse((await site.kubectl("get", ...args, "--output=json")).stdout);
+async function succeed(command: ReturnType<typeof site.kubectl>) {
+  const { code, stdout, stderr } = await command;
+  if (code !== 0) throw new Error(`exit code ${code}: ${stdout}${stderr}`);
+  return stdout;
+}
+
+const kubectl = (line: string) => succeed(site.kubectl(...line.split(" ")));
+const waitFor = (condition: string, object: string) => kubectl(`wait --timeout=280s --for=${condition} ${object}`);
+const get = async (...args: string[]) => JSON.parse(await succeed(site.kubectl("get", ...args, "--output=json")));
+const commit = (greeting: string) =>
+  site.services.git.commit("settings.yaml", {
+    apiVersion: "v1",
+    kind: "ConfigMap",
+    metadata: { name: "settings" },
+    data: { greeting },
+  });
 const getPod = async (app: string) => (await get("pods", "--namespace=shop", `--selector=app=${app}`)).items[0];
 const exec = (app: string, ...command: string[]) =>
   site.kubectl("exec", "--namespace=shop", `deployment/${app}`, "--", ...command);
@@ -46,6 +76,7 @@ const callWeb = () => exec("client", "timeout", "10", "wget", "-qO-", "http://we
 
 beforeAll(async () => {
   site = await startLabStack(stackFile);
+  commit("first");
   start = Date.now();
 });
 afterAll(() => site?.stop());
@@ -87,6 +118,124 @@ it("answers the allowed pod on another node, and no other", async () => {
 it("gives the first pod its IAM role", async () => {
   const { env } = (await getPod("web")).spec.containers[0];
   expect(env).toContainEqual({ name: "AWS_ROLE_ARN", value: expect.stringMatching(/-pod-uploads$/) });
+});
+
+it("has a ready pod for every add-on that the lab can build", async () => {
+  const { items } = await get("deployments,daemonsets", "--all-namespaces");
+  const isReady = ({ status }) => (status.readyReplicas ?? status.numberReady) > 0;
+  const listNames = (workloads) => workloads.map(({ metadata }) => metadata.name).sort();
+  report(`Ready: ${listNames(items.filter(isReady)).join(", ")}`);
+  expect(listNames(items.filter((one) => !isReady(one)))).toEqual(["kubelet-csr-approver", "log-forwarder"]);
+  expect(listNames(items)).toEqual(
+    expect.arrayContaining([
+      ...["metrics-server", "ebs-csi-controller", "ebs-csi-node", "snapshot-controller"],
+      ...["cert-manager", "cert-manager-cainjector", "cert-manager-webhook", "kustomize-controller", "source-controller"],
+    ]),
+  );
+});
+
+it("answers kubectl top for every node", async () => {
+  const readUsage = async () => (await site.kubectl("top", "nodes")).stdout.match(/^ip-\S+ +\d+m +\d+% +\d+Mi/gm) ?? [];
+  await until(async () => (await readUsage()).length > SETTINGS.controlPlane.count, 120, 5);
+  expect(await readUsage()).toHaveLength(SETTINGS.controlPlane.count + 1);
+  report(await kubectl("top nodes"));
+});
+
+it("has pulled the application's image from ECR, with the kubelet's credential provider", async () => {
+  const { status } = await getPod("web");
+  expect(status.containerStatuses[0].imageID).toBe(site.webImage);
+  expect(site.services.readRequests()).toMatch(/^401 \w+ \d+\.dkr\.ecr\..*^200 GET \S+\/v2\/shop\/web\/blobs\//ms);
+  expect(site.services.aws.requests.get("worker")?.[0]?.[0].action).toBe("ecr:GetAuthorizationToken");
+});
+
+it.each(["control-plane", "worker"])("completes kube-bench's CronJob on a %s node", async (role) => {
+  await kubectl(`create job bench-${role} --namespace=kube-system --from=cronjob/kube-bench-${role}`);
+  const job = `job/bench-${role} --namespace=kube-system`;
+  await waitFor("jsonpath={.status.conditions[0].status}=True", job);
+  const output = await kubectl(`logs ${job}`);
+  expect(output.match(/^differs.*/gm)).toBeNull();
+  expect(output).toMatch(/^[1-9]\d* checks PASS/m);
+  await waitFor("condition=Complete", job);
+});
+
+it("gets the gateway's certificate from an ACME server, through a record in Route 53", async () => {
+  await waitFor("condition=Ready", "certificate/applications --namespace=gateway");
+  const { data } = await get("secret/applications", "--namespace=gateway");
+  const { issuer, subjectAltName } = new X509Certificate(Buffer.from(data["tls.crt"], "base64"));
+  expect([issuer, subjectAltName]).toEqual([expect.stringContaining("Pebble"), "DNS:*.apps.example.com"]);
+});
+
+it("applies a commit with Flux", async () => {
+  const revision = `main@sha1:${commit("second")}`;
+  await waitFor(`jsonpath={.status.lastAppliedRevision}=${revision}`, "kustomization/applications --namespace=team");
+  expect((await get("configmap/settings", "--namespace=team")).data).toEqual({ greeting: "second" });
+});
+
+describe("the application's PVC", () => {
+  const write = (text: string) => succeed(exec("web", "sh", "-c", `echo ${text} >/data/orders && sync /data/orders /data`));
+
+  it("is bound to an encrypted volume", async () => {
+    const { spec, status } = await get("pvc/data", "--namespace=shop");
+    const VolumeIds = [(await get("pv", spec.volumeName)).spec.csi.volumeHandle];
+    const { Volumes } = await site.services.aws.ec2.describeVolumes({ VolumeIds });
+    expect([status.phase, Volumes]).toMatchObject(["Bound", [{ Encrypted: true, VolumeType: "gp3", State: "in-use" }]]);
+    report(`shop/data is bound to ${VolumeIds}`);
+  });
+
+  it("is snapshotted, and restore-volume brings back the data of the snapshot", async () => {
+    await write("before");
+    const snapshot = { metadata: { name: "data", namespace: "shop" }, spec: { source: { persistentVolumeClaimName: "data" } } };
+    await succeed(site.apply({ apiVersion: "snapshot.storage.k8s.io/v1", kind: "VolumeSnapshot", ...snapshot }));
+    await waitFor("jsonpath={.status.readyToUse}=true", "volumesnapshot/data --namespace=shop");
+    await write("after");
+    await succeed(site.command("restore-volume", "shop/data", "--as", "restored", "--yes"));
+
+    const { spec } = (await get("deployment/web", "--namespace=shop")).spec.template;
+    const volumes = [{ name: "data", persistentVolumeClaim: { claimName: "restored" } }];
+    const metadata = { name: "reader", namespace: "shop" };
+    await succeed(site.apply({ apiVersion: "v1", kind: "Pod", metadata, spec: { ...spec, volumes } }));
+    await waitFor("condition=Ready", "pod/reader --namespace=shop");
+    expect(await kubectl("exec --namespace=shop reader -- cat /data/orders")).toBe("before\n");
+    expect(await succeed(exec("web", "cat", "/data/orders"))).toBe("after\n");
+  });
+
+  // Growing the mounted file system needs CAP_SYS_RESOURCE, which lab nodes lack.
+  it("gets a larger volume", async () => {
+    await kubectl('patch pvc/data --namespace=shop --patch={"spec":{"resources":{"requests":{"storage":"2Gi"}}}}');
+    const { spec } = await get("pvc/data", "--namespace=shop");
+    await waitFor("jsonpath={.spec.capacity.storage}=2Gi", `pv/${spec.volumeName}`);
+  });
+
+  it("leaves no volume or snapshot when a disposable environment deletes them", async () => {
+    const { spec } = await get("pvc/restored", "--namespace=shop");
+    await kubectl("delete --namespace=shop pod/reader pvc/restored volumesnapshot/data");
+    await waitFor("delete", `pv/${spec.volumeName}`);
+    const Filters = [{ Name: "tag:ebs.csi.aws.com/cluster", Values: ["true"] }];
+    expect((await site.services.aws.ec2.describeVolumes({ Filters })).Volumes).toHaveLength(1);
+    expect((await site.services.aws.ec2.describeSnapshots({ Filters })).Snapshots).toEqual([]);
+  });
+});
+
+it("sent only requests that IAM allows, as the roles of the pods' tokens", async () => {
+  const { requests, rejectedTokens } = site.services.aws;
+  const { plan } = site.loaded;
+  const audit = new Audit({ plan, documents: await listDeployDocuments(site.loaded, BACKEND) });
+  // A worker has the tags of its Auto Scaling group, after which the lab names it.
+  for (const { type, inputs } of site.stack.cloud().resources) {
+    const instance = type === "aws:autoscaling/group:Group" && site.lab.nodes[String(inputs["name"])]?.instance;
+    if (!instance) continue;
+    const tags = (inputs["tags"] as Record<string, string>[]).filter(({ propagateAtLaunch }) => propagateAtLaunch);
+    const arn = `arn:aws:ec2:${plan.account.region}:${plan.account.id}:instance/${instance}`;
+    audit.state.get(arn).tags = Object.fromEntries(tags.map(({ key, value }) => [key, value]));
+  }
+  const findings = new Map([...requests].map(([role, exchanges]) => [role, audit.review(role, exchanges)]));
+  for (const [role, found] of findings) report(`${role}: ${found.requests} requests: ${[...found.operations].join(", ")}`);
+  expect([...rejectedTokens, ...[...findings.values()].flatMap(({ problems }) => problems)]).toEqual([]);
+  expect([...findings.keys()].sort()).toEqual(["deploy", "pod-certificates", "pod-volumes", "worker"]);
+  const changes = ["CreateVolume", "AttachVolume", "CreateSnapshot", "ModifyVolume", "DetachVolume", "DeleteVolume"];
+  expect([...(findings.get("pod-volumes")?.operations ?? [])]).toEqual(
+    expect.arrayContaining([...changes, "DeleteSnapshot"].map((name) => `ec2:${name}`)),
+  );
 });
 
 it("changes nothing in a second up", async () => {

@@ -1,5 +1,6 @@
-/** A team's program: the namespace and role of docs/guides/applications.md, a server on a worker and clients on another node. */
+/** A team's program: the namespace and role of docs/guides/applications.md, a server with a PVC on a worker, and clients on another node. */
 import { Deployment } from "@pulumi/kubernetes/apps/v1/deployment";
+import { PersistentVolumeClaim } from "@pulumi/kubernetes/core/v1/persistentVolumeClaim";
 import { Service } from "@pulumi/kubernetes/core/v1/service";
 import * as pulumi from "@pulumi/pulumi";
 import { KUBE_BENCH_IMAGE } from "../../model/add-ons/pins";
@@ -18,6 +19,8 @@ const NOT_RUNNABLE = ["kubelet-csr-approver", "log-forwarder"];
 
 export async function deployShop() {
   pulumi.runtime.registerStackTransformation(({ type, props, opts }) => {
+    // The chart's only hook runs the flux command, whose Go module lacks the manifests that it embeds.
+    if (type.endsWith(":Release") && props["name"] === "flux") return { props: { ...props, disableWebhooks: true }, opts };
     if (!type.startsWith("kubernetes:apps/") || !NOT_RUNNABLE.includes(props["metadata"]?.name)) return undefined;
     const metadata = { ...props["metadata"], annotations: { "pulumi.com/skipAwait": "true" } };
     return { props: { ...props, metadata }, opts };
@@ -37,6 +40,17 @@ export async function deployShop() {
   const options = { ...cluster.kubernetes, dependsOn: [shop, role] };
   const elsewhere = { nodeSelector: ON_CONTROL_PLANES, tolerations: [...TOLERATES_CONTROL_PLANES] };
   const size = { cpu: "50m", memory: "32Mi" };
+  new PersistentVolumeClaim(
+    "data",
+    {
+      metadata: { name: "data", namespace: "shop" },
+      spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } },
+    },
+    // The test expands it.
+    { ...options, ignoreChanges: ["spec.resources"] },
+  );
+  const volumes = [{ name: "data", persistentVolumeClaim: { claimName: "data" } }];
+  const server = { image: process.env["SHOP_IMAGE"] ?? "", volumeMounts: [{ name: "data", mountPath: "/data" }] };
   for (const app of ["web", "client", "stranger"]) {
     const container = {
       name: app,
@@ -44,11 +58,12 @@ export async function deployShop() {
       args: ["serve", "8080"],
       securityContext: { ...RESTRICTED_CONTAINER, capabilities: { drop: ["ALL"] } },
       resources: { requests: size, limits: size },
+      ...(app === "web" && server),
     };
     const spec = {
-      ...(app === "web" ? { serviceAccountName: "web" } : elsewhere),
+      ...(app === "web" ? { serviceAccountName: "web", volumes } : elsewhere),
       automountServiceAccountToken: false,
-      securityContext: RESTRICTED_POD,
+      securityContext: { ...RESTRICTED_POD, fsGroup: RESTRICTED_POD.runAsUser },
       containers: [container],
     };
     const template = { metadata: { labels: { app } }, spec };

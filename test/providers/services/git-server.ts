@@ -1,0 +1,49 @@
+/** One repository, served by Git's own HTTP backend. */
+import { execFileSync } from "node:child_process";
+import { once } from "node:events";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import { join } from "node:path";
+import { buffer } from "node:stream/consumers";
+
+export const GIT_HOST = "git.example.com";
+export const REPOSITORY = `https://${GIT_HOST}/team`;
+
+export async function startGitServer(folder: string) {
+  const [cwd, socketPath] = [join(folder, "team"), join(folder, "git")];
+  const env = { PATH: process.env["PATH"], GIT_CONFIG_NOSYSTEM: "1" };
+  const identity = ["-c", "user.name=test", "-c", "user.email=test@example.com"];
+  const git = (...args: string[]) => execFileSync("git", [...identity, ...args], { cwd, env, encoding: "utf8" }).trim();
+  mkdirSync(cwd);
+  git("init", "--quiet", "--initial-branch=main");
+
+  const server = createServer(async (request, response) => {
+    const { pathname, search } = new URL(request.url ?? "/", REPOSITORY);
+    const variables = {
+      GIT_PROJECT_ROOT: folder,
+      GIT_HTTP_EXPORT_ALL: "1",
+      REQUEST_METHOD: request.method,
+      PATH_INFO: pathname,
+      QUERY_STRING: search.slice(1),
+      CONTENT_TYPE: request.headers["content-type"],
+    };
+    const output = execFileSync("git", ["http-backend"], { env: { ...env, ...variables }, input: await buffer(request) });
+    const end = output.indexOf("\r\n\r\n");
+    const lines = String(output.subarray(0, end)).split("\r\n");
+    const { Status = "200", ...headers } = Object.fromEntries(lines.map((line) => line.split(": ")));
+    response.writeHead(Number.parseInt(Status, 10), headers).end(output.subarray(end + 4));
+  });
+  await once(server.listen(socketPath), "listening");
+
+  return {
+    socketPath,
+    /** Returns the commit's ID. */
+    commit(name: string, object: object): string {
+      writeFileSync(join(cwd, name), JSON.stringify(object));
+      git("add", name);
+      git("commit", "--quiet", "--message", `Change ${name}`);
+      return git("rev-parse", "HEAD");
+    },
+    stop: () => server.close().closeAllConnections(),
+  };
+}
