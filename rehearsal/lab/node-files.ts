@@ -72,7 +72,10 @@ function stampOf(images: readonly Image[]): string {
   const sources = images.flatMap(({ files }) =>
     Object.values(files).flatMap((file) => ("from" in file ? file.from : [])),
   );
-  const recipes = [__filename, ...["images", "add-on-images", "workload-images"].map((name) => join(__dirname, `${name}.ts`))];
+  const recipes = [
+    __filename,
+    ...["images", "add-on-images", "workload-images"].map((name) => join(__dirname, `${name}.ts`)),
+  ];
   for (const path of [...recipes, ...NODE_PROGRAMS.map(builtProgram), ...sources]) {
     hash.update(readFileSync(existsSync(`${path}.stamp`) ? `${path}.stamp` : path));
   }

@@ -129,7 +129,13 @@ it("has a ready pod for every add-on that the lab can build", async () => {
   expect(listNames(items)).toEqual(
     expect.arrayContaining([
       ...["metrics-server", "ebs-csi-controller", "ebs-csi-node", "snapshot-controller"],
-      ...["cert-manager", "cert-manager-cainjector", "cert-manager-webhook", "kustomize-controller", "source-controller"],
+      ...[
+        "cert-manager",
+        "cert-manager-cainjector",
+        "cert-manager-webhook",
+        "kustomize-controller",
+        "source-controller",
+      ],
     ]),
   );
 });
@@ -172,7 +178,8 @@ it("applies a commit with Flux", async () => {
 });
 
 describe("the application's PVC", () => {
-  const write = (text: string) => succeed(exec("web", "sh", "-c", `echo ${text} >/data/orders && sync /data/orders /data`));
+  const write = (text: string) =>
+    succeed(exec("web", "sh", "-c", `echo ${text} >/data/orders && sync /data/orders /data`));
 
   it("is bound to an encrypted volume", async () => {
     const { spec, status } = await get("pvc/data", "--namespace=shop");
@@ -184,7 +191,10 @@ describe("the application's PVC", () => {
 
   it("is snapshotted, and restore-volume brings back the data of the snapshot", async () => {
     await write("before");
-    const snapshot = { metadata: { name: "data", namespace: "shop" }, spec: { source: { persistentVolumeClaimName: "data" } } };
+    const snapshot = {
+      metadata: { name: "data", namespace: "shop" },
+      spec: { source: { persistentVolumeClaimName: "data" } },
+    };
     await succeed(site.apply({ apiVersion: "snapshot.storage.k8s.io/v1", kind: "VolumeSnapshot", ...snapshot }));
     await waitFor("jsonpath={.status.readyToUse}=true", "volumesnapshot/data --namespace=shop");
     await write("after");
@@ -229,7 +239,8 @@ it("sent only requests that IAM allows, as the roles of the pods' tokens", async
     audit.state.get(arn).tags = Object.fromEntries(tags.map(({ key, value }) => [key, value]));
   }
   const findings = new Map([...requests].map(([role, exchanges]) => [role, audit.review(role, exchanges)]));
-  for (const [role, found] of findings) report(`${role}: ${found.requests} requests: ${[...found.operations].join(", ")}`);
+  for (const [role, found] of findings)
+    report(`${role}: ${found.requests} requests: ${[...found.operations].join(", ")}`);
   expect([...rejectedTokens, ...[...findings.values()].flatMap(({ problems }) => problems)]).toEqual([]);
   expect([...findings.keys()].sort()).toEqual(["deploy", "pod-certificates", "pod-volumes", "worker"]);
   const changes = ["CreateVolume", "AttachVolume", "CreateSnapshot", "ModifyVolume", "DetachVolume", "DeleteVolume"];

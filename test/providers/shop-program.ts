@@ -20,7 +20,8 @@ const NOT_RUNNABLE = ["kubelet-csr-approver", "log-forwarder"];
 export async function deployShop() {
   pulumi.runtime.registerStackTransformation(({ type, props, opts }) => {
     // The chart's only hook runs the flux command, whose Go module lacks the manifests that it embeds.
-    if (type.endsWith(":Release") && props["name"] === "flux") return { props: { ...props, disableWebhooks: true }, opts };
+    if (type.endsWith(":Release") && props["name"] === "flux")
+      return { props: { ...props, disableWebhooks: true }, opts };
     if (!type.startsWith("kubernetes:apps/") || !NOT_RUNNABLE.includes(props["metadata"]?.name)) return undefined;
     const metadata = { ...props["metadata"], annotations: { "pulumi.com/skipAwait": "true" } };
     return { props: { ...props, metadata }, opts };

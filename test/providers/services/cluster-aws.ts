@@ -92,7 +92,12 @@ export async function startClusterAws(lab: Lab, stack: EngineStack, plan: Plan, 
 
   const { domain, hostedZoneId: zone = "" } = plan.applications ?? {};
   const fields = `<Name>${domain}</Name><CallerReference>lab</CallerReference>`;
-  const created = await callMoto("route53", "POST", ZONES, `<CreateHostedZoneRequest>${fields}</CreateHostedZoneRequest>`);
+  const created = await callMoto(
+    "route53",
+    "POST",
+    ZONES,
+    `<CreateHostedZoneRequest>${fields}</CreateHostedZoneRequest>`,
+  );
   motoIds.set(zone, readElement(created.text, "Id").replace("/hostedzone/", ""));
   const [{ authorizationToken }] = JSON.parse((await callMoto("ecr", "POST", "/", "{}")).text).authorizationData;
 

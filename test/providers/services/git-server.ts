@@ -27,7 +27,10 @@ export async function startGitServer(folder: string) {
       QUERY_STRING: search.slice(1),
       CONTENT_TYPE: request.headers["content-type"],
     };
-    const output = execFileSync("git", ["http-backend"], { env: { ...env, ...variables }, input: await buffer(request) });
+    const output = execFileSync("git", ["http-backend"], {
+      env: { ...env, ...variables },
+      input: await buffer(request),
+    });
     const end = output.indexOf("\r\n\r\n");
     const lines = String(output.subarray(0, end)).split("\r\n");
     const { Status = "200", ...headers } = Object.fromEntries(lines.map((line) => line.split(": ")));
