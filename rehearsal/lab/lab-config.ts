@@ -13,6 +13,9 @@ const KUBELET = {
   cgroupsPerQOS: false,
   enforceNodeAllocatable: ["none"],
   oomScoreAdj: 0,
+  // The node's disk is the machine's, however full that is, and a deleted image can't be pulled again.
+  imageGCHighThresholdPercent: 100,
+  evictionHard: { "imagefs.available": "0%", "nodefs.available": "0%" },
   featureGates: { KubeletInUserNamespace: true },
 };
 
