@@ -32,10 +32,13 @@ const SETTINGS = {
  */
 const POOLS = ["general", "ingress"].map((name) => ({ name, instanceType: "m7i.large", size: 2, min: 2, max: 4 }));
 const staging = ownStackFile("staging");
-const stackFile = Object.entries(SETTINGS).reduce((file, [section, settings]) => changed(file, section, settings), {
-  ...staging,
-  values: { ...staging.values, "palisade:workers": JSON.stringify(POOLS) },
-});
+const stackFile = Object.entries(SETTINGS).reduce<typeof staging>(
+  (file, [section, settings]) => changed(file, section, settings),
+  {
+    ...staging,
+    values: { ...staging.values, "palisade:workers": JSON.stringify(POOLS) },
+  },
+);
 const MILESTONES =
   /(Instance::control-plane-.|providers:kubernetes::.*|Release::.*|Namespace::shop-shop|Deployment::web)$/;
 
@@ -121,9 +124,10 @@ it("gives the first pod its IAM role", async () => {
 });
 
 it("has a ready pod for every add-on that the lab can build", async () => {
-  const { items } = await get("deployments,daemonsets", "--all-namespaces");
-  const isReady = ({ status }) => (status.readyReplicas ?? status.numberReady) > 0;
-  const listNames = (workloads) => workloads.map(({ metadata }) => metadata.name).sort();
+  type Workload = { metadata: { name: string }; status: { readyReplicas?: number; numberReady?: number } };
+  const items: Workload[] = (await get("deployments,daemonsets", "--all-namespaces")).items;
+  const isReady = ({ status }: Workload) => (status.readyReplicas ?? status.numberReady ?? 0) > 0;
+  const listNames = (workloads: Workload[]) => workloads.map(({ metadata }) => metadata.name).sort();
   report(`Ready: ${listNames(items.filter(isReady)).join(", ")}`);
   expect(listNames(items.filter((one) => !isReady(one)))).toEqual(["kubelet-csr-approver", "log-forwarder"]);
   expect(listNames(items)).toEqual(

@@ -10,10 +10,13 @@ const GIB = 2 ** 30;
 export class Disks {
   private readonly attached = new Map<string, { descriptor: number; onNode: string }>();
 
-  constructor(
-    private readonly lab: Lab,
-    private readonly folder: string,
-  ) {}
+  private readonly lab: Lab;
+  private readonly folder: string;
+
+  constructor(lab: Lab, folder: string) {
+    this.lab = lab;
+    this.folder = folder;
+  }
 
   /** Repeats an EC2 call that has succeeded. */
   follow(form: URLSearchParams, response: string): void {
@@ -25,13 +28,15 @@ export class Disks {
         if (form.has("SnapshotId")) this.copy(get("SnapshotId"), volume);
         else writeFileSync(join(this.folder, volume), "");
         truncateSync(join(this.folder, volume), Number(read("size")) * GIB);
-        return;
+        break;
       case "CreateSnapshot":
-        return this.copy(volume, read("snapshotId"));
+        this.copy(volume, read("snapshotId"));
+        break;
       case "AttachVolume":
-        return this.attach(volume, get("InstanceId"), get("Device"));
+        this.attach(volume, get("InstanceId"), get("Device"));
+        break;
       case "DetachVolume":
-        return this.detach(volume);
+        this.detach(volume);
     }
   }
 
