@@ -17,6 +17,9 @@ import { SIGNING } from "../../model/talos-access";
 import { AwsLookups } from "../../operations/access/aws-lookups";
 import { kmsKey } from "../../operations/backup/kms-recipient";
 import { BackupStore } from "../../operations/backup/store";
+import { checkCloudTrail } from "../../operations/diagnose/cloudtrail";
+import { checkNetwork } from "../../operations/diagnose/infrastructure";
+import { Subject as DiagnosisSubject } from "../../operations/diagnose/subject";
 import { beginEvidence, finishEvidence } from "../../operations/incidents/evidence";
 import { filters, Machines } from "../../operations/incidents/machines";
 import { Quarantine } from "../../operations/incidents/quarantine";
@@ -68,6 +71,7 @@ function answer({ action, method, url }: AwsCall): Reply | undefined {
       ),
     };
   if (service === "logs") return { text: '{"events":[{}]}' };
+  if (service === "cloudtrail") return { text: '{"Events":[]}' };
   if (service === "autoscaling") return { text: `<${name}Response><${name}Result/></${name}Response>` };
   if (!name.includes("ReplaceRootVolume")) return undefined;
   return {
@@ -327,6 +331,15 @@ test("cluster access, status, verify, and calls of functions", async () => {
     namespace: "probe",
     seconds: 1,
   } as Subject);
+  expect(review("deploy")).toEqual([]);
+});
+
+test("diagnose", async () => {
+  // Only staging has a transit gateway.
+  const staging = ownEnvironment("staging");
+  audit = new Audit({ plan: staging.plan, documents: await listDeployDocuments(staging, BACKEND) });
+  const subject = new DiagnosisSubject(staging, new AbortController().signal);
+  await Promise.all([checkNetwork(subject), checkCloudTrail(subject)]);
   expect(review("deploy")).toEqual([]);
 });
 
