@@ -198,7 +198,9 @@ export class ClusterWatch {
     const isReady = (status: ClusterStatus): boolean => {
       const { apiReady, cluster, controlPlanes } = status;
       if (this.isUnknown && cluster === "none" && controlPlanes.every(({ state }) => state === "waiting")) {
-        throw new pulumi.RunError(NOT_FORMED);
+        throw new pulumi.RunError(
+          `${NOT_FORMED}: run npx palisade up ${this.plan.target.environment} again to start one`,
+        );
       }
       if (status.unregistered !== undefined) return false;
       const down = listStillDown(this.first ?? this.rechecked, status);
@@ -254,14 +256,14 @@ export class ClusterWatch {
       const answer = await ask(this.plan.name, question, this.opts);
       if (isStatus(answer) && isReached(answer)) return answer;
       const now = Date.now();
-      const found = troubleIn(answer);
+      const found = troubleIn(answer, this.plan.target.environment);
       trouble = found && { ...found, since: found.about === trouble?.about ? trouble.since : now };
       if (trouble !== undefined && now - trouble.since >= PATIENCE_MINUTES * MINUTE) {
         throw new pulumi.RunError(`waited for ${what}: ${trouble.text}`);
       }
       if (now - start >= controlPlanes * LIMIT_MINUTES * MINUTE) {
         throw new pulumi.RunError(
-          `waited ${controlPlanes * LIMIT_MINUTES} minutes for ${what}: ${progressOf(answer)}; run pulumi up again to continue from here`,
+          `waited ${controlPlanes * LIMIT_MINUTES} minutes for ${what}: ${progressOf(answer)}; run npx palisade up ${this.plan.target.environment} again to continue from here`,
         );
       }
       await pulumi.log.info(
@@ -331,12 +333,10 @@ async function findNodes({ target }: ReconcilePlan, opts: pulumi.InvokeOptions):
   return all.ids.length > 0 ? "unmanaged" : "none";
 }
 
-const UNKNOWN =
-  "An earlier release of Palisade created them, and it isn't known yet whether they form a cluster. Run pulumi up again after this run";
-const UNGUARDED =
-  "This run adds the backup and quorum check that precede each replacement. Run pulumi up again after this run";
+const UNKNOWN = "An earlier release of Palisade created them, and it isn't known yet whether they form a cluster";
+const UNGUARDED = "This run adds the backup and quorum check that precede each replacement";
 const NOT_FORMED =
-  "an earlier release of Palisade created these control plane nodes, and they never formed a cluster. They hold no data: run pulumi up again to start one";
+  "an earlier release of Palisade created these control plane nodes, and they never formed a cluster. They hold no data";
 
 function identitiesOf({ target }: ReconcilePlan): readonly string[] {
   return target.controlPlanes.map(({ identity }) => identity);
@@ -344,23 +344,21 @@ function identitiesOf({ target }: ReconcilePlan): readonly string[] {
 
 function guardFrom(answer: Answer, nodes: ExistingNodes, plan: ReconcilePlan): ReplacementGuard {
   const planned = identitiesOf(plan);
+  const again = `Run npx palisade up ${plan.target.environment} again after this run`;
   if (isStatus(answer)) {
     const guard = guardOf(answer, planned);
     const isUnguarded = guard.clusterExists && guard.held.size === 0 && answer.guardsMembers !== true;
-    return isUnguarded ? holdAll(planned, UNGUARDED) : guard;
+    return isUnguarded ? holdAll(planned, `${UNGUARDED}. ${again}`) : guard;
   }
   if (answer === "no-function" && nodes === "none") return NOTHING_HELD;
-  if (answer === "no-function" && nodes === "unmanaged") return holdAll(planned, UNKNOWN);
+  if (answer === "no-function" && nodes === "unmanaged") return holdAll(planned, `${UNKNOWN}. ${again}`);
   const cause = answer === "no-function" ? "does not exist" : `does not answer: ${answer.failure}`;
-  return holdAll(
-    planned,
-    `The state of the cluster is unknown, because the function ${plan.name} ${cause}. Run pulumi up again after this run`,
-  );
+  return holdAll(planned, `The state of the cluster is unknown, because the function ${plan.name} ${cause}. ${again}`);
 }
 
-function troubleIn(answer: Answer): Omit<Trouble, "since"> | undefined {
+function troubleIn(answer: Answer, environment: string): Omit<Trouble, "since"> | undefined {
   if (answer === "no-function")
-    return { about: "function", text: "the function does not exist; run pulumi up --refresh" };
+    return { about: "function", text: `the function does not exist; run npx palisade up ${environment} --refresh` };
   if (!isStatus(answer)) return { about: "function", text: `the function does not answer: ${answer.failure}` };
   const { problem } = answer;
   return problem && { about: `${problem.node} ${problem.step}`, text: problemText(problem) };

@@ -71,7 +71,7 @@ export async function listAlarms(plan: Plan): Promise<readonly MetricAlarm[]> {
 }
 
 /** The function of an earlier release rejects the request, and its answer has none of these fields. */
-const OUTDATED = ["the reconcile function has no health check; run pulumi up"];
+const OUTDATED = ["the reconcile function has no health check; run npx palisade up"];
 
 function describeHealth(health: Partial<Health>): readonly StatusRow[] {
   const { status, nodes, addOnOutages, metrics = {}, errors = OUTDATED } = health;

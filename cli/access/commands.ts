@@ -50,7 +50,7 @@ Prints an ExecCredential with a private key and a certificate that is valid for
 
   access
     .command("check")
-    .description("show what this machine needs to reach the API; pulumi up runs it first")
+    .description("show what this machine needs to reach the API; up runs it first")
     .argument(...ENVIRONMENT)
     .option(...CONFIG)
     .addHelpText("after", "\nExample:\n  npm run cluster-access -- check staging")

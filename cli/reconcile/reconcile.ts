@@ -69,7 +69,7 @@ async function currentTarget(plan: Plan): Promise<ClusterTarget> {
   const deployed = target.controlPlanes.map(({ identity, address }) => `${identity} ${address}`);
   if (planned.join() === deployed.join()) return target;
   throw new ExpectedError(
-    `${name} has other control plane nodes (${deployed.join(", ")}) than this configuration (${planned.join(", ")}); run pulumi up, which updates it`,
+    `${name} has other control plane nodes (${deployed.join(", ")}) than this configuration (${planned.join(", ")}); run npx palisade up ${plan.environment}, which updates it`,
   );
 }
 

@@ -22,7 +22,7 @@ export function recoverySteps(environment: string, pending: readonly PendingOper
   };
   const up: Step = {
     why: "continue, but first read what it will replace or delete",
-    commands: [["pulumi", "up", ...stack]],
+    commands: [["npx", "palisade", "up", environment]],
   };
   if (pending.every(({ meaning }) => meaning === "again" || meaning === "cleared")) {
     return [

@@ -33,7 +33,7 @@ const SKIPS_PREVIEW = /^(?:--skip-preview(?!=false$)|-[dejQy]*f)/;
 export async function up(environment: string, more: readonly string[], options: UpOptions): Promise<number> {
   const selector = more.find((arg) => SELECTORS.test(arg));
   if (selector !== undefined) {
-    throw new ExpectedError(`up: selects the stack itself, got ${render(selector)}; leave it out, or run pulumi up`);
+    throw new ExpectedError(`up: selects the stack itself, got ${render(selector)}; leave it out`);
   }
   const skip = more.find((arg) => SKIPS_PREVIEW.test(arg));
   if (skip !== undefined) {

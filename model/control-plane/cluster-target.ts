@@ -189,7 +189,7 @@ const status = z.strictObject({
 
 /** Reads the target from the environment variable. Throws a ClusterTargetError. */
 export function parseClusterTarget(text: string | undefined): ClusterTarget {
-  return parsed(clusterTarget, text, CLUSTER_TARGET_VARIABLE, "run pulumi up to write it");
+  return parsed(clusterTarget, text, CLUSTER_TARGET_VARIABLE, "run npx palisade up to write it");
 }
 
 /** Reads an answer of the function. Throws a ClusterTargetError for anything else, such as the report of a crashed function. */

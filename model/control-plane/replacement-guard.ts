@@ -36,7 +36,7 @@ export function guardOf(status: ClusterStatus, planned: readonly string[]): Repl
     clusterExists: true,
     held: new Set(held),
     holdsWorkers: true,
-    reason: `${troubleOf(status)}. Run pulumi up again when every member votes`,
+    reason: `${troubleOf(status)}. Run npx palisade up again when every member votes`,
   };
 }
 
@@ -51,7 +51,7 @@ function oneOfTwo(held: readonly string[]): ReplacementGuard {
     clusterExists: true,
     held: new Set(held),
     holdsWorkers: true,
-    reason: "etcd has two members, and stops while one of them is away. Run pulumi up again when three vote",
+    reason: "etcd has two members, and stops while one of them is away. Run npx palisade up again when three vote",
   };
 }
 

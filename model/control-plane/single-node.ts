@@ -29,7 +29,7 @@ export interface RunningNode {
 }
 
 const GROW =
-  "restore the value, set controlPlane.count to 3 and run pulumi up, then change it (docs/guides/upgrades.md#a-single-node)";
+  "restore the value, set controlPlane.count to 3 and run npx palisade up, then change it (docs/guides/upgrades.md#a-single-node)";
 const NEW_ENVIRONMENT = "restore the value, or create a new environment";
 
 /** Each with what to do. `ami` is the ID of the planned image. */

@@ -19,7 +19,7 @@ export async function findRoute(plan: Plan, aws: AwsLookups, authority: string):
   const direct = await firstApi(plan, addresses, authority);
   if (direct !== undefined) return { direct };
   if (addresses.length === 0) {
-    throw new ExpectedError("the Kubernetes API has no load balancer yet; run pulumi up");
+    throw new ExpectedError(`the Kubernetes API has no load balancer yet; run npx palisade up ${plan.environment}`);
   }
   const missing = missingTools();
   if (bastions.length > 0 && missing.length === 0) {

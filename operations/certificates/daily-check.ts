@@ -14,7 +14,12 @@ export interface DailyCheck extends Omit<Inspection, "client"> {
 /** Fails if anything is wrong, which raises its alarm. Its own certificate shows every day that the issuer works. */
 export async function runDailyCheck({ fingerprints, signer, log, ...work }: DailyCheck): Promise<readonly Finding[]> {
   if (Object.values(fingerprintsOf(work.authorities)).join() !== fingerprints)
-    throw new StepError("target", undefined, "AUTHORITIES are not those of CA_FINGERPRINTS", "run pulumi up --refresh");
+    throw new StepError(
+      "target",
+      undefined,
+      "AUTHORITIES are not those of CA_FINGERPRINTS",
+      "run npx palisade up --refresh",
+    );
   const { publicKey, key } = newClientKey();
   const subject = { commonName: "palisade-monitor", organizations: ["os:reader"], now: new Date(), hours: 0.25 };
   const crt = await certify(publicKey, subject, signer);

@@ -16,7 +16,7 @@ export async function job<T>(work: () => Promise<T>): Promise<T> {
 
 export function variable(name: string): string {
   const value = process.env[name] ?? "";
-  if (value === "") throw new StepError("target", undefined, `the variable ${name} is empty`, "run pulumi up");
+  if (value === "") throw new StepError("target", undefined, `the variable ${name} is empty`, "run npx palisade up");
   return value;
 }
 
@@ -27,5 +27,5 @@ export async function bundleAt(arn: string): Promise<SecretsBundle> {
   const read = readBundle(SecretString, new Date());
   if ("bundle" in read) return read.bundle;
   const problems = read.problems.map(({ path, message }) => `${path} ${message}`).join(", ");
-  throw new StepError("read-configuration", undefined, `${arn}: ${problems}`, "run pulumi up to write it again");
+  throw new StepError("read-configuration", undefined, `${arn}: ${problems}`, "run npx palisade up to write it again");
 }

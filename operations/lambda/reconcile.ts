@@ -22,7 +22,8 @@ function targetOfFunction(): ClusterTarget {
   try {
     return parseClusterTarget(process.env[CLUSTER_TARGET_VARIABLE]);
   } catch (error) {
-    if (error instanceof ClusterTargetError) throw new StepError("target", undefined, error.message, "run pulumi up");
+    if (error instanceof ClusterTargetError)
+      throw new StepError("target", undefined, error.message, "run npx palisade up");
     throw error;
   }
 }

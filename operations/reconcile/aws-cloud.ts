@@ -162,7 +162,12 @@ export class AwsCloud implements Cloud {
       this.#secrets.send(command),
     );
     if (SecretString !== undefined) return SecretString;
-    throw new StepError("read-configuration", node, `the secret ${arn} contains no text`, "run pulumi up to write it");
+    throw new StepError(
+      "read-configuration",
+      node,
+      `the secret ${arn} contains no text`,
+      "run npx palisade up to write it",
+    );
   }
 
   async record(key: string): Promise<string | undefined> {

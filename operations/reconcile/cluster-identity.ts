@@ -37,7 +37,7 @@ export function clusterIdentity(text: string, target: ClusterTarget, node: Contr
       "read-configuration",
       node.identity,
       `the machine configuration in ${node.configSecret} ${message}`,
-      "run pulumi up to write it again",
+      `run npx palisade up ${target.environment} to write it again`,
     );
   const documents = documentsOf(text);
   if (documents === undefined) throw refuse("is not YAML");

@@ -105,7 +105,7 @@ function decideNodes(seen: Observation, recent: readonly HealingRecord[]): Heali
 
 function decideNode(node: NodeObservation, seen: Observation, recent: readonly HealingRecord[]): HealingDecision {
   const { instance, target } = node;
-  if (instance === undefined) return wait(`${target.identity} has no instance, which only pulumi up creates`);
+  if (instance === undefined) return wait(`${target.identity} has no instance, which only palisade up creates`);
   if (instance.isIsolated === true) return wait(`${target.identity} is isolated`);
   const last = findOutage(node, recent);
   if (last === undefined) return { do: "down", node };

@@ -29,8 +29,13 @@ export async function releaseInstance(
   // The address is EC2's: the plan already has the new one of a node that moves to another zone.
   for (const { id, address } of instances) {
     if (address === undefined)
-      throw new StepError("find-instances", identity, `EC2 reports no address for ${id}`, "run pulumi up again");
-    await pauseHealing({ target, ...dependencies }, `pulumi up removes ${id}`);
+      throw new StepError(
+        "find-instances",
+        identity,
+        `EC2 reports no address for ${id}`,
+        `run npx palisade up ${target.environment} again`,
+      );
+    await pauseHealing({ target, ...dependencies }, `palisade up removes ${id}`);
     await removeMember(await Session.open(target, dependencies), { address, identity });
   }
 }

@@ -65,7 +65,7 @@ export class Session {
       "read-configuration",
       node.identity,
       `the machine configuration in ${node.configSecret} has another cluster ID than that of control plane node ${this.target.controlPlanes[0]?.identity}`,
-      "run pulumi up to write both again",
+      `run npx palisade up ${this.target.environment} to write both again`,
     );
   }
 
@@ -152,7 +152,7 @@ async function accessOf(
       "read-configuration",
       node,
       `a CA in ${configSecret} cannot sign a certificate`,
-      "check that its key belongs to it, and run pulumi up to write it again",
+      "check that its key belongs to it, and run npx palisade up to write it again",
     );
   }
 }

@@ -20,7 +20,12 @@ export async function changeSingleNode(
   const { nodes, extra } = await observe(session);
   const [node] = nodes;
   if (node?.instance === undefined || nodes.length + extra.length > 1) {
-    throw new StepError("request", undefined, "the control plane does not have exactly one node", "run pulumi up");
+    throw new StepError(
+      "request",
+      undefined,
+      "the control plane does not have exactly one node",
+      `run npx palisade up ${target.environment}`,
+    );
   }
   const { address, identity } = node.target;
   const stored = await session.configuration(node.target);

@@ -12,7 +12,7 @@ export const enabledAlarms = resourceRule({
   name: "alarms-and-triggers-must-be-enabled",
   statement: "The environment's alarms have enabled actions, and the triggers of the reconcile function are enabled",
   severity: "high",
-  remediation: "Remove the transformation that disables it. After a change by hand, run pulumi up --refresh.",
+  remediation: "Remove the transformation that disables it. After a change by hand, run npx palisade up --refresh.",
   types: ["aws:cloudwatch/metricAlarm:MetricAlarm", EVENT_RULE],
   check: (resource) => {
     const { urn, type, name, props } = resource;

@@ -34,7 +34,7 @@ const { scripts, version } = JSON.parse(readPage("package.json")) as {
   readonly version: string;
 };
 
-const PASSED_TO_PULUMI = ["up --refresh", "up --replace", "up --diff"];
+const PASSED_TO_PULUMI = ["up --refresh", "up --replace", "up --diff", "up --target"];
 const PASSES_OPTIONS_TO_JEST = ["test", "judge", "engine"];
 const KEYS = keyRows(configSchema).map(({ path }) => path.replaceAll("[]", ""));
 

@@ -74,11 +74,11 @@ describe("control planes that a run leaves as they are", () => {
 
   it("are reported with what is wrong and what to do", () => {
     expect(guardOf(status(["voting", "learning", "voting"]), PLANNED).reason).toBe(
-      "not every member of etcd votes (b is learning). Run pulumi up again when every member votes",
+      "not every member of etcd votes (b is learning). Run npx palisade up again when every member votes",
     );
     const problem = { node: "b", step: "connect", message: "Talos does not answer", next: "read its console" };
     expect(guardOf(status(["voting", "booting", "voting"], { problem }), PLANNED).reason).toBe(
-      "control plane node b: connect: Talos does not answer; read its console. Run pulumi up again when every member votes",
+      "control plane node b: connect: Talos does not answer; read its console. Run npx palisade up again when every member votes",
     );
   });
 });

@@ -80,7 +80,10 @@ test.each([
 });
 
 test("a function without its variable says what sets it", async () => {
-  expect((await answer({ request: "look" }, "")).problem).toMatchObject({ step: "target", next: "run pulumi up" });
+  expect((await answer({ request: "look" }, "")).problem).toMatchObject({
+    step: "target",
+    next: "run npx palisade up",
+  });
 });
 
 test.each([

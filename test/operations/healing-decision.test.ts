@@ -43,7 +43,7 @@ test.each([
   [HUNG, "pause - 19, down b 5", "another operation is changing the control plane"],
   [HUNG, "pause - 20, down b 5", "reboot b"],
   ["voter isolated voter", "reboot b 10", "b is isolated"],
-  ["voter absent voter", "", "b has no instance, which only pulumi up creates"],
+  ["voter absent voter", "", "b has no instance, which only palisade up creates"],
   ["voter empty voter", "reboot b 10", "a node is joining or leaving"],
   ["survivor silent stopped", "down b 5, down c 5", NO_QUORUM],
   ["voter silent silent", "reboot b 10", NO_QUORUM],

@@ -69,7 +69,7 @@ describe("with a hung node", () => {
 
   test.each<[string, () => unknown]>([
     ["a pause", () => pauseHealing({ target: getTarget(), ...site.dependencies }, "test")],
-    ["pulumi up", () => releaseInstance("b", getTarget(), site.dependencies)],
+    ["palisade up", () => releaseInstance("b", getTarget(), site.dependencies)],
     ["a damaged record", () => site.objects.set([...site.objects.keys()].join().replace("1.json", "2.json"), "{")],
     ["a record that cannot be written", () => Object.assign(site.dependencies.cloud, { createRecord: record("") })],
   ])("%s prevents the reboot", async (_, change) => {

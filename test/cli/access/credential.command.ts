@@ -62,9 +62,13 @@ describe("a refusal", () => {
     [
       "the cluster does not exist yet",
       { bundle: undefined },
-      /^no secret \/palisade\/t\d+\/talos-secrets-...: the cluster does not exist yet.*; run pulumi up/,
+      /^no secret \/palisade\/t\d+\/talos-secrets-...: the cluster does not exist yet.*; run npx palisade up/,
     ],
-    ["there is no load balancer", { balancers: [] }, /^the Kubernetes API has no load balancer yet; run pulumi up/],
+    [
+      "there is no load balancer",
+      { balancers: [] },
+      /^the Kubernetes API has no load balancer yet; run npx palisade up/,
+    ],
     [
       "the bastion does not run",
       { bastion: undefined },

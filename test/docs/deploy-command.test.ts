@@ -1,0 +1,40 @@
+/** Plain `pulumi up` runs no policy, and works as typed in `palisade shell`. So nothing may send users to it. */
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
+import { ROOT } from "../../cli/root";
+import { DOCS, PAGES, readPage } from "./pages";
+
+const SHIPPED = ["cli", "components", "config", "model", "operations", "pki", "policy", "program", "sandbox"];
+const COMMENT = /^\s*(?:\/?\*|\/\/|#)/;
+const PLAIN_UP = /pulumi(?:\s+|", ")up\b(?!.*--policy-pack)/;
+
+function findLines(files: readonly string[]): readonly string[] {
+  return files.flatMap((file) =>
+    readPage(file)
+      .split("\n")
+      .filter((line) => PLAIN_UP.test(line) && (file.endsWith(".md") || !COMMENT.test(line)))
+      .map((line) => `${file}: ${line.trim()}`),
+  );
+}
+
+it("names pulumi up in no message but the help of the command that runs it", () => {
+  const files = SHIPPED.flatMap((folder) =>
+    readdirSync(join(ROOT, folder), { recursive: true, encoding: "utf8" })
+      .filter((name) => /\.(?:ts|mjs|yml)$/.test(name) && !name.startsWith("dist"))
+      .map((name) => `${folder}/${name}`),
+  );
+  expect(findLines(files)).toEqual([
+    expect.stringMatching(/^cli\/up\/commands.ts: .*with the policy pack/),
+    expect.stringMatching(/^cli\/up\/commands.ts: .*passed on to/),
+  ]);
+});
+
+it("names pulumi up without the pack in no guide or runbook, except to say what up runs", () => {
+  expect(findLines(DOCS.filter((page) => !page.startsWith("docs/design/")))).toEqual([
+    expect.stringMatching(/^docs\/guides\/getting-started.md: .*runs `pulumi up` with .*the policy pack/),
+  ]);
+});
+
+it.each(PAGES)("%s has no instruction to run pulumi up", (page) => {
+  expect(readPage(page).match(/\brun\s+`pulumi\s+up\b[^`]*`/gi) ?? []).toEqual([]);
+});
