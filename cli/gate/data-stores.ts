@@ -2,6 +2,16 @@
 import { isFromStackFile } from "../../policy/stack/origin";
 import { typeOf } from "../exported-state";
 
+export { deletesDataByRule, holdsNoData } from "./stateless-types";
+
+/** Any other input updates the resource in place and keeps its data. A dot leads into an object, not into a list. */
+export interface StoreType {
+  /** Inputs whose every change replaces the resource. */
+  readonly replacedBy: readonly string[];
+  /** Inputs for which some changes replace the resource, or delete or expire data in place. */
+  readonly atRisk: readonly string[];
+}
+
 const ENCRYPTION = ["kmsKeyId", "storageEncrypted"];
 const CLUSTER = [
   ...ENCRYPTION,
@@ -71,4 +81,11 @@ export function listReplacingInputs(urn: string): readonly string[] | undefined 
   const type = typeOf(urn);
   const inputs = STORES[type] ?? (isFromStackFile(urn) ? undefined : TEAM_STORES[type]);
   return inputs && [...inputs, "region"];
+}
+
+/** Undefined for a type that is not known to hold data. */
+export function findStoreType(urn: string): StoreType | undefined {
+  const inputs = listReplacingInputs(urn)?.filter((input) => input !== "region");
+  if (inputs === undefined || inputs.length === 0) return undefined;
+  return { replacedBy: typeOf(urn).startsWith("aws:") ? [...inputs, "region"] : inputs, atRisk: [] };
 }
