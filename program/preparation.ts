@@ -11,6 +11,7 @@ import { defined } from "../model/defined";
 import type { Plan } from "../model/plan";
 import { functionsBundleFile } from "../operations/bundle-file";
 import { checkClusterAccess, getCharts, startFile, waitForCluster } from "./commands";
+import { warnWithoutPolicyPack } from "./policy-pack-warning";
 import { refuseSampleRecipients } from "./sample-recipients";
 import { failIfUnfinished } from "./unfinished";
 
@@ -21,6 +22,7 @@ export async function prepareDeployment(plan: Plan): Promise<void> {
   const downloads = [...releasesOf(plan.addOns).map(({ chart }) => chart), ...(plan.backups ? [ETCD_RELEASE] : [])];
   const missing = downloads.filter((chart) => !chartFiles(chart).every((file) => existsSync(file)));
   if (hasEngine) refuseSampleRecipients(plan);
+  if (hasEngine) await warnWithoutPolicyPack(plan.environment);
   if (hasEngine && missing.length > 0) await getCharts(missing.map(({ name }) => name));
   if (!pulumi.runtime.isDryRun()) await checkClusterAccess(plan.environment);
 }
