@@ -1,7 +1,9 @@
 /** Loads an environment: reads and checks its stack file, and builds the plan. */
 import { basename } from "node:path";
 import { checkConfig } from "../config/check";
+import { ConfigError, type Problem } from "../config/error";
 import { readFileText } from "../config/file-text";
+import { PROJECT_FILE, readProjectFile } from "../config/project-file";
 import type { StackConfig } from "../config/schema";
 import { render } from "../config/secret-text";
 import { parseStackFile, readStackFile, type StackFile } from "../config/stack-file";
@@ -24,32 +26,46 @@ export interface LoadedEnvironment {
 
 /** Throws ConfigError with every problem of the file. */
 export function loadEnvironment(selection: EnvironmentSelection): LoadedEnvironment {
-  return checkedEnvironment(
-    selection.file === undefined
-      ? readStackFile(PROJECT_FOLDER, selection.environment)
-      : readOther(selection.environment, selection.file),
-  );
+  return selection.file === undefined
+    ? checkedEnvironment(readStackFile(PROJECT_FOLDER, selection.environment))
+    : loadOther(selection.environment, selection.file);
 }
 
 /** Throws ConfigError with every problem. */
 export function checkedEnvironment(stackFile: StackFile): LoadedEnvironment {
-  const { config } = checkConfig(
-    {
-      environment: stackFile.environment,
-      values: stackFile.values,
-      isSecret: (key) => stackFile.secretKeys.includes(key),
-    },
-    planProblems,
-  );
-  return { stackFile, config, plan: buildPlan(config) };
+  const { environment, values, secretKeys, inherited = [] } = stackFile;
+  try {
+    const { config } = checkConfig({ environment, values, isSecret: (key) => secretKeys.includes(key) }, planProblems);
+    return { stackFile, config, plan: buildPlan(config) };
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error;
+    throw new ConfigError(
+      error.subject,
+      error.problems.map((problem) => addOrigin(problem, inherited)),
+    );
+  }
 }
 
-function readOther(environment: string, file: string): StackFile {
+/** Names Pulumi.yaml for a value that the reader would look for in the stack file. */
+function addOrigin(problem: Problem, inherited: readonly string[]): Problem {
+  const { path } = problem;
+  const isInherited = inherited.some(
+    (above) => path.startsWith(above) && /^(?:$|[.[ ])/.test(path.slice(above.length)),
+  );
+  return isInherited ? { ...problem, path: `${PROJECT_FILE}: ${path}` } : problem;
+}
+
+/** Loads a text in place of the environment's stack file, with the project's settings. Throws ConfigError. */
+export function loadStackText(file: string, environment: string, text: string): LoadedEnvironment {
+  return checkedEnvironment(parseStackFile(file, environment, text, readProjectFile(PROJECT_FOLDER)));
+}
+
+function loadOther(environment: string, file: string): LoadedEnvironment {
   const path = callersPath(file);
   const read = readFileText(path);
   if ("fault" in read) {
     const { wrong, fix } = read.fault;
     throw new ExpectedError(`--config: the file ${wrong}, got ${render(file)}; ${fix}`);
   }
-  return parseStackFile(basename(path), environment, read.text);
+  return loadStackText(basename(path), environment, read.text);
 }

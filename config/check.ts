@@ -21,8 +21,7 @@ import { unknownNameFix } from "./suggestion";
 import { readPatches } from "./talos/patches";
 import { validPart } from "./valid-part";
 
-/** Namespace of the program's keys in a stack file. */
-export const NAMESPACE = "palisade";
+export { NAMESPACE };
 
 export interface ConfigValues {
   /** Name of the Pulumi stack. */
@@ -231,7 +230,8 @@ export function checkConfig(source: ConfigValues, planProblems: PlanCheck = () =
   );
   const { problems: patchProblems, ...patches } = readPatches(sections, source.directory);
   if (problems.length > 0 || !result.success) throw new ConfigError(subject, [...problems, ...patchProblems]);
-  const config = { ...result.data, ...patches, environment: source.environment };
+  const aws = readAwsSettings(source.values, (key) => source.isSecret(key));
+  const config = { ...result.data, ...patches, ...(aws && { aws }), environment: source.environment };
   const planned = [...patchProblems, ...planProblems(config)];
   if (planned.length > 0) throw new ConfigError(subject, planned);
   return { config, secretKeys };

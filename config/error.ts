@@ -22,6 +22,7 @@ const MOST_SHOWN = 50;
 
 export class ConfigError extends Error {
   override readonly name = "ConfigError";
+  readonly subject: string;
   readonly problems: readonly Problem[];
 
   constructor(subject: string, problems: readonly Problem[]) {
@@ -29,6 +30,7 @@ export class ConfigError extends Error {
     const lines = problems.slice(0, MOST_SHOWN).map((problem) => `  ${formatProblem(problem)}`);
     const more = problems.length > MOST_SHOWN ? [`  and ${problems.length - MOST_SHOWN} more`] : [];
     super([`${visible(subject)} has ${count}:`, ...lines, ...more].join("\n"));
+    this.subject = subject;
     this.problems = problems;
     // The mistake is in a stack file, not in this program. So if nobody catches the error, Node prints the list and no stack frames.
     this.stack = this.message;

@@ -4,6 +4,16 @@ import { join } from "node:path";
 import { environmentProblems, NAMESPACE } from "./check";
 import { ConfigError, type Problem } from "./error";
 import { readFileText } from "./file-text";
+import {
+  checkStackConfigDir,
+  DEFAULT_PROJECT,
+  PROJECT_FILE,
+  type Project,
+  type ProjectSetting,
+  qualifyKey,
+  readProjectFile,
+} from "./project-file";
+import { mergeProjectSettings } from "./project-settings";
 import { configSchema, SECRET_KEYS } from "./schema";
 import { isObject, shapeOf } from "./schema-walk";
 import { holdsKnownSecret, isCiphertext } from "./secret-form";
@@ -18,6 +28,8 @@ export interface StackFile {
   readonly values: Readonly<Record<string, string>>;
   /** Full keys whose value is or contains a secret. */
   readonly secretKeys: readonly string[];
+  /** Paths whose values are from Pulumi.yaml. */
+  readonly inherited?: readonly string[];
 }
 
 /** The top-level keys of a stack file. The Pulumi CLI writes all but `config`, and they don't affect the plan. */
@@ -58,11 +70,6 @@ function valueText(value: unknown): string {
   return typeof value === "object" ? JSON.stringify(value) : String(value);
 }
 
-/** Keys without a namespace belong to the project. Pulumi also accepts `aws:config:region` for `aws:region`. */
-function fullKey(name: string): string {
-  return name.includes(":") ? name.replace(/^([^:]+):config:/, "$1:") : `${NAMESPACE}:${name}`;
-}
-
 function problem(path: string, message: string, fix: string, got?: unknown): Problem {
   return { path, message, ...(got === undefined ? {} : { got: render(got) }), fix };
 }
@@ -71,6 +78,8 @@ function problem(path: string, message: string, fix: string, got?: unknown): Pro
 export function readStackFile(directory: string, environment: string): StackFile {
   const wrongName = environmentProblems(environment);
   if (wrongName.length > 0) throw new ConfigError(`stack ${render(environment)}`, wrongName);
+  const project = readProjectFile(directory);
+  checkStackConfigDir(directory, project, environment);
   const name = `Pulumi.${environment}.yaml`;
   const file = join(directory, name);
   if (!existsSync(file)) {
@@ -85,7 +94,7 @@ export function readStackFile(directory: string, environment: string): StackFile
     throw new ConfigError(`stack ${render(environment)}`, [problem(name, "there is no such stack file", fix)]);
   }
   const read = readFileText(file);
-  if ("text" in read) return parseStackFile(name, environment, read.text);
+  if ("text" in read) return parseStackFile(name, environment, read.text, project);
   throw new ConfigError(`stack ${render(environment)}`, [problem(name, read.fault.wrong, read.fault.fix)]);
 }
 
@@ -94,9 +103,15 @@ function isNearly(file: string, name: string): boolean {
   return file.toLowerCase().replace(/\.(?:yml|yaml\.txt|yml\.txt)$/, ".yaml") === name.toLowerCase();
 }
 
-/** Parses the text of a stack file. `file` is its name in messages. */
-export function parseStackFile(file: string, environment: string, text: string): StackFile {
+/** Parses the text of a stack file, and adds the project's settings. `file` is its name in messages. */
+export function parseStackFile(
+  file: string,
+  environment: string,
+  text: string,
+  project: Project = DEFAULT_PROJECT,
+): StackFile {
   const name = renderName(file);
+  const fullKey = (key: string): string => qualifyKey(key, project.name);
   const pathOf = ([first, second, ...rest]: readonly PropertyKey[]): string => {
     if (first === undefined) return name;
     if (first !== "config" || second === undefined)
@@ -117,15 +132,33 @@ export function parseStackFile(file: string, environment: string, text: string):
   const entries = Object.entries(isObject(settings) ? settings : {}).map(
     ([key, value]) => [fullKey(key), value] as const,
   );
-  problems.push(...spellingProblems(names), ...entries.flatMap(([key, value]) => secureProblems(key, value)));
+  const {
+    values,
+    inherited,
+    problems: mergeProblems,
+  } = mergeProjectSettings(new Map(entries), project.settings.map(rejectSecure));
+  problems.push(
+    ...spellingProblems(names, project.name),
+    ...entries.flatMap(([key, value]) => secureProblems(key, value)),
+    ...mergeProblems,
+  );
   if (problems.length > 0) throw new ConfigError(name, problems);
   return {
     environment,
-    values: Object.fromEntries(entries.map(([key, value]) => [key, maskSecrets(key, value)])),
-    secretKeys: entries
+    values: Object.fromEntries([...values].map(([key, value]) => [key, maskSecrets(key, value)])),
+    secretKeys: [...values]
       .filter(([key, value]) => isPasswordMap(key, value) || (isSecretKey(key) ? isSecure : holdsSecure)(value))
       .map(([key]) => key),
+    ...(inherited.length === 0 ? {} : { inherited }),
   };
+}
+
+/** The CLI decrypts such a value with each stack's own key, and then doesn't tell the program that it is a secret. */
+function rejectSecure(setting: ProjectSetting): ProjectSetting {
+  const { key, value, problems } = setting;
+  if (!key.startsWith(`${NAMESPACE}:`) || !holdsSecure(value)) return setting;
+  const fix = "remove it, and set secrets for each stack with pulumi config set --secret";
+  return { ...setting, problems: [...problems, problem(`${PROJECT_FILE}: ${renderName(key)}`, "is encrypted", fix)] };
 }
 
 /** The whole value of these keys must be a secret. A secret in one part isn't enough. */
@@ -177,10 +210,10 @@ function fileKeyProblems(name: string, root: Readonly<Record<string, unknown>>):
 const EXPOSED = "remove it, and replace the secret";
 
 /** Finds keys in two spellings. Pulumi would silently use one of them. */
-function spellingProblems(names: readonly string[]): readonly Problem[] {
+function spellingProblems(names: readonly string[], project: string): readonly Problem[] {
   const first = new Map<string, string>();
   return names.flatMap((name) => {
-    const key = fullKey(name);
+    const key = qualifyKey(name, project);
     const other = first.get(key);
     first.set(key, other ?? name);
     return other === undefined

@@ -1,13 +1,12 @@
 /** `palisade bootstrap`: creates what must exist before `pulumi up`, and brings it up to date. */
 import type { StackConfig } from "../../config/schema";
 import { render } from "../../config/secret-text";
-import { parseStackFile } from "../../config/stack-file";
 import { deployRoleArns } from "../../model/arns";
 import { buildInlinePolicy } from "../../model/deploy-role/team-permissions";
 import { AwsError, retryUntilVisible } from "../../operations/aws-error";
 import { requireCaller } from "../../operations/aws-identity";
 import { messageOf } from "../../operations/step-error";
-import { checkedEnvironment, loadEnvironment } from "../environment";
+import { loadEnvironment, loadStackText } from "../environment";
 import { ExitCode, ExpectedError } from "../exit";
 import { resolveMarks } from "../init/lookups";
 import { formatValue, pinValues } from "../init/marks";
@@ -46,7 +45,7 @@ export async function bootstrap(environment: string, options: BootstrapOptions):
   const { values, problems } = await withProgress(resolveMarks(file.text, written, options.alarmEmail));
   if (problems.length > 0) throw new ExpectedError([...problems, "Nothing was changed."].join("\n"));
   const text = pinValues(file.text, values);
-  const loaded = checkedEnvironment(parseStackFile(file.name, environment, text));
+  const loaded = loadStackText(file.name, environment, text);
   const { config } = loaded;
   if (options.alarmEmail !== undefined && !config.logs.alarmEmails.includes(options.alarmEmail)) {
     throw new ExpectedError(

@@ -6,6 +6,7 @@ import { environmentProblems } from "../../config/check";
 import { overlaps, parseCidr } from "../../config/cidr";
 import { ConfigError } from "../../config/error";
 import { readFileText } from "../../config/file-text";
+import { readProjectFile } from "../../config/project-file";
 import { environmentsIn, parseStackFile } from "../../config/stack-file";
 import { newIdentity } from "../../pki/age";
 import { isProduction } from "../../policy/stack/environment";
@@ -44,7 +45,7 @@ export async function init(options: InitOptions, folder: string): Promise<number
   const files = { ...(isProject(folder) ? {} : newProject(folder)), ...environmentFiles(facts) };
   const name = `Pulumi.${environment}.yaml`;
   let text = files[name] ?? "";
-  const check = () => checkedEnvironment(parseStackFile(name, environment, text));
+  const check = () => checkedEnvironment(parseStackFile(name, environment, text, readProjectFile(folder)));
   if (lookups !== undefined) {
     const resolved = await withProgress(lookups.resolveMarks(text, check().config));
     text = pinValues(text, resolved.values);

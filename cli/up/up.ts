@@ -25,10 +25,13 @@ export interface UpOptions extends MfaOptions {
 }
 
 /** With these, Pulumi would deploy something else than role, backend and levels were chosen for. */
-const SELECTORS = /^(?:-[sC]|--(?:stack|cwd|config-file)(?:=|$))/;
+const SELECTORS = /^(?:-[dejQy]*[sC]|--(?:stack|cwd|config-file)(?:=|$))/;
 
 /** Also among other short options, as in -yf. */
 const SKIPS_PREVIEW = /^(?:--skip-preview(?!=false$)|-[dejQy]*f)/;
+
+/** The CLI takes any option that the command line lacks from PULUMI_OPTION_<NAME>. */
+const OPTION_VARIABLES = ["PULUMI_OPTION_CONFIG_FILE", "PULUMI_OPTION_CWD", "PULUMI_OPTION_SKIP_PREVIEW"];
 
 export async function up(environment: string, more: readonly string[], options: UpOptions): Promise<number> {
   const selector = more.find((arg) => SELECTORS.test(arg));
@@ -40,6 +43,10 @@ export async function up(environment: string, more: readonly string[], options: 
     throw new ExpectedError(
       `up: needs the preview, or stack policies run only after the change, got ${render(skip)}; leave it out`,
     );
+  }
+  const variables = OPTION_VARIABLES.filter((name) => !/^(?:|0|false)$/i.test(process.env[name] ?? ""));
+  if (variables.length > 0) {
+    throw new ExpectedError(`up: selects the stack file itself and needs the preview; unset ${variables.join(", ")}`);
   }
   const loaded = loadEnvironment({ environment });
   const { config } = loaded;

@@ -51,7 +51,12 @@ const ALLOWED: Readonly<Record<Folder, Readonly<Partial<Record<Folder, "all" | "
 };
 
 /** The only files of these folders that may reach outside the program: Pulumi's configuration, and stack files on disk. */
-const CONFIG_READERS = new Set(["config/load.ts", "config/stack-file.ts", "config/file-text.ts"]);
+const CONFIG_READERS = new Set([
+  "config/load.ts",
+  "config/project-file.ts",
+  "config/stack-file.ts",
+  "config/file-text.ts",
+]);
 
 interface Import {
   readonly from: string;
