@@ -1,7 +1,9 @@
 /** Checks an environment's configuration without Pulumi. Returns its sections, or throws one error with every problem. */
+import { readAwsSettings } from "./aws-settings";
 import { ConfigError, type Problem } from "./error";
 import { IssueReader, placeFix } from "./issue";
 import { readText } from "./json-text";
+import { NAMESPACE } from "./namespace";
 import { droppedPaths, OBJECT_NAME_FAULT } from "./object-name";
 import { findPasswordProblems } from "./registry-passwords";
 import { ACCESS_RULES } from "./rules/access";

@@ -5,6 +5,7 @@ import { accessSchema } from "./access-schema";
 import { accountSchema } from "./account-schema";
 import { addOnsSchema } from "./add-ons-schema";
 import { applicationsSchema } from "./applications-schema";
+import type { AwsSettings } from "./aws-settings";
 import { backupsSchema } from "./backups-schema";
 import { gitOpsSchema } from "./git-ops-schema";
 import { checked, key, repeated } from "./key";
@@ -120,8 +121,15 @@ export const configSchema = z.strictObject({
     meaning: "Protection from deletion.",
   }),
   tags: key(tagsSchema.default({}), {
-    meaning:
-      "Tags of every AWS resource, in addition to Palisade's own. A policy (CMP-03) requires `owner`, `data-class` and `cost-center`.",
+    meaning: [
+      "Tags in addition to Palisade's own, for the AWS resources that Pulumi creates and for worker instances. A policy (CMP-03) requires `owner`, `data-class` and `cost-center`. These resources don't get them, so cost reports by tag miss them, and a service control policy must not require tags on them:",
+      "",
+      "- The root volumes and network interfaces of workers. Their tags are part of the launch template, where a changed tag would replace every worker.",
+      "- The EBS volumes of PVCs and their snapshots. The EBS driver creates them with its own tags, and daily snapshots copy those.",
+      "- The new root volume of a control plane node that was reimaged automatically, until the next `up --refresh`.",
+      "- What AWS creates for another resource, such as the network interfaces of load balancers, NAT gateways, endpoints and Lambda functions.",
+      "- The two files of the OIDC issuer, because an S3 object can have only 10 tags, and backups and logs in S3. Their buckets have the tags.",
+    ].join("\n"),
     limits:
       "at most 40; names have 1 to 128 and values up to 256 letters, digits, spaces and _.:/=+-@; no name may be `Name` or begin with `aws:` or `palisade:`",
     example: { owner: "platform" },
@@ -161,4 +169,6 @@ export type StackConfig = ConfigSections & {
   readonly environment: string;
   /** The contents of the keys `patches` and `workerPatches`. Undefined without any. */
   readonly patches?: NodePatches;
+  /** Undefined without `aws:` keys besides the region. */
+  readonly aws?: AwsSettings;
 };

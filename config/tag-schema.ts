@@ -1,4 +1,4 @@
-/** Tags of every AWS resource. AWS allows 50, and Palisade and AWS services need some of them. */
+/** The environment's own tags of AWS resources. AWS allows 50, and Palisade and AWS services need some of them. */
 import { z } from "zod";
 import { checked, type Fault } from "./key";
 import { objectNameFault } from "./object-name";

@@ -2,6 +2,7 @@
 import { OLDEST_KUBERNETES } from "../config/add-ons-schema";
 import { formatProblem, type Problem } from "../config/error";
 import type { StackConfig } from "../config/schema";
+import { warnOfAwsSettings } from "./aws-provider";
 import { warnOfTrustPolicies } from "./iam/iam-problems";
 import type { MachinePlan } from "./machine/plan";
 import { warnOfMachines } from "./machine/warnings";
@@ -11,6 +12,7 @@ import { warnOfCustomAmis } from "./registries";
 export function findStackFileWarnings(config: StackConfig, machines: MachinePlan): readonly string[] {
   return [warnOfCustomAmis, warnOfGatewayPool, warnOfOldKubernetes, warnOfSmallNodes, warnOfTrustPolicies]
     .flatMap((warn) => warn(config))
+    .concat(warnOfAwsSettings(config))
     .concat(warnOfMachines(machines))
     .map(formatProblem);
 }

@@ -10,6 +10,7 @@ import { ReadyCluster } from "../components/ready-cluster";
 import { ConfigError } from "../config/error";
 import { loadConfig, pulumiConfigSource } from "../config/load";
 import { surroundingsOf } from "../model/add-ons/plan";
+import { planIgnoredTags } from "../model/aws-provider";
 import { defined } from "../model/defined";
 import { selectPodBoundary } from "../model/deploy-role/pod-boundary";
 import { podTrust } from "../model/iam/pod-identity";
@@ -87,6 +88,7 @@ async function makeCluster(): Promise<Cluster> {
     allowedAccountIds: [plan.account.id],
     // For a team's resources: the deploy role and the policies require these tags. Palisade's own set them anyway.
     defaultTags: { tags: plan.tags },
+    ...defined({ ignoreTags: planIgnoredTags(config) }),
   });
   pulumi.runtime.registerStackTransformation(limitObjectTags(provider, plan.tags));
 

@@ -19,6 +19,20 @@ const isComponent = ({ custom, type }: DeploymentResource) => !custom && type !=
 const isAws = ({ custom, type }: DeploymentResource) => custom && type.startsWith("aws:");
 const isMade = ({ custom, type }: DeploymentResource) => custom && !type.startsWith("pulumi:");
 
+it("gives the provider aws:ignoreTags, and reports other aws: keys as warnings of the environment", async () => {
+  const file = ownStackFile("staging");
+  const values = { ...file.values, "aws:ignoreTags": '{"keyPrefixes":["org:"]}', "aws:profile": "platform" };
+  const { resources } = (await recordedStack({ ...file, values })).deployment.deployment;
+  const [before, after] = [resourcesOf("staging"), resources].map(
+    (all) => all.find(({ type }) => type === "pulumi:providers:aws")?.inputs,
+  );
+  expect(before).not.toHaveProperty("ignoreTags");
+  expect(after).toEqual({ ...before, ignoreTags: '{"keys":[],"keyPrefixes":["org:"]}' });
+  expect(resources.find(({ type }) => type === "palisade:index:Environment")?.outputs?.["warnings"]).toContainEqual(
+    expect.stringMatching(/^aws:profile: /),
+  );
+});
+
 /** Less what is new in every recording: throw-away keys, what is public of them, and digests. */
 function withoutKeys(resources: readonly DeploymentResource[]): string {
   return (

@@ -1,0 +1,75 @@
+/** What Palisade's AWS provider takes from the `aws:` keys of a stack, and warnings about the rest. */
+import type { IgnoreTags } from "../config/aws-settings";
+import type { Problem } from "../config/error";
+import type { StackConfig } from "../config/schema";
+import { render, renderName } from "../config/secret-text";
+
+/** Palisade's IAM policies, the cloud controller and the autoscaler find resources by these tags. */
+const OWN_PREFIXES = ["palisade:", "kubernetes.io/cluster/", "kubernetes.io/role/", "k8s.io/cluster-autoscaler/"];
+
+const CREDENTIAL_KEYS = [
+  ...["profile", "sharedConfigFiles", "sharedCredentialsFiles", "accessKey", "secretKey", "token"],
+  ...["assumeRole", "assumeRoles", "assumeRoleWithWebIdentity"],
+];
+
+const ALTERNATIVES: ReadonlyMap<string, string> = new Map([
+  ["defaultTags", "use palisade:tags"],
+  ["allowedAccountIds", "remove it: only palisade:account.id is allowed"],
+  ["forbiddenAccountIds", "remove it: only palisade:account.id is allowed"],
+  ["endpoints", "set AWS_ENDPOINT_URL_<SERVICE> in the environment"],
+  ["useFipsEndpoint", "set AWS_USE_FIPS_ENDPOINT in the environment"],
+  ["useDualstackEndpoint", "set AWS_USE_DUALSTACK_ENDPOINT in the environment"],
+  ["customCaBundle", "set AWS_CA_BUNDLE in the environment"],
+  ["httpProxy", "set HTTP_PROXY in the environment"],
+  ["httpsProxy", "set HTTPS_PROXY in the environment"],
+  ["noProxy", "set NO_PROXY in the environment"],
+  ["maxRetries", "set AWS_MAX_ATTEMPTS in the environment"],
+  ["retryMode", "set AWS_RETRY_MODE in the environment"],
+  ["ignoreTags", "write a map with the lists keys and keyPrefixes, without --secret"],
+]);
+
+/** Undefined if nothing is to be ignored. The provider would no longer maintain a tag that it ignores. */
+export function planIgnoredTags(config: StackConfig): IgnoreTags | undefined {
+  const { keys = [], keyPrefixes = [] } = config.aws?.ignoreTags ?? {};
+  const names = ["Name", ...Object.keys(config.tags)];
+  const isBelowOwn = (text: string): boolean => OWN_PREFIXES.some((own) => text.startsWith(own));
+  const kept = {
+    keys: keys.filter((key) => !isBelowOwn(key) && !names.includes(key)),
+    keyPrefixes: keyPrefixes.filter(
+      (prefix) => !isBelowOwn(prefix) && ![...names, ...OWN_PREFIXES].some((own) => own.startsWith(prefix)),
+    ),
+  };
+  return kept.keys.length + kept.keyPrefixes.length === 0 ? undefined : kept;
+}
+
+/** No errors, because earlier releases accepted these keys, and a team's own resources may rely on them. */
+export function warnOfAwsSettings(config: StackConfig): readonly Problem[] {
+  const { ignoreTags, unused = [] } = config.aws ?? {};
+  const kept = planIgnoredTags(config);
+  const dropped = (["keys", "keyPrefixes"] as const).flatMap((list) =>
+    (ignoreTags?.[list] ?? [])
+      .filter((entry) => kept?.[list].includes(entry) !== true)
+      .map((entry) => ({
+        path: `aws:ignoreTags.${list}`,
+        message: "has an entry that is left out, because it matches tags that Palisade sets",
+        got: render(entry),
+        fix: "list only tags that others add",
+      })),
+  );
+  const credentials = unused
+    .filter((name) => CREDENTIAL_KEYS.includes(name))
+    .map((name) => ({
+      path: `aws:${name}`,
+      message:
+        "does NOT choose the credentials of the cluster or of cluster.aws, only those of Pulumi's default provider",
+      fix: `remove it, sign in with AWS_PROFILE, and deploy with npx palisade up ${config.environment}, which assumes the role in palisade:account.deployRoleArns`,
+    }));
+  const others = unused
+    .filter((name) => !CREDENTIAL_KEYS.includes(name))
+    .map((name) => ({
+      path: `aws:${renderName(name)}`,
+      message: "has no effect on the cluster or on cluster.aws",
+      fix: ALTERNATIVES.get(name) ?? "remove it, or set it on an aws.Provider for your own resources",
+    }));
+  return [...credentials, ...dropped, ...others];
+}
