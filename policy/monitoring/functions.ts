@@ -1,5 +1,6 @@
 /** Functions, topics and queues: maintained, encrypted, and open to nobody who is not named. */
 import { admitsEverybody, matchesEveryResource, statementsOf } from "../identity/iam";
+import { secretsIn } from "../keys/plain-secrets";
 import {
   type Check,
   eachRule,
@@ -14,8 +15,9 @@ import {
 } from "../rule";
 import { accountOf, accountsOf, checkOwner } from "../stack/accounts";
 import { FUNCTION, QUEUE, TOPIC } from "../stack/aws-types";
+import { isFromStackFile } from "../stack/origin";
 import { isGiven, type ResourceView } from "../stack/stack";
-import { at, flag, isHidden, isObject, UNKNOWN, type Value } from "../stack/value";
+import { anyOf, at, flag, isHidden, isObject, type Known, SECRET, UNKNOWN, type Value } from "../stack/value";
 
 /**
  * Runtimes of Lambda that get security updates, as AWS lists them in December 2026 (Lambda Developer Guide, "Lambda runtimes"). The next to end are
@@ -47,10 +49,10 @@ export const functionRuntime = resourceRule({
 export const functionCallers = stackRule({
   id: "MON-11",
   name: "functions-must-be-encrypted-and-called-by-named-sources",
-  statement: "Lambda functions encrypt their variables with a customer-managed key, and allow only named callers",
+  statement: "Lambda functions encrypt sensitive variables with a customer-managed key, and allow only named callers",
   severity: "medium",
   references: ["AWS FSBP Lambda.1"],
-  remediation: "Set kmsKeyArn on functions with environment variables, and sourceArn on permissions of services.",
+  remediation: "Set kmsKeyArn on functions with sensitive variables, and sourceArn on permissions of services.",
   judge: (stack) => [
     ...stack.ofType(FUNCTION).flatMap((one) => judged(one.urn, [environment(one)])),
     ...stack.ofType("aws:lambda/permission:Permission").flatMap((one) => {
@@ -65,12 +67,30 @@ export const functionCallers = stackRule({
 /** Lambda always encrypts variables, but with AWS's own key everybody who may look at the function reads them. */
 function environment(resource: ResourceView): Check {
   const variables = at(resource.props, "environment", "variables");
-  if (!isHidden(variables) && !(isObject(variables) && Object.keys(variables).length > 0)) return PASS;
+  const entries = isObject(variables) ? Object.entries(variables) : [];
+  // Palisade's own functions have a key, whatever their variables are.
+  const needsKey = isHidden(variables)
+    ? UNKNOWN
+    : anyOf(entries.map(([name, value]) => isFromStackFile(resource.urn) || isSensitive(name, value)));
+  if (needsKey === false) return PASS;
   const hasKey = isGiven(resource, "kmsKeyArn") ?? UNKNOWN;
   return must(
-    hasKey === false && isHidden(variables) ? UNKNOWN : hasKey,
-    "kmsKeyArn must name a key: the function has environment variables",
+    hasKey === false && needsKey === UNKNOWN ? UNKNOWN : hasKey,
+    "kmsKeyArn must name a key: an environment variable may hold a credential",
   );
+}
+
+const SENSITIVE_NAME =
+  /passw|passphrase|secret|token|credential|webhook|connection_?str|key$|(?:^|_)(?:pass|pwd?|auth|dsn|salt|pat)(?:_|$)/i;
+/** Such a variable says where a credential is stored. */
+const REFERENCE_NAME = /_(?:arn|id|name|path|file|param(?:eter)?)$/i;
+
+/** An output that is not known yet, such as a new queue's URL, counts by its name until a later run knows it. */
+function isSensitive(name: string, value: Value): Known<boolean> {
+  if (typeof value === "string" && value.startsWith("arn:")) return false;
+  const words = name.replaceAll(/(?<=[a-z])(?=[A-Z])/g, "_");
+  if (SENSITIVE_NAME.test(words) && !REFERENCE_NAME.test(words)) return true;
+  return value === SECRET ? UNKNOWN : typeof value === "string" && secretsIn(value).size > 0;
 }
 
 function permission(resource: ResourceView): Check {

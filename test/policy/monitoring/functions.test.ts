@@ -38,16 +38,41 @@ describe("what a function runs on and who may call it", () => {
 });
 
 describe("a function's environment", () => {
-  const environment = { variables: { LEVEL: "info" } };
-  const NEEDS_KEY = "made: kmsKeyArn must name a key: the function has environment variables";
+  const environment = { variables: { LEVEL: "info", STRIPE_KEY: "made-up" } };
+  const NEEDS_KEY = "made: kmsKeyArn must name a key: an environment variable may hold a credential";
   const judged = (inputs: Inputs) => told(functionCallers, resource(FUNCTION, "made", inputs));
 
-  test("needs a key if there are variables", () => {
+  test("needs a key if a variable is sensitive", () => {
     expect(judged({})).toEqual(PASS);
     expect(judged({ environment: { variables: {} } })).toEqual(PASS);
     expect(judged({ environment, kmsKeyArn: "arn:aws:kms:r:1:key/k" })).toEqual(PASS);
     expect(judged({ environment })).toEqual(failed(NEEDS_KEY));
     expect(judged({ environment: UNKNOWN })).toEqual(undecided(`${NEEDS_KEY}; whether it is so is not known`));
+  });
+
+  test.each<Inputs>([
+    { QUEUE_URL: "https://sqs.eu-central-1.amazonaws.com/123456789012/jobs", LOG_LEVEL: "info" },
+    { QUEUE_URL: UNKNOWN, AUTHOR: "shop" },
+    { DB_SECRET: "arn:aws:secretsmanager:eu-central-1:123456789012:secret:db" },
+    { SECRET_ARN: UNKNOWN, tokenParameter: "/shop/token" },
+  ])("needs no key for %j", (variables) => {
+    expect(judged({ environment: { variables } })).toEqual(PASS);
+  });
+
+  test.each<Inputs>([
+    { DB_PASS: "x" },
+    { githubToken: UNKNOWN },
+    { SLACK_WEBHOOK_URL: "https://hooks.example.com/x" },
+    { DATABASE_URL: "postgres://shop:made-up@db.example.com/shop" },
+  ])("needs a key for %j", (variables) => {
+    expect(judged({ environment: { variables } })).toEqual(failed(NEEDS_KEY));
+  });
+
+  test("is undecided for a hidden secret, and needs a key in Palisade's own functions", () => {
+    expect(judged({ environment: { variables: { A: "[secret]" } } }).outcome).toBe("inconclusive");
+    const own = resource(FUNCTION, "made", { environment: { variables: { LEVEL: "info" } } });
+    const urn = `urn:pulumi:test::palisade::palisade:index:Environment$${FUNCTION}::made`;
+    expect(told(functionCallers, { ...own, urn })).toEqual(failed(NEEDS_KEY));
   });
 
   test("may have a key without an ARN yet", () => {

@@ -243,11 +243,11 @@ export const IDENTITY_MUTATIONS: readonly Mutation[] = [
     rule: "functions-must-be-encrypted-and-called-by-named-sources",
     change: "a function with variables in sight, which anybody's event rule calls",
     apply: (draft) => {
-      const variables = { BUCKET: "backups" };
+      const variables = { LICENSE_KEY: "none" };
       draft.add("aws:lambda/function:Function", "seen", { runtime: "nodejs24.x", environment: { variables } }, {});
       draft.add("aws:lambda/permission:Permission", "any-rule", { principal: "events.amazonaws.com" }, {});
       return [
-        "seen: kmsKeyArn must name a key: the function has environment variables",
+        "seen: kmsKeyArn must name a key: an environment variable may hold a credential",
         "any-rule: sourceArn must say which resource the service calls for: otherwise any account's resource can invoke it",
       ].map((text) => `functions-must-be-encrypted-and-called-by-named-sources ${text}`);
     },
