@@ -216,7 +216,7 @@ function findingsOf(
     };
     if (accepted === undefined) return [finding];
     const { reason, owner, expires } = accepted;
-    return [{ ...finding, suppression: { reason, owner, expires } }];
+    return [{ ...finding, suppression: { reason, owner, ...(expires && { expires }) } }];
   });
 }
 

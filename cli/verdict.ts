@@ -21,8 +21,8 @@ export interface Finding {
 export interface FindingSuppression {
   readonly reason: string;
   readonly owner: string;
-  /** The last day, "YYYY-MM-DD" in UTC. */
-  readonly expires: string;
+  /** The last day, "YYYY-MM-DD" in UTC. Missing if the resource is declared public, which does not expire. */
+  readonly expires?: string;
 }
 
 export interface RuleResult {

@@ -6,6 +6,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { isMap, isScalar, isSeq, LineCounter, parseDocument } from "yaml";
 import { z } from "zod";
+import { findDeclarationObstacle, findDeclarationProblems } from "./exposure/declared-public";
 import { findEarlierFinding } from "./kubernetes/earlier-chart-findings";
 import { fail, judged, type RuleFacts, type StackRule, stackRule } from "./rule";
 import type { StackView } from "./stack/stack";
@@ -26,7 +27,9 @@ export interface Suppression {
   readonly owner: string;
   /** Days in UTC, "2026-11-25"; `expires` is the last day on which it holds. */
   readonly created: string;
-  readonly expires: string;
+  readonly expires?: string | undefined;
+  /** Instead of `expires`: the resource is meant to be public for good. */
+  readonly public?: true | undefined;
   /** Of the entry in the file, from 1. */
   readonly line: number;
 }
@@ -79,6 +82,11 @@ const entry = z.strictObject({
   expires: day,
 });
 
+const declaration = entry.extend({
+  public: z.literal(true, "must be true, or left out"),
+  expires: z.custom<undefined>(() => false, "must be left out with public").optional(),
+});
+
 /** Whether a pattern has a whole name, or a whole type: with only a few letters beside it, "*" would match resources that nobody thought of. */
 function namesResource(urn: string): boolean {
   const [type = "", name = ""] = urn.split("::").slice(1).slice(-2);
@@ -125,7 +133,8 @@ export function readSuppressions(text: string, rules: readonly RuleFacts[], toda
   for (const item of list.items) {
     const line = lines.linePos((item as { range?: readonly number[] }).range?.[0] ?? 0).line;
     const given = (item as { toJSON?: () => unknown }).toJSON?.();
-    const parsed = entry.safeParse(given);
+    const isDeclaration = isMap(item) && item.has("public");
+    const parsed = (isDeclaration ? declaration : entry).safeParse(given);
     const found = parsed.success
       ? problemsOf(parsed.data, rules, today)
       : parsed.error.issues.map((issue) => `${issue.path.join(".") || "the entry"}: ${said(issue, given)}`);
@@ -154,10 +163,13 @@ function said({ code, path, message }: z.core.$ZodIssue, given: unknown): string
   return `${code === "invalid_type" ? wanted : message}, got ${JSON.stringify(value)}`;
 }
 
-function problemsOf(item: z.infer<typeof entry>, rules: readonly RuleFacts[], today: string): readonly string[] {
+function problemsOf(
+  item: z.infer<typeof entry | typeof declaration>,
+  rules: readonly RuleFacts[],
+  today: string,
+): readonly string[] {
   const meant = rules.filter(({ id, name }) => id === item.id && (item.policy === undefined || item.policy === name));
-  const [created = 0, expires = 0, now = 0] = [item.created, item.expires, today].map(dayNumber);
-  const held = expires - created;
+  const [created = 0, now = 0] = [item.created, today].map(dayNumber);
   return [
     ...(meant.length > 0
       ? []
@@ -165,9 +177,17 @@ function problemsOf(item: z.infer<typeof entry>, rules: readonly RuleFacts[], to
     ...(meant.some(({ severity }) => severity === "critical")
       ? [`id: ${item.id} is critical and cannot be suppressed`]
       : []),
+    ...(created > now ? [`created: ${item.created} is not yet`] : []),
+    ...("public" in item ? findDeclarationProblems(item.policy, item.urn) : findExpiryProblems(item, today)),
+  ];
+}
+
+function findExpiryProblems(item: z.infer<typeof entry>, today: string): readonly string[] {
+  const [created = 0, expires = 0, now = 0] = [item.created, item.expires, today].map(dayNumber);
+  const held = expires - created;
+  return [
     ...(held < 0 ? [`expires: ${item.expires} is before created, ${item.created}`] : []),
     ...(held > LONGEST_DAYS ? [`expires: must be at most ${LONGEST_DAYS} days after created, got ${held}`] : []),
-    ...(created > now ? [`created: ${item.created} is not yet`] : []),
     ...(expires < now ? [`expires: ${item.id} was accepted until ${item.expires}: fix it, or decide again`] : []),
   ];
 }
@@ -185,14 +205,18 @@ export function dayOf(moment: Date): string {
 
 /** With `stack`, an entry that accepted a Helm chart before charts had digests counts too, except for a critical finding. */
 export function suppressionOf(suppressions: Suppressions, finding: Found, stack?: StackView): Suppression | undefined {
-  const entry = findEntry(suppressions, finding);
+  const entry = listEntries(suppressions, finding).find((one) => findObstacle(one, finding, stack) === undefined);
   if (entry !== undefined || stack === undefined || finding.severity === "critical") return entry;
   const earlier = findEarlierFinding(stack, finding);
-  return earlier === undefined ? undefined : findEntry(suppressions, earlier);
+  return earlier === undefined ? undefined : listEntries(suppressions, earlier)[0];
 }
 
-function findEntry({ entries }: Suppressions, finding: Found): Suppression | undefined {
-  return entries.find(
+function findObstacle(entry: Suppression, { policy, urn }: Found, stack: StackView | undefined): string | undefined {
+  return entry.public === true && stack !== undefined ? findDeclarationObstacle(stack, policy, urn) : undefined;
+}
+
+function listEntries({ entries }: Suppressions, finding: Found): readonly Suppression[] {
+  return entries.filter(
     ({ id, policy, urn, digest }) =>
       id === finding.id &&
       digest === finding.digest &&
@@ -229,7 +253,7 @@ export function warnOfSuppressions(
   const urns = stack.resources.map(({ urn }) => urn);
   const ofCharts = new Set(
     findings
-      .filter((finding) => findEntry(suppressions, finding) === undefined)
+      .filter((finding) => listEntries(suppressions, finding).length === 0)
       .map((finding) => suppressionOf(suppressions, finding, stack)),
   );
   const stale = unmatched(suppressions, urns, findings);
@@ -238,6 +262,11 @@ export function warnOfSuppressions(
     if (ofCharts.has(entry)) {
       return `${place}: accepts Helm charts without a digest, so also every later change to them; remove it, and suppress the findings that appear (docs/guides/add-ons.md#accept-by-digest)`;
     }
+    const [obstacle] = findings
+      .filter((finding) => listEntries(suppressions, finding).includes(entry))
+      .flatMap((finding) => findObstacle(entry, finding, stack) ?? []);
+    if (obstacle !== undefined)
+      return `${place}: the resource cannot be declared public, because ${obstacle}; change that, or replace public with expires`;
     return stale.includes(entry)
       ? `${place}: ${entry.policy ?? entry.id} finds nothing that this entry accepts; remove it`
       : [];
@@ -254,7 +283,7 @@ export function suppressionRule(suppressions: Suppressions): StackRule {
   return stackRule({
     id: "CMP-04",
     name: "suppressions-must-be-current",
-    statement: "Every accepted finding has a reason, an owner and a last day",
+    statement: "Every suppression has a reason and an owner, and expires unless it declares an entry point public",
     severity: "high",
     remediation: `Correct the entry in ${SUPPRESSIONS_FILE}: id, urn, reason, owner, created and expires, at most ${LONGEST_DAYS} days; remove what is fixed.`,
     judge: ({ resources }) => {

@@ -31,7 +31,7 @@ const baselineSchema = z.object({
       outcome: z.enum(["fail", "inconclusive"]),
       level: z.enum(["mandatory", "advisory"]),
       message: z.string(),
-      suppression: z.object({ expires: z.string() }).optional(),
+      suppression: z.object({ expires: z.string().optional() }).optional(),
     }),
   ),
   resources: z.record(z.string(), z.string()),
@@ -168,7 +168,7 @@ function isAccepted({ level, suppression }: Pick<Baseline["findings"][number], "
 
 /** Days are "YYYY-MM-DD", so they can be compared as text. */
 function lastDay(findings: readonly Pick<Baseline["findings"][number], "suppression">[]): string {
-  const days = findings.map(({ suppression }) => suppression?.expires ?? "");
+  const days = findings.map(({ suppression }) => suppression?.expires ?? "9999-12-31");
   return days.toSorted().at(-1) ?? "";
 }
 

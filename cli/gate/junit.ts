@@ -58,7 +58,9 @@ function linesOf(findings: readonly ReportedFinding[]): readonly string[] {
   return findings.map(({ urn, outcome, message, suppression }) => {
     const verb = outcome === "fail" ? "" : "could not be decided: ";
     const accepted =
-      suppression === undefined ? "" : ` (suppressed until ${suppression.expires} by ${suppression.owner})`;
+      suppression === undefined
+        ? ""
+        : ` (suppressed ${suppression.expires === undefined ? "permanently" : `until ${suppression.expires}`} by ${suppression.owner})`;
     return `${resourceName(urn)}: ${verb}${message}${accepted}`;
   });
 }

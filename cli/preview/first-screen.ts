@@ -215,9 +215,11 @@ function lowered(environment: string, { rules }: Verdict): readonly string[] {
 function accepted({ findings }: Verdict): readonly string[] {
   const open = findings.flatMap(({ suppression }) => (suppression === undefined ? [] : [suppression.expires]));
   const first = open.toSorted()[0];
-  return first === undefined
+  return open.length === 0
     ? []
-    : [`${open.length} findings, the first until ${first}, as policy/suppressions.yaml says`];
+    : [
+        `${open.length} findings, ${first === undefined ? "permanently" : `the first until ${first}`}, as policy/suppressions.yaml says`,
+      ];
 }
 
 /** The worst failures first, as many as fit. */

@@ -112,10 +112,10 @@ function renderFindings({ first, findings, what, names }: AlikeFindings): string
 function renderOpen(findings: readonly Finding[]): readonly string[] {
   const byReason = grouped(findings, ({ suppression }) => JSON.stringify(suppression));
   return [...byReason.values()].map((same) => {
-    const { reason = "", owner = "", expires = "" } = same[0]?.suppression ?? {};
+    const { reason = "", owner = "", expires } = same[0]?.suppression ?? {};
     const ids = [...new Set(same.map(({ id }) => id))].join(", ");
     return [
-      `${paint.yellow("suppressed")} until ${expires} by ${owner}: ${same.length} ${same.length === 1 ? "finding" : "findings"}`,
+      `${paint.yellow("suppressed")} ${expires === undefined ? "permanently" : `until ${expires}`} by ${owner}: ${same.length} ${same.length === 1 ? "finding" : "findings"}`,
       ...indented(`${ids}:`.split(" ")).map((line) => paint.bold(line)),
       ...indented(reason.split(/\s+/)).map((line) => paint.dim(line)),
     ].join("\n");

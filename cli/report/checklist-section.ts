@@ -87,5 +87,6 @@ function messageOf(finding: ReportedFinding | undefined): Content {
   const text = outcome === "fail" ? message : `could not be decided: ${message}`;
   if (suppression === undefined) return text;
   const { expires, owner, reason } = suppression;
+  if (expires === undefined) return html`${text}. Declared public by ${owner}: ${reason}`;
   return html`${text}. Suppressed by ${owner} until <time datetime="${expires}">${expires}</time>: ${reason}`;
 }

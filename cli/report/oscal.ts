@@ -1,9 +1,10 @@
 /**
  * The verdict as OSCAL 1.1 assessment results. Each item of the checklist is a finding, which is only satisfied if the item has passed. Each rule is an
- * observation, and each accepted finding is a risk with a deadline.
+ * observation, and each accepted finding is a risk.
  */
 import { createHash } from "node:crypto";
 import { describeNotEvaluated } from "../not-evaluated";
+import type { FindingSuppression } from "../verdict";
 import { type ReportedItem, type ReportedRule, reportedGroups, suppressionsOf } from "./items";
 import type { ReportSubject } from "./section";
 import { counted, OWN_CHECKLIST, RESULT_NAMES } from "./section";
@@ -31,7 +32,7 @@ export function assessmentResults({ report, made }: ReportSubject, version: stri
   const origins = [{ actors: [{ type: "tool", "actor-uuid": id("tool") }] }];
   const risks = rules.flatMap((rule) => suppressionsOf(rule.findings).map((risk) => ({ ...risk, rule })));
   const riskId = ({ rule, owner, expires, reason }: (typeof risks)[number]) =>
-    id("risk", rule.policy, owner, expires, reason);
+    id("risk", rule.policy, owner, expires ?? "", reason);
   return {
     "assessment-results": {
       uuid: id("results"),
@@ -85,13 +86,9 @@ export function assessmentResults({ report, made }: ReportSubject, version: stri
             "risks",
             risks.map((risk) => ({
               uuid: riskId(risk),
-              title: `${risk.rule.id} is open`,
               description: risk.reason,
-              statement: `Not met yet: ${risk.rule.statement}. ${risk.owner} has suppressed this until ${risk.expires}.`,
-              status: "open",
               origins,
-              // It is accepted until the end of the last day.
-              deadline: `${risk.expires}T23:59:59Z`,
+              ...describeRisk(risk.rule, risk),
             })),
           ),
           findings: items.map((item) => ({
@@ -131,6 +128,23 @@ export function assessmentResults({ report, made }: ReportSubject, version: stri
         ],
       },
     },
+  };
+}
+
+function describeRisk({ id, statement }: ReportedRule, { owner, expires }: FindingSuppression): object {
+  if (expires === undefined) {
+    return {
+      title: `${id} has a permanent exception`,
+      statement: `Not met: ${statement}. ${owner} has declared the resource public.`,
+      status: "deviation-approved",
+    };
+  }
+  return {
+    title: `${id} is open`,
+    statement: `Not met yet: ${statement}. ${owner} has suppressed this until ${expires}.`,
+    status: "open",
+    // It is accepted until the end of the last day.
+    deadline: `${expires}T23:59:59Z`,
   };
 }
 

@@ -25,11 +25,11 @@ function openTable(items: readonly ReportedItem[]): Content {
     suppressionsOf(rules.flatMap(({ findings }) => findings)).map(({ reason, owner, expires }) => [
       id,
       `${reason} (${owner})`,
-      expires,
+      expires ?? "permanent: declared public",
     ]),
   );
   if (rows.length === 0) return [];
-  return table("checklist", "Suppressed findings", ["Item", "What is missing", "Until"], [["", rows]]);
+  return table("checklist", "Suppressed findings", ["Item", "Reason", "Until"], [["", rows]]);
 }
 
 function undecidedText(items: readonly ReportedItem[]): Content {

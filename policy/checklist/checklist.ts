@@ -123,7 +123,7 @@ export const CHECKLIST: readonly ChecklistGroup[] = [
     "Each rule has references with versions",
     "The expected results of kube-bench on Talos are known, with reasons",
     "Every resource has the tags that accounting and incident response need",
-    "Accepted findings have a reason, an owner and a last day",
+    "Suppressions have a reason and an owner, and expire unless they declare an entry point public",
     "Changes are recorded: the state is in a versioned, encrypted backend, and the gate's log is kept",
     "An environment without internet access only pulls from mirrors",
     "Users' keys are in hardware, with a second factor",

@@ -70,7 +70,7 @@ export const publicAccess = stackRule({
   severity: "high",
   references: ["AWS FSBP RDS.1", "AWS FSBP RDS.2", "AWS FSBP Redshift.1", "AWS FSBP EKS.1", "AWS FSBP ECS.2"],
   remediation:
-    "Make the resource private. If it is meant to be public, suppress the finding in policy/suppressions.yaml.",
+    "Make the resource private. If it is meant to be public, declare that in policy/suppressions.yaml (docs/guides/policies.md#declare-a-resource-public).",
   judge: (stack) => [
     ...judgeServices(stack),
     ...listAwsResources(stack)

@@ -70,7 +70,7 @@ export const closedSecurityGroups = stackRule({
   severity: "high",
   references: ["AWS FSBP EC2.18", "AWS FSBP EC2.19"],
   remediation:
-    "Make the source a security group, a private network, or a public network of /24 or smaller. If the port is meant to be public, suppress the finding in policy/suppressions.yaml.",
+    "Make the source a security group, a private network, or a public network of /24 or smaller. If the port is meant to be public, declare that in policy/suppressions.yaml (docs/guides/policies.md#declare-a-resource-public).",
   judge: (stack) => {
     // INF-08 compares what these groups admit with the port matrix.
     const inMatrix = new Set(

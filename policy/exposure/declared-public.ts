@@ -1,0 +1,98 @@
+/**
+ * Which resources a suppression may declare public without an expiry: entry points whose purpose is to answer the
+ * internet. A database, bucket, snapshot or instance never qualifies, because nothing stands between it and its clients.
+ */
+import { groupRules, SEPARATE_RULE_TYPES } from "../network/security-group-rules";
+import { SECURITY_GROUP_TYPES } from "../stack/aws-types";
+import { isFromStackFile } from "../stack/origin";
+import { commonType, type ResourceView, type StackView } from "../stack/stack";
+import { at } from "../stack/value";
+import { type AwsResource, listAwsResources } from "./settings";
+
+const LOAD_BALANCERS = ["aws:elb/loadBalancer:LoadBalancer", "aws:lb/loadBalancer:LoadBalancer"];
+const SECURITY_GROUP_PARTS: readonly string[] = [...SECURITY_GROUP_TYPES, ...SEPARATE_RULE_TYPES];
+
+/** By the name of the policy. */
+export const DECLARABLE_TYPES: Readonly<Record<string, readonly string[]>> = {
+  "resources-must-not-be-public": [
+    ...LOAD_BALANCERS,
+    "aws:amplify/app:App",
+    "aws:apigateway/domainName:DomainName",
+    "aws:apigateway/restApi:RestApi",
+    "aws:apigatewayv2/api:Api",
+    "aws:apprunner/service:Service",
+    "aws:appsync/api:Api",
+    "aws:appsync/graphQLApi:GraphQLApi",
+    "aws:cloudfront/distribution:Distribution",
+    "aws:cloudfront/multitenantDistribution:MultitenantDistribution",
+    "aws:ecrpublic/repository:Repository",
+    "aws:globalaccelerator/accelerator:Accelerator",
+    "aws:transfer/server:Server",
+    "kubernetes:core/v1:Service",
+    "kubernetes:networking.k8s.io/v1:Ingress",
+  ],
+  "security-groups-must-not-admit-the-internet": SECURITY_GROUP_PARTS,
+};
+
+const INSTEAD = "replace public with expires";
+
+/** What an entry with `public: true` gets wrong, as far as that shows without the stack. */
+export function findDeclarationProblems(policy: string | undefined, urn: string): readonly string[] {
+  const policies = Object.keys(DECLARABLE_TYPES);
+  const types = policy !== undefined && policies.includes(policy) ? DECLARABLE_TYPES[policy] : undefined;
+  const [stack = "", , path = "", ...name] = urn.split("::");
+  const type = commonType(path.split("$").at(-1) ?? "");
+  const problems =
+    types === undefined ? [`policy: must be ${policies.join(" or ")} with public, got ${policy ?? "none"}`] : [];
+  if (name.length !== 1 || [stack, path, ...name].some((part) => part === "" || part.includes("*")))
+    return [
+      ...problems,
+      `urn: must name one resource of one stack with public, with * only for the project, got ${urn}`,
+    ];
+  if (isFromStackFile(urn))
+    return [...problems, `urn: ${name[0]} is Palisade's own, so only the stack file can make it public`];
+  if (types === undefined || types.includes(type)) return problems;
+  return [
+    `urn: only an entry point, such as a load balancer or a CDN, can be declared public, got ${type}; ${INSTEAD}`,
+  ];
+}
+
+/** Why the declaration of a resource does not hold in this stack. Undefined if it holds. */
+export function findDeclarationObstacle(stack: StackView, policy: string, urn: string): string | undefined {
+  const resource = stack.resources.find((one) => one.urn === urn);
+  // The * of the project also matches "::", and so the name of another resource.
+  if (resource === undefined || findDeclarationProblems(policy, urn).length > 0) return "it is another resource";
+  if (SECURITY_GROUP_PARTS.includes(resource.type))
+    return isForLoadBalancers(stack, resource) ? undefined : "its security group is not used by load balancers alone";
+  if (at(resource.props, "metadata", "namespace") === "kube-system") return "it is in kube-system";
+  const link = findLinkToControlPlane(stack, resource);
+  return link === undefined ? undefined : `${link.name} leads to the control plane`;
+}
+
+function isForLoadBalancers(stack: StackView, part: ResourceView): boolean {
+  const group = groupRules(stack).find(({ resource }) => resource === part)?.group;
+  if (group === undefined) return false;
+  const users = listAwsResources(stack).filter(
+    (one) => !SECURITY_GROUP_PARTS.includes(one.resource.type) && refersTo(one, group),
+  );
+  return users.length > 0 && users.every(({ resource }) => LOAD_BALANCERS.includes(resource.type));
+}
+
+const CONTROL_PLANE_PARTS = /\$palisade:aws:(?:ApiLoadBalancer|ControlPlane)\$/;
+
+/** CloudFront, API Gateway and Global Accelerator reach private targets, through another resource of their service. */
+function findLinkToControlPlane(stack: StackView, { type }: ResourceView): ResourceView | undefined {
+  const service = type.slice(0, type.indexOf("/") + 1);
+  const targets = stack.resources.filter(({ urn }) => CONTROL_PLANE_PARTS.test(urn));
+  return listAwsResources(stack)
+    .filter(({ resource }) => resource.type.startsWith(service) && !isFromStackFile(resource.urn))
+    .find((one) => targets.some((target) => refersTo(one, target)))?.resource;
+}
+
+function refersTo({ resource, settings }: AwsResource, { urn, props }: ResourceView): boolean {
+  const names = [props["id"], props["arn"], props["dnsName"]].filter((name) => typeof name === "string" && name !== "");
+  return (
+    Object.values(resource.propertyDependencies).some((urns) => urns.includes(urn)) ||
+    settings.some(({ value }) => names.includes(value))
+  );
+}

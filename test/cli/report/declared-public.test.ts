@@ -1,0 +1,26 @@
+/** A suppression without an expiry is shown as permanent, and its item is not satisfied. */
+import { assessmentResults } from "../../../cli/report/oscal";
+import { reportPage } from "../../../cli/report/page";
+import { one, reportOf } from "../gate/reports";
+
+const made = new Date("2026-12-17T08:00:00Z");
+const failing = reportOf([one("site", { fail: "has an endpoint on the internet" })]);
+const suppression = { reason: "serves the shop to its customers", owner: "shop team" };
+const report = {
+  ...failing,
+  rules: failing.rules.map((rule) => ({ ...rule, outcome: "suppressed" as const })),
+  findings: failing.findings.map((finding) => ({ ...finding, suppression })),
+};
+
+it("the page says who declared the resource public, and why", () => {
+  const page = reportPage({ report, made });
+  expect(page.includes("Declared public by shop team: serves the shop to its customers")).toBe(true);
+  expect(page.includes("permanent: declared public")).toBe(true);
+});
+
+it("OSCAL has an approved deviation without a deadline", () => {
+  const [result] = assessmentResults({ report, made }, "1.2.3")["assessment-results"].results;
+  expect(result).toMatchObject({ risks: [{ status: "deviation-approved", description: suppression.reason }] });
+  expect(JSON.stringify(result)).not.toMatch(/deadline|undefined/);
+  expect(result?.findings.find(({ title }) => title === "BCK-01")?.target.status.state).toBe("not-satisfied");
+});
