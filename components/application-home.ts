@@ -1,4 +1,5 @@
 import type * as pulumi from "@pulumi/pulumi";
+import type { ServedDomain } from "../config/hostnames";
 import type { PodLimits } from "../model/iam/pod-role-problems";
 import type { Surroundings } from "../model/kubernetes/allowed-traffic";
 
@@ -12,6 +13,7 @@ export interface ApplicationHome {
   };
   readonly applications: PodLimits & {
     readonly surroundings: Surroundings;
+    readonly gateway?: ServedDomain;
     readonly region: string;
     /** Beginning of the names of roles for pods. The deploy role may make no others. */
     readonly rolePrefix: string;

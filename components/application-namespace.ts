@@ -2,7 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import type { Allowed } from "../config/allow";
 import type { Quota } from "../config/quota-schema";
 import { resolveAllow } from "../model/kubernetes/ambiguous-allow";
-import { checkNamespace, namespaceObjects } from "../model/kubernetes/namespace";
+import { checkNamespace, namespaceObjects, warnOfNamespace } from "../model/kubernetes/namespace";
 import { makeObjects } from "./add-ons/add-ons";
 import type { ApplicationHome } from "./application-home";
 import { Component } from "./component";
@@ -23,9 +23,9 @@ export interface ApplicationNamespaceArgs {
   /** Lets routes of the namespace use the gateway, so that clients outside the cluster reach its applications. */
   readonly reachable?: boolean;
   /**
-   * The only host names that its routes may use. No other namespace may use them, unless it lists them too. A name
-   * without a dot is below `applications.domain`. By default the namespace's own name is reserved for it, and its routes
-   * may use any name that no other namespace has.
+   * The only host names that its routes may use. No other namespace may use them, unless it lists them too. Each
+   * must be directly below `applications.domain`, as a name without a dot is. By default the namespace's own name is
+   * reserved for it, and its routes may use any name that no other namespace has.
    */
   readonly hostnames?: readonly string[];
 }
@@ -38,15 +38,15 @@ export class ApplicationNamespace extends Component {
   constructor(name: string, args: ApplicationNamespaceArgs, opts?: pulumi.ComponentResourceOptions) {
     super("palisade:kubernetes:ApplicationNamespace", name, opts);
     const { cluster, ...given } = args;
-    const { surroundings } = cluster.applications;
+    const { surroundings, gateway = {} } = cluster.applications;
     const allow = resolveAllow(given.allow, { namespace: name, destinations: surroundings.destinations ?? [] });
     const options = { name, ...given, allow: allow.value };
-    const problems = checkNamespace(options, surroundings);
+    const problems = checkNamespace(options, surroundings, gateway);
     if (problems !== undefined) throw new pulumi.RunError(problems);
     // Only a warning: before "aws" existed, this was how pods of an isolated cluster reached the VPC's endpoints.
     const lacksInternet =
       surroundings.isolated && Object.values(options.allow ?? {}).some(({ to }) => to === "internet");
-    const warnings = [...allow.warnings, ...(lacksInternet ? [NO_INTERNET] : [])];
+    const warnings = [...allow.warnings, ...(lacksInternet ? [NO_INTERNET] : []), ...warnOfNamespace(options, gateway)];
     makeObjects(name, namespaceObjects(options, surroundings), this.child({ ...cluster.kubernetes }));
     this.registerOutputs({ warnings: reportWarnings(warnings.map((one) => `ApplicationNamespace ${name}: ${one}`)) });
   }

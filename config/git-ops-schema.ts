@@ -71,7 +71,8 @@ const repositorySchema = z.strictObject({
   hostnames: key(z.array(z.string()).optional(), {
     meaning:
       "The only host names that routes of the namespace may use. No other namespace may use them, unless it lists them too.",
-    limits: "at least one; no wildcards; a name without a dot is below `applications.domain`; needs `reachable`",
+    limits:
+      "at least one; no wildcards; directly below `applications.domain`, which a name without a dot is; needs `reachable`",
     absent: "the namespace's own name is reserved, and routes may use any name that no other namespace has",
     example: ["shop", "www"],
   }),

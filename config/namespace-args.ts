@@ -2,8 +2,9 @@
 import { z } from "zod";
 import { type AllowContext, checkAllow } from "./allow";
 import type { Problem } from "./error";
-import { checkHostnames } from "./hostnames";
+import { checkHostnameDomains, checkHostnames, findNestedHostnames, type ServedDomain } from "./hostnames";
 import { IssueReader } from "./issue";
+import type { Fault } from "./key";
 import { quotaSchema } from "./quota-schema";
 import { placeAt } from "./schema-walk";
 import { render, renderPath } from "./secret-text";
@@ -22,18 +23,34 @@ const argsSchema = z.strictObject({
 export function checkNamespaceArgs(
   args: { readonly name: string; readonly allow?: unknown },
   destinations: AllowContext["destinations"],
+  served: ServedDomain = {},
 ): readonly Problem[] {
+  const { hostnames = [] } = routingSchema.safeParse(args).data ?? {};
+  const unserved = checkHostnameDomains(hostnames, served);
   const faults = [
     ...checkAllow(args.allow, { namespace: args.name, destinations }),
     ...checkHostnames(routingSchema.safeParse(args).data ?? {}),
+    // One program serves every environment, so it may list the names of others beside those of this one.
+    ...(unserved.length === hostnames.length ? unserved : []),
   ];
-  const problems = [
+  return [
     ...new IssueReader(argsSchema, args).problems(argsSchema.safeParse(args).error?.issues ?? []),
-    ...faults.map(({ at = [], wrong, fix }): Problem => {
-      const { value } = placeAt(argsSchema, args, at);
-      return { path: renderPath(at), message: wrong, ...(value === undefined ? {} : { got: render(value) }), fix };
-    }),
-  ];
-  // These are arguments, not keys of the stack file.
-  return problems.map((problem) => ({ ...problem, path: problem.path.replace(/^palisade:/, "") }));
+    ...faults.map((fault) => describeFault(args, fault)),
+  ].map(removePrefix);
+}
+
+/** For arguments without problems. */
+export function warnOfHostnames(hostnames: readonly string[], served: ServedDomain): readonly Problem[] {
+  const unserved = checkHostnameDomains(hostnames, served).map((fault) => describeFault({ hostnames }, fault));
+  return [...unserved.map(removePrefix), ...findNestedHostnames(hostnames, served)];
+}
+
+function describeFault(args: object, { at = [], wrong, fix }: Fault): Problem {
+  const { value } = placeAt(argsSchema, args, at);
+  return { path: renderPath(at), message: wrong, ...(value === undefined ? {} : { got: render(value) }), fix };
+}
+
+/** These are arguments, not keys of the stack file. */
+function removePrefix(problem: Problem): Problem {
+  return { ...problem, path: problem.path.replace(/^palisade:/, "") };
 }

@@ -1,7 +1,9 @@
 /** Warnings about a valid stack file: settings that are risky, or that releases have read differently. */
 import { OLDEST_KUBERNETES } from "../config/add-ons-schema";
 import { formatProblem, type Problem } from "../config/error";
+import { findNestedHostnames } from "../config/hostnames";
 import type { StackConfig } from "../config/schema";
+import { warnOfAddOnValues } from "./add-ons/plan";
 import { warnOfAwsSettings } from "./aws-provider";
 import { warnOfTrustPolicies } from "./iam/iam-problems";
 import type { MachinePlan } from "./machine/plan";
@@ -10,7 +12,15 @@ import { checkPodFit } from "./pod-fit";
 import { warnOfCustomAmis } from "./registries";
 
 export function findStackFileWarnings(config: StackConfig, machines: MachinePlan): readonly string[] {
-  return [warnOfCustomAmis, warnOfGatewayPool, warnOfOldKubernetes, warnOfSmallNodes, warnOfTrustPolicies]
+  return [
+    warnOfAddOnValues,
+    warnOfCustomAmis,
+    warnOfGatewayPool,
+    warnOfNestedHostnames,
+    warnOfOldKubernetes,
+    warnOfSmallNodes,
+    warnOfTrustPolicies,
+  ]
     .flatMap((warn) => warn(config))
     .concat(warnOfAwsSettings(config))
     .concat(warnOfMachines(machines))
@@ -32,6 +42,15 @@ function warnOfGatewayPool({ applications, workers }: StackConfig): readonly Pro
           fix: "use 1, or 2 to survive the loss of a node",
         }
       : [],
+  );
+}
+
+function warnOfNestedHostnames({ applications, gitOps }: StackConfig): readonly Problem[] {
+  return gitOps.repositories.flatMap(({ hostnames = [] }, index) =>
+    findNestedHostnames(hostnames, applications).map((problem) => ({
+      ...problem,
+      path: `palisade:gitOps.repositories[${index}].${problem.path}`,
+    })),
   );
 }
 

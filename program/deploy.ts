@@ -131,6 +131,7 @@ async function makeCluster(): Promise<Cluster> {
     kubernetes: environment.kubernetesOptions,
     applications: {
       surroundings: surroundingsOf(config, plan.network),
+      gateway: config.applications,
       region: plan.account.region,
       rolePrefix: `${plan.prefix}-pod-`,
       roleArn: (name) => roleArn(config, name),

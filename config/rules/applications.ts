@@ -1,5 +1,6 @@
 /** Checks that what lets people reach applications is complete, and fits the network and the pools. */
 import { checkAllow } from "../allow";
+import { checkHostnameDomains } from "../hostnames";
 import { type Rule, when } from "./rule";
 
 const PATH = ["applications"];
@@ -80,7 +81,7 @@ const isolated: Rule = ({ access, applications, gitOps, network }) =>
         ),
       ];
 
-const checkRepositories: Rule = ({ gitOps, network }) => {
+const checkRepositories: Rule = ({ applications = {}, gitOps, network }) => {
   const declared = network !== undefined && !("destinations" in network) ? [] : network?.destinations;
   const valid = declared?.flatMap((entry) =>
     entry?.name === undefined || entry.ports === undefined
@@ -89,7 +90,10 @@ const checkRepositories: Rule = ({ gitOps, network }) => {
   );
   const destinations = valid?.length === declared?.length ? valid : undefined;
   return (gitOps?.repositories ?? []).flatMap((repository, index) =>
-    checkAllow(repository?.allow, { namespace: repository?.namespace, destinations }).map(({ at = [], ...fault }) => ({
+    [
+      ...checkAllow(repository?.allow, { namespace: repository?.namespace, destinations }),
+      ...checkHostnameDomains(repository?.hostnames ?? [], applications),
+    ].map(({ at = [], ...fault }) => ({
       ...fault,
       path: ["gitOps", "repositories", index, ...at],
     })),

@@ -1,7 +1,7 @@
 /** The CPU and memory that the planned pods of add-ons request, with the stack file's Helm values. */
-import { QUANTITY } from "../../config/quota-schema";
 import { partOf } from "../../config/schema-walk";
 import { type AddOnsPlan, isRelease } from "./plan";
+import { parseQuantity } from "./quantity";
 import { ADD_ON_WORKLOADS, type AddOnWorkload } from "./workloads";
 
 /** CPU in millicores, memory in MiB. */
@@ -35,18 +35,10 @@ export function addUp(amounts: readonly Amounts[]): Amounts {
   });
 }
 
-/** What is no quantity counts as 0: a policy reports it. */
+/** What is no quantity counts as 0: release-values.ts reports it. */
 export function parseRequests(requests: unknown): Amounts {
   return {
-    cpu: Math.round(parseQuantity(partOf(requests, "cpu")) * 1000),
-    memory: Math.round(parseQuantity(partOf(requests, "memory")) / 2 ** 20),
+    cpu: Math.round((parseQuantity(partOf(requests, "cpu")) ?? 0) * 1000),
+    memory: Math.round((parseQuantity(partOf(requests, "memory")) ?? 0) / 2 ** 20),
   };
-}
-
-function parseQuantity(value: unknown): number {
-  const text = String(value);
-  if (!QUANTITY.test(text)) return 0;
-  const [, prefix, binary] = /([mkKMGTPE])(i)?$/.exec(text) ?? [];
-  const power = prefix === undefined ? 0 : prefix === "m" ? -1 : "KMGTPE".indexOf(prefix.toUpperCase()) + 1;
-  return Number.parseFloat(text) * (binary === undefined ? 1000 : 1024) ** power;
 }

@@ -1,7 +1,8 @@
 /** A namespace that is closed until something is allowed: pod security, a quota, defaults, and no traffic in either direction. */
 import type { Allowed } from "../../config/allow";
-import { ConfigError } from "../../config/error";
-import { checkNamespaceArgs } from "../../config/namespace-args";
+import { ConfigError, formatProblem } from "../../config/error";
+import type { ServedDomain } from "../../config/hostnames";
+import { checkNamespaceArgs, warnOfHostnames } from "../../config/namespace-args";
 import { DEFAULT_QUOTA, type Quota } from "../../config/quota-schema";
 import { defined } from "../defined";
 import { allowGateway, allowObjects, type Surroundings } from "./allowed-traffic";
@@ -40,9 +41,17 @@ export function podSecurityLabels(level: "restricted" | "privileged"): Readonly<
 }
 
 /** One message with all problems of options that come from a team's program. */
-export function checkNamespace(options: NamespaceOptions, { destinations = [] }: Surroundings): string | undefined {
-  const problems = checkNamespaceArgs(options, destinations);
+export function checkNamespace(
+  options: NamespaceOptions,
+  { destinations = [] }: Surroundings,
+  served: ServedDomain = {},
+): string | undefined {
+  const problems = checkNamespaceArgs(options, destinations, served);
   return problems.length === 0 ? undefined : new ConfigError(`ApplicationNamespace ${options.name}`, problems).message;
+}
+
+export function warnOfNamespace({ hostnames = [] }: NamespaceOptions, served: ServedDomain): readonly string[] {
+  return warnOfHostnames(hostnames, served).map(formatProblem);
 }
 
 export function namespaceObjects(options: NamespaceOptions, surroundings: Surroundings): readonly KubernetesObject[] {

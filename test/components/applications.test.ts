@@ -63,6 +63,31 @@ it("annotates a namespace with its host names, and rejects one that would split 
   await expect(create("www", "a,b")).rejects.toThrow(/shop has 1 problem:\n {2}hostnames\[1\]: must be .* got "a,b"/);
 });
 
+describe("with a gateway", () => {
+  const create = (...hostnames: string[]): Promise<Recording> =>
+    Recording.of(() => {
+      const { applications, ...rest } = home(true);
+      const cluster = { ...rest, applications: { ...applications, gateway: { domain: "apps.example.com" } } };
+      new ApplicationNamespace("shop", { cluster, reachable: true, hostnames });
+    });
+  const readWarnings = async (...hostnames: string[]): Promise<unknown> =>
+    (await create(...hostnames)).one("palisade:kubernetes:ApplicationNamespace", "shop").outputs["warnings"];
+
+  it("rejects host names of which the gateway serves none", async () => {
+    await expect(create("www.example.com", "apps.example.com")).rejects.toThrow(
+      /2 problems:\n {2}hostnames\[0\]: must be below applications.domain.*got "www.example.com"; use a name such as/,
+    );
+  });
+
+  it("warns of another environment's name, and of one that the certificate doesn't cover", async () => {
+    expect(await readWarnings("www", "shop.apps.example.com")).toBeUndefined();
+    expect(await readWarnings("api.eu.apps.example.com", "www.staging.example.com")).toEqual([
+      expect.stringMatching(/^ApplicationNamespace shop: hostnames\[1\]: must be below applications.domain/),
+      expect.stringMatching(/hostnames\[0\]: is not directly below .*"api-eu", or check that your certificate/),
+    ]);
+  });
+});
+
 it("rejects every wrong entry of allow in one error", async () => {
   const allow = { orders: { to: { destination: "orders-db" } }, stock: { to: { cidr: "10.50.0.0/24" }, ports: [80] } };
   await expect(

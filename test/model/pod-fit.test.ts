@@ -21,7 +21,7 @@ function check(config: ReturnType<typeof load>): readonly string[] {
 
 const controlPlane = (instanceType: string, count = 3): Edit => ["controlPlane", { instanceType, count }];
 const pool = (instanceType: string): Edit => ["workers.0.instanceType", instanceType];
-const falco = (requests: object): Edit => ["addOns.falco.values.resources", { requests }];
+const falco = (requests: object): Edit => ["addOns.falco.values.resources", { requests, limits: requests }];
 
 test("the samples fit", () => {
   expect([checkPodFit(staging), checkPodFit(prod)]).toEqual(Array(2).fill({ problems: [], warnings: [] }));

@@ -5,7 +5,7 @@
 
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
-import { parseAllDocuments } from "yaml";
+import { parse, parseAllDocuments } from "yaml";
 import { getCharts } from "../../cli/charts";
 import { judge } from "../../cli/judge";
 import { ROOT } from "../../cli/root";
@@ -15,8 +15,9 @@ import { logForwarder } from "../../model/add-ons/log-forwarder";
 import { CONTROL_PLANE } from "../../model/add-ons/placement";
 import { planAddOns, releasesOf } from "../../model/add-ons/plan";
 import { chartFile, type ReleasePlan } from "../../model/add-ons/release";
+import { addChartResources, listResourcePaths, readValue, validateValues } from "../../model/add-ons/release-values";
 import { addUp, listPlannedPods, parseRequests } from "../../model/add-ons/requests";
-import { applyOverrides, findValueProblems } from "../../model/add-ons/values";
+import { applyOverrides, findValueProblems, mergeValues } from "../../model/add-ons/values";
 import { ADD_ON_WORKLOADS } from "../../model/add-ons/workloads";
 import { planNetwork } from "../../model/network/network";
 import { TUNING_VALUES } from "../../policy/kubernetes/add-on-values";
@@ -123,8 +124,13 @@ interface KubernetesObject extends Inputs {
   readonly metadata: { readonly name: string };
 }
 
-function rendered({ name, namespace, chart, values }: ReleasePlan): readonly KubernetesObject[] {
-  const archive = FOLDER === undefined ? join(ROOT, chartFile(chart)) : join(FOLDER, chart.name);
+function findArchive({ chart }: ReleasePlan): string {
+  return FOLDER === undefined ? join(ROOT, chartFile(chart)) : join(FOLDER, chart.name);
+}
+
+function rendered(release: ReleasePlan): readonly KubernetesObject[] {
+  const { name, namespace, chart, values } = release;
+  const archive = findArchive(release);
   const wanted = ["--namespace", namespace, "--kube-version", config.kubernetes.version, "--values", "-"];
   const text = execFileSync(HELM, ["template", name, archive, ...wanted], {
     input: JSON.stringify(stampValues({ chart, values })),
@@ -206,6 +212,16 @@ describe.each(releases.map((release) => [release.name, release] as const))("%s",
     expectPlannedPods(config, name, objects);
   });
 
+  it("has the recorded defaults for requests and limits", () => {
+    const text = execFileSync(HELM, ["show", "values", findArchive(release)], { encoding: "utf8" });
+    const actual = mergeValues(parse(text) ?? {}, release.values);
+    const listAmounts = (values: object): readonly unknown[] =>
+      listResourcePaths(name).map((path) =>
+        ["requests", "limits"].map((side) => readValue(values, [...path, side]) ?? {}),
+      );
+    expect(listAmounts(addChartResources(release))).toEqual(listAmounts(actual));
+  });
+
   it("grants what was reviewed", () => {
     const { aggregated = [], onWorkers = [], allSecrets = [] } = GRANTED[name] ?? {};
     expect(listGrants(objects)).toEqual({
@@ -223,6 +239,7 @@ describe.each(releases.map((release) => [release.name, release] as const))("%s",
         values["podDisruptionBudget"] = { enabled: true, maxUnavailable: 7 };
       const tuned = { ...config, addOns: { [name]: { values } } };
       expect(findValueProblems(tuned, release)).toEqual([]);
+      expect(validateValues(tuned, release).filter(({ isWarning }) => !isWarning)).toEqual([]);
       const changed = rendered(applyOverrides(tuned, release));
       expect(changed).not.toEqual(objects);
       expect(unmet(changed)).toEqual(ACCEPTED[name] ?? {});
@@ -238,6 +255,9 @@ function nest(path: string, value: NonNullable<unknown>): Record<string, NonNull
 function chooseValue(path: string): NonNullable<unknown> {
   if (path.endsWith("resources")) return { requests: { cpu: "123m" } };
   if (path.endsWith("enabled")) return true;
+  if (/balance-/.test(path)) return false;
+  if (/skip-nodes-/.test(path)) return true;
+  if (/-(?:time|add|interval)$/.test(path)) return "7m";
   if (path.endsWith("expander")) return "most-pods";
   return /^logLevel$|log_level$/.test(path) ? "debug" : 7;
 }

@@ -3,6 +3,7 @@ import { ConfigError, formatProblem } from "../../../config/error";
 import { releasesOf } from "../../../model/add-ons/plan";
 import type { ChartValues } from "../../../model/add-ons/release";
 import { buildPlan, type Plan, planProblems } from "../../../model/plan";
+import { TUNING_VALUES } from "../../../policy/kubernetes/add-on-values";
 import { flat } from "../../config/arbitrary";
 import { type Edit, edited } from "../../config/sample";
 
@@ -81,6 +82,113 @@ describe("Helm values", () => {
     const problems = listProblems([`addOns.${path}`, value]);
     expect(problems).toEqual([expect.stringContaining(reason)]);
     expect(problems[0]).toContain(`palisade:addOns.${path}: `);
+  });
+});
+
+const DOMAIN = { exposure: "internet", pool: "general", domain: "apps.example.com" };
+const REPOSITORY = { namespace: "site", url: "https://git.example.com/site", reachable: true };
+const EVERY_ADD_ON: readonly Edit[] = [
+  ["applications", { ...DOMAIN, hostedZoneId: "Z0123456789ABCDEFGHIJ" }],
+  ["gitOps", { repositories: [REPOSITORY] }],
+];
+
+describe("Helm values in the release that results", () => {
+  const set = (path: string, value: unknown): Edit => [`addOns.${path.replace(".", ".values.")}`, value];
+
+  it.each([
+    ["cilium.resources.limits.memory", "256Mi", 'must not be below the default request of "384Mi", got "256Mi"'],
+    ["metrics-server.resources.requests.memory", "1Gi", 'above the default limit of "512Mi", got "1Gi"; lower it, or'],
+    ["falco.resources.requests.cpu", 1.1, 'must not be above the default limit of "1000m"'],
+    ["aws-ebs-csi-driver.node.resources.requests.memory", "300M", 'above the default limit of "256Mi"'],
+    ["aws-ebs-csi-driver.controller.resources.limits.cpu", "5m", 'below the default request of "10m"'],
+    ["flux.sourceController.resources.limits.memory", "512m", 'below the default request of "64Mi"'],
+    ["falco.resources.limits.memory", "2GB", 'must be a Kubernetes quantity, got "2GB"; write for example "512Mi"'],
+    ["cert-manager.webhook.resources.requests.cpu", -1, "must be a Kubernetes quantity"],
+    ["cilium.resources.limits", "1Gi", "must be a map"],
+    ["cilium.resources.requests", "1Gi", "must be a map"],
+    ["cilium.operator.replicas", "2", "remove the quotes"],
+    ["cilium.debug.enabled", "yes", "must be a boolean"],
+    ["aws-ebs-csi-driver.controller.replicaCount", 0, "must be a whole number above 0"],
+    ["cert-manager.global.logLevel", "debug", "must be a whole number"],
+    ["snapshot-controller.controller.replicaCount", 1.5, "must be a whole number"],
+    ["cluster-autoscaler.extraArgs.scale-down-unneeded-time", 600, "must be a duration"],
+    ["cluster-autoscaler.extraArgs.max-node-provision-time", "1d", "must be a duration"],
+    ["cluster-autoscaler.extraArgs.max-graceful-termination-sec", "10m", "must be a whole number"],
+    ["cluster-autoscaler.extraArgs.skip-nodes-with-system-pods", "no", "must be a boolean"],
+    ["cluster-autoscaler.extraArgs.scale-down-utilization-threshold", "50%", "must be a number from 0 to 1"],
+    ["cluster-autoscaler.extraArgs.expander", "least_waste", "use least-nodes, least-waste,"],
+    ["cluster-autoscaler.extraArgs.expander", "price", "must name expanders that run on AWS"],
+    ["cluster-autoscaler.extraArgs.expander", "random,most-pods", "none after random"],
+    ["falco.falco.log_level", "warn", "use one of emergency,"],
+    ["falco.driver.modernEbpf.bufSizePreset", 16, "must be from 1 to 10"],
+  ])("%s: %j is rejected", (path, value, reason) => {
+    const problems = listProblems(...EVERY_ADD_ON, set(path, value));
+    expect(problems).toEqual([expect.stringContaining(reason)]);
+    expect(problems[0]).toContain(`palisade:${set(path, value)[0]}: `);
+  });
+
+  it("reports a request and a limit of the stack file once, with both values", () => {
+    expect(listProblems(set("cilium.resources", { requests: { cpu: 0.2 }, limits: { cpu: "150m" } }))).toEqual([
+      expect.stringContaining('requests.cpu: must not be above the limit of "150m", got 0.2;'),
+    ]);
+  });
+
+  it.each([
+    ["cilium.resources", { requests: { cpu: "700m", memory: "128Mi" }, limits: { cpu: 0.7, memory: "256Mi" } }],
+    ["falco.resources.requests", { cpu: "5e-1", memory: "1Gi" }],
+    // The chart has no default for this sidecar to merge with.
+    ["aws-ebs-csi-driver.sidecars.nodeDriverRegistrar.resources.limits.memory", "16Mi"],
+    ["metrics-server.replicas", "3"],
+    ["metrics-server.podDisruptionBudget", { enabled: true, maxUnavailable: "50%" }],
+    ["cluster-autoscaler.extraArgs", { expander: "priority,least-nodes,random", "scan-interval": "1m30s" }],
+    ["cluster-autoscaler.extraArgs", { expander: "grpc", "grpc-expander-cert": "/tls/ca.crt" }],
+    ["cluster-autoscaler.extraArgs", { "scale-down-delay-after-add": 0, "skip-nodes-with-system-pods": "False" }],
+  ])("%s: %j is accepted", (path, value) => {
+    expect(planWith(set(path, value)).warnings).toEqual([]);
+  });
+
+  it.each([
+    ["flux.logLevel", "warn", "use one of error, info, debug, trace"],
+    ["cluster-autoscaler.extraArgs.scale-down-utilization-threshold", 50, "write 0.5 for 50%"],
+    ["metrics-server.podDisruptionBudget.enabled", true, "allows no eviction"],
+    ["metrics-server.podDisruptionBudget.enabled", "false", "remove the quotes"],
+    ["metrics-server.podDisruptionBudget.maxUnavailable", "one", "must be a number of pods"],
+  ])("%s: %j installs, and gets a warning", (path, value, reason) => {
+    expect(planWith(...EVERY_ADD_ON, set(path, value)).warnings).toContainEqual(expect.stringContaining(reason));
+  });
+
+  it("has a check for every tuning value of the policies", () => {
+    const releases = releasesOf(planWith(...EVERY_ADD_ON).addOns);
+    const edits = releases.flatMap(({ name, chart }) =>
+      (TUNING_VALUES[chart.name] ?? []).map((path) =>
+        set(`${name}.${path}${path.endsWith("resources") ? ".limits.cpu" : ""}`, "plenty"),
+      ),
+    );
+    expect(edits).toHaveLength(Object.values(TUNING_VALUES).flat().length);
+    const problems = listProblems(...EVERY_ADD_ON, ...edits);
+    const others = edits.filter(([path]) => !problems.some((problem) => problem.startsWith(`palisade:${path}: `)));
+    const { warnings } = planWith(...EVERY_ADD_ON, ...others);
+    for (const [path] of others) expect(warnings).toContainEqual(expect.stringContaining(`palisade:${path}: `));
+  });
+});
+
+describe("host names of a repository", () => {
+  const list = (...hostnames: readonly string[]): Edit => ["gitOps", { repositories: [{ ...REPOSITORY, hostnames }] }];
+
+  it("are rejected where no route can attach to the gateway", () => {
+    const names = list("www.example.com", "apps.example.com", "www", "shop.apps.example.com", "myapps.example.com");
+    expect(listProblems(["applications", DOMAIN], names)).toEqual([
+      'palisade:gitOps.repositories[0].hostnames[0]: must be below applications.domain, because the gateway serves only *.apps.example.com, got "www.example.com"; use a name such as "www", which stands for www.apps.example.com, or remove it',
+      expect.stringContaining("hostnames[1]: must be below"),
+      expect.stringContaining("hostnames[4]: must be below"),
+    ]);
+    expect(listProblems(names)).toEqual([]);
+  });
+
+  it("get a warning where the wildcard certificate doesn't cover them", () => {
+    expect(planWith(...EVERY_ADD_ON, list("www", "api.eu.apps.example.com")).warnings).toEqual([
+      'palisade:gitOps.repositories[0].hostnames[1]: is not directly below applications.domain, so clients reject a certificate for *.apps.example.com, got "api.eu.apps.example.com"; use a name such as "api-eu"',
+    ]);
   });
 });
 
