@@ -1,7 +1,7 @@
 import * as ec2 from "@pulumi/aws/ec2";
 import type * as pulumi from "@pulumi/pulumi";
 import type { SegmentName } from "../model/network/network";
-import type { NetworkAclEntry, NetworkAclPlan } from "../model/network/network-acl";
+import { type NetworkAclEntry, type NetworkAclPlan, PATH_MTU_RULE } from "../model/network/network-acl";
 import { Component, tagged } from "./component";
 
 export interface NetworkAclsArgs {
@@ -29,6 +29,13 @@ export class NetworkAcls extends Component {
         this.child(),
       );
       for (const entry of plan.entries) this.rule(plan, entry, acl);
+      for (const direction of plan.pathMtu) {
+        new ec2.NetworkAclRule(
+          `${name}-${plan.segment}-${direction}-path-mtu`,
+          { networkAclId: acl.id, egress: direction === "egress", ruleAction: "allow", ...PATH_MTU_RULE },
+          this.child(),
+        );
+      }
     }
     this.registerOutputs({});
   }

@@ -33,10 +33,18 @@ export interface NetworkAclEntry {
 export interface NetworkAclPlan {
   readonly segment: SegmentName;
   readonly entries: readonly NetworkAclEntry[];
+  /** The directions that also get the rule PATH_MTU_RULE. */
+  readonly pathMtu: readonly NetworkAclEntry["direction"][];
 }
 
 /** AWS' quota of rules per network ACL and direction. It can be raised to 40, at the cost of latency. */
 export const NETWORK_ACL_ENTRIES = 20;
+
+/**
+ * "Fragmentation needed", which Path MTU Discovery depends on ("Path MTU Discovery and network ACLs" in the Amazon VPC
+ * User Guide). Any router on a path may send it. The number is above those of all entries.
+ */
+export const PATH_MTU_RULE = { ruleNumber: 32_500, protocol: "icmp", icmpType: 3, icmpCode: 4, cidrBlock: ANY_CIDR };
 
 export function planNetworkAcls(
   config: StackConfig,
@@ -44,7 +52,12 @@ export function planNetworkAcls(
   flows: readonly Flow[],
 ): readonly NetworkAclPlan[] {
   const openings = borderOpenings(config, network, flows);
-  const acls = network.segments.map(({ name }) => ({ segment: name, entries: entriesOf(openings.get(name) ?? []) }));
+  const acls = network.segments.map(({ name }) => {
+    const entries = entriesOf(openings.get(name) ?? []);
+    // The entries of a transit gateway's attachment name only the end that is inside the VPC.
+    const leavesVpc = name === "transit" || entries.some(({ cidr }) => !cidrContains(config.network.vpcCidr, cidr));
+    return { segment: name, entries, pathMtu: leavesVpc ? findDirectionsWithRoom(entries) : [] };
+  });
   const [excess] = excesses(acls);
   if (excess !== undefined) {
     // Callers that check networkAclProblems first never get here.
@@ -86,7 +99,14 @@ export function networkAclProblems(
   ];
 }
 
-function excesses(acls: readonly NetworkAclPlan[]) {
+/** One more rule stays free: for the denial of `isolate`, and for a new entry, which is created before an old one goes. */
+function findDirectionsWithRoom(entries: readonly NetworkAclEntry[]): NetworkAclPlan["pathMtu"] {
+  return (["ingress", "egress"] as const).filter(
+    (direction) => entries.filter((entry) => entry.direction === direction).length + 2 <= NETWORK_ACL_ENTRIES,
+  );
+}
+
+function excesses(acls: readonly Omit<NetworkAclPlan, "pathMtu">[]) {
   return acls
     .flatMap(({ segment, entries }) =>
       (["ingress", "egress"] as const).map((direction) => ({

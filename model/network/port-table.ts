@@ -73,7 +73,8 @@ const NOTES: readonly string[] = [
     "- Kubelet (10250) from workers, unless `applications.scraper` is set. A metrics server runs on a control plane node, in the pod network, and reaches other nodes with that node's address. On the host network, its own port would clash with the kubelet's.",
     "- Node ports and host ports. Security groups and network ACLs keep them closed until a row opens them. The host firewall doesn't, because Cilium handles these packets first.",
     "- Pods to a node's address in the pod network. Talos admits pod networks there before any rule, so the host firewall doesn't protect the Talos API, trustd and the kubelet from pods. Palisade installs a Cilium policy that blocks this traffic, and those services also require a certificate.",
-    "- ICMP. Cilium counts a node as reachable only if it answers echo requests too, so `cilium-dbg status` and Cilium's health metrics report every other node as unreachable. Traffic isn't affected. The column `Endpoints` of that status shows whether the pod network reaches a node.",
+    '- Path MTU Discovery. The network ACLs of subnet tiers with peers outside the VPC allow ICMP type 3 code 4 ("fragmentation needed") from and to any address. Security groups have no such rule, and rely on connection tracking. A direction of an ACL that already has 19 or 20 entries goes without it, and large packets can then be lost on a path with a smaller MTU: join CIDR blocks to get it back. Pulumi deletes rules last, so add the 20th entry in a later deployment than the 19th.',
+    "- Other ICMP. Cilium counts a node as reachable only if it answers echo requests too, so `cilium-dbg status` and Cilium's health metrics report every other node as unreachable. Traffic isn't affected. The column `Endpoints` of that status shows whether the pod network reaches a node.",
   ].join("\n"),
   "## How precise each layer is",
   [

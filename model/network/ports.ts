@@ -3,8 +3,8 @@
  * firewall, docs) is derived from it.
  *
  * Some traffic has no row because neither security groups nor network ACLs filter it: the VPC resolver (base + 2 and
- * 169.254.169.253), the time service 169.254.169.123, DHCP, and instance metadata 169.254.169.254. No row has ICMP: TCP
- * learns the path's segment size from its peer, and only Cilium's health report depends on echo requests.
+ * 169.254.169.253), the time service 169.254.169.123, DHCP, and instance metadata 169.254.169.254. No row has ICMP:
+ * network ACLs have a rule for Path MTU Discovery, and only Cilium's health report depends on echo requests.
  *
  * No row leads from a control plane to a load balancer of the API. Nodes reach the API through KubePrism on their own loopback. So
  * a control plane never calls itself through the load balancer, and client addresses can be preserved for the audit

@@ -7,6 +7,7 @@ import { at, elements, flag, isHidden, UNKNOWN, type Value } from "../stack/valu
 import type { Addresses, Kind } from "./addresses";
 import {
   ALL,
+  CLOSED,
   difference,
   fixed,
   type Gate,
@@ -139,6 +140,12 @@ function separate(rule: ResourceView): Entry {
   return entryOf(rule, direction, rule.props["ruleNumber"], rule.props["ruleAction"], rule.props);
 }
 
+/** "Fragmentation needed" is about packets of another connection, and opens none. Other protocols ignore type and code. */
+function isPathMtuRule(rule: Value): boolean {
+  const [protocol, type, code] = ["protocol", "icmpType", "icmpCode"].map((key) => at(rule, key));
+  return (protocol === "icmp" || protocol === "1") && type === 3 && code === 4;
+}
+
 function entryOf(
   resource: ResourceView,
   direction: Direction | undefined,
@@ -153,7 +160,7 @@ function entryOf(
     direction,
     number: typeof number === "number" || typeof number === "string" ? Number(number) : undefined,
     allows: verb === "allow" ? true : verb === "deny" ? false : undefined,
-    passes: passageOf(at(rule, "protocol"), at(rule, "fromPort"), at(rule, "toPort")),
+    passes: isPathMtuRule(rule) ? CLOSED : passageOf(at(rule, "protocol"), at(rule, "fromPort"), at(rule, "toPort")),
     blocks: blocksIn(texts),
   };
 }

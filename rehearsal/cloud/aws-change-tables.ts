@@ -48,6 +48,8 @@ export const REPLACED_BY: Readonly<Record<string, readonly string[]>> = {
     "cidrBlock",
     "egress",
     "fromPort",
+    "icmpCode",
+    "icmpType",
     "networkAclId",
     "protocol",
     "ruleAction",

@@ -166,7 +166,19 @@ describe("NetworkAcls", () => {
     const made = await recording;
     expect(made.all("aws:ec2/networkAcl:NetworkAcl")).toHaveLength(network.segments.length);
     const entries = acls.flatMap((acl) => acl.entries.map((entry) => ({ segment: acl.segment, ...entry })));
-    expect(made.all("aws:ec2/networkAclRule:NetworkAclRule")).toHaveLength(entries.length);
+    const pathMtu = acls.flatMap(({ pathMtu }) => pathMtu);
+    expect(made.all("aws:ec2/networkAclRule:NetworkAclRule")).toHaveLength(entries.length + pathMtu.length);
+    for (const direction of ["ingress", "egress"]) {
+      const name = `network-acls-worker-${direction}-path-mtu`;
+      expect(made.inputs("aws:ec2/networkAclRule:NetworkAclRule", name)).toMatchObject({
+        egress: direction === "egress",
+        ruleAction: "allow",
+        protocol: "icmp",
+        icmpType: 3,
+        icmpCode: 4,
+        cidrBlock: "0.0.0.0/0",
+      });
+    }
     for (const entry of entries) {
       const name = `network-acls-${entry.segment}-${entry.direction}-${entry.key}`;
       expect(made.inputs("aws:ec2/networkAclRule:NetworkAclRule", name)).toMatchObject({

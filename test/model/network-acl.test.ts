@@ -3,7 +3,7 @@ import { NETWORK_ACL_ROOM } from "../../config/access-schema";
 import type { StackConfig } from "../../config/schema";
 import { cidrContains, isPrivateCidr } from "../../model/network/cidr";
 import { planNetwork } from "../../model/network/network";
-import { networkAclProblems, planNetworkAcls } from "../../model/network/network-acl";
+import { networkAclProblems, PATH_MTU_RULE, planNetworkAcls } from "../../model/network/network-acl";
 import { isRole, ROLE_SEGMENTS } from "../../model/network/peers";
 import { planFlows } from "../../model/network/ports";
 import { aclAllows, matrixAllows, type Packet, type Party, packets, parties, STRANGER } from "./packets";
@@ -257,6 +257,27 @@ test.each([
 test("one client more than the documentation promises is a problem", () => {
   const clients = Array.from({ length: NETWORK_ACL_ROOM.sources + 1 }, (_, index) => `198.18.${index}.0/24`);
   expect(problemsOf(stackConfig({ clients }))).toHaveLength(1);
+});
+
+test("Path MTU Discovery passes the ACLs of tiers with peers outside the VPC, and no others", () => {
+  const list = (on: Parameters<typeof stackConfig>[0]) =>
+    Object.fromEntries(planOf(on).acls.map(({ segment, pathMtu }) => [segment, pathMtu.join()]));
+  const both = "ingress,egress";
+  expect(list({})).toMatchObject({ public: both, "control-plane": both, worker: both, endpoints: "" });
+  expect(list({ adminCidrs: ["10.200.0.0/16"] })).toMatchObject({ transit: both, endpoints: both });
+});
+
+test.each([
+  [18, ["ingress", "egress"]],
+  [19, ["egress"]],
+  [20, ["egress"]],
+])("Path MTU Discovery never takes the last rule: %i ingress entries", (count, directions) => {
+  const length = NETWORK_ACL_ROOM.sources - (20 - count);
+  const { acls } = planOf({ clients: Array.from({ length }, (_, index) => `198.18.${index}.0/24`) });
+  const { entries = [], pathMtu } = acls.find(({ segment }) => segment === "control-plane") ?? {};
+  expect(entries.filter(({ direction }) => direction === "ingress")).toHaveLength(count);
+  expect(pathMtu).toEqual(directions);
+  expect(Math.max(...entries.map(({ ruleNumber }) => ruleNumber))).toBeLessThan(PATH_MTU_RULE.ruleNumber);
 });
 
 function segment(party: Party): string | undefined {

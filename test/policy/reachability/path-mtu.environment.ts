@@ -1,0 +1,40 @@
+/** The rules for Path MTU Discovery let ICMP through network ACLs, but no connection. */
+import { judge } from "../../../cli/judge";
+import { RULES } from "../../../policy/catalogue";
+import { recordedEnvironment } from "../../stack/recorded-environment";
+import { EGRESS_RULE, GROUP, INGRESS_RULE } from "../openings";
+import { Draft } from "../recorded";
+
+const MATRIX = RULES.filter(({ name }) => name === "reachability-must-equal-the-port-matrix");
+
+it.each([
+  [3, 4, []],
+  [8, 0, [expect.stringContaining("worker reaches control-plane on icmp")]],
+  [3, -1, [expect.stringContaining("worker reaches control-plane on icmp")]],
+])("between groups that allow all ICMP, ACL rules for type %i code %i", async (icmpType, icmpCode, expected) => {
+  const draft = new Draft((await recordedEnvironment("staging")).judged);
+  const [worker, controlPlane] = ["worker", "control-plane"].map((role) =>
+    draft.first(GROUP, { "palisade:role": role }),
+  );
+  if (worker === undefined || controlPlane === undefined) throw new Error("a group is missing");
+  const icmp = { ipProtocol: "icmp", fromPort: -1, toPort: -1 };
+  draft.add(EGRESS_RULE, "out", icmp, { securityGroupId: worker, referencedSecurityGroupId: controlPlane });
+  draft.add(INGRESS_RULE, "in", icmp, { securityGroupId: controlPlane, referencedSecurityGroupId: worker });
+  for (const [segment, egress] of [
+    ["worker", true],
+    ["control-plane", false],
+  ] as const) {
+    const rule = {
+      egress,
+      ruleNumber: 1,
+      ruleAction: "allow",
+      protocol: "icmp",
+      cidrBlock: "0.0.0.0/0",
+      icmpType,
+      icmpCode,
+    };
+    const networkAclId = draft.first("aws:ec2/networkAcl:NetworkAcl", { "palisade:segment": segment });
+    draft.add("aws:ec2/networkAclRule:NetworkAclRule", segment, rule, { networkAclId });
+  }
+  expect(judge(draft.state, MATRIX).findings.map(({ message }) => message)).toEqual(expected);
+});
