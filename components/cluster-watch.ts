@@ -54,6 +54,8 @@ interface InitialState {
 
 interface WatchOptions {
   readonly skipCheck?: boolean;
+  /** More reasons to change nothing, which count only once there is a cluster. */
+  listUndeployable?(clusterExists: boolean): Promise<readonly string[]>;
   openSingle?(status: ClusterStatus): Promise<SingleNode | undefined>;
 }
 
@@ -98,8 +100,9 @@ export class ClusterWatch {
   static async begin(
     plan: ReconcilePlan,
     opts: pulumi.InvokeOptions,
-    { skipCheck = false, openSingle }: WatchOptions = {},
+    { skipCheck = false, listUndeployable, openSingle }: WatchOptions = {},
   ): Promise<ClusterWatch> {
+    if (pulumi.runtime.isDryRun() || skipCheck) rejectChanges((await listUndeployable?.(false)) ?? []);
     if (pulumi.runtime.isDryRun()) return new ClusterWatch(plan, NOTHING_HELD, opts);
     if (skipCheck) {
       const reason = `${SKIP_CHECK} is set: this run replaces no node, and stores the stack's secrets unchecked`;
@@ -108,11 +111,14 @@ export class ClusterWatch {
     }
     const answer = await ask(plan.name, LOOK, opts);
     const first = isStatus(answer) && isObserved(answer) ? answer : undefined;
-    if (first !== undefined) checkStatus(first, plan, "nothing was changed");
     const nodes = first === undefined ? await findNodes(plan, opts) : "managed";
     const isUnknown = answer === "no-function" && nodes === "unmanaged";
     const needsRecheck = first === undefined && nodes === "managed";
     const guard = guardFrom(answer, nodes, plan);
+    rejectChanges([
+      ...(first === undefined ? [] : refusalsOf(first, plan.releases)),
+      ...((await listUndeployable?.(first !== undefined && guard.clusterExists)) ?? []),
+    ]);
     const single = first && guard.clusterExists ? await openSingle?.(first) : undefined;
     if (single !== undefined && guard.holdsWorkers)
       await pulumi.log.warn(`not changed in this run: workers. ${guard.reason}`);
@@ -133,7 +139,7 @@ export class ClusterWatch {
     if (resolveRunning === undefined) return [];
     const checked = this.observe([reconcile]).then(
       (status) => {
-        checkStatus(status, plan, UNCHANGED);
+        rejectChanges(refusalsOf(status, plan.releases), UNCHANGED);
         this.rechecked = status;
         resolveRunning(selectRunning(status, plan));
         return reconcile;
@@ -305,9 +311,8 @@ function isObserved({ controlPlanes }: ClusterStatus): boolean {
   return controlPlanes.length > 0;
 }
 
-function checkStatus(status: ClusterStatus, plan: ReconcilePlan, outcome: string): void {
-  const refusals = refusalsOf(status, plan.releases);
-  if (refusals.length > 0) throw new pulumi.RunError([`${outcome}:`, ...refusals].join("\n  "));
+export function rejectChanges(reasons: readonly string[], outcome = "nothing was changed"): void {
+  if (reasons.length > 0) throw new pulumi.RunError([`${outcome}:`, ...reasons].join("\n  "));
 }
 
 function selectRunning(status: ClusterStatus, plan: ReconcilePlan): ClusterStatus | undefined {

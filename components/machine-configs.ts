@@ -10,6 +10,8 @@ import type { SecretsBundle } from "../pki/bundle";
 import { separateTokens } from "../pki/join-tokens";
 import { Component } from "./component";
 
+export { configurationDigests } from "../model/machine/digests";
+
 export interface MachineConfigsArgs {
   readonly machines: MachinePlan;
   readonly bundle: pulumi.Output<SecretsBundle>;
@@ -108,17 +110,4 @@ function digestOf(path: string, text: string, key: string): string {
   return path.endsWith(".crt")
     ? `certificate:sha256:${hex(createHash("sha256").update(text).digest("hex"))}`
     : `secret:hmac-sha256:${hex(createHmac("sha256", key).update(`${path}\n${text}`).digest("hex"))}`;
-}
-
-/**
- * A digest of each control plane's configuration, by identity. Secrets are left out, so that previews know it. So are
- * the addresses of the others, which a node only needs to join: growing a cluster replaces nobody.
- */
-export function configurationDigests({ cluster, controlPlanes }: MachinePlan): Readonly<Record<string, string>> {
-  return Object.fromEntries(
-    controlPlanes.map((node) => {
-      const documents = machineDocuments({ ...cluster, controlPlanes: [] }, node, NAMED_SECRETS);
-      return [node.identity, createHash("sha256").update(renderCanonical(documents)).digest("hex").slice(0, 16)];
-    }),
-  );
 }

@@ -5,20 +5,19 @@
 import * as ec2 from "@pulumi/aws/ec2";
 import * as lambda from "@pulumi/aws/lambda";
 import * as pulumi from "@pulumi/pulumi";
+import { listRejections } from "../model/change/compare";
+import { describePlan, type Instance, resolveImage } from "../model/change/configuration";
+import { SKIP_BACKUP } from "../model/change/instance-effects";
 import { type ClusterStatus, parseClusterStatus } from "../model/control-plane/cluster-target";
 import { problemText } from "../model/control-plane/replacement-guard";
-import {
-  listUnsupportedChanges,
-  type NodeReport,
-  nodeReportSchema,
-  type RunningNode,
-} from "../model/control-plane/single-node";
+import { type NodeReport, nodeReportSchema } from "../model/control-plane/single-node";
+import { defined } from "../model/defined";
 import type { Plan } from "../model/plan";
 import { findImage } from "./instance";
 import { configurationDigests } from "./machine-configs";
 
 /** For a change that repairs a node which can't be backed up. */
-export const SKIP_BACKUP = "PALISADE_SKIP_BACKUP";
+export { SKIP_BACKUP };
 const PAUSE_MILLISECONDS = 5_000;
 /** Covers new IAM permissions of the function, and a node that is just starting. */
 const PATIENCE_MINUTES = 3;
@@ -31,7 +30,8 @@ type Step = "inspect" | "backup" | "apply";
 interface Start {
   readonly plan: Plan;
   readonly opts: pulumi.InvokeOptions;
-  readonly running: Omit<RunningNode, "fixed">;
+  readonly running: Instance;
+  readonly talos: string | undefined;
   readonly ami: string;
   readonly hasNewDigest: boolean;
   readonly skipBackup: boolean;
@@ -60,14 +60,14 @@ export class SingleNode {
       findImage(controlPlane.image, controlPlane.architecture, opts),
     ]);
     const running = {
-      ami: instance.ami,
+      name: `control-plane-${node.identity}`,
+      place: instance.privateIp,
+      image: instance.ami,
       instanceType: instance.instanceType,
-      address: instance.privateIp,
-      volumeGiB: instance.rootBlockDevices[0]?.volumeSize ?? 0,
-      talos: status.talos,
+      volumeGiB: instance.rootBlockDevices[0]?.volumeSize,
     };
     const hasNewDigest = node.configuration !== configurationDigests(plan.machines)[node.identity];
-    const single = new SingleNode({ plan, opts, running, ami, hasNewDigest, skipBackup });
+    const single = new SingleNode({ plan, opts, running, talos: status.talos, ami, hasNewDigest, skipBackup });
     // The function of release 27369fb rejects the request. `change` checks again when the function is updated.
     const report = await single.ask("inspect");
     single.check(typeof report === "string" ? undefined : report, "nothing was changed");
@@ -112,13 +112,17 @@ export class SingleNode {
   }
 
   private check(report: NodeReport | undefined, outcome: string): void {
-    const { ami, plan, running } = this.start;
-    const problems = [...listUnsupportedChanges({ ...running, fixed: report?.fixed ?? {} }, plan, ami)];
-    if (plan.backups === undefined && this.needsBackup(report)) {
-      problems.push(
-        `palisade:backups: is missing, and the only control plane node changes only after a backup; add it in a run of its own, or set ${SKIP_BACKUP}=true`,
-      );
-    }
+    const { ami, hasNewDigest, plan, running, skipBackup, talos } = this.start;
+    const settings = defined({
+      ...report?.fixed,
+      "talos.version": talos,
+      "talos.image": running.image,
+      "controlPlane.volume.sizeGiB": running.volumeGiB,
+    });
+    const configuration = hasNewDigest || report?.configuration === "outdated" ? "outdated" : undefined;
+    const deployed = { settings, controlPlane: [{ ...running, configuration }] };
+    const planned = resolveImage(describePlan(plan, false), ami);
+    const problems = listRejections(deployed, planned, skipBackup ? ["backups"] : []);
     if (problems.length > 0) throw new pulumi.RunError([`${outcome}:`, ...problems].join("\n  "));
   }
 

@@ -60,6 +60,12 @@ export const protectionSchema = z.strictObject({
       "For an environment that may be lost. It allows one control plane node, one zone and T families for control plane nodes, and removes Pulumi's protection from keys, buckets, log groups and the service-linked role. Deleting a PVC then deletes its EBS volume, and volumes that outlived their PVCs are deleted too.",
     example: true,
   }),
+  acceptedChanges: key(z.record(z.string().min(1).max(200), z.string().min(1).max(200)).optional(), {
+    meaning:
+      "Lets [a change that cannot be deployed](../guides/pull-requests.md#a-change-that-cannot-be-deployed) pass the gate, for example if the environment was never deployed. Maps its key, or `*`, to the reason. An entry counts only in the pull request that adds it, and never for `up`.",
+    limits: "reasons of 1 to 200 characters",
+    example: { "network.vpcCidr": "never deployed" },
+  }),
 });
 
 const workersSchema = checked(z.array(workerPoolSchema), (pools) =>

@@ -28,6 +28,8 @@ export interface StackFile {
   readonly values: Readonly<Record<string, string>>;
   /** Full keys whose value is or contains a secret. */
   readonly secretKeys: readonly string[];
+  /** Their encrypted values. The same ciphertext means the same secret. */
+  readonly ciphertexts?: Readonly<Record<string, string>>;
   /** Paths whose values are from Pulumi.yaml. */
   readonly inherited?: readonly string[];
 }
@@ -143,6 +145,7 @@ export function parseStackFile(
     ...mergeProblems,
   );
   if (problems.length > 0) throw new ConfigError(name, problems);
+  const encrypted = [...values].flatMap(([key, value]) => (holdsSecure(value) ? [[key, valueText(value)]] : []));
   return {
     environment,
     values: Object.fromEntries([...values].map(([key, value]) => [key, maskSecrets(key, value)])),
@@ -150,6 +153,7 @@ export function parseStackFile(
       .filter(([key, value]) => isPasswordMap(key, value) || (isSecretKey(key) ? isSecure : holdsSecure)(value))
       .map(([key]) => key),
     ...(inherited.length === 0 ? {} : { inherited }),
+    ...(encrypted.length === 0 ? {} : { ciphertexts: Object.fromEntries(encrypted) }),
   };
 }
 

@@ -3,6 +3,7 @@ import { z } from "zod";
 import { type KeyDoc, keyDoc } from "../config/key";
 import { configSchema, SECRET_KEY_MEANINGS, SECRET_KEYS } from "../config/schema";
 import { optionsOf, shapeOf, unwrapped } from "../config/schema-walk";
+import { summarizeKey } from "../model/change/key-effects";
 
 export interface KeyRow {
   /** "network.vpcCidr", "workers[].taints[].key". */
@@ -69,18 +70,19 @@ function section(name: string, schema: z.ZodType): string {
     doc?.meaning ?? "",
     "",
     `Type: ${typeOf(schema)}. Default: ${fallbackOf(schema, doc)}.${doc?.limits === undefined ? "" : ` Limits: ${doc.limits}.`}`,
+    ...(summarizeKey(name) ? ["", `Change: ${summarizeKey(name)}.`] : []),
     ...(doc?.example === undefined ? [] : ["", `Example: ${code(doc.example)}`]),
     "",
   ];
   if (rows.length === 0) return head.join("\n");
   const table = rows.map(({ path, type, fallback, doc: row }) => {
     const example = row?.example === undefined ? "" : code(row.example);
-    return `| \`${path}\` | ${[type, fallback, row?.limits ?? "", row?.meaning ?? "", example].map(cell).join(" | ")} |`;
+    return `| \`${path}\` | ${[type, fallback, row?.limits ?? "", row?.meaning ?? "", example, summarizeKey(path) ?? ""].map(cell).join(" | ")} |`;
   });
   return [
     ...head,
-    "| Key | Type | Default | Limits | Meaning | Example |",
-    "|---|---|---|---|---|---|",
+    "| Key | Type | Default | Limits | Meaning | Example | Change |",
+    "|---|---|---|---|---|---|---|",
     ...table,
     "",
   ].join("\n");
@@ -98,6 +100,9 @@ Write every key below under \`config:\`, with the prefix \`palisade:\`. Any othe
 Invalid YAML, duplicate keys and numbers with leading zeros are reported first. After that, one message lists all other
 problems, each with its path, the value and a fix.
 
+The column "Change" says what a new value does to a running environment. It is empty where the key above or the keys
+below decide. \`npx palisade preview ENVIRONMENT --against main\` shows the effects of your change.
+
 Some maps have several forms, such as an image by \`id\`, or by \`owner\` and \`name\`. A key that is "required in its form"
 is needed only if you choose that form.
 
@@ -114,15 +119,15 @@ is a switch (\`true\`, \`enabled\`), an ARN or a Pulumi secret. A password in a 
 function secretSection(): string {
   const rows = SECRET_KEYS.map(
     (name) =>
-      `| \`palisade:${name}\` | ${SECRET_KEY_MEANINGS[name]} | \`pulumi config set --secret palisade:${name}\` |`,
+      `| \`palisade:${name}\` | ${SECRET_KEY_MEANINGS[name]} | \`pulumi config set --secret palisade:${name}\` | ${summarizeKey(name)} |`,
   );
   return [
     "## Secrets",
     "",
     "They are never stored in plain text, and never appear in the plan or in a message.",
     "",
-    "| Key | Meaning | Set with |",
-    "|---|---|---|",
+    "| Key | Meaning | Set with | Change |",
+    "|---|---|---|---|",
     ...rows,
     "",
   ].join("\n");

@@ -63,3 +63,8 @@ export function baseTags(config: StackConfig): Readonly<Record<string, string>> 
 export function getNodeDomain(region: string): string {
   return region === "us-east-1" ? "ec2.internal" : `${region}.compute.internal`;
 }
+
+/** The bucket of Pulumi's state. */
+export function nameStateBucket({ account, environment }: Pick<StackConfig, "account" | "environment">): string {
+  return account.stateBucket ?? `palisade-state-${environment}-${account.id}`;
+}

@@ -80,7 +80,7 @@ export function deploy(): Promise<Cluster> {
 async function makeCluster(): Promise<Cluster> {
   const { config, secrets } = load();
   const plan = buildPlan(config);
-  await prepareDeployment(plan);
+  const deployed = await prepareDeployment(plan);
 
   // The account is refused before anything is created: credentials of another environment cannot build this one.
   const provider = new Provider("aws", {
@@ -106,7 +106,7 @@ async function makeCluster(): Promise<Cluster> {
             },
           }),
       now: new Date(),
-      watch: await watchCluster(plan, { provider }),
+      watch: await watchCluster(plan, { provider }, deployed, secrets.secretsBundle !== undefined),
     },
     { providers: { aws: provider } },
   );

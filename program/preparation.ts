@@ -1,22 +1,25 @@
 /** What an environment needs from the machine that runs Pulumi, and what is checked before any resource changes. */
 import { existsSync } from "node:fs";
 import * as pulumi from "@pulumi/pulumi";
-import { ClusterWatch, SKIP_CHECK } from "../components/cluster-watch";
+import { ClusterWatch, rejectChanges, SKIP_CHECK } from "../components/cluster-watch";
 import type { EnvironmentArgs } from "../components/environment";
+import { findImage } from "../components/instance";
 import { SingleNode, SKIP_BACKUP } from "../components/single-node";
 import { releasesOf } from "../model/add-ons/plan";
 import { chartFiles } from "../model/add-ons/release";
 import { ETCD_RELEASE } from "../model/backups/backups";
+import type { Deployed } from "../model/change/deployed";
 import { defined } from "../model/defined";
 import type { Plan } from "../model/plan";
 import { functionsBundleFile } from "../operations/bundle-file";
 import { checkClusterAccess, getCharts, startFile, waitForCluster } from "./commands";
+import { exportState, listUndeployable } from "./deployed-state";
 import { warnWithoutPolicyPack } from "./policy-pack-warning";
 import { refuseSampleRecipients } from "./sample-recipients";
 import { failIfUnfinished } from "./unfinished";
 
-/** Downloads missing charts. Rejects if the deployment could not succeed from this machine. */
-export async function prepareDeployment(plan: Plan): Promise<void> {
+/** Downloads missing charts, and reads the state. Rejects if the deployment could not succeed from this machine. */
+export async function prepareDeployment(plan: Plan): Promise<Deployed | undefined> {
   // Pulumi sets it for a program that it runs. An offline preview and tests with mocks read no chart.
   const hasEngine = process.env["PULUMI_NODEJS_MONITOR"] !== undefined;
   const downloads = [...releasesOf(plan.addOns).map(({ chart }) => chart), ...(plan.backups ? [ETCD_RELEASE] : [])];
@@ -24,11 +27,28 @@ export async function prepareDeployment(plan: Plan): Promise<void> {
   if (hasEngine) refuseSampleRecipients(plan);
   if (hasEngine) await warnWithoutPolicyPack(plan.environment);
   if (hasEngine && missing.length > 0) await getCharts(missing.map(({ name }) => name));
+  const deployed = hasEngine ? await exportState() : undefined;
+  if (deployed?.hasCluster) {
+    // Before the AWS provider is registered, which a new account or region would already replace in the state.
+    const place = Object.entries(deployed.configuration.settings).filter(([key]) => /^account\.(id|region)$/.test(key));
+    rejectChanges(listUndeployable({ settings: Object.fromEntries(place) }, plan));
+  }
   if (!pulumi.runtime.isDryRun()) await checkClusterAccess(plan.environment);
+  return deployed;
 }
 
-export function watchCluster(plan: Plan, opts: pulumi.InvokeOptions): Promise<ClusterWatch> {
+export function watchCluster(
+  plan: Plan,
+  opts: pulumi.InvokeOptions,
+  deployed?: Deployed,
+  hasSecretsBundle = false,
+): Promise<ClusterWatch> {
   return ClusterWatch.begin(plan.reconcile, opts, {
+    listUndeployable: async (clusterExists) => {
+      if (deployed === undefined || !(clusterExists || deployed.hasCluster)) return [];
+      const ami = await findImage(plan.controlPlane.image, plan.controlPlane.architecture, opts);
+      return listUndeployable(deployed.configuration, plan, hasSecretsBundle, ami);
+    },
     skipCheck: process.env[SKIP_CHECK] === "true",
     openSingle: (status) => SingleNode.open(plan, status, opts, process.env[SKIP_BACKUP] === "true"),
   });
@@ -56,8 +76,8 @@ export function completeArgs(
     watch:
       args.watch ??
       failIfUnfinished(async () => {
-        await prepareDeployment(plan);
-        return await watchCluster(plan, getInvokeOptions());
+        const deployed = await prepareDeployment(plan);
+        return await watchCluster(plan, getInvokeOptions(), deployed, args.imported !== undefined);
       }),
   };
 }

@@ -1,4 +1,5 @@
 /** Where Pulumi keeps an environment's state. */
+import { nameStateBucket } from "../../model/names";
 import { gunzipSync } from "node:zlib";
 import { S3, type _Object as S3Object } from "@aws-sdk/client-s3";
 import type { StackConfig } from "../../config/schema";
@@ -20,7 +21,7 @@ export class Backend {
   readonly #locks: string;
 
   constructor({ environment, account }: StackConfig, credentials?: Credentials) {
-    const Bucket = account.stateBucket ?? `palisade-state-${environment}-${account.id}`;
+    const Bucket = nameStateBucket({ account, environment });
     this.s3 = connect(S3, { region: account.region, credentials });
     this.bucket = { Bucket, ExpectedBucketOwner: account.id };
     this.url = `s3://${Bucket}?region=${account.region}`;

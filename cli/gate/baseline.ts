@@ -2,7 +2,7 @@
 import { z } from "zod";
 import { visible } from "../../config/visible-text";
 import { defined } from "../../model/defined";
-import { grouped } from "../render/grouped";
+import { grouped } from "../../model/grouped";
 import { assessImpact, type Impact } from "./impact";
 import { followAliases } from "./lifecycle";
 import { type MachineDifference, machineDifference } from "./machine-fields";

@@ -1,6 +1,6 @@
 /** The impact of a change in words, for the comment and the terminal. */
 import { resourceName, typeOf } from "../exported-state";
-import { grouped } from "../render/grouped";
+import { grouped } from "../../model/grouped";
 import type { DataLoss, Impact, NodeChange } from "./impact";
 
 export interface ImpactSection {

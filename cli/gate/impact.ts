@@ -2,7 +2,7 @@
 import { contains, parseCidr } from "../../config/cidr";
 import { defined } from "../../model/defined";
 import { resourceName, typeOf } from "../exported-state";
-import { grouped } from "../render/grouped";
+import { grouped } from "../../model/grouped";
 import { listReplacingInputs } from "./data-stores";
 import { CONFIGURATION_INPUT, isControlPlaneNode, type Lifecycles } from "./lifecycle";
 import type { MachineDifference } from "./machine-fields";

@@ -3,7 +3,7 @@
 import { resourceName, typeOf } from "../exported-state";
 import { describeNotEvaluated } from "../not-evaluated";
 import { alikeFindings, worstFirst } from "../render/findings";
-import { grouped } from "../render/grouped";
+import { grouped } from "../../model/grouped";
 import { type Difference, knownText, loweredText, resourceCounts } from "./baseline";
 import { describeImpact } from "./impact-text";
 import { failing, type GateReport, type ReportedFinding, tallyOf, tallyText } from "./report";

@@ -12,7 +12,7 @@ import { countVcpus } from "../instances";
 import type { ReachableFlow } from "../reach/flows";
 import { costLine } from "../render/cost";
 import { alikeFindings, firstNames, worstFirst } from "../render/findings";
-import { grouped } from "../render/grouped";
+import { grouped } from "../../model/grouped";
 import { paint, WIDTH, wrapped } from "../terminal";
 import { isAdvice, type Verdict } from "../verdict";
 

@@ -4,7 +4,7 @@ import { HARDENING, type HardeningRow, placeText, valueAt } from "../../model/ma
 import type { MachinePlan } from "../../model/machine/plan";
 import { NAMED_SECRETS } from "../../model/machine/redaction";
 import { groupedTable } from "../terminal";
-import { grouped } from "./grouped";
+import { grouped } from "../../model/grouped";
 
 /** A measure with its value on the environment's control planes. Secrets are shown by name. */
 export interface Measure extends Pick<HardeningRow, "section" | "measure" | "items"> {

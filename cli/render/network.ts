@@ -3,7 +3,7 @@ import type { RouteTablePlan, RouteTarget } from "../../model/network/network";
 import type { WorkerGroupPlan } from "../../model/nodes";
 import type { Plan } from "../../model/plan";
 import { table } from "../terminal";
-import { grouped } from "./grouped";
+import { grouped } from "../../model/grouped";
 
 export function renderNetwork(plan: Plan): string {
   const { network } = plan;

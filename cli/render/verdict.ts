@@ -6,7 +6,7 @@ import { describeNotEvaluated } from "../not-evaluated";
 import { paint, table, WIDTH } from "../terminal";
 import { type Finding, isAdvice, type RuleResult, type Verdict } from "../verdict";
 import { type AlikeFindings, alikeFindings, firstNames, worstFirst } from "./findings";
-import { grouped } from "./grouped";
+import { grouped } from "../../model/grouped";
 
 const OUTCOMES: Readonly<Record<RuleResult["outcome"], string>> = {
   pass: "passed",

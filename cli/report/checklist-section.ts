@@ -3,7 +3,7 @@
 import { cisNumbers, cisReference, LATEST_CIS_BENCHMARK } from "../../policy/checklist/cis-controls";
 import { resourceName } from "../exported-state";
 import type { ReportedFinding } from "../gate/report";
-import { grouped } from "../render/grouped";
+import { grouped } from "../../model/grouped";
 import type { ReportedGroup, ReportedItem, ReportedRule } from "./items";
 import { type Content, html, type Markup } from "./markup";
 import { evidenceText } from "./proof-section";

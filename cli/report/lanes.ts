@@ -1,6 +1,6 @@
 /** Combines flows of the port matrix into lanes. In a lane, every source can reach every destination. */
 import type { Flow } from "../../model/network/ports";
-import { grouped } from "../render/grouped";
+import { grouped } from "../../model/grouped";
 
 export type Peer = Flow["to"];
 

@@ -3,7 +3,7 @@ import type { SegmentName } from "../../model/network/network";
 import { ROLE_SEGMENTS } from "../../model/network/peers";
 import type { Role } from "../../model/network/ports";
 import type { Plan } from "../../model/plan";
-import { grouped } from "../render/grouped";
+import { grouped } from "../../model/grouped";
 import type { Peer } from "./lanes";
 
 export interface PictureRow {

@@ -2,7 +2,7 @@
 
 import { expectedResults, KUBE_BENCH_KINDS } from "../../model/add-ons/kube-bench-results";
 import type { Plan } from "../../model/plan";
-import { grouped } from "../render/grouped";
+import { grouped } from "../../model/grouped";
 import { measuresOf } from "../render/hardening";
 import { wayOut } from "../render/network";
 import { portText } from "./lanes";

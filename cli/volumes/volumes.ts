@@ -6,7 +6,7 @@ import { listVolumeSources, type VolumePlace, type VolumeSource } from "../../op
 import { loadEnvironment } from "../environment";
 import { type IncidentOptions, runProcedure } from "../incidents/procedure";
 import { type ConfigOption, selectionOf } from "../options";
-import { grouped } from "../render/grouped";
+import { grouped } from "../../model/grouped";
 import { groupedTable, tell, withProgress } from "../terminal";
 
 export type ListOptions = ConfigOption & VolumePlace & { readonly json?: true };

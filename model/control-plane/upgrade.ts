@@ -1,4 +1,6 @@
 /** When a running cluster may change, and when a control plane is back. */
+import { listRejections } from "../change/compare";
+import { defined } from "../defined";
 import type { ClusterStatus } from "./cluster-target";
 
 export interface Releases {
@@ -8,9 +10,14 @@ export interface Releases {
 
 /** Reasons why `pulumi up` must change nothing, each with what to do. */
 export function refusalsOf(status: ClusterStatus, planned: Releases): readonly string[] {
+  // The status has the oldest running versions, so a roll that stopped halfway can go on or be reverted.
+  const running = defined({
+    "talos.version": status.talos,
+    "kubernetes.version": status.kubernetes?.replace(/^v/, ""),
+  });
+  const settings = { "talos.version": planned.talos, "kubernetes.version": planned.kubernetes };
   return [
-    ...jump("talos", status.talos, planned.talos),
-    ...jump("kubernetes", status.kubernetes, planned.kubernetes),
+    ...listRejections({ settings: running }, { settings }),
     ...status.controlPlanes
       .filter(({ isolated }) => isolated)
       .map(
@@ -18,23 +25,6 @@ export function refusalsOf(status: ClusterStatus, planned: Releases): readonly s
           `control plane node ${identity}: is isolated, and this run could connect it again; first run npx palisade isolate --end (docs/runbooks/compromised-node.md)`,
       ),
   ];
-}
-
-/**
- * Both projects support one minor release at a time, and etcd's data only goes forward. `running` is the oldest
- * release, so a roll that stopped halfway can go on or be taken back.
- */
-function jump(name: keyof Releases, running: string | undefined, planned: string): readonly string[] {
-  if (running === undefined) return [];
-  const [from, to] = [minorOf(running), minorOf(planned)];
-  const where = `palisade:${name}.version`;
-  if (to > from + 1)
-    return [`${where}: skips a minor release after the running ${running}, got ${planned}; go to 1.${from + 1} first`];
-  if (to < from)
-    return [
-      `${where}: is an older minor release than the running ${running}, got ${planned}; stay on 1.${from}, or build a new environment`,
-    ];
-  return [];
 }
 
 export function minorOf(release: string): number {

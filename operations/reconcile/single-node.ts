@@ -1,9 +1,9 @@
 /** The steps with which `pulumi up` changes the only control plane node in place (components/single-node.ts). */
 import { isDeepStrictEqual } from "node:util";
 import { status } from "@grpc/grpc-js";
-import { type Document, parseAllDocuments } from "yaml";
+import { parseAllDocuments } from "yaml";
 import type { ClusterTarget } from "../../model/control-plane/cluster-target";
-import type { NodeReport } from "../../model/control-plane/single-node";
+import { type NodeReport, readFixedSettings } from "../../model/control-plane/single-node";
 import { StepError } from "../step-error";
 import { codeOf, reasonOf, type TalosClient } from "../talos/client";
 import { createEc2Repairs } from "./healing";
@@ -72,19 +72,4 @@ async function readConfigurations(talos: TalosClient): Promise<readonly string[]
 
 function parseValues(text: string): readonly unknown[] {
   return parseAllDocuments(text).map((document): unknown => document.toJS());
-}
-
-export function readFixedSettings(text: string): NodeReport["fixed"] {
-  const documents = parseAllDocuments(text) as Document[];
-  // Talos 1.14 has a document for what 1.13 keeps in `cluster.network`.
-  const readSubnet = (name: string): string | undefined =>
-    documents
-      .map((document) => document.getIn([name, 0]) ?? document.getIn(["cluster", "network", name, 0]))
-      .find((value) => typeof value === "string");
-  const volume = documents.find((document) => document.get("kind") === "VolumeConfig");
-  return {
-    "encryption.diskKey": volume && (volume.hasIn(["encryption", "keys", 0, "tpm"]) ? "tpm" : "node-id"),
-    "network.podCidr": readSubnet("podSubnets"),
-    "network.serviceCidr": readSubnet("serviceSubnets"),
-  };
 }

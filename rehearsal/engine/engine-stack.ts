@@ -3,8 +3,8 @@
  * logins, credentials or cloud accounts.
  */
 import { randomBytes } from "node:crypto";
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { isAbsolute, join } from "node:path";
 import { type ConfigMap, LocalWorkspace, type Stack, type UpOptions } from "@pulumi/pulumi/automation";
 import { ExpectedError } from "../../cli/exit";
 import type { ExportedState } from "../../cli/exported-state";
@@ -95,6 +95,8 @@ export class EngineStack {
     copyProgram(project);
     writeStandIns(join(folder, "bin"), pulumi.command.command);
     writeRealPlugins(join(folder, "bin"), providers);
+    // The program calls the CLI for the stack's state.
+    if (isAbsolute(pulumi.command.command)) symlinkSync(pulumi.command.command, join(folder, "bin", "pulumi"));
     writeFileSync(join(folder, "passphrase"), randomBytes(16).toString("hex"), { mode: PRIVATE_FILE });
     const variables = engineVariables(folder);
     writeFileSync(join(folder, "env.sh"), shellVariables(variables, pulumi.command.command));

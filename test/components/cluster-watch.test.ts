@@ -226,7 +226,7 @@ describe("an upgrade", () => {
 
   it("is refused with every jump at once", async () => {
     await expect(to("v1.15.0", "1.34.9")).rejects.toThrow(
-      /talos.version: skips .* go to 1.14 first\n.*kubernetes.version: is an older minor/,
+      /talos.version: the change from v1.13.9 to v1.15.0 skips .* go to 1.14 first\n.*kubernetes.version: .* is an older minor/,
     );
   });
 

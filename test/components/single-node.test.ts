@@ -4,11 +4,10 @@ import { configurationDigests } from "../../components/machine-configs";
 import { SingleNode } from "../../components/single-node";
 import type { StackConfig } from "../../config/schema";
 import type { ClusterStatus } from "../../model/control-plane/cluster-target";
-import type { NodeReport } from "../../model/control-plane/single-node";
+import { type NodeReport, readFixedSettings } from "../../model/control-plane/single-node";
 import { renderMachineConfig } from "../../model/machine/documents";
 import { NAMED_SECRETS } from "../../model/machine/redaction";
 import { buildPlan } from "../../model/plan";
-import { readFixedSettings } from "../../operations/reconcile/single-node";
 import { full, machinesOf } from "../model/machine/clusters";
 import { readReleasedStack } from "../released/projects";
 
@@ -99,16 +98,16 @@ it.each([
 it.each<[string, Partial<StackConfig>]>([
   ["talos.version", { talos: { ...talos, version: "v1.14.2" } }],
   ["talos.image", { talos: { ...talos, image: { id: "ami-new" } } }],
-  ["talos.architecture", { talos: { ...talos, architecture: "arm64" } }],
+  ["talos.image", { talos: { ...talos, architecture: "arm64", image: { id: "ami-arm64" } } }],
   ["encryption.diskKey", { encryption: { ...encryption, diskKey: "tpm" } }],
   ["network.podCidr", { network: { ...network, podCidr: "10.245.0.0/16" } }],
-  ["controlPlane (its address)", { account: { ...config.account, zones: [`${config.account.region}b`] } }],
+  ["controlPlane.placement", { account: { ...config.account, zones: [`${config.account.region}b`] } }],
   [
     "controlPlane.volume.sizeGiB",
     { controlPlane: { ...controlPlane, volume: { ...controlPlane.volume, sizeGiB: 10 } } },
   ],
 ])("rejects a change of %s at the start", async (key, changes) => {
-  expect(await deploy(changes)).toContain(`nothing was changed:\n  palisade:${key}: cannot change from`);
+  expect(await deploy(changes)).toContain(`nothing was changed:\n  palisade:${key}: the change`);
   expect([...steps]).toEqual([]);
 });
 

@@ -1,0 +1,124 @@
+/** Compares two configurations of an environment, and returns what deploying the second does to the first. */
+import { grouped } from "../grouped";
+import { type Comparison, createComparison } from "./comparison";
+import { type Configuration, GENERATED_KEYS } from "./configuration";
+import { type Effect, listWords, type Setting, type Step } from "./effect";
+import { compareBastions, compareControlPlane } from "./instance-effects";
+import { findKeyEffects } from "./key-effects";
+import { comparePermissions } from "./permissions";
+import { compareWorkers } from "./worker-effects";
+
+/** Every changed key is a cause of at least one effect. */
+export function compareConfigurations(before: Configuration, after: Configuration): readonly Effect[] {
+  const comparison = createComparison(before, after);
+  const declared = listDeclared(comparison);
+  // Everything in the environment would be new, so the rest says nothing.
+  const moved = declared.filter(({ key }) => key === "account.id" || key === "account.region");
+  if (moved.length > 0) return moved;
+  const effects = [
+    ...compareControlPlane(comparison),
+    ...compareWorkers(comparison),
+    ...compareBastions(comparison),
+    ...compareLoadBalancers(comparison),
+    ...compareStores(comparison),
+    ...declared,
+    ...noteWorkloadIsolation(comparison),
+    ...compareDeployRole(comparison),
+  ];
+  const explained = new Set(effects.flatMap(({ kind, causes }) => (kind === "bootstrap" ? [] : causes)));
+  const others = comparison.changes.filter((change) => !explained.has(change));
+  return [...effects, ...others.map((change): Effect => ({ kind: "in-place", causes: [change], text: "" }))];
+}
+
+/** For `up`: a line for each effect that cannot be deployed, except those of the `accepted` keys. */
+export function listRejections(
+  deployed: Configuration,
+  planned: Configuration,
+  accepted: readonly string[] = [],
+): readonly string[] {
+  const format = (value: Setting): string => (typeof value === "object" ? JSON.stringify(value) : String(value));
+  return compareConfigurations(deployed, planned).flatMap(({ kind, key = "", causes, text, fix }) => {
+    if (kind !== "rejected" || accepted.includes(key)) return [];
+    const change = causes.find((cause) => cause.key === key && cause.before !== null && cause.after !== null);
+    const values = change === undefined ? "" : ` from ${format(change.before)} to ${format(change.after)}`;
+    return [`palisade:${key}: the change${values} ${text}; ${fix}`];
+  });
+}
+
+function listDeclared({ changes, after }: Comparison): readonly Effect[] {
+  return changes.flatMap((change) =>
+    (findKeyEffects(change.key) ?? []).flatMap(({ kind, describe }) => {
+      const found = describe?.(change, after.settings);
+      return found === undefined ? [] : [{ kind, causes: [change], ...found, ...(found.fix && { key: change.key }) }];
+    }),
+  );
+}
+
+/** The provider replaces a network load balancer that loses a subnet, and deletes the old one first. */
+function compareLoadBalancers({ before, after, findChange }: Comparison): readonly Effect[] {
+  if (before.loadBalancers === undefined || after.loadBalancers === undefined) return [];
+  const lost = before.loadBalancers.flatMap(({ name, zones, isProtected }) => {
+    const now = after.loadBalancers?.find((other) => other.name === name);
+    if (now !== undefined && zones.every((zone) => now.zones.includes(zone))) return [];
+    const exposure = /-web(?:-public)?$/.test(name) ? "applications.exposure" : "access.api.exposure";
+    const step: Step = { target: "load-balancer", name, action: now === undefined ? "removed" : "replaced" };
+    return [{ key: now === undefined ? exposure : "account.zones", step, isProtected }];
+  });
+  return [...grouped(lost, ({ key }) => key)].map(([key, same]) => {
+    const steps = same.map(({ step }) => step);
+    const what = `${key === "account.zones" ? "replaces" : "deletes"} ${listWords(steps.map(({ name }) => name))}`;
+    const effect = { causes: findChange(key), steps };
+    if (!same.some(({ isProtected }) => isProtected)) {
+      return { ...effect, kind: "capacity", text: `${what}: clients of the load balancer lose their connections` };
+    }
+    const fix = "first set protection.deletionProtection to false, and deploy that";
+    return { ...effect, kind: "rejected", key, text: `${what}, but load balancers have deletion protection`, fix };
+  });
+}
+
+/** The key that decides whether a store exists, by the store's name. */
+const STORE_KEYS: readonly (readonly [RegExp, string])[] = [
+  [new RegExp(`^${GENERATED_KEYS}$`), "secretsBundle"],
+  [/\/trail$|-audit-\d{12}-/, "logs.trail.mode"],
+  [/\/sessions$/, "access.bastion"],
+  [/\/client-vpn$/, "access.clientVpn"],
+  [/-backups-\d{12}-/, "account.backupRegions"],
+];
+
+function compareStores({ before, after, findChange }: Comparison): readonly Effect[] {
+  if (before.stores === undefined || after.stores === undefined) return [];
+  const lost = before.stores.filter(({ name }) => !after.stores?.some((other) => other.name === name));
+  // The other log groups that can go are those of the backup functions.
+  const findKey = ({ name }: { readonly name: string }): string =>
+    STORE_KEYS.find(([pattern]) => pattern.test(name))?.[1] ?? "backups";
+  return [...grouped(lost, findKey)].flatMap(([key, same]): readonly Effect[] => {
+    const steps = same.map(({ name }): Step => ({ target: "store", name, action: "removed" }));
+    const text = `deletes ${listWords(same.map(({ name }) => name))}`;
+    const deletion: Effect = { kind: "data", causes: findChange(key), text, steps };
+    if (!same.some(({ isProtected }) => isProtected)) return [deletion];
+    const fix = "first unprotect it in the state (docs/guides/upgrades.md#remove-a-protected-resource)";
+    return [{ kind: "rejected", key, causes: deletion.causes, text: "deletes protected resources", fix }, deletion];
+  });
+}
+
+/** Talos itself leaves it off in an upgrade, but Palisade's nodes are new. */
+function noteWorkloadIsolation({ findChange }: Comparison): readonly Effect[] {
+  return findChange("talos.version")
+    .filter(({ before, after }) => String(before).startsWith("v1.13.") && String(after).startsWith("v1.14."))
+    .map((change) => ({
+      kind: "nodes",
+      causes: [change],
+      text: "turns on workload isolation, which can break pods that read the host, such as node exporters",
+    }));
+}
+
+function compareDeployRole({ before, after, findCauses }: Comparison): readonly Effect[] {
+  if (before.permissions === undefined || after.permissions === undefined) return [];
+  const when = comparePermissions(before.permissions, after.permissions);
+  if (when === undefined) return [];
+  const text =
+    when === "first"
+      ? "needs new IAM permissions: an administrator runs npx palisade bootstrap first"
+      : "leaves unused IAM permissions until an administrator runs npx palisade bootstrap";
+  return [{ kind: "bootstrap", causes: findCauses("permissions"), text }];
+}

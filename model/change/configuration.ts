@@ -1,0 +1,162 @@
+/**
+ * One side of a change: the stack file's values, and the parts of the plan that several keys decide together. The gate's
+ * report stores it, so each side is described by its own version of Palisade. Whatever is missing is unknown.
+ */
+import { z } from "zod";
+import type { StackConfig } from "../../config/schema";
+import { configurationDigests, digestNode } from "../machine/digests";
+import type { Plan } from "../plan";
+import { encodeUserData, renderCanonical } from "../user-data";
+import type { Setting } from "./effect";
+import { listPermissions, permissionSchema } from "./permissions";
+import { digestValue, listSettings, nameImage } from "./settings";
+
+const instance = z.object({
+  name: z.string(),
+  /** A control plane node's address, or the bastion's zone. */
+  place: z.string(),
+  image: z.string().optional(),
+  instanceType: z.string().optional(),
+  volumeGiB: z.number().optional(),
+  /** Digests. */
+  configuration: z.string().optional(),
+  userData: z.string().optional(),
+  /** It is in `account.unavailableZone`, and stays as it is. */
+  isHeld: z.boolean().optional(),
+  /** It has termination protection, which the provider may not lift. */
+  isLocked: z.boolean().optional(),
+});
+export type Instance = z.infer<typeof instance>;
+
+const group = z.object({
+  name: z.string(),
+  pool: z.string(),
+  zone: z.string(),
+  image: z.string(),
+  /** Digests of the launch template, and of the instance types and the share of Spot Instances. */
+  template: z.string(),
+  mix: z.string(),
+  min: z.number(),
+  size: z.number(),
+  max: z.number(),
+});
+export type Group = z.infer<typeof group>;
+
+const guarded = z.object({ name: z.string(), isProtected: z.boolean() });
+
+export const configurationSchema = z.object({
+  settings: z.record(z.string(), z.custom<Setting>()),
+  controlPlane: z.array(instance).optional(),
+  bastions: z.array(instance).optional(),
+  groups: z.array(group).optional(),
+  loadBalancers: z.array(guarded.extend({ zones: z.array(z.string()) })).optional(),
+  /** Log groups and buckets by their names in AWS, and GENERATED_KEYS. */
+  stores: z.array(guarded).optional(),
+  permissions: z.array(permissionSchema).optional(),
+});
+export type Configuration = z.infer<typeof configurationSchema>;
+
+/** The CAs and tokens that Pulumi creates without `secretsBundle`. */
+export const GENERATED_KEYS = "the generated keys of the cluster";
+
+export interface Surroundings {
+  /** A digest of each secret key's ciphertext. */
+  readonly secrets: Readonly<Record<string, string>>;
+  /** The types of the program's resources, which decide the deploy role's permissions. */
+  readonly types: readonly string[];
+}
+
+export function describeConfiguration(
+  config: StackConfig,
+  plan: Plan,
+  { secrets, types }: Surroundings,
+): Configuration {
+  return {
+    ...describePlan(plan, secrets["secretsBundle"] !== undefined),
+    settings: listSettings(config, plan, secrets),
+    bastions: listBastions(plan),
+    groups: listGroups(plan),
+    permissions: listPermissions(config, types),
+  };
+}
+
+/** As much as a rejection can depend on. A program may have a plan without the configuration. */
+export function describePlan(plan: Plan, hasSecretsBundle: boolean): Configuration {
+  const { account, audit, controlPlane, machines, storage } = plan;
+  const digests = configurationDigests(machines);
+  const userData = digestValue(encodeUserData(renderCanonical(plan.bootFirewall), "controlPlane"));
+  const buckets = [...storage.buckets, ...storage.replicas.map(({ bucket }) => bucket)];
+  const stores = [...audit.logGroups, ...buckets].map(({ name }) => name);
+  return {
+    settings: {
+      "account.id": account.id,
+      "account.region": account.region,
+      "account.zones": account.zones,
+      "network.vpcCidr": machines.cluster.vpcCidr,
+      "network.podCidr": machines.cluster.podCidr,
+      "network.serviceCidr": machines.cluster.serviceCidr,
+      "network.dnsZone": plan.dns.zone,
+      "talos.version": plan.versions.talos,
+      "talos.image": nameImage(controlPlane.image),
+      "talos.architecture": controlPlane.architecture,
+      "controlPlane.volume.sizeGiB": controlPlane.volume.sizeGiB,
+      "encryption.diskKey": machines.cluster.diskKey,
+      backups: plan.backups !== undefined || null,
+      secretsBundle: hasSecretsBundle ? "secret" : null,
+    },
+    controlPlane: controlPlane.nodes.map(({ identity, address, isUnavailable }) => ({
+      name: `control-plane-${identity}`,
+      place: address,
+      image: nameImage(controlPlane.image),
+      instanceType: controlPlane.instanceType,
+      volumeGiB: controlPlane.volume.sizeGiB,
+      configuration: digests[identity],
+      userData,
+      isHeld: isUnavailable === true,
+      isLocked: controlPlane.terminationProtection && controlPlane.liftsProtection !== true,
+    })),
+    loadBalancers: [...plan.apiLoadBalancers, plan.applications?.loadBalancer ?? []]
+      .flat()
+      .map(({ name, deletionProtection }) => ({ name, zones: [...account.zones], isProtected: deletionProtection })),
+    stores: [...stores, ...(hasSecretsBundle ? [] : [GENERATED_KEYS])].map((name) => ({
+      name,
+      isProtected: storage.protect,
+    })),
+  };
+}
+
+/** With the AMI that a lookup found for the control plane's image. Without one, an image that has only a name is unknown. */
+export function resolveImage(planned: Configuration, ami: string | undefined): Configuration {
+  const { "talos.image": named, ...settings } = planned.settings;
+  const image = ami ?? (/^ami-\w+$/.test(String(named)) ? String(named) : undefined);
+  return {
+    ...planned,
+    settings: image === undefined ? settings : { ...settings, "talos.image": image },
+    controlPlane: planned.controlPlane?.map((node) => ({ ...node, image })),
+  };
+}
+
+function listBastions({ access: { bastion } }: Plan): Instance[] {
+  if (bastion === undefined) return [];
+  const zones = { bastion: bastion.zoneKey, "bastion-standby": bastion.standbyZoneKey };
+  return Object.entries(zones).flatMap(([name, place]) => {
+    if (place === undefined) return [];
+    const { image, instanceType, unavailableZoneKey } = bastion;
+    return [{ name, place, image: nameImage(image), instanceType, isHeld: place === unavailableZoneKey }];
+  });
+}
+
+function listGroups({ machines, workers }: Plan): Group[] {
+  const userData = new Map(machines.workers.map((node) => [node.pool, digestNode(machines.cluster, node)]));
+  return workers.map(({ key, pool, zone, min, size, max, image, instanceType, volume, ...group }) => ({
+    name: `workers-${key}`,
+    pool,
+    zone,
+    image: nameImage(image),
+    template: digestValue([nameImage(image), instanceType, volume, userData.get(pool)]),
+    mix: digestValue([group.additionalInstanceTypes ?? [], group.spotPercent]),
+    min,
+    size,
+    max,
+  }));
+}

@@ -1,0 +1,132 @@
+/** What a change does to control plane nodes and bastions. components/control-plane.ts sets the matching options. */
+import { grouped } from "../grouped";
+import type { Comparison } from "./comparison";
+import type { Instance } from "./configuration";
+import { type Effect, listWords, type Step } from "./effect";
+import { NEW_ENVIRONMENT } from "./key-effects";
+
+interface Pair {
+  readonly old: Instance;
+  readonly now: Instance;
+}
+
+const REPLACING = ["place", "image", "configuration", "userData"] as const;
+const SINGLE = "docs/guides/upgrades.md#a-single-node";
+export const SKIP_BACKUP = "PALISADE_SKIP_BACKUP";
+
+function differs({ old, now }: Pair, field: keyof Instance): boolean {
+  return old[field] !== undefined && now[field] !== undefined && old[field] !== now[field];
+}
+
+function listPairs(before: readonly Instance[], after: readonly Instance[]): readonly Pair[] {
+  return after.flatMap((now) => before.filter(({ name }) => name === now.name).map((old) => ({ old, now })));
+}
+
+function listSteps(target: Step["target"], before: readonly Instance[], after: readonly Instance[]): readonly Step[] {
+  // A member that is etcd's only one is held until the cluster has grown.
+  const isGrowing = target === "control-plane" && before.length === 1;
+  const kept = listPairs(before, after).flatMap((pair): readonly Step[] => {
+    const isReplaced = REPLACING.some((field) => differs(pair, field));
+    if (!isReplaced && !differs(pair, "instanceType")) return [];
+    const action = pair.now.isHeld || isGrowing ? "deferred" : isReplaced ? "replaced" : "restarted";
+    return [{ target, name: pair.now.name, action }];
+  });
+  const removed = before.filter(({ name }) => !after.some((now) => now.name === name));
+  return [...kept, ...removed.map(({ name }): Step => ({ target, name, action: "removed" }))];
+}
+
+const VERBS: Readonly<Record<Step["action"], string>> = {
+  replaced: "replaces",
+  restarted: "restarts",
+  removed: "removes",
+  deferred: "leaves for a later run the change of",
+};
+
+function describeSteps(steps: readonly Step[], describe: (names: readonly string[]) => string): string {
+  const actions = [...grouped(steps, ({ action }) => action)];
+  return actions.map(([action, same]) => `${VERBS[action]} ${describe(same.map(({ name }) => name))}`).join(", and ");
+}
+
+export function compareBastions({ before, after, findCauses }: Comparison): readonly Effect[] {
+  if (before.bastions === undefined || after.bastions === undefined) return [];
+  const steps = listSteps("bastion", before.bastions, after.bastions);
+  const text = `${describeSteps(steps, listWords)}, which ends open sessions`;
+  return steps.length === 0 ? [] : [{ kind: "nodes", causes: findCauses("bastion"), text, steps }];
+}
+
+export function compareControlPlane(comparison: Comparison): readonly Effect[] {
+  const [before, after] = [comparison.before.controlPlane, comparison.after.controlPlane];
+  if (before === undefined || after === undefined) return [];
+  const pairs = listPairs(before, after);
+  if (before.length === 1 && after.length === 1) return pairs.flatMap((pair) => compareSingleNode(comparison, pair));
+  const steps = listSteps("control-plane", before, after);
+  const causes = comparison.findCauses("control-plane");
+  const text = describeSteps(steps, (names) => {
+    if (names.length === 1) return names.join();
+    return `${names.length === before.length ? `all ${names.length} control plane nodes` : listWords(names)}, one at a time`;
+  });
+  const isDeleted = (name: string): boolean =>
+    steps.some((step) => step.name === name && (step.action === "replaced" || step.action === "removed"));
+  const locked: Effect = {
+    kind: "rejected",
+    key: "protection.deletionProtection",
+    causes,
+    text: "terminates a control plane node that has termination protection",
+    fix: "first set protection.deletionProtection to false, and deploy that",
+  };
+  // With an unknown image the node may be replaced, and a new one can have any size.
+  const staying = pairs.filter(({ now }) => now.image !== undefined && !steps.some(isNewDisk(now.name)));
+  return [
+    ...(before.some(({ name, isLocked }) => isLocked && isDeleted(name)) ? [locked] : []),
+    ...rejectSmallerVolume(comparison, staying, "or lower it in a change that replaces the nodes"),
+    ...(steps.length === 0 ? [] : [{ kind: "nodes" as const, causes, text, steps }]),
+  ];
+}
+
+function isNewDisk(name: string): (step: Step) => boolean {
+  return (step) => step.name === name && step.action !== "restarted";
+}
+
+function rejectSmallerVolume({ findChange }: Comparison, staying: readonly Pair[], way: string): readonly Effect[] {
+  if (!staying.some(({ old, now }) => (now.volumeGiB ?? 0) < (old.volumeGiB ?? 0))) return [];
+  const key = "controlPlane.volume.sizeGiB";
+  const fix = `restore the value, ${way}`;
+  return [{ kind: "rejected", key, causes: findChange(key), text: "shrinks an EBS volume, which can only grow", fix }];
+}
+
+/** Replacing the only node would delete etcd, so it changes in place or not at all. It keeps its user data. */
+function compareSingleNode(comparison: Comparison, pair: Pair): readonly Effect[] {
+  const causes = comparison.findCauses("control-plane");
+  const rejections: readonly Effect[] = [
+    ...comparison.findCauses("single-node").map((cause) => ({
+      kind: "rejected" as const,
+      key: cause.key,
+      causes: [cause],
+      text: "needs a new disk, and the only control plane node has the only copy of etcd",
+      fix: `first set controlPlane.count to 3, and deploy that (${SINGLE})`,
+    })),
+    ...(differs(pair, "place") && comparison.findChange("network.vpcCidr").length === 0
+      ? [
+          {
+            kind: "rejected" as const,
+            key: "controlPlane.placement",
+            causes: comparison.findChange("controlPlane.placement"),
+            text: `moves the only control plane node from ${pair.old.place} to ${pair.now.place}`,
+            fix: NEW_ENVIRONMENT.replace("the value", "account.zones and controlPlane.placement"),
+          },
+        ]
+      : []),
+    ...rejectSmallerVolume(comparison, [pair], "or create a new environment"),
+  ];
+  if (rejections.length > 0 || !(differs(pair, "configuration") || differs(pair, "instanceType"))) return rejections;
+  const restart: Effect = {
+    kind: "nodes",
+    causes,
+    text: "restarts the only control plane node, and the Kubernetes API is down meanwhile",
+    steps: [{ target: "control-plane", name: pair.now.name, action: "restarted" }],
+  };
+  if (comparison.after.settings["backups"] !== null) return [restart];
+  const text = "restarts the only control plane node, which needs a backup";
+  const fix = `first add backups, and deploy that, or set ${SKIP_BACKUP}=true`;
+  return [{ kind: "rejected", key: "backups", causes, text, fix }, restart];
+}

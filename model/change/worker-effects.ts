@@ -1,0 +1,72 @@
+/** What a change does to the Auto Scaling groups of workers. */
+import { grouped } from "../grouped";
+import type { Comparison } from "./comparison";
+import type { Group } from "./configuration";
+import { type Effect, listWords, type Step } from "./effect";
+
+interface Pair {
+  readonly old: Group;
+  /** Undefined if the group is removed. */
+  readonly now: Group | undefined;
+}
+
+export function compareWorkers(comparison: Comparison): readonly Effect[] {
+  const [before, after] = [comparison.before.groups, comparison.after.groups];
+  if (before === undefined || after === undefined) return [];
+  const current = new Map(after.map((group) => [group.name, group]));
+  const pairs = before.map((old) => ({ old, now: current.get(old.name) }));
+  const pools = [...grouped(pairs, ({ old }) => old.pool)];
+  const kept = pairs.flatMap(({ old, now }) => (now === undefined ? [] : [{ old, now }]));
+  const refreshed = kept.filter(({ old, now }) => old.template !== now.template);
+  const remixed = kept.filter(({ old, now }) => old.template === now.template && old.mix !== now.mix);
+  const isUpgrade = comparison.findChange("talos.version").length > 0;
+  const outdated = isUpgrade ? kept.filter(({ old, now }) => old.image === now.image) : [];
+  const describe = (groups: readonly Pair[], text: (pools: string) => string, hasSteps = false): readonly Effect[] => {
+    const names = [...new Set(groups.map(({ old }) => old.pool))];
+    if (names.length === 0) return [];
+    return [
+      {
+        kind: "nodes",
+        causes: groups === outdated ? comparison.findChange("talos.version") : comparison.findCauses("workers", names),
+        text: text(`${names.length === 1 ? "pool" : "pools"} ${listWords(names)}`),
+        ...(hasSteps && { steps: toSteps(groups, "replaced") }),
+      },
+    ];
+  };
+  return [
+    ...describe(refreshed, (names) => `replaces the workers of ${names}`, true),
+    ...describe(remixed, (names) => `replaces those workers of ${names} that no longer fit`),
+    ...describe(outdated, (names) => `keeps the AMI of ${names}: its nodes don't start unless it has this version`),
+    ...pools.flatMap(([pool, groups]) => compareBounds(comparison, pool, groups)),
+  ];
+}
+
+function toSteps(groups: readonly Pair[], action: Step["action"]): readonly Step[] {
+  return groups.map(({ old }) => ({ target: "workers", name: old.name, action }));
+}
+
+/** A group keeps its size, whatever `size` says, until a bound cuts it. */
+function compareBounds({ findCauses }: Comparison, pool: string, groups: readonly Pair[]): readonly Effect[] {
+  const removed = groups.filter(({ now }) => now === undefined);
+  const cut = groups.filter(({ old, now }) => (now?.max ?? 0) < old.max);
+  if (removed.length + cut.length === 0) return [];
+  const effect = {
+    kind: "capacity" as const,
+    causes: findCauses("groups", [pool]),
+    steps: toSteps(removed, "removed"),
+  };
+  if (removed.length === groups.length) {
+    return [{ ...effect, text: `removes pool ${pool}: all its nodes drain at once` }];
+  }
+  const sum = (count: (pair: Pair) => number): number => groups.reduce((total, pair) => total + count(pair), 0);
+  const countAbove = (field: "size" | "max"): number =>
+    sum(({ old, now }) => Math.max(0, old[field] - (now?.max ?? 0)));
+  const emptied = cut.filter(({ now }) => (now?.max ?? 0) === 0).map(({ old }) => old.zone);
+  const texts = [
+    `terminates up to ${countAbove("max")} of pool ${pool}'s nodes (${countAbove("size")} at its configured size)`,
+    ...(emptied.length === 0
+      ? []
+      : [`leaves it none in ${listWords(emptied)}, where its pods with an EBS volume stay Pending`]),
+  ];
+  return [{ ...effect, text: texts.join(", and ") }];
+}

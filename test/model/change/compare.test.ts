@@ -1,0 +1,158 @@
+import { configSchema, SECRET_KEYS } from "../../../config/schema";
+import { keyRows } from "../../../dev/config-docs";
+import { describePlan } from "../../../model/change/configuration";
+import { KEY_EFFECTS, summarizeKey } from "../../../model/change/key-effects";
+import { compareEdits, describeEdited, type Edits } from "./sides";
+
+const ZONES = ["eu-central-1a", "eu-central-1b", "eu-central-1c"];
+const AMI = { id: "ami-0123456789abcdef0" };
+const UNPROTECTED = { "protection.deletionProtection": false };
+const BACKUPS = {
+  backups: {
+    recipients: ["age1dmxue97r7f9xukfk35gf5vtpz6gcz4e3dtuwnf0e7gerlc9f4cnsh4uzd9"],
+    secretsRecipients: ["age1dht37y0q2r56k40epa3y2q6qnvduxl6zgptdfvvtgdesdlyp9upqcq9maf"],
+  },
+};
+const SINGLE = { ...UNPROTECTED, ...BACKUPS, "protection.disposable": true, "controlPlane.count": 1 };
+const volume = (sizeGiB: number) => ({ "controlPlane.volume": { sizeGiB, iops: 3000, throughputMiBps: 125 } });
+const pool = (name: string, max = 6) => ({ name, instanceType: "m7i.xlarge", size: 2, min: 1, max });
+const SERVING = {
+  workers: [pool("general"), pool("ingress")],
+  applications: { exposure: "internet", pool: "general", domain: "apps.example.com" },
+};
+
+describe("the table of effects", () => {
+  const paths = [...keyRows(configSchema).map(({ path }) => path), ...SECRET_KEYS];
+
+  it("declares every key of the schema", () => {
+    expect(paths.filter((path) => summarizeKey(path) === undefined)).toEqual([]);
+    expect(["network.newKey", "workers[].newKey", "newSection"].map(summarizeKey)).toEqual(Array(3).fill(undefined));
+  });
+
+  it("has no key that the schema lacks", () => {
+    expect(Object.keys(KEY_EFFECTS).filter((key) => !paths.includes(key.replace(/\[\]$/, "")))).toEqual([]);
+  });
+
+  it("reads the same values from a plan as from the stack file", () => {
+    const { plan, configuration } = describeEdited(BACKUPS);
+    expect(configuration.settings).toMatchObject(describePlan(plan, false).settings);
+  });
+});
+
+it.each<[string, Edits, Edits?]>([
+  ["no edit", {}],
+  ["a default that is written out", { "network.dnsZone": "prod.palisade.internal", "controlPlane.placement": ZONES }],
+  ["an add-on that was on already", { addOns: { falco: { enabled: true } }, "controlPlane.autoHeal": true }],
+  ["a reordered list", { workers: [pool("b"), pool("a")] }, { workers: [pool("a"), pool("b")] }],
+])("%s has no effect", (...[, change, base]) => {
+  expect(compareEdits(change, base)).toEqual([]);
+});
+
+const listRejected = (change: Edits, base?: Edits) =>
+  compareEdits(change, base).flatMap(({ kind, key }) => (kind === "rejected" ? [key] : []));
+
+it.each<[string, Edits, Edits?]>([
+  ["account.id", { "account.id": "444455556666" }],
+  ["account.stateBucket", { "account.stateBucket": "other-state" }],
+  ["network.vpcCidr", { "network.vpcCidr": "10.21.0.0/16" }],
+  ["network.vpcCidr", { "network.vpcCidr": "10.21.0.0/16" }, SINGLE],
+  ["network.podCidr", { "network.podCidr": "10.240.0.0/16" }],
+  ["network.serviceCidr", { "network.serviceCidr": "172.20.0.0/16" }],
+  ["network.dnsZone", { "network.dnsZone": "prod.example.internal" }],
+  ["kubernetes.version", { "kubernetes.version": "1.37.0" }, { "kubernetes.version": "1.35.4" }],
+  ["kubernetes.version", { "kubernetes.version": "1.35.2" }],
+  ["talos.version", { "talos.version": "v1.13.9", "talos.image": AMI }],
+  ["controlPlane.volume.sizeGiB", volume(100), volume(200)],
+  ["account.zones", { "account.zones": ZONES.slice(0, 2) }],
+  ["account.zones", { "account.zones": ZONES.slice(0, 2), ...UNPROTECTED }],
+  ["applications.exposure", { "applications.exposure": "networks" }, SERVING],
+  ["account.backupRegions", { "account.backupRegions": [] }, { "account.backupRegions": ["eu-west-1"] }],
+  ["backups", { backups: undefined }, BACKUPS],
+  ["secretsBundle", { secretsBundle: "a" }],
+  ["secretsBundle", { secretsBundle: undefined }, { secretsBundle: "a" }],
+  ["talosAuthority", { talosAuthority: undefined }, { talosAuthority: "a" }],
+  ["protection.deletionProtection", { "talos.image": AMI }, { "protection.disposable": true }],
+  ["talos.image", { "talos.image": AMI }, SINGLE],
+  ["encryption.diskKey", { "encryption.diskKey": "tpm" }, SINGLE],
+  ["backups", { "kubernetes.version": "1.36.3" }, { ...SINGLE, backups: undefined }],
+])("rejects a change of %s: %j", (...[key, change, base]) => {
+  expect(listRejected(change, base)).toEqual([key]);
+});
+
+it.each<[Edits, Edits?]>([
+  [{ "kubernetes.version": "1.37.0" }],
+  [{ "kubernetes.version": "1.36.1" }],
+  [{ ...volume(100), "talos.image": AMI }, volume(200)],
+  [{ "account.zones": ZONES.slice(0, 2) }, UNPROTECTED],
+  [{ backups: undefined }, { ...BACKUPS, ...UNPROTECTED, "protection.disposable": true }],
+  [{ "kubernetes.version": "1.36.3" }, SINGLE],
+])("accepts %j", (...[change, base]) => {
+  expect(listRejected(change, base)).toEqual([]);
+});
+
+const CONTROL_PLANE = ["a", "b", "c"].map((identity) => `control-plane-${identity}`);
+const GENERAL = ["a", "b", "c"].map((zone) => `workers-general-${zone}`);
+const all = (action: string, ...names: readonly string[]) => names.map((name) => `${action} ${name}`);
+
+it.each<[Edits, readonly string[], Edits?]>([
+  [{ "kubernetes.version": "1.36.3" }, all("replaced", ...CONTROL_PLANE, ...GENERAL)],
+  [{ "controlPlane.instanceType": "m7i.xlarge" }, all("restarted", ...CONTROL_PLANE)],
+  [{ "workers.0.labels": { tier: "web" } }, all("replaced", ...GENERAL)],
+  [{ "workers.0.name": "main" }, all("removed", ...GENERAL)],
+  [{ "access.bastion.image": AMI }, all("replaced", "bastion", "bastion-standby")],
+  [{ tags: { owner: "shop" }, "workers.0.size": 6, ...volume(200) }, []],
+  [
+    { "controlPlane.count": 3, "talos.image": AMI },
+    ["deferred control-plane-a", ...all("replaced", ...GENERAL)],
+    SINGLE,
+  ],
+])("predicts the steps of %j", (...[change, steps, base]) => {
+  const effects = compareEdits(change, base);
+  expect(effects.flatMap(({ steps = [] }) => steps.map(({ action, name }) => `${action} ${name}`))).toEqual(steps);
+});
+
+it.each<[string, string, RegExp, Edits, Edits?]>([
+  ["data", "backups.keepDays", /expires/, { "backups.keepDays": 30 }, { ...BACKUPS, "backups.keepDays": 365 }],
+  ["data", "logs.retentionDays", /expires/, { "logs.retentionDays": 90 }],
+  [
+    "data",
+    "gitOps.repositories[shop]",
+    /PVCs/,
+    { gitOps: undefined },
+    { gitOps: { repositories: [{ namespace: "shop", url: "https://example.com/shop" }] } },
+  ],
+  ["capacity", "workers[general].max", /up to 3 of/, { "workers.0.max": 3 }],
+  [
+    "capacity",
+    "workers[general].max",
+    /none in eu-central-1c/,
+    { workers: [pool("general", 2)] },
+    { workers: [pool("general", 3)] },
+  ],
+  ["capacity", "applications.pool", /fails every request/, { "applications.pool": "ingress" }, SERVING],
+  ["in-place", "workers[general].size", /no existing group/, { "workers.0.size": 6 }],
+  ["nodes", "talos.version", /keeps the AMI of pool general/, { "talos.version": "v1.14.2" }],
+  ["access", "access.talos.admin", /talosconfig/, { "access.talos.admin": ["arn:aws:iam::111122223333:role/*"] }],
+  ["protection", "addOns.falco.enabled", /turns off/, { addOns: { falco: { enabled: false } } }],
+  ["bootstrap", "account.backupRegions", /first/, { "account.backupRegions": ["eu-west-1"] }],
+])("finds an effect of the kind %s for %s", (...[kind, key, text, change, base]) => {
+  const causes = expect.arrayContaining([expect.objectContaining({ key })]);
+  expect(compareEdits(change, base)).toContainEqual(
+    expect.objectContaining({ kind, causes, text: expect.stringMatching(text) }),
+  );
+});
+
+it("gives each effect the key and both values", () => {
+  expect(compareEdits({ "logs.retentionDays": 400 })).toEqual([
+    { kind: "in-place", text: "", causes: [{ key: "logs.retentionDays", before: 365, after: 400 }] },
+  ]);
+});
+
+it("names a patch as the cause, and shows none of its values", () => {
+  const patch = (count: string) => ({
+    "talos.workerPatches": [{ machine: { sysctls: { "vm.max_map_count": count } } }],
+  });
+  const [effect, ...others] = compareEdits(patch("262144"), patch("131072"));
+  expect([effect?.causes.map(({ key }) => key), others]).toEqual([["talos.workerPatches"], []]);
+  expect(JSON.stringify(effect)).not.toContain("262144");
+});
