@@ -9,6 +9,7 @@ export interface StateResource {
   readonly type: string;
   readonly id?: string;
   readonly custom?: boolean;
+  readonly external?: boolean;
   readonly provider?: string | undefined;
   readonly inputs: Readonly<Record<string, unknown>>;
   readonly outputs: Readonly<Record<string, unknown>>;
@@ -38,6 +39,7 @@ function viewOf(resource: StateResource, props: Properties): ResourceView {
     protect: resource.protect === true,
     ignoreChanges: resource.ignoreChanges,
     isComponent: resource.custom !== true && resource.id === undefined,
+    ...(resource.external === true ? { isRead: true } : {}),
     parent: resource.parent,
     ...(resource.custom === true && !resource.provider ? { hasUnlistedProvider: true } : {}),
     propertyDependencies: resource.propertyDependencies ?? {},

@@ -157,6 +157,7 @@ function outputsOf(resource: StackValidationArgs["resources"][number], inputs: o
   return {
     ...view,
     isComponent: resource.provider === undefined,
+    isRead: inputs === undefined,
     parent: resource.parent?.urn,
     props:
       inputs === undefined

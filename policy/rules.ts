@@ -21,6 +21,7 @@ export * from "./kubernetes/kubernetes-access";
 export * from "./kubernetes/kubernetes-judgement";
 export * from "./kubernetes/kubernetes-traffic";
 export * from "./kubernetes/namespaces";
+export * from "./kubernetes/palisade-objects";
 export * from "./kubernetes/restricted-workloads";
 export * from "./machine-config/component-arguments";
 export * from "./machine-config/control-plane";

@@ -2,11 +2,14 @@
 import { mustBe, type Section, truth, within } from "../machine-config/machine-config";
 import { type Check, fail, inconclusive, must, PASS, stackRule } from "../rule";
 import { policyFactsOf } from "../stack/environment";
+import type { StackView } from "../stack/stack";
 import { at, isHidden, listOf } from "../stack/value";
-import { judgeFound, objectRule } from "./kubernetes-judgement";
+import { ESCALATING_ROLES } from "./chart-objects";
+import { judgeFound, judgeObjects, objectRule } from "./kubernetes-judgement";
 import { isKind, type KubernetesObject, listed, type Pod, part, podOf } from "./kubernetes-objects";
-
-const BINDINGS = ["rbac.authorization.k8s.io/RoleBinding", "rbac.authorization.k8s.io/ClusterRoleBinding"];
+import { isFromAddOns } from "./reviewed-charts";
+import { BINDINGS, findNamedRoles, findScope, indexBindings, ROLES, Scope } from "./role-bindings";
+import { checkScopedRights } from "./scoped-rights";
 
 /** People who signed in with a second factor. */
 const ADMINISTRATORS = "palisade:administrators";
@@ -21,8 +24,15 @@ const PUBLIC_ROLES = /^system:(?:basic-user|discovery|public-info-viewer|service
 const CLUSTER_ADMIN = "cluster-admin";
 /** Roles of Kubernetes' own components with access to secrets, pods or tokens, or the right to escalate. Each leads to every other right. */
 const ESCALATING = /^system:(?:controller:.+|kube-controller-manager|kubelet-api-admin|node)$/;
-/** They read secrets and act as any service account: of one namespace where they are bound there, of all where they are bound everywhere. */
-const ESCALATING_EVERYWHERE = /^(?:admin|edit)$/;
+/** Roles of Kubernetes and the add-ons that lead to more rights unless they are bound in a team's restricted namespace. */
+const ESCALATING_BEYOND_TEAMS = [
+  "admin",
+  "edit",
+  "system:aggregate-to-edit",
+  "system:persistent-volume-provisioner",
+  "kubelet-csr-approver",
+  ...Object.values(ESCALATING_ROLES).flat(),
+];
 
 export const clusterAdministrators = stackRule({
   id: "ACC-08",
@@ -31,10 +41,10 @@ export const clusterAdministrators = stackRule({
   severity: "high",
   references: ["CIS Kubernetes: Ensure that the cluster-admin role is only used where required"],
   remediation: "Bind a role that names what is needed, or list the group in access.singleSignOn.groups.administrators.",
-  judge: (stack) => {
-    const groups = [ADMINISTRATORS, ...(policyFactsOf(stack).administratorGroups ?? [])];
-    return judgeFound(stack, (object) => checkBinding(object, (...binding) => checkAdministrator(groups, ...binding)));
-  },
+  judge: (stack) =>
+    judgeFound(stack, (object) =>
+      checkBinding(object, (subject, role) => checkAdministrator(stack, object, subject, role)),
+    ),
 });
 
 export const rightsForEverybody = stackRule({
@@ -47,33 +57,42 @@ export const rightsForEverybody = stackRule({
   judge: (stack) => judgeFound(stack, (object) => checkBinding(object, checkEverybody)),
 });
 
-type CheckSubject = (subject: Section, role: Section, isEverywhere: boolean) => Check;
+type CheckSubject = (subject: Section, role: Section) => Check;
 
 function checkBinding(object: KubernetesObject, check: CheckSubject): readonly Check[] {
   if (!isKind(object, ...BINDINGS)) return [];
   const role = part(object, "roleRef", "name");
-  // The controllers are accounts of kube-system.
-  const isEverywhere = object.kind === "ClusterRoleBinding" || object.namespace === "kube-system";
   return [
     PASS,
     ...listed(part(object, "subjects")).map((subject) => {
       // Only a patch can leave the role out.
       const hidden = [within(subject, "name"), role].find(({ value }) => isHidden(value) || value === undefined);
-      return hidden === undefined ? check(subject, role, isEverywhere) : inconclusive(`${hidden.field} is not known`);
+      return hidden === undefined ? check(subject, role) : inconclusive(`${hidden.field} is not known`);
     }),
   ];
 }
 
-function checkAdministrator(groups: readonly string[], subject: Section, role: Section, isEverywhere: boolean): Check {
+function isAdministrator(stack: StackView, { value }: Section): boolean {
+  const groups: readonly unknown[] = [ADMINISTRATORS, ...(policyFactsOf(stack).administratorGroups ?? [])];
+  return at(value, "kind") === "Group" && groups.includes(at(value, "name"));
+}
+
+function checkAdministrator(stack: StackView, binding: KubernetesObject, subject: Section, role: Section): Check {
   const [name, given] = [String(at(subject.value, "name")), String(role.value)];
   // The other rule reports these.
   if (EVERYBODY.test(name) || name === MASTERS) return PASS;
-  if (at(subject.value, "kind") === "Group" && groups.includes(name)) return PASS;
+  if (isAdministrator(stack, subject)) return PASS;
   if (given === CLUSTER_ADMIN) return fail(`${subject.field} must not have ${CLUSTER_ADMIN}`);
   return must(
-    !(ESCALATING.test(given) || (isEverywhere && ESCALATING_EVERYWHERE.test(given))),
+    !(ESCALATING.test(given) || (ESCALATING_BEYOND_TEAMS.includes(given) && reachesBeyondTeam(stack, binding))),
     `${subject.field} must not have ${given}: the role leads to ${CLUSTER_ADMIN}`,
   );
+}
+
+/** Not for an add-on's own binding, nor for a team's role that has an add-on's name: ACC-09 evaluates its rules. */
+function reachesBeyondTeam(stack: StackView, binding: KubernetesObject): boolean {
+  if (findScope(stack, binding) === Scope.namespace || isFromAddOns(binding.resource)) return false;
+  return !findNamedRoles(stack, binding).some(({ partial, resource }) => !partial && !isFromAddOns(resource));
 }
 
 function checkEverybody(subject: Section, role: Section): Check {
@@ -132,10 +151,10 @@ const EXCEPTIONS: ReadonlyMap<string, string> = new Map([
   ["cert-manager-tokenrequest", "make tokens of service accounts"],
 ]);
 
-export const kubernetesRoles = objectRule({
+export const kubernetesRoles = stackRule({
   id: "ACC-09",
   name: "kubernetes-roles-must-not-lead-to-more-rights",
-  statement: "Kubernetes roles have no wildcards and allow no privilege escalation",
+  statement: "Kubernetes roles have no wildcards and allow no privilege escalation where they are bound",
   severity: "high",
   references: [
     "CIS Kubernetes: Minimize wildcard use in Roles and ClusterRoles",
@@ -145,13 +164,25 @@ export const kubernetesRoles = objectRule({
     "CIS Kubernetes: Minimize access to webhook configuration objects",
     "CIS Kubernetes: Minimize access to the service account token creation",
   ],
-  remediation: "List groups, resources and verbs; accept the finding for a component that does not work without.",
-  check: (object) => {
-    if (!isKind(object, "rbac.authorization.k8s.io/Role", "rbac.authorization.k8s.io/ClusterRole")) return [];
-    const excepted = EXCEPTIONS.get(String(object.name));
-    return [PASS, ...listed(part(object, "rules")).flatMap((rule) => checkRule(rule, excepted))];
-  },
+  remediation:
+    "List groups, resources and verbs, and bind the role with a RoleBinding in each team's namespace that needs it. Suppress the finding for a component that does not work without.",
+  judge: (stack) =>
+    judgeObjects(stack, (object) => {
+      if (!isKind(object, ...ROLES)) return [];
+      const excepted = EXCEPTIONS.get(String(object.name));
+      const rules = listed(part(object, "rules"));
+      return [PASS, ...rules.flatMap((rule) => checkRule(rule, excepted)), ...checkWhereBound(stack, object)];
+    }),
 });
+
+/** Palisade's own roles are exempt: `palisade:sre` patches Nodes to cordon them, within an admission policy's limits. */
+function checkWhereBound(stack: StackView, role: KubernetesObject): readonly Check[] {
+  if (isFromAddOns(role.resource)) return [];
+  const [widest] = (indexBindings(stack).get(role) ?? [])
+    .filter((binding) => listed(part(binding, "subjects")).some((subject) => !isAdministrator(stack, subject)))
+    .toSorted((a, b) => findScope(stack, b) - findScope(stack, a));
+  return widest === undefined ? [] : checkScopedRights(role, widest, findScope(stack, widest));
+}
 
 function checkRule(rule: Section, excepted: string | undefined): readonly Check[] {
   const parts = ["apiGroups", "resources", "verbs", "nonResourceURLs"].map((name) => within(rule, name));

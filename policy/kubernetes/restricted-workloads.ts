@@ -47,7 +47,7 @@ export const restrictedWorkloads = stackRule({
   },
 });
 
-function isPrivileged(object: KubernetesObject): boolean {
+export function isPrivileged(object: KubernetesObject): boolean {
   const level = at(object.body, "metadata", "labels", "pod-security.kubernetes.io/enforce");
   return isNamespace(object) && level === "privileged" && typeof object.name === "string";
 }

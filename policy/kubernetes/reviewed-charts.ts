@@ -17,8 +17,13 @@ export const REVIEWED_CHARTS: Readonly<Record<string, string>> = {
   flux2: "3fb83376c55eb7df91062330efbe58238c1ed9702db298a4774f85ea0de2650d",
 };
 
+/** Whether the component that installs the add-ons, and all other objects of the stack file, created the resource. */
+export function isFromAddOns({ urn }: Pick<ResourceView, "urn">): boolean {
+  return urn.split("::")[2]?.includes("palisade:kubernetes:AddOns$") === true;
+}
+
 /** The chart's name, if Palisade's component installs a reviewed archive. add-on-values.ts checks the stack file's values. */
 export function findReviewedChart({ urn, props }: ResourceView): string | undefined {
-  if (!urn.includes("palisade:kubernetes:AddOns$")) return undefined;
+  if (!isFromAddOns({ urn })) return undefined;
   return Object.entries(REVIEWED_CHARTS).find(([, digest]) => String(props["chart"]).includes(digest))?.[0];
 }

@@ -13,6 +13,8 @@ export interface ResourceView {
   readonly hasUnlistedProvider?: boolean;
   /** It only groups other resources. Undefined if that is not known. */
   readonly isComponent?: boolean | undefined;
+  /** The program only reads it, with `get`. */
+  readonly isRead?: boolean;
   /** URN of the component that made it. */
   readonly parent?: string | undefined;
   /** URNs that each property refers to, known even when the values are not. Empty in a resource policy, which doesn't get them. */

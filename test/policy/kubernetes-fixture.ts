@@ -81,3 +81,12 @@ export function denyAll(of: string): StateResource {
   const spec = { podSelector: {}, policyTypes: ["Ingress", "Egress"] };
   return object("networking.k8s.io/v1", "NetworkPolicy", `deny-${of}`, { spec }, { namespace: of });
 }
+
+/** The resource as a child of one of Palisade's components. */
+export function inComponent(component: string, child: StateResource): StateResource {
+  return { ...child, urn: child.urn.replace(child.type, () => `palisade:kubernetes:${component}$${child.type}`) };
+}
+
+export function ofAddOns(child: StateResource): StateResource {
+  return inComponent("AddOns", child);
+}

@@ -21,10 +21,14 @@ import { applyOverrides, findValueProblems, mergeValues } from "../../model/add-
 import { ADD_ON_WORKLOADS } from "../../model/add-ons/workloads";
 import { planNetwork } from "../../model/network/network";
 import { TUNING_VALUES } from "../../policy/kubernetes/add-on-values";
+import { ESCALATING_ROLES, isInChart } from "../../policy/kubernetes/chart-objects";
 import { everyAddOn, stackConfig } from "../model/stack-config";
 import { type Inputs, resource, stateOf } from "../policy/fixture";
 import { typeOf } from "../policy/kubernetes-fixture";
 import { type Grants, listGrants } from "./grants";
+
+/** The pack has the roles that fail it, in ESCALATING_ROLES. */
+const ROLES_POLICY = "kubernetes-roles-must-not-lead-to-more-rights";
 
 /** Objects of each chart that do not meet a policy, by its name. */
 const ACCEPTED: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = {
@@ -64,11 +68,6 @@ const ACCEPTED: Readonly<Record<string, Readonly<Record<string, readonly string[
       "Deployment kustomize-controller",
       "Deployment source-controller",
       "Job flux-flux-check",
-    ],
-    // The first acts as the account of each repository, which has the rights of its namespace only. The second has every right over Flux' own kinds.
-    "kubernetes-roles-must-not-lead-to-more-rights": [
-      "ClusterRole cluster-reconciler-impersonator",
-      "ClusterRole crd-controller",
     ],
   },
 };
@@ -121,7 +120,7 @@ const WITHOUT_NAMESPACE =
 interface KubernetesObject extends Inputs {
   readonly apiVersion: string;
   readonly kind: string;
-  readonly metadata: { readonly name: string };
+  readonly metadata: { readonly name: string; readonly namespace?: string };
 }
 
 function findArchive({ chart }: ReleasePlan): string {
@@ -155,7 +154,8 @@ function unmet(objects: readonly KubernetesObject[]): Readonly<Record<string, re
   for (const { policy, urn } of judge(stateOf(...resources)).findings) {
     if (urn.endsWith(" log-forwarder")) continue;
     found[policy] ??= new Set();
-    found[policy].add(urn.slice(urn.lastIndexOf("::") + 2));
+    const name = urn.slice(urn.lastIndexOf("::") + 2);
+    found[policy].add(policy === ROLES_POLICY ? name.replace(/^\w+ /, "") : name);
   }
   return Object.fromEntries(Object.entries(found).map(([policy, names]) => [policy, [...names].sort()]));
 }
@@ -194,6 +194,8 @@ beforeAll(async () => {
 });
 
 describe.each(releases.map((release) => [release.name, release] as const))("%s", (name, release) => {
+  const roles = ESCALATING_ROLES[release.chart.name];
+  const accepted = { ...ACCEPTED[name], ...(roles && { [ROLES_POLICY]: roles.toSorted() }) };
   let objects: readonly KubernetesObject[];
   beforeAll(() => {
     objects = rendered(release);
@@ -205,7 +207,15 @@ describe.each(releases.map((release) => [release.name, release] as const))("%s",
   });
 
   it("installs what was reviewed", () => {
-    expect(unmet(objects)).toEqual(ACCEPTED[name] ?? {});
+    expect(unmet(objects)).toEqual(accepted);
+  });
+
+  it("installs only objects that the policies protect from patches", () => {
+    const unlisted = objects.filter(({ kind, metadata: { name, namespace } }) => {
+      const props = { namespace: release.namespace };
+      return kind !== "Job" && !isInChart(release.chart.name, { props }, { kind, name, namespace });
+    });
+    expect(unlisted.map(({ kind, metadata }) => `${kind} ${metadata.name}`)).toEqual([]);
   });
 
   it("has the planned workloads, replicas and requests", () => {
@@ -242,7 +252,7 @@ describe.each(releases.map((release) => [release.name, release] as const))("%s",
       expect(validateValues(tuned, release).filter(({ isWarning }) => !isWarning)).toEqual([]);
       const changed = rendered(applyOverrides(tuned, release));
       expect(changed).not.toEqual(objects);
-      expect(unmet(changed)).toEqual(ACCEPTED[name] ?? {});
+      expect(unmet(changed)).toEqual(accepted);
       expectPlannedPods(tuned, name, changed);
     });
 });

@@ -141,6 +141,30 @@ const ADDED: readonly Added[] = [
     ["roles: items.0.rules.0 must not allow to approve certificates"],
   ],
   [
+    ROLES,
+    "a role that reads Secrets, bound across the cluster",
+    [role("", "secrets", "list"), binding("role", { kind: "ServiceAccount", name: "app", namespace: "apps" })],
+    ["role: rules.0 must not allow to read Secrets across the cluster, where ClusterRoleBinding binding grants it"],
+  ],
+  [
+    "palisade-objects-must-not-be-changed",
+    "patches that turn off Cilium's policies and an admission policy",
+    [
+      resource("kubernetes:core/v1:ConfigMapPatch", "cilium", {
+        metadata: { name: "cilium-config", namespace: "kube-system" },
+        data: { "enable-policy": "never" },
+      }),
+      resource("kubernetes:admissionregistration.k8s.io/v1:ValidatingAdmissionPolicyBindingPatch", "admission", {
+        metadata: { name: "images-need-a-version" },
+        spec: { validationActions: ["Warn"] },
+      }),
+    ],
+    [
+      "cilium: it must not change ConfigMap kube-system/cilium-config, which belongs to the add-on cilium",
+      "admission: it must not change ValidatingAdmissionPolicyBinding images-need-a-version, which belongs to Palisade",
+    ],
+  ],
+  [
     TOKENS,
     "a default account that mounts its token",
     [object("v1", "ServiceAccount", "default")],

@@ -1,0 +1,111 @@
+/** The other policies evaluate Palisade's objects, and trust the add-ons' charts, as Palisade declares them. */
+import { type Check, fail, inconclusive, PASS, stackRule } from "../rule";
+import { push, type StackView } from "../stack/stack";
+import { at, isObject, UNKNOWN } from "../stack/value";
+import { isInChart } from "./chart-objects";
+import { judgeFound } from "./kubernetes-judgement";
+import { groupOf, HELM_RELEASE, isKind, type KubernetesObject, kubernetesObjects } from "./kubernetes-objects";
+import { findReviewedChart, isFromAddOns } from "./reviewed-charts";
+
+/** Labels and annotations in these domains are settings: of Pod Security, RBAC aggregation, Helm or an add-on. */
+const SETTINGS = /^(?:[^/]+\.)?(?:kubernetes\.io|k8s\.io|palisade|helm\.sh|cilium\.io|cert-manager\.io|fluxcd\.io)\//;
+
+interface Target {
+  readonly owner: string;
+  /** Undefined for an object of a chart. */
+  readonly declared?: KubernetesObject;
+}
+
+export const palisadeObjects = stackRule({
+  id: "K8S-10",
+  name: "palisade-objects-must-not-be-changed",
+  statement: "No other resource patches or redeclares an object of Palisade or of an add-on's chart",
+  severity: "high",
+  remediation:
+    "Use the stack file (palisade:addOns for Helm values) or the arguments of ApplicationNamespace, or give your object another name. Or review the change, and suppress the finding (docs/guides/add-ons.md#patches).",
+  judge: (stack) => {
+    const findTarget = indexTargets(stack);
+    return judgeFound(stack, (object) => {
+      if (isFromAddOns(object.resource)) return [PASS];
+      // `get` only reads the object.
+      if (object.resource.isRead === true && !object.partial) return [];
+      if (object.partial && hasUnknownName(object)) return checkUnknownPatch(object, findTarget);
+      if (object.name === UNKNOWN || object.namespace === UNKNOWN) return [];
+      const changed = isKind(object, "cilium.io/CiliumNodeConfig") ? toCiliumConfig(object) : object;
+      const target = findTarget(changed);
+      if (target === undefined || addsOnlyMetadata(object, target)) return [];
+      const name = [changed.namespace, changed.name]
+        .filter((part) => part !== undefined)
+        .map(String)
+        .join("/");
+      return [
+        fail(`${object.field || "it"} must not change ${changed.kind} ${name}, which belongs to ${target.owner}`),
+      ];
+    });
+  },
+});
+
+type FindTarget = (object: KubernetesObject) => Target | undefined;
+
+/** A team's resource may have an ApplicationNamespace as its parent too, but doesn't have Palisade's label. */
+function isPalisadeObject({ resource, body, partial }: KubernetesObject): boolean {
+  const manager = at(body, "metadata", "labels", "app.kubernetes.io/managed-by");
+  const isInNamespace = resource.urn.includes("palisade:kubernetes:ApplicationNamespace$");
+  return isFromAddOns(resource) || (isInNamespace && manager === "palisade" && !partial);
+}
+
+/** A name or a namespace that is not known matches any. */
+function indexTargets(stack: StackView): FindTarget {
+  const releases = stack.ofType(HELM_RELEASE).flatMap((release) => {
+    const chart = findReviewedChart(release);
+    return chart === undefined ? [] : { chart, release };
+  });
+  const index = new Map<string, KubernetesObject[]>();
+  const formatKey = (object: KubernetesObject): string =>
+    [groupOf(object), object.kind, object.namespace, object.name].map(String).join(" ");
+  for (const own of kubernetesObjects(stack).objects.filter(isPalisadeObject)) {
+    for (const namespace of [own.namespace, UNKNOWN] as const) {
+      for (const name of [own.name, UNKNOWN] as const) push(index, formatKey({ ...own, namespace, name }), own);
+    }
+  }
+  return (object) => {
+    const declared = index.get(formatKey(object))?.find((own) => own !== object);
+    if (declared !== undefined) return { owner: "Palisade", declared };
+    const found = releases.find(({ chart, release }) => isInChart(chart, release, object));
+    return found && { owner: `the add-on ${String(found.release.props["name"])}` };
+  };
+}
+
+function hasUnknownName({ body, namespace }: KubernetesObject): boolean {
+  return typeof at(body, "metadata", "name") !== "string" || namespace === UNKNOWN;
+}
+
+/** A patch that takes its name from another resource of its kind is for that one. */
+function checkUnknownPatch(patch: KubernetesObject, findTarget: FindTarget): readonly Check[] {
+  const { body, resource } = patch;
+  const type = resource.type.replace(/Patch$/, "");
+  if (resource.propertyDependencies["metadata"]?.some((urn) => urn.includes(`${type}::`))) return [];
+  const name = at(body, "metadata", "name");
+  const target = findTarget({ ...patch, name: typeof name === "string" ? name : UNKNOWN });
+  return target === undefined ? [] : [inconclusive(`it is not known which ${patch.kind} it changes`)];
+}
+
+/** Cilium's agents read these objects from their own namespace, over the settings of the ConfigMap. */
+function toCiliumConfig(object: KubernetesObject): KubernetesObject {
+  return { ...object, apiVersion: "v1", kind: "ConfigMap", name: "cilium-config" };
+}
+
+/** A label or an annotation of the team's own changes nothing that Palisade or the chart has set. */
+function addsOnlyMetadata({ body, partial }: KubernetesObject, { declared }: Target): boolean {
+  const { id: _id, apiVersion: _version, kind: _kind, metadata, ...fields } = body;
+  if (!partial || !isObject(metadata) || Object.values(fields).some((value) => value !== null)) return false;
+  const { name: _name, namespace: _namespace, ...maps } = metadata;
+  return Object.entries(maps).every(
+    ([map, entries]) =>
+      (map === "labels" || map === "annotations") &&
+      isObject(entries) &&
+      Object.keys(entries).every(
+        (key) => !SETTINGS.test(key) && at(declared?.body, "metadata", map, key) === undefined,
+      ),
+  );
+}

@@ -1,0 +1,89 @@
+/** Where each role of the stack applies: its bindings decide that, also through the roles that aggregate it. */
+import { cached, oncePerStack, push, type StackView } from "../stack/stack";
+import { at, isObject, listOf, type Value } from "../stack/value";
+import { isKind, type KubernetesObject, kubernetesObjects } from "./kubernetes-objects";
+import { isPrivileged } from "./restricted-workloads";
+
+const RBAC = "rbac.authorization.k8s.io";
+export const BINDINGS = [`${RBAC}/RoleBinding`, `${RBAC}/ClusterRoleBinding`];
+export const ROLES = [`${RBAC}/Role`, `${RBAC}/ClusterRole`];
+
+/** Each includes the dangers of those before it. */
+export const Scope = { namespace: 0, privileged: 1, system: 2, cluster: 3 } as const;
+export type Scope = (typeof Scope)[keyof typeof Scope];
+
+/** They have service accounts that may read every Secret, or act as any account. */
+const SYSTEM_NAMESPACES: readonly unknown[] = ["kube-system", "cert-manager", "flux-system"];
+
+const listPrivilegedNamespaces = oncePerStack(
+  (stack): ReadonlySet<unknown> =>
+    new Set(
+      kubernetesObjects(stack)
+        .objects.filter(isPrivileged)
+        .map(({ name }) => name),
+    ),
+);
+
+export function findScope(stack: StackView, { kind, namespace }: KubernetesObject): Scope {
+  if (kind === "ClusterRoleBinding") return Scope.cluster;
+  if (SYSTEM_NAMESPACES.includes(namespace)) return Scope.system;
+  return listPrivilegedNamespaces(stack).has(namespace) ? Scope.privileged : Scope.namespace;
+}
+
+function formatKey(kind: unknown, namespace: unknown, name: unknown): string {
+  return [kind, kind === "Role" ? namespace : "", name].map(String).join(" ");
+}
+
+const indexRoles = oncePerStack((stack): ReadonlyMap<string, readonly KubernetesObject[]> => {
+  const index = new Map<string, KubernetesObject[]>();
+  for (const role of kubernetesObjects(stack).objects.filter((object) => isKind(object, ...ROLES))) {
+    push(index, formatKey(role.kind, role.namespace, role.name), role);
+  }
+  return index;
+});
+
+/** The role that a binding names, and patches of it. A role whose name is not known yet goes by its URN. */
+export function findNamedRoles(stack: StackView, binding: KubernetesObject): readonly KubernetesObject[] {
+  const [kind, name] = ["kind", "name"].map((field) => at(binding.body, "roleRef", field));
+  const names = typeof name === "string" ? [name] : (binding.resource.propertyDependencies["roleRef"] ?? []);
+  return names.flatMap((one) => indexRoles(stack).get(formatKey(kind, binding.namespace, one)) ?? []);
+}
+
+/** Kubernetes' own roles: `admin` includes `edit`, which includes `view`. */
+const AGGREGATED = ["view", "edit", "admin"];
+
+function listBuiltInSelectors({ body }: KubernetesObject): readonly Value[] {
+  if (at(body, "roleRef", "kind") !== "ClusterRole") return [];
+  const included = AGGREGATED.slice(0, AGGREGATED.indexOf(String(at(body, "roleRef", "name"))) + 1);
+  return included.map((role) => ({ matchLabels: { [`${RBAC}/aggregate-to-${role}`]: "true" } }));
+}
+
+export function readSelectors({ body }: KubernetesObject): readonly Value[] {
+  return listOf(at(body, "aggregationRule", "clusterRoleSelectors"));
+}
+
+/** Without `matchExpressions`, which can only select fewer. */
+function isSelected({ body }: KubernetesObject, selector: Value): boolean {
+  const labels = at(selector, "matchLabels");
+  const wanted = isObject(labels) ? Object.entries(labels) : [];
+  return wanted.length > 0 && wanted.every(([key, value]) => at(body, "metadata", "labels", key) === value);
+}
+
+/** By role. */
+export const indexBindings = oncePerStack((stack): ReadonlyMap<KubernetesObject, readonly KubernetesObject[]> => {
+  const { objects } = kubernetesObjects(stack);
+  const clusterRoles = objects.filter((object) => isKind(object, `${RBAC}/ClusterRole`));
+  const selected = new Map<string, readonly KubernetesObject[]>();
+  const select = (selector: Value): readonly KubernetesObject[] =>
+    cached(selected, JSON.stringify(selector) ?? "", () => clusterRoles.filter((role) => isSelected(role, selector)));
+  const index = new Map<KubernetesObject, KubernetesObject[]>();
+  for (const binding of objects.filter((object) => isKind(object, ...BINDINGS))) {
+    const roles = new Set([...findNamedRoles(stack, binding), ...listBuiltInSelectors(binding).flatMap(select)]);
+    // A Set's iterator also visits what is added, so this follows aggregation to any depth.
+    for (const role of roles) {
+      push(index, role, binding);
+      for (const part of readSelectors(role).flatMap(select)) roles.add(part);
+    }
+  }
+  return index;
+});
