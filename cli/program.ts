@@ -8,7 +8,7 @@ import { renderDocuments } from "../model/user-data";
 import { renderBundle } from "../pki/bundle-yaml";
 import { newBundle } from "../pki/new-bundle";
 import type { Deployment, PropertyMap, PropertyValue } from "../sandbox/deployment";
-import { type RecordedStack, type RecordOptions, record } from "../sandbox/recorder";
+import type { RecordedStack, RecordOptions } from "../sandbox/recorder";
 import { inClear } from "../sandbox/secret-marks";
 import type { ThrowAwayKeys } from "../sandbox/throw-away-keys";
 import { programFile, projectName } from "./project";
@@ -24,6 +24,8 @@ export async function recordProgram(
   keys?: ThrowAwayKeys,
   sources?: string,
 ): Promise<RecordedStack> {
+  // Pulumi's SDK takes longer to load than the policies take to run, and a command that reads a state doesn't need it.
+  const { record } = require("../sandbox/recorder") as typeof import("../sandbox/recorder");
   const program = programFile();
   const { values, secretKeys } = await withReadableBundle(stackFile);
   return await record(

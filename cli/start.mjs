@@ -28,6 +28,9 @@ process.umask(process.umask(0o077) & 0o077);
 process.on("uncaughtException", (error) => fail(`palisade: cannot start (${error.message})`));
 
 const [command = "--help", ...args] = process.argv.slice(2);
+/** Then no program is recorded. */
+const readsState = args.some((arg) => /^--state(?:=|$)/.test(arg));
+const needsSourceMaps = (TELLS_LINES.includes(command) && !readsState) || process.env.PALISADE_DEBUG !== undefined;
 
 const checkout = existsSync(CHECKOUT) ? await import(pathToFileURL(CHECKOUT).href) : undefined;
 checkout?.installOnce(command);
@@ -57,7 +60,9 @@ function main() {
   ];
   return [
     ...NODE_OPTIONS,
-    ...(TELLS_LINES.includes(command) || process.env.PALISADE_DEBUG !== undefined ? ["--enable-source-maps"] : []),
+    // Touching the larger young generation would cost more than it saves.
+    ...(readsState ? ["--min-semi-space-size=16"] : []),
+    ...(needsSourceMaps ? ["--enable-source-maps"] : []),
     ...required.flatMap((path) => ["--require", join(CODE, ...path)]),
     checkout === undefined ? join(CODE, "cli", "main.js") : join(CODE, "dev", "main.ts"),
     command,
@@ -86,7 +91,8 @@ function run(program, programArgs) {
       ...process.env,
       INIT_CWD: callersDirectory(),
       PALISADE_CALLER: String(process.ppid),
-      NODE_COMPILE_CACHE: join(modulesFolder(), ".cache", "palisade-compile"),
+      // Node keeps one entry for each file, and a file with its source map has another text.
+      NODE_COMPILE_CACHE: join(modulesFolder(), ".cache", `palisade-compile${needsSourceMaps ? "-maps" : ""}`),
     },
   });
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, () => child.kill(signal));

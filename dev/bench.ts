@@ -9,6 +9,7 @@ import { heading, progress, progressDone, table } from "../cli/terminal";
 import { measureApplications } from "./bench/applications";
 import { backupsReport } from "./bench/backups";
 import { engineReport, engineTimes } from "./bench/engine";
+import { measureGate } from "./bench/gate";
 import { largeStackFile } from "./bench/large-stack";
 import { type MachineConfigTimes, machineConfigTimes } from "./bench/machine-configs";
 import { BENCH_PARTS, type BenchPart } from "./bench/parts";
@@ -45,6 +46,7 @@ export async function bench(options: { readonly runs: string; readonly only?: Be
       return machineConfigReport(await machineConfigTimes(Math.max(runs, MACHINE_CONFIG_RUNS)));
     },
     policies: () => policiesReport(runs),
+    gate: () => measureGate(runs),
     reachability: async () => reachabilityReport(runs),
     backups: backupsReport,
     engine: async () => engineReport(await engineTimes(runs)),

@@ -1,6 +1,5 @@
 /** `npm run reach`: arguments, options and help. */
 import type { Command } from "commander";
-import { environmentsIn } from "../../config/stack-file";
 import { defined } from "../../model/defined";
 import { ExpectedError } from "../exit";
 import { CONFIG, DEFAULT_ENVIRONMENT, type SourceOptions, STATE, sourceOf } from "../options";
@@ -54,6 +53,7 @@ Exit codes:
 /** If the environment is left out, the first word is `from`. Throws ExpectedError with the right command. */
 function refuseMissing(words: readonly string[]): void {
   const [environment = ""] = words;
+  const { environmentsIn } = require("../../config/stack-file") as typeof import("../../config/stack-file");
   const known = environmentsIn(PROJECT_FOLDER);
   const [first] = known.includes(DEFAULT_ENVIRONMENT) ? [DEFAULT_ENVIRONMENT] : known;
   if (known.includes(environment) || first === undefined) return;

@@ -3,6 +3,7 @@ export const BENCH_PARTS = [
   "previews",
   "applications",
   "policies",
+  "gate",
   "reachability",
   "machine-configs",
   "engine",

@@ -1,4 +1,4 @@
-/** Times the whole policy pack: in this process on stacks of two sizes, and as a gate beside checkov on the same resources. */
+/** Times the whole policy pack: in this process, and as a gate on a large stack. Compares its findings with checkov's. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -33,7 +33,7 @@ export async function policiesReport(runs: number): Promise<string> {
       inProcess(staging, Math.max(runs, JUDGE_RUNS)),
       growth(staging),
       await largeStack(folder, runs),
-      await besideCheckov(folder, staging, runs),
+      `${defects(folder)}\n`,
     ].join("\n");
   } finally {
     rmSync(folder, { recursive: true, force: true });
@@ -119,42 +119,10 @@ async function largeStack(folder: string, runs: number): Promise<string> {
   }
 }
 
-async function besideCheckov(folder: string, staging: State, runs: number): Promise<string> {
-  const state = join(folder, "staging.json");
-  writeFileSync(state, JSON.stringify({ version: 3, deployment: staging.deployment }));
-  const version = findCheckov();
-  if (version !== undefined) writeForCheckov(join(folder, "staging"), staging);
-  const gate = (...args: readonly string[]) => [START, "gate", ...args, "--format", "json"];
-  const [environment, exported, checkov]: readonly [number[], number[], number[]] = [[], [], []];
-  for (let round = 0; round <= runs; round++) {
-    progress(`gate and checkov, round ${round} of ${runs} ...`);
-    const ofEnvironment = (await processRun(gate("staging"))).milliseconds;
-    const ofState = (await processRun(gate("--state", state))).milliseconds;
-    const theirs = version === undefined ? [] : [checkovRun(join(folder, "staging")).milliseconds];
-    // The first round fills caches.
-    if (round === 0) continue;
-    environment.push(ofEnvironment);
-    exported.push(ofState);
-    checkov.push(...theirs);
-  }
-  return `${[
-    heading("Whole processes, start to exit, in turn (ms)"),
-    spreads([
-      ["npm run gate -- staging", environment],
-      ["npm run gate -- --state FILE", exported],
-      ...(version === undefined ? [] : [[`checkov ${version}, same resources`, checkov] as const]),
-    ]),
-    ...(version === undefined
-      ? ["checkov could not be installed: it needs Python 3 and PyPI."]
-      : [
-          `A state is judged ${(spreadOf(checkov).median / spreadOf(exported).median).toFixed(1)} times faster, by the medians.`,
-          defects(folder, version),
-        ]),
-  ].join("\n")}\n`;
-}
-
 /** For each planted defect, whether the policies and checkov find it on its resource. */
-function defects(folder: string, version: string): string {
+function defects(folder: string): string {
+  const version = findCheckov();
+  if (version === undefined) return "checkov could not be installed: it needs Python 3 and PyPI.";
   writeForCheckov(join(folder, "planted"), PLANTED_STACK);
   const theirs = checkovRun(join(folder, "planted")).findings;
   const ours = judge(PLANTED_STACK).findings;

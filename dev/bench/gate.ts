@@ -1,0 +1,67 @@
+/** Times the gate as whole processes: on a state beside checkov, and with a baseline beside a preview. */
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { State } from "../../cli/judge";
+import { ROOT } from "../../cli/root";
+import { heading, progress } from "../../cli/terminal";
+import { checkovRun, findCheckov, writeForCheckov } from "./checkov";
+import { processRun, spreadOf } from "./process-run";
+import { spreads } from "./spreads";
+
+const START = join(ROOT, "cli", "start.mjs");
+/** The goals: checkov's time divided by the gate's, and the gate's divided by a preview's. */
+const LEAST_SPEEDUP = 5;
+const MOST_OVERHEAD = 1.2;
+
+export async function measureGate(runs: number): Promise<string> {
+  const folder = mkdtempSync(join(tmpdir(), "palisade-bench-gate-"));
+  try {
+    return await compare(folder, runs);
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+async function compare(folder: string, runs: number): Promise<string> {
+  const [state, baseline, resources] = [
+    join(folder, "state.json"),
+    join(folder, "baseline.json"),
+    join(folder, "checkov"),
+  ];
+  const run = (...args: readonly string[]) => processRun([START, ...args]);
+  const time = async (...args: readonly string[]) => (await run(...args)).milliseconds;
+  progress("recording staging ...");
+  await run("preview", "staging", "--json");
+  const exported = readFileSync(join(ROOT, ".palisade", "staging", "state.json"), "utf8");
+  writeFileSync(state, exported);
+  writeFileSync(baseline, JSON.stringify((await run("gate", "staging", "--format", "json")).output));
+  const version = findCheckov();
+  if (version !== undefined) writeForCheckov(resources, JSON.parse(exported) as State);
+
+  const [previews, compared, states, checkov]: readonly [number[], number[], number[], number[]] = [[], [], [], []];
+  for (let round = 0; round <= runs; round++) {
+    progress(`preview, gate and checkov, round ${round} of ${runs} ...`);
+    previews.push(await time("preview", "staging", "--json"));
+    compared.push(await time("gate", "staging", "--baseline", baseline, "--format", "json"));
+    states.push(await time("gate", "--state", state, "--format", "json"));
+    if (version !== undefined) checkov.push(checkovRun(resources).milliseconds);
+  }
+  // The first round fills caches.
+  for (const times of [previews, compared, states, checkov]) times.shift();
+
+  const divide = (a: readonly number[], b: readonly number[]) => (spreadOf(a).median / spreadOf(b).median).toFixed(2);
+  return `${[
+    heading("The gate: whole processes, start to exit, in turn (ms)"),
+    spreads([
+      ["preview staging", previews],
+      ["gate staging --baseline FILE", compared],
+      ["gate --state FILE", states],
+      ...(version === undefined ? [] : [[`checkov ${version}, same resources`, checkov] as const]),
+    ]),
+    `With a baseline the gate takes ${divide(compared, previews)} times a preview (goal: at most ${MOST_OVERHEAD}).`,
+    version === undefined
+      ? "checkov could not be installed: it needs Python 3 and PyPI."
+      : `On a state it is ${divide(checkov, states)} times as fast as checkov (goal: at least ${LEAST_SPEEDUP}).`,
+  ].join("\n")}\n`;
+}
