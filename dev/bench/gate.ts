@@ -1,12 +1,12 @@
 /** Times the gate as whole processes: on a state beside checkov, and with a baseline beside a preview. */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { State } from "../../cli/judge";
 import { ROOT } from "../../cli/root";
 import { heading, progress } from "../../cli/terminal";
 import { checkovRun, findCheckov, writeForCheckov } from "./checkov";
 import { processRun, spreadOf } from "./process-run";
+import { recordStaging } from "./recorded-staging";
 import { spreads } from "./spreads";
 
 const START = join(ROOT, "cli", "start.mjs");
@@ -31,13 +31,11 @@ async function compare(folder: string, runs: number): Promise<string> {
   ];
   const run = (...args: readonly string[]) => processRun([START, ...args]);
   const time = async (...args: readonly string[]) => (await run(...args)).milliseconds;
-  progress("recording staging ...");
-  await run("preview", "staging", "--json");
-  const exported = readFileSync(join(ROOT, ".palisade", "staging", "state.json"), "utf8");
-  writeFileSync(state, exported);
+  const staging = await recordStaging();
+  writeFileSync(state, JSON.stringify({ version: 3, deployment: staging.deployment }));
   writeFileSync(baseline, JSON.stringify((await run("gate", "staging", "--format", "json")).output));
   const version = findCheckov();
-  if (version !== undefined) writeForCheckov(resources, JSON.parse(exported) as State);
+  if (version !== undefined) writeForCheckov(resources, staging);
 
   const [previews, compared, states, checkov]: readonly [number[], number[], number[], number[]] = [[], [], [], []];
   for (let round = 0; round <= runs; round++) {

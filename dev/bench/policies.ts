@@ -2,18 +2,16 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { loadEnvironment } from "../../cli/environment";
 import { judge, type State } from "../../cli/judge";
-import { recordProgram } from "../../cli/program";
 import { ROOT } from "../../cli/root";
 import { heading, progress, table } from "../../cli/terminal";
 import { RULES } from "../../policy/catalogue";
-import { ThrowAwayKeys } from "../../sandbox/throw-away-keys";
 import { type CheckovFinding, checkovRun, findCheckov, writeForCheckov } from "./checkov";
 import { copiedState } from "./copied-state";
 import { largeStackFile } from "./large-stack";
 import { PLANTED_DEFECTS, PLANTED_STACK } from "./planted-defects";
 import { processRun, spreadOf } from "./process-run";
+import { recordStaging } from "./recorded-staging";
 import { spreads } from "./spreads";
 
 /** Rounds for a figure that is a fraction of a second. */
@@ -26,9 +24,7 @@ const PEAK_HOOK = join(ROOT, "dev", "bench", "peak-memory.cjs");
 export async function policiesReport(runs: number): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), "palisade-bench-policies-"));
   try {
-    progress("recording staging ...");
-    const { stackFile } = loadEnvironment({ environment: "staging" });
-    const staging = (await recordProgram(stackFile, "recorded", new ThrowAwayKeys(), ROOT)).judged;
+    const staging = await recordStaging();
     return [
       inProcess(staging, Math.max(runs, JUDGE_RUNS)),
       growth(staging),
