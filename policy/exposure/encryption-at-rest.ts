@@ -5,7 +5,7 @@
 import { isKind, kubernetesObjects } from "../kubernetes/kubernetes-objects";
 import { type Check, isTrue, type Judgement, judged, PASS, property, stackRule } from "../rule";
 import { isEbsEncryptedByDefault } from "../stack/account-defaults";
-import type { StackView } from "../stack/stack";
+import { isGiven, type ResourceView, type StackView } from "../stack/stack";
 import { at, type Properties } from "../stack/value";
 import { type AwsResource, checkSettings, listAwsResources, requireSetting, type Unsafe } from "./settings";
 
@@ -19,6 +19,7 @@ export const ENCRYPTION_SETTINGS: readonly Unsafe[] = [
 
 /** Types that store data unencrypted unless the program sets these. */
 export const OFF_BY_DEFAULT: Readonly<Record<string, readonly string[]>> = {
+  "apigateway/methodSettings": ["settings.cacheDataEncrypted"],
   "appsync/apiCache": ["atRestEncryptionEnabled"],
   "dax/cluster": ["serverSideEncryption.enabled"],
   "docdb/cluster": ["storageEncrypted"],
@@ -26,6 +27,7 @@ export const OFF_BY_DEFAULT: Readonly<Record<string, readonly string[]>> = {
   "ebs/snapshotCopy": ["encrypted"],
   "ebs/snapshotImport": ["encrypted"],
   "ec2/amiCopy": ["encrypted"],
+  "ec2/launchConfiguration": ["rootBlockDevice.encrypted"],
   "ec2/spotInstanceRequest": ["rootBlockDevice.encrypted"],
   "efs/fileSystem": ["encrypted"],
   "elasticache/replicationGroup": ["atRestEncryptionEnabled"],
@@ -90,8 +92,18 @@ function judgeStorageClasses(stack: StackView): readonly Judgement[] {
     );
 }
 
+/** Only a replication group has the setting, which its members share. Memcached writes nothing to disk. */
+function checkCacheCluster(cluster: ResourceView): Check {
+  if (isGiven(cluster, "replicationGroupId") === true) return PASS;
+  const wanted = "be memcached: this type cannot encrypt Redis or Valkey at rest; use an elasticache.ReplicationGroup";
+  return property(cluster, "engine", (engine) => engine === "memcached", wanted);
+}
+
 function checkResource(stack: StackView, { resource, kind, settings }: AwsResource): readonly Check[] {
   if (HAS_OWN_POLICY.test(kind)) return [];
+  if (kind === "ebs/encryptionByDefault")
+    return checkSettings(settings, [[/^enabled$/, /^false$/]], "turns encryption at rest off for the whole region");
+  if (kind === "elasticache/cluster") return [checkCacheCluster(resource)];
   if (NEEDS_NO_SETTING[kind]?.(resource.props) === true) return [PASS];
   const checks = [
     ...checkSettings(settings, ENCRYPTION_SETTINGS, "turns encryption at rest off"),

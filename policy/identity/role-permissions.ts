@@ -16,6 +16,7 @@ import {
   type Statement,
   statementsOf,
 } from "./iam";
+import { ANY_NAME } from "./sensitive-actions";
 
 const DOCUMENTS = [
   "aws:iam/policy:Policy",
@@ -58,6 +59,11 @@ function checkDocument(document: Value | undefined, path: string): readonly Chec
   return statements.flatMap((statement) => checkStatement(statement, path));
 }
 
+/** Whether this policy reports the statement, so that no other needs to. */
+export function isRejectedOutright(statement: Statement): boolean {
+  return checkStatement(statement, "").some(({ outcome }) => outcome === "fail");
+}
+
 function checkStatement(statement: Statement, path: string): readonly Check[] {
   const { actions, allBut, resources, allResourcesBut } = statement;
   if (allBut) return [fail(`${path} allows every action but a few (NotAction); list those that are needed`)];
@@ -83,9 +89,6 @@ const ESCALATING = [
   ...["PassRole", "PutGroupPolicy", "PutRolePermissionsBoundary", "PutRolePolicy", "PutUserPermissionsBoundary"],
   ...["PutUserPolicy", "SetDefaultPolicyVersion", "UpdateAssumeRolePolicy", "UpdateLoginProfile"],
 ].map((name) => `iam:${name}`);
-
-/** No name has this character, so only a wildcard matches it. */
-const ANY_NAME = "~".repeat(64);
 
 /** Whether a pattern stands for everything of a kind, in whatever partition, region and account. A path or the beginning of a name does not. */
 function matchesAny(pattern: string, kind: string): boolean {

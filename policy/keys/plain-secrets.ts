@@ -180,13 +180,15 @@ export const plainCredentials: ResourceRule = {
   references: ["CIS Kubernetes: Consider external secret storage"],
   needsNoSubject: true,
   remediation:
-    "Let the program read it from Secrets Manager with its role, or from a Secret that is mounted as a file. Replace the one found here.",
+    "Let the program read it from Secrets Manager with its role, from a SecureString parameter, or from a Secret that is mounted as a file. Replace the one found here.",
   scope: "resource",
   judge: (resource) => {
     const { type, props } = resource;
     if (KEY_MAKERS.test(type) || KUBERNETES_SECRET.test(type) || props["type"] === "SecureString") return [];
     const isRead = (path: string) =>
-      type.startsWith("kubernetes:") ? IN_KUBERNETES.test(path) : EXPOSED.has(path.split(".")[0] ?? "");
+      type.startsWith("kubernetes:")
+        ? IN_KUBERNETES.test(path)
+        : EXPOSED.has(path.split(".")[0] ?? "") || /^(?:insecureValue|valueWo)$/.test(path);
     const checks = textsOf(resource)
       .filter(({ path, hidden }) => hidden === undefined && isRead(path))
       .flatMap(({ path, text, name }) => {
@@ -197,9 +199,26 @@ export const plainCredentials: ResourceRule = {
           ...(found.has("password") ? [fail(`${path} holds a password`)] : []),
         ];
       });
-    return judged(resource.urn, checks);
+    return judged(resource.urn, [...checks, ...checkParameter(resource)]);
   },
 };
+
+/** The last words of a parameter's name. "secret" alone is left out, because it often holds the name of one. */
+const CREDENTIAL_NAME =
+  /(?:passw(?:or)?d|passphrase|(?<![a-z])(?:pwd|pass)|token|(?:api|private|secret|access|license)[-_./]?key|(?:api|app|client|jwt|session|shared|signing|webhook)[-_./]?secret)$/i;
+/** An ARN, a path or a switch. */
+const NO_CREDENTIAL = /^(?:arn:|\/[\w.-]+\/|(?:true|false|none)?$)/i;
+
+/** The name of an SSM parameter says what its value is. Without `name`, the provider derives one from the resource's. */
+function checkParameter({ type, name, props }: ResourceView): readonly Check[] {
+  const given = at(props, "name");
+  if (type !== "aws:ssm/parameter:Parameter" || !CREDENTIAL_NAME.test(typeof given === "string" ? given : name))
+    return [];
+  return ["value", "valueWo", "insecureValue"].flatMap((property) => {
+    const value = at(props, property) ?? "";
+    return typeof value === "string" && NO_CREDENTIAL.test(value) ? [] : [fail(`${property} holds a password`)];
+  });
+}
 
 interface FoundText {
   /** Names of properties, never a value. */

@@ -1,21 +1,25 @@
 /** An environment's own alarms and triggers. A team may disable those that it has added. */
-import { must, resourceRule } from "../rule";
+import { must, property, resourceRule } from "../rule";
 import { ENVIRONMENT } from "../stack/environment";
 import { at, flag, UNKNOWN } from "../stack/value";
 import { EVENT_RULE, isOn } from "./security-alarms";
 
 /** Other policies report the disabled rule of a job or of a security event. */
 const TRIGGERS = /^(?:reconcile-.+|alarms-refresh-failed|alarms-snapshots-stopped)$/;
+const DETECTOR = "aws:guardduty/detector:Detector";
 
 export const enabledAlarms = resourceRule({
   id: "MON-07",
   name: "alarms-and-triggers-must-be-enabled",
-  statement: "The environment's alarms have enabled actions, and the triggers of the reconcile function are enabled",
+  statement: "The environment's alarms, the triggers of the reconcile function, and GuardDuty detectors are enabled",
   severity: "high",
-  remediation: "Remove the transformation that disables it. After a change by hand, run npx palisade up --refresh.",
-  types: ["aws:cloudwatch/metricAlarm:MetricAlarm", EVENT_RULE],
+  remediation:
+    "Remove the setting or transformation that disables it. After a change by hand, run npx palisade up --refresh.",
+  types: ["aws:cloudwatch/metricAlarm:MetricAlarm", EVENT_RULE, DETECTOR],
   check: (resource) => {
     const { urn, type, name, props } = resource;
+    // A region has one detector, whoever creates it.
+    if (type === DETECTOR) return [property(resource, "enable", (on) => flag(on) !== false, "not be false")];
     if (!urn.includes(`${ENVIRONMENT}$palisade:`)) return undefined;
     if (type === EVENT_RULE)
       return TRIGGERS.test(name) ? [must(isOn(resource), "the rule must be enabled")] : undefined;

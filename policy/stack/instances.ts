@@ -8,6 +8,8 @@ import { INSTANCE, LAUNCH_TEMPLATE, SCALING_GROUP } from "./aws-types";
 import { eachOf, type Path, type ResourceView, type StackView } from "./stack";
 import { at, isHidden, type Value } from "./value";
 
+const METADATA_DEFAULTS = "aws:ec2/instanceMetadataDefaults:InstanceMetadataDefaults";
+
 export const instanceMetadata = resourceRule({
   id: "INF-16",
   name: "instance-metadata-must-need-a-session",
@@ -15,8 +17,10 @@ export const instanceMetadata = resourceRule({
   severity: "high",
   references: ["AWS FSBP EC2.8", "AWS FSBP AutoScaling.3", "AWS FSBP AutoScaling.4"],
   remediation: 'Set metadataOptions: { httpTokens: "required", httpPutResponseHopLimit: 1 }.',
-  types: [INSTANCE, LAUNCH_TEMPLATE],
+  types: [INSTANCE, LAUNCH_TEMPLATE, METADATA_DEFAULTS],
   check: (resource) => {
+    if (resource.type === METADATA_DEFAULTS)
+      return [property(resource, "httpTokens", (tokens) => tokens !== "optional", "not be optional for the region")];
     if (at(resource.props, "metadataOptions", "httpEndpoint") === "disabled") return [PASS];
     return [
       property(resource, ["metadataOptions", "httpTokens"], (tokens) => tokens === "required", "be required"),
@@ -24,10 +28,14 @@ export const instanceMetadata = resourceRule({
       property(resource, ["metadataOptions", "httpPutResponseHopLimit"], (hops) => hops === 1, "be 1"),
     ];
   },
-  remediate: () => [
-    { path: ["metadataOptions", "httpTokens"], value: "required" },
-    { path: ["metadataOptions", "httpPutResponseHopLimit"], value: 1 },
-  ],
+  // The region's default also applies to instances of other stacks, which a correction could break.
+  remediate: ({ type }) =>
+    type === METADATA_DEFAULTS
+      ? []
+      : [
+          { path: ["metadataOptions", "httpTokens"], value: "required" },
+          { path: ["metadataOptions", "httpPutResponseHopLimit"], value: 1 },
+        ],
 });
 
 const IN_PLACE = "changes instances in place; build an AMI and replace them";

@@ -13,6 +13,12 @@ export function document(...statements: readonly Inputs[]): string {
   });
 }
 
+export const POD_TRUST = document({
+  Principal: { Federated: `arn:aws:iam::${ACCOUNT}:oidc-provider/issuer.example.com` },
+  Action: "sts:AssumeRoleWithWebIdentity",
+  Condition: { StringEquals: { "issuer.example.com:sub": "system:serviceaccount:shop:web" } },
+});
+
 export const OTHER_ACCOUNT = "210987654321";
 
 /** The provider of a stack, as the engine keeps its inputs. */

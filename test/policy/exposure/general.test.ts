@@ -236,3 +236,99 @@ describe("a namespace that is privileged on purpose", () => {
     ]);
   });
 });
+
+describe("a guard that is turned off", () => {
+  const IDS = ["INF-16", "INF-23", "INF-24"];
+  const ACLS = { blockPublicAcls: true, ignorePublicAcls: true };
+  const ALL = { ...ACLS, blockPublicPolicy: true, restrictPublicBuckets: true };
+  const sharing = "/ssm/documents/console/public-sharing-permission";
+
+  test.each<[string, Inputs, Inputs]>([
+    ["s3/bucketPublicAccessBlock", { ...ALL, ignorePublicAcls: false }, ALL],
+    ["s3/bucketPublicAccessBlock", {}, ALL],
+    ["s3/accountPublicAccessBlock", ACLS, ALL],
+    ["s3/accessPoint", { publicAccessBlockConfiguration: { blockPublicPolicy: false } }, {}],
+    ["ebs/snapshotBlockPublicAccess", { state: "unblocked" }, { state: "block-new-sharing" }],
+    ["ec2/imageBlockPublicAccess", { state: "unblocked" }, { state: "block-new-sharing" }],
+    [
+      "ec2/vpcBlockPublicAccessOptions",
+      { internetGatewayBlockMode: "off" },
+      { internetGatewayBlockMode: "block-ingress" },
+    ],
+    [
+      "emr/blockPublicAccessConfiguration",
+      { blockPublicSecurityGroupRules: false },
+      { blockPublicSecurityGroupRules: true },
+    ],
+    [
+      "ssm/serviceSetting",
+      { settingId: sharing, settingValue: "Enable" },
+      { settingId: sharing, settingValue: "Disable" },
+    ],
+    ["ebs/encryptionByDefault", { enabled: false }, {}],
+    ["ec2/instanceMetadataDefaults", { httpTokens: "optional" }, { httpTokens: "required" }],
+    ["elasticache/cluster", { engine: "redis" }, { engine: "memcached" }],
+    ["elasticache/cluster", { engine: "valkey" }, { replicationGroupId: "sessions" }],
+    ["apigateway/methodSettings", { settings: { cachingEnabled: true } }, { settings: { metricsEnabled: true } }],
+    ["ec2/launchConfiguration", {}, { rootBlockDevice: { encrypted: true } }],
+  ])("%s fails with %j, and passes with %j", (kind, off, on) => {
+    expect(find(IDS, made(kind, off))).toEqual([expect.stringMatching(/^fail: /)]);
+    expect(find(IDS, made(kind, on))).toEqual([]);
+  });
+
+  test("a suspended GuardDuty detector fails", () => {
+    const about = (enable: boolean): readonly string[] =>
+      find(["MON-07"], made("guardduty/detector", { enable })).filter((finding) => finding.includes("enable must"));
+    expect([about(false), about(true)]).toEqual([["fail: enable must not be false"], []]);
+  });
+
+  test("a setting that is not known is undecided", () => {
+    const block = made("s3/bucketPublicAccessBlock", { ...ALL, blockPublicAcls: UNKNOWN });
+    expect(find(IDS, block)).toEqual(["inconclusive: blockPublicAcls is not known"]);
+  });
+
+  const bucket = made("s3/bucket");
+  const open = made("s3/bucketPublicAccessBlock", { bucket: idOf("made") }, "block");
+
+  test("a bucket needs no block of its own if the account has one", () => {
+    expect(find(IDS, bucket, open, made("s3/accountPublicAccessBlock", ALL, "account"))).toEqual([]);
+  });
+
+  test("an OIDC issuer's bucket may be readable, and its account may allow that", () => {
+    const statement = { Principal: "*", Action: "s3:GetObject", Resource: "arn:aws:s3:::b/openid/v1/jwks" };
+    const policy = made("s3/bucketPolicy", { bucket: idOf("made"), policy: document(statement) }, "policy");
+    const account = (inputs: Inputs): StateResource => made("s3/accountPublicAccessBlock", inputs, "account");
+    expect(find([...IDS, "ACC-12"], bucket, policy, open, account(ACLS))).toEqual([]);
+    expect(find(IDS, bucket, policy, account({}))).toHaveLength(1);
+  });
+
+  test("a bucket with a public ACL is one finding", () => {
+    const acl = made("s3/bucketAcl", { bucket: idOf("made"), acl: "public-read" }, "acl");
+    expect(find(IDS, bucket, acl, open)).toEqual(["fail: the value of acl makes it public"]);
+  });
+});
+
+describe("an SSM parameter in plain text", () => {
+  const about = (inputs: Inputs, name?: string): readonly string[] =>
+    find(["CRT-02"], made("ssm/parameter", { type: "String", ...inputs }, name));
+
+  test.each<[Inputs, string]>([
+    [{ name: "/shop/db/password", value: "$made-up" }, "value"],
+    [{ name: "/shop/stripe/apiKey", insecureValue: "made-up" }, "insecureValue"],
+    [{ name: "/shop/GITHUB_TOKEN", valueWo: UNKNOWN }, "valueWo"],
+    [{ name: "/shop/db/url", insecureValue: "postgres://shop:made-up@db.example.com" }, "insecureValue"],
+    [{ value: "made-up" }, "value"],
+  ])("fails with %j", (inputs, property) => {
+    expect(about(inputs, "db-password")).toEqual([`fail: ${property} holds a password`]);
+  });
+
+  test.each<Inputs>([
+    { name: "/shop/db/host", value: "db.example.com" },
+    { name: "/shop/password/min-length", value: "12" },
+    { name: "/shop/cache/bypass", value: "images" },
+    { name: "/shop/require-password", value: "true" },
+    { name: "/shop/db/password", value: `arn:aws:secretsmanager:eu-central-1:${ACCOUNT}:secret:db` },
+  ])("passes with %j", (inputs) => {
+    expect(about(inputs)).toEqual([]);
+  });
+});

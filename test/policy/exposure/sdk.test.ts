@@ -6,6 +6,7 @@ import {
   PUBLIC_BY_DEFAULT,
   PUBLIC_SETTINGS,
 } from "../../../policy/exposure/public-access";
+import { BLOCK_SETTINGS } from "../../../policy/exposure/public-access-blocks";
 import { SUBNET_SETTINGS } from "../../../policy/exposure/public-network";
 import type { Unsafe } from "../../../policy/exposure/settings";
 import { readDeclaredInputs } from "./aws-declarations";
@@ -34,12 +35,30 @@ test("every switch about public access is evaluated, or exposes nothing", () => 
   expect(switches.length - others.length).toBeGreaterThanOrEqual(29);
   expect(
     listUnsorted(others, {
-      "only removes a guard: the ACL or policy is evaluated": /(?:block|ignore|restrict)Public\w+$/,
+      "a block of public access, which the next test sorts": /(?:block|ignore|restrict)Public\w+$/,
       "INF-01 evaluates the instances in the subnet": /mapPublicIpOnLaunch$/,
       "authentication behind an endpoint that is evaluated": /(?:unauthenticated|anonymousAuthEnabled)$/,
       "about an address pool, or a filter": /(?:publiclyAdvertisable|amis\.isPublic)$/,
     }),
   ).toEqual([]);
+});
+
+test("every block of public access is evaluated, or blocks nothing", () => {
+  const blocks = INPUTS.filter(
+    ({ of, last }) => /BlockPublicAccess|PublicAccessBlock/i.test(of) || /^(?:block|ignore|restrict)Public/.test(last),
+  );
+  const types = new Set(blocks.map(({ of }) => of));
+  const evaluated = new Set(blocks.filter((one) => BLOCK_SETTINGS[one.of]?.[0].test(one.path)).map(({ of }) => of));
+  expect([...evaluated].toSorted()).toEqual(Object.keys(BLOCK_SETTINGS).toSorted());
+  expect([...types].filter((of) => !evaluated.has(of)).toSorted()).toEqual([
+    // The cluster's NAT gateways need one in an account that blocks. INF-08 evaluates what the VPC exposes.
+    "ec2/vpcBlockPublicAccessExclusion",
+    // These two have checks of their own, because their settings are false by default.
+    "s3/accountPublicAccessBlock",
+    "s3/bucketPublicAccessBlock",
+    // Only validates the policy beside it, which ACC-12 evaluates.
+    "secretsmanager/secretPolicy",
+  ]);
 });
 
 test("every switch about encryption is evaluated, or is not about data at rest", () => {

@@ -1,10 +1,13 @@
 /** Programs of teams on the production stack file, recorded and evaluated as the gate does it. */
 import { judge } from "../../../cli/judge";
+import { RULES } from "../../../policy/catalogue";
+import { readSuppressions } from "../../../policy/suppressions";
 import type { Cluster } from "../../../program/deploy";
 import type { RecordedStack } from "../../../sandbox/recorder";
 import { KeptKeys } from "../../stack/kept-keys";
 import { ownStackFile } from "../../stack/own-environments";
 import { nameOf } from "../../stack/recorded-environment";
+import { document } from "../policy-documents";
 
 const tags = { environment: "prod", owner: "shop", "data-class": "internal", "cost-center": "4711" };
 
@@ -61,6 +64,70 @@ test("an unencrypted database on the internet fails, once for each mistake", asy
     "security-groups-must-not-admit-the-internet shop: allows ingress from the internet",
     "data-must-be-encrypted-at-rest shop: the value of storageEncrypted turns encryption at rest off",
   ]);
+});
+
+test("a PodRole for every bucket, an open bucket and a wider worker role fail, once each", async () => {
+  const recorded = await recordBeside((cluster, aws) => {
+    const options = { provider: cluster.aws, protect: true };
+    const { PodRole } = require("../../../components/pod-role") as typeof import("../../../components/pod-role");
+    // Without a boundary, as in an account that has none.
+    const { knownBoundary: _, ...applications } = cluster.applications;
+    const policy = document({ Action: "s3:GetObject", Resource: "*" });
+    new PodRole("shop", { cluster: { ...cluster, applications }, namespace: "shop", serviceAccount: "web", policy });
+    const bucket = new aws.s3.Bucket("shop", { tags }, options);
+    new aws.s3.BucketPublicAccessBlock(
+      "shop",
+      { bucket: bucket.id, blockPublicAcls: true, ignorePublicAcls: true },
+      options,
+    );
+    const policyArn = "arn:aws:iam::aws:policy/AmazonS3ReadOnlyAccess";
+    new aws.iam.RolePolicyAttachment("shop", { role: "palisade-prod-worker", policyArn }, options);
+  });
+  expect(listFindings(recorded)).toEqual([
+    "public-access-blocks-must-stay-on shop: turns Block Public Access off; set blockPublicPolicy, restrictPublicBuckets to true",
+    "pod-roles-must-name-their-resources shop: allows s3:GetObject on every bucket",
+    "roles-of-the-cluster-must-not-be-widened shop: changes the permissions of Palisade's role roles-worker",
+  ]);
+});
+
+test("a distribution, a function and a public load balancer pass with declarations", async () => {
+  const { judged } = await recordBeside((cluster, aws) => {
+    const options = { provider: cluster.aws };
+    const { vpcId } = cluster.network;
+    const methods = { allowedMethods: ["GET", "HEAD"], cachedMethods: ["GET", "HEAD"] };
+    const distribution = {
+      enabled: true,
+      origins: [{ originId: "web", domainName: "shop.example.com" }],
+      defaultCacheBehavior: { targetOriginId: "web", viewerProtocolPolicy: "https-only", ...methods },
+      restrictions: { geoRestriction: { restrictionType: "none" } },
+      viewerCertificate: { cloudfrontDefaultCertificate: true },
+    };
+    new aws.cloudfront.Distribution("shop", distribution, options);
+    const variables = { QUEUE_URL: new aws.sqs.Queue("shop", {}, { ...options, protect: true }).url };
+    const role = "arn:aws:iam::444455556666:role/shop";
+    new aws.lambda.Function("shop", { role, runtime: "nodejs24.x", environment: { variables } }, options);
+    const ingress = [{ protocol: "tcp", fromPort: 443, toPort: 443, cidrBlocks: ["0.0.0.0/0"], description: "Web" }];
+    const group = new aws.ec2.SecurityGroup("shop", { vpcId, description: "Customers", ingress }, options);
+    const placed = { subnets: selectSubnets(cluster, "public"), securityGroups: [group.id] };
+    new aws.lb.LoadBalancer("shop", { ...placed, enableDeletionProtection: true }, options);
+  });
+  const suppressions = [
+    ["resources-must-not-be-public", "aws:cloudfront/distribution:Distribution"],
+    ["resources-must-not-be-public", "aws:lb/loadBalancer:LoadBalancer"],
+    ["security-groups-must-not-admit-the-internet", "aws:ec2/securityGroup:SecurityGroup"],
+  ].map(([policy, type]) => ({
+    id: "INF-23",
+    policy,
+    urn: `urn:pulumi:prod::*::${type}::shop`,
+    public: true,
+    reason: "serves the shop to its customers",
+    owner: "shop team",
+    created: "2026-11-25",
+  }));
+  const { findings } = judge(judged, RULES, readSuppressions(JSON.stringify({ suppressions }), RULES, "2036-01-01"));
+  const mandatory = findings.filter(({ level }) => level === "mandatory");
+  expect(mandatory.filter(({ suppression }) => suppression === undefined)).toEqual([]);
+  expect(mandatory).toHaveLength(3);
 });
 
 test("a private database, a bucket, a queue and a table pass, and their outputs can be used", async () => {

@@ -34,6 +34,9 @@ function startAsControlPlanes(draft: Draft): readonly string[] {
   return [`${WORKERS} ${nameOf(target)}: has the IAM role of control plane nodes; give it one of its own`];
 }
 
+const WIDENED =
+  "roles-of-the-cluster-must-not-be-widened added: changes the permissions of Palisade's role roles-worker";
+
 export const IDENTITY_MUTATIONS: readonly Mutation[] = [
   {
     rule: "permissions-must-be-named",
@@ -45,6 +48,7 @@ export const IDENTITY_MUTATIONS: readonly Mutation[] = [
       draft.add("aws:iam/rolePolicy:RolePolicy", "added", { policy }, { role: target });
       return [
         `permissions-must-be-named added: policy allows ${actions.join(", ")} on any identity, which leads to every other right`,
+        WIDENED,
       ];
     },
   },
@@ -55,7 +59,7 @@ export const IDENTITY_MUTATIONS: readonly Mutation[] = [
       const target = draft.first(ROLE, { "palisade:role": "worker" });
       const policyArn = "arn:aws:iam::aws:policy/AmazonS3FullAccess";
       draft.add("aws:iam/rolePolicyAttachment:RolePolicyAttachment", "added", { policyArn }, { role: target });
-      return ["permissions-must-be-named added: policyArn has the AWS managed policy AmazonS3FullAccess"];
+      return ["permissions-must-be-named added: policyArn has the AWS managed policy AmazonS3FullAccess", WIDENED];
     },
   },
   {

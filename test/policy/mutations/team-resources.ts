@@ -1,5 +1,7 @@
 /** A team's database, with one thing wrong at a time. */
+import { ROLE } from "../../../policy/stack/aws-types";
 import { GROUP, INGRESS_RULE } from "../openings";
+import { document, POD_TRUST } from "../policy-documents";
 import type { Mutation } from "./mutation";
 
 const DATABASE = "aws:rds/instance:Instance";
@@ -46,6 +48,36 @@ export const TEAM_RESOURCE_MUTATIONS: readonly Mutation[] = [
       const rule = { description: "Clients", ipProtocol: "tcp", fromPort: 5432, toPort: 5432, cidrIpv4: "0.0.0.0/0" };
       draft.add(INGRESS_RULE, "clients", rule, { securityGroupId: draft.named(GROUP, "orders") });
       return ["security-groups-must-not-admit-the-internet clients: allows ingress from the internet"];
+    },
+  },
+  {
+    rule: "public-access-blocks-must-stay-on",
+    change: "snapshots that may be shared with everybody",
+    apply: (draft) => {
+      draft.add("aws:ebs/snapshotBlockPublicAccess:SnapshotBlockPublicAccess", "sharing", { state: "unblocked" }, {});
+      return ["public-access-blocks-must-stay-on sharing: the value of state turns Block Public Access off"];
+    },
+  },
+  {
+    rule: "roles-of-the-cluster-must-not-be-widened",
+    change: "every bucket for the workers",
+    apply: (draft) => {
+      const policyArn = "arn:aws:iam::aws:policy/AmazonS3ReadOnlyAccess";
+      const role = draft.named(ROLE, "roles-worker");
+      draft.add("aws:iam/rolePolicyAttachment:RolePolicyAttachment", "reads", { policyArn }, { role });
+      return [
+        "roles-of-the-cluster-must-not-be-widened reads: changes the permissions of Palisade's role roles-worker",
+      ];
+    },
+  },
+  {
+    rule: "pod-roles-must-name-their-resources",
+    change: "a pod that may change the code of Palisade's functions",
+    apply: (draft) => {
+      const Action = "lambda:UpdateFunctionCode";
+      const policy = document({ Action, Resource: "arn:aws:lambda:*:*:function:palisade-*" });
+      draft.add(ROLE, "deployer", { assumeRolePolicy: POD_TRUST, inlinePolicies: [{ name: "code", policy }] }, {});
+      return [`pod-roles-must-name-their-resources deployer: allows ${Action} on every function of Palisade`];
     },
   },
 ];

@@ -1,0 +1,88 @@
+/** The settings with which AWS keeps resources from becoming public, also those that are created outside the stack. */
+import { auditBuckets, backupBuckets, bucketsAt } from "../backups/buckets";
+import { admitsEverybody, policyOn } from "../identity/iam";
+import { type Check, fail, inconclusive, judged, PASS, stackRule } from "../rule";
+import { isBlockedInAccount } from "../stack/account-defaults";
+import { BUCKET } from "../stack/aws-types";
+import type { ResourceView, StackView } from "../stack/stack";
+import { flag, isHidden } from "../stack/value";
+import { PUBLIC_SETTINGS } from "./public-access";
+import { type AwsResource, checkSettings, listAwsResources, type Unsafe } from "./settings";
+
+const ACL_BLOCKS = ["blockPublicAcls", "ignorePublicAcls"];
+const S3_BLOCKS = [...ACL_BLOCKS, "blockPublicPolicy", "restrictPublicBuckets"];
+
+/** Access points block everything unless these are false. */
+const OF_ACCESS_POINT: Unsafe = [/\.(?:block|ignore|restrict)Public\w+$/, /^false$/];
+
+export const BLOCK_SETTINGS: Readonly<Record<string, Unsafe>> = {
+  "ebs/snapshotBlockPublicAccess": [/^state$/, /^unblocked$/],
+  "ec2/imageBlockPublicAccess": [/^state$/, /^unblocked$/],
+  "ec2/vpcBlockPublicAccessOptions": [/^internetGatewayBlockMode$/, /^off$/],
+  "emr/blockPublicAccessConfiguration": [/^blockPublicSecurityGroupRules$/, /^false$/],
+  "s3/accessPoint": OF_ACCESS_POINT,
+  "s3control/multiRegionAccessPoint": OF_ACCESS_POINT,
+};
+
+export const publicAccessBlocks = stackRule({
+  id: "INF-23",
+  name: "public-access-blocks-must-stay-on",
+  statement: "No resource turns off Block Public Access for buckets, snapshots, AMIs, VPCs, EMR or SSM documents",
+  severity: "high",
+  references: ["AWS FSBP S3.1", "AWS FSBP S3.8", "AWS FSBP S3.19", "AWS FSBP EMR.2"],
+  remediation: "Turn the block on. S3's four settings are false unless you set them to true.",
+  judge: (stack) =>
+    listAwsResources(stack).flatMap((one) => {
+      const checks = checkResource(stack, one);
+      return checks.length === 0 ? [] : judged(one.resource.urn, checks);
+    }),
+});
+
+function checkResource(stack: StackView, { resource, kind, settings }: AwsResource): readonly Check[] {
+  if (kind === "s3/bucketPublicAccessBlock") return [checkBucketBlock(stack, resource)];
+  if (kind === "s3/accountPublicAccessBlock") {
+    // The account's block would also hide the documents of the cluster's OIDC issuer.
+    const hasPublicBucket = stack.ofType(BUCKET).some((bucket) => hasPublicPolicy(stack, bucket));
+    return [checkSwitches(resource, hasPublicBucket ? ACL_BLOCKS : S3_BLOCKS)];
+  }
+  if (kind === "ssm/serviceSetting" && String(resource.props["settingId"]).endsWith("/public-sharing-permission"))
+    return checkSettings(settings, [[/^settingValue$/, /^Enable$/]], "turns Block Public Access off");
+  const unsafe = BLOCK_SETTINGS[kind];
+  return unsafe === undefined ? [] : checkSettings(settings, [unsafe], "turns Block Public Access off");
+}
+
+function checkBucketBlock(stack: StackView, block: ResourceView): Check {
+  const [bucket] = bucketsAt(stack, { on: block, path: ["bucket"] }).resources;
+  if (bucket !== undefined && isEvaluatedElsewhere(stack, bucket)) return PASS;
+  // S3 applies the stricter of the account's and the bucket's setting.
+  return checkSwitches(
+    block,
+    S3_BLOCKS.filter((name) => !isBlockedInAccount(stack, name)),
+  );
+}
+
+/** MON-03 and BCK-05 require the block of these buckets. Other policies decide whether a public bucket may be public. */
+function isEvaluatedElsewhere(stack: StackView, bucket: ResourceView): boolean {
+  const { home, copies } = backupBuckets(stack);
+  if ([...home, ...copies, ...auditBuckets(stack)].includes(bucket)) return true;
+  return hasPublicPolicy(stack, bucket) || hasPublicAcl(stack, bucket);
+}
+
+function hasPublicPolicy(stack: StackView, bucket: ResourceView): boolean {
+  const statements = policyOn(stack, bucket);
+  return typeof statements !== "string" && statements.some(admitsEverybody);
+}
+
+function hasPublicAcl(stack: StackView, bucket: ResourceView): boolean {
+  const parts = [bucket, ...stack.referrers(bucket, "aws:s3/bucketAcl:BucketAcl", "bucket").resources];
+  return listAwsResources(stack)
+    .filter(({ resource }) => parts.includes(resource))
+    .some(({ settings }) => checkSettings(settings, PUBLIC_SETTINGS, "").some(({ outcome }) => outcome === "fail"));
+}
+
+function checkSwitches({ props }: ResourceView, names: readonly string[]): Check {
+  const off = names.filter((name) => (flag(props[name]) ?? false) === false);
+  if (off.length > 0) return fail(`turns Block Public Access off; set ${off.join(", ")} to true`);
+  const unknown = names.find((name) => isHidden(props[name]));
+  return unknown === undefined ? PASS : inconclusive(`${unknown} is not known`);
+}

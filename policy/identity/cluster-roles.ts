@@ -1,0 +1,52 @@
+/** The IAM roles of nodes, functions and add-ons have the permissions that the stack file gives them, and no others. */
+import { type Check, eachRule, fail, inconclusive, PASS } from "../rule";
+import { ROLE } from "../stack/aws-types";
+import { policyFactsOf } from "../stack/environment";
+import { isAddedByTeam, isFromStackFile } from "../stack/origin";
+import type { ResourceView, StackView } from "../stack/stack";
+import { at } from "../stack/value";
+import { allowStatements } from "./iam";
+
+const INLINE = "aws:iam/rolePolicy:RolePolicy";
+
+/** The property that names the role, by type. The exclusive types also remove policies, and so Palisade's denials. */
+export const ROLE_PROPERTIES: Readonly<Record<string, string>> = {
+  [INLINE]: "role",
+  "aws:iam/rolePolicyAttachment:RolePolicyAttachment": "role",
+  "aws:iam/policyAttachment:PolicyAttachment": "roles",
+  "aws:iam/rolePolicyAttachmentsExclusive:RolePolicyAttachmentsExclusive": "roleName",
+  "aws:iam/rolePoliciesExclusive:RolePoliciesExclusive": "roleName",
+};
+
+export const clusterRoles = eachRule({
+  id: "ACC-06",
+  name: "roles-of-the-cluster-must-not-be-widened",
+  statement: "No resource of the team's adds permissions to a role of the nodes, functions, add-ons or deployments",
+  severity: "high",
+  remediation: "Give pods a PodRole. Add what the deploy role needs to account.deployPermissions (docs/guides/iam.md).",
+  types: Object.keys(ROLE_PROPERTIES),
+  check: (resource, stack) => (isAddedByTeam(stack, resource) ? checkTarget(stack, resource) : [PASS]),
+});
+
+function checkTarget(stack: StackView, resource: ResourceView): readonly Check[] {
+  if (onlyDenies(stack, resource)) return [PASS];
+  const property = ROLE_PROPERTIES[resource.type] ?? "";
+  const { resources, externalIds, unknown } = stack.refer(resource, [property], ROLE);
+  // IAM compares the names of roles without regard to case.
+  const named = new Set(externalIds.map((name) => name.toLowerCase()));
+  const own = stack
+    .ofType(ROLE)
+    .filter((role) => isFromStackFile(role.urn) && (resources.includes(role) || named.has(String(role.props["name"]))))
+    .map(({ name }) => name);
+  // `bootstrap` creates the deploy role, so it is not in the stack.
+  const deploy = named.has(`palisade-${policyFactsOf(stack).environment}-deploy`) ? ["deploy"] : [];
+  const changed = [...own, ...deploy];
+  if (changed.length > 0) return [fail(`changes the permissions of Palisade's role ${changed.join(", ")}`)];
+  return [unknown && resources.length === 0 ? inconclusive(`${property} is not known, and may be Palisade's`) : PASS];
+}
+
+/** An inline policy with the name of one of Palisade's would replace it. */
+function onlyDenies(stack: StackView, { type, props }: ResourceView): boolean {
+  if (type !== INLINE || allowStatements(at(props, "policy"))?.length !== 0) return false;
+  return !stack.ofType(INLINE).some((other) => isFromStackFile(other.urn) && other.props["name"] === props["name"]);
+}
