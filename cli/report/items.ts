@@ -1,7 +1,12 @@
 /** The result of each item of the checklist, from its rules and the evidence that it needs. An item only passes if all its rules that apply have passed. */
 import { defined } from "../../model/defined";
 import { RULES } from "../../policy/catalogue";
-import { CHECKLIST, type ChecklistGroup, type ChecklistItem } from "../../policy/checklist/checklist";
+import {
+  CHECKLIST,
+  type ChecklistGroup,
+  type ChecklistItem,
+  ESSENTIAL_POLICIES,
+} from "../../policy/checklist/checklist";
 import { EVIDENCE, type Evidence } from "../../policy/checklist/evidence";
 import type { GateReport, ReportedFinding } from "../gate/report";
 import type { FindingSuppression, RuleResult } from "../verdict";
@@ -31,6 +36,7 @@ export interface ReportedRule extends RuleResult {
 export interface ReportedItem extends ChecklistItem {
   readonly result: ItemResult;
   readonly rules: readonly ReportedRule[];
+  /** Its command is complete, and names the environment. */
   readonly evidence?: Evidence;
 }
 
@@ -47,7 +53,7 @@ const OUTCOMES: Readonly<Record<RuleResult["outcome"], ItemResult>> = {
   disabled: "lowered",
 };
 
-export function reportedGroups(report: Pick<GateReport, "rules" | "findings">): readonly ReportedGroup[] {
+export function reportedGroups(report: Pick<GateReport, "stack" | "rules" | "findings">): readonly ReportedGroup[] {
   const rules = report.rules.map((rule) => ({
     ...rule,
     result: resultOf(rule),
@@ -61,16 +67,28 @@ export function reportedGroups(report: Pick<GateReport, "rules" | "findings">): 
       reportedItem(
         item,
         rules.filter((rule) => rule.id === item.id),
+        findEvidence(item, report.stack),
       ),
     ),
   }));
 }
 
-function reportedItem(item: ChecklistItem, rules: readonly ReportedRule[]): ReportedItem {
+function findEvidence(item: ChecklistItem, environment: string): Evidence | undefined {
   const evidence = EVIDENCE.find(({ id }) => id === item.id);
+  if (evidence?.command === undefined) return evidence;
+  const [name, ...options] = evidence.command.split(" ");
+  return { ...evidence, command: ["npx palisade", name, environment, ...options].join(" ") };
+}
+
+function reportedItem(
+  item: ChecklistItem,
+  rules: readonly ReportedRule[],
+  evidence: Evidence | undefined,
+): ReportedItem {
   const judged = [...rules.map(({ result }) => result), ...(evidence === undefined ? [] : ["evidence" as const])];
-  // A rule that applies to nothing doesn't change the result of the others.
-  const others = judged.filter((result) => result !== "no-subject");
+  // A rule that applies to nothing doesn't change the result of the others, unless it is essential.
+  const isUnseen = rules.some(({ policy, result }) => result === "no-subject" && ESSENTIAL_POLICIES.has(policy));
+  const others = judged.filter((result) => isUnseen || result !== "no-subject");
   const results = others.length > 0 ? others : judged;
   return {
     ...item,

@@ -162,7 +162,9 @@ function reasonOf({ result, rules, evidence }: ReportedItem): string {
     ...said,
     ...(evidence === undefined
       ? []
-      : [`Needs evidence, at most ${counted(evidence.longestDays, "day")} old: ${evidence.what}.`]),
+      : [
+          `Needs evidence, at most ${counted(evidence.longestDays, "day")} old: ${evidence.what}${evidence.command === undefined ? "" : ` (${line(evidence.command)})`}.`,
+        ]),
     ...(result === "no-rule" ? ["There is no rule for it yet."] : []),
   ].join(" ");
 }

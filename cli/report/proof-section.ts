@@ -41,6 +41,5 @@ function undecidedText(items: readonly ReportedItem[]): Content {
 /** "Document: report on the last drill". The caller shows how old it may be. */
 export function evidenceText({ kind, what, command }: Evidence): Markup {
   const name = kind === "document" ? "Document" : "Run";
-  const where = command?.startsWith("npm test") ? "in a checkout of Palisade: " : "";
-  return html`${name}: ${what}${command === undefined ? "" : html` (${where}<code>${command}</code>)`}`;
+  return html`${name}: ${what}${command === undefined ? "" : html` (<code>${command}</code>)`}`;
 }

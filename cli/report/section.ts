@@ -18,7 +18,8 @@ export interface Section {
   readonly content: Content;
 }
 
-export const OWN_CHECKLIST = "The checklist is Palisade's own. It is not an industry standard or a certification.";
+export const OWN_CHECKLIST =
+  "The checklist is Palisade's own. It is not an industry standard or a certification. Policies evaluate the resources of this stack, not the running system or anything outside the stack.";
 
 export const RESULT_NAMES: Readonly<Record<ItemResult, string>> = {
   failed: "failed",

@@ -3,17 +3,23 @@ import type { ItemId } from "./checklist";
 
 export interface Evidence {
   readonly id: ItemId;
-  /** "document": somebody writes and dates it. "run": a command in this repository that fails if the item isn't met. */
+  /** "document": somebody writes and dates it. "run": a command of Palisade that fails if the item isn't met. */
   readonly kind: "document" | "run";
   /** What it is, in a noun phrase. */
   readonly what: string;
-  /** The command to run. */
+  /** What follows `npx palisade`, without the environment. */
   readonly command?: string;
   /** After this many days it is too old. */
   readonly longestDays: number;
 }
 
 export const EVIDENCE: readonly Evidence[] = [
+  {
+    id: "INF-25",
+    kind: "document",
+    what: "drift check of the stack, and an inventory of the account's other resources, such as AWS Config's",
+    longestDays: 90,
+  },
   {
     id: "CRT-11",
     kind: "document",
@@ -22,10 +28,46 @@ export const EVIDENCE: readonly Evidence[] = [
   },
   {
     id: "CRT-12",
+    kind: "document",
+    what: "report of a secret scanner on the project's repository, including its history",
+    longestDays: 90,
+  },
+  {
+    id: "CRT-13",
+    kind: "document",
+    what: "list of the talosconfigs and kubeconfigs in use, each with its holder, role and expiry",
+    longestDays: 90,
+  },
+  {
+    id: "ACC-13",
+    kind: "document",
+    what: "list of all environments, each with its account, state bucket and secrets provider",
+    longestDays: 180,
+  },
+  {
+    id: "ACC-14",
+    kind: "document",
+    what: "IAM credential report of the account, and the identity provider's MFA policy",
+    longestDays: 90,
+  },
+  {
+    id: "K8S-21",
+    kind: "document",
+    what: "scan of the running cluster's workloads, namespaces, network policies and RBAC",
+    longestDays: 90,
+  },
+  {
+    id: "K8S-22",
     kind: "run",
-    what: "search of every tracked file, and of what the tests print, for keys, tokens and identities",
-    command: "npm test -- test/architecture/secrets",
-    longestDays: 1,
+    what: "test of anonymous requests, TLS, encryption in etcd, Pod Security, default deny and audit log delivery",
+    command: "verify",
+    longestDays: 30,
+  },
+  {
+    id: "MON-12",
+    kind: "document",
+    what: "record of a test alarm and a test finding of the sensor, and of who received them",
+    longestDays: 180,
   },
   {
     id: "BCK-09",
@@ -34,18 +76,23 @@ export const EVIDENCE: readonly Evidence[] = [
     longestDays: 180,
   },
   {
-    id: "CMP-01",
+    id: "BCK-10",
     kind: "run",
-    what: "test that every rule has an id of the checklist, a severity and a remedy, and only refers to controls that exist",
-    command: "npm test -- test/policy/references",
-    longestDays: 1,
+    what: "restore of the newest backup, whose age you compare with your recovery point objective",
+    command: "backups --test",
+    longestDays: 30,
+  },
+  {
+    id: "CMP-01",
+    kind: "document",
+    what: "mapping of your organization's controls to this checklist, with the controls that it does not cover",
+    longestDays: 365,
   },
   {
     id: "CMP-02",
-    kind: "run",
-    what: "test that every expected result of kube-bench has a reason and a control in its benchmark (docs/reference/checklist.md#kube-bench)",
-    command: "npm test -- test/policy/kube-bench",
-    longestDays: 1,
+    kind: "document",
+    what: "latest results of the daily kube-bench jobs, compared with docs/reference/checklist.md#kube-bench",
+    longestDays: 30,
   },
   {
     id: "CMP-05",
@@ -62,8 +109,14 @@ export const EVIDENCE: readonly Evidence[] = [
   {
     id: "CMP-09",
     kind: "run",
-    what: "gate, which fails if a mandatory rule could not decide, and names rules that crashed",
-    command: "npm run gate -- staging",
+    what: "gate, which fails if a mandatory policy is undecided, and names policies that crashed",
+    command: "gate",
     longestDays: 1,
+  },
+  {
+    id: "CMP-10",
+    kind: "document",
+    what: "record of the changes made to running nodes with up or talosctl, and of who approved them",
+    longestDays: 90,
   },
 ];

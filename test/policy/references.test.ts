@@ -1,4 +1,4 @@
-/** CMP-01: every rule says what it is about, and each control of CIS that it names is one. */
+/** Every rule says what it is about, and each control of CIS that it names is one. */
 
 import { RULES } from "../../policy/catalogue";
 import { CHECKLIST_ITEMS } from "../../policy/checklist/checklist";

@@ -1,6 +1,6 @@
 /** Every item of the checklist is decided somehow, once, and nothing decides an item that there is not. */
 import { RULES } from "../../../policy/catalogue";
-import { CHECKLIST, CHECKLIST_ITEMS, type ItemId } from "../../../policy/checklist/checklist";
+import { CHECKLIST, CHECKLIST_ITEMS, ESSENTIAL_POLICIES, type ItemId } from "../../../policy/checklist/checklist";
 import { EVIDENCE } from "../../../policy/checklist/evidence";
 import { NO_SUPPRESSIONS, suppressionRule } from "../../../policy/suppressions";
 import { ACCEPTED } from "../../policy/accepted";
@@ -8,23 +8,31 @@ import { ACCEPTED } from "../../policy/accepted";
 const byRule = new Set<ItemId>([...RULES, suppressionRule(NO_SUPPRESSIONS)].map(({ id }) => id));
 const byEvidence = new Set<ItemId>(EVIDENCE.map(({ id }) => id));
 
-it("has 97 items in seven groups", () => {
+it("has 106 items in seven groups", () => {
   expect(CHECKLIST.map(({ id, items }) => [id, items.length])).toEqual([
-    ["INF", 24],
-    ["CRT", 12],
-    ["ACC", 12],
-    ["K8S", 20],
-    ["MON", 11],
-    ["BCK", 9],
-    ["CMP", 9],
+    ["INF", 25],
+    ["CRT", 13],
+    ["ACC", 14],
+    ["K8S", 22],
+    ["MON", 12],
+    ["BCK", 10],
+    ["CMP", 10],
   ]);
-  expect(CHECKLIST_ITEMS).toHaveLength(97);
-  expect(new Set(CHECKLIST_ITEMS.map(({ statement }) => statement)).size).toBe(97);
+  expect(CHECKLIST_ITEMS).toHaveLength(106);
+  expect(new Set(CHECKLIST_ITEMS.map(({ statement }) => statement)).size).toBe(106);
 });
 
 it("decides every item by a rule or by evidence", () => {
   const open = CHECKLIST_ITEMS.map(({ id }) => id).filter((id) => !byRule.has(id) && !byEvidence.has(id));
   expect(open).toEqual([]);
+});
+
+it("lets no policy speak for an item that needs evidence", () => {
+  expect([...byEvidence].filter((id) => byRule.has(id))).toEqual([]);
+});
+
+it("has only essential policies that exist", () => {
+  expect(RULES.filter(({ name }) => ESSENTIAL_POLICIES.has(name))).toHaveLength(ESSENTIAL_POLICIES.size);
 });
 
 it("needs no suppression in the samples", () => {

@@ -44,10 +44,26 @@ it("needs its evidence even if its rules pass", () => {
   expect(resultOf("BCK-09", [one("a", { fail: "x" })], [rule({ id: "BCK-09" })])).toBe("failed");
 });
 
+it("does not pass if the policy that sees its claim had nothing to check", () => {
+  const replica = rule({ id: "BCK-04", name: "backups-must-be-copied-to-another-region", types: ["test:a/b:Missing"] });
+  const bundle = rule({ id: "BCK-04" });
+  expect(resultOf("BCK-04", [one("a")], [replica, bundle])).toBe("no-subject");
+  expect(resultOf("BCK-04", [one("a", { fail: "x" })], [replica, bundle])).toBe("failed");
+});
+
+it("asks for commands that name the environment, and for none of Palisade's own tests", () => {
+  const items = reportedGroups({ ...reportOf([one("a")]), stack: "prod" }).flatMap((group) => group.items);
+  expect(items.flatMap(({ evidence }) => evidence?.command ?? [])).toEqual([
+    "npx palisade verify prod",
+    "npx palisade backups prod --test",
+    "npx palisade gate prod",
+  ]);
+});
+
 it("counts every item once", () => {
   const items = reportedGroups(reportOf([one("a")])).flatMap((group) => group.items);
   const counts = countsOf(items);
   expect(items.map(({ id }) => id)).toEqual(CHECKLIST_ITEMS.map(({ id }) => id));
-  expect(RESULTS.reduce((sum, result) => sum + counts[result], 0)).toBe(97);
+  expect(RESULTS.reduce((sum, result) => sum + counts[result], 0)).toBe(106);
   expect([counts.passed, counts.evidence]).toEqual([1, EVIDENCE.length]);
 });

@@ -19,7 +19,7 @@ const [result] = results.results;
 
 it("is satisfied only if an item has passed, and otherwise says why not", () => {
   const statuses = new Map(result?.findings.map(({ title, target }) => [title, target.status]));
-  expect(statuses.size).toBe(97);
+  expect(statuses.size).toBe(106);
   expect([...statuses].filter(([, { state }]) => state === "satisfied").map(([title]) => title)).toEqual([
     "INF-01",
     "CMP-04",
@@ -31,6 +31,15 @@ it("is satisfied only if an item has passed, and otherwise says why not", () => 
   });
   expect(statuses.get("BCK-09")?.remarks).toMatch(/^Needs evidence, at most 180 days old: /);
   expect(statuses.get("BCK-02")?.remarks).toBe("There is no rule for it yet.");
+});
+
+it("does not attest that environments share no account, whatever the policies of one stack say", () => {
+  const passing = reportOf([one("a")], [rule({ id: "ACC-11" })]);
+  const [{ findings = [] } = {}] = assessmentResults({ report: passing, made }, "1.2.3")["assessment-results"].results;
+  const sharing = findings.filter(({ description }) => /share no account/.test(description));
+  expect(sharing.map(({ target }) => target.status)).toEqual([
+    { state: "not-satisfied", reason: "other", remarks: expect.stringContaining("list of all environments") },
+  ]);
 });
 
 it("has a risk with a deadline for each accepted finding", () => {
@@ -66,7 +75,7 @@ it("has no dangling references and no empty lists", () => {
   const text = JSON.stringify(results);
   const own = new Set([...text.matchAll(/"uuid":"([^"]+)"/g)].map(([, uuid]) => uuid));
   const meant = [...text.matchAll(/"(?:[a-z]+-uuid":"|href":"#)([^"]+)"/g)].map(([, uuid]) => uuid);
-  expect(meant.length).toBeGreaterThan(97);
+  expect(meant.length).toBeGreaterThan(106);
   expect(meant.filter((uuid) => !own.has(uuid))).toEqual([]);
   expect(text).not.toMatch(/\[\]|""/);
 });
