@@ -109,10 +109,8 @@ function describeGrants(
 function describeReach(stack: StackView, statement: Statement, group: SensitiveActions): string | undefined {
   const { resources, allResourcesBut } = statement;
   const reaches = (name: string): boolean =>
-    group.formats.some(
-      (format) => resources.some((pattern) => matchesNamed(pattern, format, name)) !== allResourcesBut,
-    );
-  if (reaches(ANY_NAME)) return `every ${group.noun}`;
+    group.formats.some((format) => resources.some((pattern) => matchesNamed(pattern, format, name)));
+  if (allResourcesBut || reaches(ANY_NAME)) return `every ${group.noun}`;
   const { environment } = policyFactsOf(stack);
   // The prefixes of model/names.ts. A parameter's ARN drops the first slash.
   const prefixes = [`palisade-${environment}-`, `palisade/${environment}/`, `/palisade/${environment}/`];

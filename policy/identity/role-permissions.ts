@@ -24,10 +24,12 @@ const DOCUMENTS = [
   "aws:iam/userPolicy:UserPolicy",
   "aws:iam/groupPolicy:GroupPolicy",
 ];
+const EXCLUSIVE = "aws:iam/rolePolicyAttachmentsExclusive:RolePolicyAttachmentsExclusive";
 /** Property that names managed policies, by type. */
 const ATTACHMENTS: Readonly<Record<string, string>> = {
   [ROLE]: "managedPolicyArns",
   "aws:iam/rolePolicyAttachment:RolePolicyAttachment": "policyArn",
+  [EXCLUSIVE]: "policyArns",
   "aws:iam/userPolicyAttachment:UserPolicyAttachment": "policyArn",
   "aws:iam/groupPolicyAttachment:GroupPolicyAttachment": "policyArn",
   "aws:iam/policyAttachment:PolicyAttachment": "policyArn",
@@ -159,6 +161,7 @@ export function statementsOfRole(stack: StackView, role: ResourceView): RoleStat
       ...stack.referrers(role, "aws:iam/rolePolicyAttachment:RolePolicyAttachment", "role").resources,
       ...stack.referrers(role, "aws:iam/policyAttachment:PolicyAttachment", "roles").resources,
     ].map((attachment) => attachedPolicies(stack, attachment, "policyArn")),
+    ...stack.referrers(role, EXCLUSIVE, "roleName").resources.map((one) => attachedPolicies(stack, one, "policyArns")),
   ];
   const documents: readonly (Value | undefined)[] = [
     ...listOf(at(role.props, "inlinePolicies")).map((one) => at(one, "policy")),

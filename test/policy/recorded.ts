@@ -25,6 +25,7 @@ export function withoutSubject(environment: EnvironmentName): readonly string[] 
     "isolated-nodes-must-pull-from-mirrors",
     "namespaces-must-have-a-quota",
     "namespaces-must-have-pod-security-labels",
+    "pod-roles-must-name-their-resources",
     "resources-must-be-in-a-form-that-rules-read",
     "services-must-not-open-databases-to-the-internet",
   ];

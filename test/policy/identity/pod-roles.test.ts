@@ -2,6 +2,7 @@
 import type { StateResource } from "../../../cli/state-view";
 import { clusterRoles, ROLE_PROPERTIES } from "../../../policy/identity/cluster-roles";
 import { podRoles } from "../../../policy/identity/pod-roles";
+import { rolePermissions } from "../../../policy/identity/role-permissions";
 import { FUNCTION, ROLE } from "../../../policy/stack/aws-types";
 import {
   environment,
@@ -85,7 +86,7 @@ describe("a role of pods", () => {
   });
 
   test("reads NotResource and Deny", () => {
-    expect(evaluate({ Action: read.Action, NotResource: "arn:aws:s3:::audit/*" })).toEqual(failed(`web: ${READS}`));
+    expect(evaluate({ Action: read.Action, NotResource: "arn:aws:s3:::*/audit/*" })).toEqual(failed(`web: ${READS}`));
     expect(evaluate(read, { ...read, Effect: "Deny" })).toEqual(PASS);
     expect(evaluate(read, { ...read, Effect: "Deny", Resource: "arn:aws:s3:::audit/*" }).outcome).toBe("fail");
   });
@@ -98,6 +99,16 @@ describe("a role of pods", () => {
     const policyArn = "arn:aws:iam::aws:policy/AmazonS3ReadOnlyAccess";
     const attachment = resource("aws:iam/rolePolicyAttachment:RolePolicyAttachment", "a", { role: "web", policyArn });
     expect(told(podRoles, role, attachment).findings).toEqual([expect.stringContaining("AmazonS3ReadOnlyAccess")]);
+  });
+
+  test("has the policies of an exclusive attachment too", () => {
+    const attach = (name: string): StateResource =>
+      resource("aws:iam/rolePolicyAttachmentsExclusive:RolePolicyAttachmentsExclusive", "all", {
+        roleName: "web",
+        policyArns: [`arn:aws:iam::aws:policy/${name}`],
+      });
+    expect(told(podRoles, role, attach("ReadOnlyAccess")).outcome).toBe("fail");
+    expect(told(rolePermissions, attach("AdministratorAccess")).outcome).toBe("fail");
   });
 
   test("includes a role that it may assume, and no role of a service or of Palisade", () => {

@@ -123,7 +123,10 @@ export const JOB_MUTATIONS: readonly Mutation[] = [
           { policy: JSON.stringify(policy) },
           { role: draft.named("aws:iam/role:Role", ROLE) },
         );
-        return [`${DELETES} job: its role ${ROLE} must not be allowed ${action}`];
+        return [
+          `${DELETES} job: its role ${ROLE} must not be allowed ${action}`,
+          `roles-of-the-cluster-must-not-be-widened job: changes the permissions of Palisade's role ${ROLE}`,
+        ];
       },
     }),
   ),
