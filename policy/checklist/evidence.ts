@@ -47,7 +47,7 @@ export const EVIDENCE: readonly Evidence[] = [
   {
     id: "ACC-14",
     kind: "document",
-    what: "IAM credential report of the account, and the identity provider's MFA policy",
+    what: "credential report of the account's IAM, and the identity provider's MFA policy",
     longestDays: 90,
   },
   {
