@@ -1,6 +1,6 @@
 /**
  * Which resources a suppression may declare public without an expiry: entry points whose purpose is to answer the
- * internet. A database, bucket, snapshot or instance never qualifies, because nothing stands between it and its clients.
+ * internet. A database, bucket, snapshot or instance never qualifies, because it holds data itself.
  */
 import { groupRules, SEPARATE_RULE_TYPES } from "../network/security-group-rules";
 import { SECURITY_GROUP_TYPES } from "../stack/aws-types";

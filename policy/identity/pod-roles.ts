@@ -53,7 +53,7 @@ function trustsRole(role: ResourceView, caller: ResourceView): boolean {
 
 /**
  * AWS managed policies whose documents, as moto 5.2.1 ships them, fail this policy. A stack does not show those
- * documents, so this is a selection of the ones that applications use. `permissions-must-be-named` rejects the wider ones.
+ * documents, so this is a selection of the common ones. `permissions-must-be-named` rejects the wider ones.
  */
 const WIDE_POLICIES: ReadonlySet<string> = new Set(
   `AWSBackupServiceRolePolicyForBackup AWSBackupServiceRolePolicyForS3Backup AWSCodeBuildAdminAccess

@@ -1,5 +1,5 @@
 /**
- * Actions that read or change data, run code, open a session, or hand out access, with the resources that they apply to.
+ * Actions that read or change data, run code, open a session, or hand out access, with their resources.
  * The selection is Palisade's. test/policy/identity/sensitive-actions.test.ts compares names and ARN formats with AWS'
  * Service Authorization Reference. Actions that only accept `Resource: "*"` are not listed.
  */

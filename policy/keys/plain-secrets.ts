@@ -209,7 +209,7 @@ const CREDENTIAL_NAME =
 /** An ARN, a path or a switch. */
 const NO_CREDENTIAL = /^(?:arn:|\/[\w.-]+\/|(?:true|false|none)?$)/i;
 
-/** The name of an SSM parameter says what its value is. Without `name`, the provider derives one from the resource's. */
+/** The name of an SSM parameter says what its value is. Without `name`, the provider uses the resource's. */
 function checkParameter({ type, name, props }: ResourceView): readonly Check[] {
   const given = at(props, "name");
   if (type !== "aws:ssm/parameter:Parameter" || !CREDENTIAL_NAME.test(typeof given === "string" ? given : name))
