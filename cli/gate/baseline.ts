@@ -1,10 +1,11 @@
 /** Compares a report with an earlier one. New and worse findings fail the gate. */
 import { z } from "zod";
 import { visible } from "../../config/visible-text";
+import { configurationSchema } from "../../model/change/configuration";
 import { defined } from "../../model/defined";
 import { grouped } from "../../model/grouped";
 import { assessImpact, type Impact } from "./impact";
-import { followAliases } from "./lifecycle";
+import { followAliases, lifecycleSchema } from "./lifecycle";
 import { type MachineDifference, machineDifference } from "./machine-fields";
 import { failing, type GateReport, REPORT_VERSION, type ReportedFinding } from "./report";
 import { type ResourceDifference, resourceDifference } from "./resource-changes";
@@ -39,12 +40,11 @@ const baselineSchema = z.object({
   properties: z.record(z.string(), z.record(z.string(), z.string())).optional(),
   flows: z.array(z.string()).optional(),
   machines: z.record(z.string(), z.record(z.string(), z.string())).optional(),
-  lifecycles: z
-    .record(
-      z.string(),
-      z.object({ nested: z.record(z.string(), z.string()).optional(), retentionDays: z.number().optional() }),
-    )
-    .optional(),
+  lifecycles: z.record(z.string(), lifecycleSchema).optional(),
+  warnings: z.array(z.string()).optional(),
+  secrets: z.string().optional(),
+  // What another version of Palisade describes in another form is unknown, and the findings can still be compared.
+  configuration: configurationSchema.required().optional().catch(undefined),
   monthlyCost: z.number().optional(),
 });
 
@@ -62,6 +62,11 @@ export interface Difference {
   /** Findings that are accepted now, or for longer than in the baseline. */
   readonly accepted: readonly ReportedFinding[];
   readonly lowered: readonly LoweredPolicy[];
+  /** What the policies that the change disables would have found. */
+  readonly hidden: readonly ReportedFinding[];
+  /** New findings of advisory policies, and new warnings. They fail nothing. */
+  readonly advice: readonly ReportedFinding[];
+  readonly warnings: readonly string[];
   readonly resources: ResourceDifference;
   /** Missing if the baseline doesn't have them. */
   readonly flows?: { readonly added: readonly string[]; readonly removed: readonly string[] };
@@ -89,7 +94,8 @@ export function readBaseline(text: string, stack: string): Baseline | { readonly
   try {
     json = JSON.parse(text);
   } catch {
-    return { wrong: text.trim() === "" ? "is empty" : "is not JSON" };
+    if (text.trim() === "") return { wrong: "is empty" };
+    return { wrong: /^\s*\{\s*"reportVersion"/.test(text) ? "is cut off or damaged" : "is not JSON" };
   }
   const parsed = baselineSchema.safeParse(json);
   if (!parsed.success) return { wrong: `is not a report by npm run gate -- --format json (version ${REPORT_VERSION})` };
@@ -99,7 +105,12 @@ export function readBaseline(text: string, stack: string): Baseline | { readonly
   return parsed.data;
 }
 
-export function differenceOf(report: GateReport, baseline: Baseline): Difference {
+/** `evaluate`: the findings of some policies at their own levels. */
+export function differenceOf(
+  report: GateReport,
+  baseline: Baseline,
+  evaluate: (policies: readonly string[]) => readonly ReportedFinding[] = () => [],
+): Difference {
   const before = byFingerprint(failing(baseline));
   const now = byFingerprint(failing(report));
   const [fresh, worsened, known]: [ReportedFinding[], ReportedFinding[], ReportedFinding[]] = [[], [], []];
@@ -124,13 +135,21 @@ export function differenceOf(report: GateReport, baseline: Baseline): Difference
       machines: machines && machineDifference(report.machines, machines),
     }),
   };
+  const lowered = loweredOf(report, baseline);
+  const disabled = lowered.flatMap(({ policy, to }) => (to === "disabled" ? [policy] : []));
+  const advised = byFingerprint(baseline.findings.filter(({ level }) => level === "advisory"));
   return {
     fresh,
     worsened,
     known,
     fixed: fixedOf(report, before),
     accepted: acceptedOf(report, baseline),
-    lowered: loweredOf(report, baseline),
+    lowered,
+    hidden: disabled.length === 0 ? [] : evaluate(disabled),
+    advice: report.findings.filter(
+      (finding) => finding.level === "advisory" && saysMore([finding], advised.get(finding.fingerprint) ?? []),
+    ),
+    warnings: report.warnings.filter((warning) => baseline.warnings?.includes(warning) !== true),
     ...changes,
     impact: assessImpact(report, base, changes),
   };

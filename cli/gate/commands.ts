@@ -30,8 +30,9 @@ export function gateCommand(program: Command): void {
 Runs the offline preview, so it needs no AWS credentials or Pulumi plugins.
 policy/config/<environment>.json sets the enforcement levels. A finding that
 policy/suppressions.yaml suppresses is reported as open, and does not fail the
-gate until the suppression expires. With a baseline, the report also lists
-replaced nodes, deleted data, opened ports and the change in cost.
+gate until the suppression expires. With a baseline, the report also says what
+the change does to data, access, nodes, ports and cost, and a change that cannot
+be deployed fails the gate.
 
 Examples:
   npm run gate -- prod
@@ -42,7 +43,7 @@ Examples:
 
 Exit codes:
   0  every mandatory policy passed; with a baseline: nothing is new or worse
-  1  a mandatory policy failed or is undecided
+  1  a mandatory policy failed or is undecided, or the change cannot be deployed
   2  could not be evaluated (invalid configuration or file, wrong usage)`,
     )
     .action(async (environment: string | undefined, options: GateOptions) => {

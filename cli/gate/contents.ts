@@ -1,13 +1,18 @@
 /** Describes a stack's network, machine configurations and cost, so that a later report can be compared with this one. */
+import { NAMESPACE } from "../../config/check";
+import { describeConfiguration } from "../../model/change/configuration";
 import { AWS_PROVIDER } from "../../policy/stack/aws-types";
 import { StackView } from "../../policy/stack/stack";
 import { costOf, type PricedResource } from "../cost/cost";
+import type { LoadedEnvironment } from "../environment";
+import { resourceName } from "../exported-state";
 import type { State } from "../judge";
 import { type ReachableFlow, reachableFlows } from "../reach/flows";
 import { outputsView } from "../state-view";
 import { collectLifecycles } from "./lifecycle";
 import { machineFields } from "./machine-fields";
 import type { Contents } from "./report";
+import { digest } from "./resource-changes";
 
 /** `secrets`: "throw-away" for a recorded program, whose secrets are new in each run. */
 export function contentsOf(state: State, secrets: "kept" | "throw-away"): Contents {
@@ -19,7 +24,37 @@ export function contentsOf(state: State, secrets: "kept" | "throw-away"): Conten
     machines: machineFields(state, secrets),
     lifecycles: collectLifecycles(resources),
     monthlyCost: Math.round(costOf(resources as readonly PricedResource[], region).monthly),
+    nodeCosts: priceNodes(resources as readonly PricedResource[], region),
   };
+}
+
+/** The part of a report that an exported state lacks. */
+export function describeEnvironment(
+  { config, plan, stackFile }: LoadedEnvironment,
+  { deployment }: State,
+): Pick<Contents, "configuration" | "secrets"> {
+  const digests = Object.entries(stackFile.ciphertexts ?? {}).map(([key, text]) => [key, digest(text, 8)] as const);
+  const isOwn = ([key]: readonly [string, string]): boolean => key.startsWith(`${NAMESPACE}:`);
+  const secrets = Object.fromEntries(
+    digests.filter(isOwn).map(([key, value]) => [key.slice(NAMESPACE.length + 1), value]),
+  );
+  const types = [...new Set(deployment.resources.map(({ type }) => type))];
+  return {
+    configuration: describeConfiguration(config, plan, { secrets, types }),
+    secrets: digest(digests.filter((entry) => !isOwn(entry)).sort(), 8),
+  };
+}
+
+function priceNodes(resources: readonly PricedResource[], region: string): Readonly<Record<string, number>> {
+  const templates = resources.filter(({ type }) => type === "aws:ec2/launchTemplate:LaunchTemplate");
+  return Object.fromEntries(
+    resources
+      .filter(({ type }) => type === "aws:autoscaling/group:Group")
+      .map((group) => {
+        const one = { ...group, inputs: { ...group.inputs, desiredCapacity: 1 } };
+        return [resourceName(group.urn), costOf([...templates, one], region).monthly];
+      }),
+  );
 }
 
 /** "admin-network to control-plane: tcp 6443 by load balancer api, transit gateway for 10.200.10.0/24". */

@@ -3,6 +3,7 @@ import { palisadeVersion } from "../project";
 import type { Verdict } from "../verdict";
 import type { Difference } from "./baseline";
 import type { GateFormat } from "./commands";
+import { convertImpact, withRejections } from "./impact-formats";
 import type { GateReport } from "./report";
 
 export interface Judged {
@@ -25,11 +26,11 @@ export function formOf(format: GateFormat, { report, verdict, difference, passed
       return `${JSON.stringify({ ...report, passed, difference: difference && withFingerprints(difference) }, null, 2)}\n`;
     case "sarif": {
       const { sarifLog } = require("./sarif") as typeof import("./sarif");
-      return `${JSON.stringify(sarifLog(report, palisadeVersion()), null, 2)}\n`;
+      return `${JSON.stringify(sarifLog(withRejections(report, difference), palisadeVersion()), null, 2)}\n`;
     }
     case "junit": {
       const { junitReport } = require("./junit") as typeof import("./junit");
-      return junitReport(report);
+      return junitReport(withRejections(report, difference));
     }
     case "markdown": {
       const { markdownComment } = require("./markdown") as typeof import("./markdown");
@@ -43,7 +44,16 @@ export function formOf(format: GateFormat, { report, verdict, difference, passed
 }
 
 /** Replaces findings by their fingerprints, because the report has the findings already. */
-function withFingerprints({ fresh, worsened, known, accepted, ...rest }: Difference) {
+function withFingerprints({ fresh, worsened, known, accepted, advice, hidden, impact, ...rest }: Difference) {
   const prints = (findings: typeof fresh) => findings.map(({ fingerprint }) => fingerprint);
-  return { new: prints(fresh), worsened: prints(worsened), known: prints(known), accepted: prints(accepted), ...rest };
+  return {
+    new: prints(fresh),
+    worsened: prints(worsened),
+    known: prints(known),
+    accepted: prints(accepted),
+    advice: prints(advice),
+    hidden,
+    ...rest,
+    impact: convertImpact(impact),
+  };
 }

@@ -1,10 +1,11 @@
 /** `npm run gate`: judges an environment or an exported state, for a pull request. */
 import { basename, join } from "node:path";
+import { defined } from "../../model/defined";
 import type { Plan } from "../../model/plan";
 import { RULES } from "../../policy/catalogue";
 import { type Levels, OWN_LEVELS } from "../../policy/levels";
 import type { Suppressions } from "../../policy/suppressions";
-import { loadEnvironment } from "../environment";
+import { type LoadedEnvironment, loadEnvironment } from "../environment";
 import { ExitCode, ExpectedError } from "../exit";
 import { ownerOf, readState } from "../exported-state";
 import { inputName, inputText } from "../input-text";
@@ -14,13 +15,14 @@ import { writeOutputFile } from "../output-files";
 import { acceptedFindings, environmentLevels } from "../policy-settings";
 import { recordProgram } from "../program";
 import { projectName } from "../project";
+import { nameCommit } from "../repository";
 import { PROJECT_FOLDER } from "../root";
 import { interruptible } from "../run-command";
 import { progress, progressDone } from "../terminal";
-import { differenceOf, readBaseline } from "./baseline";
+import type { Baseline } from "./baseline";
 import type { GateFormat } from "./commands";
 import { withEmptiness } from "./empty-stack";
-import { ENDINGS, formOf, REPORT_FORMATS } from "./forms";
+import { ENDINGS, formOf, type Judged, REPORT_FORMATS } from "./forms";
 import { type Contents, gateReport } from "./report";
 
 export interface GateArgs {
@@ -37,6 +39,7 @@ export interface GateArgs {
 export interface Subject {
   /** Missing for an exported state. */
   readonly plan?: Plan;
+  readonly loaded?: LoadedEnvironment;
   readonly stack: string;
   /** Name of the stack file or of the state's file. */
   readonly from: string;
@@ -51,35 +54,67 @@ export interface Subject {
 
 /** Returns the exit code: 0 passed, 1 failed. Throws ExpectedError or ConfigError if the stack can't be judged. */
 export async function gate(args: GateArgs, suppressions: Suppressions = acceptedFindings()): Promise<number> {
-  const subject = await subjectOf(args.source).finally(progressDone);
-  const { verdict, report } = interruptible(() => {
-    const found = judge(subject.state, RULES, suppressions, subject.levels);
-    const all = withEmptiness(found, subject.stack, subject.state.deployment.resources);
-    const contents = contentsFor(args, subject);
-    return { verdict: all, report: gateReport(subject.stack, subject.from, subject.reported, all, contents) };
-  });
-  const difference =
-    args.baseline === undefined ? undefined : differenceOf(report, baselineOf(args.baseline, subject.stack));
-  const passed = difference === undefined ? verdict.passed : difference.fresh.length + difference.worsened.length === 0;
-  const judged = { report, verdict, difference, passed, disposable: subject.disposable };
-  if (args.reports !== undefined) {
-    // The stack's name in a state may have any characters.
-    const name = subject.stack.replaceAll(/[^\w.-]/g, "_");
-    for (const format of REPORT_FORMATS) {
-      writeOutputFile("--reports", join(args.reports, `${name}.${ENDINGS[format]}`), formOf(format, judged));
-    }
+  const { baseline, format, reports, source } = args;
+  const commit = format === "markdown" || reports !== undefined ? nameCommit(PROJECT_FOLDER) : undefined;
+  let judged: Judged;
+  try {
+    const subject = await subjectOf(source).finally(progressDone);
+    const earlier = baseline === undefined ? undefined : baselineOf(baseline, subject.stack);
+    // It takes as long as the policies do, so it is left out if this report isn't compared, now or later.
+    const hasContents = format === "json" || baseline !== undefined || reports !== undefined;
+    judged = evaluateSubject(subject, suppressions, earlier, hasContents);
+  } catch (error) {
+    if ("environment" in source) writeFailure(args, source.environment, error, await commit);
+    throw error;
   }
-  const text = formOf(args.format, judged);
+  judged = { ...judged, report: { ...judged.report, ...defined({ commit: await commit }) } };
+  if (reports !== undefined) {
+    for (const each of REPORT_FORMATS) writeReport(reports, judged.report.stack, each, formOf(each, judged));
+  }
+  const text = formOf(format, judged);
   if (args.out === undefined) process.stdout.write(text);
   else writeOutputFile("--out", args.out, text);
-  return passed ? ExitCode.passed : ExitCode.failed;
+  return judged.passed ? ExitCode.passed : ExitCode.failed;
 }
 
-/** What a comparison needs. It takes as long as judging does, so it is undefined if this report isn't compared, now or later. */
-function contentsFor({ format, baseline, reports }: GateArgs, { reported, secrets }: Subject): Contents | undefined {
-  if (format !== "json" && baseline === undefined && reports === undefined) return undefined;
-  const { contentsOf } = require("./contents") as typeof import("./contents");
-  return contentsOf(reported, secrets);
+export function evaluateSubject(
+  subject: Subject,
+  suppressions: Suppressions,
+  baseline: Baseline | undefined,
+  hasContents = true,
+): Judged {
+  const { disposable, from, levels, reported, stack, state } = subject;
+  return interruptible(() => {
+    const verdict = withEmptiness(judge(state, RULES, suppressions, levels), stack, state.deployment.resources);
+    const report = gateReport(stack, from, reported, verdict, hasContents ? describeSubject(subject) : undefined);
+    if (baseline === undefined) return { report, verdict, difference: undefined, passed: verdict.passed, disposable };
+    const { differenceOf } = require("./baseline") as typeof import("./baseline");
+    const difference = differenceOf(report, baseline, (policies) => {
+      const rules = RULES.filter(({ name }) => policies.includes(name));
+      return gateReport(stack, from, reported, judge(state, rules)).findings;
+    });
+    const passed = difference.fresh.length + difference.worsened.length + difference.impact.rejected.length === 0;
+    return { report, verdict, difference, passed, disposable };
+  });
+}
+
+function describeSubject({ loaded, reported, secrets }: Subject): Contents {
+  const { contentsOf, describeEnvironment } = require("./contents") as typeof import("./contents");
+  return { ...contentsOf(reported, secrets), ...(loaded && describeEnvironment(loaded, reported)) };
+}
+
+function writeReport(folder: string, stack: string, format: keyof typeof ENDINGS, text: string): void {
+  // The stack's name in a state may have any characters.
+  writeOutputFile("--reports", join(folder, `${stack.replaceAll(/[^\w.-]/g, "_")}.${ENDINGS[format]}`), text);
+}
+
+/** Only Palisade's own messages go into a comment: an error of the program may quote a secret. */
+function writeFailure({ reports }: GateArgs, stack: string, error: unknown, commit: string | undefined): void {
+  if (reports === undefined) return;
+  const { renderFailure } = require("./markdown") as typeof import("./markdown");
+  const isOwn = error instanceof ExpectedError || (error instanceof Error && error.name === "ConfigError");
+  const message = isOwn ? error.message : "The program failed. See the log of the gate.";
+  writeReport(reports, stack, "markdown", renderFailure(stack, message, commit));
 }
 
 /** Reads an exported state, or records an environment's resources. Throws ExpectedError or ConfigError. */
@@ -100,11 +135,13 @@ export async function subjectOf(source: StackSource): Promise<Subject> {
     };
   }
   progress("recording the program's resources ...");
-  const { stackFile, plan } = loadEnvironment(source);
+  const loaded = loadEnvironment(source);
+  const { stackFile, plan } = loaded;
   const levels = environmentLevels(plan.environment);
   const { judged, deployment } = await recordProgram(stackFile, "recorded", source.keys, PROJECT_FOLDER);
   return {
     plan,
+    loaded,
     stack: plan.environment,
     from: source.file === undefined ? `Pulumi.${plan.environment}.yaml` : basename(source.file),
     state: judged,
@@ -115,7 +152,8 @@ export async function subjectOf(source: StackSource): Promise<Subject> {
   };
 }
 
-function baselineOf(file: string, stack: string) {
+function baselineOf(file: string, stack: string): Baseline {
+  const { readBaseline } = require("./baseline") as typeof import("./baseline");
   const fix = `name a file that \`npm run gate -- ${stack} --format json --out FILE\` wrote`;
   const read = readBaseline(inputText(file, fix), stack);
   if ("wrong" in read) throw new ExpectedError(`${inputName(file)}: ${read.wrong}; ${fix}`);

@@ -1,190 +1,106 @@
-/** Finds what a reviewer must not miss in a change: replaced nodes, deleted data, opened ports and the cost. */
-import { contains, parseCidr } from "../../config/cidr";
+/** What a change does to a running environment: the effects of its keys and its resources, opened ports and the cost. */
+import { isObject } from "../../config/schema-walk";
+import { compareConfigurations } from "../../model/change/compare";
+import type { Configuration } from "../../model/change/configuration";
+import { type Effect, listWords } from "../../model/change/effect";
 import { defined } from "../../model/defined";
-import { resourceName, typeOf } from "../exported-state";
-import { grouped } from "../../model/grouped";
-import { listReplacingInputs } from "./data-stores";
-import { CONFIGURATION_INPUT, isControlPlaneNode, type Lifecycles } from "./lifecycle";
-import type { MachineDifference } from "./machine-fields";
-import { listDiffering, type Properties, type ResourceDifference } from "./resource-changes";
-
-export interface NodeChange {
-  /** Control plane nodes ("control-plane-a") and the Auto Scaling groups of workers ("workers-general-a"). */
-  readonly names: readonly string[];
-  /** "rejected": it would replace the only control plane node, so `pulumi up` stops. */
-  readonly action: "replaced" | "restarted" | "removed" | "rejected";
-  /** The inputs, and the fields of the machine configuration, that cause it. */
-  readonly inputs: readonly string[];
-  readonly fields: readonly string[];
-}
-
-export interface DataLoss {
-  readonly urn: string;
-  readonly action: "deleted" | "replaced" | "expires sooner";
-  readonly inputs: readonly string[];
-  /** Pulumi's `protect` option makes the deployment fail instead. */
-  readonly protected: boolean;
-}
+import { isFromStackFile } from "../../policy/stack/origin";
+import { typeOf } from "../exported-state";
+import { findOpened } from "./opened-ports";
+import {
+  type Comparison,
+  findResourceEffects,
+  listTouchedNodes,
+  type ResourceEffect,
+  type Side,
+} from "./resource-effects";
 
 export interface Impact {
-  readonly nodes: readonly NodeChange[];
-  readonly data: readonly DataLoss[];
+  /** Of the stack file's keys, and of resources if they have a URN. */
+  readonly effects: readonly (Effect | ResourceEffect)[];
+  /** Also those of Palisade's resources, which `effects` has by their keys. */
+  readonly resourceEffects: readonly ResourceEffect[];
+  /** The rejections that fail the gate, and those that `protection.acceptedChanges` lets pass. */
+  readonly rejected: readonly Effect[];
+  readonly accepted: readonly { readonly effect: Effect; readonly reason: string }[];
+  /** Both sides have their configuration. Otherwise there may be more effects. */
+  readonly isComplete: boolean;
   /** Flows that were not possible before, those from the internet first. Missing if the baseline has no flows. */
   readonly opened?: readonly string[];
   /** USD a month; an older baseline has none. `unpriced`: added and changed resources that the estimate leaves out. */
   readonly cost: { readonly before?: number; readonly after?: number; readonly unpriced: readonly string[] };
 }
 
-/** One side of a comparison. An older baseline lacks some of it. */
-export interface Side {
-  readonly resources: Readonly<Record<string, string>>;
-  readonly properties?: Properties | undefined;
-  readonly lifecycles?: Lifecycles | undefined;
+export interface ReportSide extends Side {
+  readonly configuration?: Configuration | undefined;
   readonly flows?: readonly string[] | undefined;
   readonly monthlyCost?: number | undefined;
+  readonly nodeCosts?: Readonly<Record<string, number>> | undefined;
   readonly notEvaluated?: { readonly costs: readonly string[] };
 }
 
-export interface Changes {
-  readonly resources: ResourceDifference;
+export interface Changes extends Pick<Comparison, "resources" | "machines"> {
   readonly flows?: { readonly added: readonly string[]; readonly removed: readonly string[] };
-  readonly machines?: MachineDifference;
 }
 
-interface Comparison extends Changes {
-  readonly now: Side;
-  readonly before: Side;
-}
-
-export function assessImpact(now: Side, before: Side, changes: Changes): Impact {
+export function assessImpact(now: ReportSide, before: ReportSide, changes: Changes): Impact {
   const comparison = { now, before, ...changes };
-  const { added, changed } = changes.resources;
-  const unpriced = [...added, ...changed].filter((urn) => now.notEvaluated?.costs.includes(typeOf(urn)));
+  const declared =
+    now.configuration && before.configuration && compareConfigurations(before.configuration, now.configuration);
+  const resourceEffects = findResourceEffects(comparison);
+  const kinds = new Set(declared?.map(({ kind }) => kind));
+  const effects = [
+    ...(declared ?? []),
+    ...resourceEffects.filter(({ urn, kind }) => !isFromStackFile(urn) || !(kinds.has(kind) || kinds.has("rejected"))),
+    ...(kinds.has("rejected") ? [] : findUnexplainedNodes(comparison, declared ?? [])),
+  ];
+  const reasons = effects.flatMap((effect) =>
+    effect.kind === "rejected" ? [{ effect, reason: findReason(now, before, effect.key ?? "") }] : [],
+  );
+  const { added, changed, properties } = changes.resources;
+  const resized = changed.filter((urn) => properties[urn]?.every((input) => /^(?:tags$|option )/.test(input)) !== true);
   return {
-    nodes: findNodeChanges(comparison),
-    data: findDataLosses(comparison),
+    effects,
+    resourceEffects,
+    rejected: reasons.flatMap(({ effect, reason }) => (reason === undefined ? [effect] : [])),
+    accepted: reasons.flatMap(({ effect, reason }) => (reason === undefined ? [] : [{ effect, reason }])),
+    isComplete: [declared && before.resources, before.properties, before.lifecycles, before.flows].every(
+      (part) => Object.keys(part ?? {}).length > 0,
+    ),
     ...defined({ opened: changes.flows && findOpened(changes.flows.added, before.flows ?? []) }),
-    cost: { ...defined({ before: before.monthlyCost, after: now.monthlyCost }), unpriced },
+    cost: {
+      ...defined({ before: before.monthlyCost, after: estimateCost(now, before) }),
+      unpriced: [...added, ...resized].filter((urn) => now.notEvaluated?.costs.includes(typeOf(urn))),
+    },
   };
 }
 
-function listChangedInputs({ now, before, resources }: Comparison, urn: string): readonly string[] {
-  const nested = listDiffering(now.lifecycles?.[urn]?.nested, before.lifecycles?.[urn]?.nested);
-  return [...(resources.properties[urn] ?? []), ...nested];
+/** An entry that the baseline has too was for an earlier change. */
+function findReason(now: ReportSide, before: ReportSide, key: string): string | undefined {
+  const read = ({ configuration }: ReportSide, name: string): unknown => {
+    const entries = configuration?.settings["protection.acceptedChanges"];
+    return isObject(entries) && Object.hasOwn(entries, name) ? entries[name] : undefined;
+  };
+  const name = [key, "*"].find((one) => read(now, one) !== undefined && read(now, one) !== read(before, one));
+  return name === undefined ? undefined : String(read(now, name));
 }
 
-function listChangedFields({ machines }: Comparison, isNode: (name: string) => boolean): readonly string[] {
-  return (machines?.fields ?? []).filter(({ nodes }) => nodes.some(isNode)).map(({ path }) => path);
+/** A transform in the program, or another version of Palisade, can change nodes without a key. */
+function findUnexplainedNodes(comparison: Comparison, declared: readonly Effect[]): readonly Effect[] {
+  const explained = new Set(declared.flatMap(({ steps = [] }) => steps.map(({ name }) => name)));
+  const names = listTouchedNodes(comparison).filter((name) => !explained.has(name));
+  return names.length === 0 ? [] : [{ kind: "nodes", causes: [], text: `may replace ${listWords(names)}` }];
 }
 
-const WORKER_TEMPLATE = "$palisade:aws:Workers$aws:ec2/launchTemplate:LaunchTemplate::";
-
-function findNodeChanges(comparison: Comparison): readonly NodeChange[] {
-  const { now, before, resources } = comparison;
-  const isNode = (urn: string) => isControlPlaneNode(urn) || urn.includes(WORKER_TEMPLATE);
-  const kept = Object.keys(now.resources).filter((urn) => isNode(urn) && urn in before.resources);
-  const changes: readonly NodeChange[] = [
-    ...kept.filter(isControlPlaneNode).flatMap((urn) => assessControlPlaneNode(comparison, urn)),
-    ...kept.filter((urn) => !isControlPlaneNode(urn)).flatMap((urn) => assessWorkers(comparison, urn)),
-    ...resources.removed
-      .filter(isNode)
-      .map((urn) => ({ names: [resourceName(urn)], action: "removed" as const, inputs: [], fields: [] })),
-  ];
-  return [...grouped(changes, ({ names: _, ...why }) => JSON.stringify(why)).values()].flatMap((same) =>
-    same.slice(0, 1).map((first) => ({ ...first, names: same.flatMap(({ names }) => names).sort() })),
-  );
-}
-
-/** Follows `selectChanges` in components/control-plane.ts. */
-function assessControlPlaneNode(comparison: Comparison, urn: string): readonly NodeChange[] {
-  const { now, before } = comparison;
-  const name = resourceName(urn);
-  const networkInterface = urn.replace("instance:Instance", "networkInterface:NetworkInterface");
-  const changed = [...listChangedInputs(comparison, urn), ...listChangedInputs(comparison, networkInterface)];
-  const among = (...inputs: readonly string[]) => inputs.filter((input) => changed.includes(input));
-  // More control plane nodes change the others' configurations, but not the tag.
-  const isReconfigured = changed.includes(before.lifecycles === undefined ? "tags" : CONFIGURATION_INPUT);
-  const fields = isReconfigured ? listChangedFields(comparison, (node) => node === name) : [];
-  const [disk, restart] = [among("ami", "privateIps", "subnetId"), among("instanceType")];
-  const change = (action: NodeChange["action"], inputs: readonly string[]) =>
-    inputs.length + fields.length === 0 ? [] : [{ names: [name], action, inputs, fields }];
-  if (Object.keys(now.resources).filter(isControlPlaneNode).length === 1) {
-    const needsNewDisk = disk.length > 0 || fields.some((path) => /^VolumeConfig .*encryption/.test(path));
-    return needsNewDisk ? change("rejected", disk) : change("restarted", restart);
-  }
-  const replaced = change("replaced", [...disk, ...among("userDataBase64")]);
-  return replaced.length > 0 ? replaced : change("restarted", restart);
-}
-
-/** Every new version of a launch template starts an instance refresh. These inputs create none. */
-const WITHOUT_REFRESH = /^(?:tags|description|updateDefaultVersion|option .*)$/;
-
-function assessWorkers(comparison: Comparison, urn: string): readonly NodeChange[] {
-  const name = resourceName(urn);
-  const configuration = name.replace(/^workers-(.+)-[^-]+$/, "worker-$1");
-  const inputs = listChangedInputs(comparison, urn).filter((input) => !WITHOUT_REFRESH.test(input));
-  const fields = listChangedFields(comparison, (node) => node === configuration);
-  return inputs.length + fields.length === 0 ? [] : [{ names: [name], action: "replaced", inputs, fields }];
-}
-
-function findDataLosses(comparison: Comparison): readonly DataLoss[] {
-  const { now, before, resources } = comparison;
-  const removed = new Set(resources.removed);
-  const readDays = (side: Side, urn: string) => side.lifecycles?.[urn]?.retentionDays || Number.POSITIVE_INFINITY;
-  return Object.keys(before.resources).flatMap((urn): readonly DataLoss[] => {
-    const replacing = listReplacingInputs(urn);
-    if (replacing === undefined) return [];
-    const hasOption = (side: Side, option: string) => side.properties?.[urn]?.[`option ${option}`] !== undefined;
-    const inputs = listChangedInputs(comparison, urn).filter(
-      (input) => replacing.includes(input) && !now.lifecycles?.[urn]?.ignored?.includes(input),
-    );
-    if (removed.has(urn) || inputs.length > 0) {
-      if (hasOption(before, "retainOnDelete")) return [];
-      const action = removed.has(urn) ? "deleted" : "replaced";
-      const isProtected = hasOption(before, "protect") && (removed.has(urn) || hasOption(now, "protect"));
-      return [{ urn, action, inputs, protected: isProtected }];
-    }
-    if (before.lifecycles === undefined || readDays(now, urn) >= readDays(before, urn)) return [];
-    return [{ urn, action: "expires sooner", inputs: ["retentionInDays"], protected: false }];
-  });
-}
-
-/** Some added flows were possible before: one that lost ports or addresses, or one to a newly named part of the internet. */
-function findOpened(added: readonly string[], before: readonly string[]): readonly string[] {
-  const former = grouped(before.map(parseFlow), ({ path }) => path);
-  const isFromInternet = (flow: string) => Number(flow.includes("internet gateway"));
-  return added
-    .filter((text) => {
-      const flow = parseFlow(text);
-      const paths = [flow.path, flow.path.replace(/ to [^:]+:/, " to internet:")];
-      return !paths.some((path) => former.get(path)?.some((old) => covers(old, flow)));
-    })
-    .toSorted((a, b) => isFromInternet(b) - isFromInternet(a));
-}
-
-interface Flow {
-  /** Everything but ports and addresses. */
-  readonly path: string;
-  readonly ports: readonly [number, number];
-  readonly addresses: readonly string[];
-}
-
-/** Reads the text that contents.ts writes. */
-function parseFlow(text: string): Flow {
-  const [, path = text, addresses = ""] = /^(.+) for (.+)$/.exec(text) ?? [];
-  const [range = "", first = "0", last = first] = /(?<=: (?:tcp|udp)) (\d+)(?:-(\d+))?/.exec(path) ?? [];
-  return { path: path.replace(range, ""), ports: [Number(first), Number(last)], addresses: addresses.split(", ") };
-}
-
-function covers(old: Flow, flow: Flow): boolean {
-  if (old.ports[0] > flow.ports[0] || old.ports[1] < flow.ports[1]) return false;
-  if (old.addresses.join() === flow.addresses.join()) return true;
-  // With exceptions ("not 10.0.0.0/24") it counts as opened.
-  const blocks = old.addresses.flatMap((address) => parseCidr(address) ?? []);
-  return (
-    blocks.length === old.addresses.length &&
-    flow.addresses
-      .map(parseCidr)
-      .every((inner) => inner !== undefined && blocks.some((outer) => contains(outer, inner)))
-  );
+/** An existing Auto Scaling group ignores a new `size`, and only moves into its new bounds. */
+function estimateCost(now: ReportSide, before: ReportSide): number | undefined {
+  const sizes = new Map(before.configuration?.groups?.map(({ name, size }) => [name, size]));
+  const correction = (now.configuration?.groups ?? []).reduce((sum, { name, min, size, max }) => {
+    const kept = Math.min(max, Math.max(min, sizes.get(name) ?? size));
+    return sum + (kept - size) * (now.nodeCosts?.[name] ?? 0);
+  }, 0);
+  if (now.monthlyCost === undefined || correction === 0) return now.monthlyCost;
+  const estimate = now.monthlyCost + correction;
+  // Both totals are rounded.
+  return Math.abs(estimate - (before.monthlyCost ?? 0)) <= 1 ? before.monthlyCost : Math.round(estimate);
 }

@@ -1,22 +1,34 @@
 /** What a report keeps about resources besides the digests of their inputs, to tell a replacement from an update. */
+import { z } from "zod";
 import { isObject } from "../../config/schema-walk";
 import { CONFIGURATION_TAG } from "../../model/control-plane/cluster-target";
 import { defined } from "../../model/defined";
+import { isFromStackFile } from "../../policy/stack/origin";
+import { SECRET_SIGNATURE, SIGNATURE_KEY, UNKNOWN } from "../../sandbox/deployment";
 import { resourceName, typeOf } from "../exported-state";
 import type { StateResource } from "../state-view";
-import { listReplacingInputs } from "./data-stores";
-import { propertyDigests } from "./resource-changes";
+import { findStoreType, holdsNoData } from "./data-stores";
+import { digest, propertyDigests } from "./resource-changes";
 
-export interface Lifecycle {
+export const lifecycleSchema = z.object({
   /** Digests of replacing inputs that are inside another input, by path: "metadata.name". */
-  readonly nested?: Readonly<Record<string, string>> | undefined;
-  /** How long a log group keeps events. 0 is forever. */
-  readonly retentionDays?: number | undefined;
-  /** Its `ignoreChanges` option, if it holds data. */
-  readonly ignored?: readonly string[] | undefined;
+  nested: z.record(z.string(), z.string()).optional(),
+  /** The values of retention periods and of switches against deletion, by path. */
+  guards: z.record(z.string(), z.union([z.number(), z.boolean()])).optional(),
+  /** Its `ignoreChanges` option. */
+  ignored: z.array(z.string()).readonly().optional(),
   /** Its former URNs. */
-  readonly aliases?: readonly string[] | undefined;
-}
+  aliases: z.array(z.string()).readonly().optional(),
+  /** Only if `mayHoldData` would be wrong by the type alone. */
+  mayHoldData: z.boolean().optional(),
+  /** Digests of its provider's region, and of the settings that choose an account or a cluster. */
+  provider: z.object({ region: z.string(), target: z.string() }).optional(),
+  /** The resources from which it takes inputs that could replace it. */
+  sources: z.array(z.string()).optional(),
+  /** One of those inputs is a secret, or unknown in a preview. */
+  hasHiddenInput: z.boolean().optional(),
+});
+export type Lifecycle = z.infer<typeof lifecycleSchema>;
 
 /** By URN. */
 export type Lifecycles = Readonly<Record<string, Lifecycle>>;
@@ -24,35 +36,114 @@ export type Lifecycles = Readonly<Record<string, Lifecycle>>;
 /** Has the digest of a control plane node's machine configuration, whose change replaces the node. */
 export const CONFIGURATION_INPUT = `tags.${CONFIGURATION_TAG}`;
 
+/** The providers name these inputs alike for all types. */
+export const GUARDS = {
+  retention: /^(?!performanceInsights).*retention/i,
+  blocksDeletion: /^(?:(?:enable)?deletionProtection(?:Enabled)?|disableApiTermination)$/i,
+  protects: /^(?:pointInTimeRecovery\.enabled|versioning\.enabled|multiAz(?:Enabled)?|automaticFailoverEnabled)$/,
+  exposes: /^(?:forceDestroy|forceDelete|skipFinalSnapshot)$/,
+} as const;
+
 export function isControlPlaneNode(urn: string): boolean {
   return urn.includes("$palisade:aws:ControlPlane$aws:ec2/instance:Instance::");
 }
 
-export function collectLifecycles(resources: readonly StateResource[]): Lifecycles {
+/** The type of a provider's resource has a module. A component's own data is in its children. */
+export function mayHoldData(urn: string, lifecycle?: Lifecycle): boolean {
+  return lifecycle?.mayHoldData ?? (typeOf(urn).includes("/") && !holdsNoData(typeOf(urn)));
+}
+
+/** The fields of a recorded or exported resource that the policies don't read. */
+interface Options {
+  readonly custom?: boolean;
+  readonly provider?: string;
+  readonly aliases?: readonly string[];
+  readonly propertyDependencies?: Readonly<Record<string, readonly string[] | null>>;
+}
+
+export function collectLifecycles(resources: readonly (StateResource & Options)[]): Lifecycles {
   const aliases = new Map<string | undefined, readonly string[]>();
+  const byUrn = new Map(resources.map((resource) => [resource.urn, resource]));
+  const parents = new Set(resources.map(({ parent }) => parent));
   return Object.fromEntries(
     resources.flatMap((resource) => {
-      const { urn, type, inputs, parent } = resource;
-      const paths = isControlPlaneNode(urn)
+      const { urn, type, inputs, parent, provider = "" } = resource;
+      const store = findStoreType(urn);
+      const replacing = isControlPlaneNode(urn)
         ? [CONFIGURATION_INPUT]
-        : (listReplacingInputs(urn) ?? []).filter((path) => path.includes("."));
+        : [store?.replacedBy ?? [], store?.atRisk ?? []].flat();
+      const paths = replacing.filter((path) => path.includes("."));
       const former = [
-        ...((resource as { readonly aliases?: readonly string[] }).aliases ?? []),
+        ...(resource.aliases ?? []),
         ...(aliases.get(parent) ?? []).map((alias) => inheritAlias(urn, parent ?? "", alias)),
       ];
       aliases.set(urn, former);
+      // A component without children is one that a provider expands, such as a Helm chart.
+      const isOpaque = !parents.has(urn) && !/^(?:palisade|pulumi):/.test(type);
+      const holdsData = resource.custom === true ? !holdsNoData(type, inputs) : isOpaque;
+      const isTeams = !isFromStackFile(urn);
+      const guards = readGuards(inputs);
       const lifecycle = defined({
         nested:
           paths.length === 0
             ? undefined
             : propertyDigests(Object.fromEntries(paths.map((path) => [path, readPath(inputs, path) ?? null]))),
-        retentionDays: type.endsWith(":LogGroup") ? Number(inputs["retentionInDays"]) || 0 : undefined,
-        ignored: listReplacingInputs(urn) && resource.ignoreChanges,
+        guards: guards.length === 0 ? undefined : Object.fromEntries(guards),
+        ignored: resource.ignoreChanges,
         aliases: former.length === 0 ? undefined : former,
+        mayHoldData: holdsData === mayHoldData(urn) ? undefined : holdsData,
+        provider: isTeams
+          ? describeProvider(byUrn.get(provider.slice(0, provider.lastIndexOf("::"))), resources)
+          : undefined,
+        ...(isTeams && holdsData ? describeSources(resource, store && replacing) : {}),
       });
       return Object.keys(lifecycle).length === 0 ? [] : [[urn, lifecycle]];
     }),
   );
+}
+
+/** Cognito writes its deletion protection as a word. */
+function readGuards(inputs: unknown, above = ""): readonly (readonly [string, number | boolean])[] {
+  return Object.entries(isObject(inputs) ? inputs : {}).flatMap(([name, given]) => {
+    const [path, value] = [above + name, given === "ACTIVE" || given];
+    if (isObject(value)) return above === "" && name !== "tags" ? readGuards(value, `${name}.`) : [];
+    const isGuard = typeof value === "number" || typeof value === "boolean";
+    return isGuard && Object.values(GUARDS).some((pattern) => pattern.test(path)) ? [[path, value] as const] : [];
+  });
+}
+
+const TARGET_SETTINGS = [
+  "allowedAccountIds",
+  "assumeRole",
+  "assumeRoles",
+  "profile",
+  "cluster",
+  "context",
+  "namespace",
+];
+
+/** A resource without a provider uses the default one, which `palisade up` starts in the cluster's region. */
+function describeProvider(
+  provider: StateResource | undefined,
+  resources: readonly StateResource[],
+): Lifecycle["provider"] {
+  const home = resources.find(({ type }) => type === "pulumi:providers:aws");
+  const isOther = provider !== undefined && provider !== home && !isFromStackFile(provider.urn);
+  const inputs: Readonly<Record<string, unknown>> = isOther ? provider.inputs : {};
+  const target = [...TARGET_SETTINGS, "kubeconfig"].map((name) => inputs[name]);
+  return { region: digest(inputs["region"] ?? home?.inputs["region"] ?? null, 8), target: digest(target, 8) };
+}
+
+/** `replacing` is undefined if any input could replace the resource. */
+function describeSources(
+  { inputs, propertyDependencies = {} }: StateResource & Options,
+  replacing: readonly string[] | undefined,
+): Pick<Lifecycle, "sources" | "hasHiddenInput"> {
+  const paths = replacing ?? Object.keys(inputs);
+  const sources = [...new Set(paths.flatMap((path) => propertyDependencies[path.split(".")[0] ?? ""] ?? []))];
+  const text = JSON.stringify(paths.map((path) => readPath(inputs, path)));
+  const hasHiddenInput = text.includes(UNKNOWN) || text.includes(`"${SIGNATURE_KEY}":"${SECRET_SIGNATURE}"`);
+  return defined({ sources: sources.length === 0 ? undefined : sources, hasHiddenInput: hasHiddenInput || undefined });
 }
 
 function readPath(inputs: unknown, path: string): unknown {

@@ -1,110 +1,66 @@
-/** The report as a comment for a pull request: the impact of the change, a table of findings and changes, and details that the reader can open. */
-
+/** The report as a comment for a pull request: the summary, and details that the reader can open. */
+import { grouped } from "../../model/grouped";
 import { resourceName, typeOf } from "../exported-state";
 import { describeNotEvaluated } from "../not-evaluated";
-import { alikeFindings, worstFirst } from "../render/findings";
-import { grouped } from "../../model/grouped";
-import { type Difference, knownText, loweredText, resourceCounts } from "./baseline";
-import { describeImpact } from "./impact-text";
-import { failing, type GateReport, type ReportedFinding, tallyOf, tallyText } from "./report";
-import { resourceChangeNames } from "./resource-changes";
+import { type Difference, resourceCounts } from "./baseline";
+import { listFirst, type Style } from "./effect-text";
+import { type GateReport, tallyOf, tallyText } from "./report";
+import { describeFindings, type Section, summarize } from "./summary";
 
-/** Entries of a list in the details. The others are only counted. */
-const SHOWN = 20;
-/** Entries of a list in a row of the table. */
-const NAMED = 3;
+/** Lines of a section that are shown, and that the details have. The others are only counted. */
+const [SHOWN, FOLDED] = [10, 40];
+
+const STYLE: Style = { code, text };
 
 export function markdownComment(report: GateReport, difference: Difference | undefined, passed: boolean): string {
-  const against = worstFirst(
-    difference === undefined ? failing(report) : [...difference.fresh, ...difference.worsened],
-  );
-  const lines = [
-    `### Palisade: ${report.stack} ${passed ? "passed" : "**failed**"}${knownText(passed, difference)}`,
+  const { remarks, sections, allClear } = summarize(report, difference, STYLE);
+  const overflow = sections.map(({ title, lines }) => ({ title: `${title}, continued`, lines: lines.slice(SHOWN) }));
+  const details = [
+    ...overflow,
+    ...(difference === undefined ? [] : listDetails(report, difference)),
+    { title: "Not evaluated", lines: describeNotEvaluated(report.notEvaluated).map(text) },
+  ];
+  const resources = difference === undefined ? Object.keys(report.resources).length : resourceCounts(difference);
+  return `${[
+    renderHeading(report.stack, `${passed ? "passed" : "**failed**"}${remarks}`, report.commit),
     "",
-    ...(difference === undefined ? [] : impactLines(difference)),
-    ...listWarnings(report),
-    "| | |",
-    "|---|---|",
-    `| policies | ${tallyText(tallyOf(report)).join(", ")} |`,
-    ...(difference === undefined
-      ? [
-          ...(against.length === 0 ? [] : [row("findings", policyNames(against), "")]),
-          `| resources | ${Object.keys(report.resources).length} |`,
-        ]
-      : changedRows(difference)),
-    ...describeNotEvaluated(report.notEvaluated).map((sentence) => `| not evaluated | ${text(sentence)} |`),
+    ...sections.flatMap((section) => renderSection(section, SHOWN)),
+    ...(allClear === "" ? [] : [allClear, ""]),
+    `<details><summary>${tallyText(tallyOf(report)).join(", ")}. Resources: ${resources}</summary>`,
     "",
-    ...folded(
-      `${against.length} ${difference === undefined ? "findings" : "new or worse findings"}`,
-      findingLines(against),
-    ),
-    ...(difference === undefined ? [] : changedLists(difference)),
-  ];
-  return `${lines.join("\n").trimEnd()}\n`;
+    ...details.flatMap((section) => renderSection(section, FOLDED)),
+    "</details>",
+  ].join("\n")}\n`;
 }
 
-/** Not folded: a warning may be the only sign that an input means something else than its author thinks. */
-function listWarnings({ warnings }: GateReport): readonly string[] {
-  return warnings.length === 0 ? [] : ["**Warnings**", ...shorten(warnings.map((one) => `- ${text(one)}`)), ""];
+/** For a stack file, a program or a baseline that could not be read. */
+export function renderFailure(stack: string, message: string, commit: string | undefined): string {
+  const block = message.split(/\r\n?|\n/).map((line) => `    ${line}`);
+  return `${[renderHeading(stack, "**could not be evaluated**", commit), "", ...block].join("\n")}\n`;
 }
 
-function impactLines({ impact }: Difference): readonly string[] {
-  const { sections, otherwise } = describeImpact(impact, code);
+/** The workflow finds its earlier comment by the first words. */
+function renderHeading(stack: string, result: string, commit: string | undefined): string {
+  return `### Palisade: ${text(stack)} ${result}${commit === undefined ? "" : ` (${commit})`}`;
+}
+
+function renderSection({ title, lines }: Section, most: number): readonly string[] {
+  if (lines.length === 0) return [];
+  if (title === "Cost") return [`**${title}:** ${lines.join("; ")}`, ""];
+  const rest = lines.length > most ? [`and ${lines.length - most} more`] : [];
+  return [`**${title}**`, ...[...lines.slice(0, most), ...rest].map((line) => `- ${line}`), ""];
+}
+
+function listDetails(report: GateReport, difference: Difference): readonly Section[] {
+  const { known, fixed, resources, flows, machines, warnings } = difference;
   return [
-    ...sections.flatMap(({ title, lines }) => [`**${title}**`, ...lines.map((line) => `- ${line}`), ""]),
-    ...(otherwise === "" ? [] : [otherwise, ""]),
+    { title: "Known findings", lines: describeFindings(known, STYLE) },
+    { title: "Known warnings", lines: report.warnings.filter((one) => !warnings.includes(one)).map(text) },
+    { title: "Fixed", lines: fixed.map(({ policy, urn }) => `${code(policy)} ${code(resourceName(urn))}`) },
+    { title: "Flows", lines: flows === undefined ? [] : flowNames(flows) },
+    { title: "Machine configurations", lines: machines === undefined ? [] : machineNames(machines) },
+    { title: "Resources", lines: changedLines(resources) },
   ];
-}
-
-function changedRows(difference: Difference): readonly string[] {
-  const { fresh, worsened, known, fixed, flows, machines } = difference;
-  const conceded = concededNames(difference);
-  return [
-    `| findings | ${fresh.length} new, ${worsened.length} worse, ${known.length} known, ${fixed.length} fixed${some(policyNames(worstFirst([...fresh, ...worsened])))} |`,
-    ...(conceded.length === 0 ? [] : [row("newly suppressed or less strict", conceded, "")]),
-    `| resources | ${resourceCounts(difference, some(resourceChangeNames(difference.resources, code)))} |`,
-    ...(flows === undefined ? [] : [`| reachability | ${countFlows(flows)} |`]),
-    ...(machines === undefined ? [] : [row("machine configurations", machineNames(machines), "the same")]),
-  ];
-}
-
-/** A row with the first names, or with `nothing` if there are none. */
-function row(title: string, names: readonly string[], nothing: string): string {
-  return `| ${title} | ${names.length === 0 ? nothing : firstOf(names)} |`;
-}
-
-/** The first names after a count. */
-function some(names: readonly string[]): string {
-  return names.length === 0 ? "" : `: ${firstOf(names)}`;
-}
-
-function firstOf(names: readonly string[]): string {
-  const rest = names.length - NAMED;
-  const shown = [...names.slice(0, NAMED), ...(rest > 0 ? [`and ${rest} more`] : [])].join(", ");
-  // In a table, "|" ends a cell even inside code.
-  return shown.replaceAll("|", "\\|");
-}
-
-/** "`keys-must-rotate` on 6 resources". */
-function policyNames(findings: readonly ReportedFinding[], verb = "on"): readonly string[] {
-  return [...grouped(findings, ({ policy }) => policy)].map(([policy, own]) => {
-    const names = [...new Set(own.map(({ urn }) => resourceName(urn)))];
-    return `${code(policy)} ${verb} ${names.length === 1 ? code(names[0] ?? "") : `${names.length} resources`}`;
-  });
-}
-
-/** What only passes because this change accepts it, lowers a policy or hides resources from one. */
-function concededNames({ accepted, lowered }: Difference): readonly string[] {
-  return [
-    ...lowered.map((one) => `${code(one.policy)} ${loweredText(one)}`),
-    ...policyNames(accepted, "suppressed on"),
-  ];
-}
-
-function countFlows({ added, removed }: NonNullable<Difference["flows"]>): string {
-  return added.length + removed.length === 0
-    ? "the same flows"
-    : `${added.length} flows added, ${removed.length} removed`;
 }
 
 function flowNames({ added, removed }: NonNullable<Difference["flows"]>): readonly string[] {
@@ -134,63 +90,23 @@ function machineNames({ added, removed, fields }: NonNullable<Difference["machin
   ];
 }
 
-function changedLists(difference: Difference): readonly string[] {
-  const { known, fixed, accepted, resources, flows, machines } = difference;
-  const list = (names: readonly string[]) => (names.length <= NAMED ? [] : names.map((name) => `- ${name}`));
-  return [
-    ...folded("Newly suppressed findings and less strict policies", list(concededNames(difference))),
-    ...folded(`${accepted.length} newly suppressed findings`, findingLines(accepted)),
-    ...folded(`${known.length} known findings`, findingLines(known)),
-    ...folded(
-      `${fixed.length} fixed`,
-      fixed.map(({ policy, urn }) => `- ${code(policy)} ${code(resourceName(urn))}`),
-    ),
-    ...folded("Flows that change", flows === undefined ? [] : flowNames(flows).map((name) => `- ${name}`)),
-    ...folded("Machine configurations that change", list(machines === undefined ? [] : machineNames(machines))),
-    ...folded("Resources that change", changedLines(resources)),
-  ];
-}
-
 function changedLines({ added, changed, removed, properties }: Difference["resources"]): readonly string[] {
   const lines = (sign: string, urns: readonly string[]) =>
     urns.map((urn) => {
-      const names = (properties[urn] ?? []).map(code).join(", ");
-      return `- ${sign} ${code(resourceName(urn))} (${code(typeOf(urn))})${names === "" ? "" : `: ${names}`}`;
+      const names = listFirst((properties[urn] ?? []).map(code));
+      return `${sign} ${code(resourceName(urn))} (${code(typeOf(urn))})${names === "" ? "" : `: ${names}`}`;
     });
-  return [...lines("+", added), ...lines("~", changed), ...lines("-", removed)];
-}
-
-/** One line for all resources with the same finding. */
-function findingLines(findings: readonly ReportedFinding[]): readonly string[] {
-  return alikeFindings(findings).map(({ first, findings: group, what, names }) => {
-    const { id, policy, outcome, remediation } = first;
-    const rest = names.length > SHOWN ? ` and ${names.length - SHOWN} more` : "";
-    const verb = outcome === "fail" ? "" : "could not be decided: ";
-    const places = [...new Set(group.flatMap(({ source }) => (source ? [`${source.file}:${source.line}`] : [])))];
-    const made =
-      places.length === 0 ? "" : ` (${places.slice(0, NAMED).join(", ")}${places.length > NAMED ? ", ..." : ""})`;
-    return `- **${id}** ${code(policy)} ${names.slice(0, SHOWN).map(code).join(", ")}${rest}: ${verb}${text(what)}${text(made)}. ${text(remediation)}`;
-  });
-}
-
-function folded(title: string, lines: readonly string[]): readonly string[] {
-  if (lines.length === 0) return [];
-  return [`<details><summary>${title}</summary>`, "", ...shorten(lines), "", "</details>"];
-}
-
-function shorten(lines: readonly string[]): readonly string[] {
-  const rest = lines.length - SHOWN;
-  return rest > 0 ? [...lines.slice(0, SHOWN), `- and ${rest} more`] : lines;
+  return [...lines("removed", removed), ...lines("changed", changed), ...lines("added", added)];
 }
 
 /** Names in a stack may have characters that are special in Markdown or HTML. */
 function code(value: string): string {
-  return `\`${value.replaceAll("`", "'").replaceAll("\n", " ")}\``;
+  return `\`${value.replaceAll("`", "'").replaceAll(/[\r\n]/g, " ")}\``;
 }
 
 function text(value: string): string {
   return value
-    .replace(/[\\`*_[\]<>|#]/g, "\\$&")
-    .replaceAll("\n", " ")
+    .replace(/[\\`*_[\]<>|#~&$]/g, "\\$&")
+    .replaceAll(/[\r\n]/g, " ")
     .replaceAll("@", "&#64;");
 }

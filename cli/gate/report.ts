@@ -1,5 +1,6 @@
-/** The gate's report on a stack, as `--format json` writes it. A later run can be compared with it. It has no values of properties. */
+/** The gate's report on a stack, as `--format json` writes it. A later run can be compared with it. It has the stack file's values, but none of resources' inputs, except retention periods and switches against deletion. */
 
+import type { Configuration } from "../../model/change/configuration";
 import { defined } from "../../model/defined";
 import { isFromStackFile } from "../../policy/stack/origin";
 import type { State } from "../judge";
@@ -46,13 +47,24 @@ export interface GateReport {
   readonly lifecycles?: Lifecycles;
   /** USD, without `notEvaluated.costs`. */
   readonly monthlyCost?: number;
+  /** USD a month for one node of each Auto Scaling group. */
+  readonly nodeCosts?: Readonly<Record<string, number>>;
+  /** Missing for an exported state. */
+  readonly configuration?: Configuration;
+  /** Digest of the ciphertexts of the stack file's secrets in other namespaces. */
+  readonly secrets?: string;
+  /** "commit 1a2b3c4", if the project is in a Git repository. */
+  readonly commit?: string;
 }
 
 /** Hexadecimal digits of the digests for findings and for resources' inputs. */
 const DIGITS = 32;
 
 /** The part of a report that is only needed for comparisons. */
-export type Contents = Pick<GateReport, "flows" | "machines" | "lifecycles" | "monthlyCost">;
+export type Contents = Pick<
+  GateReport,
+  "flows" | "machines" | "lifecycles" | "monthlyCost" | "nodeCosts" | "configuration" | "secrets" | "commit"
+>;
 
 export function gateReport(
   stack: string,

@@ -81,6 +81,6 @@ export function resourceChangeNames(
 }
 
 /** "LogGroup" for a resource of type "aws:cloudwatch/logGroup:LogGroup". */
-function shortType(urn: string): string {
+export function shortType(urn: string): string {
   return typeOf(urn).split(":").at(-1) ?? "";
 }

@@ -1,12 +1,16 @@
 /** The report as text for a terminal. */
+import { visible } from "../../config/visible-text";
 import { resourceName } from "../exported-state";
 import { renderVerdict, verdictLine } from "../render/verdict";
-import { heading, WIDTH, wrapped } from "../terminal";
+import { heading, paint, WIDTH, wrapped } from "../terminal";
 import type { Verdict } from "../verdict";
-import { type Difference, knownText, loweredText, resourceCounts } from "./baseline";
-import { describeImpact } from "./impact-text";
+import { type Difference, knownText, resourceCounts } from "./baseline";
+import type { Style } from "./effect-text";
 import type { GateReport } from "./report";
 import { resourceChangeNames } from "./resource-changes";
+import { type Summary, summarize } from "./summary";
+
+const STYLE: Style = { code: visible, text: visible };
 
 export function gateText(
   report: GateReport,
@@ -17,33 +21,53 @@ export function gateText(
     passed,
   }: { readonly difference?: Difference | undefined; readonly disposable: boolean; readonly passed: boolean },
 ): string {
+  const rejected = difference?.impact.rejected.length ? " (the change cannot be deployed)" : "";
   return `${[
     heading(`Policies: ${report.stack} (${report.from}), ${Object.keys(report.resources).length} resources`),
     renderVerdict(verdict, "with-findings"),
-    ...(difference === undefined ? [] : ["", differenceText(difference)]),
+    ...(difference === undefined ? [] : ["", differenceText(report, difference)]),
     "",
-    verdictLine(`${report.stack}${knownText(passed, difference)}`, { ...verdict, passed }, disposable),
+    verdictLine(`${report.stack}${knownText(passed, difference)}${rejected}`, { ...verdict, passed }, disposable),
   ].join("\n")}\n`;
 }
 
-function differenceText(difference: Difference): string {
-  const { fresh, worsened, known, fixed, accepted, lowered, flows, machines } = difference;
-  const { sections, otherwise } = describeImpact(difference.impact, String);
+/** Only what the comment shows unfolded. `against` names the baseline. */
+export function renderChange(
+  report: GateReport,
+  difference: Difference | undefined,
+  passed: boolean,
+  against: string,
+): string {
+  const summary = summarize(report, difference, STYLE);
+  const [first = "", ...rest] = wrapped(
+    `${passed ? "PASSED" : "FAILED"} ${report.stack} against ${visible(against)}${summary.remarks}`,
+    WIDTH,
+  );
+  const headline = first.replace(/^\w+/, (word) => paint.bold((passed ? paint.green : paint.red)(word)));
+  return `${[headline, ...rest, ...renderSummary(summary)].join("\n")}\n`;
+}
+
+function renderSummary({ sections, allClear }: Summary): readonly string[] {
   return [
-    heading("Since the baseline"),
     ...sections.flatMap(({ title, lines }) => [
-      `${title}:`,
-      ...lines.map((line) => `  ${wrapped(line, WIDTH - 4).join("\n    ")}`),
+      heading(title),
+      ...lines.map((line) => `- ${wrapped(line, WIDTH - 2).join("\n  ")}`),
     ]),
-    ...wrapped(otherwise, WIDTH),
+    ...(allClear === "" ? [] : ["", ...wrapped(allClear, WIDTH)]),
+  ];
+}
+
+function differenceText(report: GateReport, difference: Difference): string {
+  const { fresh, worsened, known, fixed, flows, machines } = difference;
+  const summary = summarize(report, difference, STYLE);
+  return [
+    heading(wrapped(`Since the baseline${summary.remarks}`, WIDTH).join("\n")),
+    ...renderSummary(summary),
+    "",
     `findings: ${fresh.length} new, ${worsened.length} worse, ${known.length} known, ${fixed.length} fixed`,
+    ...fixed.map(({ policy, urn }) => `  fixed  ${policy}: ${resourceName(urn)}`),
     `resources: ${resourceCounts(difference)}`,
     ...resourceChangeNames(difference.resources, String).map((name) => `  ${name}`),
-    ...fresh.map(({ policy, urn }) => `  new    ${policy}: ${resourceName(urn)}`),
-    ...worsened.map(({ policy, urn }) => `  worse  ${policy}: ${resourceName(urn)}`),
-    ...fixed.map(({ policy, urn }) => `  fixed  ${policy}: ${resourceName(urn)}`),
-    ...accepted.map(({ policy, urn }) => `  suppressed      ${policy}: ${resourceName(urn)}`),
-    ...lowered.map((one) => `  less strict     ${one.policy}: ${loweredText(one)}`),
     ...(flows === undefined ? [] : [`reachability: ${flows.added.length} flows new, ${flows.removed.length} gone`]),
     ...(flows?.added ?? []).map((flow) => `  new    ${flow}`),
     ...(flows?.removed ?? []).map((flow) => `  gone   ${flow}`),

@@ -1,7 +1,7 @@
 /** `npm run preview`: arguments, options and help. */
 import { type Command, Option } from "commander";
 import type { EnvironmentSelection } from "../environment";
-import { CONFIG, type ConfigOption, OPTIONAL_ENVIRONMENT, preparedKeys, selectionOf } from "../options";
+import { CONFIG, type ConfigOption, nonEmpty, OPTIONAL_ENVIRONMENT, preparedKeys, selectionOf } from "../options";
 
 /** Runs the preview on Pulumi's own engine. Resolves with the exit code. */
 export type EnginePreview = (
@@ -11,6 +11,7 @@ export type EnginePreview = (
 interface Options extends ConfigOption {
   readonly json?: true;
   readonly full?: true;
+  readonly against?: string;
   readonly engine?: string;
   readonly download?: true;
 }
@@ -23,6 +24,11 @@ export function previewCommand(program: Command, engine?: EnginePreview): void {
     .option(...CONFIG)
     .option("--full", "print resources, network, ports, hardening and every policy")
     .option("--json", "print preview.json instead of text")
+    .addOption(
+      new Option("--against <git-ref>", "show what changes since this commit, as the gate's comment does")
+        .argParser(nonEmpty)
+        .conflicts(["full", "json", "engine"]),
+    )
     .addHelpText(
       "after",
       `
@@ -31,6 +37,7 @@ Examples:
   npm run preview -- prod
   npm run preview -- prod --full
   npm run preview -- prod --json
+  npm run preview -- prod --against origin/main
   npm run preview -- staging --config /path/to/changed.yaml
 
 Files: .palisade/<environment>/state.json, plan.json, preview.json, and
@@ -44,6 +51,11 @@ machine/*.yaml, with temporary secrets created for this run`,
         return;
       }
       const keys = preparedKeys();
+      if (options.against !== undefined) {
+        const { previewChange } = require("./against") as typeof import("./against");
+        process.exitCode = await previewChange({ ...selectionOf(environment, options), keys }, options.against);
+        return;
+      }
       const { preview } = require("./preview") as typeof import("./preview");
       process.exitCode = await preview({ ...selection, full: options.full === true, keys });
     });

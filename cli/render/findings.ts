@@ -1,4 +1,5 @@
 /** Groups findings that are the same for several resources, and shortens lists. */
+import { isFromStackFile } from "../../policy/stack/origin";
 import { resourceName } from "../exported-state";
 import type { Finding } from "../verdict";
 import { grouped } from "../../model/grouped";
@@ -9,7 +10,7 @@ export interface AlikeFindings<Found extends Finding = Finding> {
   readonly findings: readonly Found[];
   /** The message, without the part of the resource that it may begin with. */
   readonly what: string;
-  /** Names of the resources, each once, with the part that the finding is about: "machine-configs: control-plane-a". */
+  /** Names of the resources, each once, with the part that the finding is about, or "pool general". */
   readonly names: readonly string[];
 }
 
@@ -20,9 +21,20 @@ export function alikeFindings<Found extends Finding>(findings: readonly Found[])
   return [...groups.values()].flatMap((group) => {
     const [first] = group;
     if (first === undefined) return [];
-    const names = [...new Set(group.map(({ urn, message }) => `${resourceName(urn)}${partOf(message).part}`))];
+    const names = [...new Set(group.map(({ urn, message }) => nameSubject(urn, partOf(message).part)))];
     return [{ first, findings: group, what: partOf(first.message).what, names }];
   });
+}
+
+/** A machine configuration is in a secret or a launch template for each zone. Its author knows it by its nodes. */
+function nameSubject(urn: string, part: string): string {
+  const name = `${resourceName(urn)}${part}`;
+  if (!isFromStackFile(urn)) return name;
+  if (/^(?:node-secrets-machine-config-.: secretString|machine-configs: control-plane-.)$/.test(name)) {
+    return "control plane nodes";
+  }
+  const [, pool, other = pool] = /^(?:workers-(.+)-[^-]+: userData|machine-configs: worker-(.+))$/.exec(name) ?? [];
+  return other === undefined ? name : `pool ${other}`;
 }
 
 /** Some messages begin with a part of the resource, such as one of several machine configurations: "control-plane-a: ...". */

@@ -62,7 +62,11 @@ function resolveDefaults(config: StackConfig, plan: Plan): object {
     ...config,
     account: { ...account, deployRoleArns: deployRoleArns(config), stateBucket: nameStateBucket(config) },
     network: { ...network, dnsZone: plan.dns.zone, databaseZones: findZones("database") },
-    access: { ...access, bastion: access.bastion && { ...access.bastion, image: nameImage(access.bastion.image) } },
+    access: {
+      ...access,
+      talos: { identityCenterRequiresMfa: false, ...access.talos },
+      bastion: access.bastion && { ...access.bastion, image: nameImage(access.bastion.image) },
+    },
     talos: {
       ...talos,
       image: nameImage(talos.image),

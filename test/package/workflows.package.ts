@@ -109,7 +109,7 @@ function skipInstalls(): void {
 
 function runGate(): Promise<Job> {
   for (const folder of ["reports", "baselines"]) rmSync(at(folder), { recursive: true, force: true });
-  return runJob("gate", "gate", workspace);
+  return runJob("gate", "gate", workspace, { PALISADE_COMMIT: "0123456789abcdef" });
 }
 
 it("an unchanged project shows no change in any environment, also one that was added later", async () => {
@@ -118,9 +118,9 @@ it("an unchanged project shows no change in any environment, also one that was a
   for (const environment of ["dev", "prod"]) {
     const comment = read("reports", `${environment}.md`);
     expect(comment).toContain(
-      `### Palisade: ${environment} passed\n\nNo node is replaced, no data is deleted, no port`,
+      `### Palisade: ${environment} passed (commit 0123456)\n\nNo node is replaced, no data is deleted, and no port`,
     );
-    expect(comment).toContain("| resources | 0 added, 0 changed, 0 removed |");
+    expect(comment).toContain("Resources: 0 added, 0 changed, 0 removed<");
     expect(read("summary.md")).toContain(comment);
   }
 });
@@ -136,9 +136,12 @@ it("a change fails for its new finding, and the comment and SARIF say what happe
   expect(await report("")).toBe("gh pr comment 12 --body-file comment.md");
   expect(await report("7")).toBe("gh api --method PATCH repos/a/b/issues/comments/7 -F body=@comment.md --silent");
   const comment = read("comment.md");
-  expect(comment).toContain("### Palisade: dev **could not be evaluated**\n");
-  expect(comment).toContain("\n\n### Palisade: prod **failed**\n\n**Nodes replaced**\n- `control-plane-a`, ");
-  expect(comment).toContain("- `orders` (`aws:sqs/queue:Queue`): replaced, without its data. Changed: `name`");
+  expect(comment).toMatch(
+    /^### Palisade: dev \*\*could not be evaluated\*\* \(commit 0123456\)\n\n.*\n.*network\.nat: /,
+  );
+  expect(comment).toContain("\n\n### Palisade: prod **failed** (commit 0123456)\n\n**Findings**\n");
+  expect(comment).toContain("- Kubernetes 1.36.2 → 1.36.3: replaces all 3 control plane nodes");
+  expect(comment).toContain("- sqs.Queue `orders` (`name`): replaced, without the data");
   const lines = (JSON.parse(read("reports", "prod.sarif")) as Log).runs[0]?.results?.map(({ locations }) => {
     const { artifactLocation, region } = locations?.[0]?.physicalLocation ?? {};
     expect(artifactLocation?.uri).toMatch(/^infra\/(?:Pulumi\.prod\.yaml|index\.ts)$/);
@@ -148,10 +151,19 @@ it("a change fails for its new finding, and the comment and SARIF say what happe
   edit("Pulumi.dev.yaml", "nat: unknown", "nat: single");
 });
 
+it("a deleted stack file is the first line of the comment", async () => {
+  renameSync(join(project, "Pulumi.prod.yaml"), at("prod.yaml"));
+  done(await runGate());
+  renameSync(at("prod.yaml"), join(project, "Pulumi.prod.yaml"));
+  expect(read("summary.md")).toMatch(
+    /^### Palisade: prod \*\*has its stack file deleted\*\*.*\n### Palisade: dev passed/,
+  );
+});
+
 it("the pull request that adds the project is evaluated alone, so its findings count", async () => {
   rmSync(at("base", PROJECT), { recursive: true });
   expect((await runGate()).code).toBe(1);
-  expect(read("summary.md")).toContain("### Palisade: prod **failed**\n\n| | |");
+  expect(read("summary.md")).toContain("### Palisade: prod **failed**, not compared with a baseline: ");
 });
 
 const BACKEND = `s3://palisade-state-dev-${ACCOUNT}?region=eu-west-1`;

@@ -61,7 +61,7 @@ describe("the applications of 27369fb", () => {
     const report = gateReport("dev", "Pulumi.dev.yaml", state, verdict);
     const { passed } = verdict;
     const comment = formOf("markdown", { report, verdict, difference: undefined, passed, disposable: true });
-    expect(comment).toMatch(/^### Palisade: dev passed\n\n\*\*Warnings\*\*\n/);
+    expect(comment).toMatch(/^### Palisade: dev passed.*\n\n\*\*Warnings\*\*\n/);
     const lines = comment.split("\n\n")[1]?.replaceAll("\\", "").split("\n").slice(1);
     expect(lines).toEqual(
       [

@@ -39,7 +39,7 @@ jobs:
         with:
           node-version: 24
       - name: Evaluate the base branch
-        # An environment without a baseline is evaluated alone, so that all its findings count.
+        # An environment without a baseline is evaluated alone, so that all its findings count. Its comment says so.
         continue-on-error: true
         run: |
           cd "base/$PROJECT"
@@ -50,12 +50,23 @@ jobs:
             npx palisade gate "$environment" --format json --out "$GITHUB_WORKSPACE/baselines/$environment.json" || true
           done
       - name: Evaluate the pull request
+        env:
+          PALISADE_COMMIT: ${{ github.event.pull_request.head.sha }}
         run: |
           reports=$GITHUB_WORKSPACE/reports
           mkdir -p "$reports"
           cd "head/$PROJECT"
           failed=0
           npm ci || failed=1
+          shopt -s nullglob
+          # A deleted stack file destroys nothing, and its environment is no longer evaluated. It comes first in the comment.
+          for file in "$GITHUB_WORKSPACE/base/$PROJECT"/Pulumi.*.yaml; do
+            file=$(basename "$file")
+            environment=$(basename "${file#Pulumi.}" .yaml)
+            [ -f "$file" ] ||
+              printf '### Palisade: %s **has its stack file deleted**: what is deployed stays, and is no longer evaluated (commit %.7s)\n' \
+                "$environment" "$PALISADE_COMMIT" > "$reports/0-$environment.md"
+          done
           for file in Pulumi.*.yaml; do
             environment=$(basename "${file#Pulumi.}" .yaml)
             baseline=$GITHUB_WORKSPACE/baselines/$environment.json
@@ -63,10 +74,12 @@ jobs:
             npx palisade gate "$environment" "$@" --reports "$reports" || failed=1
             # Otherwise the comment would leave this environment out, or keep the result of an earlier push.
             [ -f "$reports/$environment.md" ] ||
-              printf '### Palisade: %s **could not be evaluated**\n\nSee the log of the Gate job.\n\n' \
-                "$environment" > "$reports/$environment.md"
+              printf '### Palisade: %s **could not be evaluated** (commit %.7s)\n\nSee the log of the Gate job.\n\n' \
+                "$environment" "$PALISADE_COMMIT" > "$reports/$environment.md"
           done
-          cat "$reports"/*.md >> "$GITHUB_STEP_SUMMARY"
+          set -- "$reports"/*.md
+          [ $# -gt 0 ] || { echo "$PROJECT has no Pulumi.<environment>.yaml: correct PROJECT in this workflow"; exit 1; }
+          cat "$@" >> "$GITHUB_STEP_SUMMARY"
           exit "$failed"
       - uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
         if: ${{ !cancelled() }}

@@ -186,6 +186,7 @@ it("puts every failing finding in exactly one list, and loses no earlier one", (
 
 it.each([
   ["is not JSON", "{"],
+  ["is cut off", JSON.stringify(reportOf([])).slice(0, 200)],
   ["is not a report by npm run gate -- --format json (version 1", "{}"],
   [
     "is not a report by npm run gate -- --format json (version 1",

@@ -1,7 +1,8 @@
 /** The forms of a report: each with every finding, nothing that its reader would take for its own, and no value. */
 import { differenceOf, readBaseline } from "../../../cli/gate/baseline";
 import { junitReport } from "../../../cli/gate/junit";
-import { markdownComment } from "../../../cli/gate/markdown";
+import { markdownComment, renderFailure } from "../../../cli/gate/markdown";
+import type { GateReport } from "../../../cli/gate/report";
 import { sarifLog } from "../../../cli/gate/sarif";
 import { accepted, one, reportOf, rule } from "./reports";
 
@@ -85,7 +86,7 @@ describe.each(["advisory", "disabled"] as const)("a policy that the environment 
   });
 
   it("is only counted as lowered", () => {
-    const counted = "| policies | 0 policies passed, 0 failed, 0 undecided, 1 lowered in this environment |";
+    const counted = "<summary>0 policies passed, 0 failed, 0 undecided, 1 lowered in this environment.";
     expect(markdownComment(lowered, undefined, false)).toContain(counted);
   });
 });
@@ -100,50 +101,47 @@ it("JSON doesn't count advice as failed, and has the same numbers as the other f
 });
 
 describe("Markdown", () => {
-  it("has a summary of ten lines, with every finding folded", () => {
-    const text = markdownComment(report, undefined, false);
-    const [shown = ""] = text.split("<details>");
-    expect(shown.trim().split("\n").length).toBeLessThanOrEqual(10);
-    expect(shown).toContain("### Palisade: test **failed**");
-    expect(shown).toContain("| findings | `backup-must-be` on 2 resources |");
-    expect(text).toContain("2 findings");
-    expect(text).toContain("**BCK-01** `backup-must-be` `b`: could not be decided: z is not known. Mend it.");
-    expect(text).not.toContain("`c`");
+  const compare = (now: GateReport, before: GateReport, passed: boolean) => {
+    const baseline = readBaseline(JSON.stringify(before), "test");
+    if ("wrong" in baseline) throw new Error(baseline.wrong);
+    return markdownComment(now, differenceOf(now, baseline), passed);
+  };
+  const listFindings = (text: string) => text.split("\n").filter((line) => /^- [A-Z]{3}-\d\d /.test(line));
+
+  it("shows the findings unfolded, and says in its first line that nothing was compared", () => {
+    const [shown = ""] = markdownComment({ ...report, commit: "commit 1a2b3c4" }, undefined, false).split("<details>");
+    expect(shown).toMatch(/^### Palisade: test \*\*failed\*\*, not compared with a baseline: .* \(commit 1a2b3c4\)\n/);
+    expect(shown).toContain("- BCK-01 `backup-must-be` `b`: could not be decided: z is not known. Mend it.");
+    expect(shown).not.toContain("`c`");
   });
 
   it("escapes texts from the stack, so that they are neither markup nor mentions", () => {
     const text = markdownComment(report, undefined, false);
     expect(text).toContain("`a<b>|'*@org&'\"`: it has \\<x\\> \\| y (components/a b.ts:12). Mend it.");
+    expect(renderFailure("dev", "a\n### b\r@org", undefined)).toMatch(/\n\n {4}a\n {4}### b\n {4}@org\n$/);
   });
 
-  it("lists what changed since the baseline", () => {
-    const before = readBaseline(
-      JSON.stringify(reportOf([one("b", { inconclusive: "z is not known", size: 1 }), one("old")])),
-      "test",
-    );
-    if ("wrong" in before) throw new Error(before.wrong);
-    const text = markdownComment(report, differenceOf(report, before), false);
-    expect(text).toContain("| findings | 1 new, 0 worse, 1 known, 0 fixed: `backup-must-be` on `a<b>\\|'*@org&'\"` |");
-    expect(text).toContain(
-      "| resources | 3 added, 1 changed, 1 removed: `size` of `C` `b`, gone `C` `old`, new 3 `C` resources |",
-    );
-    expect(text).toContain("- ~ `b` (`test:a/b:C`): `size`");
-    expect(text).toContain("- - `old` (`test:a/b:C`)");
-    expect(text).toContain("1 new or worse findings");
+  it("folds what was known, and the list of resources", () => {
+    const before = reportOf([one("b", { inconclusive: "z is not known", size: 1 }), one("old")]);
+    const [shown = "", folded] = compare(report, before, false).split("<details>");
+    expect(shown).not.toContain("`backup-must-be` `b`");
+    expect(folded).toContain("**Known findings**\n- BCK-01 `backup-must-be` `b`");
+    expect(folded).toContain("Resources: 3 added, 1 changed, 1 removed");
+    expect(folded).toContain("- removed `old` (`test:a/b:C`)\n- changed `b` (`test:a/b:C`): `size`");
   });
 
   it("lists what the change itself accepts or lowers", () => {
     const two = [rule(), rule({ name: "other-must-be" })];
-    const before = readBaseline(JSON.stringify(reportOf([one("c")], two)), "test");
-    if ("wrong" in before) throw new Error(before.wrong);
     const levels = { policies: new Map([["other-must-be", "disabled"]] as const) };
-    const now = reportOf([one("c", { fail: "x" })], two, accepted("c"), levels);
-    const text = markdownComment(now, differenceOf(now, before), true);
-    expect(text).toContain(
-      "| newly suppressed or less strict | `other-must-be` is disabled, `backup-must-be` suppressed on `c` |",
+    const text = compare(
+      reportOf([one("c", { fail: "x" })], two, accepted("c"), levels),
+      reportOf([one("c")], two),
+      true,
     );
-    expect(text).toContain("1 newly suppressed findings");
-    expect(markdownComment(report, differenceOf(report, before), true)).not.toContain("is disabled");
+    expect(text).toContain("### Palisade: test passed with 1 new suppression and 1 lowered policy");
+    expect(text).toContain(
+      "`c`: x. Suppressed until 2027-01-31 by platform team: the function is not built yet\n- `other-must-be` is disabled\n",
+    );
   });
 
   it("reports a problem of several resources once", () => {
@@ -156,12 +154,10 @@ describe("Markdown", () => {
       one("e", { inconclusive: "x" }),
       one("f", { fail: "worker-a: y" }),
     ]);
-    const text = markdownComment(same, undefined, false);
-    expect(text).toContain("<summary>6 findings</summary>");
-    expect(text.split("\n").filter((line) => line.startsWith("- "))).toEqual([
-      "- **BCK-01** `backup-must-be` `a`, `b`, `c`: x (a.ts:1, a.ts:2). Mend it.",
-      "- **BCK-01** `backup-must-be` `d`, `f: worker-a`: y. Mend it.",
-      "- **BCK-01** `backup-must-be` `e`: could not be decided: x. Mend it.",
+    expect(listFindings(markdownComment(same, undefined, false))).toEqual([
+      "- BCK-01 `backup-must-be` `a`, `b`, `c`: x (a.ts:1, a.ts:2). Mend it.",
+      "- BCK-01 `backup-must-be` `d`, `f: worker-a`: y. Mend it.",
+      "- BCK-01 `backup-must-be` `e`: could not be decided: x. Mend it.",
     ]);
   });
 
@@ -169,23 +165,24 @@ describe("Markdown", () => {
     const rules = [rule(), rule({ name: "critical-must-be", severity: "critical" })];
     const unread = { entries: [], problems: [{ line: 3, message: "is not YAML" }] };
     const text = markdownComment(reportOf([one("a", { fail: "x" })], rules, unread), undefined, false);
-    expect(text.match(/^- \*\*[^`]+`[^`]+`/gm)).toEqual([
-      "- **CMP-04** `suppressions-must-be-current`",
-      "- **BCK-01** `critical-must-be`",
-      "- **BCK-01** `backup-must-be`",
+    expect(text.match(/^- [^`]+`[^`]+`/gm)).toEqual([
+      "- CMP-04 `suppressions-must-be-current`",
+      "- BCK-01 `critical-must-be`",
+      "- BCK-01 `backup-must-be`",
     ]);
   });
 
-  it("counts the findings that it doesn't show", () => {
-    const many = (messageOf: (place: number) => string) =>
-      reportOf(Array.from({ length: 25 }, (_, place) => one(`r${place}`, { fail: messageOf(place) })));
-    expect(markdownComment(many(String), undefined, false)).toContain("- and 5 more");
+  it("folds the findings beyond the tenth, and counts resources beyond the fifth", () => {
+    const comment = (messageOf: (place: number) => string) => {
+      const resources = Array.from({ length: 25 }, (_, place) => one(`r${place}`, { fail: messageOf(place) }));
+      return markdownComment(reportOf(resources), undefined, false);
+    };
     expect(
-      markdownComment(
-        many(() => "x"),
-        undefined,
-        false,
-      ),
-    ).toContain("`r19` and 5 more: x. Mend it.");
+      comment(String)
+        .split("<details>")
+        .map((part) => listFindings(part).length),
+    ).toEqual([10, 15]);
+    expect(comment(String)).toContain("- and 15 more");
+    expect(comment(() => "x")).toContain("`r4`, and 20 more: x. Mend it.");
   });
 });

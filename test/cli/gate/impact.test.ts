@@ -4,9 +4,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { differenceOf, readBaseline } from "../../../cli/gate/baseline";
 import { assessImpact } from "../../../cli/gate/impact";
-import { describeImpact } from "../../../cli/gate/impact-text";
 import { createLocator } from "../../../cli/gate/locations";
 import { stabilizeInputs } from "../../../cli/gate/stable-inputs";
+import { summarize } from "../../../cli/gate/summary";
 import type { StateResource } from "../../../cli/state-view";
 import { SIGNATURE_KEY } from "../../../sandbox/deployment";
 import { type Inputs, resource } from "../../policy/fixture";
@@ -18,46 +18,132 @@ afterAll(() => rmSync(folder, { recursive: true }));
 function compare(before: readonly StateResource[], now: readonly StateResource[], title: string): readonly string[] {
   const baseline = readBaseline(JSON.stringify(reportOf(before)), "test");
   if ("wrong" in baseline) throw new Error(baseline.wrong);
-  const { sections } = describeImpact(differenceOf(reportOf(now), baseline).impact, String);
+  const report = reportOf(now);
+  const { sections } = summarize(report, differenceOf(report, baseline), { code: String, text: String });
   return sections.find((section) => section.title.startsWith(title))?.lines ?? [];
 }
 
-const RDS = "aws:rds/instance:Instance";
-const database = (inputs: Inputs = {}, options: object = {}) => ({
-  ...resource(RDS, "orders", { engine: "postgres", instanceClass: "db.t4g.small", ...inputs }),
+const create = (type: string, name: string, inputs: Inputs = {}, options: object = {}): StateResource => ({
+  ...resource(type, name, inputs),
   custom: true,
   ...options,
 });
-const PVC = "kubernetes:core/v1:PersistentVolumeClaim";
-const claim = (metadata: Inputs) => resource(PVC, "data", { metadata: { name: "data", ...metadata } });
+const database = (inputs: Inputs = {}, options: object = {}) =>
+  create(
+    "aws:rds/instance:Instance",
+    "orders",
+    { engine: "postgres", instanceClass: "db.t4g.small", ...inputs },
+    options,
+  );
+const claim = (metadata: Inputs) =>
+  create("kubernetes:core/v1:PersistentVolumeClaim", "data", { metadata: { name: "data", ...metadata } });
+const unknown = (inputs: Inputs = {}) => create("aws:qldb/ledger:Ledger", "books", inputs);
+const logs = (inputs: Inputs) => create("aws:cloudwatch/logGroup:LogGroup", "shop", inputs);
 const BUCKET = "aws:s3/bucket:Bucket";
+const ORDERS = "rds.Instance orders";
 
 describe("data", () => {
-  const replaced = `orders (${RDS}): replaced, without its data. Changed: storageEncrypted`;
+  const kept = { backupRetentionPeriod: 7 };
+  const ignoring = { ignoreChanges: ["dbName"] };
 
-  it.each<[string, StateResource, StateResource | undefined, readonly string[]]>([
-    ["a removed database", database(), undefined, [`orders (${RDS}): deleted`]],
-    ["a database that gets encrypted", database(), database({ storageEncrypted: true }), [replaced]],
-    ["a larger database", database(), database({ instanceClass: "db.m7g.large" }), []],
-    ["an ignored change", database(), database({ dbName: "x" }, { ignoreChanges: ["dbName"] }), []],
-    ["a retained database", database({}, { retainOnDelete: true }), undefined, []],
+  it.each<[string, StateResource, StateResource | undefined, string | undefined]>([
+    ["a removed database", database(), undefined, `${ORDERS}: deleted, with all data`],
     [
-      "a protected database",
-      database({}, { protect: true }),
-      undefined,
-      [`orders (${RDS}): deleted. It is protected, so the deployment will fail`],
+      "an encrypted database",
+      database(),
+      database({ storageEncrypted: true }),
+      `${ORDERS} (storageEncrypted): replaced, without the data`,
     ],
-    ["a renamed bucket", resource(BUCKET, "old"), resource(BUCKET, "new"), [`old (${BUCKET}): deleted`]],
-    ["a new label of a PVC", claim({}), claim({ labels: { a: "b" } }), []],
+    ["a larger database", database(), database({ instanceClass: "db.m7g.large" }), undefined],
+    ["an ignored change", database(), database({ dbName: "x" }, ignoring), undefined],
+    [
+      "a change that is no longer ignored",
+      database({}, ignoring),
+      database(),
+      `${ORDERS} (dbName (no longer ignored)): may be replaced, or lose data`,
+    ],
+    ["a retained database", database({}, { retainOnDelete: true }), undefined, undefined],
+    [
+      "no more backups",
+      database(kept),
+      database({ backupRetentionPeriod: 0 }),
+      `${ORDERS} (backupRetentionPeriod 7 → 0): older data expires`,
+    ],
+    ["longer backups", database(kept), database({ backupRetentionPeriod: 14 }), undefined],
+    [
+      "logs that were kept forever",
+      logs({}),
+      logs({ retentionInDays: 30 }),
+      "cloudwatch.LogGroup shop (retentionInDays none → 30): older data expires",
+    ],
+    ["logs that are kept forever", logs({ retentionInDays: 30 }), logs({ retentionInDays: 0 }), undefined],
+    ["a renamed bucket", create(BUCKET, "old"), create(BUCKET, "new"), "s3.Bucket old: deleted, with all data"],
+    ["a new label of a PVC", claim({}), claim({ labels: { a: "b" } }), undefined],
     [
       "a PVC in another namespace",
       claim({}),
       claim({ namespace: "shop" }),
-      [`data (${PVC}): replaced, without its data. Changed: metadata.namespace`],
+      "PersistentVolumeClaim data (metadata.namespace): replaced, without the data",
     ],
-    ["a resource without data", one("a"), undefined, []],
-  ])("%s", (_, before, now, lines) => {
-    expect(compare([before], now === undefined ? [] : [now], "Data")).toEqual(lines);
+    [
+      "a namespace",
+      create("kubernetes:core/v1:Namespace", "shop"),
+      undefined,
+      "Namespace shop: deleted, with PVCs and Secrets",
+    ],
+    ["a removed resource of an unknown type", unknown(), undefined, "qldb.Ledger books: deleted; may hold data"],
+    [
+      "a changed one",
+      unknown(),
+      unknown({ name: "b" }),
+      "qldb.Ledger books (name): may hold data, and may be replaced",
+    ],
+    ["only its tags", unknown(), unknown({ tags: { a: "b" } }), undefined],
+    [
+      "a chart that the provider expands",
+      resource("kubernetes:helm.sh/v4:Chart", "redis"),
+      undefined,
+      "Chart redis: deleted; may hold data",
+    ],
+    ["a resource without data", create("aws:cloudwatch/metricAlarm:MetricAlarm", "a"), undefined, undefined],
+  ])("%s", (_, before, now, line) => {
+    expect(compare([before], now === undefined ? [] : [now], "Data")).toEqual(line === undefined ? [] : [line]);
+  });
+
+  it("moves with a provider of another region, and not with one of the same", () => {
+    const providers = ["eu-central-1", "eu-west-1", "eu-central-1"].map((region, index) =>
+      create("pulumi:providers:aws", `p${index}`, { region }),
+    );
+    const using = (index: number) => [...providers, database({}, { provider: `${providers[index]?.urn}::id` })];
+    expect(compare(using(0), using(1), "Data")).toEqual([
+      `${ORDERS} (the provider's region): replaced, without the data`,
+    ]);
+    expect(compare(using(0), using(2), "Data")).toEqual([]);
+  });
+
+  it("may go with a replaced resource from which it takes an input", () => {
+    const stack = (keyUsage: string) => {
+      const key = create("aws:kms/key:Key", "orders", { keyUsage });
+      return [key, database({ kmsKeyId: "arn" }, { propertyDependencies: { kmsKeyId: [key.urn] } })];
+    };
+    expect(compare(stack("a"), stack("b"), "Data")).toContain(
+      `${ORDERS} (an output of orders): may be replaced, or lose data`,
+    );
+  });
+
+  it("may expire by a new rule for an existing store, but not for a new one", () => {
+    const bucket = create(BUCKET, "files");
+    const options = { propertyDependencies: { bucket: [bucket.urn] } };
+    const rule = create(
+      "aws:s3/bucketLifecycleConfiguration:BucketLifecycleConfiguration",
+      "files",
+      { bucket: "b" },
+      options,
+    );
+    expect(compare([bucket], [bucket, rule], "Data")).toEqual([
+      "s3.BucketLifecycleConfiguration files: may expire existing data",
+    ]);
+    expect(compare([], [bucket, rule], "Data")).toEqual([]);
   });
 
   it("stays if an alias renames its resource or the parent, unless that is replaced too", () => {
@@ -66,33 +152,47 @@ describe("data", () => {
     expect(compare([database()], [database({ storageEncrypted: true }, renamed)], "Data")).toHaveLength(1);
     const family = (name: string, aliases: readonly string[]) => {
       const parent = { ...resource("shop:index:Store", name), aliases };
-      return [parent, { ...resource(`shop:index:Store$${BUCKET}`, `${name}-files`), type: BUCKET, parent: parent.urn }];
+      return [parent, { ...create(`shop:index:Store$${BUCKET}`, `${name}-files`), type: BUCKET, parent: parent.urn }];
     };
     const before = family("old", []);
     expect(compare(before, family("new", [before[0]?.urn ?? ""]), "Data")).toEqual([]);
-    expect(compare(before, family("new", []), "Data")).toEqual([`old-files (${BUCKET}): deleted`]);
+    expect(compare(before, family("new", []), "Data")).toEqual(["s3.Bucket old-files: deleted, with all data"]);
   });
+});
+
+it.each<[string, StateResource, StateResource | undefined, boolean]>([
+  [
+    "a protected resource of any type is removed",
+    create("aws:rds/subnetGroup:SubnetGroup", "a", {}, { protect: true }),
+    undefined,
+    true,
+  ],
+  ["a protected one is replaced", database({}, { protect: true }), database({ dbName: "x" }, { protect: true }), true],
+  ["it loses protect in the same change", database({}, { protect: true }), database({ dbName: "x" }), false],
+  ["one with deletion protection is removed", database({ deletionProtection: true }), undefined, true],
+])("decides whether a deployment fails if %s", (_, before, now, isRejected) => {
+  expect(compare([before], now === undefined ? [] : [now], "Cannot").length > 0).toBe(isRejected);
+});
+
+it("names lost protections", () => {
+  const before = database({ deletionProtection: true }, { protect: true });
+  expect(compare([before], [database({ skipFinalSnapshot: true })], "Access")).toEqual([
+    `${ORDERS} (protect true → false, deletionProtection true → none, skipFinalSnapshot none → true): less protected`,
+  ]);
 });
 
 it("never calls the cost unchanged if the change adds something without a price", () => {
-  expect(compare([], [database()], "Cost")).toEqual(["not in the estimate: orders"]);
-  expect(compare([database()], [database()], "Cost")).toEqual([]);
+  expect(compare([], [database()], "Cost")).toEqual(["no price for orders"]);
+  expect(compare([database()], [database({ tags: { a: "b" } })], "Cost")).toEqual([]);
 });
 
-it.each([
-  [
-    { ami: "ami-2" },
-    "the only control plane node cannot be replaced, so the deployment will be rejected. Changed: AMI",
-  ],
-  [{ instanceType: "t3.large" }, "restarted. Changed: instance type"],
-])("a single control plane node with %j", (change, what) => {
+it("names a node that the program changes without a key", () => {
   const type = "aws:ec2/instance:Instance";
-  const node = (inputs: Inputs) => ({
-    ...resource(`palisade:index:Environment$palisade:aws:ControlPlane$${type}`, "control-plane-a", inputs),
+  const node = (ami: string) => ({
+    ...resource(`palisade:index:Environment$palisade:aws:ControlPlane$${type}`, "control-plane-a", { ami }),
     type,
   });
-  const inputs = { ami: "ami-1", instanceType: "t3.medium" };
-  expect(compare([node(inputs)], [node({ ...inputs, ...change })], "Nodes")).toEqual([`control-plane-a: ${what}`]);
+  expect(compare([node("ami-1")], [node("ami-2")], "Nodes")).toEqual(["May replace control-plane-a"]);
 });
 
 it.each([

@@ -1,0 +1,84 @@
+/** A pull request against a production environment with a team's resources, evaluated as the two runs of the gate do. */
+import type * as awsSdk from "@pulumi/aws";
+import type * as kubernetesSdk from "@pulumi/kubernetes";
+import { parseDocument } from "yaml";
+import { checkedEnvironment } from "../../../cli/environment";
+import { readBaseline } from "../../../cli/gate/baseline";
+import { formOf } from "../../../cli/gate/forms";
+import { evaluateSubject } from "../../../cli/gate/gate";
+import { parseStackFile } from "../../../config/stack-file";
+import type { Level } from "../../../policy/levels";
+import { NO_SUPPRESSIONS, type Suppressions } from "../../../policy/suppressions";
+import type * as palisadeSdk from "../../../program/deploy";
+import { KeptKeys } from "../../stack/kept-keys";
+import { ownStackFile } from "../../stack/own-environments";
+
+export interface Program {
+  readonly cluster: palisadeSdk.Cluster;
+  readonly aws: typeof awsSdk;
+  readonly k8s: typeof kubernetesSdk;
+  readonly palisade: typeof palisadeSdk;
+}
+
+export interface Commit {
+  /** Edits of the stack file by path, such as "workers.0.max". `undefined` removes the key. */
+  readonly keys?: Readonly<Record<string, unknown>>;
+  readonly program?: (program: Program) => void;
+  readonly levels?: Readonly<Record<string, Level>>;
+  readonly suppressions?: Suppressions;
+}
+
+const throwAwayKeys = new KeptKeys();
+
+function editStackFile(keys: Commit["keys"] = {}) {
+  const { values, secretKeys } = ownStackFile("prod");
+  const plain = Object.entries(values).filter(([key]) => !secretKeys.includes(key));
+  const file = parseDocument(`{config: {${plain.map(([key, json]) => `"${key}": ${json}`).join()}}}`);
+  for (const [path, value] of Object.entries(keys)) {
+    const parts = ["config", ...`palisade:${path}`.split(".")];
+    if (value === undefined) file.deleteIn(parts);
+    else file.setIn(parts, file.createNode(value));
+  }
+  return parseStackFile("Pulumi.prod.yaml", "prod", JSON.stringify(file.toJS()));
+}
+
+async function record({ keys, program, levels = {} }: Commit) {
+  const loaded = checkedEnvironment(editStackFile(keys));
+  jest.resetModules();
+  const { withReadableBundle } = require("../../../cli/program") as typeof import("../../../cli/program");
+  const recorder = require("../../../sandbox/recorder") as typeof import("../../../sandbox/recorder");
+  const { values, secretKeys } = await withReadableBundle(loaded.stackFile);
+  const options = { project: "palisade", stack: "prod", config: values, secretKeys, keys: throwAwayKeys };
+  const { judged, deployment } = await recorder.record(options, async () => {
+    const palisade = require("../../../program/deploy") as typeof palisadeSdk;
+    const cluster = await palisade.deploy();
+    program?.({ cluster, palisade, aws: require("@pulumi/aws"), k8s: require("@pulumi/kubernetes") });
+  });
+  const policies = new Map(Object.entries({ "outgoing-traffic-must-be-listed": "advisory", ...levels } as const));
+  const names = { stack: "prod", from: "Pulumi.prod.yaml", secrets: "throw-away", disposable: false } as const;
+  return { ...names, loaded, state: judged, reported: deployment, levels: { policies } };
+}
+
+const baselines = new Map<Commit, Promise<string>>();
+const UNCHANGED: Commit = {};
+
+export function writeBaseline(base: Commit = UNCHANGED): Promise<string> {
+  const json =
+    baselines.get(base) ??
+    record(base).then((subject) =>
+      formOf("json", evaluateSubject(subject, base.suppressions ?? NO_SUPPRESSIONS, undefined)),
+    );
+  baselines.set(base, json);
+  return json;
+}
+
+/** `change` is applied on top of `base`. `shown` is the comment up to its details. */
+export async function openPullRequest(change: Commit, base: Commit = UNCHANGED, editBaseline = (json: string) => json) {
+  const baseline = readBaseline(editBaseline(await writeBaseline(base)), "prod");
+  if ("wrong" in baseline) throw new Error(baseline.wrong);
+  const head = { ...base, ...change, keys: { ...base.keys, ...change.keys } };
+  const judged = evaluateSubject(await record(head), head.suppressions ?? NO_SUPPRESSIONS, baseline);
+  const [shown = ""] = formOf("markdown", judged).split("<details>");
+  const section = (title: string) => shown.split("\n\n").find((part) => part.startsWith(`**${title}`)) ?? "";
+  return { judged, passed: judged.passed, shown, section };
+}

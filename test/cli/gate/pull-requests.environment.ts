@@ -1,0 +1,216 @@
+/** What the gate answers to pull requests, and what a reviewer sees without opening the details. */
+import { formOf } from "../../../cli/gate/forms";
+import { type Commit, openPullRequest, type Program } from "./pull-request";
+
+const NO_DATA = /no data is deleted/i;
+const NO_NODE = /no node is replaced/i;
+const SECRET = { secure: "v1:dGhpc0lzTm90QVNlY3I=:c2FtcGxlIGNpcGhlcnRleHQsIG1hZGUgdXAgZm9yIGEgdGVzdA==" };
+const BUNDLED: Commit = { keys: { secretsBundle: SECRET } };
+const ZONES = ["eu-central-1a", "eu-central-1b"];
+const RECIPIENT = "age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p";
+
+interface Stores {
+  readonly subnetGroup?: string;
+  readonly database?: object;
+  readonly stream?: string;
+  readonly tableRegion?: "eu-west-1";
+  readonly withoutOthers?: true;
+}
+
+function createStores({
+  subnetGroup = "orders",
+  database,
+  stream = "events",
+  tableRegion,
+  withoutOthers,
+}: Stores = {}) {
+  return ({ cluster, aws }: Program) => {
+    const opts = { provider: cluster.aws };
+    const subnetIds = ["worker-a", "worker-b"].flatMap((name) => cluster.network.subnetIds[name] ?? []);
+    const group = new aws.rds.SubnetGroup(subnetGroup, { name: "orders", subnetIds }, { ...opts, protect: true });
+    const postgres = {
+      engine: "postgres",
+      instanceClass: "db.t4g.medium",
+      storageEncrypted: true,
+      backupRetentionPeriod: 7,
+    };
+    new aws.rds.Instance("orders", { ...postgres, dbSubnetGroupName: group.name, ...database }, opts);
+    new aws.kinesis.Stream("events", { name: stream, encryptionType: "KMS", kmsKeyId: "alias/aws/kinesis" }, opts);
+    const west = new aws.Provider("west", { region: "eu-west-1", defaultTags: { tags: cluster.applications.tags } });
+    new aws.dynamodb.Table(
+      "sessions",
+      { name: "sessions", hashKey: "id" },
+      { provider: tableRegion ? west : cluster.aws },
+    );
+    if (withoutOthers) return;
+    new aws.cognito.UserPool("customers", {}, opts);
+    new aws.redshiftserverless.Namespace("warehouse", { namespaceName: "warehouse" }, opts);
+    new aws.timestreamwrite.Database("metrics", { databaseName: "metrics" }, opts);
+    new aws.fsx.OpenZfsFileSystem(
+      "media",
+      { deploymentType: "SINGLE_AZ_1", throughputCapacity: 64, subnetIds: "s" },
+      opts,
+    );
+  };
+}
+
+const STORES: Commit = {
+  keys: { "kubernetes.version": "1.35.4", "backups.keepDays": 365, "backups.keepMonths": 84 },
+  program: createStores(),
+};
+
+it("an unchanged project gets the all-clear, and nothing else", async () => {
+  expect((await openPullRequest({})).shown).toBe(
+    "### Palisade: prod passed\n\nNo node is replaced, no data is deleted, and no port is opened.\n\n",
+  );
+});
+
+it("an upgrade names its versions, in 15 lines", async () => {
+  const keys = { "talos.version": "v1.14.1", "talos.image": { id: "ami-0123456789abcdef0" } };
+  const { passed, shown, section } = await openPullRequest({ keys });
+  expect([passed, shown.split("\n").length <= 15]).toEqual([true, true]);
+  expect(section("Nodes")).toMatch(/^- Talos v1\.13\.\d+ → v1\.14\.1, .*: replaces all \d control plane nodes/m);
+  expect(section("Nodes")).toContain("workload isolation");
+  expect(shown).toMatch(NO_DATA);
+});
+
+describe("a change that cannot be deployed", () => {
+  it.each<[string, Commit, Commit | undefined]>([
+    ["`network.vpcCidr` 10.40.0.0/16 → 10.41.0.0/16", { keys: { "network.vpcCidr": "10.41.0.0/16" } }, undefined],
+    [
+      "`network.serviceCidr`",
+      { keys: { "network.serviceCidr": "172.20.0.0/16", "network.podCidr": "10.240.0.0/16" } },
+      undefined,
+    ],
+    ["`secretsBundle` (a secret) added", BUNDLED, undefined],
+    ["`secretsBundle` (a secret) removed", { keys: { secretsBundle: undefined } }, BUNDLED],
+    ["Kubernetes 1.35.4 → 1.34.3", { keys: { "kubernetes.version": "1.34.3" } }, STORES],
+    ["`controlPlane.volume.sizeGiB` 200 → 100", { keys: { "controlPlane.volume.sizeGiB": 100 } }, undefined],
+    [
+      "`account.zones` (drops eu-central-1c)",
+      { keys: { "account.zones": ZONES, "controlPlane.placement": undefined } },
+      undefined,
+    ],
+    ["rds.SubnetGroup `orders`", { program: createStores({ subnetGroup: "database" }) }, STORES],
+  ])("fails the gate, and comes first: %s", async (cause, change, base) => {
+    const { passed, shown, section, judged } = await openPullRequest(change, base);
+    expect(passed).toBe(false);
+    expect(shown.split("\n")[2]).toBe("**Cannot be deployed**");
+    expect(section("Cannot be deployed")).toContain(`- ${cause}`);
+    expect(shown).not.toMatch(/no (?:data|node) is/i);
+    for (const format of ["sarif", "junit"] as const)
+      expect(formOf(format, judged)).toContain("change-must-be-deployable");
+  });
+
+  it("passes once if the pull request gives a reason", async () => {
+    const accepting = { "protection.acceptedChanges": { "network.vpcCidr": "never deployed" } };
+    const change = { keys: { "network.vpcCidr": "10.41.0.0/16", ...accepting } };
+    const { passed, shown } = await openPullRequest(change);
+    expect(passed).toBe(true);
+    expect(shown).toMatch(/^### Palisade: prod passed with 1 new suppression\n[\s\S]*Accepted: never deployed/);
+    expect(shown).not.toMatch(NO_DATA);
+    expect((await openPullRequest(change, { keys: accepting })).passed).toBe(false);
+  });
+});
+
+it.each<[readonly string[], Commit]>([
+  [
+    ["`backups.keepDays` 365 → 30", "`backups.keepMonths` 84 → 12"],
+    { keys: { "backups.keepDays": 30, "backups.keepMonths": 12 } },
+  ],
+  [
+    ["dynamodb.Table `sessions` (`the provider's region`): replaced"],
+    { program: createStores({ tableRegion: "eu-west-1" }) },
+  ],
+  [
+    ["`customers`", "`warehouse`", "`metrics`", "`media`", "`events` (`name`)", "`backupRetentionPeriod` 7 → 0"],
+    { program: createStores({ withoutOthers: true, stream: "v2", database: { backupRetentionPeriod: 0 } }) },
+  ],
+])("names lost data: %j", async (names, change) => {
+  const { shown, section } = await openPullRequest(change, STORES);
+  for (const name of names) expect(section("Data")).toContain(name);
+  expect(shown).not.toMatch(NO_DATA);
+});
+
+describe("a pull request that weakens the gate", () => {
+  const program = createStores({ database: { publiclyAccessible: true } });
+  const finding = "`resources-must-not-be-public` `orders`";
+
+  it("by a suppression shows its reason, owner and expiry", async () => {
+    const entry = { id: "INF-23", urn: "urn:pulumi:prod::*::aws:rds/instance:Instance::*", line: 2 } as const;
+    const entries = [
+      { ...entry, reason: "for the launch", owner: "shop", created: "2026-12-26", expires: "2027-03-01" },
+    ];
+    const { shown, section } = await openPullRequest({ program, suppressions: { entries, problems: [] } }, STORES);
+    expect(shown).toMatch(/^### Palisade: prod passed with 1 new suppression/);
+    expect(section("Suppressed")).toMatch(/`orders`.* Suppressed until 2027-03-01 by shop: for the launch/);
+  });
+
+  it("by a level shows what is no longer reported", async () => {
+    const { shown, section } = await openPullRequest(
+      { program, levels: { "resources-must-not-be-public": "disabled" } },
+      STORES,
+    );
+    expect(shown).toMatch(/^### Palisade: prod passed with 1 lowered policy/);
+    expect(section("Suppressed")).toContain(`No longer reported: INF-23 ${finding}`);
+  });
+
+  it("lists a new finding of a policy that was advisory already", async () => {
+    const base: Commit = { ...STORES, levels: { "resources-must-not-be-public": "advisory" } };
+    expect((await openPullRequest({ program }, base)).section("Warnings")).toContain(finding);
+  });
+});
+
+it("lists the keys that give access or take a protection away", async () => {
+  const keys = {
+    "encryption.wireGuard": false,
+    "logs.siem": undefined,
+    "addOns.kube-bench.enabled": false,
+    "backups.everyHours": 24,
+    "access.talos.admin": ["arn:aws:iam::444455556666:role/*"],
+    "account.deployPermissions": [{ actions: ["iam:*"], resources: ["*"] }],
+    "backups.secretsRecipients": [RECIPIENT],
+  };
+  const { section } = await openPullRequest({ keys });
+  for (const key of Object.keys(keys)) expect(section("Access and protections")).toContain(`- \`${key}\``);
+  expect(section("Access and protections")).toContain(RECIPIENT);
+  expect(section("Other changes")).toContain("bootstrap first");
+});
+
+it("follows the bounds of a pool, for nodes and for cost", async () => {
+  const smaller = await openPullRequest({ keys: { "workers.0.size": 3, "workers.0.max": 3 } });
+  expect(smaller.section("Nodes")).toContain("`workers[general].max` 12 → 3: terminates up to 9");
+  expect(smaller.section("Cost")).toMatch(/ -[\d,]+ USD/);
+  expect(smaller.shown).not.toMatch(NO_NODE);
+  const larger = await openPullRequest({ keys: { "workers.0.size": 12 } });
+  expect([larger.section("Cost"), larger.section("Other")]).toEqual(["", expect.stringContaining("no existing group")]);
+});
+
+it("names the ports and the cost of a public API", async () => {
+  const { section } = await openPullRequest({
+    keys: { "access.api": { exposure: "allow-list", cidrs: ["203.0.113.0/24"] } },
+  });
+  expect(section("Ports opened").split("\n")[1]).toBe(
+    "- `api-client to api-public-load-balancer: tcp 6443 by internet gateway for 203.0.113.0/24`",
+  );
+  expect(section("Cost")).toMatch(/ \+\d+ USD a month \([\d,]+ → [\d,]+\)$/);
+});
+
+it("counts one mistake in a patch once, and names the nodes by their pools", async () => {
+  const patch = { machine: { sysctls: { "net.core.bpf_jit_harden": "0" } } };
+  const { section } = await openPullRequest({ keys: { "talos.patches": [patch] } });
+  expect(section("Findings").split("\n").slice(1)).toEqual([
+    expect.stringContaining("`control plane nodes`, `pool general`, `pool ingress`: "),
+  ]);
+});
+
+it("gives no all-clear beside the baseline of an earlier release", async () => {
+  const strip = (json: string) => JSON.stringify({ ...JSON.parse(json), configuration: undefined, secrets: undefined });
+  const { shown, judged } = await openPullRequest({ keys: { "kubernetes.version": "1.36.3" } }, undefined, strip);
+  expect(shown.split("\n")[0]).toMatch(/earlier release.* unknown/);
+  expect(shown).toMatch(/May replace .*control-plane-a/);
+  expect(shown).not.toMatch(/no (?:data|node|port) is/i);
+  expect(Object.keys(JSON.parse(formOf("json", judged)).difference.impact)).toEqual(
+    expect.arrayContaining(["nodes", "data", "opened", "cost"]),
+  );
+});
