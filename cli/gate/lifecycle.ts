@@ -53,15 +53,9 @@ export function mayHoldData(urn: string, lifecycle?: Lifecycle): boolean {
   return lifecycle?.mayHoldData ?? (typeOf(urn).includes("/") && !holdsNoData(typeOf(urn)));
 }
 
-/** The fields of a recorded or exported resource that the policies don't read. */
-interface Options {
-  readonly custom?: boolean;
-  readonly provider?: string;
-  readonly aliases?: readonly string[];
-  readonly propertyDependencies?: Readonly<Record<string, readonly string[] | null>>;
-}
-
-export function collectLifecycles(resources: readonly (StateResource & Options)[]): Lifecycles {
+export function collectLifecycles(
+  resources: readonly (StateResource & { readonly aliases?: readonly string[] })[],
+): Lifecycles {
   const aliases = new Map<string | undefined, readonly string[]>();
   const byUrn = new Map(resources.map((resource) => [resource.urn, resource]));
   const parents = new Set(resources.map(({ parent }) => parent));
@@ -136,7 +130,7 @@ function describeProvider(
 
 /** `replacing` is undefined if any input could replace the resource. */
 function describeSources(
-  { inputs, propertyDependencies = {} }: StateResource & Options,
+  { inputs, propertyDependencies = {} }: StateResource,
   replacing: readonly string[] | undefined,
 ): Pick<Lifecycle, "sources" | "hasHiddenInput"> {
   const paths = replacing ?? Object.keys(inputs);

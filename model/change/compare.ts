@@ -97,7 +97,7 @@ function compareStores({ before, after, findChange }: Comparison): readonly Effe
     const deletion: Effect = { kind: "data", causes: findChange(key), text, steps };
     if (!same.some(({ isProtected }) => isProtected)) return [deletion];
     const fix = "first unprotect it in the state (docs/guides/upgrades.md#remove-a-protected-resource)";
-    return [{ kind: "rejected", key, causes: deletion.causes, text: "deletes protected resources", fix }, deletion];
+    return [{ kind: "rejected", key, causes: deletion.causes, text: `${text}, which Pulumi protects`, fix }, deletion];
   });
 }
 

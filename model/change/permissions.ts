@@ -3,12 +3,11 @@ import { grouped } from "../grouped";
 import { z } from "zod";
 import type { StackConfig } from "../../config/schema";
 import { deployRoleArns } from "../arns";
-import { boundaryPolicy } from "../deploy-role/boundary";
+import { type BoundaryPolicy, boundaryPolicy } from "../deploy-role/boundary";
 import { buildPodBoundary } from "../deploy-role/pod-boundary";
 import { DATA_SOURCES, deployPolicies } from "../deploy-role/policies";
 import { buildInlinePolicy } from "../deploy-role/team-permissions";
 import { TYPE_ACTIONS } from "../deploy-role/type-actions";
-import type { PolicyDocument } from "../iam/iam-document";
 import { arn, nameStateBucket, PROJECT } from "../names";
 import { digestValue } from "./settings";
 
@@ -36,10 +35,10 @@ export function listPermissions(config: StackConfig, types: readonly string[]): 
   ];
 }
 
-function listStatements(holder: string, { Statement }: PolicyDocument): readonly Permission[] {
-  return Statement.map(({ Sid: _, Action, Resource, ...rest }) => ({
-    scope: digestValue([holder, rest]),
-    isDenial: rest.Effect === "Deny",
+function listStatements(holder: string, document: BoundaryPolicy["document"]): readonly Permission[] {
+  return document.Statement.map(({ Effect, Action, Resource, Condition }) => ({
+    scope: digestValue([holder, Effect, Condition]),
+    isDenial: Effect === "Deny",
     actions: [Action ?? "*"].flat(),
     resources: [Resource ?? "*"].flat(),
   }));

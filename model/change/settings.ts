@@ -138,13 +138,14 @@ export function listChanges(before: Settings, after: Settings): readonly Setting
   const sections = changes.filter(({ key }) => hasKeysBelow(key.replace(/\[[^\]]*\]$/, "")));
   const collect = (side: Settings, key: string): Setting => {
     const below = Object.entries(side).filter(([name, value]) => name.startsWith(`${key}.`) && value !== null);
-    return read(side, key) && Object.fromEntries(below.map(([name, value]) => [name.slice(key.length + 1), value]));
+    const entries = below.map(([name, value]) => [name.slice(key.length + 1), value] as const);
+    return read(side, key) ? Object.fromEntries(entries) : null;
   };
   return changes
     .filter(({ key }) => !sections.some((section) => key.startsWith(`${section.key}.`)))
     .map((change) =>
       sections.includes(change)
-        ? { key: change.key, before: collect(before, change.key) ?? null, after: collect(after, change.key) ?? null }
+        ? { key: change.key, before: collect(before, change.key), after: collect(after, change.key) }
         : change,
     );
 }

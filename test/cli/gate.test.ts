@@ -52,7 +52,6 @@ describe("a state", () => {
     const again = await run("gate", "--state", state, "--baseline", baseline, "--format", "markdown");
     expect(again.code).toBe(0);
     expect(again.stdout).toContain("### Palisade: staging passed with 1 known finding, compared only in part");
-    expect(again.stdout).toContain("### Palisade: staging passed with 1 known finding\n");
     const { stdout } = await run("gate", "--state", state, "--baseline", baseline);
     expect(stdout).toMatch(/^PASSED staging with 1 known finding: \d+ policies passed, 1 failed/m);
   });

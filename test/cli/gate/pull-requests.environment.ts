@@ -46,11 +46,7 @@ function createStores({
     new aws.cognito.UserPool("customers", {}, opts);
     new aws.redshiftserverless.Namespace("warehouse", { namespaceName: "warehouse" }, opts);
     new aws.timestreamwrite.Database("metrics", { databaseName: "metrics" }, opts);
-    new aws.fsx.OpenZfsFileSystem(
-      "media",
-      { deploymentType: "SINGLE_AZ_1", throughputCapacity: 64, subnetIds: "s" },
-      opts,
-    );
+    new aws.fsx.OpenZfsFileSystem("media", { deploymentType: "SINGLE_AZ_1", throughputCapacity: 64, subnetIds }, opts);
   };
 }
 
