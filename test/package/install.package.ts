@@ -1,6 +1,7 @@
 /** The package as a team has it: packed, installed in an empty folder from a tarball and from git, and used there by its own commands and by the Pulumi CLI. */
 
 import {
+  cpSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -8,6 +9,7 @@ import {
   readFileSync,
   realpathSync,
   rmSync,
+  symlinkSync,
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
@@ -63,6 +65,25 @@ describe("from a tarball", () => {
     expect(done(run(team, ["npx", "palisade", "preview", "dev"]))).toContain("PASSED dev");
     expect(done(run(team, ["npx", "palisade", "gate"]))).toContain("PASSED dev");
     expect(done(run(team, ["npx", "palisade", "policy"]))).toContain("policy/ is ready");
+  });
+
+  it("compares the project with an earlier commit", () => {
+    const project = emptyFolder("repository");
+    cpSync(team, project, { recursive: true, filter: (path) => !path.endsWith("node_modules") });
+    symlinkSync(join(team, "node_modules"), join(project, "node_modules"));
+    const against = () => run(project, ["npx", "palisade", "preview", "dev", "--against", "HEAD"]);
+    expect(against()).toMatchObject({ code: 2, stderr: expect.stringContaining("no Git repository") });
+    const git = ["git", "-c", "user.name=test", "-c", "user.email=test@example.com"];
+    for (const words of [["init"], ["add", ".", ":!node_modules"], ["commit", "-m", "Add dev"]]) {
+      done(run(project, [...git, ...words]));
+    }
+    const file = join(project, "Pulumi.dev.yaml");
+    writeFileSync(file, readFileSync(file, "utf8").replace(/vpcCidr: \S+/, "vpcCidr: 10.77.0.0/16"));
+    const { code, stdout } = against();
+    expect(code).toBe(1);
+    expect(stdout).toMatch(
+      /^FAILED dev against HEAD.*\n\nCannot be deployed\n- network\.vpcCidr \S+ → 10\.77\.0\.0\/16: /,
+    );
   });
 
   it("exports the component classes, with their types", () => {
