@@ -1,5 +1,7 @@
 /** Judges a recorded or exported stack with the rules of the policy pack, without Pulumi's engine, providers or network. */
+import { visible } from "../config/visible-text";
 import { RULES } from "../policy/catalogue";
+import { updateDigests, warnOfEarlierDigests } from "../policy/kubernetes/earlier-digests";
 import { isLowered, type Level, type Levels, levelOf, OWN_LEVELS } from "../policy/levels";
 import { type Change, changesOf, type Given } from "../policy/remediation";
 import { guarded, type Judgement, type Rule } from "../policy/rule";
@@ -30,10 +32,11 @@ export function judge(
   const correcting = rules.filter((rule) => levelOf(levels, rule) === "remediate");
   const { corrected, inputs, stack } =
     correcting.length === 0 ? viewsOf(state) : correctedViews(state, correcting, suppressions);
+  const current = updateDigests(suppressions, stack);
   const judgedBy = (rule: Rule) => {
     const level = levelOf(levels, rule);
     const judgements = level === "disabled" ? [] : judgementsOf(rule, inputs, stack);
-    const findings = findingsOf(rule, level, judgements, suppressions, stack);
+    const findings = findingsOf(rule, level, judgements, current, stack);
     const remedied = correcting.includes(rule)
       ? corrected.filter(isCorrectedBy(rule)).map(({ resource }) => resource.urn)
       : [];
@@ -46,7 +49,7 @@ export function judge(
   return verdictOf(
     suppressions === NO_SUPPRESSIONS ? judged : [...judged, judgedBy(suppressionRule(suppressions))],
     findNotEvaluated(stack, state.deployment.resources as readonly PricedResource[]),
-    collectWarnings(stack, suppressions, found),
+    [...collectWarnings(stack, current, found), ...warnOfEarlierDigests(suppressions, stack).map(visible)],
   );
 }
 

@@ -7,6 +7,7 @@ import type {
   StackValidationArgs,
 } from "@pulumi/policy";
 import { describeUncoveredTypes, findUncoveredTypes } from "./coverage";
+import { updateDigests, warnOfEarlierDigests } from "./kubernetes/earlier-digests";
 import { warnOfReservedHostnames } from "./kubernetes/reserved-hostnames";
 import { changesOf, writeChanges } from "./remediation";
 import { guarded, type Judgement, type Rule, type RuleFacts } from "./rule";
@@ -35,10 +36,13 @@ export function policiesOf(
 ): Policies {
   const all = suppressions === NO_SUPPRESSIONS ? rules : [...rules, suppressionRule(suppressions)];
   const inputs: SeenInputs = new Map();
+  let current = suppressions;
   const stackFor = viewsByRequest(inputs, (stack) => {
     const types = describeUncoveredTypes(findUncoveredTypes(stack));
     if (types.length > 0) notify(`Not evaluated by Palisade: ${[...types, NO_COSTS].join(". ")}.`);
-    for (const warning of warnOfReservedHostnames(stack)) notify(`warning: ${warning}`);
+    const warnings = [...warnOfReservedHostnames(stack), ...warnOfEarlierDigests(suppressions, stack)];
+    for (const warning of warnings) notify(`warning: ${warning}`);
+    current = updateDigests(suppressions, stack);
   });
   return all.map((rule) => {
     const metadata = {
@@ -59,7 +63,7 @@ export function policiesOf(
             stack = stackFor(rule, resources);
             return rule.judge(stack);
           });
-          report(rule, judgements, suppressions, reportViolation, stack);
+          report(rule, judgements, current, reportViolation, stack);
         },
       };
     }

@@ -4,6 +4,7 @@ import type { Region } from "@pulumi/aws";
 import { Provider } from "@pulumi/aws/provider";
 import * as pulumi from "@pulumi/pulumi";
 import type { ApplicationHome } from "../components/application-home";
+import { recordChartOutputs } from "../components/chart-outputs";
 import { DestroyGuard } from "../components/destroy-guard";
 import { Environment } from "../components/environment";
 import { ReadyCluster } from "../components/ready-cluster";
@@ -110,6 +111,9 @@ async function makeCluster(): Promise<Cluster> {
     },
     { providers: { aws: provider } },
   );
+
+  // After the environment, whose own charts have no digest.
+  pulumi.runtime.registerStackTransformation(recordChartOutputs);
 
   new DestroyGuard("destroy-guard", { protect: plan.storage.protect, guards: environment });
   // Protected like the guard: a refused destroy would delete it otherwise, and the next run make it again.

@@ -7,18 +7,25 @@ import { existsSync, readFileSync } from "node:fs";
 import { devNull } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { parse } from "yaml";
-import type { ResourceView } from "../stack/stack";
+import { policyFactsOf } from "../stack/environment";
+import type { ResourceView, StackView } from "../stack/stack";
 import { at, hasHidden, isHidden, isObject, listOf, type Properties, properties, type Value } from "../stack/value";
 import { yamlDocuments } from "../stack/yaml-documents";
-import { computeDigest, hashChart, removeStrings } from "./helm-digest";
+import { computeDigest, hashChart, listPlainStrings, removeStrings } from "./helm-digest";
 
 export const HELM_RELEASE = "kubernetes:helm.sh/v3:Release";
 export const HELM_CHART = "kubernetes:helm.sh/v4:Chart";
 
-/** `digest` is undefined if nothing pins the chart. */
+export interface Digests {
+  /** Undefined if nothing pins the chart. */
+  readonly digest?: string | undefined;
+  /** Without the strings of the values. */
+  readonly earlierDigest?: string | undefined;
+}
+
 export type Rendered =
   | { readonly documents: readonly Value[]; readonly namespace: string }
-  | { readonly problem: string; readonly digest?: string };
+  | ({ readonly problem: string } & Digests);
 
 const TIMEOUT_SECONDS = 60;
 const MAX_OUTPUT_MIB = 64;
@@ -26,7 +33,8 @@ const MAX_OUTPUT_MIB = 64;
 const UNKNOWN_TEXT = "04da6b54-80e4-46f7-96ec-b56ff0331ba9";
 const EXACT_VERSION = /^v?\d+\.\d+\.\d+(?:[-+][\w.+-]+)?$/;
 
-export function renderChart(resource: ResourceView, kubernetesVersion: string | undefined): Rendered {
+export function renderChart(resource: ResourceView, stack: StackView): Rendered {
+  const { kubernetesVersion } = policyFactsOf(stack);
   const { chart, version } = resource.props;
   const namespace = at(resource.props, "namespace") || "default";
   if (typeof chart !== "string" || typeof namespace !== "string") {
@@ -36,20 +44,34 @@ export function renderChart(resource: ResourceView, kubernetesVersion: string | 
   if (typeof values === "string") return { problem: values };
   const repository = at(resource.props, "repositoryOpts", "repo") || null;
   const path = resolve(findProjectFolder(), chart);
-  const pin = (source: Value): string => computeDigest([source, namespace, removeStrings(values)]);
+  const pin = (source: Value): Digests => {
+    const parts: readonly Value[] = [source, namespace, removeStrings(values)];
+    const outputs = findOutputPaths(stack, resource);
+    const strings = outputs === undefined ? [] : listPlainStrings(values, outputs);
+    return { digest: computeDigest([...parts, ...strings]), earlierDigest: computeDigest(parts) };
+  };
   if (repository === null && existsSync(path)) {
     const rendered = findObstacle(resource) ?? runHelm(resource, { path, namespace, values, kubernetesVersion });
     if (typeof rendered !== "string") return { documents: rendered, namespace };
-    return { problem: rendered, digest: pin(hashChart(path)) };
+    return { problem: rendered, ...pin(hashChart(path)) };
   }
   if (repository === null && /^[./]|^(?!\w+:\/\/).*\.tgz$/.test(chart)) {
     return { problem: "its path does not exist; give the path from the folder of Pulumi.yaml" };
   }
   const problem = "it is not in the project; download it with helm pull, and set chart to the archive's path";
   // The provider fills in `version` once it has read the chart, so it counts only where the reference has none.
-  if (/@sha256:\w{64}$|\d\.tgz$|^oci:.*:v?\d+\.\d+\.\d+$/.test(chart)) return { problem, digest: pin(chart) };
+  if (/@sha256:\w{64}$|\d\.tgz$|^oci:.*:v?\d+\.\d+\.\d+$/.test(chart)) return { problem, ...pin(chart) };
   if (typeof version !== "string" || !EXACT_VERSION.test(version)) return { problem };
-  return { problem, digest: pin([repository, chart, version.replace(/^v/, "")]) };
+  return { problem, ...pin([repository, chart, version.replace(/^v/, "")]) };
+}
+
+/** From components/chart-outputs.ts. Undefined for a chart that no `deploy()` came before: any string may be a secret. */
+function findOutputPaths(stack: StackView, { type, name, parent }: ResourceView): readonly Value[] | undefined {
+  const record = stack
+    .ofType("palisade:kubernetes:ChartOutputs")
+    .find((one) => one.parent === parent && one.name === `${name}-${type.split(":").at(-1)}`);
+  const paths = record?.props["paths"];
+  return Array.isArray(paths) ? paths : undefined;
 }
 
 /** The provider resolves paths from the project's folder, but the engine starts the pack in `policy/`. */

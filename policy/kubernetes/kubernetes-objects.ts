@@ -1,7 +1,6 @@
 /** Every Kubernetes object of a stack, from typed and custom resources, lists and manifests, and the pods that they create. */
 import { decimal, type Section, within } from "../machine-config/machine-config";
 import { type Check, inconclusive } from "../rule";
-import { policyFactsOf } from "../stack/environment";
 import { oncePerStack, push, type ResourceView, type StackView } from "../stack/stack";
 import {
   allOf,
@@ -16,7 +15,7 @@ import {
   type Value,
 } from "../stack/value";
 import { yamlDocuments } from "../stack/yaml-documents";
-import { HELM_CHART, HELM_RELEASE, renderChart } from "./helm-render";
+import { type Digests, HELM_CHART, HELM_RELEASE, renderChart } from "./helm-render";
 import { findReviewedChart } from "./reviewed-charts";
 
 export { HELM_RELEASE };
@@ -187,7 +186,7 @@ export function objectsOfResource(stack: StackView, resource: ResourceView): rea
 export interface KubernetesObjects {
   readonly objects: readonly KubernetesObject[];
   /** What brings objects to the cluster, and why some of them cannot be judged. */
-  readonly sources: readonly { readonly resource: ResourceView; readonly unseen: readonly Check[] }[];
+  readonly sources: readonly { readonly resource: ResourceView; readonly unseen: readonly (Check & Digests)[] }[];
 }
 
 /** Components whose children are the objects. */
@@ -206,7 +205,7 @@ export const kubernetesObjects = oncePerStack((stack): KubernetesObjects => {
   };
 });
 
-type Found = KubernetesObject | Check;
+type Found = KubernetesObject | (Check & Digests);
 
 function readResource(stack: StackView, resource: ResourceView, hasChildren: boolean): readonly Found[] {
   if (resource.type === HELM_RELEASE) return findReviewedChart(resource) ? [] : readChart(stack, resource);
@@ -219,10 +218,10 @@ function readResource(stack: StackView, resource: ResourceView, hasChildren: boo
 const NO_DIGEST = "none";
 
 function readChart(stack: StackView, resource: ResourceView): readonly Found[] {
-  const rendered = renderChart(resource, policyFactsOf(stack).kubernetesVersion);
+  const rendered = renderChart(resource, stack);
   if ("problem" in rendered) {
-    const { problem, digest = NO_DIGEST } = rendered;
-    return [{ ...inconclusive(`the chart was not checked: ${problem} (digest: ${digest})`), digest }];
+    const { problem, digest = NO_DIGEST, earlierDigest } = rendered;
+    return [{ ...inconclusive(`the chart was not checked: ${problem} (digest: ${digest})`), digest, earlierDigest }];
   }
   const { documents, namespace } = rendered;
   // Helm creates it without labels, quota or network policy, unless it exists.

@@ -3,11 +3,13 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ROOT } from "../../cli/root";
+import { CILIUM } from "../../model/add-ons/pins";
+import { chartFile } from "../../model/add-ons/release";
 import { namespaceObjects } from "../../model/kubernetes/namespace";
 import { HELM_CHART, HELM_RELEASE } from "../../policy/kubernetes/helm-render";
 import { environment, type Inputs, resource } from "../policy/fixture";
 import { createRelease, listOpenFindings } from "../policy/kubernetes/helm-fixture";
-import { container, podSpec, typeOf } from "../policy/kubernetes-fixture";
+import { container, ofAddOns, podSpec, typeOf } from "../policy/kubernetes-fixture";
 
 process.env["PALISADE_HELM"] ??= join(ROOT, ".palisade", "tools", "helm");
 
@@ -104,4 +106,16 @@ test("the chart is rendered for the cluster's Kubernetes version", () => {
 test("a pod among the CRDs is checked, because Helm installs whatever is there", () => {
   writeFileSync(join(chart, "crds", "pod.yaml"), formatPod("hidden", { hostPID: true }));
   expect(listMessages({})).toEqual([expect.stringMatching(/^Pod\/hidden/)]);
+});
+
+test("a chart must not declare an object of an add-on again", () => {
+  const config = { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "cilium-config" } };
+  writeFileSync(join(chart, "templates", "config.yaml"), JSON.stringify(config));
+  const namespace = "kube-system";
+  const cilium = ofAddOns(
+    resource(HELM_RELEASE, "cilium", { name: "cilium", namespace, chart: chartFile(CILIUM.chart) }),
+  );
+  expect(listOpenFindings([cilium, createRelease({ chart, namespace })]).map(({ message }) => message)).toContainEqual(
+    expect.stringContaining("must not change ConfigMap kube-system/cilium-config"),
+  );
 });

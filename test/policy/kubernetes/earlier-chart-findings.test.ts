@@ -24,8 +24,8 @@ jest.mock("../../../policy/kubernetes/helm-render", () => {
   const real = jest.requireActual("../../../policy/kubernetes/helm-render");
   return {
     ...real,
-    renderChart: (view: { props: { chart: string } }) =>
-      view.props.chart === "local" ? { documents: mockDocuments, namespace: "shop" } : real.renderChart(view),
+    renderChart: (view: { props: { chart: string } }, stack: unknown) =>
+      view.props.chart === "local" ? { documents: mockDocuments, namespace: "shop" } : real.renderChart(view, stack),
   };
 });
 

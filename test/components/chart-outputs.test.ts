@@ -1,0 +1,104 @@
+/** The digest of a team's remote chart, from the program to the policies. */
+import { Release, type ReleaseArgs } from "@pulumi/kubernetes/helm/v3/release";
+import { Chart } from "@pulumi/kubernetes/helm/v4/chart";
+import * as pulumi from "@pulumi/pulumi";
+import { judge, type State } from "../../cli/judge";
+import { recordChartOutputs } from "../../components/chart-outputs";
+import { visibleObjects } from "../../policy/kubernetes/kubernetes-judgement";
+import { policiesOf } from "../../policy/pack";
+import { readSuppressions, type Suppressions } from "../../policy/suppressions";
+import { call, server, stackRequest } from "../policy/sdk-handlers";
+import { Recording } from "./recording";
+
+const REMOTE = { chart: "shop", version: "1.2.3", namespace: "shop", repositoryOpts: { repo: "https://example.com" } };
+/** What 7b8e0db computes for that chart with one string in `image.tag`. */
+const RELEASED_DIGEST = "sha256:732d0a57c2f04b835c06f7fb30f1a1e6";
+
+async function run(create: () => unknown): Promise<State> {
+  const { stack } = await Recording.of(() => {
+    pulumi.runtime.registerStackTransformation(recordChartOutputs);
+    create();
+  });
+  return stack.judged;
+}
+
+function release(args: Partial<ReleaseArgs>): Promise<State> {
+  return run(() => new Release("shop", { ...REMOTE, ...args }));
+}
+
+function listDigests(state: State): readonly unknown[] {
+  return judge(state, [visibleObjects]).findings.map(({ digest }) => digest);
+}
+
+function accept(digest: unknown): Suppressions {
+  const entry = { id: "K8S-10", urn: "urn:pulumi:*::*::shop", digest, reason: "the platform team has read it" };
+  const suppressions = [{ ...entry, owner: "platform", created: "2026-12-01", expires: "2026-12-31" }];
+  return readSuppressions(JSON.stringify({ suppressions }), [visibleObjects], "2026-12-02");
+}
+
+type Make = (text: string) => Partial<ReleaseArgs>;
+
+async function countDigests(make: Make): Promise<number> {
+  const states = [await run(() => new Release("shop", { ...REMOTE, ...make("one") }))];
+  states.push(await run(() => new Release("shop", { ...REMOTE, ...make("two") })));
+  return new Set(states.flatMap(listDigests)).size;
+}
+
+test.each<[string, Make]>([
+  ["an image", (tag) => ({ values: { image: { tag } } })],
+  ["a string beside a secret", (arg) => ({ values: { args: [pulumi.secret("a"), arg] } })],
+  ["a string in a file", (tag) => ({ valueYamlFiles: [new pulumi.asset.StringAsset(`tag: ${tag}`)] })],
+])("the digest covers %s", async (_, make) => {
+  expect(await countDigests(make)).toBe(2);
+});
+
+test.each<[string, Make]>([
+  ["a secret", (text) => ({ values: { args: ["a", pulumi.secret(text)] } })],
+  ["an output", (text) => ({ values: { db: pulumi.output({ host: text }), tag: "1" } })],
+  ["a promise", (text) => ({ values: { host: Promise.resolve(text) } })],
+  ["a secret file", (text) => ({ valueYamlFiles: [pulumi.secret(new pulumi.asset.StringAsset(`key: ${text}`))] })],
+])("the digest leaves out %s", async (_, make) => {
+  expect(await countDigests(make)).toBe(1);
+});
+
+test("charts with one name each have their own record", async () => {
+  const create = (text: string): Promise<State> =>
+    run(() => {
+      const parent = new pulumi.ComponentResource("shop:index:Site", "site");
+      new Release("shop", { ...REMOTE, values: { tag: pulumi.secret(text) } });
+      new Release("shop", { ...REMOTE, values: { tag: text } }, { parent });
+      new Chart("shop", { ...REMOTE, values: { tag: text } });
+    });
+  const [one, two] = [listDigests(await create("one")), listDigests(await create("two"))];
+  expect(one).toHaveLength(3);
+  expect(one.filter((digest) => two.includes(digest))).toHaveLength(1);
+});
+
+test.each(["1.0.0", "", Promise.resolve("1.0.0")])("a chart accepted with the tag %j takes no other", async (tag) => {
+  const accepted = await release({ values: { image: { tag } } });
+  const suppressions = accept(listDigests(accepted)[0]);
+  expect(judge(accepted, [visibleObjects], suppressions)).toMatchObject({ passed: true, warnings: [] });
+  const changed = await release({ values: { image: { tag: "latest" } } });
+  expect(judge(changed, [visibleObjects], suppressions).passed).toBe(false);
+});
+
+describe("the digest of a released version", () => {
+  it("still accepts its chart, with a warning that has the new digest", async () => {
+    const state = await release({ values: { image: { tag: "1.0.0" } } });
+    const warning = expect.stringMatching(`any image.*write digest: ${String(listDigests(state)[0])}$`);
+    expect(judge(state, [visibleObjects], accept(RELEASED_DIGEST))).toMatchObject({
+      passed: true,
+      warnings: [warning],
+    });
+    const notices: string[] = [];
+    const policies = policiesOf([visibleObjects], accept(RELEASED_DIGEST), (notice) => notices.push(notice));
+    const handler = server.makeAnalyzeStackRpcFun("palisade", "0.1.0", "advisory", policies);
+    expect(JSON.stringify((await call(handler, stackRequest(state))).toObject())).not.toContain("was not checked");
+    expect(notices).toContainEqual(warning);
+  });
+
+  it("accepts no more than it did", async () => {
+    const state = await release({ values: { image: { tag: "1.0.0" }, hostNetwork: true } });
+    expect(judge(state, [visibleObjects], accept(RELEASED_DIGEST)).passed).toBe(false);
+  });
+});
