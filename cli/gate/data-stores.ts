@@ -1,6 +1,7 @@
-/** The resource types that hold data, and the inputs whose change replaces them. */
+/** The resource types that hold data, and the inputs whose change can delete it. */
 import { isFromStackFile } from "../../policy/stack/origin";
 import { typeOf } from "../exported-state";
+import { AWS_STORES } from "./aws-stores";
 
 export { deletesDataByRule, holdsNoData } from "./stateless-types";
 
@@ -12,80 +13,60 @@ export interface StoreType {
   readonly atRisk: readonly string[];
 }
 
-const ENCRYPTION = ["kmsKeyId", "storageEncrypted"];
-const CLUSTER = [
-  ...ENCRYPTION,
-  ...["availabilityZones", "clusterIdentifier", "dbSubnetGroupName", "engine", "masterUsername", "snapshotIdentifier"],
-];
-const BUCKET = ["bucket", "bucketPrefix", "objectLockEnabled"];
-const KUBERNETES_NAME = ["metadata.name", "metadata.namespace"];
+const inSpec = (...fields: readonly string[]): readonly string[] => fields.map((field) => `spec.${field}`);
 
 /**
- * AWS: what terraform-provider-aws 6.46.0 planned as a replacement; DynamoDB from its documentation. Kubernetes:
- * `forceNew` in the provider's diff.go. For a type with an empty list, only its removal is reported.
+ * From `forceNew` in the Kubernetes provider's diff.go, at 4.24. Another name or namespace replaces any object, and an
+ * object is deleted with its owner.
  */
-const STORES: Readonly<Record<string, readonly string[]>> = {
-  "aws:backup/vault:Vault": [],
-  "aws:cloudwatch/logGroup:LogGroup": ["name", "namePrefix"],
-  "aws:docdb/cluster:Cluster": [...CLUSTER, "port"],
-  "aws:dynamodb/table:Table": ["hashKey", "localSecondaryIndexes", "name", "rangeKey"],
-  "aws:ebs/volume:Volume": ["availabilityZone", "encrypted", "kmsKeyId", "multiAttachEnabled", "snapshotId"],
-  "aws:ecr/repository:Repository": ["encryptionConfigurations", "name"],
-  "aws:efs/fileSystem:FileSystem": [
-    "availabilityZoneName",
-    "creationToken",
-    "encrypted",
-    "kmsKeyId",
-    "performanceMode",
-  ],
-  "aws:elasticache/replicationGroup:ReplicationGroup": [
-    ...["atRestEncryptionEnabled", "kmsKeyId", "port", "replicationGroupId"],
-    ...["snapshotArns", "snapshotName", "subnetGroupName"],
-  ],
-  "aws:kinesis/stream:Stream": [],
-  // What it has encrypted becomes unreadable.
-  "aws:kms/key:Key": ["customerMasterKeySpec", "keyUsage"],
-  "aws:memorydb/cluster:Cluster": [],
-  "aws:msk/cluster:Cluster": [],
-  "aws:neptune/cluster:Cluster": [],
-  "aws:opensearch/domain:Domain": ["domainName"],
-  "aws:rds/cluster:Cluster": [...CLUSTER, "databaseName", "engineMode", "sourceRegion"],
-  "aws:rds/instance:Instance": [
-    ...ENCRYPTION,
-    ...["availabilityZone", "backupTarget", "customIamInstanceProfile", "dbName", "engine"],
-    ...["ncharCharacterSetName", "snapshotIdentifier", "timezone", "username"],
-  ],
-  "aws:redshift/cluster:Cluster": [],
-  "aws:s3/bucket:Bucket": BUCKET,
-  "aws:s3/bucketV2:BucketV2": BUCKET,
-  "aws:sqs/queue:Queue": ["fifoQueue", "name"],
-  "kubernetes:core/v1:PersistentVolumeClaim": [
-    ...KUBERNETES_NAME,
-    ...["spec.accessModes", "spec.selector", "spec.storageClassName", "spec.volumeName"],
-  ],
+const KUBERNETES_STORES: Readonly<Record<string, StoreType>> = {
+  // Its PVCs outlive a replacement and a smaller number of replicas, unless its retention policy deletes them.
+  "kubernetes:apps/v1:StatefulSet": {
+    replacedBy: [],
+    atRisk: [
+      ...inSpec("ordinals", "persistentVolumeClaimRetentionPolicy", "podManagementPolicy", "replicas"),
+      ...inSpec("revisionHistoryLimit", "selector", "serviceName", "volumeClaimTemplates"),
+    ],
+  },
+  // Its PVCs are deleted with it.
+  "kubernetes:core/v1:Namespace": { replacedBy: [], atRisk: [] },
+  "kubernetes:core/v1:PersistentVolume": {
+    replacedBy: [
+      ...inSpec("awsElasticBlockStore", "azureDisk", "azureFile", "cephfs", "cinder", "csi", "fc", "flexVolume"),
+      ...inSpec("flocker", "gcePersistentDisk", "glusterfs", "hostPath", "iscsi", "local", "nfs"),
+      ...inSpec("photonPersistentDisk", "portworxVolume", "quobyte", "rbd", "scaleIO", "storageos", "vsphereVolume"),
+    ],
+    atRisk: inSpec("claimRef", "persistentVolumeReclaimPolicy"),
+  },
+  "kubernetes:core/v1:PersistentVolumeClaim": {
+    replacedBy: inSpec("accessModes", "selector", "storageClassName", "volumeName"),
+    atRisk: [],
+  },
+  // The provider's setting `enableSecretMutable` decides whether other content replaces it.
+  "kubernetes:core/v1:Secret": { replacedBy: ["type"], atRisk: ["data", "stringData"] },
 };
 
 /** Palisade's own resources of these types hold nothing that it cannot create again. */
-const TEAM_STORES: typeof STORES = {
-  "aws:ec2/instance:Instance": [
-    ...["ami", "associatePublicIpAddress", "ebsOptimized", "primaryNetworkInterface", "subnetId"],
-    ...["rootBlockDevice.encrypted", "rootBlockDevice.kmsKeyId"],
-  ],
-  "aws:secretsmanager/secret:Secret": ["name", "namePrefix"],
-  // Its PVCs are deleted with it.
-  "kubernetes:core/v1:Namespace": KUBERNETES_NAME,
-};
-
-/** A dot leads into an object. Undefined for a resource that holds no data. */
-export function listReplacingInputs(urn: string): readonly string[] | undefined {
-  const type = typeOf(urn);
-  const inputs = STORES[type] ?? (isFromStackFile(urn) ? undefined : TEAM_STORES[type]);
-  return inputs && [...inputs, "region"];
-}
+const TEAM_ONLY = /:(?:ec2\/instance:Instance|Parameter|Secret|StatefulSet|v1:Namespace)$/;
 
 /** Undefined for a type that is not known to hold data. */
 export function findStoreType(urn: string): StoreType | undefined {
-  const inputs = listReplacingInputs(urn)?.filter((input) => input !== "region");
-  if (inputs === undefined || inputs.length === 0) return undefined;
-  return { replacedBy: typeOf(urn).startsWith("aws:") ? [...inputs, "region"] : inputs, atRisk: [] };
+  const type = typeOf(urn);
+  if (TEAM_ONLY.test(type) && isFromStackFile(urn)) return undefined;
+  const kubernetes = KUBERNETES_STORES[type];
+  if (kubernetes !== undefined)
+    return extend(kubernetes, ["metadata.name", "metadata.namespace"], ["metadata.ownerReferences"]);
+  // The same resource under its former name, where two inputs are lists.
+  const isBucketV2 = type === "aws:s3/bucketV2:BucketV2";
+  const aws = AWS_STORES[isBucketV2 ? "aws:s3/bucket:Bucket" : type];
+  return aws && extend(aws, ["region"], isBucketV2 ? ["serverSideEncryptionConfigurations", "versionings"] : []);
+}
+
+function extend(store: StoreType, replacedBy: readonly string[], atRisk: readonly string[]): StoreType {
+  return { replacedBy: [...store.replacedBy, ...replacedBy], atRisk: [...store.atRisk, ...atRisk] };
+}
+
+/** Undefined for a resource that holds no data. */
+export function listReplacingInputs(urn: string): readonly string[] | undefined {
+  return findStoreType(urn)?.replacedBy;
 }

@@ -1,4 +1,5 @@
 /** The resource types that hold no data, and those that set rules for the data of other resources. */
+import { isObject } from "../../config/schema-walk";
 
 /**
  * By module of @pulumi/aws: the names of its types that hold no data, as a regular expression. Keys and credentials
@@ -113,6 +114,10 @@ export function holdsNoData(type: string, inputs?: Readonly<Record<string, unkno
     // The private key of an imported certificate cannot be issued again.
     if (type === "aws:acm/certificate:Certificate") return lacks("privateKey") && lacks("privateKeyWo");
     return matches(AWS[module], name);
+  }
+  if (type === "kubernetes:apps/v1:StatefulSet") {
+    const spec = inputs?.["spec"];
+    return isObject(spec) && spec["template"] !== undefined && spec["volumeClaimTemplates"] === undefined;
   }
   return provider === "kubernetes" && matches(KUBERNETES[module], name.replace(/Patch$/, ""));
 }

@@ -1,4 +1,6 @@
+import { AWS_STORES } from "../../../cli/gate/aws-stores";
 import { deletesDataByRule, findStoreType, holdsNoData } from "../../../cli/gate/data-stores";
+import { ENVIRONMENT } from "../../../policy/stack/environment";
 
 const createUrn = (type: string): string => `urn:pulumi:prod::shop::${type}::orders`;
 
@@ -54,4 +56,22 @@ test.each([
 test("another region replaces a store of AWS, and not one of Kubernetes", () => {
   expect(findStoreType(createUrn("aws:sqs/queue:Queue"))?.replacedBy).toContain("region");
   expect(findStoreType(createUrn("kubernetes:core/v1:PersistentVolumeClaim"))?.replacedBy).not.toContain("region");
+});
+
+test("a StatefulSet holds data only with claim templates", () => {
+  const type = "kubernetes:apps/v1:StatefulSet";
+  expect(holdsNoData(type, { spec: { template: {} } })).toBe(true);
+  expect(holdsNoData(type, { spec: { template: {}, volumeClaimTemplates: [{}] } })).toBe(false);
+  expect(holdsNoData(type, { spec: "unknown" })).toBe(false);
+});
+
+test("no store is also listed as holding no data", () => {
+  expect(Object.keys(AWS_STORES).filter((type) => holdsNoData(type, {}))).toEqual([]);
+});
+
+test("Palisade's own instances and secrets are no stores, and its buckets are", () => {
+  const isStore = (type: string) => findStoreType(createUrn(`${ENVIRONMENT}$${type}`)) !== undefined;
+  expect(["aws:ec2/instance:Instance", "aws:secretsmanager/secret:Secret"].filter(isStore)).toEqual([]);
+  expect(isStore("aws:s3/bucket:Bucket")).toBe(true);
+  expect(findStoreType(createUrn("aws:ec2/instance:Instance"))?.replacedBy).toContain("ami");
 });
