@@ -1,24 +1,21 @@
 /**
- * Says for each input of an AWS resource whether a change replaces the resource or updates it in place.
+ * Says for each input of an AWS resource whether a change replaces the resource or updates it in place. Where that
+ * depends on the value, `SOMETIMES` in `aws-changes.ts` decides.
  *
- * Measured with terraform-provider-aws 5.100.0: it planned a change, removal or addition of each input of the recorded environments, one at a time, against
- * a state of the same resource, without AWS. Where the result depends on the value, `SOMETIMES` in `aws-changes.ts` decides.
- * @pulumi/aws 7 uses provider 6, which could not be measured. What 5.100.0 doesn't have is taken from the source and documentation of provider 6:
- * `region` (of any type), `primaryNetworkInterface` (measured as its equivalent in 5.100.0, a `network_interface` block with index 0), a VPC
- * endpoint's `privateDnsEnabled` (which 5.100.0 always updates), and everything about functions and their permissions, objects in buckets, lifecycle hooks, metric alarms, input transformers, snapshot policies and OpenID Connect providers. The typings of @pulumi/aws 7.48 agree with these tables.
+ * `npm run providers -- change-tables` compares these tables with the plans of the real provider.
  */
 
 /** Inputs whose change replaces the resource. A dot leads into an object, or into each item of a list. An entry covers everything below it. */
 export const REPLACED_BY: Readonly<Record<string, readonly string[]>> = {
   "aws:autoscaling/group:Group": ["name"],
-  "aws:autoscaling/lifecycleHook:LifecycleHook": ["autoscalingGroupName", "name"],
+  "aws:autoscaling/lifecycleHook:LifecycleHook": ["name"],
   "aws:cloudtrail/trail:Trail": ["name"],
   "aws:cloudwatch/eventRule:EventRule": ["name"],
   "aws:cloudwatch/eventTarget:EventTarget": ["rule", "targetId"],
   "aws:cloudwatch/logGroup:LogGroup": ["name"],
   "aws:cloudwatch/logStream:LogStream": ["logGroupName", "name"],
   "aws:cloudwatch/metricAlarm:MetricAlarm": ["name"],
-  "aws:dlm/lifecyclePolicy:LifecyclePolicy": [],
+  "aws:dlm/lifecyclePolicy:LifecyclePolicy": ["policyDetails.schedules.copyTags"],
   "aws:ec2/defaultNetworkAcl:DefaultNetworkAcl": ["defaultNetworkAclId"],
   "aws:ec2/defaultRouteTable:DefaultRouteTable": ["defaultRouteTableId"],
   "aws:ec2/defaultSecurityGroup:DefaultSecurityGroup": ["vpcId"],
@@ -74,7 +71,6 @@ export const REPLACED_BY: Readonly<Record<string, readonly string[]>> = {
   "aws:ec2clientvpn/endpoint:Endpoint": ["authenticationOptions", "clientCidrBlock", "transportProtocol"],
   "aws:ec2clientvpn/networkAssociation:NetworkAssociation": ["clientVpnEndpointId", "subnetId"],
   "aws:ec2transitgateway/vpcAttachment:VpcAttachment": ["transitGatewayId", "vpcId"],
-  // From the provider's source: every input is updated in place.
   "aws:guardduty/detector:Detector": [],
   "aws:iam/instanceProfile:InstanceProfile": ["name"],
   "aws:iam/openIdConnectProvider:OpenIdConnectProvider": ["url"],
@@ -90,7 +86,7 @@ export const REPLACED_BY: Readonly<Record<string, readonly string[]>> = {
   "aws:lb/loadBalancer:LoadBalancer": ["internal", "loadBalancerType", "name"],
   "aws:lb/targetGroup:TargetGroup": ["name", "port", "protocol", "targetType", "vpcId"],
   "aws:lb/targetGroupAttachment:TargetGroupAttachment": ["port", "targetGroupArn", "targetId"],
-  "aws:route53/record:Record": ["name", "zoneId"],
+  "aws:route53/record:Record": ["name", "type", "zoneId"],
   "aws:route53/zone:Zone": ["name"],
   "aws:s3/bucket:Bucket": ["bucket", "objectLockEnabled"],
   "aws:s3/bucketLifecycleConfiguration:BucketLifecycleConfiguration": ["bucket"],
@@ -133,7 +129,12 @@ export const UPDATED_BY: Readonly<Record<string, readonly string[]>> = {
     "vpcZoneIdentifiers",
     "waitForCapacityTimeout",
   ],
-  "aws:autoscaling/lifecycleHook:LifecycleHook": ["defaultResult", "heartbeatTimeout", "lifecycleTransition"],
+  "aws:autoscaling/lifecycleHook:LifecycleHook": [
+    "autoscalingGroupName",
+    "defaultResult",
+    "heartbeatTimeout",
+    "lifecycleTransition",
+  ],
   "aws:cloudtrail/trail:Trail": [
     "advancedEventSelectors",
     "cloudWatchLogsGroupArn",
@@ -176,7 +177,6 @@ export const UPDATED_BY: Readonly<Record<string, readonly string[]>> = {
     "disableApiTermination",
     "forceDestroy",
     "iamInstanceProfile",
-    "instanceType",
     "metadataOptions",
     "monitoring",
     "rootBlockDevice.deleteOnTermination",
@@ -257,7 +257,7 @@ export const UPDATED_BY: Readonly<Record<string, readonly string[]>> = {
     "timeout",
     "vpcConfig",
   ],
-  "aws:lambda/invocation:Invocation": ["input", "lifecycleScope"],
+  "aws:lambda/invocation:Invocation": ["lifecycleScope"],
   "aws:lambda/permission:Permission": [],
   "aws:lb/listener:Listener": ["defaultActions", "port", "protocol", "tags"],
   "aws:lb/loadBalancer:LoadBalancer": [
@@ -274,7 +274,7 @@ export const UPDATED_BY: Readonly<Record<string, readonly string[]>> = {
     "tags",
   ],
   "aws:lb/targetGroupAttachment:TargetGroupAttachment": [],
-  "aws:route53/record:Record": ["aliases", "type"],
+  "aws:route53/record:Record": ["aliases"],
   "aws:route53/zone:Zone": ["comment", "forceDestroy", "tags", "vpcs"],
   "aws:s3/bucket:Bucket": ["forceDestroy", "tags"],
   "aws:s3/bucketLifecycleConfiguration:BucketLifecycleConfiguration": ["rules"],

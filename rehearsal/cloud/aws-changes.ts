@@ -1,5 +1,6 @@
 /** How the AWS provider reacts to changed inputs, for the simulated provider's Diff: the measured tables, and the cases that depend on values. */
 
+import { architectureOf } from "../../config/instance-type";
 import type { PropertyMap, PropertyValue } from "../../sandbox/deployment";
 import { REPLACED_BY, UPDATED_BY } from "./aws-change-tables";
 
@@ -19,9 +20,10 @@ type Condition = (old: PropertyValue | undefined, now: PropertyValue | undefined
 /** EC2 can change the value of a rule's peer, but not its kind (address, prefix list or group). */
 const appearsOrGoes: Condition = (old, now) => (old === undefined) !== (now === undefined);
 
-/** An unknown list may lack any of the old items. */
-const losesOne: Condition = (old, now) =>
-  !Array.isArray(old) || !Array.isArray(now) || old.some((item) => !now.includes(item));
+/** The provider updates a network load balancer only if it gets more subnets. An unknown list may have fewer. */
+const doesNotGrow: Condition = (old, now) => !Array.isArray(old) || !Array.isArray(now) || now.length <= old.length;
+
+const changesArchitecture: Condition = (old, now) => architectureOf(String(old)) !== architectureOf(String(now));
 
 /** A network load balancer has to be replaced to get its first security group or to lose its last one. */
 const emptyOrNot: Condition = (old, now) =>
@@ -35,12 +37,17 @@ const RULE_PEERS = {
 
 /** Inputs that replace the resource for some changes, and update it in place for others. */
 export const SOMETIMES: Readonly<Record<string, Readonly<Record<string, Condition>>>> = {
-  "aws:ec2/instance:Instance": { userDataBase64: (_old, _now, news) => news["userDataReplaceOnChange"] === true },
-  // Documented only for provider 6.
+  "aws:ec2/instance:Instance": {
+    instanceType: changesArchitecture,
+    userDataBase64: (_old, _now, news) => news["userDataReplaceOnChange"] === true,
+  },
   "aws:ec2/vpcEndpoint:VpcEndpoint": {
     privateDnsEnabled: (_old, _now, news) => news["vpcEndpointType"] !== "Interface",
   },
-  "aws:lb/loadBalancer:LoadBalancer": { subnets: losesOne, securityGroups: emptyOrNot },
+  "aws:lambda/invocation:Invocation": {
+    input: (_old, _now, news) => (news["lifecycleScope"] ?? "CREATE_ONLY") === "CREATE_ONLY",
+  },
+  "aws:lb/loadBalancer:LoadBalancer": { subnets: doesNotGrow, securityGroups: emptyOrNot },
   "aws:vpc/securityGroupEgressRule:SecurityGroupEgressRule": RULE_PEERS,
   "aws:vpc/securityGroupIngressRule:SecurityGroupIngressRule": RULE_PEERS,
 };

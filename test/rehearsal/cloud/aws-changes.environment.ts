@@ -1,4 +1,4 @@
-/** Compares the measured tables with the program's own inputs and the SDK's typings. Measuring again would need a Terraform provider. */
+/** Compares the measured tables with the program's own inputs and the SDK's typings. */
 import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { ROOT } from "../../../cli/root";
@@ -112,7 +112,6 @@ it.each([
   ["aws:ec2/launchTemplate:LaunchTemplate", "blockDeviceMappings[0].ebs.volumeSize"],
   ["aws:autoscaling/group:Group", "mixedInstancesPolicy.launchTemplate.launchTemplateSpecification.version"],
   ["aws:autoscaling/group:Group", "tags[3].value"],
-  ["aws:ec2/instance:Instance", "instanceType"],
   ["aws:ec2/instance:Instance", "rootBlockDevice.volumeSize"],
   ["aws:ec2/instance:Instance", 'rootBlockDevice.tags["palisade:role"]'],
   ["aws:cloudwatch/logGroup:LogGroup", "retentionInDays"],
@@ -167,6 +166,8 @@ it.each([
     { userDataBase64: "Yg==", userDataReplaceOnChange: true },
     ["userDataBase64"],
   ],
+  ["a larger instance", INSTANCE, { instanceType: "m7i.large" }, { instanceType: "m7i.xlarge" }, []],
+  ["another architecture", INSTANCE, { instanceType: "m7i.large" }, { instanceType: "m7g.large" }, ["instanceType"]],
   ["user data that may not", INSTANCE, { userDataBase64: "YQ==" }, { userDataBase64: "Yg==" }, []],
 ] as const)("depends on the value: %s", (_what, type, olds, news, replacing) => {
   const [before, now]: [PropertyMap, PropertyMap] = [olds, news];
