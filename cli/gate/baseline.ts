@@ -32,6 +32,7 @@ const baselineSchema = z.object({
       outcome: z.enum(["fail", "inconclusive"]),
       level: z.enum(["mandatory", "advisory"]),
       message: z.string(),
+      digest: z.string().optional(),
       suppression: z.object({ expires: z.string().optional() }).optional(),
     }),
   ),
@@ -105,11 +106,17 @@ export function readBaseline(text: string, stack: string): Baseline | { readonly
   return parsed.data;
 }
 
-/** `evaluate`: the findings of some policies at their own levels. */
+export interface Surroundings {
+  /** The findings of some policies at their own levels. */
+  evaluate?(policies: readonly string[]): readonly ReportedFinding[];
+  /** The digests that suppressions name. */
+  readonly reviewed?: readonly (string | undefined)[];
+}
+
 export function differenceOf(
   report: GateReport,
   baseline: Baseline,
-  evaluate: (policies: readonly string[]) => readonly ReportedFinding[] = () => [],
+  { evaluate, reviewed }: Surroundings = {},
 ): Difference {
   const before = byFingerprint(failing(baseline));
   const now = byFingerprint(failing(report));
@@ -120,6 +127,8 @@ export function differenceOf(
     else if (isWorse(findings, old)) worsened.push(...findings);
     else known.push(...findings);
   }
+  const unreviewed = reviewed === undefined ? [] : findUnreviewed(report, baseline, reviewed);
+  worsened.push(...unreviewed.map(({ suppression: _, ...finding }) => finding));
   const { flows, machines, properties, lifecycles } = baseline;
   const moved = report.lifecycles ?? {};
   const base = {
@@ -143,9 +152,9 @@ export function differenceOf(
     worsened,
     known,
     fixed: fixedOf(report, before),
-    accepted: acceptedOf(report, baseline),
+    accepted: acceptedOf(report, baseline).filter((finding) => !unreviewed.includes(finding)),
     lowered,
-    hidden: disabled.length === 0 ? [] : evaluate(disabled),
+    hidden: disabled.length === 0 ? [] : (evaluate?.(disabled) ?? []),
     advice: report.findings.filter(
       (finding) => finding.level === "advisory" && saysMore([finding], advised.get(finding.fingerprint) ?? []),
     ),
@@ -153,6 +162,22 @@ export function differenceOf(
     ...changes,
     impact: assessImpact(report, base, changes),
   };
+}
+
+/**
+ * The digest of a released version covers no strings, and still matches a chart with another image. A baseline that has
+ * a configuration has the current form of digests, and so shows that change.
+ */
+function findUnreviewed(
+  { findings }: GateReport,
+  baseline: Baseline,
+  reviewed: readonly (string | undefined)[],
+): readonly ReportedFinding[] {
+  if (baseline.configuration === undefined) return [];
+  const known = [...reviewed, ...baseline.findings.map(({ digest }) => digest)];
+  return findings.filter(
+    (finding) => isAccepted(finding) && finding.digest !== undefined && !known.includes(finding.digest),
+  );
 }
 
 function byFingerprint<Found extends { readonly fingerprint: string }>(findings: readonly Found[]) {

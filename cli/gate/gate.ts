@@ -89,9 +89,12 @@ export function evaluateSubject(
     const report = gateReport(stack, from, reported, verdict, hasContents ? describeSubject(subject) : undefined);
     if (baseline === undefined) return { report, verdict, difference: undefined, passed: verdict.passed, disposable };
     const { differenceOf } = require("./baseline") as typeof import("./baseline");
-    const difference = differenceOf(report, baseline, (policies) => {
-      const rules = RULES.filter(({ name }) => policies.includes(name));
-      return gateReport(stack, from, reported, judge(state, rules)).findings;
+    const difference = differenceOf(report, baseline, {
+      evaluate: (policies) => {
+        const rules = RULES.filter(({ name }) => policies.includes(name));
+        return gateReport(stack, from, reported, judge(state, rules)).findings;
+      },
+      reviewed: suppressions.entries.map(({ digest }) => digest),
     });
     const passed = difference.fresh.length + difference.worsened.length + difference.impact.rejected.length === 0;
     return { report, verdict, difference, passed, disposable };

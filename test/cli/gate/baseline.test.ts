@@ -4,6 +4,7 @@ import { type Baseline, differenceOf, readBaseline } from "../../../cli/gate/bas
 import { type GateReport, gateReport } from "../../../cli/gate/report";
 import { judge } from "../../../cli/judge";
 import { talosApi } from "../../../policy/network/security-groups";
+import { describeEdited } from "../../model/change/sides";
 import { resource, stateOf } from "../../policy/fixture";
 import { accepted, one, reportOf, rule } from "./reports";
 
@@ -195,4 +196,16 @@ it.each([
   ["is the report of another stack", JSON.stringify({ ...reportOf([]), stack: "prod" })],
 ])("says what is wrong with a file: %s", (wrong, text) => {
   expect(readBaseline(text, "test")).toEqual({ wrong: expect.stringContaining(wrong) as unknown });
+});
+
+it("fails a chart whose strings change under the digest of a released version", () => {
+  const withDigest = (digest: string): GateReport => {
+    const report = reportOf([one("a", { fail: "x" })], [rule()], accepted("a"));
+    return { ...report, findings: report.findings.map((finding) => ({ ...finding, digest })) };
+  };
+  const before = { ...baseline(withDigest("old")), configuration: describeEdited({}).configuration } as Baseline;
+  const count = (digest: string, reviewed: string, earlier = before) =>
+    differenceOf(withDigest(digest), earlier, { reviewed: [reviewed] }).worsened.length;
+  expect([count("new", "released"), count("old", "released"), count("new", "new")]).toEqual([1, 0, 0]);
+  expect(count("new", "released", baseline(withDigest("released")))).toBe(0);
 });
