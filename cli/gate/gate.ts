@@ -5,7 +5,7 @@ import type { Plan } from "../../model/plan";
 import { RULES } from "../../policy/catalogue";
 import { type Levels, OWN_LEVELS } from "../../policy/levels";
 import type { Suppressions } from "../../policy/suppressions";
-import { type LoadedEnvironment, loadEnvironment } from "../environment";
+import type { LoadedEnvironment } from "../environment";
 import { ExitCode, ExpectedError } from "../exit";
 import { ownerOf, readState } from "../exported-state";
 import { inputName, inputText } from "../input-text";
@@ -13,7 +13,6 @@ import { judge, type State } from "../judge";
 import type { StackSource } from "../options";
 import { writeOutputFile } from "../output-files";
 import { acceptedFindings, environmentLevels } from "../policy-settings";
-import { recordProgram } from "../program";
 import { projectName } from "../project";
 import { nameCommit } from "../repository";
 import { PROJECT_FOLDER } from "../root";
@@ -138,6 +137,8 @@ export async function subjectOf(source: StackSource): Promise<Subject> {
     };
   }
   progress("recording the program's resources ...");
+  const { loadEnvironment } = require("../environment") as typeof import("../environment");
+  const { recordProgram } = require("../program") as typeof import("../program");
   const loaded = loadEnvironment(source);
   const { stackFile, plan } = loaded;
   const levels = environmentLevels(plan.environment);

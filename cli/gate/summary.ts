@@ -2,7 +2,7 @@
 import type { EffectKind, SettingChange } from "../../model/change/effect";
 import { grouped } from "../../model/grouped";
 import { isFromStackFile } from "../../policy/stack/origin";
-import { resourceName } from "../exported-state";
+import { resourceName, typeOf } from "../exported-state";
 import { alikeFindings, worstFirst } from "../render/findings";
 import { type Difference, loweredText } from "./baseline";
 import { describeEffects, listFirst, nameResources, type Style } from "./effect-text";
@@ -95,10 +95,10 @@ function describeAllClear({ effects, isComplete, opened }: Impact): string {
 function describeRejections({ rejected }: Impact, style: Style): readonly string[] {
   if (rejected.length === 0) return [];
   const keys = [...new Set(rejected.map(({ key }) => key))].map((key) => `${JSON.stringify(key)}: REASON`);
-  const entry = style.code(`protection.acceptedChanges: { ${keys.join(", ")} }`);
+  const entry = style.code(`acceptedChanges: { ${keys.join(", ")} }`);
   return [
     ...describeEffects(rejected, style),
-    `If the baseline was never deployed, or you have prepared the state, add ${entry} to the stack file`,
+    `If the baseline was never deployed, or you have prepared the state, add ${entry} to ${style.code("palisade:protection")}`,
   ];
 }
 
@@ -140,7 +140,7 @@ function describeCost({ cost: { before, after, unpriced } }: Impact, style: Styl
       : [`${after > before ? "+" : ""}${format(after - before)} USD a month (${format(before)} → ${format(after)})`]),
     ...(unpriced.length === 0
       ? []
-      : [`no price for ${listFirst(unpriced.map((urn) => style.code(resourceName(urn))))}`]),
+      : [`no price for ${listFirst([...new Set(unpriced.map(resourceName))].map(style.code))}`]),
   ];
   return parts.length === 0 ? [] : [parts.join("; ")];
 }
@@ -157,7 +157,7 @@ function describeOthers({ impact, resources }: Difference, style: Style): readon
   const named = new Set(impact.effects.map((effect) => ("urn" in effect ? effect.urn : "")));
   const own = (["added", "changed", "removed"] as const).flatMap((verb) => {
     const urns = resources[verb].filter(
-      (urn) => !isFromStackFile(urn) && !named.has(urn) && !/::p(?:alisade|ulumi):[^$]*::/.test(urn),
+      (urn) => !isFromStackFile(urn) && !named.has(urn) && !/^p(?:alisade|ulumi):/.test(typeOf(urn)),
     );
     return urns.length === 0 ? [] : [`${verb} ${nameResources(urns, style)}`];
   });

@@ -182,6 +182,12 @@ it("follows the bounds of a pool, for nodes and for cost", async () => {
   expect([larger.section("Cost"), larger.section("Other")]).toEqual(["", expect.stringContaining("no existing group")]);
 });
 
+it("names a team's resources that change in place", async () => {
+  const { shown, section } = await openPullRequest({ program: createStores({ database: { multiAz: true } }) }, STORES);
+  expect(section("Other changes")).toContain("Your resources: changed rds.Instance `orders`");
+  expect(shown).toMatch(NO_DATA);
+});
+
 it("names the ports and the cost of a public API", async () => {
   const { section } = await openPullRequest({
     keys: { "access.api": { exposure: "allow-list", cidrs: ["203.0.113.0/24"] } },
