@@ -136,6 +136,11 @@ const PROGRAMS = {
     },
   },
   "cilium-policy": { sources: ["cilium"], package: ".", time: "5 minutes" },
+  "kubelet-config": {
+    sources: ["kubernetes", "kubernetes/kubelet-config"],
+    package: "./kubelet-config",
+    time: "8 minutes",
+  },
   // The version that the Kubernetes provider is built with.
   helm: { sources: ["kubernetes-provider"], package: "helm.sh/helm/v3/cmd/helm", time: "5 minutes" },
   "pulumi-resource-kubernetes": { sources: ["kubernetes-provider"], package: ".", time: "6 minutes" },
