@@ -50,6 +50,11 @@ export function readParts(text: string): ReadParts | { readonly noBundle: readon
   const document = parseDocument(text, { lineCounter, prettyErrors: false, uniqueKeys: false, schema: "failsafe" });
   const errors = [...document.errors, ...document.warnings.filter(({ code }) => code !== "TAG_RESOLVE_FAILED")];
   if (errors.length > 0) return { noBundle: syntaxProblems(errors, lineCounter) };
+  // The block `sops` has the data key. Advice to remove it, as for any unknown part, would lose the secrets.
+  if (isMap(document.get("sops")) && text.includes("ENC[")) {
+    const fix = "decrypt it with sops -d, and pass the output instead";
+    return { noBundle: [at("the text", { message: "is encrypted with SOPS", fix })] };
+  }
   const walk = new Walk();
   walk.node(document.contents, "");
   return walk.begun

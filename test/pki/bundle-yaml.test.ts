@@ -21,6 +21,17 @@ const isBundle = (text: string) => {
   return "problems" in reading ? reading.isBundle : true;
 };
 
+it.each([
+  ["YAML", stringify],
+  ["JSON", JSON.stringify],
+])("says only that a bundle is encrypted with SOPS, in %s", (_, render: (value: unknown) => string) => {
+  const value = "ENC[AES256_GCM,data:AAAA,iv:AAAA,tag:AAAA,type:str]";
+  const text = render({ cluster: { id: value, secret: value }, sops: { age: [], version: "3.10.2" } });
+  expect(problemsOf(text, NOW)).toEqual([
+    "the text: is encrypted with SOPS; decrypt it with sops -d, and pass the output instead",
+  ]);
+});
+
 describe("a valid bundle", () => {
   it("is read as it was written", () => {
     expect(read(renderBundle(bundle()))).toEqual(bundle());
