@@ -21,24 +21,26 @@ const kubernetesRange: Rule = ({ talos, kubernetes }) => {
 const architectures: Rule = ({ talos, controlPlane, workers }) => {
   const general = talos?.architecture;
   if (general === undefined) return [];
-  const fits = (path: readonly PropertyKey[], type: string | undefined, wanted: string, says: string) =>
+  const fits = (path: readonly PropertyKey[], type: string | undefined, wanted: string, says: string, or = "") =>
     when(
       type !== undefined && architectureOf(type) !== wanted,
       path,
       `is ${type === undefined ? "" : architectureOf(type)}, but ${says} is ${wanted}`,
-      wanted === "arm64" ? 'use a Graviton type, for example "m7g.large"' : 'use an x86 type, for example "m7i.large"',
+      `use ${wanted === "arm64" ? 'a Graviton type, for example "m7g.large"' : 'an x86 type, for example "m7i.large"'}${or}`,
     );
   return [
     ...fits(["controlPlane", "instanceType"], controlPlane?.instanceType, general, "talos.architecture"),
     ...(workers ?? []).flatMap((pool, index) => {
       const own = pool?.architecture;
       const path = ["workers", index];
+      const other = (own ?? general) === "arm64" ? "amd64" : "arm64";
       return [
         ...fits(
           [...path, "instanceType"],
           pool?.instanceType,
           own ?? general,
           own === undefined ? "talos.architecture" : "the pool's architecture",
+          `, or set workers[${index}].architecture to ${other}${other === general ? "" : ` and workers[${index}].image to an ${other} AMI`}`,
         ),
         ...when(
           own !== undefined && own !== general && pool !== undefined && !("image" in pool),

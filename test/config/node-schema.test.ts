@@ -65,7 +65,7 @@ const cases: readonly (readonly [name: string, edits: readonly Edit[], told: rea
       ["controlPlane.instanceType", "c7gn.large"],
     ],
     [
-      'palisade:workers[0].instanceType: is amd64, but talos.architecture is arm64, got "m7i.xlarge"; use a Graviton type, for example "m7g.large"',
+      'palisade:workers[0].instanceType: is amd64, but talos.architecture is arm64, got "m7i.xlarge"; use a Graviton type, for example "m7g.large", or set workers[0].architecture to amd64 and workers[0].image to an amd64 AMI',
     ],
   ],
   [
@@ -203,7 +203,7 @@ const cases: readonly (readonly [name: string, edits: readonly Edit[], told: rea
     "a pool of another architecture",
     [["workers.0.instanceType", "t4g.large"]],
     [
-      'palisade:workers[0].instanceType: is arm64, but talos.architecture is amd64, got "t4g.large"; use an x86 type, for example "m7i.large"',
+      'palisade:workers[0].instanceType: is arm64, but talos.architecture is amd64, got "t4g.large"; use an x86 type, for example "m7i.large", or set workers[0].architecture to arm64 and workers[0].image to an arm64 AMI',
     ],
   ],
   [

@@ -77,7 +77,7 @@ const cases: readonly (readonly [name: string, edits: readonly Edit[], told: rea
       ["workers.0.image", { id: "ami-0f1e2d3c4b5a69788" }],
     ],
     [
-      'palisade:workers[0].instanceType: is amd64, but the pool\'s architecture is arm64, got "m7i.xlarge"; use a Graviton type, for example "m7g.large"',
+      'palisade:workers[0].instanceType: is amd64, but the pool\'s architecture is arm64, got "m7i.xlarge"; use a Graviton type, for example "m7g.large", or set workers[0].architecture to amd64',
     ],
   ],
   [
