@@ -9,21 +9,30 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strconv"
 	"time"
 	_ "unsafe" // For go:linkname.
 
+	cadvisor "github.com/google/cadvisor/info/v1"
 	v1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apiserver/pkg/util/feature"
 	cliflag "k8s.io/component-base/cli/flag"
+	"k8s.io/klog/v2"
 	"k8s.io/kubelet/config/v1beta1"
 	_ "k8s.io/kubernetes/cmd/kubelet/app"
 	"k8s.io/kubernetes/pkg/kubelet/apis/config"
 	"k8s.io/kubernetes/pkg/kubelet/apis/config/validation"
 	"k8s.io/kubernetes/pkg/kubelet/cm"
+	"k8s.io/kubernetes/pkg/kubelet/cm/cpumanager"
+	"k8s.io/kubernetes/pkg/kubelet/cm/memorymanager"
+	"k8s.io/kubernetes/pkg/kubelet/cm/topologymanager"
 	"k8s.io/kubernetes/pkg/kubelet/eviction"
+	evictionapi "k8s.io/kubernetes/pkg/kubelet/eviction/api"
 	"k8s.io/kubernetes/pkg/kubelet/logs"
+	"k8s.io/utils/cpuset"
 	"k8s.io/utils/ptr"
 )
 
@@ -58,6 +67,10 @@ func addTalosDefaults(file *v1beta1.KubeletConfiguration, given map[string]any) 
 	if file.SerializeImagePulls == nil {
 		file.SerializeImagePulls = ptr.To(false)
 	}
+	if len(file.SystemReserved) == 0 {
+		// Those of a worker.
+		file.SystemReserved = map[string]string{"cpu": "50m", "memory": "384Mi", "ephemeral-storage": "256Mi", "pid": "100"}
+	}
 	if _, isGiven := given["shutdownGracePeriod"]; !isGiven {
 		file.ShutdownGracePeriod.Duration = 30 * time.Second
 	}
@@ -89,6 +102,11 @@ func evaluate(given request, path string) answer {
 	if err != nil {
 		return answer{Error: err.Error()}
 	}
+	// As in the kubelet's run function, a list of CPUs replaces the reserved amounts.
+	if cpus, err := cpuset.Parse(s.ReservedSystemCPUs); err == nil && cpus.Size() > 0 {
+		delete(s.KubeReserved, "cpu")
+		s.SystemReserved["cpu"] = strconv.Itoa(cpus.Size())
+	}
 	if err := errors.Join(
 		validation.ValidateKubeletConfiguration(s, feature.DefaultFeatureGate),
 		keepError(cliflag.TLSVersion(s.TLSMinVersion)),
@@ -108,7 +126,48 @@ func evaluate(given request, path string) answer {
 	for _, threshold := range thresholds {
 		signals = append(signals, string(threshold.Signal))
 	}
+	if err := createManagers(s, thresholds, filepath.Dir(path)); err != nil {
+		return answer{Error: err.Error()}
+	}
 	return answer{Signals: signals}
+}
+
+// createManagers creates the CPU and memory managers for a node with 16 CPUs and 64 GiB.
+func createManagers(s *config.KubeletConfiguration, thresholds []evictionapi.Threshold, folder string) error {
+	const cpus, memory = 16, 64 << 30
+	node := cadvisor.Node{Memory: memory}
+	for id := range cpus {
+		node.Cores = append(node.Cores, cadvisor.Core{Id: id, Threads: []int{id}})
+	}
+	machine := &cadvisor.MachineInfo{NumCores: cpus, NumSockets: 1, MemoryCapacity: memory, Topology: []cadvisor.Node{node}}
+	reserved := v1.ResourceList{}
+	add := func(name v1.ResourceName, amount resource.Quantity) {
+		amount.Add(reserved[name])
+		reserved[name] = amount
+	}
+	for _, amounts := range []map[string]string{s.SystemReserved, s.KubeReserved} {
+		list, err := parseResourceList(amounts)
+		check(err)
+		for name, amount := range list {
+			add(name, amount)
+		}
+	}
+	for _, threshold := range thresholds {
+		if threshold.Signal == evictionapi.SignalMemoryAvailable {
+			capacity := resource.NewQuantity(memory, resource.BinarySI)
+			add(v1.ResourceMemory, *evictionapi.GetThresholdQuantity(threshold.Value, capacity))
+		}
+	}
+	reservedCPUs, err := cpuset.Parse(s.ReservedSystemCPUs)
+	check(err)
+	silent := klog.Logger{}
+	affinity := topologymanager.NewFakeManager()
+	return errors.Join(
+		keepError(cpumanager.NewManager(
+			silent, s.CPUManagerPolicy, nil, time.Second, machine, reservedCPUs, reserved, folder, affinity)),
+		keepError(memorymanager.NewManager(
+			silent, s.MemoryManagerPolicy, machine, reserved, s.ReservedMemory, folder, affinity)),
+	)
 }
 
 func keepError[T any](_ T, err error) error {
@@ -123,6 +182,7 @@ func check(err error) {
 }
 
 func main() {
+	klog.SetLogger(klog.New(nil))
 	var requests []request
 	check(json.NewDecoder(os.Stdin).Decode(&requests))
 	folder, err := os.MkdirTemp("", "kubelet-config-")
