@@ -88,6 +88,12 @@ export function isAccelerated(instanceType: string): boolean {
   return /^(?:gr?|p|dl|inf|trn)\d/.test(instanceType);
 }
 
+/** In the general families, a "d" after the generation number means local disks. The others often have them unnamed. */
+export function mayHaveInstanceStore(instanceType: string): boolean {
+  const [, attributes] = /^(?:[acmrt]|hpc)\d+([a-z]*)/.exec(familyOf(instanceType)) ?? [];
+  return attributes === undefined || attributes.includes("d");
+}
+
 export interface InstanceSize {
   readonly vCpus: number;
   readonly memoryMiB: number;

@@ -17,7 +17,10 @@ const SUITES = {
   test: { programs: [], config: "jest.config.js" },
   commands: { programs: [], config: "test/jest/commands.config.js" },
   environments: { programs: [], config: "test/jest/environments.config.js" },
-  judge: { programs: ["judge-1.13", "judge-1.14", "talosctl", "cilium-policy", "kubelet-config"], config: "test/jest/talos.config.js" },
+  judge: {
+    programs: ["judge-1.13", "judge-1.14", "talosctl", "cilium-policy", "kubelet-config"],
+    config: "test/jest/talos.config.js",
+  },
   engine: { programs: ["pulumi", "engine-judge"], config: "test/jest/engine.config.js" },
   providers: { programs: ["pulumi"], config: "test/jest/providers.config.js" },
   review: { programs: ["helm"], config: "test/jest/review.config.js" },

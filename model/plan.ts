@@ -16,6 +16,7 @@ import { type KeyPlan, planKeys } from "./keys";
 import { SIGN_ON_PREFIX } from "./kubernetes/people";
 import { machineDocuments } from "./machine/documents";
 import { describeNodeImages, type NodeImages } from "./machine/node-images";
+import { checkPatchNeeds } from "./machine/patch-needs";
 import { findPatchProblems } from "./machine/patch-problems";
 import { configurationKey, type MachinePlan, planMachines } from "./machine/plan";
 import { NAMED_SECRETS } from "./machine/redaction";
@@ -113,7 +114,7 @@ export function planProblems(config: StackConfig): readonly Problem[] {
     ...findIamProblems(config),
     ...findAddOnProblems(config, network),
     ...checkPodFit(config).problems,
-    ...patchProblems,
+    ...(patchProblems.length > 0 ? patchProblems : checkPatchNeeds(config, machines).problems),
     ...userDataProblems("palisade:controlPlane", planBootFirewall(config, network, flows)),
     // One for each kind of node: only the first of several pools that are alike.
     ...workers.flatMap((node, index) =>

@@ -6,6 +6,7 @@ import type { StackConfig } from "../config/schema";
 import { warnOfAddOnValues } from "./add-ons/plan";
 import { warnOfAwsSettings } from "./aws-provider";
 import { warnOfTrustPolicies } from "./iam/iam-problems";
+import { checkPatchNeeds } from "./machine/patch-needs";
 import type { MachinePlan } from "./machine/plan";
 import { warnOfMachines } from "./machine/warnings";
 import { checkPodFit } from "./pod-fit";
@@ -23,7 +24,7 @@ export function findStackFileWarnings(config: StackConfig, machines: MachinePlan
   ]
     .flatMap((warn) => warn(config))
     .concat(warnOfAwsSettings(config))
-    .concat(warnOfMachines(machines))
+    .concat(config.patches?.warnings ?? [], warnOfMachines(machines), checkPatchNeeds(config, machines).warnings)
     .map(formatProblem);
 }
 

@@ -29,6 +29,9 @@ const KUBELET_CONFIGURATION = /^(?:machine\.kubelet\.extraConfig|KubeletConfig\.
 /** Talos' parser rejects these in the JSON of user data, or reads them as line ends. */
 const UNWRITABLE = /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]|\p{Cs}/u;
 
+/** talhelper substitutes environment variables in patches, so its users double the dollar sign. */
+export const ESCAPED_PATCH = { key: "$$patch", fix: "write $patch: only talhelper needs the second $" } as const;
+
 /** `minor` is a supported Talos version, such as "1.14". A document with a problem yields no step. */
 export function readPatch(
   text: string,
@@ -205,13 +208,19 @@ class DocumentReader {
   }
 
   #reportShape(node: PatchNode, type: TalosType, path: Path): undefined {
+    if (node.is === "map" && node.entries.has(ESCAPED_PATCH.key)) return this.#reportEscape(node, path);
     if (type.is === "list") return this.#reportField(node, path, "must be a list", 'begin each entry with "- "');
     return type.is === "map" || type.is === "struct"
       ? this.#reportField(node, path, "must be a map", "write its keys indented below it")
       : this.#reportField(node, path, "must be a single value", "write one, in quotes if it has brackets or a colon");
   }
 
+  #reportEscape(node: PatchNode, path: Path): undefined {
+    return this.#reportField(node, path, `has ${ESCAPED_PATCH.key}, which Talos does not know`, ESCAPED_PATCH.fix);
+  }
+
   #reportUnknown(node: PatchNode, path: Path, parent: TalosType | undefined): undefined {
+    if (path.at(-1) === ESCAPED_PATCH.key) return this.#reportEscape(node, path.slice(0, -1));
     const struct = parent && dereference(parent);
     const known = struct?.is === "struct" ? [...struct.fields.keys()] : [];
     const name = String(path.at(-1));

@@ -6,7 +6,7 @@ import { isObject } from "../schema-walk";
 import { holdsKnownSecret, withoutPlaceholders } from "../secret-form";
 import { render, renderName, renderPath, secretPaths } from "../secret-text";
 import { findMisplacedFields } from "./misplaced-fields";
-import { formatField, type PatchStep, readPatch } from "./patch-reader";
+import { ESCAPED_PATCH, formatField, type PatchStep, readPatch } from "./patch-reader";
 import type { Locate } from "./patch-yaml";
 
 /** The steps for each group of nodes, in the order in which they are applied. */
@@ -14,6 +14,8 @@ export interface NodePatches {
   readonly controlPlane: readonly PatchStep[];
   /** In the order of `workers`. */
   readonly pools: readonly (readonly PatchStep[])[];
+  /** Patches that are valid, but don't do what their author expects. Undefined without any. */
+  readonly warnings?: readonly Problem[];
 }
 
 type Entries = readonly unknown[] | undefined;
@@ -30,6 +32,7 @@ interface PatchKeys {
 interface Read {
   readonly steps: readonly PatchStep[];
   readonly problems: readonly Problem[];
+  readonly warnings?: readonly Problem[];
 }
 
 /** Four times what Secrets Manager stores for a control plane node, to leave room for comments. */
@@ -45,10 +48,12 @@ export function readPatches(
   const minor = contractOf(talos?.version ?? "")?.talos;
   if (minor === undefined) return { problems: [] };
   const problems: Problem[] = [];
+  const warnings: Problem[] = [];
   const readList = (entries: Entries, path: readonly PropertyKey[]): readonly PatchStep[] =>
     (entries ?? []).flatMap((entry, index) => {
       const read = readEntry(entry, renderPath([...path, index]), minor, directory);
       problems.push(...read.problems);
+      warnings.push(...(read.warnings ?? []));
       return read.steps.filter((step) => {
         const misplaced = findMisplacedFields(step, minor, path[0] !== "controlPlane");
         problems.push(...misplaced);
@@ -65,6 +70,7 @@ export function readPatches(
       ...readList(pool?.patches, ["workers", index, "patches"]),
     ]),
   };
+  if (warnings.length > 0) return { patches: { ...patches, warnings }, problems };
   return [patches.controlPlane, ...patches.pools].some((steps) => steps.length > 0)
     ? { patches, problems }
     : { problems };
@@ -109,7 +115,21 @@ function readText(text: string, minor: string, locate: Locate): Read {
   if (secrets.length > 0) return { steps: [], problems: [...problems, ...secrets] };
   const line = text.split("\n").findIndex((words) => holdsKnownSecret(withoutPlaceholders(words)));
   const other = line < 0 ? [] : [{ path: locate(line + 1), message: "has a secret in plain text", fix: EXPOSED }];
-  return { steps, problems: [...problems, ...other] };
+  const warnings = problems.length > 0 ? [] : warnOfIneffectiveSteps(steps, locate);
+  return { steps, problems: [...problems, ...other], warnings };
+}
+
+function warnOfIneffectiveSteps(steps: readonly PatchStep[], locate: Locate): readonly Problem[] {
+  if (steps.every((step) => "merge" in step && Object.keys(step.merge).length === 0))
+    return [{ path: locate(), message: "has no settings", fix: "restore its contents, or remove it from the list" }];
+  // In a map that takes any key, the reader has no reason to reject it.
+  return steps
+    .filter((step) => "merge" in step && JSON.stringify(step.merge).includes(`"${ESCAPED_PATCH.key}":`))
+    .map(({ where }) => ({
+      path: where,
+      message: `adds a key named ${ESCAPED_PATCH.key}, and deletes nothing`,
+      fix: ESCAPED_PATCH.fix,
+    }));
 }
 
 /** Finds what the Pulumi CLI passes to the program differently than it is written: null, and the order of keys. */

@@ -8,7 +8,7 @@ import { clusterDocuments, controlPlaneDocuments, controlPlaneSecrets, nodeDocum
 import { apiHosts, discoveryIdentity, discoveryService } from "./network";
 import type { ClusterPlan, MachineNodePlan } from "./plan";
 import { imageVerification, registryMirrors, renderLogins, trustedRoots } from "./registries";
-import { applyStep } from "./strategic-merge";
+import { applySteps } from "./strategic-merge";
 import { v1alpha1Of113, v1alpha1Of114 } from "./v1alpha1";
 
 /** Pure: the same plan and secrets give the same documents. Those of a worker contain no private key. */
@@ -19,7 +19,7 @@ export function machineDocuments(
 ): readonly object[] {
   const base = createBaseDocuments(cluster, node, secrets);
   if (node.patches === undefined) return base;
-  const patched = node.patches.reduce((documents, step) => applyStep(documents, step, cluster.contract), base);
+  const patched = applySteps(base, node.patches, cluster.contract);
   // Order matters only within a kind. Sorting the added documents keeps reordered patches from replacing nodes.
   const getKind = (document: object): string => String(partOf(document, "kind"));
   const getId = (document: object): string => `${getKind(document)} ${partOf(document, "name")}`;

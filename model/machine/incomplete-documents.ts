@@ -7,6 +7,7 @@ import { partOf } from "../../config/schema-walk";
 import { renderName } from "../../config/secret-text";
 import { formatField, type PatchStep } from "../../config/talos/patch-reader";
 import type { Contract } from "./contract";
+import { identifyDocument } from "./strategic-merge";
 
 const DISK = "provisioning.diskSelector.match";
 const PARTITION = [DISK, "provisioning.minSize or provisioning.maxSize"];
@@ -38,10 +39,9 @@ export function findIncompleteDocuments(
   steps: readonly PatchStep[],
   contract: Contract,
 ): readonly Problem[] {
+  const lastSteps = new Map(steps.map((step) => [identifyDocument(step), step]));
   return documents.flatMap((document): readonly Problem[] => {
-    const step = steps.findLast(
-      ({ kind, name }) => kind === partOf(document, "kind") && name === partOf(document, "name"),
-    );
+    const step = lastSteps.get(identifyDocument(document));
     if (step === undefined) return [];
     const report = (wrong: string, fix: string): Problem => ({
       path: step.where,

@@ -179,36 +179,33 @@ function getPattern(managed: Managed): RegExp {
 }
 
 /** The values by field. A list is one value, and an empty one is none. */
-function flatten(documents: readonly object[]): ReadonlyMap<string, unknown> {
-  const list = (value: unknown, field: string): readonly (readonly [string, unknown])[] => {
-    if (isObject(value)) return Object.entries(value).flatMap(([key, child]) => list(child, `${field}.${key}`));
-    return Array.isArray(value) && value.length === 0 ? [] : [[field.replace(/^\./, ""), value]];
+function flatten(document: object | undefined): ReadonlyMap<string, unknown> {
+  const values = new Map<string, unknown>();
+  const add = (value: unknown, field: string): void => {
+    if (isObject(value)) for (const [key, child] of Object.entries(value)) add(child, field ? `${field}.${key}` : key);
+    else if (!Array.isArray(value) || value.length > 0) values.set(field, value);
   };
-  return new Map(
-    documents.flatMap((document) => {
-      const { kind = MAIN_KIND, name } = document as { readonly kind?: string; readonly name?: string };
-      return list(document, formatField({ kind, ...(name === undefined ? {} : { name }) }, []));
-    }),
-  );
+  const { kind = MAIN_KIND, name } = (document ?? {}) as { readonly kind?: string; readonly name?: string };
+  add(document ?? {}, formatField({ kind, ...(name === undefined ? {} : { name }) }, []));
+  return values;
 }
 
-/** `before` and `after` are a node's documents around the step. Repeating a managed value is no change. */
+/** `before` and `after` are the step's document around the step. Repeating a managed value is no change. */
 export function findManagedChanges(
   step: PatchStep,
-  before: readonly object[],
-  after: readonly object[],
+  before: object | undefined,
+  after: object | undefined,
   cluster: ClusterPlan,
   { role }: MachineNodePlan,
 ): readonly Problem[] {
-  const old = flatten(before.filter((document) => !after.includes(document)));
-  const next = flatten(after.filter((document) => !before.includes(document)));
+  const old = flatten(before);
+  const next = flatten(after);
   const changed = [...new Set([...old.keys(), ...next.keys()])].filter(
     (field) => !isDeepStrictEqual(old.get(field), next.get(field)),
   );
   // Talos ignores zero values, such as `ingress: accept`. Their author should not believe that they apply.
-  const all = flatten(after);
-  const ignored = [...flatten("merge" in step ? [step.merge] : [])]
-    .filter(([field, value]) => !Array.isArray(value) && all.has(field) && all.get(field) !== value)
+  const ignored = [...flatten("merge" in step ? step.merge : undefined)]
+    .filter(([field, value]) => !Array.isArray(value) && next.has(field) && next.get(field) !== value)
     .map(([field]) => field);
   const problems = [...changed, ...ignored]
     .filter((field) => role !== "worker" || !IGNORED_BY_WORKERS.test(field))
@@ -225,7 +222,7 @@ export function findManagedChanges(
       if (managed !== undefined) return reject(name ?? field, managed.fix);
       if (isApiHost(field, [old.get(field), next.get(field)], cluster))
         return reject(`the address of ${cluster.apiName}`, "nodes find the API and etcd's members by this name");
-      if (!all.has(field) && isHardenedSysctl(field))
+      if (!next.has(field) && isHardenedSysctl(field))
         return [{ path: step.where, message: "removes a kernel parameter of the node hardening", fix: SET_INSTEAD }];
       return isDenied(field, cluster)
         ? [{ path: step.where, message: `Talos ${cluster.contract} denies ${renderName(field)}`, fix: "remove it" }]

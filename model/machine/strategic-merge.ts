@@ -37,33 +37,116 @@ const ENTRY_KEYS: Readonly<Record<string, readonly string[]>> = {
 const ALWAYS_COPIED: readonly string[] = ["bool", "block.ByteSize", "cel.Expression"];
 
 /** Returns new documents, and the same objects for those that don't change. Throws PatchError. */
-export function applyStep(documents: readonly object[], step: PatchStep, contract: Contract): readonly object[] {
-  const type = getTalosTypes(contract).kinds.get(step.kind)?.type ?? ANY;
-  const index = documents.findIndex(
-    (document) => (partOf(document, "kind") ?? MAIN_KIND) === step.kind && partOf(document, "name") === step.name,
-  );
-  const document = documents[index];
-  if ("merge" in step)
-    return document === undefined
-      ? [...documents, step.merge]
-      : documents.with(index, new Merge(step).merge(document, step.merge, type, []) as object);
-  if (document === undefined) {
-    if (contract !== "1.13") return documents;
-    throw new PatchError(
-      step,
-      [],
-      "is not in the configuration, so Talos 1.13 cannot delete it",
-      "remove the deletion",
-    );
-  }
-  return step.delete.length === 0
-    ? documents.toSpliced(index, 1)
-    : documents.with(index, deleteAt(document, type, step.delete, step) as object);
+export function applySteps(
+  documents: readonly object[],
+  steps: readonly PatchStep[],
+  contract: Contract,
+): readonly object[] {
+  const patcher = new Patcher(documents, contract);
+  for (const step of steps) patcher.apply(step);
+  return patcher.list();
 }
 
-function setField(fields: unknown, key: string, value: unknown): Fields {
-  const entries = Object.entries({ ...(fields as Fields | undefined), [key]: value });
-  return Object.fromEntries(entries.filter(([, child]) => child !== undefined));
+/** Applies steps in turn. A step's cost doesn't grow with the documents, because a patch can have thousands of steps. */
+export class Patcher {
+  /** A deleted document leaves a gap, so that the positions stay valid. */
+  readonly #documents: (object | undefined)[];
+  readonly #positions = new Map<string, number>();
+  readonly #contract: Contract;
+  readonly #setField = createSetter();
+
+  constructor(documents: readonly object[], contract: Contract) {
+    this.#documents = [...documents];
+    this.#contract = contract;
+    for (const [position, document] of documents.entries()) {
+      const id = identifyDocument(document);
+      if (!this.#positions.has(id)) this.#positions.set(id, position);
+    }
+  }
+
+  /** Later steps may change the returned documents. */
+  list(): readonly object[] {
+    return this.#documents.filter((document) => document !== undefined);
+  }
+
+  /** Throws PatchError, and may then have applied a part of the step. `preview` throws the same without a change. */
+  apply(step: PatchStep): void {
+    const id = identifyDocument(step);
+    const position = this.#positions.get(id) ?? this.#documents.length;
+    const after = this.#patch(this.#documents[position], step, this.#setField);
+    this.#documents[position] = after;
+    if (after === undefined) this.#positions.delete(id);
+    else this.#positions.set(id, position);
+  }
+
+  /** The part of its document that the step can change, before and after. Undefined where there is no document. */
+  preview(step: PatchStep): { readonly before: object | undefined; readonly after: object | undefined } {
+    const document = this.#documents[this.#positions.get(identifyDocument(step)) ?? this.#documents.length];
+    const touched = "merge" in step ? step.merge : step.delete.reduceRight<unknown>((to, key) => ({ [key]: to }), true);
+    const before = narrow(document, touched, this.#getType(step)) as object | undefined;
+    return { before, after: this.#patch(before, step, createSetter()) };
+  }
+
+  #getType({ kind }: PatchStep): TalosType {
+    return getTalosTypes(this.#contract).kinds.get(kind)?.type ?? ANY;
+  }
+
+  #patch(document: object | undefined, step: PatchStep, setField: SetField): object | undefined {
+    const type = this.#getType(step);
+    if ("merge" in step)
+      return document === undefined
+        ? step.merge
+        : (new Merge(step, setField).merge(document, step.merge, type, []) as object);
+    if (document === undefined && this.#contract === "1.13")
+      throw new PatchError(
+        step,
+        [],
+        "is not in the configuration, so Talos 1.13 cannot delete it",
+        "remove the deletion",
+      );
+    if (document === undefined || step.delete.length === 0) return undefined;
+    return deleteAt(document, type, step.delete, step, setField) as object;
+  }
+}
+
+/** The same text for a document and for the steps that patch it. */
+export function identifyDocument(documentOrStep: object): string {
+  return `${partOf(documentOrStep, "kind") ?? MAIN_KIND} ${partOf(documentOrStep, "name") ?? ""}`;
+}
+
+/** Leaves out what a step with the fields of `touched` can neither read nor change. */
+function narrow(value: unknown, touched: unknown, given: TalosType): unknown {
+  const type = dereference(given);
+  if (!isObject(value) || (touched !== undefined && !isObject(touched))) return value;
+  if (type.is === "struct" && type.isWhole) return value;
+  const names = Object.keys(type.is === "struct" ? value : (touched ?? {}));
+  const kept = names.flatMap((name): readonly (readonly [string, unknown])[] => {
+    const field = type.is === "struct" ? type.fields.get(name) : undefined;
+    const childType = field?.type ?? (type.is === "map" ? type.of : ANY);
+    const [child, part] = [partOf(value, name), partOf(touched, name)];
+    // A merge also resets scalars that it omits (ALWAYS_COPIED), unless they are behind a pointer.
+    if (child === undefined || (part === undefined && childType.is !== "scalar" && childType.is !== "struct"))
+      return [];
+    return [[name, field?.replaces === true ? child : narrow(child, part, childType)]];
+  });
+  return Object.fromEntries(kept);
+}
+
+/** Returns the fields with the value set. Undefined removes the key. */
+type SetField = (fields: unknown, key: string, value: unknown) => Fields;
+
+/** The setter copies an object on its first change, and changes its own copies in place. */
+function createSetter(): SetField {
+  const copies = new Set<unknown>();
+  return (fields, key, value) => {
+    const copy: Record<string, unknown> = copies.has(fields)
+      ? (fields as Record<string, unknown>)
+      : Object.fromEntries(Object.entries(fields ?? {}).filter(([, child]) => child !== undefined));
+    copies.add(copy);
+    if (value === undefined) delete copy[key];
+    else copy[key] = value;
+    return copy;
+  };
 }
 
 function isEmpty(value: unknown): boolean {
@@ -72,9 +155,11 @@ function isEmpty(value: unknown): boolean {
 
 class Merge {
   readonly #step: PatchStep;
+  readonly #setField: SetField;
 
-  constructor(step: PatchStep) {
+  constructor(step: PatchStep, setField: SetField) {
     this.#step = step;
+    this.#setField = setField;
   }
 
   /** Undefined stands for Go's zero value, on both sides and in the result. */
@@ -84,9 +169,10 @@ class Merge {
       let result = left;
       for (const [name, { type: field, replaces }] of type.fields) {
         const [before, given] = [partOf(left, name), partOf(right, name)];
+        if (before === undefined && given === undefined) continue;
         const isSet = given !== undefined && !(field.is === "map" && isEmpty(given));
         const after = replaces ? (isSet ? given : before) : this.merge(before, given, field, [...path, name]);
-        if (after !== before) result = setField(result, name, after);
+        if (after !== before) result = this.#setField(result, name, after);
       }
       return result;
     }
@@ -125,12 +211,11 @@ class Merge {
   }
 
   #mergeMap(left: unknown, right: Fields, { of, merger }: Collection, path: Path): unknown {
-    const merged = Object.entries(right).map(([key, value]) => {
+    return Object.entries(right).reduce((result, [key, value]) => {
       const before = partOf(left, key) ?? undefined;
       const isCopied = before === undefined || merger === "Args";
-      return [key, isCopied ? value : this.merge(before, value, of, [...path, key])] as const;
-    });
-    return { ...(left as Fields | undefined), ...Object.fromEntries(merged) };
+      return this.#setField(result, key, isCopied ? value : this.merge(before, value, of, [...path, key]));
+    }, left);
   }
 
   #mergeList(left: readonly unknown[], right: readonly unknown[], { of, merger }: Collection, path: Path): unknown {
@@ -176,7 +261,7 @@ function mergeScalar(left: unknown, right: unknown, type: TalosType): unknown {
     .join("");
 }
 
-function deleteAt(value: unknown, given: TalosType, path: Path, step: Deletion): unknown {
+function deleteAt(value: unknown, given: TalosType, path: Path, step: Deletion, setField: SetField): unknown {
   const type = dereference(given);
   const [name, ...rest] = path;
   const isFound =
@@ -186,7 +271,7 @@ function deleteAt(value: unknown, given: TalosType, path: Path, step: Deletion):
   if (name !== undefined && isFound) {
     if (rest.length === 0 && step.element === undefined) return value && setField(value, name, undefined);
     const child = type.is === "struct" ? type.fields.get(name)?.type : type.is === "map" ? type.of : ANY;
-    const after = deleteAt(partOf(value, name), child ?? ANY, rest, step);
+    const after = deleteAt(partOf(value, name), child ?? ANY, rest, step, setField);
     return value && setField(value, name, after);
   }
   const { element } = step;

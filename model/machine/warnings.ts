@@ -4,6 +4,7 @@ import { partOf } from "../../config/schema-walk";
 import { renderName } from "../../config/secret-text";
 import { formatField } from "../../config/talos/patch-reader";
 import { machineDocuments } from "./documents";
+import { listDistinct } from "./patch-problems";
 import { allMachines, type ClusterPlan, type MachineNodePlan, type MachinePlan } from "./plan";
 import { NAMED_SECRETS } from "./redaction";
 import { readSigningKey } from "./registries";
@@ -14,10 +15,7 @@ const LATER_VOLUMES = ["UserVolumeConfig", "RawVolumeConfig", "SwapVolumeConfig"
 /** Each warning once, however many nodes it applies to. */
 export function warnOfMachines(machines: MachinePlan): readonly Problem[] {
   const volumes = allMachines(machines).flatMap((node) => warnOfVolumes(machines.cluster, node));
-  return [
-    ...warnOfSigningKeys(machines.cluster),
-    ...new Map(volumes.map((problem) => [`${problem.path} ${problem.message}`, problem])).values(),
-  ];
+  return [...warnOfSigningKeys(machines.cluster), ...listDistinct(volumes)];
 }
 
 function warnOfSigningKeys({ imageVerification }: ClusterPlan): readonly Problem[] {

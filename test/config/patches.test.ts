@@ -6,10 +6,11 @@ import { join } from "node:path";
 import { configurationDigests } from "../../components/machine-configs";
 import { checkConfig } from "../../config/check";
 import { ConfigError, formatProblem } from "../../config/error";
+import type { StackConfig } from "../../config/schema";
 import { machineDocuments } from "../../model/machine/documents";
 import { allMachines, configurationKey, type MachinePlan } from "../../model/machine/plan";
 import { NAMED_SECRETS } from "../../model/machine/redaction";
-import { planProblems } from "../../model/plan";
+import { buildPlan, planProblems } from "../../model/plan";
 import { renderCanonical } from "../../model/user-data";
 import { machinesOf } from "../model/machine/clusters";
 import { createDocument } from "../model/machine/merge-cases";
@@ -19,9 +20,13 @@ import { type Edit, edited } from "./sample";
 const directory = mkdtempSync(join(tmpdir(), "palisade-patches-"));
 afterAll(() => rmSync(directory, { recursive: true }));
 
-function plan(...edits: readonly Edit[]): MachinePlan {
+function check(edits: readonly Edit[]): StackConfig {
   const source = { environment: "staging", values: flat(edited(edits)), isSecret: () => false, directory };
-  return machinesOf(checkConfig(source, planProblems).config);
+  return checkConfig(source, planProblems).config;
+}
+
+function plan(...edits: readonly Edit[]): MachinePlan {
+  return machinesOf(check(edits));
 }
 
 function listProblems(...edits: readonly Edit[]): readonly string[] {
@@ -174,4 +179,60 @@ it("keeps configurations within the limits of EC2 and Secrets Manager", () => {
   expect(listProblems(["controlPlane.patches", patches])).toEqual([
     expect.stringMatching(/^palisade:controlPlane: with its patches, .*Secrets Manager/),
   ]);
+});
+
+describe("a patch that does nothing", () => {
+  const warn = (edit: Edit): readonly string[] =>
+    buildPlan(check([edit])).warnings.filter((line) => /patches/.test(line));
+
+  it.each(["", "\n", "# Later.\n", "---\n---\n", "{}\n"])("is a warning: %j", (text) => {
+    expect(warn(useFile(text))).toEqual([
+      "palisade:talos.patches[0] (a.yaml): has no settings; restore its contents, or remove it from the list",
+    ]);
+    expect(renderAll(plan(useFile(text)))).toEqual(renderAll(plan()));
+  });
+
+  it("is no warning if only one of its documents is empty", () => {
+    expect(warn(useFile('---\n---\nmachine: {sysctls: {a.b: "1"}}\n'))).toEqual([]);
+  });
+
+  it("is a warning if talhelper's $$patch lands in a map that takes any key", () => {
+    expect(warn(useFile("machine: {sysfs: {$$patch: delete}}"))).toEqual([
+      expect.stringContaining("adds a key named $$patch, and deletes nothing; write $patch"),
+    ]);
+  });
+});
+
+it.each([
+  createDocument("HostnameConfig", "$$patch: delete"),
+  "machine: {features: {$$patch: delete}}",
+  "machine: {sysctls: {a.b: {$$patch: delete}}}",
+  "machine: {certSANs: {$$patch: delete}}",
+])("tells users of talhelper to write $patch: %s", (text) => {
+  expect(listProblems(useFile(text))).toEqual([
+    expect.stringContaining("has $$patch, which Talos does not know; write $patch: only talhelper needs the second $"),
+  ]);
+});
+
+describe("a patch with thousands of documents", () => {
+  const repeat = (count: number, create: (index: number) => string): Edit =>
+    useFile(Array.from({ length: count }, (_, index) => `---\n${create(index)}\n`).join(""));
+  const setSysctl = (index: number): string => `machine: {sysctls: {n.k${index}: "1"}}`;
+  const addHost = (index: number): string =>
+    createDocument("StaticHostConfig", `name: 10.9.${index >> 8}.${index & 255}, hostnames: [a]`);
+
+  it.each([
+    ["kernel parameters", 6000, setSysctl],
+    ["new documents", 3000, addHost],
+  ])("is rejected for its size within 5 CPU seconds: %s", (_, count, create) => {
+    const start = process.cpuUsage();
+    expect(listProblems(repeat(count, create))).toEqual([expect.stringContaining("exceeds 32768 bytes")]);
+    const { user, system } = process.cpuUsage(start);
+    expect(user + system).toBeLessThan(5e6);
+  });
+
+  it("is applied if the result fits", () => {
+    const texts = renderAll(plan(repeat(6000, (index) => setSysctl(index % 1000))));
+    expect(new Set(texts.map((text) => text.match(/"n\.k\d+"/g)?.length))).toEqual(new Set([1000]));
+  });
 });

@@ -57,6 +57,22 @@ export function ask<const One extends Request>(contract: Contract, request: One)
   return judge<[One]>(contract, [request])[0];
 }
 
+export interface KubeletAnswer {
+  /** Why the kubelet exits. Empty if it starts. */
+  readonly error: string;
+  /** The signals that have a hard eviction threshold. */
+  readonly signals: readonly string[] | null;
+}
+
+/** Runs the start-up checks of a worker's kubelet on each file and its flags. */
+export function askKubelet(
+  requests: readonly { readonly config: object; readonly args: readonly string[] }[],
+): readonly KubeletAnswer[] {
+  const { code, stdout, stderr } = run("kubelet-config", [], JSON.stringify(requests));
+  if (code !== 0) throw new Error(`kubelet-config: ended with code ${code}\n${stderr}`);
+  return JSON.parse(stdout) as readonly KubeletAnswer[];
+}
+
 /** Runs talosctl 1.13; its input is /dev/stdin. There is none of 1.14: that judge has `validate` and `generate`. */
 export function talosctl(args: readonly string[], { input = "" }: { readonly input?: string } = {}): Ended {
   return run("talosctl", args, input);

@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { readPatch } from "../../config/talos/patch-reader";
 import { createBaseDocuments, renderMachineConfig } from "../../model/machine/documents";
 import { allMachines } from "../../model/machine/plan";
-import { applyStep, PatchError } from "../../model/machine/strategic-merge";
+import { applySteps, PatchError } from "../../model/machine/strategic-merge";
 import { renderCanonical, renderDocuments } from "../../model/user-data";
 import type { SecretsBundle } from "../../pki/bundle";
 import { newBundle } from "../../pki/new-bundle";
@@ -38,7 +38,11 @@ function applyPatches(
   const [problem] = read.flatMap(({ problems }) => problems);
   if (problem !== undefined) return problem.message;
   try {
-    return read.flatMap(({ steps }) => steps).reduce((documents, step) => applyStep(documents, step, contract), base);
+    return applySteps(
+      base,
+      read.flatMap(({ steps }) => steps),
+      contract,
+    );
   } catch (error) {
     if (error instanceof PatchError) return error.message;
     throw error;

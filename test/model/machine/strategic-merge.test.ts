@@ -2,7 +2,7 @@ import { partOf } from "../../../config/schema-walk";
 import { readPatch } from "../../../config/talos/patch-reader";
 import { createBaseDocuments } from "../../../model/machine/documents";
 import { NAMED_SECRETS } from "../../../model/machine/redaction";
-import { applyStep } from "../../../model/machine/strategic-merge";
+import { applySteps } from "../../../model/machine/strategic-merge";
 import { full, machinesOf } from "./clusters";
 import { MERGE_CASES, type MergeCase } from "./merge-cases";
 
@@ -15,9 +15,11 @@ function applyCase({ contract, patches }: MergeCase): readonly object[] {
   const read = patches.map((text) => readPatch(text, contract, () => "patch"));
   const [problem] = read.flatMap(({ problems }) => problems);
   if (problem !== undefined) throw new Error(problem.message);
-  const result = read
-    .flatMap(({ steps }) => steps)
-    .reduce((documents, step) => applyStep(documents, step, contract), base);
+  const result = applySteps(
+    base,
+    read.flatMap(({ steps }) => steps),
+    contract,
+  );
   // Nodes share their documents.
   expect(JSON.stringify(base)).toBe(before);
   return result;

@@ -1,0 +1,59 @@
+/** Whether the planned network stops a connection that a node opens. */
+import { isPrivate, isSpecial, parseCidr } from "../../config/cidr";
+import type { StackConfig } from "../../config/schema";
+import { cidrContains } from "../network/cidr";
+import { ANY_CIDR, type NetworkPlan } from "../network/network";
+import { peerCidrs } from "../network/peers";
+import type { Flow } from "../network/ports";
+import type { MachineNodePlan } from "./plan";
+
+export interface Address {
+  readonly protocol: "tcp" | "udp";
+  readonly host: string;
+  readonly port: number;
+}
+
+export interface PlannedNetwork {
+  readonly config: StackConfig;
+  readonly network: NetworkPlan;
+  readonly flows: readonly Flow[];
+}
+
+const DEFAULT_PORTS: Readonly<Record<string, number>> = { "http:": 80, "https:": 443, "socks5:": 1080 };
+
+/** A URL, or `host:port`. Undefined for a socket's path, and if the port isn't known. */
+export function parseAddress(text: string): Address | undefined {
+  const full = text.includes("://") ? text : `http://${text}`;
+  if (!URL.canParse(full)) return undefined;
+  const url = new URL(full);
+  const port = url.port === "" ? DEFAULT_PORTS[url.protocol] : Number(url.port);
+  if (url.hostname === "" || !port) return undefined;
+  return { protocol: url.protocol === "udp:" ? "udp" : "tcp", host: url.hostname.toLowerCase(), port };
+}
+
+/** Undefined if the connection may succeed. A name may have any address, so only its port counts. */
+export function findClosedHop(
+  { config, network, flows }: PlannedNetwork,
+  role: MachineNodePlan["role"],
+  { protocol, host, port }: Address,
+): "security group" | "route table" | undefined {
+  if (/^(?:(?:.*\.)?localhost|\[::1?\])$/.test(host)) return undefined;
+  const open = flows.filter(
+    (flow) => flow.from === role && flow.protocol === protocol && flow.fromPort <= port && port <= flow.toPort,
+  );
+  const address = parseCidr(`${host}/32`);
+  if (address === undefined) return open.length === 0 ? "security group" : undefined;
+  const isIn = (cidrs: readonly string[]): boolean => cidrs.some((cidr) => cidrContains(cidr, host));
+  // These stay on the node or its link, or travel inside a tunnel between nodes.
+  const { podCidr, serviceCidr } = config.network;
+  const tunneled = config.encryption.kubeSpan ? (["control-plane", "worker"] as const) : [];
+  const inside = [podCidr, serviceCidr, ...tunneled.flatMap((peer) => peerCidrs(config, network, peer))];
+  if (isSpecial(address) || isIn(inside)) return undefined;
+  if (!open.some(({ to }) => to !== "s3" && isIn(peerCidrs(config, network, to)))) return "security group";
+  // The default route leads to the internet.
+  const routed = network.routeTables
+    .filter(({ segment }) => segment === role)
+    .flatMap(({ routes }) => routes.map(({ cidr }) => cidr))
+    .filter((cidr) => cidr !== ANY_CIDR);
+  return isPrivate(address) && !isIn([network.vpcCidr, ...routed]) ? "route table" : undefined;
+}

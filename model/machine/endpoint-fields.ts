@@ -1,0 +1,100 @@
+/**
+ * The fields of a machine configuration that name something for the node to connect to. Name servers, time servers and
+ * the other fields in managed-settings.ts aren't here, because a patch can't change them.
+ */
+import { isObject, partOf } from "../../config/schema-walk";
+import { formatField } from "../../config/talos/patch-reader";
+import { MAIN_KIND } from "../../config/talos/types";
+
+export interface EndpointUse {
+  /** Each begins with the kind. `*` stands for any key of a map, and lists are searched. */
+  readonly fields: readonly string[];
+  /** What happens if the connection fails. */
+  readonly effect: string;
+  readonly fix: string;
+}
+
+export interface Endpoint {
+  readonly use: EndpointUse;
+  /** As formatField writes it, without positions in lists. */
+  readonly field: string;
+  readonly text: string;
+}
+
+const OPEN_FOR_WORKERS = "for workers, open the port in palisade:network.destinations (docs/guides/egress.md)";
+
+export const PROXY: EndpointUse = {
+  fields: [
+    "v1alpha1.machine.env",
+    "EnvironmentConfig.variables",
+    ...["apiServer", "controllerManager", "scheduler"].map((name) => `v1alpha1.cluster.${name}.env`),
+    ...["APIServer", "ControllerManager", "Scheduler"].map((name) => `Kube${name}Config.env`),
+  ].flatMap((map) => ["HTTPS_PROXY", "https_proxy", "HTTP_PROXY", "http_proxy"].map((name) => `${map}.${name}`)),
+  effect: "requests through the proxy fail",
+  fix: "remove it: Palisade does not support a proxy for nodes; to pull images from your own network, set palisade:registryMirrors",
+};
+
+export const ENDPOINT_USES: readonly EndpointUse[] = [
+  PROXY,
+  {
+    fields: ["KmsgLogConfig.url", "v1alpha1.machine.logging.destinations.endpoint"],
+    effect: "no logs arrive",
+    fix: "set palisade:logs.siem instead, which sends the nodes' logs over TLS and opens the port",
+  },
+  {
+    fields: ["RegistryMirrorConfig.endpoints.url", "v1alpha1.machine.registries.mirrors.*.endpoints"],
+    effect: "no image comes from this mirror",
+    fix: "set palisade:registryMirrors instead, whose cidrs open the port",
+  },
+  {
+    fields: [
+      "KubeExternalManifestConfig.url",
+      "v1alpha1.cluster.extraManifests",
+      "v1alpha1.cluster.externalCloudProvider.manifests",
+    ],
+    effect: "the manifest cannot be downloaded",
+    fix: "create its objects in your program, or with palisade:gitOps",
+  },
+  {
+    fields: ["Volume", "UserVolume", "RawVolume", "SwapVolume"].map(
+      (kind) => `${kind}Config.encryption.keys.kms.endpoint`,
+    ),
+    effect: "this key cannot open the volume",
+    fix: `use a nodeID or tpm key, or ${OPEN_FOR_WORKERS}`,
+  },
+  {
+    fields: [
+      "EventSinkConfig.endpoint",
+      "HTTPProbeConfig.url",
+      "TCPProbeConfig.endpoint",
+      "SideroLinkConfig.apiUrl",
+      "KubeletConfig.config.tracing.endpoint",
+      "v1alpha1.machine.kubelet.extraConfig.tracing.endpoint",
+      "KubeSchedulerConfig.config.extenders.urlPrefix",
+      "v1alpha1.cluster.scheduler.config.extenders.urlPrefix",
+    ],
+    effect: "the connection fails",
+    fix: `remove it, or ${OPEN_FOR_WORKERS}`,
+  },
+];
+
+const PATHS = ENDPOINT_USES.flatMap((use) => use.fields.map((field) => ({ use, path: field.split(".") })));
+
+/** Takes a whole document, or what a step merges into one. */
+export function listEndpoints(document: object): readonly Endpoint[] {
+  const { kind = MAIN_KIND, name } = document as { readonly kind?: string; readonly name?: string };
+  const target = { kind, ...(name === undefined ? {} : { name }) };
+  const search = (use: EndpointUse, value: unknown, path: readonly string[], depth: number): readonly Endpoint[] => {
+    if (Array.isArray(value)) return value.flatMap((item) => search(use, item, path, depth));
+    const key = path[depth];
+    if (key === undefined)
+      return typeof value === "string" && value !== ""
+        ? [{ use, field: formatField(target, path.slice(1)), text: value }]
+        : [];
+    if (!isObject(value)) return [];
+    return key === "*"
+      ? Object.keys(value).flatMap((own) => search(use, value[own], path.with(depth, own), depth + 1))
+      : search(use, partOf(value, key), path, depth + 1);
+  };
+  return PATHS.filter(({ path }) => path[0] === kind).flatMap(({ use, path }) => search(use, document, path, 1));
+}

@@ -1,0 +1,48 @@
+/** Parses the texts that the kubelet reads as quantities, durations and lists of CPUs. Undefined where it fails. */
+import { parseQuantity as parseAmount } from "../add-ons/quantity";
+
+export interface Quantity {
+  readonly value: number;
+  /** Whether Quantity.AsInt64 succeeds. It goes by the spelling, and fails for 1.5Gi. */
+  readonly isInt64: boolean;
+}
+
+/** As ParseQuantity in k8s.io/apimachinery, which reads missing digits as 0. */
+export function parseQuantity(text: string): Quantity | undefined {
+  const [match, sign, whole, fraction = "", suffix = ""] = /^([-+]?)(\d*)(?:\.(\d*))?([a-z]\S*)?$/i.exec(text) ?? [];
+  const [amount, unit] = [parseAmount(`0${whole}.${fraction}${suffix}`), parseAmount(`1${suffix}`)];
+  if (!match || amount === undefined || unit === undefined) return undefined;
+  const isWhole = suffix.endsWith("i") ? fraction === "" : unit >= 10 ** fraction.length;
+  return { value: sign === "-" ? -amount : amount, isInt64: isWhole && amount < 2 ** 63 };
+}
+
+const NANOSECONDS: Readonly<Record<string, number>> = { ns: 1, us: 1e3, ms: 1e6, s: 1e9, m: 60e9, h: 3600e9 };
+const DURATION_PART = /(\d+(?:\.\d*)?|\.\d+)(ns|us|ms|s|m|h)/g;
+
+/** In seconds, as Go's time.ParseDuration reads it. */
+export function parseDuration(text: string): number | undefined {
+  const parts = text.replace(/^[-+]/, "").replace(/[µμ]/g, "u");
+  if (parts === "0") return 0;
+  if (parts === "" || parts.replace(DURATION_PART, "") !== "") return undefined;
+  const total = [...parts.matchAll(DURATION_PART)].reduce(
+    (sum, [, number, unit = ""]) => sum + Math.round(Number(number) * (NANOSECONDS[unit] ?? 0)),
+    0,
+  );
+  return (text.startsWith("-") ? -total : total) / 1e9;
+}
+
+/** The fraction that a text such as "10%" stands for. */
+export function parsePercentage(text: string): number | undefined {
+  const [, number] = /^([-+]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[-+]?\d+)?)%+$/i.exec(text) ?? [];
+  return number === undefined ? undefined : Number(number) / 100;
+}
+
+/** The highest CPU of a list such as "0-1,4", as k8s.io/utils/cpuset reads it. */
+export function findHighestCpu(text: string): number | undefined {
+  const ends = text.split(",").map((range) => {
+    const [, first, last = first] = /^\+?(\d+)(?:-\+?(\d+))?$/.exec(range) ?? [];
+    return Number(first) <= Number(last) ? Number(last) : Number.NaN;
+  });
+  const highest = ends.reduce((most, end) => Math.max(most, end));
+  return Number.isNaN(highest) ? undefined : highest;
+}

@@ -1,0 +1,89 @@
+/** Patches that need a disk, memory or CPUs that the node's instance type doesn't have. */
+import type { Problem } from "../../config/error";
+import { estimateSize, mayHaveInstanceStore } from "../../config/instance-type";
+import { partOf } from "../../config/schema-walk";
+import { renderName } from "../../config/secret-text";
+import { formatField } from "../../config/talos/patch-reader";
+import { MAIN_KIND } from "../../config/talos/types";
+import { findHighestCpu } from "./go-values";
+import { addUpReserved } from "./kubelet-problems";
+import { type KubeletSettings, reportSetting } from "./kubelet-settings";
+import { type PatchedNode, type PatchFindings, readField } from "./patched-node";
+import { identifyDocument } from "./strategic-merge";
+
+/** On Nitro, the root volume is the NVMe device nvme0n1, and its model is "Amazon Elastic Block Store". */
+const OTHER_DISK = [
+  /^!system_disk$|^system_disk==false$/,
+  /^disk\.dev_path=="(?!\/dev\/nvme0n1")[^"]*"$/,
+  /^disk\.transport(?:=="(?!nvme")[^"]*"|!="nvme")$/,
+  /^disk\.model(?:==|\.\w+\()"[^"]*InstanceStorage[^"]*"\)?$/,
+];
+
+/** The selector is CEL, which isn't evaluated here: only a conjunction with a term of OTHER_DISK is recognized. */
+function excludesSystemDisk(selector: unknown): boolean {
+  const text = String(selector).replace(/\s/g, "").replaceAll("'", '"');
+  if (/\|\||\?|!\(/.test(text)) return false;
+  const terms = text.split("&&").map((term) => term.replace(/^\(+|\)+$/g, ""));
+  return terms.some((term) => OTHER_DISK.some((pattern) => pattern.test(term)));
+}
+
+function needsOtherDisk(document: object): boolean {
+  const provisioning = partOf(document, "provisioning");
+  const selector = partOf(provisioning, "diskSelector") ?? partOf(provisioning, "volumeSelector");
+  return partOf(document, "volumeType") === "disk" || excludesSystemDisk(partOf(selector, "match"));
+}
+
+/** Palisade gives a node one EBS volume, so only an instance store can be a second disk. */
+export function checkDisks(patched: PatchedNode): PatchFindings {
+  const { node, steps, documents, instanceTypes } = patched;
+  const types = instanceTypes.filter((type) => !mayHaveInstanceStore(type));
+  if (types.length === 0) return { problems: [], warnings: [] };
+  const report = (path: string, subject: string, effect: string): Problem => ({
+    path,
+    message: `${renderName(subject)} needs a second disk, which ${types.join(", ")} ${types.length === 1 ? "does" : "do"} not have, so ${effect}`,
+    fix: "use a type with an instance store, such as m6id.large, or put the volume on system_disk and limit the size of EPHEMERAL",
+  });
+  const [problems, warnings]: [Problem[], Problem[]] = [[], []];
+  const lastSteps = new Map(steps.map((step) => [identifyDocument(step), step]));
+  for (const document of documents.filter(needsOtherDisk)) {
+    const step = lastSteps.get(identifyDocument(document));
+    if (step === undefined) continue;
+    const isNeeded = step.kind === "VolumeConfig" && step.name === "EPHEMERAL";
+    // A program can attach a volume to a control plane node, but not to the nodes of an Auto Scaling group.
+    const isFatal = isNeeded && node.role === "worker" && types.length === instanceTypes.length;
+    (isFatal ? problems : warnings).push(
+      report(step.where, formatField(step, []), isNeeded ? "the node does not start" : "it is never created"),
+    );
+  }
+  const step = steps.findLast((one) => "merge" in one && partOf(partOf(one.merge, "machine"), "disks") !== undefined);
+  if (step !== undefined && [readField(patched, { kind: MAIN_KIND }, "machine.disks") ?? []].flat().length > 0)
+    warnings.push(report(step.where, "machine.disks", "its partitions are never created"));
+  return { problems, warnings };
+}
+
+/** The kubelet exits if it reserves more than the node has (validateNodeAllocatable, getReservedCPUs). */
+export function checkCapacity(
+  { instanceTypes: [type = ""] }: PatchedNode,
+  settings: KubeletSettings,
+): readonly Problem[] {
+  const { vCpus, memoryMiB, isExact } = estimateSize(type);
+  if (!isExact) return [];
+  const fix = "reserve less, or use a larger type: the kubelet does not start";
+  const report = (resource: "cpu" | "memory", total: string, capacity: string): Problem => {
+    const [system, kube] = [settings.read("systemReserved", resource), settings.read("kubeReserved", resource)];
+    return reportSetting(
+      system.step >= kube.step ? system : kube,
+      `brings the reservations to ${total}, and ${type} has ${capacity}`,
+      fix,
+    );
+  };
+  const cpuList = settings.read("reservedSystemCPUs");
+  const cpus = cpuList.value ? 0 : addUpReserved(settings, "cpu");
+  const mebibytes = Math.ceil(addUpReserved(settings, "memory") / 2 ** 20);
+  return [
+    (findHighestCpu(String(cpuList.value)) ?? 0) >= vCpus &&
+      reportSetting(cpuList, `names a CPU that ${type} does not have: its last is ${vCpus - 1}`, fix),
+    cpus > vCpus && report("cpu", `${cpus} CPUs`, `${vCpus}`),
+    mebibytes > memoryMiB && report("memory", `${mebibytes}Mi`, `${memoryMiB}Mi`),
+  ].filter((problem) => problem !== false);
+}

@@ -1,0 +1,10 @@
+/** Kubelet settings as a patch for either Talos version. */
+import type { Contract } from "./clusters";
+
+export function createKubeletPatch(contract: Contract, config: object, extraArgs: object = {}): string {
+  return JSON.stringify(
+    contract === "1.13"
+      ? { machine: { kubelet: { extraConfig: config, extraArgs } } }
+      : { apiVersion: "v1alpha1", kind: "KubeletConfig", config, extraArgs },
+  );
+}

@@ -1,0 +1,54 @@
+/** Managed settings are checked on a step's preview, so the preview must show all that the step changes. */
+import { isDeepStrictEqual } from "node:util";
+import fc from "fast-check";
+import { isObject } from "../../../config/schema-walk";
+import { readPatch } from "../../../config/talos/patch-reader";
+import { createBaseDocuments } from "../../../model/machine/documents";
+import { NAMED_SECRETS } from "../../../model/machine/redaction";
+import { identifyDocument, PatchError, Patcher } from "../../../model/machine/strategic-merge";
+import { createPatches } from "../../talos/generated-patches";
+import { CONTRACTS, full, machinesOf } from "./clusters";
+
+function listChanges(before: unknown, after: unknown, path = ""): readonly unknown[] {
+  if (!isObject(before) && !isObject(after)) return isDeepStrictEqual(before, after) ? [] : [[path, before, after]];
+  const [left = {}, right = {}] = [before, after].map((value) => (isObject(value) ? value : {}));
+  return [...new Set([...Object.keys(left), ...Object.keys(right)])]
+    .sort()
+    .flatMap((key) => listChanges(left[key], right[key], `${path}.${key}`));
+}
+
+function attempt(run: () => readonly unknown[]): readonly unknown[] | string {
+  try {
+    return structuredClone(run());
+  } catch (error) {
+    if (error instanceof PatchError) return error.message;
+    throw error;
+  }
+}
+
+it.each(CONTRACTS)("previews the changes and errors of each step in Talos %s", (contract) => {
+  const { cluster, controlPlanes } = machinesOf(full(contract));
+  const base = controlPlanes.slice(0, 1).flatMap((node) => createBaseDocuments(cluster, node, NAMED_SECRETS));
+  const text = JSON.stringify(base);
+  fc.assert(
+    fc.property(fc.array(createPatches(contract), { minLength: 1, maxLength: 3 }), (patches) => {
+      const patcher = new Patcher(base, contract);
+      for (const step of patches.flat().flatMap((patch) => readPatch(patch, contract, () => "patch").steps)) {
+        const find = (): unknown => patcher.list().find((one) => identifyDocument(one) === identifyDocument(step));
+        const copy: unknown = JSON.parse(JSON.stringify(find() ?? {}));
+        const previewed = attempt(() => {
+          const { before, after } = patcher.preview(step);
+          return listChanges(before, after);
+        });
+        const applied = attempt(() => {
+          patcher.apply(step);
+          return listChanges(copy, JSON.parse(JSON.stringify(find() ?? {})));
+        });
+        expect(previewed).toEqual(applied);
+        if (typeof applied === "string") break;
+      }
+      expect(JSON.stringify(base)).toBe(text);
+    }),
+    { numRuns: 300 },
+  );
+});
