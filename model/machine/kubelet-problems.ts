@@ -63,9 +63,10 @@ const VALUES: Readonly<Record<string, Check>> = {
   nodeLeaseDurationSeconds: atLeast(1),
   nodeStatusMaxImages: atLeast(-1),
   oomScoreAdj: between(-1000, 1000),
+  // The loader resolves a relative path, which normalizes it.
   podLogsDir: must(
-    (text) => /^\/[ -~]*$/.test(text) && !/\/\/|\/\.\.?(?:\/|$)|.\/$/.test(text),
-    "a normalized absolute path in ASCII",
+    (text) => /^[ -~]*$/.test(text) && !(text.startsWith("/") && /\/\/|\/\.\.?(?:\/|$)|.\/$/.test(text)),
+    "a normalized path in ASCII",
   ),
   podsPerCore: atLeast(0),
   readOnlyPort: between(0, 65_535),

@@ -26,7 +26,7 @@ export function listDistinct(problems: readonly Problem[]): readonly Problem[] {
 }
 
 function checkNode(cluster: ClusterPlan, node: MachineNodePlan): readonly Problem[] {
-  if (node.patches === undefined) return [];
+  if (node.patches === undefined || node.patches.length === 0) return [];
   const patcher = new Patcher(createBaseDocuments(cluster, node, NAMED_SECRETS), cluster.contract);
   const problems: Problem[] = [];
   for (const step of node.patches) {

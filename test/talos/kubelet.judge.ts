@@ -84,7 +84,7 @@ const VALUES: Readonly<Record<string, Values>> = {
   nodeLeaseDurationSeconds: COUNTS,
   nodeStatusMaxImages: COUNTS,
   oomScoreAdj: [-1001, -1000, 0, 1000, 1001],
-  podLogsDir: words("/ /var/log/pods var/log /var/log/ /var//log /var/./log /var/../log /var/.log /var/lög"),
+  podLogsDir: words("/ /var/log/pods var/log var//log/ /var/log/ /var//log /var/./log /var/../log /var/.log /var/lög"),
   podsPerCore: COUNTS,
   qosReserved: combine(["memory", "cpu"], words("0% 50% 100% 101% -1% 5.5% 50 1Gi")),
   readOnlyPort: PORTS,

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -14,6 +15,7 @@ import (
 	_ "unsafe" // For go:linkname.
 
 	cadvisor "github.com/google/cadvisor/info/v1"
+	"github.com/spf13/pflag"
 	v1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -23,6 +25,7 @@ import (
 	"k8s.io/klog/v2"
 	"k8s.io/kubelet/config/v1beta1"
 	_ "k8s.io/kubernetes/cmd/kubelet/app"
+	"k8s.io/kubernetes/cmd/kubelet/app/options"
 	"k8s.io/kubernetes/pkg/kubelet/apis/config"
 	"k8s.io/kubernetes/pkg/kubelet/apis/config/validation"
 	"k8s.io/kubernetes/pkg/kubelet/cm"
@@ -40,9 +43,6 @@ import (
 
 //go:linkname loadConfigFile k8s.io/kubernetes/cmd/kubelet/app.loadConfigFile
 func loadConfigFile(ctx context.Context, name string) (*config.KubeletConfiguration, error)
-
-//go:linkname applyFlags k8s.io/kubernetes/cmd/kubelet/app.kubeletConfigFlagPrecedence
-func applyFlags(settings *config.KubeletConfiguration, args []string) error
 
 //go:linkname parseResourceList k8s.io/kubernetes/cmd/kubelet/app.parseResourceList
 func parseResourceList(amounts map[string]string) (v1.ResourceList, error)
@@ -94,7 +94,12 @@ func load(given request, path string) (*config.KubeletConfiguration, error) {
 	}
 	// The result must not depend on the cgroups of the machine that runs the test.
 	settings.FailCgroupV1 = false
-	return settings, applyFlags(settings, given.Args)
+	// As kubeletConfigFlagPrecedence, which would end this process at a malformed flag.
+	flags := pflag.NewFlagSet("kubelet", pflag.ContinueOnError)
+	flags.SetNormalizeFunc(cliflag.WordSepNormalizeFunc)
+	flags.SetOutput(io.Discard)
+	options.AddKubeletConfigFlags(flags, settings)
+	return settings, flags.Parse(given.Args)
 }
 
 func evaluate(given request, path string) answer {
