@@ -46,9 +46,18 @@ export function listUndeployable(
   hasSecretsBundle = false,
   ami?: string,
 ): readonly string[] {
-  const accepted = [
-    ...(process.env[ACCEPT_CHANGES] ?? "").split(",").map((key) => key.trim().replace(/^palisade:/, "")),
-    ...(process.env[SKIP_BACKUP] === "true" ? ["backups"] : []),
-  ];
+  const accepted = [...readAccepted(), ...(process.env[SKIP_BACKUP] === "true" ? ["backups"] : [])];
   return listRejections(configuration, resolveImage(describePlan(plan, hasSecretsBundle), ami), accepted);
+}
+
+/** For a cluster that runs although the state has none of its resources: the run would create them a second time. */
+export function rejectEmptyState(): readonly string[] {
+  if (readAccepted().includes("account.stateBucket")) return [];
+  return [
+    "palisade:account.stateBucket: the environment's cluster exists, but the stack's state is empty; restore the value, or copy the state with pulumi stack export and import. If it is lost, see docs/runbooks/lost-region.md",
+  ];
+}
+
+function readAccepted(): readonly string[] {
+  return (process.env[ACCEPT_CHANGES] ?? "").split(",").map((key) => key.trim().replace(/^palisade:/, ""));
 }

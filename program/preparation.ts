@@ -13,7 +13,7 @@ import { defined } from "../model/defined";
 import type { Plan } from "../model/plan";
 import { functionsBundleFile } from "../operations/bundle-file";
 import { checkClusterAccess, getCharts, startFile, waitForCluster } from "./commands";
-import { exportState, listUndeployable } from "./deployed-state";
+import { exportState, listUndeployable, rejectEmptyState } from "./deployed-state";
 import { warnWithoutPolicyPack } from "./policy-pack-warning";
 import { refuseSampleRecipients } from "./sample-recipients";
 import { failIfUnfinished } from "./unfinished";
@@ -46,6 +46,7 @@ export function watchCluster(
   return ClusterWatch.begin(plan.reconcile, opts, {
     listUndeployable: async (clusterExists) => {
       if (deployed === undefined || !(clusterExists || deployed.hasCluster)) return [];
+      if (deployed.isEmpty) return rejectEmptyState();
       const ami = await findImage(plan.controlPlane.image, plan.controlPlane.architecture, opts);
       return listUndeployable(deployed.configuration, plan, hasSecretsBundle, ami);
     },

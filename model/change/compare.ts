@@ -82,15 +82,16 @@ const STORE_KEYS: readonly (readonly [RegExp, string])[] = [
   [/\/trail$|-audit-\d{12}-/, "logs.trail.mode"],
   [/\/sessions$/, "access.bastion"],
   [/\/client-vpn$/, "access.clientVpn"],
-  [/-backups-\d{12}-/, "account.backupRegions"],
+  [/-backups-\d{12}-|^the KMS key of the backups /, "account.backupRegions"],
 ];
 
 function compareStores({ before, after, findChange }: Comparison): readonly Effect[] {
   if (before.stores === undefined || after.stores === undefined) return [];
   const lost = before.stores.filter(({ name }) => !after.stores?.some((other) => other.name === name));
-  // The other log groups that can go are those of the backup functions.
+  // What else can go are the log groups of the backup functions, and the keys of copied volume snapshots.
+  const otherKey = after.settings["backups"] === null ? "backups" : "account.backupRegions";
   const findKey = ({ name }: { readonly name: string }): string =>
-    STORE_KEYS.find(([pattern]) => pattern.test(name))?.[1] ?? "backups";
+    STORE_KEYS.find(([pattern]) => pattern.test(name))?.[1] ?? otherKey;
   return [...grouped(lost, findKey)].flatMap(([key, same]): readonly Effect[] => {
     const steps = same.map(({ name }): Step => ({ target: "store", name, action: "removed" }));
     const text = `deletes ${listWords(same.map(({ name }) => name))}`;

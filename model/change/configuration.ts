@@ -43,6 +43,7 @@ const group = z.object({
 export type Group = z.infer<typeof group>;
 
 const guarded = z.object({ name: z.string(), isProtected: z.boolean() });
+export type Store = z.infer<typeof guarded>;
 
 export const configurationSchema = z.object({
   settings: z.record(z.string(), z.custom<Setting>()),
@@ -50,7 +51,7 @@ export const configurationSchema = z.object({
   bastions: z.array(instance).optional(),
   groups: z.array(group).optional(),
   loadBalancers: z.array(guarded.extend({ zones: z.array(z.string()) })).optional(),
-  /** Log groups and buckets by their names in AWS, and GENERATED_KEYS. */
+  /** Log groups and buckets by their names in AWS, the KMS keys of other regions, and GENERATED_KEYS. */
   stores: z.array(guarded).optional(),
   permissions: z.array(permissionSchema).optional(),
 });
@@ -58,6 +59,12 @@ export type Configuration = z.infer<typeof configurationSchema>;
 
 /** The CAs and tokens that Pulumi creates without `secretsBundle`. */
 export const GENERATED_KEYS = "the generated keys of the cluster";
+
+export type Copies = "backups" | "volume snapshots";
+
+export function nameRegionalKey(copies: Copies, region: string): string {
+  return `the KMS key of the ${copies} in ${region}`;
+}
 
 export interface Surroundings {
   /** A digest of each secret key's ciphertext. */
@@ -86,7 +93,11 @@ export function describePlan(plan: Plan, hasSecretsBundle: boolean): Configurati
   const digests = configurationDigests(machines);
   const userData = digestValue(encodeUserData(renderCanonical(plan.bootFirewall), "controlPlane"));
   const buckets = [...storage.buckets, ...storage.replicas.map(({ bucket }) => bucket)];
-  const stores = [...audit.logGroups, ...buckets].map(({ name }) => name);
+  const stores = [
+    ...[...audit.logGroups, ...buckets].map(({ name }) => name),
+    ...storage.replicas.map(({ region }) => nameRegionalKey("backups", region)),
+    ...(plan.backups?.volumes.copies ?? []).map(({ region }) => nameRegionalKey("volume snapshots", region)),
+  ];
   return {
     settings: {
       "account.id": account.id,

@@ -7,7 +7,14 @@ import { isObject, partOf } from "../../config/schema-walk";
 import { CONFIGURATION_TAG } from "../control-plane/cluster-target";
 import { readFixedSettings } from "../control-plane/single-node";
 import { defined } from "../defined";
-import { type Configuration, GENERATED_KEYS, type Instance } from "./configuration";
+import {
+  type Configuration,
+  type Copies,
+  GENERATED_KEYS,
+  type Instance,
+  nameRegionalKey,
+  type Store,
+} from "./configuration";
 import { digestValue } from "./settings";
 
 /** As `pulumi stack export` writes it. */
@@ -25,7 +32,9 @@ export interface DeployedResource {
 
 export interface Deployed {
   readonly configuration: Configuration;
-  /** The Kubernetes API has answered once. Until then there is nothing to lose, and every change is possible. */
+  /** The state has no resource of the environment. */
+  readonly isEmpty: boolean;
+  /** The Kubernetes API has answered once, or may have. Until then there is nothing to lose. */
   readonly hasCluster: boolean;
 }
 
@@ -41,7 +50,8 @@ export function readDeployed(state: readonly DeployedResource[]): Deployed {
   );
   // Only a run that has member guards replaces nodes; an earlier state first gets the option that lifts the protection.
   const isGuarded = select("palisade:aws:MemberGuard").length > 0;
-  const nodes = select("ControlPlane$aws:ec2/instance:Instance").map((node) =>
+  const instances = select("ControlPlane$aws:ec2/instance:Instance");
+  const nodes = instances.map((node) =>
     describeNode(node, select("ControlPlane$aws:ec2/networkInterface:NetworkInterface"), isGuarded),
   );
   const keys = own.filter(({ urn }) => urn.includes("palisade:talos:Secrets$"));
@@ -61,6 +71,8 @@ export function readDeployed(state: readonly DeployedResource[]): Deployed {
   const stores = [
     ...select("LogGroups$aws:cloudwatch/logGroup:LogGroup").map((group) => describeStore(group, "name")),
     ...select("palisade:aws:Bucket$aws:s3/bucket:Bucket").map((bucket) => describeStore(bucket, "bucket")),
+    ...select("BackupReplica$aws:kms/key:Key").map((key) => describeKey(key, "backups")),
+    ...select("Backups$aws:kms/key:Key").map((key) => describeKey(key, "volume snapshots")),
     ...(keys.length === 0 ? [] : [{ name: GENERATED_KEYS, isProtected: keys.some(({ protect }) => protect) }]),
   ];
   const loadBalancers = select("aws:lb/loadBalancer:LoadBalancer").map(({ inputs, outputs }) => ({
@@ -70,9 +82,15 @@ export function readDeployed(state: readonly DeployedResource[]): Deployed {
     isProtected: (partOf(outputs, "enableDeletionProtection") ?? partOf(inputs, "enableDeletionProtection")) === true,
   }));
   return {
-    hasCluster: live.some(({ urn }) => /[$:]kubernetes:[^$]+::/.test(urn)),
+    isEmpty: own.length === 0,
+    hasCluster: own.some(({ urn }) => /\$kubernetes:[^$]+::/.test(urn)) || instances.some(isUnmanaged),
     configuration: { settings, controlPlane: nodes, loadBalancers, stores },
   };
+}
+
+/** Release 27aa7bf left it to users to start etcd, so its state doesn't show whether they did. It set no cluster tag. */
+function isUnmanaged({ inputs }: DeployedResource): boolean {
+  return !Object.keys(partOf(inputs, "tags") ?? {}).some((tag) => tag.startsWith("kubernetes.io/cluster/"));
 }
 
 function listZones(subnets: readonly DeployedResource[]): readonly string[] {
@@ -101,7 +119,11 @@ function describeNode(
   };
 }
 
-function describeStore({ inputs, protect }: DeployedResource, input: string): { name: string; isProtected: boolean } {
+function describeKey({ inputs, protect }: DeployedResource, copies: Copies): Store {
+  return { name: nameRegionalKey(copies, readText(inputs, "region") ?? ""), isProtected: protect === true };
+}
+
+function describeStore({ inputs, protect }: DeployedResource, input: string): Store {
   return { name: readText(inputs, input) ?? "", isProtected: protect === true };
 }
 

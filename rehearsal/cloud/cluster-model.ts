@@ -3,10 +3,12 @@
  * is real: when half of the members are gone, the cluster is lost, and no call brings it back.
  */
 
+import { X509Certificate } from "node:crypto";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { ClusterStatus, ClusterTarget } from "../../model/control-plane/cluster-target";
-import { CONFIGURATION_TAG, ISOLATED_TAG } from "../../model/control-plane/cluster-target";
+import { byRelease, CONFIGURATION_TAG, ISOLATED_TAG } from "../../model/control-plane/cluster-target";
+import { defined } from "../../model/defined";
 import { parseMemberRequest } from "../../operations/reconcile/request";
 import type { FunctionRunner } from "./aws-model";
 import type { CloudResource } from "./cloud";
@@ -16,22 +18,30 @@ type Members = Readonly<Record<string, string>>;
 
 type Resource = Pick<CloudResource, "type" | "id" | "inputs">;
 
+/** A file in the cloud's folder that maps AMIs to their Talos versions. Nodes of other AMIs report none. */
+export const TALOS_VERSIONS = "talos-versions.json";
+/** By instance, from the machine configuration that it has applied. */
+const KUBERNETES_VERSIONS = "kubernetes-versions.json";
+
 export class ClusterModel implements FunctionRunner {
+  private readonly folder: string;
   private readonly file: string;
   private readonly resources: () => readonly Resource[];
 
   /** `folder`: keeps the cluster when the engine ends. */
   constructor(folder: string, resources: () => readonly Resource[]) {
+    this.folder = folder;
     this.file = join(folder, "etcd-members.json");
     this.resources = resources;
   }
 
   run(variables: Readonly<Record<string, string>>, payload: string): string {
     const target = JSON.parse(variables["PALISADE_CLUSTER"] ?? "") as ClusterTarget;
-    const { request } = JSON.parse(payload) as { readonly request: string };
-    // A mock node takes its configuration at once.
-    if (request === "single-node") return JSON.stringify({ configuration: "current", apiReady: true, fixed: {} });
+    const { request, step } = JSON.parse(payload) as { readonly request: string; readonly step?: string };
     const instances = this.instances();
+    // A mock node takes its configuration at once.
+    if (step === "apply") this.applyConfigurations(instances, target);
+    if (request === "single-node") return JSON.stringify({ configuration: "current", apiReady: true, fixed: {} });
     const before = this.members();
     const member = parseMemberRequest(JSON.parse(payload));
     if (member !== undefined) {
@@ -41,6 +51,9 @@ export class ClusterModel implements FunctionRunner {
     }
     const after = request === "reconcile" ? changed(before, instances, target) : before;
     if (after !== before) writeFileSync(this.file, JSON.stringify(after));
+    const configured = readMap(join(this.folder, KUBERNETES_VERSIONS));
+    const joined = Object.entries(after).filter(([, instance]) => !(instance in configured));
+    if (joined.length > 0) this.applyConfigurations(Object.fromEntries(joined), target);
     const status = clusterStatusOf(after, instances, target);
     const controlPlanes = status.controlPlanes.map((node) => ({
       ...node,
@@ -49,7 +62,38 @@ export class ClusterModel implements FunctionRunner {
     }));
     // The function of an earlier release has a target without groups.
     const guardsMembers = target.targetGroups && true;
-    return JSON.stringify({ ...status, guardsMembers, controlPlanes });
+    return JSON.stringify({ ...status, ...this.describeRunning(after, target), guardsMembers, controlPlanes });
+  }
+
+  private readConfiguration(identity: string | undefined, { controlPlanes }: ClusterTarget): string {
+    const secret = controlPlanes.find((node) => node.identity === identity)?.configSecret;
+    const versions = this.resources().filter(({ inputs }) => secret !== undefined && inputs["secretId"] === secret);
+    return String(versions.at(-1)?.inputs["secretString"] ?? "");
+  }
+
+  private applyConfigurations(nodes: Members, target: ClusterTarget): void {
+    const file = join(this.folder, KUBERNETES_VERSIONS);
+    const applied = Object.entries(nodes).map(([identity, instance]) => [
+      instance,
+      /kube-apiserver:(v[\d.]+)/.exec(this.readConfiguration(identity, target))?.[1],
+    ]);
+    writeFileSync(file, JSON.stringify({ ...readMap(file), ...Object.fromEntries(applied) }));
+  }
+
+  /** As the function does, this reports the oldest versions, and the Talos CA of the stored configuration. */
+  private describeRunning(members: Members, target: ClusterTarget): Partial<ClusterStatus> {
+    const nodes = this.resources().filter(({ id }) => Object.values(members).includes(id));
+    const findOldest = (name: string, keys: readonly unknown[]): string | undefined => {
+      const versions = readMap(join(this.folder, name));
+      return keys.flatMap((key) => versions[String(key)] ?? []).toSorted(byRelease)[0];
+    };
+    const [ids, images] = [nodes.map(({ id }) => id), nodes.map(({ inputs }) => inputs["ami"])];
+    const [, certificate] = /^ {2}ca:\n {4}crt: (\S+)/m.exec(this.readConfiguration("a", target)) ?? [];
+    return defined({
+      kubernetes: findOldest(KUBERNETES_VERSIONS, ids),
+      talos: findOldest(TALOS_VERSIONS, images),
+      authority: certificate && new X509Certificate(Buffer.from(certificate, "base64")).fingerprint256,
+    });
   }
 
   private readTag(instance: string | undefined, name: string): string | undefined {
@@ -58,7 +102,7 @@ export class ClusterModel implements FunctionRunner {
   }
 
   private members(): Members {
-    return existsSync(this.file) ? (JSON.parse(readFileSync(this.file, "utf8")) as Members) : {};
+    return readMap(this.file);
   }
 
   private instances(): Members {
@@ -69,6 +113,10 @@ export class ClusterModel implements FunctionRunner {
     });
     return Object.fromEntries(controlPlanes);
   }
+}
+
+function readMap(file: string): Readonly<Record<string, string>> {
+  return existsSync(file) ? JSON.parse(readFileSync(file, "utf8")) : {};
 }
 
 const isThere = (members: Members, instances: Members) => (identity: string) =>

@@ -8,16 +8,24 @@ const ENGINE_WATCH = 100;
 const MESSAGE_LIMIT = 400 * 2 ** 20;
 
 export function servePlugin(service: grpc.ServiceDefinition, implementation: grpc.UntypedServiceImplementation): void {
-  const server = new grpc.Server({
-    "grpc.max_receive_message_length": MESSAGE_LIMIT,
-    "grpc.max_send_message_length": MESSAGE_LIMIT,
-  });
-  server.addService(service, implementation);
-  server.bindAsync("127.0.0.1:0", grpc.ServerCredentials.createInsecure(), (error, port) => {
-    if (error !== null) throw error;
+  void listen().then(({ server, port }) => {
+    server.addService(service, implementation);
     process.stdout.write(`${port}\n`);
   });
   endWithEngine();
+}
+
+export function listen(): Promise<{ readonly server: grpc.Server; readonly port: number }> {
+  const server = new grpc.Server({
+    "grpc.max_receive_message_length": MESSAGE_LIMIT,
+    "grpc.max_send_message_length": MESSAGE_LIMIT,
+    "grpc.enable_channelz": 0,
+  });
+  return new Promise((resolve, reject) => {
+    server.bindAsync("127.0.0.1:0", grpc.ServerCredentials.createInsecure(), (error, port) =>
+      error === null ? resolve({ server, port }) : reject(error),
+    );
+  });
 }
 
 /** When a process ends, its children get another parent. */

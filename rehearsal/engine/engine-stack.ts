@@ -5,7 +5,8 @@
 import { randomBytes } from "node:crypto";
 import { mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { isAbsolute, join } from "node:path";
-import { type ConfigMap, LocalWorkspace, type Stack, type UpOptions } from "@pulumi/pulumi/automation";
+import { LocalWorkspace, type Stack, type UpOptions } from "@pulumi/pulumi/automation";
+import { parse, stringify } from "yaml";
 import { ExpectedError } from "../../cli/exit";
 import type { ExportedState } from "../../cli/exported-state";
 import { levelsFile } from "../../cli/policy-settings";
@@ -15,6 +16,7 @@ import { ROOT } from "../../cli/root";
 import { PRIVATE_FILE } from "../../cli/system";
 import { SECRET_PLACEHOLDER } from "../../config/secret-values";
 import type { StackFile } from "../../config/stack-file";
+import { defined } from "../../model/defined";
 import { Cloud } from "../cloud/cloud";
 import { INTERRUPTION, type Interruption } from "../cloud/interruption";
 import { type ProviderChoice, writeRealPlugins } from "../providers/plugins";
@@ -59,6 +61,10 @@ export class EngineStack {
   readonly folder: string;
   private readonly stack: Stack;
   private readonly variables: Record<string, string>;
+  /** Encrypted values by their plain text. */
+  private readonly encrypted = new Map<string, unknown>();
+  /** The throw-away bundle stays the same, because `up` rejects other keys. */
+  private bundle: string | undefined;
   private running: { readonly abort: AbortController; readonly ended: Promise<unknown> } | undefined;
 
   private constructor(folder: string, stack: Stack, variables: Record<string, string>) {
@@ -119,10 +125,30 @@ export class EngineStack {
 
   /** Replaces the stack's whole configuration. */
   async configure(stackFile: StackFile): Promise<void> {
-    const wanted = await configMap(stackFile);
-    const gone = Object.keys(await this.stack.getAllConfig()).filter((key) => !(key in wanted));
-    if (gone.length > 0) await this.stack.removeAllConfig(gone);
-    await this.stack.setAllConfig(wanted);
+    // The stack file's secrets can't be decrypted without its key, so throw-away values replace them.
+    const isKept = this.bundle !== undefined && stackFile.values[BUNDLE] === SECRET_PLACEHOLDER;
+    const { values, secretKeys } = await withReadableBundle(stackFile);
+    const readable = Object.entries(values).map(([key, text]) => [
+      key,
+      text === SECRET_PLACEHOLDER ? THROW_AWAY : text,
+    ]);
+    if (!isKept) this.bundle = values[BUNDLE];
+    await this.writeConfig({ ...Object.fromEntries(readable), ...defined({ [BUNDLE]: this.bundle }) }, secretKeys);
+  }
+
+  /** The same with exactly these values. Each call of the CLI takes half a second, so it only encrypts new secrets. */
+  async writeConfig(values: StackFile["values"], secretKeys: readonly string[] = []): Promise<void> {
+    const file = join(this.folder, "project", `Pulumi.${this.stack.name}.yaml`);
+    const read = (): { readonly config?: Readonly<Record<string, unknown>> } => parse(readFileSync(file, "utf8"));
+    const config: Record<string, unknown> = {};
+    for (const [key, value] of Object.entries(values)) {
+      if (secretKeys.includes(key) && !this.encrypted.has(value)) {
+        await this.stack.setAllConfig({ [key]: { value, secret: true } });
+        this.encrypted.set(value, read().config?.[key]);
+      }
+      config[key] = secretKeys.includes(key) ? this.encrypted.get(value) : value;
+    }
+    writeFileSync(file, stringify({ ...read(), config }, { aliasDuplicateObjects: false, version: "1.1" }));
   }
 
   edit(edit: SourceEdit): void {
@@ -254,17 +280,7 @@ function refuseWindows(): void {
   }
 }
 
-/** The stack file's secrets can't be decrypted without its key, so throw-away values replace them. */
-async function configMap(stackFile: StackFile): Promise<ConfigMap> {
-  const { values, secretKeys } = await withReadableBundle(stackFile);
-  return Object.fromEntries(
-    Object.entries(values).map(([key, value]) => [
-      key,
-      { value: value === SECRET_PLACEHOLDER ? THROW_AWAY : value, secret: secretKeys.includes(key) },
-    ]),
-  );
-}
-
+const BUNDLE = "palisade:secretsBundle";
 /** The only secret besides a bundle and its identity is the webhook for alarms. */
 const THROW_AWAY = "https://alarms.example.com/rehearsal";
 

@@ -19,6 +19,8 @@ export interface Step {
   readonly kind: StepKind;
   readonly urn: string;
   readonly type: string;
+  /** The inputs that differ, by their top-level names. */
+  readonly diffs?: readonly string[] | undefined;
   /** Positions of the step's first and last event. `end` is undefined if the step didn't end. */
   readonly began: number;
   readonly ended: number | undefined;
@@ -61,6 +63,7 @@ export class EngineLog {
           kind: begun.op as StepKind,
           urn: begun.urn,
           type: begun.type,
+          diffs: begun.diffs ?? undefined,
           began: place,
           ended: undefined,
           failed: false,

@@ -1,5 +1,5 @@
 /** A stack on the real engine for a file of tests: in a folder of its own, gone afterwards. */
-import { mkdtempSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { checkedEnvironment, type LoadedEnvironment } from "../../cli/environment";
@@ -29,6 +29,9 @@ export async function onEngine(
     providers,
   );
   made.push(stack);
+  // The CLI's own log takes half of the engine's time, and no test reads it. Without its folder, the CLI writes none.
+  rmSync(join(stack.folder, "home", "logs"), { recursive: true, force: true });
+  writeFileSync(join(stack.folder, "home", "logs"), "");
   return { stack, loaded: checkedEnvironment(stackFile) };
 }
 
@@ -40,4 +43,16 @@ export function removeStacks(): void {
 export function succeeded(run: EngineRun): EngineRun {
   if (!run.succeeded) throw new Error(`the engine failed:\n${run.log.errors.join("\n")}\n${run.printed.slice(-4000)}`);
   return run;
+}
+
+/** The run has named exactly these keys, and has changed nothing. */
+export function expectRejection({ log, succeeded }: EngineRun, keys: readonly string[]): void {
+  const errors = log.errors.join("\n");
+  expect(errors).toContain("nothing was changed:");
+  const named = [...errors.matchAll(/palisade:([\w.]+): /g)].map(([, key]) => key);
+  expect({ succeeded, named: new Set(named), changes: log.changes }).toEqual({
+    succeeded: false,
+    named: new Set(keys),
+    changes: [],
+  });
 }

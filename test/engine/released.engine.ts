@@ -4,6 +4,7 @@ import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { ROOT } from "../../cli/root";
 import { SECRET_PLACEHOLDER } from "../../config/secret-values";
+import type { StackFile } from "../../config/stack-file";
 import { ISOLATED_TAG } from "../../model/control-plane/cluster-target";
 import type { CloudResource } from "../../rehearsal/cloud/cloud";
 import { ClusterModel } from "../../rehearsal/cloud/cluster-model";
@@ -18,7 +19,7 @@ import {
   STACKS_OF_7B8E0DB,
 } from "../released/projects";
 import { changed } from "../stack/changed-settings";
-import { onEngine, removeStacks, succeeded } from "./engine-run";
+import { expectRejection, onEngine, removeStacks, succeeded } from "./engine-run";
 
 const SOURCES = ["components", "config", "functions", "model", "operations", "pki", "program"];
 const NO_POLICIES = { policies: false };
@@ -54,7 +55,8 @@ function installCurrent(stack: EngineStack, project: ReleasedProject): void {
 }
 
 function listLosses(run: EngineRun): readonly string[] {
-  const { log } = succeeded(run);
+  const { log, printed } = succeeded(run);
+  expect(printed).not.toContain("is not compared with what is deployed");
   expect(log.steps.filter(({ urn, kind }) => kind !== "create" && STATEFUL.test(urn)).length).toBeGreaterThan(10);
   return netChanges(log.steps)
     .filter(({ urn, change }) => STATEFUL.test(urn) && (change === "replace" || change === "delete"))
@@ -75,6 +77,13 @@ function findResource(stack: EngineStack, urnEnd: string): CloudResource {
 async function deleteFunction(stack: EngineStack): Promise<void> {
   stack.cloud().remove(findResource(stack, "function:Function::reconcile"));
   succeeded(await stack.refresh());
+}
+
+/** The first run of the current code on the release's state. */
+async function expectNetworksRejected(stack: EngineStack, stackFile: StackFile): Promise<void> {
+  await stack.configure(changed(stackFile, "network", { vpcCidr: "10.77.0.0/16", podCidr: "10.240.0.0/16" }));
+  expectRejection(await stack.up(NO_POLICIES), ["network.vpcCidr", "network.podCidr"]);
+  await stack.configure(stackFile);
 }
 
 afterEach(removeStacks);
@@ -129,7 +138,7 @@ test("production of 27aa7bf is adopted with its nodes, which a Talos upgrade the
   );
 
   installCurrent(stack, "27aa7bf");
-  await stack.configure(addBackups(stackFile));
+  await expectNetworksRejected(stack, addBackups(stackFile));
   expect(listLosses(await stack.up(NO_POLICIES))).toEqual(CLIENT_DELETED);
   const talos = { version: "v1.13.9", image: { id: "ami-0123456789abcdef0" } };
   await stack.configure(changed(addBackups(stackFile), "talos", talos));
@@ -172,14 +181,14 @@ test("a single-node cluster of 27369fb keeps its node through updates, and rejec
   succeeded(await stack.up(NO_POLICIES));
 
   installCurrent(stack, "27369fb-init");
+  await expectNetworksRejected(stack, readReleasedStack("27369fb-init", "dev"));
   expect(listLosses(await stack.up())).toEqual([]);
   expect(netChanges(succeeded(await stack.up(NO_POLICIES)).log.steps)).toEqual([]);
 
   const resized = changed(readReleasedStack("27369fb-init", "dev"), "controlPlane", { instanceType: "m7i.large" });
   await stack.configure(changed(resized, "talos", { image: { id: "ami-0123456789abcdef0" } }));
   const rejected = await stack.up(NO_POLICIES);
-  expect(rejected.printed).toContain("palisade:talos.image: cannot change");
-  expect(rejected.log.changes).toEqual([]);
+  expectRejection(rejected, ["talos.image"]);
 
   await stack.configure(changed(resized, "kubernetes", { version: "1.36.3" }));
   const upgraded = await stack.up(NO_POLICIES);
@@ -205,6 +214,7 @@ test.each(STACKS_OF_7B8E0DB)(
     succeeded(await stack.up(NO_POLICIES));
 
     installCurrent(stack, project);
+    await expectNetworksRejected(stack, readReleasedStack(project, environment));
     const updated = await stack.up();
     expect(listLosses(updated)).toEqual([]);
     // A new version of a launch template replaces workers.

@@ -15,7 +15,7 @@ export async function run(drill: Drill): Promise<void> {
 
   drill.step("sets another Talos image and pod network, and runs pulumi up");
   project.configure({ "talos.image": { id: "ami-0123456789abcdef1" }, "network.podCidr": "10.245.0.0/16" });
-  const rejection = await drill.execute(`! ${UP}`, { show: /cannot change/ });
+  const rejection = await drill.execute(`! ${UP}`, { show: /palisade:/ });
   assert.match(rejection, /nothing was changed.*talos\.image.*network\.podCidr/s);
 
   drill.step("reverts that, sets the Kubernetes version, etcd quota and instance type, and runs pulumi up");

@@ -1,0 +1,135 @@
+/** Valid stack files that the catalog edits, each as edits of the sample. Most are small, which makes the engine fast. */
+import type { Edits } from "./sides";
+
+export const ZONES = ["eu-central-1a", "eu-central-1b", "eu-central-1c"] as const;
+export const IAM = "arn:aws:iam::111122223333";
+export const TRANSIT_GATEWAY = "tgw-0a1b2c3d4e5f60718";
+export const BACKUPS = {
+  recipients: ["age1dmxue97r7f9xukfk35gf5vtpz6gcz4e3dtuwnf0e7gerlc9f4cnsh4uzd9"],
+  secretsRecipients: ["age1dht37y0q2r56k40epa3y2q6qnvduxl6zgptdfvvtgdesdlyp9upqcq9maf"],
+};
+
+/** The AMI of each Talos version. */
+export const IMAGES = {
+  "v1.13.9": "ami-00000000000001309",
+  "v1.14.1": "ami-0f1e2d3c4b5a69788",
+  "v1.14.2": "ami-00000000000001402",
+} as const;
+
+export function selectTalos(version: keyof typeof IMAGES): Edits {
+  return { "talos.version": version, "talos.image": { id: IMAGES[version] } };
+}
+
+export function nameCertificate(digit: number): string {
+  return `arn:aws:acm:eu-central-1:111122223333:certificate/0f1e2d3c-4b5a-4978-8765-43210fedcba${digit}`;
+}
+
+export function createPool(name: string): object {
+  const volume = { sizeGiB: 100, iops: 3000, throughputMiBps: 125 };
+  return { name, instanceType: "m7i.xlarge", size: 3, min: 3, max: 6, volume };
+}
+
+export const VPN = {
+  clientCidr: "10.60.0.0/22",
+  serverCertificateArn: nameCertificate(1),
+  clientCaCertificateArn: nameCertificate(2),
+  samlProviderArn: `${IAM}:saml-provider/vpn`,
+  accessGroupId: "operators",
+};
+export const SIGN_ON = { issuerUrl: "https://login.example.com/realms/example", clientId: "palisade" };
+export const SIEM = { endpoint: "tls://siem.example.com:6514", cidrs: ["198.51.100.0/28"] };
+export const SCRAPER = { namespace: "monitoring", serviceAccount: "prometheus" };
+export const DATABASE = { name: "orders", reason: "Stores orders", ports: [5432], subnets: "database" };
+export const SHOP = { namespace: "shop", url: "https://git.example.com/shop", reachable: true };
+export const OTHER_TRAIL = { mode: "existing", arn: "arn:aws:cloudtrail:eu-central-1:999988887777:trail/all" };
+
+const small: Edits = {
+  "account.zones": ZONES.slice(0, 1),
+  "network.endpoints": "s3",
+  "controlPlane.volume": { sizeGiB: 100, iops: 3000, throughputMiBps: 125 },
+  workers: [createPool("general")],
+  protection: { disposable: true, deletionProtection: false },
+};
+
+const features: Edits = {
+  "account.permissionsBoundaryArn": `${IAM}:policy/boundary`,
+  "account.podBoundaryArn": `${IAM}:policy/pod-boundary`,
+  "network.destinations": [
+    DATABASE,
+    { name: "ledger", reason: "Books payments", ports: [8443], cidrs: ["10.50.0.0/24"] },
+    { name: "mail", reason: "Sends receipts", ports: [587], hosts: ["smtp.example.com"] },
+  ],
+  "access.adminCidrs": ["10.200.10.0/24"],
+  "access.transitGatewayId": TRANSIT_GATEWAY,
+  "access.api": { exposure: "allow-list", cidrs: ["203.0.113.0/24"] },
+  "access.singleSignOn": SIGN_ON,
+  workers: [createPool("general"), createPool("ingress")],
+  applications: {
+    exposure: "networks",
+    pool: "ingress",
+    domain: "apps.example.com",
+    hostedZoneId: "Z0123456789ABCDEFGHIJ",
+    images: ["111122223333.dkr.ecr.eu-central-1.amazonaws.com/shop/"],
+    scraper: SCRAPER,
+  },
+  gitOps: { repositories: [SHOP] },
+  registryLogins: [{ registry: "docker.io", username: "puller" }],
+  registryPasswords: "first",
+  "logs.siem": SIEM,
+  "logs.threatDetection": "own",
+  backups: BACKUPS,
+};
+
+const MIRRORED = ["docker.io", "ghcr.io", "registry.k8s.io", "factory.talos.dev", "quay.io"];
+
+export const BASES = {
+  small,
+  featured: { ...small, ...features },
+  /** Protected, in three zones. */
+  production: {
+    ...features,
+    "account.backupRegions": ["eu-west-1"],
+    "access.clientVpn": VPN,
+    alarmWebhook: "first",
+  },
+  /** Protected, with few features. */
+  protected: {
+    ...small,
+    "account.zones": ZONES.slice(0, 2),
+    "account.backupRegions": ["eu-west-1"],
+    protection: {},
+  },
+  single: { ...small, "controlPlane.count": 1, backups: BACKUPS },
+  isolated: {
+    ...small,
+    "network.endpoints": "all",
+    "network.mode": "isolated",
+    "access.clientVpn": VPN,
+    registryMirrors: MIRRORED.map((registry) => ({
+      registry,
+      endpoint: `https://mirror.example.com/v2/${registry}`,
+      cidrs: ["10.20.250.0/24"],
+    })),
+  },
+  /** Talos 1.13, in two zones. */
+  older: {
+    ...small,
+    ...selectTalos("v1.13.9"),
+    "kubernetes.version": "1.34.4",
+    "account.zones": ZONES.slice(1),
+    "network.nat": "single",
+    "account.backupRegions": ["eu-west-1"],
+    backups: BACKUPS,
+  },
+  /** With imported keys, and a termination protection that the provider may not lift. */
+  imported: {
+    ...small,
+    protection: { disposable: true, deletionProtection: true },
+    "logs.trail": OTHER_TRAIL,
+    "logs.alarmEmails": [],
+    secretsBundle: "first",
+    secretsBundleIdentity: "first",
+    talosAuthority: "first",
+  },
+} as const satisfies Readonly<Record<string, Edits>>;
+export type Base = keyof typeof BASES;

@@ -1,0 +1,107 @@
+/** What KEY_EFFECTS declares about nodes, groups and permissions is what the plans of the catalog's edits show. */
+import { SECRET_PLACEHOLDER } from "../../../config/secret-values";
+import { compareConfigurations } from "../../../model/change/compare";
+import type { Configuration } from "../../../model/change/configuration";
+import type { Effect } from "../../../model/change/effect";
+import { KEY_EFFECTS, type Subject } from "../../../model/change/key-effects";
+import { recordedStack } from "../../stack/recorded-environment";
+import { BASES } from "./bases";
+import { CATALOG, type CatalogEdit } from "./catalog";
+import { describeEdited, type Edits } from "./sides";
+
+const hasStep = ({ steps = [] }: Effect, target: string): boolean => steps.some((step) => step.target === target);
+
+const IS_ABOUT: Readonly<Record<Subject, (effect: Effect) => boolean>> = {
+  "control-plane": (effect) => hasStep(effect, "control-plane"),
+  "single-node": ({ text }) => text.startsWith("needs a new disk"),
+  workers: ({ text }) => /^replaces (?:the|those) workers of/.test(text),
+  groups: ({ text }) => /^(?:removes pool|terminates up to)/.test(text),
+  bastion: (effect) => hasStep(effect, "bastion"),
+  permissions: ({ kind }) => kind === "bootstrap",
+};
+
+/** A changed name is one entry of its list that goes, and another that comes. */
+const NAMES = /\[\]\.(?:name|namespace)$/;
+/** Add-ons that cannot be turned off. */
+const CONSTANT = /^addOns\.(?:aws-.*|cilium|cert-manager|flux|snapshot-controller)\.enabled$/;
+
+const described = new Map<Edits, Configuration>();
+
+function describeOnce(edits: Edits): Configuration {
+  const configuration = described.get(edits) ?? describeEdited(edits).configuration;
+  described.set(edits, configuration);
+  return configuration;
+}
+
+function compareBothWays(before: Configuration, after: Configuration): readonly Effect[] {
+  return [...compareConfigurations(before, after), ...compareConfigurations(after, before)];
+}
+
+const compared = CATALOG.map((edit) => {
+  const after = { ...BASES[edit.base], ...edit.change };
+  return { ...edit, after, effects: compareBothWays(describeOnce(BASES[edit.base]), describeOnce(after)) };
+});
+
+function isCause(key: CatalogEdit["key"], { causes }: Effect): boolean {
+  return causes.some((cause) => cause.key.replace(/\[[^\]]*\]/g, "[]") === key.replace(NAMES, "[]"));
+}
+
+const recordedTypes = new Map<Edits, readonly string[]>();
+
+/** With the types of the program's resources, which decide a part of the deploy role's permissions. */
+async function describeRecorded(edits: Edits): Promise<Configuration> {
+  if (!recordedTypes.has(edits)) {
+    const { values, secrets } = describeEdited(edits);
+    const masked = Object.keys(secrets).map((key) => [
+      `palisade:${key}`,
+      key === "registryPasswords" ? JSON.stringify({ "docker.io": SECRET_PLACEHOLDER }) : SECRET_PLACEHOLDER,
+    ]);
+    const secretKeys = masked.map(([key = ""]) => key);
+    const stackFile = { environment: "prod", values: { ...values, ...Object.fromEntries(masked) }, secretKeys };
+    const { resources } = (await recordedStack(stackFile)).deployment.deployment;
+    recordedTypes.set(edits, [...new Set(resources.map(({ type }) => type))]);
+  }
+  return describeEdited(edits, recordedTypes.get(edits)).configuration;
+}
+
+it("changes the key of each edit", () => {
+  const idle = compared.filter(({ key, effects }) => !effects.some((effect) => isCause(key, effect)));
+  expect(idle.map(({ key }) => key).filter((key) => !CONSTANT.test(key))).toEqual([]);
+});
+
+it("finds a changed key that declares each effect", () => {
+  const orphans = compared.flatMap(({ base, key, effects }) =>
+    effects.filter(({ causes }) => causes.length === 0).map(({ text }) => `${base} ${key}: ${text}`),
+  );
+  expect(orphans).toEqual([]);
+});
+
+const declarations = Object.entries(KEY_EFFECTS).flatMap(([key, declared]) =>
+  declared.flatMap(({ subject, summary }) => {
+    if (subject === undefined) return [];
+    const edits = compared.filter((edit) => edit.key === key);
+    const shows = (effects: readonly Effect[]): boolean =>
+      effects.some((effect) => IS_ABOUT[subject](effect) && isCause(key, effect));
+    return [{ name: `${key}: ${summary} (${subject})`, subject, summary, edits, shows }];
+  }),
+);
+
+it("always replaces or restarts what a key says without a condition", () => {
+  const untrue = declarations
+    .filter(({ summary }) => /^(?:replaces|restarts) /.test(summary))
+    // A single node rejects what would replace it.
+    .filter(({ edits, shows }) => edits.some(({ base, effects }) => base !== "single" && !shows(effects)));
+  expect(untrue.map(({ name }) => name)).toEqual([]);
+});
+
+it("has an edit that shows each declared effect", async () => {
+  const unseen: string[] = [];
+  for (const { name, subject, edits, shows } of declarations) {
+    let isSeen = edits.some(({ effects }) => shows(effects));
+    for (const { base, after } of subject === "permissions" ? edits : []) {
+      isSeen ||= shows(compareBothWays(await describeRecorded(BASES[base]), await describeRecorded(after)));
+    }
+    if (!isSeen) unseen.push(name);
+  }
+  expect(unseen).toEqual([]);
+}, 600_000);
