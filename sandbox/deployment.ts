@@ -28,6 +28,8 @@ export interface DeploymentResource {
   /** "<urn of the provider resource>::<its id>". */
   readonly provider?: string;
   readonly ignoreChanges?: readonly string[];
+  readonly replaceOnChanges?: readonly string[];
+  readonly replaceWith?: readonly string[];
   readonly additionalSecretOutputs?: readonly string[];
   readonly aliases?: readonly string[];
   readonly deletedWith?: string;

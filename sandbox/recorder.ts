@@ -213,6 +213,8 @@ class RecordingMonitor {
       ...(request.getProvider() ? { provider: request.getProvider() } : {}),
       ...sourcePosition(request, this.options.sources),
       ...list("ignoreChanges", request.getIgnorechangesList()),
+      ...list("replaceOnChanges", request.getReplaceonchangesList()),
+      ...list("replaceWith", request.getReplaceWithList()),
       ...list("additionalSecretOutputs", request.getAdditionalsecretoutputsList()),
       ...list("aliases", this.aliasesOf(request)),
       ...(request.getDeletedwith() ? { deletedWith: request.getDeletedwith() } : {}),
@@ -286,7 +288,7 @@ function propertyDependencies(request: resourceProto.RegisterResourceRequest): R
 }
 
 function list(
-  key: "ignoreChanges" | "additionalSecretOutputs" | "aliases",
+  key: "ignoreChanges" | "replaceOnChanges" | "replaceWith" | "additionalSecretOutputs" | "aliases",
   values: readonly string[],
 ): Partial<DeploymentResource> {
   return values.length > 0 ? { [key]: [...values] } : {};

@@ -56,6 +56,8 @@ export interface Difference {
   readonly fresh: readonly ReportedFinding[];
   /** Findings that got worse, which fail the gate too. */
   readonly worsened: readonly ReportedFinding[];
+  /** Those of `worsened` that are the same as before, beside a new one about their resource. */
+  readonly repeated: readonly ReportedFinding[];
   /** Findings that the baseline has too. They don't fail the gate. */
   readonly known: readonly ReportedFinding[];
   /** Findings that are gone, though their policy still is mandatory. */
@@ -150,6 +152,10 @@ export function differenceOf(
   return {
     fresh,
     worsened,
+    repeated: [...byFingerprint(worsened)].flatMap(([fingerprint, findings]) => {
+      const same = findings.filter((finding) => !saysMore([finding], before.get(fingerprint) ?? []));
+      return same.length < findings.length ? same : [];
+    }),
     known,
     fixed: fixedOf(report, before),
     accepted: acceptedOf(report, baseline).filter((finding) => !unreviewed.includes(finding)),

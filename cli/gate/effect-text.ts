@@ -25,7 +25,7 @@ export function listFirst(items: readonly string[], most = ENTRIES): string {
 
 function formatValue(value: Setting): string {
   if (Array.isArray(value)) return value.map(formatValue).join(" ");
-  return isObject(value) ? listEntries(value).join("; ") : String(value ?? "none");
+  return isObject(value) ? listEntries(value).join("; ") : String(value ?? "unset");
 }
 
 function listEntries(value: Setting, above = ""): readonly string[] {
@@ -54,10 +54,14 @@ export function describeChange({ key, before, after }: SettingChange, style: Sty
   if (added.length + removed.length === 0 || key.endsWith(".placement")) {
     return `${name} ${show(old.join(", "))} → ${show(now.join(", "))}`;
   }
-  const parts = [
-    ...(added.length === 0 ? [] : [`adds ${listFirst(added.map(show))}`]),
-    ...(removed.length === 0 ? [] : [`drops ${listFirst(removed.map(show))}`]),
-  ];
+  // Patches and certificates are a name with a digest.
+  const strip = (entry: string): string => entry.replace(/ \([0-9a-f]{8,16}\)$/, "");
+  const edited = added.map(strip).filter((entry) => removed.some((other) => strip(other) === entry));
+  const list = (verb: string, entries: readonly string[]): readonly string[] =>
+    entries.length === 0 ? [] : [`${verb} ${listFirst(entries.map(show))}`];
+  const others = (entries: readonly string[]): readonly string[] =>
+    entries.map(strip).filter((entry) => !edited.includes(entry));
+  const parts = [...list("edits", edited), ...list("adds", others(added)), ...list("drops", others(removed))];
   return `${name} (${parts.join("; ")})`;
 }
 

@@ -44,7 +44,17 @@ export function formOf(format: GateFormat, { report, verdict, difference, passed
 }
 
 /** Replaces findings by their fingerprints, because the report has the findings already. */
-function withFingerprints({ fresh, worsened, known, accepted, advice, hidden, impact, ...rest }: Difference) {
+function withFingerprints({
+  fresh,
+  worsened,
+  repeated: _,
+  known,
+  accepted,
+  advice,
+  hidden,
+  impact,
+  ...rest
+}: Difference) {
   const prints = (findings: typeof fresh) => findings.map(({ fingerprint }) => fingerprint);
   return {
     new: prints(fresh),

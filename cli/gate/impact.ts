@@ -45,14 +45,16 @@ export interface Changes extends Pick<Comparison, "resources" | "machines"> {
 
 export function assessImpact(now: ReportSide, before: ReportSide, changes: Changes): Impact {
   const comparison = { now, before, ...changes };
+  const renamed = findRenamedProject(now, before);
   const declared =
     now.configuration && before.configuration && compareConfigurations(before.configuration, now.configuration);
-  const resourceEffects = findResourceEffects(comparison);
+  const resourceEffects = renamed.length > 0 ? [] : findResourceEffects(comparison);
   const kinds = new Set(declared?.map(({ kind }) => kind));
   const effects = [
+    ...renamed,
     ...(declared ?? []),
     ...resourceEffects.filter(({ urn, kind }) => !isFromStackFile(urn) || !(kinds.has(kind) || kinds.has("rejected"))),
-    ...(kinds.has("rejected") ? [] : findUnexplainedNodes(comparison, declared ?? [])),
+    ...(kinds.has("rejected") || renamed.length > 0 ? [] : findUnexplainedNodes(comparison, declared ?? [])),
   ];
   const reasons = effects.flatMap((effect) =>
     effect.kind === "rejected" ? [{ effect, reason: findReason(now, before, effect.key ?? "") }] : [],
@@ -75,6 +77,15 @@ export function assessImpact(now: ReportSide, before: ReportSide, changes: Chang
   };
 }
 
+/** The project's name is in every URN, and in the path of the state. */
+function findRenamedProject(now: ReportSide, before: ReportSide): readonly Effect[] {
+  const [old, current] = [before, now].map(({ resources }) => Object.keys(resources)[0]?.split("::")[1]);
+  if (old === undefined || current === undefined || old === current) return [];
+  const causes = [{ key: "name in Pulumi.yaml", before: old, after: current }];
+  const fix = "restore it, or first rename the stack with pulumi stack rename";
+  return [{ kind: "rejected", key: "name", causes, text: "starts from an empty state", fix }];
+}
+
 /** An entry that the baseline has too was for an earlier change. */
 function findReason(now: ReportSide, before: ReportSide, key: string): string | undefined {
   const read = ({ configuration }: ReportSide, name: string): unknown => {
@@ -89,7 +100,9 @@ function findReason(now: ReportSide, before: ReportSide, key: string): string | 
 function findUnexplainedNodes(comparison: Comparison, declared: readonly Effect[]): readonly Effect[] {
   const explained = new Set(declared.flatMap(({ steps = [] }) => steps.map(({ name }) => name)));
   const names = listTouchedNodes(comparison).filter((name) => !explained.has(name));
-  return names.length === 0 ? [] : [{ kind: "nodes", causes: [], text: `may replace ${listWords(names)}` }];
+  return names.length === 0
+    ? []
+    : [{ kind: "nodes", causes: [], text: `the program or Palisade changes, and may replace ${listWords(names)}` }];
 }
 
 /** An existing Auto Scaling group ignores a new `size`, and only moves into its new bounds. */

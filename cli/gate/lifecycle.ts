@@ -8,13 +8,16 @@ import { SECRET_SIGNATURE, SIGNATURE_KEY, UNKNOWN } from "../../sandbox/deployme
 import { resourceName, typeOf } from "../exported-state";
 import type { StateResource } from "../state-view";
 import { findStoreType, holdsNoData } from "./data-stores";
+import { readGuards } from "./guards";
 import { digest, propertyDigests } from "./resource-changes";
 
 export const lifecycleSchema = z.object({
   /** Digests of replacing inputs that are inside another input, by path: "metadata.name". */
   nested: z.record(z.string(), z.string()).optional(),
-  /** The values of retention periods and of switches against deletion, by path. */
-  guards: z.record(z.string(), z.union([z.number(), z.boolean()])).optional(),
+  guards: z.record(z.string(), z.union([z.number(), z.boolean(), z.string()])).optional(),
+  /** Its option `replaceOnChanges`, and a digest of `replacementTrigger`. */
+  replacedOn: z.array(z.string()).readonly().optional(),
+  trigger: z.string().optional(),
   /** Its `ignoreChanges` option. */
   ignored: z.array(z.string()).readonly().optional(),
   /** Its former URNs. */
@@ -36,13 +39,11 @@ export type Lifecycles = Readonly<Record<string, Lifecycle>>;
 /** Has the digest of a control plane node's machine configuration, whose change replaces the node. */
 export const CONFIGURATION_INPUT = `tags.${CONFIGURATION_TAG}`;
 
-/** The providers name these inputs alike for all types. */
-export const GUARDS = {
-  retention: /^(?!performanceInsights).*retention/i,
-  blocksDeletion: /^(?:(?:enable)?deletionProtection(?:Enabled)?|disableApiTermination)$/i,
-  protects: /^(?:pointInTimeRecovery\.enabled|versioning\.enabled|multiAz(?:Enabled)?|automaticFailoverEnabled)$/,
-  exposes: /^(?:forceDestroy|forceDelete|skipFinalSnapshot)$/,
-} as const;
+/** The types that answer requests, or lead to what does. */
+export const SERVES =
+  /^kubernetes:.*:(?:Deployment|DaemonSet|StatefulSet|Service|Ingress|\w+Route)$|^aws:(?:a?lb\/(?:loadBalancer|listener)|route53\/record|cloudfront\/distribution|lambda\/function|apigateway\w*\/(?:api|restApi|stage)):/;
+/** A new value creates a workload again, or sends a Service's requests elsewhere. */
+export const IDENTITY = ["metadata.name", "metadata.namespace", "spec.selector"];
 
 export function isControlPlaneNode(urn: string): boolean {
   return urn.includes("$palisade:aws:ControlPlane$aws:ec2/instance:Instance::");
@@ -53,9 +54,15 @@ export function mayHoldData(urn: string, lifecycle?: Lifecycle): boolean {
   return lifecycle?.mayHoldData ?? (typeOf(urn).includes("/") && !holdsNoData(typeOf(urn)));
 }
 
-export function collectLifecycles(
-  resources: readonly (StateResource & { readonly aliases?: readonly string[] })[],
-): Lifecycles {
+/** The resource options that the policies don't read. */
+interface Options {
+  readonly aliases?: readonly string[];
+  readonly replaceOnChanges?: readonly string[];
+  readonly replaceWith?: readonly string[];
+  readonly replacementTrigger?: unknown;
+}
+
+export function collectLifecycles(resources: readonly (StateResource & Options)[]): Lifecycles {
   const aliases = new Map<string | undefined, readonly string[]>();
   const byUrn = new Map(resources.map((resource) => [resource.urn, resource]));
   const parents = new Set(resources.map(({ parent }) => parent));
@@ -66,7 +73,10 @@ export function collectLifecycles(
       const replacing = isControlPlaneNode(urn)
         ? [CONFIGURATION_INPUT]
         : [store?.replacedBy ?? [], store?.atRisk ?? []].flat();
-      const paths = replacing.filter((path) => path.includes("."));
+      const isTeams = !isFromStackFile(urn);
+      const identity = isTeams && type.startsWith("kubernetes:") && SERVES.test(type) ? IDENTITY : [];
+      const replacedOn = isTeams ? resource.replaceOnChanges : undefined;
+      const paths = [...replacing, ...identity, ...(replacedOn ?? [])].filter((path) => /^\w+(?:\.\w+)+$/.test(path));
       const former = [
         ...(resource.aliases ?? []),
         ...(aliases.get(parent) ?? []).map((alias) => inheritAlias(urn, parent ?? "", alias)),
@@ -75,14 +85,16 @@ export function collectLifecycles(
       // A component without children is one that a provider expands, such as a Helm chart.
       const isOpaque = !parents.has(urn) && !/^(?:palisade|pulumi):/.test(type);
       const holdsData = resource.custom === true ? !holdsNoData(type, inputs) : isOpaque;
-      const isTeams = !isFromStackFile(urn);
-      const guards = readGuards(inputs);
+      const guards = isTeams || store ? readGuards(type, inputs) : {};
+      const trigger = isTeams ? resource.replacementTrigger : undefined;
       const lifecycle = defined({
         nested:
           paths.length === 0
             ? undefined
             : propertyDigests(Object.fromEntries(paths.map((path) => [path, readPath(inputs, path) ?? null]))),
-        guards: guards.length === 0 ? undefined : Object.fromEntries(guards),
+        guards: Object.keys(guards).length === 0 ? undefined : guards,
+        replacedOn,
+        trigger: trigger === undefined || trigger === null ? undefined : digest(trigger, 8),
         ignored: resource.ignoreChanges,
         aliases: former.length === 0 ? undefined : former,
         mayHoldData: holdsData === mayHoldData(urn) ? undefined : holdsData,
@@ -94,16 +106,6 @@ export function collectLifecycles(
       return Object.keys(lifecycle).length === 0 ? [] : [[urn, lifecycle]];
     }),
   );
-}
-
-/** Cognito writes its deletion protection as a word. */
-function readGuards(inputs: unknown, above = ""): readonly (readonly [string, number | boolean])[] {
-  return Object.entries(isObject(inputs) ? inputs : {}).flatMap(([name, given]) => {
-    const [path, value] = [above + name, given === "ACTIVE" || given];
-    if (isObject(value)) return above === "" && name !== "tags" ? readGuards(value, `${name}.`) : [];
-    const isGuard = typeof value === "number" || typeof value === "boolean";
-    return isGuard && Object.values(GUARDS).some((pattern) => pattern.test(path)) ? [[path, value] as const] : [];
-  });
 }
 
 const TARGET_SETTINGS = [
@@ -130,11 +132,13 @@ function describeProvider(
 
 /** `replacing` is undefined if any input could replace the resource. */
 function describeSources(
-  { inputs, propertyDependencies = {} }: StateResource,
+  { inputs, propertyDependencies = {}, replaceWith = [] }: StateResource & Options,
   replacing: readonly string[] | undefined,
 ): Pick<Lifecycle, "sources" | "hasHiddenInput"> {
   const paths = replacing ?? Object.keys(inputs);
-  const sources = [...new Set(paths.flatMap((path) => propertyDependencies[path.split(".")[0] ?? ""] ?? []))];
+  const sources = [
+    ...new Set([...paths.flatMap((path) => propertyDependencies[path.split(".")[0] ?? ""] ?? []), ...replaceWith]),
+  ];
   const text = JSON.stringify(paths.map((path) => readPath(inputs, path)));
   const hasHiddenInput = text.includes(UNKNOWN) || text.includes(`"${SIGNATURE_KEY}":"${SECRET_SIGNATURE}"`);
   return defined({ sources: sources.length === 0 ? undefined : sources, hasHiddenInput: hasHiddenInput || undefined });

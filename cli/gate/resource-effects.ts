@@ -2,11 +2,14 @@
  * What a change does to resources that no key of the stack file describes: a team's own, and Palisade's if the program
  * or another version of Palisade changes them.
  */
-import type { Effect, SettingChange } from "../../model/change/effect";
+import type { Effect } from "../../model/change/effect";
+import { defined } from "../../model/defined";
+import { grouped } from "../../model/grouped";
 import { isFromStackFile } from "../../policy/stack/origin";
 import { resourceName, typeOf } from "../exported-state";
 import { deletesDataByRule, findStoreType } from "./data-stores";
-import { CONFIGURATION_INPUT, GUARDS, isControlPlaneNode, type Lifecycles, mayHoldData } from "./lifecycle";
+import { compareGuards, findDeletionBlock } from "./guards";
+import { CONFIGURATION_INPUT, IDENTITY, isControlPlaneNode, type Lifecycles, mayHoldData, SERVES } from "./lifecycle";
 import type { MachineDifference } from "./machine-fields";
 import type { Properties, ResourceDifference } from "./resource-changes";
 
@@ -34,6 +37,10 @@ export interface Comparison {
 }
 
 const NAMESPACE = "kubernetes:core/v1:Namespace";
+const DELETED: Readonly<Record<string, string>> = {
+  [NAMESPACE]: "deleted, with PVCs and Secrets",
+  "kubernetes:core/v1:PersistentVolumeClaim": "deleted; the volume stays only if its StorageClass retains it",
+};
 
 export function findResourceEffects(comparison: Comparison): readonly ResourceEffect[] {
   const { now, before, resources } = comparison;
@@ -43,14 +50,17 @@ export function findResourceEffects(comparison: Comparison): readonly ResourceEf
     replacements.set(urn, findReplacement(comparison, urn, replacements));
   }
   return [
-    ...resources.removed.flatMap((urn) => describeRemoval(before, urn)),
+    ...resources.removed.flatMap((urn) => describeRemoval(comparison, urn)),
     ...[...replacements].flatMap(([urn, replacement]) => [
       ...describeReplacement(comparison, urn, replacement),
-      ...compareGuards(comparison, urn),
+      ...describeGuards(comparison, urn, replacement),
     ]),
     ...[...resources.added, ...resources.changed, ...resources.removed]
       .filter((urn) => !isFromStackFile(urn))
-      .flatMap((urn) => describeRules(comparison, urn)),
+      .flatMap((urn) => [
+        ...describeRules(comparison, urn),
+        ...(urn in before.resources ? describeServing(comparison, urn) : []),
+      ]),
   ];
 }
 
@@ -69,8 +79,7 @@ function holdsData(side: Side, urn: string): boolean {
 }
 
 function findBlock(side: Side, urn: string): string | undefined {
-  const guards = Object.entries(isFromStackFile(urn) ? {} : (side.lifecycles?.[urn]?.guards ?? {}));
-  return guards.find(([path, value]) => value === true && GUARDS.blocksDeletion.test(path))?.[0];
+  return isFromStackFile(urn) ? undefined : findDeletionBlock(side.lifecycles?.[urn]?.guards);
 }
 
 function reject(urn: string, verb: string, guard: string, inputs: readonly string[] = []): ResourceEffect {
@@ -80,15 +89,15 @@ function reject(urn: string, verb: string, guard: string, inputs: readonly strin
   return create(urn, "rejected", `would be ${verb}, which ${guard} prevents`, { key: resourceName(urn), fix, inputs });
 }
 
-function describeRemoval(before: Side, urn: string): readonly ResourceEffect[] {
+function describeRemoval({ before, resources }: Comparison, urn: string): readonly ResourceEffect[] {
   const isRetained = hasOption(before, urn, "retainOnDelete");
   const guard = hasOption(before, urn, "protect") ? "protect" : isRetained ? undefined : findBlock(before, urn);
   const rejections = guard === undefined ? [] : [reject(urn, "deleted", guard)];
   if (!holdsData(before, urn)) return rejections;
   if (isRetained) return [...rejections, create(urn, "protection", "no longer managed; the data stays")];
-  const known = typeOf(urn) === NAMESPACE ? "deleted, with PVCs and Secrets" : "deleted, with all data";
-  const text = findStoreType(urn) === undefined && typeOf(urn) !== NAMESPACE ? "deleted; may hold data" : known;
-  return [...rejections, create(urn, "data", text, { action: "deleted" })];
+  const text = DELETED[typeOf(urn)] ?? (findStoreType(urn) ? "deleted, with all data" : "deleted; may hold data");
+  const hint = resources.added.some((other) => typeOf(other) === typeOf(urn)) ? ". If it is renamed, add an alias" : "";
+  return [...rejections, create(urn, "data", text + hint, { action: "deleted" })];
 }
 
 interface Replacement {
@@ -126,7 +135,17 @@ function findReplacement(comparison: Comparison, urn: string, earlier: ReadonlyM
   const compare = (path: string): string => comparePath(comparison, urn, path);
   const isMoved = (part: "region" | "target"): boolean =>
     old?.provider !== undefined && current?.provider !== undefined && old.provider[part] !== current.provider[part];
+  // The engine matches a wildcard or an index against the paths that changed. Here only their first part is known.
+  const forced = (current?.replacedOn ?? []).flatMap((path) =>
+    path === "*" ? listChangedInputs(comparison, urn) : [path],
+  );
+  const isPlain = (path: string): boolean => /^[\w.]+$/.test(path);
+  const isTriggered = old?.trigger !== undefined && current?.trigger !== undefined && old.trigger !== current.trigger;
   const certain = [
+    ...forced
+      .filter((path) => isPlain(path) && compare(path) === "differs")
+      .map((path) => `${path}, by replaceOnChanges`),
+    ...(isTriggered ? ["replacementTrigger"] : []),
     ...(store?.replacedBy ?? []).filter((path) => compare(path) === "differs"),
     ...(isMoved("region") && typeOf(urn).startsWith("aws:") ? ["the provider's region"] : []),
   ];
@@ -146,6 +165,7 @@ function findReplacement(comparison: Comparison, urn: string, earlier: ReadonlyM
   });
   const possible = [
     ...(risky === undefined || changed.includes("inputs") ? changed : risky.filter((path) => compare(path) !== "same")),
+    ...forced.filter((path) => compare(isPlain(path) ? path : (/^\w+/.exec(path)?.[0] ?? "")) !== "same"),
     ...(isMoved("target") ? ["the provider"] : []),
     ...unignored.map((path) => `${path} (no longer ignored)`),
     ...sources.map((source) => `an output of ${resourceName(source)}`),
@@ -185,34 +205,35 @@ function describeReplacement(
   ];
 }
 
-function compareGuards(comparison: Comparison, urn: string): readonly ResourceEffect[] {
+function describeGuards(comparison: Comparison, urn: string, replacement: Replacement): readonly ResourceEffect[] {
   const { now, before } = comparison;
-  const [old = {}, current = {}] = [before, now].map((side) => side.lifecycles?.[urn]?.guards);
   const changed = listChangedInputs(comparison, urn);
-  const changes = Object.keys({ ...old, ...current })
-    .filter((key) => old[key] !== current[key] && changed.includes(key.split(".")[0] ?? ""))
-    .map((key): SettingChange => ({ key, before: old[key] ?? null, after: current[key] ?? null }));
   const lostOptions = ["protect", "retainOnDelete"]
     .filter((option) => hasOption(before, urn, option) && !hasOption(now, urn, option))
-    .map((key) => ({ key, before: true, after: false }));
-  const weakened = changes.filter(({ key, before: was, after }) =>
-    GUARDS.exposes.test(key) ? after === true : !GUARDS.retention.test(key) && was === true,
+    .map(
+      (key): Effect => ({ kind: "protection", causes: [{ key, before: true, after: false }], text: "less protected" }),
+    );
+  const effects = compareGuards(typeOf(urn), before.lifecycles?.[urn]?.guards, now.lifecycles?.[urn]?.guards)
+    .filter(({ causes }) =>
+      causes.every(({ key }) => changed.includes(key.split(".")[0] ?? "") && !isIgnored(now, urn, key)),
+    )
+    // A new resource can have any size and version.
+    .filter(({ kind }) => kind !== "rejected" || replacement.is !== "certain");
+  return [...grouped([...lostOptions, ...effects], ({ text }) => text).values()].flatMap((same) =>
+    same.slice(0, 1).map((first) => {
+      const causes = same.flatMap((effect) => effect.causes);
+      const action = first.kind === "data" ? ("expires sooner" as const) : undefined;
+      const key = first.kind === "rejected" ? resourceName(urn) : undefined;
+      return { ...first, urn, causes, inputs: causes.map((cause) => cause.key), ...defined({ action, key }) };
+    }),
   );
-  const shortened = changes.filter((change) => GUARDS.retention.test(change.key) && mayExpire(urn, change));
-  const inputs = shortened.map(({ key }) => key);
-  const lost = [...lostOptions, ...weakened];
-  return [
-    ...(shortened.length === 0
-      ? []
-      : [create(urn, "data", "older data expires", { causes: shortened, inputs, action: "expires sooner" })]),
-    ...(lost.length === 0 ? [] : [create(urn, "protection", "less protected", { causes: lost })]),
-  ];
 }
 
-/** A log group without a period keeps events forever. Other types have a default, which may be anything. */
-function mayExpire(urn: string, { before, after }: SettingChange): boolean {
-  if (typeOf(urn).endsWith(":LogGroup")) return (Number(after) || Infinity) < (Number(before) || Infinity);
-  return before === null || after === null || Number(after) < Number(before);
+function describeServing(comparison: Comparison, urn: string): readonly ResourceEffect[] {
+  if (!SERVES.test(typeOf(urn))) return [];
+  if (!(urn in comparison.now.resources)) return [create(urn, "capacity", "removed")];
+  const inputs = IDENTITY.filter((path) => comparePath(comparison, urn, path) === "differs");
+  return inputs.length === 0 ? [] : [create(urn, "capacity", "may interrupt requests", { inputs })];
 }
 
 const CONTROLS_ACCESS =

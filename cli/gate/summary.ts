@@ -31,7 +31,7 @@ export function summarize(report: GateReport, difference: Difference | undefined
     const remarks = ", not compared with a baseline: nodes, data, access and ports are unknown";
     return { remarks, sections: sections.filter(({ lines }) => lines.length > 0), allClear: "" };
   }
-  const { fresh, worsened, advice, impact, warnings } = difference;
+  const { fresh, worsened, repeated, advice, impact, warnings } = difference;
   const shown = new Set<SettingChange>();
   const select = (...kinds: readonly EffectKind[]): readonly string[] => {
     const effects = impact.effects.filter(({ kind }) => kinds.includes(kind));
@@ -43,7 +43,10 @@ export function summarize(report: GateReport, difference: Difference | undefined
   const isPossible = impact.rejected.length === 0;
   const sections: readonly Section[] = [
     { title: "Cannot be deployed", lines: describeRejections(impact, style) },
-    { title: "Findings", lines: describeFindings([...fresh, ...worsened], style) },
+    {
+      title: "Findings",
+      lines: describeFindings([...fresh, ...worsened.filter((one) => !repeated.includes(one))], style),
+    },
     { title: "Suppressed or lowered", lines: describeConcessions(difference, style) },
     { title: "Warnings", lines: [...describeFindings(advice, style), ...warnings.map(style.text)] },
     { title: "Data", lines: select("data") },
@@ -60,7 +63,7 @@ export function summarize(report: GateReport, difference: Difference | undefined
   return {
     remarks: listRemarks(difference),
     sections: sections.filter(({ lines }) => lines.length > 0),
-    allClear: describeAllClear(impact),
+    allClear: describeAllClear(difference),
   };
 }
 
@@ -81,20 +84,28 @@ function listRemarks({ accepted, lowered, known, impact }: Difference): string {
   return `${parts.length === 0 ? "" : ` with ${new Intl.ListFormat("en-GB").format(parts)}`}${impact.isComplete ? "" : unknown}`;
 }
 
-function describeAllClear({ effects, isComplete, opened }: Impact): string {
+/** The flows don't cover these. */
+const OPENS_PODS = /NetworkPolicy(?:Patch)?$|^kubernetes:.*:(?:Gateway|Ingress|\w+Route)$/;
+
+function describeAllClear({ impact: { effects, isComplete, opened }, resources }: Difference): string {
+  const mayOpenPods = [...resources.added, ...resources.changed, ...resources.removed].some((urn) =>
+    OPENS_PODS.test(typeOf(urn)),
+  );
+  const keepsNodes = !effects.some((effect) => ["nodes", "capacity"].includes(effect.kind) && !("urn" in effect));
   const lacks = (...kinds: readonly EffectKind[]): boolean => !effects.some(({ kind }) => kinds.includes(kind));
   if (!isComplete || !lacks("rejected")) return "";
   const sentence = new Intl.ListFormat("en").format([
-    ...(lacks("nodes", "capacity") ? ["no node is replaced"] : []),
+    ...(keepsNodes ? ["no node is replaced"] : []),
     ...(lacks("data") ? ["no data is deleted"] : []),
-    ...(opened?.length === 0 ? ["no port is opened"] : []),
+    ...(opened?.length === 0 && !mayOpenPods ? ["no port is opened"] : []),
   ]);
   return sentence === "" ? "" : `${sentence.charAt(0).toUpperCase()}${sentence.slice(1)}.`;
 }
 
 function describeRejections({ rejected }: Impact, style: Style): readonly string[] {
   if (rejected.length === 0) return [];
-  const keys = [...new Set(rejected.map(({ key }) => key))].map((key) => `${JSON.stringify(key)}: REASON`);
+  const names = [...new Set(rejected.map(({ key }) => key))];
+  const keys = (names.length > 3 ? ["*"] : names).map((key) => `${JSON.stringify(key)}: REASON`);
   const entry = style.code(`acceptedChanges: { ${keys.join(", ")} }`);
   return [
     ...describeEffects(rejected, style),

@@ -37,6 +37,8 @@ const database = (inputs: Inputs = {}, options: object = {}) =>
   );
 const claim = (metadata: Inputs) =>
   create("kubernetes:core/v1:PersistentVolumeClaim", "data", { metadata: { name: "data", ...metadata } });
+const volume = (storage: string) =>
+  create("kubernetes:core/v1:PersistentVolumeClaim", "data", { spec: { resources: { requests: { storage } } } });
 const unknown = (inputs: Inputs = {}) => create("aws:qldb/ledger:Ledger", "books", inputs);
 const logs = (inputs: Inputs) => create("aws:cloudwatch/logGroup:LogGroup", "shop", inputs);
 const BUCKET = "aws:s3/bucket:Bucket";
@@ -67,17 +69,22 @@ describe("data", () => {
       "no more backups",
       database(kept),
       database({ backupRetentionPeriod: 0 }),
-      `${ORDERS} (backupRetentionPeriod 7 → 0): older data expires`,
+      `${ORDERS} (backupRetentionPeriod 7 → 0): nothing is retained any more`,
     ],
     ["longer backups", database(kept), database({ backupRetentionPeriod: 14 }), undefined],
     [
       "logs that were kept forever",
       logs({}),
       logs({ retentionInDays: 30 }),
-      "cloudwatch.LogGroup shop (retentionInDays none → 30): older data expires",
+      "cloudwatch.LogGroup shop (retentionInDays unset → 30): older data expires",
     ],
     ["logs that are kept forever", logs({ retentionInDays: 30 }), logs({ retentionInDays: 0 }), undefined],
-    ["a renamed bucket", create(BUCKET, "old"), create(BUCKET, "new"), "s3.Bucket old: deleted, with all data"],
+    [
+      "a renamed bucket",
+      create(BUCKET, "old"),
+      create(BUCKET, "new"),
+      "s3.Bucket old: deleted, with all data. If it is renamed, add an alias",
+    ],
     ["a new label of a PVC", claim({}), claim({ labels: { a: "b" } }), undefined],
     [
       "a PVC in another namespace",
@@ -104,6 +111,18 @@ describe("data", () => {
       resource("kubernetes:helm.sh/v4:Chart", "redis"),
       undefined,
       "Chart redis: deleted; may hold data",
+    ],
+    [
+      "a replacement by an option",
+      database(),
+      database({ instanceClass: "b" }, { replaceOnChanges: ["*"] }),
+      `${ORDERS} (instanceClass, by replaceOnChanges): replaced, without the data`,
+    ],
+    [
+      "a new trigger",
+      database({}, { replacementTrigger: 1 }),
+      database({}, { replacementTrigger: 2 }),
+      `${ORDERS} (replacementTrigger): replaced, without the data`,
     ],
     ["a resource without data", create("aws:cloudwatch/metricAlarm:MetricAlarm", "a"), undefined, undefined],
   ])("%s", (_, before, now, line) => {
@@ -156,7 +175,9 @@ describe("data", () => {
     };
     const before = family("old", []);
     expect(compare(before, family("new", [before[0]?.urn ?? ""]), "Data")).toEqual([]);
-    expect(compare(before, family("new", []), "Data")).toEqual(["s3.Bucket old-files: deleted, with all data"]);
+    expect(compare(before, family("new", []), "Data")).toEqual([
+      expect.stringContaining("s3.Bucket old-files: deleted"),
+    ]);
   });
 });
 
@@ -169,15 +190,55 @@ it.each<[string, StateResource, StateResource | undefined, boolean]>([
   ],
   ["a protected one is replaced", database({}, { protect: true }), database({ dbName: "x" }, { protect: true }), true],
   ["it loses protect in the same change", database({}, { protect: true }), database({ dbName: "x" }), false],
+  ["storage shrinks", database({ allocatedStorage: 100 }), database({ allocatedStorage: 50 }), true],
+  [
+    "it has grown by itself",
+    database({ allocatedStorage: 100 }),
+    database({ allocatedStorage: 50, maxAllocatedStorage: 500 }),
+    false,
+  ],
+  ["a PVC shrinks", volume("1Ti"), volume("900Gi"), true],
+  ["a PVC grows", volume("900Gi"), volume("1Ti"), false],
+  ["a major version isn't allowed", database({ engineVersion: "16.4" }), database({ engineVersion: "17.2" }), true],
+  [
+    "it is",
+    database({ engineVersion: "16.4" }),
+    database({ engineVersion: "17.2", allowMajorVersionUpgrade: true }),
+    false,
+  ],
+  ["a minor version changes", database({ engineVersion: "16.4" }), database({ engineVersion: "16.10" }), false],
   ["one with deletion protection is removed", database({ deletionProtection: true }), undefined, true],
 ])("decides whether a deployment fails if %s", (_, before, now, isRejected) => {
   expect(compare([before], now === undefined ? [] : [now], "Cannot").length > 0).toBe(isRejected);
 });
 
+it("names what interrupts a team's application", () => {
+  const web = (spec: Inputs) =>
+    create("kubernetes:apps/v1:Deployment", "web", { spec: { selector: { app: "web" }, ...spec } });
+  const quota = (cpu: string) =>
+    create("kubernetes:core/v1:ResourceQuota", "shop", { spec: { hard: { "requests.cpu": cpu } } });
+  const changes = [[], [web({ selector: { app: "shop" } })], [web({ replicas: 0 })], [web({ replicas: 5 })]];
+  expect(changes.map((now) => compare([web({})], now, "Nodes").join())).toEqual([
+    "Deployment web: removed",
+    "Deployment web (spec.selector): may interrupt requests",
+    "Deployment web (spec.replicas unset → 0): all pods stop",
+    "",
+  ]);
+  expect(compare([quota("16")], [quota("500m")], "Nodes")).toHaveLength(1);
+  expect(compare([quota("500m")], [quota("16")], "Nodes")).toEqual([]);
+});
+
+it("rejects a renamed project once", () => {
+  const report = reportOf([database({}, { protect: true })]);
+  const baseline = readBaseline(JSON.stringify(report).replaceAll("::palisade::", "::shop::"), "test");
+  if ("wrong" in baseline) throw new Error(baseline.wrong);
+  expect(differenceOf(report, baseline).impact.effects).toMatchObject([{ kind: "rejected", key: "name" }]);
+});
+
 it("names lost protections", () => {
   const before = database({ deletionProtection: true }, { protect: true });
   expect(compare([before], [database({ skipFinalSnapshot: true })], "Access")).toEqual([
-    `${ORDERS} (protect true → false, deletionProtection true → none, skipFinalSnapshot none → true): less protected`,
+    `${ORDERS} (protect true → false, deletionProtection true → unset, skipFinalSnapshot unset → true): less protected`,
   ]);
 });
 
@@ -192,7 +253,9 @@ it("names a node that the program changes without a key", () => {
     ...resource(`palisade:index:Environment$palisade:aws:ControlPlane$${type}`, "control-plane-a", { ami }),
     type,
   });
-  expect(compare([node("ami-1")], [node("ami-2")], "Nodes")).toEqual(["May replace control-plane-a"]);
+  expect(compare([node("ami-1")], [node("ami-2")], "Nodes")).toEqual([
+    "The program or Palisade changes, and may replace control-plane-a",
+  ]);
 });
 
 it.each([

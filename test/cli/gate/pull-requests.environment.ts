@@ -188,6 +188,19 @@ it("names a team's resources that change in place", async () => {
   expect(shown).toMatch(NO_DATA);
 });
 
+it("doesn't call ports closed if a network policy changes", async () => {
+  const withAllow = (allow: object): Commit => ({
+    program: ({ cluster, palisade }) =>
+      void new palisade.ApplicationNamespace("shop", { cluster, allow: { ...allow } }),
+  });
+  const { shown, section } = await openPullRequest(
+    withAllow({ aws: { from: { app: "web" }, to: "aws" } }),
+    withAllow({}),
+  );
+  expect(section("Access")).toContain("NetworkPolicy");
+  expect(shown).not.toMatch(/no port/i);
+});
+
 it("names the ports and the cost of a public API", async () => {
   const { section } = await openPullRequest({
     keys: { "access.api": { exposure: "allow-list", cidrs: ["203.0.113.0/24"] } },
@@ -210,7 +223,7 @@ it("gives no all-clear beside the baseline of an earlier release", async () => {
   const strip = (json: string) => JSON.stringify({ ...JSON.parse(json), configuration: undefined, secrets: undefined });
   const { shown, judged } = await openPullRequest({ keys: { "kubernetes.version": "1.36.3" } }, undefined, strip);
   expect(shown.split("\n")[0]).toMatch(/earlier release.* unknown/);
-  expect(shown).toMatch(/May replace .*control-plane-a/);
+  expect(shown).toMatch(/may replace .*control-plane-a/);
   expect(shown).not.toMatch(/no (?:data|node|port) is/i);
   expect(Object.keys(JSON.parse(formOf("json", judged)).difference.impact)).toEqual(
     expect.arrayContaining(["nodes", "data", "opened", "cost"]),
