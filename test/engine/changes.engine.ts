@@ -59,7 +59,9 @@ async function compare(before: Edits, after: Edits, isSample = false) {
   const types = [state, run.log.asked].map((resources) => resources.map(({ type }) => type));
   const effects = run.succeeded ? predict(before, after, types) : expected;
   const disagreements = listDisagreements(effects, run, state, operation === "up");
-  return { disagreements, isDeployed: operation === "up" && run.succeeded };
+  // A node that is held still runs `before`.
+  const isPartial = effects.some(({ steps = [] }) => steps.some(({ action }) => action === "deferred"));
+  return { disagreements, isDeployed: operation === "up" && run.succeeded && !isPartial };
 }
 
 it.each(selectPairs(process.env["PALISADE_PAIRS"]).map((pair) => [`${pair.index} ${pair.base} ${pair.keys}`, pair]))(
