@@ -49,12 +49,12 @@ const GUARDS: readonly Guard[] = [
   { path: /^(?!performanceInsights).*retention/i, kind: "data", describe: describeRetention },
   { path: BLOCKS_DELETION, kind: "protection", describe: ({ before }) => weaker(before === true) },
   {
-    path: /^(?:pointInTimeRecovery\.enabled|versioning\.enabled|multiAz(?:Enabled)?|automaticFailoverEnabled)$/,
+    path: /^(?:pointInTimeRecovery\.enabled|versioning\.enabled|multiAz(?:Enabled)?|automaticFailoverEnabled|skipDestroy|finalSnapshot)$/,
     kind: "protection",
     describe: ({ before }) => weaker(before === true),
   },
   {
-    path: /^(?:forceDestroy|forceDelete|skipFinalSnapshot)$/,
+    path: /^(?:forceDestroy|forceDelete|skipFinalSnapshot|skipFinalBackup|deleteAutomatedBackups)$/,
     kind: "protection",
     describe: ({ after }) => weaker(after === true),
   },

@@ -40,6 +40,7 @@ const NAMESPACE = "kubernetes:core/v1:Namespace";
 const DELETED: Readonly<Record<string, string>> = {
   [NAMESPACE]: "deleted, with PVCs and Secrets",
   "kubernetes:core/v1:PersistentVolumeClaim": "deleted; the volume stays only if its StorageClass retains it",
+  "kubernetes:apps/v1:StatefulSet": "deleted; its PVCs stay unless its retention policy deletes them",
 };
 
 export function findResourceEffects(comparison: Comparison): readonly ResourceEffect[] {
@@ -127,6 +128,12 @@ function comparePath(comparison: Comparison, urn: string, path: string): "same" 
   return old === undefined || current === undefined ? "unknown" : old === current ? "same" : "differs";
 }
 
+/** The AWS provider gives its region to each resource that has none of its own, except to those of global services. */
+function isRegional({ now }: Comparison, urn: string): boolean {
+  const hasOwn = now.properties?.[urn]?.["region"] !== undefined;
+  return !hasOwn && /^aws:(?!(?:iam|cloudfront|route53|globalaccelerator|budgets|organizations)\/)/.test(typeOf(urn));
+}
+
 function findReplacement(comparison: Comparison, urn: string, earlier: ReadonlyMap<string, Replacement>): Replacement {
   const { now, before } = comparison;
   const [old, current] = [before.lifecycles?.[urn], now.lifecycles?.[urn]];
@@ -147,7 +154,7 @@ function findReplacement(comparison: Comparison, urn: string, earlier: ReadonlyM
       .map((path) => `${path}, by replaceOnChanges`),
     ...(isTriggered ? ["replacementTrigger"] : []),
     ...(store?.replacedBy ?? []).filter((path) => compare(path) === "differs"),
-    ...(isMoved("region") && typeOf(urn).startsWith("aws:") ? ["the provider's region"] : []),
+    ...(isMoved("region") && isRegional(comparison, urn) ? ["the provider's region"] : []),
   ];
   if (certain.length > 0) return { is: "certain", inputs: certain };
   const risky = store && [...store.replacedBy, ...store.atRisk];

@@ -54,12 +54,13 @@ function listDeclared({ changes, after }: Comparison): readonly Effect[] {
   );
 }
 
-/** The provider replaces a network load balancer that loses a subnet, and deletes the old one first. */
+/** The provider replaces a network load balancer whose subnets change without becoming more, and deletes the old one first. */
 function compareLoadBalancers({ before, after, findChange }: Comparison): readonly Effect[] {
   if (before.loadBalancers === undefined || after.loadBalancers === undefined) return [];
   const lost = before.loadBalancers.flatMap(({ name, zones, isProtected }) => {
     const now = after.loadBalancers?.find((other) => other.name === name);
-    if (now !== undefined && zones.every((zone) => now.zones.includes(zone))) return [];
+    const isKept = now && (now.zones.length > zones.length || zones.every((zone) => now.zones.includes(zone)));
+    if (isKept) return [];
     const exposure = /-web(?:-public)?$/.test(name) ? "applications.exposure" : "access.api.exposure";
     const step: Step = { target: "load-balancer", name, action: now === undefined ? "removed" : "replaced" };
     return [{ key: now === undefined ? exposure : "account.zones", step, isProtected }];

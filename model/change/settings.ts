@@ -1,5 +1,6 @@
 /** The stack file's values by key, in a form in which only a change of meaning is a difference. */
 import { createHash } from "node:crypto";
+import { quotaSchema } from "../../config/quota-schema";
 import { SECRET_KEYS, type StackConfig } from "../../config/schema";
 import { isObject } from "../../config/schema-walk";
 import type { PatchStep } from "../../config/talos/patch-reader";
@@ -87,6 +88,9 @@ function resolveDefaults(config: StackConfig, plan: Plan): object {
       image: pool.image && nameImage(pool.image),
       patches: namePatches(`workers[${index}].patches`, pool.patches, steps),
     })),
+    gitOps: {
+      repositories: config.gitOps.repositories.map((one) => ({ ...one, quota: one.quota ?? quotaSchema.parse({}) })),
+    },
     applications: { ...applications, ecrCredentialProvider: applications.ecrCredentialProvider ?? true },
     logs: {
       ...logs,
