@@ -49,6 +49,15 @@ export function checkHostnameDomains(
   );
 }
 
+/** A list with one served name works, and its other names only get a warning: they may be another environment's. */
+export function rejectUnservedHostnames(
+  hostnames: readonly (string | undefined)[],
+  served: ServedDomain,
+): readonly Fault[] {
+  const unserved = checkHostnameDomains(hostnames, served);
+  return unserved.length === hostnames.length ? unserved : [];
+}
+
 /** Routes for these names attach, but a wildcard certificate covers one label. A team's own may list the name too. */
 export function findNestedHostnames(
   hostnames: readonly string[],

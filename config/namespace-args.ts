@@ -2,7 +2,13 @@
 import { z } from "zod";
 import { type AllowContext, checkAllow } from "./allow";
 import type { Problem } from "./error";
-import { checkHostnameDomains, checkHostnames, findNestedHostnames, type ServedDomain } from "./hostnames";
+import {
+  checkHostnameDomains,
+  checkHostnames,
+  findNestedHostnames,
+  rejectUnservedHostnames,
+  type ServedDomain,
+} from "./hostnames";
 import { IssueReader } from "./issue";
 import type { Fault } from "./key";
 import { quotaSchema } from "./quota-schema";
@@ -26,12 +32,10 @@ export function checkNamespaceArgs(
   served: ServedDomain = {},
 ): readonly Problem[] {
   const { hostnames = [] } = routingSchema.safeParse(args).data ?? {};
-  const unserved = checkHostnameDomains(hostnames, served);
   const faults = [
     ...checkAllow(args.allow, { namespace: args.name, destinations }),
     ...checkHostnames(routingSchema.safeParse(args).data ?? {}),
-    // One program serves every environment, so it may list the names of others beside those of this one.
-    ...(unserved.length === hostnames.length ? unserved : []),
+    ...rejectUnservedHostnames(hostnames, served),
   ];
   return [
     ...new IssueReader(argsSchema, args).problems(argsSchema.safeParse(args).error?.issues ?? []),

@@ -1,7 +1,7 @@
 /** Warnings about a valid stack file: settings that are risky, or that releases have read differently. */
 import { OLDEST_KUBERNETES } from "../config/add-ons-schema";
 import { formatProblem, type Problem } from "../config/error";
-import { findNestedHostnames } from "../config/hostnames";
+import { warnOfHostnames } from "../config/namespace-args";
 import type { StackConfig } from "../config/schema";
 import { warnOfAddOnValues } from "./add-ons/plan";
 import { warnOfAwsSettings } from "./aws-provider";
@@ -17,7 +17,7 @@ export function findStackFileWarnings(config: StackConfig, machines: MachinePlan
     warnOfAddOnValues,
     warnOfCustomAmis,
     warnOfGatewayPool,
-    warnOfNestedHostnames,
+    warnOfRepositoryHostnames,
     warnOfOldKubernetes,
     warnOfSmallNodes,
     warnOfTrustPolicies,
@@ -46,9 +46,9 @@ function warnOfGatewayPool({ applications, workers }: StackConfig): readonly Pro
   );
 }
 
-function warnOfNestedHostnames({ applications, gitOps }: StackConfig): readonly Problem[] {
+function warnOfRepositoryHostnames({ applications, gitOps }: StackConfig): readonly Problem[] {
   return gitOps.repositories.flatMap(({ hostnames = [] }, index) =>
-    findNestedHostnames(hostnames, applications).map((problem) => ({
+    warnOfHostnames(hostnames, applications).map((problem) => ({
       ...problem,
       path: `palisade:gitOps.repositories[${index}].${problem.path}`,
     })),

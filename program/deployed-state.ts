@@ -14,11 +14,14 @@ export const ACCEPT_CHANGES = "PALISADE_ACCEPT_CHANGES";
 const MOST_BYTES = 500 * 2 ** 20;
 const TIMEOUT_MILLISECONDS = 120_000;
 
-/** Undefined, with a warning, if the CLI is not on PATH or fails. Secrets stay encrypted. */
+/** Undefined, with a warning, if the CLI is not on PATH, as with the Automation API. Secrets stay encrypted. */
 export async function exportState(): Promise<Deployed | undefined> {
   const [organization, stack, root] = [pulumi.getOrganization(), pulumi.getStack(), pulumi.getRootDirectory()];
   // In a backend of your own, every stack has this organization.
   const name = organization === "organization" ? stack : `${organization}/${pulumi.getProject()}/${stack}`;
+  if (process.env[ACCEPT_CHANGES]) {
+    await pulumi.log.warn(`${ACCEPT_CHANGES} is set: this run doesn't reject a change of ${readAccepted().join(", ")}`);
+  }
   try {
     const { stdout } = await promisify(execFile)("pulumi", ["stack", "export", "--stack", name, "--non-interactive"], {
       ...(isAbsolute(root) ? { cwd: root } : {}),
@@ -31,9 +34,14 @@ export async function exportState(): Promise<Deployed | undefined> {
   } catch (error) {
     // Not the error's message: that of JSON.parse quotes the state.
     const { code, stderr } = error as { readonly code?: unknown; readonly stderr?: string };
-    const reason = code === "ENOENT" ? "pulumi is not on PATH" : stderr?.trim().split("\n")[0] || "it printed no state";
+    const reason = stderr?.trim().split("\n")[0] || "it printed no state";
+    if (code !== "ENOENT" && !readAccepted().includes("state")) {
+      throw new pulumi.RunError(
+        `nothing was changed: pulumi stack export failed (${reason}); run up again, or set ${ACCEPT_CHANGES}=state to deploy without comparing the change with the state`,
+      );
+    }
     await pulumi.log.warn(
-      `The change is not compared with what is deployed, because pulumi stack export failed: ${reason}. Deploy with npx palisade up ${stack}`,
+      `The change is not compared with what is deployed, because ${code === "ENOENT" ? "pulumi is not on PATH" : `pulumi stack export failed (${reason})`}`,
     );
     return undefined;
   }

@@ -65,8 +65,3 @@ export function findStoreType(urn: string): StoreType | undefined {
 function extend(store: StoreType, replacedBy: readonly string[], atRisk: readonly string[]): StoreType {
   return { replacedBy: [...store.replacedBy, ...replacedBy], atRisk: [...store.atRisk, ...atRisk] };
 }
-
-/** Undefined for a resource that holds no data. */
-export function listReplacingInputs(urn: string): readonly string[] | undefined {
-  return findStoreType(urn)?.replacedBy;
-}

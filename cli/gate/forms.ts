@@ -64,6 +64,6 @@ function withFingerprints({
     advice: prints(advice),
     hidden,
     ...rest,
-    impact: convertImpact(impact),
+    impact: convertImpact(impact, rest.machines),
   };
 }

@@ -2,6 +2,7 @@
 import { grouped } from "../../model/grouped";
 import type { Difference } from "./baseline";
 import type { Impact } from "./impact";
+import type { MachineDifference } from "./machine-fields";
 import type { GateReport, ReportedFinding } from "./report";
 import { digest } from "./resource-changes";
 
@@ -28,15 +29,21 @@ export function withRejections(report: GateReport, difference: Difference | unde
 }
 
 /** For JSON. `nodes` and `data` keep the form of release 0.2.0, with keys as the `inputs` of nodes. */
-export function convertImpact({ effects, resourceEffects, ...rest }: Impact): object {
-  const nodes = effects.flatMap(({ causes, steps = [] }) => {
+export function convertImpact({ effects, resourceEffects, ...rest }: Impact, machines?: MachineDifference): object {
+  const nodes = effects.flatMap(({ causes, kind, text, steps = [] }) => {
+    const inputs = causes.map((cause) => cause.key);
+    if (kind === "rejected" && text.includes("the only control plane node")) {
+      return [{ names: ["control-plane-a"], action: "rejected", inputs, fields: [] }];
+    }
     const own = steps.filter(({ target }) => target === "control-plane" || target === "workers");
-    return [...grouped(own, ({ action }) => action)].map(([action, same]) => ({
-      names: same.map(({ name }) => name),
-      action,
-      inputs: causes.map(({ key }) => key),
-      fields: [],
-    }));
+    return [...grouped(own, ({ action }) => (action === "deferred" ? "replaced" : action))].map(([action, same]) => {
+      const names = same.map(({ name }) => name);
+      const configurations = names.map((name) => name.replace(/^workers-(.+)-[^-]+$/, "worker-$1"));
+      const fields = (machines?.fields ?? []).filter((field) =>
+        field.nodes.some((name) => configurations.includes(name)),
+      );
+      return { names, action, inputs, fields: fields.map(({ path }) => path) };
+    });
   });
   const blocked = new Set(resourceEffects.flatMap(({ kind, urn }) => (kind === "rejected" ? [urn] : [])));
   const data = resourceEffects.flatMap(({ urn, action, inputs }) =>

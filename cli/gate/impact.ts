@@ -2,10 +2,10 @@
 import { isObject } from "../../config/schema-walk";
 import { compareConfigurations } from "../../model/change/compare";
 import type { Configuration } from "../../model/change/configuration";
-import { type Effect, listWords } from "../../model/change/effect";
+import { type Effect, listWords, type Step } from "../../model/change/effect";
 import { defined } from "../../model/defined";
 import { isFromStackFile } from "../../policy/stack/origin";
-import { typeOf } from "../exported-state";
+import { resourceName, typeOf } from "../exported-state";
 import { findOpened } from "./opened-ports";
 import {
   type Comparison,
@@ -100,9 +100,13 @@ function findReason(now: ReportSide, before: ReportSide, key: string): string | 
 function findUnexplainedNodes(comparison: Comparison, declared: readonly Effect[]): readonly Effect[] {
   const explained = new Set(declared.flatMap(({ steps = [] }) => steps.map(({ name }) => name)));
   const names = listTouchedNodes(comparison).filter((name) => !explained.has(name));
-  return names.length === 0
-    ? []
-    : [{ kind: "nodes", causes: [], text: `the program or Palisade changes, and may replace ${listWords(names)}` }];
+  const kept = new Set(Object.keys(comparison.now.resources).map(resourceName));
+  const steps = names.map((name): Step => {
+    const target = name.startsWith("workers-") ? "workers" : "control-plane";
+    return { target, name, action: kept.has(name) ? "replaced" : "removed" };
+  });
+  const text = `the program or Palisade changes, and may replace ${listWords(names)}`;
+  return names.length === 0 ? [] : [{ kind: "nodes", causes: [], text, steps }];
 }
 
 /** An existing Auto Scaling group ignores a new `size`, and only moves into its new bounds. */

@@ -105,8 +105,11 @@ function code(value: string): string {
 }
 
 function text(value: string): string {
-  return value
-    .replace(/[\\`*_[\]<>|#~&$]/g, "\\$&")
-    .replaceAll(/[\r\n]/g, " ")
-    .replaceAll("@", "&#64;");
+  return (
+    value
+      .replace(/[\\`*_[\]<>|#~&$]/g, "\\$&")
+      .replaceAll(/[\r\n]/g, " ")
+      // GitHub finds mentions, references and addresses after it has decoded escapes. A zero-width space breaks them.
+      .replace(/@|#(?=\d)|:(?=\/\/)|www(?=\.)/g, "$&&#8203;")
+  );
 }

@@ -11,7 +11,7 @@ import { deletesDataByRule, findStoreType } from "./data-stores";
 import { compareGuards, findDeletionBlock } from "./guards";
 import { CONFIGURATION_INPUT, IDENTITY, isControlPlaneNode, type Lifecycles, mayHoldData, SERVES } from "./lifecycle";
 import type { MachineDifference } from "./machine-fields";
-import type { Properties, ResourceDifference } from "./resource-changes";
+import { type Properties, propertyDigests, type ResourceDifference } from "./resource-changes";
 
 export interface ResourceEffect extends Effect {
   readonly urn: string;
@@ -128,6 +128,17 @@ function comparePath(comparison: Comparison, urn: string, path: string): "same" 
   return old === undefined || current === undefined ? "unknown" : old === current ? "same" : "differs";
 }
 
+const { unset: UNSET, on: ON } = propertyDigests({ unset: null, on: true });
+
+/** An input that appears or disappears may have the provider's default, or keep the value that AWS has. */
+function mayBeDefault({ before, now }: Comparison, urn: string, path: string): boolean {
+  if (!typeOf(urn).startsWith("aws:")) return false;
+  const [old = UNSET, current = UNSET] = [before, now].map((side) =>
+    path.includes(".") ? side.lifecycles?.[urn]?.nested?.[path] : side.properties?.[urn]?.[path],
+  );
+  return current === UNSET || (old === UNSET && current !== ON);
+}
+
 /** The AWS provider gives its region to each resource that has none of its own, except to those of global services. */
 function isRegional({ now }: Comparison, urn: string): boolean {
   const hasOwn = now.properties?.[urn]?.["region"] !== undefined;
@@ -153,7 +164,7 @@ function findReplacement(comparison: Comparison, urn: string, earlier: ReadonlyM
       .filter((path) => isPlain(path) && compare(path) === "differs")
       .map((path) => `${path}, by replaceOnChanges`),
     ...(isTriggered ? ["replacementTrigger"] : []),
-    ...(store?.replacedBy ?? []).filter((path) => compare(path) === "differs"),
+    ...(store?.replacedBy ?? []).filter((path) => compare(path) === "differs" && !mayBeDefault(comparison, urn, path)),
     ...(isMoved("region") && isRegional(comparison, urn) ? ["the provider's region"] : []),
   ];
   if (certain.length > 0) return { is: "certain", inputs: certain };

@@ -109,7 +109,7 @@ function describeRejections({ rejected }: Impact, style: Style): readonly string
   const entry = style.code(`acceptedChanges: { ${keys.join(", ")} }`);
   return [
     ...describeEffects(rejected, style),
-    `If the baseline was never deployed, or you have prepared the state, add ${entry} to ${style.code("palisade:protection")}`,
+    `If the baseline is not what runs (never deployed, a failed upgrade, an unprotected resource), write ${entry} with a new reason in ${style.code("palisade:protection")}`,
   ];
 }
 

@@ -1,6 +1,6 @@
 /** `preview --against`: evaluates an earlier commit with its own program and packages, and shows what changes. */
 import { spawn } from "node:child_process";
-import { existsSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, realpathSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, relative } from "node:path";
 import { render } from "../../config/secret-text";
@@ -16,6 +16,7 @@ import { PROJECT_FOLDER, ROOT } from "../root";
 import { cleanUpOnSignal } from "../run-command";
 import { codeOf } from "../system";
 import { progress, progressDone, tell } from "../terminal";
+import { findChangedLockfile, linkPackages } from "./base-packages";
 
 export async function previewChange(source: StackSource & EnvironmentSelection, ref: string): Promise<number> {
   try {
@@ -63,13 +64,14 @@ async function evaluateCommit(commit: string, environment: string, ref: string):
   const fail = (what: string, output: string): ExpectedError =>
     new ExpectedError(`--against: ${what} at ${render(ref)}, so nothing was compared:\n${output.trim()}`);
   const folders = listFolders(project, top);
-  const changed = folders.find((one) => readLockfile(one) !== readLockfile(locate(one)));
+  const changed = folders.find((one) => findChangedLockfile(one, locate(one)) !== undefined);
   if (changed === undefined) {
-    for (const one of folders.filter((each) => existsSync(join(each, "node_modules")))) {
-      if (!existsSync(join(locate(one), "node_modules")))
-        symlinkSync(join(one, "node_modules"), join(locate(one), "node_modules"), "junction");
-    }
+    for (const one of folders) linkPackages(join(one, "node_modules"), top, tree);
   } else {
+    if (!existsSync(join(locate(changed), "package-lock.json"))) {
+      const fix = "Install its packages in a worktree, and use npx palisade gate --baseline.";
+      throw fail(`${findChangedLockfile(changed, locate(changed))} differs, and npm has no lockfile`, fix);
+    }
     tell(`${ref} has another package-lock.json: installing its packages ...`);
     const install = await run("npm", ["ci", "--no-audit", "--no-fund"], locate(changed));
     if (install.code !== 0) throw fail("npm ci fails", install.errors);
@@ -97,11 +99,6 @@ function listFolders(folder: string, top: string): readonly string[] {
   return relative(top, folder) === "" || folder === dirname(folder)
     ? [folder]
     : [folder, ...listFolders(dirname(folder), top)];
-}
-
-function readLockfile(folder: string): string | undefined {
-  const file = join(folder, "package-lock.json");
-  return existsSync(file) ? readFileSync(file, "utf8") : undefined;
 }
 
 function run(program: string, args: readonly string[], cwd: string): Promise<{ code: number | null; errors: string }> {

@@ -1,6 +1,6 @@
 /** Checks that what lets people reach applications is complete, and fits the network and the pools. */
 import { checkAllow } from "../allow";
-import { checkHostnameDomains } from "../hostnames";
+import { rejectUnservedHostnames } from "../hostnames";
 import { type Rule, when } from "./rule";
 
 const PATH = ["applications"];
@@ -92,7 +92,7 @@ const checkRepositories: Rule = ({ applications = {}, gitOps, network }) => {
   return (gitOps?.repositories ?? []).flatMap((repository, index) =>
     [
       ...checkAllow(repository?.allow, { namespace: repository?.namespace, destinations }),
-      ...checkHostnameDomains(repository?.hostnames ?? [], applications),
+      ...rejectUnservedHostnames(repository?.hostnames ?? [], applications),
     ].map(({ at = [], ...fault }) => ({
       ...fault,
       path: ["gitOps", "repositories", index, ...at],

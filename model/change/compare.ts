@@ -8,13 +8,14 @@ import { findKeyEffects } from "./key-effects";
 import { comparePermissions } from "./permissions";
 import { compareWorkers } from "./worker-effects";
 
-/** Every changed key is a cause of at least one effect. */
+/** In the same account and region, every changed key is a cause of at least one effect. */
 export function compareConfigurations(before: Configuration, after: Configuration): readonly Effect[] {
   const comparison = createComparison(before, after);
   const declared = listDeclared(comparison);
-  // Everything in the environment would be new, so the rest says nothing.
-  const moved = declared.filter(({ key }) => key === "account.id" || key === "account.region");
-  if (moved.length > 0) return moved;
+  // Every node and store would be new, so comparing them says nothing.
+  if (declared.some(({ key }) => key === "account.id" || key === "account.region")) {
+    return declared.filter(({ key }) => key !== "account.stateBucket");
+  }
   const effects = [
     ...compareControlPlane(comparison),
     ...compareWorkers(comparison),
@@ -54,7 +55,7 @@ function listDeclared({ changes, after }: Comparison): readonly Effect[] {
   );
 }
 
-/** The provider replaces a network load balancer whose subnets change without becoming more, and deletes the old one first. */
+/** The provider replaces a network load balancer that loses a subnet, unless it gains more. It deletes it first. */
 function compareLoadBalancers({ before, after, findChange }: Comparison): readonly Effect[] {
   if (before.loadBalancers === undefined || after.loadBalancers === undefined) return [];
   const lost = before.loadBalancers.flatMap(({ name, zones, isProtected }) => {

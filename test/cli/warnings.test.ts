@@ -37,7 +37,7 @@ test("the report has them", () => {
 
 test("markup in a warning stays text", () => {
   const judged = evaluate("<img src=x> @team");
-  expect(formOf("markdown", judged)).toContain("- \\<img src=x\\> &#64;team\n");
+  expect(formOf("markdown", judged)).toContain("- \\<img src=x\\> @&#8203;team\n");
   expect(formOf("junit", judged)).not.toContain("<img");
   expect(reportPage({ report: judged.report, made: new Date(0) })).not.toContain("<img src=x");
 });

@@ -56,6 +56,12 @@ describe("data", () => {
       database({ storageEncrypted: true }),
       `${ORDERS} (storageEncrypted): replaced, without the data`,
     ],
+    [
+      "a default that is written out",
+      database(),
+      database({ timezone: "UTC" }),
+      `${ORDERS} (timezone): may be replaced, or lose data`,
+    ],
     ["a larger database", database(), database({ instanceClass: "db.m7g.large" }), undefined],
     ["an ignored change", database(), database({ dbName: "x" }, ignoring), undefined],
     [
@@ -188,8 +194,24 @@ it.each<[string, StateResource, StateResource | undefined, boolean]>([
     undefined,
     true,
   ],
-  ["a protected one is replaced", database({}, { protect: true }), database({ dbName: "x" }, { protect: true }), true],
-  ["it loses protect in the same change", database({}, { protect: true }), database({ dbName: "x" }), false],
+  [
+    "a protected one is replaced",
+    database({ dbName: "a" }, { protect: true }),
+    database({ dbName: "x" }, { protect: true }),
+    true,
+  ],
+  [
+    "it loses protect in the same change",
+    database({ dbName: "a" }, { protect: true }),
+    database({ dbName: "x" }),
+    false,
+  ],
+  [
+    "its snapshot is no longer named",
+    database({ snapshotIdentifier: "a" }, { protect: true }),
+    database({}, { protect: true }),
+    false,
+  ],
   ["storage shrinks", database({ allocatedStorage: 100 }), database({ allocatedStorage: 50 }), true],
   [
     "it has grown by itself",

@@ -225,7 +225,15 @@ it("gives no all-clear beside the baseline of an earlier release", async () => {
   expect(shown.split("\n")[0]).toMatch(/earlier release.* unknown/);
   expect(shown).toMatch(/may replace .*control-plane-a/);
   expect(shown).not.toMatch(/no (?:data|node|port) is/i);
-  expect(Object.keys(JSON.parse(formOf("json", judged)).difference.impact)).toEqual(
-    expect.arrayContaining(["nodes", "data", "opened", "cost"]),
-  );
+  expect(JSON.parse(formOf("json", judged)).difference.impact).toMatchObject({
+    nodes: [
+      {
+        action: "replaced",
+        names: expect.arrayContaining(["control-plane-a"]),
+        fields: expect.arrayContaining([expect.stringMatching(/image/)]),
+      },
+    ],
+    data: [],
+    opened: [],
+  });
 });

@@ -176,13 +176,19 @@ describe("host names of a repository", () => {
   const list = (...hostnames: readonly string[]): Edit => ["gitOps", { repositories: [{ ...REPOSITORY, hostnames }] }];
 
   it("are rejected where no route can attach to the gateway", () => {
-    const names = list("www.example.com", "apps.example.com", "www", "shop.apps.example.com", "myapps.example.com");
+    const names = list("www.example.com", "apps.example.com", "myapps.example.com");
     expect(listProblems(["applications", DOMAIN], names)).toEqual([
       'palisade:gitOps.repositories[0].hostnames[0]: must be below applications.domain, because the gateway serves only *.apps.example.com, got "www.example.com"; use a name such as "www", which stands for www.apps.example.com, or remove it',
       expect.stringContaining("hostnames[1]: must be below"),
-      expect.stringContaining("hostnames[4]: must be below"),
+      expect.stringContaining("hostnames[2]: must be below"),
     ]);
     expect(listProblems(names)).toEqual([]);
+  });
+
+  it("get a warning if another name of the list is served", () => {
+    expect(planWith(...EVERY_ADD_ON, list("www", "www.example.com")).warnings).toEqual([
+      expect.stringMatching(/^palisade:gitOps\.repositories\[0\]\.hostnames\[1\]: must be below/),
+    ]);
   });
 
   it("get a warning where the wildcard certificate doesn't cover them", () => {

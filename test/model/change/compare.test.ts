@@ -156,3 +156,8 @@ it("names a patch as the cause, and shows none of its values", () => {
   expect([effect?.causes.map(({ key }) => key), others]).toEqual([["talos.workerPatches"], []]);
   expect(JSON.stringify(effect)).not.toContain("262144");
 });
+
+it("still lists access and data beside another account", () => {
+  const effects = compareEdits({ "account.id": "444455556666", "logs.retentionDays": 90 });
+  expect(effects.map(({ kind }) => kind)).toEqual(expect.arrayContaining(["rejected", "data"]));
+});
