@@ -50,7 +50,9 @@ export function expectRejection({ log, succeeded }: EngineRun, keys: readonly st
   const errors = log.errors.join("\n");
   expect(errors).toContain("nothing was changed:");
   const named = [...errors.matchAll(/palisade:([\w.]+): /g)].map(([, key]) => key);
-  expect({ succeeded, named: new Set(named), changes: log.changes }).toEqual({
+  // The AWS provider is needed to ask the cluster. Its settings exist only in the state.
+  const changes = log.changes.filter(({ type }) => type !== "pulumi:providers:aws");
+  expect({ succeeded, named: new Set(named), changes }).toEqual({
     succeeded: false,
     named: new Set(keys),
     changes: [],

@@ -60,6 +60,8 @@ it("rejects new networks after an upgrade that failed, and accepts its revert", 
 
   stacks.stack.cloud().put(node);
   await stacks.configure(BASES.small);
+  // The second node has left etcd, so the first run lets it join again, and keeps the others.
+  expect(succeeded(await stacks.run("up")).printed).toContain("not changed in this run");
   expect(listLosses(succeeded(await stacks.run("up")))).toContain("replace Instance::control-plane-a");
 });
 
