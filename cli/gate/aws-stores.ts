@@ -155,10 +155,10 @@ export const AWS_STORES: Readonly<Record<string, StoreType>> = {
   "aws:rds/instance:Instance": {
     replacedBy: [
       ...["availabilityZone", "backupTarget", "characterSetName", "customIamInstanceProfile", "dbName", "engine"],
-      ...["kmsKeyId", "ncharCharacterSetName", "restoreToPointInTime", "s3Import", "snapshotIdentifier"],
+      ...["kmsKeyId", "ncharCharacterSetName", "s3Import", "snapshotIdentifier"],
       ...["storageEncrypted", "timezone", "username"],
     ],
-    atRisk: ["warningEventCategories"],
+    atRisk: ["restoreToPointInTime", "warningEventCategories"],
   },
   "aws:redshift/cluster:Cluster": {
     replacedBy: [

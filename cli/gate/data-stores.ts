@@ -7,7 +7,7 @@ export { deletesDataByRule, holdsNoData } from "./stateless-types";
 
 /** Any other input updates the resource in place and keeps its data. A dot leads into an object, not into a list. */
 export interface StoreType {
-  /** Inputs whose every change replaces the resource. */
+  /** Inputs whose every change replaces the resource, except the removal of a value that AWS fills in. */
   readonly replacedBy: readonly string[];
   /** Inputs for which some changes replace the resource, or delete or expire data in place. */
   readonly atRisk: readonly string[];

@@ -1,6 +1,7 @@
 /** Maps a Terraform provider's types and attributes to Pulumi's, from the type declarations of Pulumi's package. */
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { AWS_STORES } from "../../cli/gate/aws-stores";
 import { ROOT } from "../../cli/root";
 import { RESOURCE_TYPES } from "../../model/deploy-role/resource-types";
 import { KEY_TYPES } from "../../sandbox/key-resource-model";
@@ -37,6 +38,10 @@ const EXAMPLE_TYPES = [
 const RENAMED_ATTRIBUTES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   aws_lambda_function: { function_name: "name", filename: "code" },
   aws_lambda_permission: { function_name: "function" },
+  aws_dynamodb_table: {
+    global_secondary_index: "globalSecondaryIndexes",
+    local_secondary_index: "localSecondaryIndexes",
+  },
   aws_cloudwatch_metric_alarm: { alarm_name: "name" },
   aws_sns_topic_subscription: { topic_arn: "topic" },
 };
@@ -45,12 +50,12 @@ export function readPackageVersion(provider: string): string {
   return (JSON.parse(readPackageFile(provider, "package.json")) as { readonly version: string }).version;
 }
 
-/** Returns the bridge's `info.Provider` for the types that Palisade uses. */
+/** Returns the bridge's `info.Provider` for the types that Palisade uses, and for the gate's stores. */
 export function mapNames(provider: string, schema: TerraformSchema): object {
   const shapes = parseInterfaces(readPackageFile(provider, "types/output.d.ts"));
   const resources: Record<string, object> = {};
   const dataSources: Record<string, object> = {};
-  for (const token of [...Object.keys(RESOURCE_TYPES), ...KEY_TYPES, ...EXAMPLE_TYPES]) {
+  for (const token of [...Object.keys(RESOURCE_TYPES), ...KEY_TYPES, ...EXAMPLE_TYPES, ...Object.keys(AWS_STORES)]) {
     const [owner, path = ""] = token.split(":");
     if (owner !== provider) continue;
     if (path.includes("/get")) {
