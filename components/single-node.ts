@@ -18,6 +18,7 @@ import { configurationDigests } from "./machine-configs";
 
 /** For a change that repairs a node which can't be backed up. */
 export { SKIP_BACKUP };
+
 const PAUSE_MILLISECONDS = 5_000;
 /** Covers new IAM permissions of the function, and a node that is just starting. */
 const PATIENCE_MINUTES = 3;

@@ -1,4 +1,5 @@
 /** Reads `Pulumi.<environment>.yaml`, for previews without the Pulumi CLI. */
+import { createHash } from "node:crypto";
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { environmentProblems, NAMESPACE } from "./check";
@@ -28,8 +29,8 @@ export interface StackFile {
   readonly values: Readonly<Record<string, string>>;
   /** Full keys whose value is or contains a secret. */
   readonly secretKeys: readonly string[];
-  /** Their encrypted values. The same ciphertext means the same secret. */
-  readonly ciphertexts?: Readonly<Record<string, string>>;
+  /** Digests of their encrypted values, and of `secretsprovider` and `encryptedkey` by those names. */
+  readonly digests?: Readonly<Record<string, string>>;
   /** Paths whose values are from Pulumi.yaml. */
   readonly inherited?: readonly string[];
 }
@@ -145,7 +146,10 @@ export function parseStackFile(
     ...mergeProblems,
   );
   if (problems.length > 0) throw new ConfigError(name, problems);
-  const encrypted = [...values].flatMap(([key, value]) => (holdsSecure(value) ? [[key, valueText(value)]] : []));
+  const encrypted = [
+    ...[...values].filter(([, value]) => holdsSecure(value)),
+    ...Object.entries(root).filter(([key]) => key === "secretsprovider" || key === "encryptedkey"),
+  ].map(([key, value]) => [key, createHash("sha256").update(valueText(value)).digest("hex").slice(0, 8)]);
   return {
     environment,
     values: Object.fromEntries([...values].map(([key, value]) => [key, maskSecrets(key, value)])),
@@ -153,7 +157,7 @@ export function parseStackFile(
       .filter(([key, value]) => isPasswordMap(key, value) || (isSecretKey(key) ? isSecure : holdsSecure)(value))
       .map(([key]) => key),
     ...(inherited.length === 0 ? {} : { inherited }),
-    ...(encrypted.length === 0 ? {} : { ciphertexts: Object.fromEntries(encrypted) }),
+    ...(encrypted.length === 0 ? {} : { digests: Object.fromEntries(encrypted) }),
   };
 }
 

@@ -33,6 +33,7 @@ export interface DeploymentResource {
   readonly additionalSecretOutputs?: readonly string[];
   readonly aliases?: readonly string[];
   readonly deletedWith?: string;
+  readonly importID?: string;
   /** The place in the program that created it, if positions were asked for. */
   readonly sourcePosition?: string;
   /** If this value differs from the last run's, the resource is replaced. */

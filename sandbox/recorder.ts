@@ -217,6 +217,7 @@ class RecordingMonitor {
       ...list("replaceWith", request.getReplaceWithList()),
       ...list("additionalSecretOutputs", request.getAdditionalsecretoutputsList()),
       ...list("aliases", this.aliasesOf(request)),
+      ...(request.getImportid() ? { importID: request.getImportid() } : {}),
       ...(request.getDeletedwith() ? { deletedWith: request.getDeletedwith() } : {}),
       ...(request.getReplacementTrigger() === undefined
         ? {}

@@ -1,8 +1,9 @@
 /** Where Pulumi keeps an environment's state. */
-import { nameStateBucket } from "../../model/names";
+
 import { gunzipSync } from "node:zlib";
 import { S3, type _Object as S3Object } from "@aws-sdk/client-s3";
 import type { StackConfig } from "../../config/schema";
+import { nameStateBucket } from "../../model/names";
 import { AwsError, ignoreMissing } from "../../operations/aws-error";
 import { type Credentials, connect } from "../aws/client";
 import { ExpectedError } from "../exit";

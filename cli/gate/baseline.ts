@@ -4,6 +4,7 @@ import { visible } from "../../config/visible-text";
 import { configurationSchema } from "../../model/change/configuration";
 import { defined } from "../../model/defined";
 import { grouped } from "../../model/grouped";
+import { isFromStackFile } from "../../policy/stack/origin";
 import { assessImpact, type Impact } from "./impact";
 import { followAliases, lifecycleSchema } from "./lifecycle";
 import { type MachineDifference, machineDifference } from "./machine-fields";
@@ -44,6 +45,7 @@ const baselineSchema = z.object({
   lifecycles: z.record(z.string(), lifecycleSchema).optional(),
   warnings: z.array(z.string()).optional(),
   secrets: z.string().optional(),
+  encryption: z.record(z.string(), z.string()).optional(),
   // What another version of Palisade describes in another form is unknown, and the findings can still be compared.
   configuration: configurationSchema.required().optional().catch(undefined),
   monthlyCost: z.number().optional(),
@@ -148,7 +150,10 @@ export function differenceOf(
   };
   const lowered = loweredOf(report, baseline);
   const disabled = lowered.flatMap(({ policy, to }) => (to === "disabled" ? [policy] : []));
-  const advised = byFingerprint(baseline.findings.filter(({ level }) => level === "advisory"));
+  // Palisade's resources repeat the advice on a key, so a new pool or zone brings none.
+  const identify = ({ policy, urn, message }: Baseline["findings"][number]): string =>
+    JSON.stringify(isFromStackFile(urn) ? [policy, message.replace(/^[\w.-]+: /, "")] : [policy, urn, message]);
+  const advised = new Set(baseline.findings.filter(({ level }) => level === "advisory").map(identify));
   return {
     fresh,
     worsened,
@@ -161,9 +166,7 @@ export function differenceOf(
     accepted: acceptedOf(report, baseline).filter((finding) => !unreviewed.includes(finding)),
     lowered,
     hidden: disabled.length === 0 ? [] : (evaluate?.(disabled) ?? []),
-    advice: report.findings.filter(
-      (finding) => finding.level === "advisory" && saysMore([finding], advised.get(finding.fingerprint) ?? []),
-    ),
+    advice: report.findings.filter((finding) => finding.level === "advisory" && !advised.has(identify(finding))),
     warnings: report.warnings.filter((warning) => baseline.warnings?.includes(warning) !== true),
     ...changes,
     impact: assessImpact(report, base, changes),

@@ -1,6 +1,7 @@
 /** Describes a stack's network, machine configurations and cost, so that a later report can be compared with this one. */
 import { NAMESPACE } from "../../config/check";
 import { describeConfiguration } from "../../model/change/configuration";
+import { defined } from "../../model/defined";
 import { AWS_PROVIDER } from "../../policy/stack/aws-types";
 import { StackView } from "../../policy/stack/stack";
 import { costOf, type PricedResource } from "../cost/cost";
@@ -32,8 +33,9 @@ export function contentsOf(state: State, secrets: "kept" | "throw-away"): Conten
 export function describeEnvironment(
   { config, plan, stackFile }: LoadedEnvironment,
   { deployment }: State,
-): Pick<Contents, "configuration" | "secrets"> {
-  const digests = Object.entries(stackFile.ciphertexts ?? {}).map(([key, text]) => [key, digest(text, 8)] as const);
+): Pick<Contents, "configuration" | "secrets" | "encryption"> {
+  const { secretsprovider, encryptedkey, ...ofSecrets } = stackFile.digests ?? {};
+  const digests = Object.entries(ofSecrets);
   const isOwn = ([key]: readonly [string, string]): boolean => key.startsWith(`${NAMESPACE}:`);
   const secrets = Object.fromEntries(
     digests.filter(isOwn).map(([key, value]) => [key.slice(NAMESPACE.length + 1), value]),
@@ -41,6 +43,7 @@ export function describeEnvironment(
   const types = [...new Set(deployment.resources.map(({ type }) => type))];
   return {
     configuration: describeConfiguration(config, plan, { secrets, types }),
+    encryption: defined({ secretsprovider, encryptedkey }),
     secrets: digest(digests.filter((entry) => !isOwn(entry)).sort(), 8),
   };
 }

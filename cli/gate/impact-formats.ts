@@ -30,7 +30,7 @@ export function withRejections(report: GateReport, difference: Difference | unde
 
 /** For JSON. `nodes` and `data` keep the form of release 0.2.0, with keys as the `inputs` of nodes. */
 export function convertImpact({ effects, resourceEffects, ...rest }: Impact, machines?: MachineDifference): object {
-  const nodes = effects.flatMap(({ causes, kind, text, steps = [] }) => {
+  const nodes = effects.flatMap(({ causes, kind, text, steps = [] }): readonly object[] => {
     const inputs = causes.map((cause) => cause.key);
     if (kind === "rejected" && text.includes("the only control plane node")) {
       return [{ names: ["control-plane-a"], action: "rejected", inputs, fields: [] }];

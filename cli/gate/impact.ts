@@ -7,13 +7,8 @@ import { defined } from "../../model/defined";
 import { isFromStackFile } from "../../policy/stack/origin";
 import { resourceName, typeOf } from "../exported-state";
 import { findOpened } from "./opened-ports";
-import {
-  type Comparison,
-  findResourceEffects,
-  listTouchedNodes,
-  type ResourceEffect,
-  type Side,
-} from "./resource-effects";
+import { type Comparison, listTouchedNodes, type Side } from "./replacements";
+import { findResourceEffects, type ResourceEffect } from "./resource-effects";
 
 export interface Impact {
   /** Of the stack file's keys, and of resources if they have a URN. */
@@ -33,6 +28,7 @@ export interface Impact {
 
 export interface ReportSide extends Side {
   readonly configuration?: Configuration | undefined;
+  readonly encryption?: Readonly<Record<string, string>> | undefined;
   readonly flows?: readonly string[] | undefined;
   readonly monthlyCost?: number | undefined;
   readonly nodeCosts?: Readonly<Record<string, number>> | undefined;
@@ -52,6 +48,7 @@ export function assessImpact(now: ReportSide, before: ReportSide, changes: Chang
   const kinds = new Set(declared?.map(({ kind }) => kind));
   const effects = [
     ...renamed,
+    ...compareEncryption(now, before),
     ...(declared ?? []),
     ...resourceEffects.filter(({ urn, kind }) => !isFromStackFile(urn) || !(kinds.has(kind) || kinds.has("rejected"))),
     ...(kinds.has("rejected") || renamed.length > 0 ? [] : findUnexplainedNodes(comparison, declared ?? [])),
@@ -84,6 +81,25 @@ function findRenamedProject(now: ReportSide, before: ReportSide): readonly Effec
   const causes = [{ key: "name in Pulumi.yaml", before: old, after: current }];
   const fix = "restore it, or first rename the stack with pulumi stack rename";
   return [{ kind: "rejected", key: "name", causes, text: "starts from an empty state", fix }];
+}
+
+/** `encryptedkey` is the stack's data key, encrypted by `secretsprovider`. `bootstrap` adds both. */
+function compareEncryption(
+  { encryption: now = {} }: ReportSide,
+  { encryption: before = {} }: ReportSide,
+): readonly Effect[] {
+  const changed = Object.keys(before).filter((key) => before[key] !== now[key]);
+  if (changed.length === 0) return [];
+  if (changed.includes("encryptedkey") && now["encryptedkey"] === undefined) {
+    const [key, fix] = ["encryptedkey", "restore it, or use pulumi stack change-secrets-provider"];
+    return [
+      { kind: "rejected", key, causes: [], text: "without encryptedkey nobody can read the stack's secrets", fix },
+    ];
+  }
+  const text = changed.includes("encryptedkey")
+    ? "a new encryptedkey changes who can decrypt the stack's secrets"
+    : "secretsprovider changes without encryptedkey: up fails unless it names the same key and context";
+  return [{ kind: "access", causes: [], text }];
 }
 
 /** An entry that the baseline has too was for an earlier change. */

@@ -18,6 +18,8 @@ export const lifecycleSchema = z.object({
   /** Its option `replaceOnChanges`, and a digest of `replacementTrigger`. */
   replacedOn: z.array(z.string()).readonly().optional(),
   trigger: z.string().optional(),
+  /** It has the option `import`, so it exists before it is added. */
+  isImported: z.boolean().optional(),
   /** Its `ignoreChanges` option. */
   ignored: z.array(z.string()).readonly().optional(),
   /** Its former URNs. */
@@ -43,7 +45,13 @@ export const CONFIGURATION_INPUT = `tags.${CONFIGURATION_TAG}`;
 export const SERVES =
   /^kubernetes:.*:(?:Deployment|DaemonSet|StatefulSet|Service|Ingress|\w+Route)$|^aws:(?:a?lb\/(?:loadBalancer|listener)|route53\/record|cloudfront\/distribution|lambda\/function|apigateway\w*\/(?:api|restApi|stage)):/;
 /** A new value creates a workload again, or sends a Service's requests elsewhere. */
-export const IDENTITY = ["metadata.name", "metadata.namespace", "spec.selector"];
+export const IDENTITY = [
+  "metadata.name",
+  "metadata.namespace",
+  "spec.selector",
+  "spec.serviceName",
+  "spec.volumeClaimTemplates",
+];
 
 export function isControlPlaneNode(urn: string): boolean {
   return urn.includes("$palisade:aws:ControlPlane$aws:ec2/instance:Instance::");
@@ -60,6 +68,7 @@ interface Options {
   readonly replaceOnChanges?: readonly string[];
   readonly replaceWith?: readonly string[];
   readonly replacementTrigger?: unknown;
+  readonly importID?: string;
 }
 
 export function collectLifecycles(resources: readonly (StateResource & Options)[]): Lifecycles {
@@ -94,6 +103,7 @@ export function collectLifecycles(resources: readonly (StateResource & Options)[
             : propertyDigests(Object.fromEntries(paths.map((path) => [path, readPath(inputs, path) ?? null]))),
         guards: Object.keys(guards).length === 0 ? undefined : guards,
         replacedOn,
+        isImported: resource.importID ? true : undefined,
         trigger: trigger === undefined || trigger === null ? undefined : digest(trigger, 8),
         ignored: resource.ignoreChanges,
         aliases: former.length === 0 ? undefined : former,

@@ -53,6 +53,8 @@ export interface GateReport {
   readonly configuration?: Configuration;
   /** Digest of the ciphertexts of the stack file's secrets in other namespaces. */
   readonly secrets?: string;
+  /** Digests of `secretsprovider` and `encryptedkey`. */
+  readonly encryption?: Readonly<Record<string, string>>;
   /** "commit 1a2b3c4", if the project is in a Git repository. */
   readonly commit?: string;
 }
@@ -63,7 +65,15 @@ const DIGITS = 32;
 /** The part of a report that is only needed for comparisons. */
 export type Contents = Pick<
   GateReport,
-  "flows" | "machines" | "lifecycles" | "monthlyCost" | "nodeCosts" | "configuration" | "secrets" | "commit"
+  | "flows"
+  | "machines"
+  | "lifecycles"
+  | "monthlyCost"
+  | "nodeCosts"
+  | "configuration"
+  | "secrets"
+  | "encryption"
+  | "commit"
 >;
 
 export function gateReport(

@@ -84,20 +84,21 @@ function listRemarks({ accepted, lowered, known, impact }: Difference): string {
   return `${parts.length === 0 ? "" : ` with ${new Intl.ListFormat("en-GB").format(parts)}`}${impact.isComplete ? "" : unknown}`;
 }
 
-/** The flows don't cover these. */
-const OPENS_PODS = /NetworkPolicy(?:Patch)?$|^kubernetes:.*:(?:Gateway|Ingress|\w+Route)$/;
+/** The flows don't cover these, or only where every other layer lets a connection through. */
+const OPENS_PORTS =
+  /NetworkPolicy(?:Patch)?$|SecurityGroup(?:Ingress|Egress)?(?:Rule)?$|^kubernetes:.*:(?:Gateway|Ingress|\w+Route)$/;
 
 function describeAllClear({ impact: { effects, isComplete, opened }, resources }: Difference): string {
-  const mayOpenPods = [...resources.added, ...resources.changed, ...resources.removed].some((urn) =>
-    OPENS_PODS.test(typeOf(urn)),
+  const mayOpenPorts = [...resources.added, ...resources.changed, ...resources.removed].some((urn) =>
+    OPENS_PORTS.test(typeOf(urn)),
   );
-  const keepsNodes = !effects.some((effect) => ["nodes", "capacity"].includes(effect.kind) && !("urn" in effect));
-  const lacks = (...kinds: readonly EffectKind[]): boolean => !effects.some(({ kind }) => kinds.includes(kind));
+  const lacks = (kind: EffectKind): boolean => effects.every((effect) => effect.kind !== kind);
+  const keepsNodes = lacks("nodes") && effects.every((effect) => effect.kind !== "capacity" || "urn" in effect);
   if (!isComplete || !lacks("rejected")) return "";
   const sentence = new Intl.ListFormat("en").format([
     ...(keepsNodes ? ["no node is replaced"] : []),
     ...(lacks("data") ? ["no data is deleted"] : []),
-    ...(opened?.length === 0 && !mayOpenPods ? ["no port is opened"] : []),
+    ...(opened?.length === 0 && !mayOpenPorts ? ["no port is opened"] : []),
   ]);
   return sentence === "" ? "" : `${sentence.charAt(0).toUpperCase()}${sentence.slice(1)}.`;
 }

@@ -1,5 +1,6 @@
 /** The summary of a preview in under 40 lines. --full prints the rest. */
 
+import { grouped } from "../../model/grouped";
 import type { Plan } from "../../model/plan";
 import { describeUncoveredTypes } from "../../policy/coverage";
 import { LEVELS_FOLDER } from "../../policy/levels";
@@ -12,7 +13,6 @@ import { countVcpus } from "../instances";
 import type { ReachableFlow } from "../reach/flows";
 import { costLine } from "../render/cost";
 import { alikeFindings, firstNames, worstFirst } from "../render/findings";
-import { grouped } from "../../model/grouped";
 import { paint, WIDTH, wrapped } from "../terminal";
 import { isAdvice, type Verdict } from "../verdict";
 

@@ -1,8 +1,9 @@
 /** Groups findings that are the same for several resources, and shortens lists. */
+
+import { grouped } from "../../model/grouped";
 import { isFromStackFile } from "../../policy/stack/origin";
 import { resourceName } from "../exported-state";
 import type { Finding } from "../verdict";
-import { grouped } from "../../model/grouped";
 
 export interface AlikeFindings<Found extends Finding = Finding> {
   /** Policy, outcome and remediation are the same in all of them. */

@@ -1,10 +1,11 @@
 /** Prints each measure of the hardening guide with its value in the machine configurations. */
+
+import { grouped } from "../../model/grouped";
 import { machineDocuments } from "../../model/machine/documents";
 import { HARDENING, type HardeningRow, placeText, valueAt } from "../../model/machine/hardening";
 import type { MachinePlan } from "../../model/machine/plan";
 import { NAMED_SECRETS } from "../../model/machine/redaction";
 import { groupedTable } from "../terminal";
-import { grouped } from "../../model/grouped";
 
 /** A measure with its value on the environment's control planes. Secrets are shown by name. */
 export interface Measure extends Pick<HardeningRow, "section" | "measure" | "items"> {

@@ -1,9 +1,10 @@
 /** Prints the network as tables: segments with their subnets and their way out, and the nodes. */
+
+import { grouped } from "../../model/grouped";
 import type { RouteTablePlan, RouteTarget } from "../../model/network/network";
 import type { WorkerGroupPlan } from "../../model/nodes";
 import type { Plan } from "../../model/plan";
 import { table } from "../terminal";
-import { grouped } from "../../model/grouped";
 
 export function renderNetwork(plan: Plan): string {
   const { network } = plan;

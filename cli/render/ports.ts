@@ -1,7 +1,8 @@
 /** Prints the port matrix: the open ports of each destination, and who can reach them. docs/reference/port-matrix.md and plan.json have the reasons. */
+
+import { grouped } from "../../model/grouped";
 import type { Flow } from "../../model/network/ports";
 import { groupedTable, heading, paint } from "../terminal";
-import { grouped } from "../../model/grouped";
 
 const KUBESPAN = [
   "encryption.kubeSpan: between nodes every port is open. Talos accepts everything",

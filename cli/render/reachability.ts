@@ -1,11 +1,11 @@
 /** Prints possible connections, and the path of a packet through the network. */
 
+import { grouped } from "../../model/grouped";
 import type { Proof } from "../../policy/reachability/proof";
 import { type Step, stepText } from "../../policy/reachability/survey";
 import { trafficText } from "../../policy/reachability/traffic";
 import type { ReachableFlow } from "../reach/flows";
 import { groupedTable, heading, paint, WIDTH, wrapped } from "../terminal";
-import { grouped } from "../../model/grouped";
 
 /** For a preview: whether the network matches the port matrix, and each difference. */
 export function renderProof({ matrix, differences, pairs }: Proof): string {

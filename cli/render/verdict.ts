@@ -1,12 +1,12 @@
 /** Prints the verdict: a table of the rules, and the findings below it. */
 import { visible } from "../../config/visible-text";
+import { grouped } from "../../model/grouped";
 import { resourceName, typeOf } from "../exported-state";
 import { failing, tallyOf, tallyText } from "../gate/report";
 import { describeNotEvaluated } from "../not-evaluated";
 import { paint, table, WIDTH } from "../terminal";
 import { type Finding, isAdvice, type RuleResult, type Verdict } from "../verdict";
 import { type AlikeFindings, alikeFindings, firstNames, worstFirst } from "./findings";
-import { grouped } from "../../model/grouped";
 
 const OUTCOMES: Readonly<Record<RuleResult["outcome"], string>> = {
   pass: "passed",

@@ -1,9 +1,9 @@
 /** The section with every item of the checklist, its rules, and their findings. */
 
+import { grouped } from "../../model/grouped";
 import { cisNumbers, cisReference, LATEST_CIS_BENCHMARK } from "../../policy/checklist/cis-controls";
 import { resourceName } from "../exported-state";
 import type { ReportedFinding } from "../gate/report";
-import { grouped } from "../../model/grouped";
 import type { ReportedGroup, ReportedItem, ReportedRule } from "./items";
 import { type Content, html, type Markup } from "./markup";
 import { evidenceText } from "./proof-section";

@@ -1,6 +1,7 @@
 /** Combines flows of the port matrix into lanes. In a lane, every source can reach every destination. */
-import type { Flow } from "../../model/network/ports";
+
 import { grouped } from "../../model/grouped";
+import type { Flow } from "../../model/network/ports";
 
 export type Peer = Flow["to"];
 

@@ -1,9 +1,10 @@
 /** The rows of the network's picture, and the contents of each zone. */
+
+import { grouped } from "../../model/grouped";
 import type { SegmentName } from "../../model/network/network";
 import { ROLE_SEGMENTS } from "../../model/network/peers";
 import type { Role } from "../../model/network/ports";
 import type { Plan } from "../../model/plan";
-import { grouped } from "../../model/grouped";
 import type { Peer } from "./lanes";
 
 export interface PictureRow {

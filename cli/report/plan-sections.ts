@@ -1,8 +1,8 @@
 /** The sections about an environment's plan: the network, the port matrix, and the configuration of the nodes. */
 
 import { expectedResults, KUBE_BENCH_KINDS } from "../../model/add-ons/kube-bench-results";
-import type { Plan } from "../../model/plan";
 import { grouped } from "../../model/grouped";
+import type { Plan } from "../../model/plan";
 import { measuresOf } from "../render/hardening";
 import { wayOut } from "../render/network";
 import { portText } from "./lanes";

@@ -1,12 +1,12 @@
 /** Connects operations/volumes to stack files and the terminal. */
 import { visible } from "../../config/visible-text";
+import { grouped } from "../../model/grouped";
 import { requireCaller } from "../../operations/aws-identity";
 import { planVolumeRestore, type RestoreVolumeOptions } from "../../operations/volumes/restore";
 import { listVolumeSources, type VolumePlace, type VolumeSource } from "../../operations/volumes/sources";
 import { loadEnvironment } from "../environment";
 import { type IncidentOptions, runProcedure } from "../incidents/procedure";
 import { type ConfigOption, selectionOf } from "../options";
-import { grouped } from "../../model/grouped";
 import { groupedTable, tell, withProgress } from "../terminal";
 
 export type ListOptions = ConfigOption & VolumePlace & { readonly json?: true };

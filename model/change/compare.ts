@@ -122,6 +122,6 @@ function compareDeployRole({ before, after, findCauses }: Comparison): readonly 
   const text =
     when === "first"
       ? "needs new IAM permissions: an administrator runs npx palisade bootstrap first"
-      : "leaves unused IAM permissions until an administrator runs npx palisade bootstrap";
+      : "takes IAM permissions away when an administrator runs npx palisade bootstrap, which belongs after up";
   return [{ kind: "bootstrap", causes: findCauses("permissions"), text }];
 }

@@ -1,5 +1,5 @@
 /** What `bootstrap` writes for an environment, to tell whether a change needs it again. */
-import { grouped } from "../grouped";
+
 import { z } from "zod";
 import type { StackConfig } from "../../config/schema";
 import { deployRoleArns } from "../arns";
@@ -8,6 +8,7 @@ import { buildPodBoundary } from "../deploy-role/pod-boundary";
 import { DATA_SOURCES, deployPolicies } from "../deploy-role/policies";
 import { buildInlinePolicy } from "../deploy-role/team-permissions";
 import { TYPE_ACTIONS } from "../deploy-role/type-actions";
+import { grouped } from "../grouped";
 import { arn, nameStateBucket, PROJECT } from "../names";
 import { digestValue } from "./settings";
 

@@ -2,8 +2,8 @@
 import type { Problem } from "../../config/error";
 import { partOf } from "../../config/schema-walk";
 import type { PatchStep } from "../../config/talos/patch-reader";
-import { identifyDocument } from "./strategic-merge";
 import type { ClusterPlan, MachineNodePlan } from "./plan";
+import { identifyDocument } from "./strategic-merge";
 
 export interface PatchedNode {
   readonly cluster: ClusterPlan;

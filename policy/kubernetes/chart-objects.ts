@@ -1,6 +1,7 @@
 /** What the add-ons' charts install, which is not in the stack. `npm run review` compares these tables with the charts. */
-import { at } from "../stack/value";
+
 import type { ResourceView } from "../stack/stack";
+import { at } from "../stack/value";
 import type { KubernetesObject } from "./kubernetes-objects";
 
 /** By chart and kind. Without the Jobs of Helm's hooks, which are deleted once they have run. */

@@ -33,6 +33,10 @@ test("values become the flat map of the Pulumi runtime, without ciphertexts", ()
     "config:\n  palisade:a: {b: [1, x]}\n  c: 12\n  aws:region: eu-central-1\n  palisade:s: {secure: v1:YWJj:YWJj}\n  palisade:n: {deep: {secure: v1:YWJj:YWJj}}\n  palisade:e:\n";
   expect(parseStackFile("Pulumi.dev.yaml", "dev", text)).toEqual({
     environment: "dev",
+    digests: {
+      "palisade:n": expect.stringMatching(/^[0-9a-f]{8}$/),
+      "palisade:s": expect.stringMatching(/^[0-9a-f]{8}$/),
+    },
     values: {
       "palisade:a": '{"b":[1,"x"]}',
       "palisade:c": "12",

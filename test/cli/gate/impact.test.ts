@@ -250,6 +250,38 @@ it("names what interrupts a team's application", () => {
   expect(compare([quota("500m")], [quota("16")], "Nodes")).toEqual([]);
 });
 
+it.each([
+  ["aws:cloudwatch/logGroup:LogGroup", { importID: "legacy" }, "Data", "imported"],
+  ["aws:s3/bucketObjectv2:BucketObjectv2", {}, "Data", "may overwrite existing data"],
+  ["aws:autoscaling/schedule:Schedule", {}, "Nodes", "may terminate nodes"],
+  ["aws:sns/topicSubscription:TopicSubscription", {}, "Access", "added"],
+])("names a new %s that acts on what exists", (type, options, section, text) => {
+  expect(compare([], [create(type, "a", {}, options)], section)).toEqual([expect.stringContaining(text)]);
+});
+
+it("scales a StatefulSet without a loss, unless its policy deletes PVCs", () => {
+  const scale = (spec: Inputs) => {
+    const [three, two] = [3, 2].map((replicas) => [
+      create("kubernetes:apps/v1:StatefulSet", "a", { spec: { ...spec, replicas } }),
+    ]);
+    return compare(three ?? [], two ?? [], "Data").length;
+  };
+  expect([scale({}), scale({ persistentVolumeClaimRetentionPolicy: { whenScaled: "Delete" } })]).toEqual([0, 1]);
+});
+
+it.each([
+  [{ secretsprovider: "b", encryptedkey: "1" }, "access"],
+  [{ secretsprovider: "a" }, "rejected"],
+  [{ secretsprovider: "b", encryptedkey: "2" }, "access"],
+])("compares the stack's encryption with %j", (encryption, kind) => {
+  const before = { resources: {}, encryption: { secretsprovider: "a", encryptedkey: "1" } };
+  const resources = { added: [], changed: [], removed: [], properties: {} };
+  expect(assessImpact({ resources: {}, encryption }, before, { resources }).effects).toMatchObject([{ kind }]);
+  expect(assessImpact({ resources: {}, encryption }, { resources: {}, encryption: {} }, { resources }).effects).toEqual(
+    [],
+  );
+});
+
 it("rejects a renamed project once", () => {
   const report = reportOf([database({}, { protect: true })]);
   const baseline = readBaseline(JSON.stringify(report).replaceAll("::palisade::", "::shop::"), "test");

@@ -1,9 +1,9 @@
 /** The sensitive actions against AWS' Service Authorization Reference, and the policy against an IAM simulator. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { statementsOf } from "../../../policy/identity/iam";
 import { podRoles } from "../../../policy/identity/pod-roles";
 import { isRejectedOutright } from "../../../policy/identity/role-permissions";
-import { statementsOf } from "../../../policy/identity/iam";
 import { SENSITIVE_ACTIONS } from "../../../policy/identity/sensitive-actions";
 import { ROLE } from "../../../policy/stack/aws-types";
 import { authorizedTypes } from "../../model/deploy-role/authorization-reference";
