@@ -158,7 +158,10 @@ function listBastions({ access: { bastion } }: Plan): Instance[] {
 }
 
 function listGroups({ machines, workers }: Plan): Group[] {
-  const userData = new Map(machines.workers.map((node) => [node.pool, digestNode(machines.cluster, node)]));
+  // User data has the password itself, so a login's revision doesn't change it.
+  const logins = machines.cluster.logins?.map((login) => ({ ...login, password: login.registry }));
+  const cluster = { ...machines.cluster, ...(logins && { logins }) };
+  const userData = new Map(machines.workers.map((node) => [node.pool, digestNode(cluster, node)]));
   return workers.map(({ key, pool, zone, min, size, max, image, instanceType, volume, ...group }) => ({
     name: `workers-${key}`,
     pool,

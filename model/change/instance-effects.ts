@@ -1,4 +1,5 @@
 /** What a change does to control plane nodes and bastions. components/control-plane.ts sets the matching options. */
+import { byRelease } from "../control-plane/cluster-target";
 import { grouped } from "../grouped";
 import type { Comparison } from "./comparison";
 import type { Instance } from "./configuration";
@@ -23,12 +24,12 @@ function listPairs(before: readonly Instance[], after: readonly Instance[]): rea
 }
 
 function listSteps(target: Step["target"], before: readonly Instance[], after: readonly Instance[]): readonly Step[] {
-  // A member that is etcd's only one is held until the cluster has grown.
-  const isGrowing = target === "control-plane" && before.length === 1;
+  // The member that is etcd's only one before or after the run is held.
+  const isAlone = target === "control-plane" && (before.length === 1 || after.length === 1);
   const kept = listPairs(before, after).flatMap((pair): readonly Step[] => {
     const isReplaced = REPLACING.some((field) => differs(pair, field));
     if (!isReplaced && !differs(pair, "instanceType")) return [];
-    const action = pair.now.isHeld || isGrowing ? "deferred" : isReplaced ? "replaced" : "restarted";
+    const action = pair.now.isHeld || isAlone ? "deferred" : isReplaced ? "replaced" : "restarted";
     return [{ target, name: pair.now.name, action }];
   });
   const removed = before.filter(({ name }) => !after.some((now) => now.name === name));
@@ -78,9 +79,20 @@ export function compareControlPlane(comparison: Comparison): readonly Effect[] {
   const staying = pairs.filter(({ now }) => now.image !== undefined && !steps.some(isNewDisk(now.name)));
   return [
     ...(before.some(({ name, isLocked }) => isLocked && isDeleted(name)) ? [locked] : []),
-    ...rejectSmallerVolume(comparison, staying, "or lower it in a change that replaces the nodes"),
+    ...(after.length === 1
+      ? pairs.flatMap((pair) => rejectNewDisk(comparison, pair, "deploy it before you lower controlPlane.count"))
+      : rejectSmallerVolume(comparison, staying, "or lower it in a change that replaces the nodes")),
     ...(steps.length === 0 ? [] : [{ kind: "nodes" as const, causes, text, steps }]),
+    ...(steps.some(({ action }) => action === "deferred") ? noteWaitingWorkers(comparison) : []),
   ];
+}
+
+/** A kubelet may not be newer than an API server. */
+function noteWaitingWorkers({ findChange }: Comparison): readonly Effect[] {
+  const text = "upgrades the workers only in that later run, and this one may end with an error";
+  return findChange("kubernetes.version")
+    .filter(({ before, after }) => byRelease(`v${before}`, `v${after}`) < 0)
+    .map((change) => ({ kind: "nodes", causes: [change], text }));
 }
 
 function isNewDisk(name: string): (step: Step) => boolean {
@@ -94,16 +106,15 @@ function rejectSmallerVolume({ findChange }: Comparison, staying: readonly Pair[
   return [{ kind: "rejected", key, causes: findChange(key), text: "shrinks an EBS volume, which can only grow", fix }];
 }
 
-/** Replacing the only node would delete etcd, so it changes in place or not at all. It keeps its user data. */
-function compareSingleNode(comparison: Comparison, pair: Pair): readonly Effect[] {
-  const causes = comparison.findCauses("control-plane");
-  const rejections: readonly Effect[] = [
+/** Replacing the only node would delete etcd. `fix`: for a key that several nodes can take. */
+function rejectNewDisk(comparison: Comparison, pair: Pair, fix: string): readonly Effect[] {
+  return [
     ...comparison.findCauses("single-node").map((cause) => ({
       kind: "rejected" as const,
       key: cause.key,
       causes: [cause],
       text: "needs a new disk, and the only control plane node has the only copy of etcd",
-      fix: `first set controlPlane.count to 3, and deploy that (${SINGLE})`,
+      fix: `${fix} (${SINGLE})`,
     })),
     ...(differs(pair, "place") && comparison.findChange("network.vpcCidr").length === 0
       ? [
@@ -118,6 +129,12 @@ function compareSingleNode(comparison: Comparison, pair: Pair): readonly Effect[
       : []),
     ...rejectSmallerVolume(comparison, [pair], "or create a new environment"),
   ];
+}
+
+/** The only node changes in place or not at all. It keeps its user data. */
+function compareSingleNode(comparison: Comparison, pair: Pair): readonly Effect[] {
+  const causes = comparison.findCauses("control-plane");
+  const rejections = rejectNewDisk(comparison, pair, "first set controlPlane.count to 3, and deploy that");
   if (rejections.length > 0 || !(differs(pair, "configuration") || differs(pair, "instanceType"))) return rejections;
   const restart: Effect = {
     kind: "nodes",

@@ -18,6 +18,15 @@ const COMBINATIONS = 30;
 const COMBINED: readonly Base[] = ["small", "older", "small", "featured", "small", "single"];
 const QUICK_KEYS = ["network.vpcCidr", "talos.architecture", "workers[].name", "logs.trail.mode"];
 
+/** A run holds the node that is the only one before or after it. */
+const WITH_COUNT = (
+  [
+    ["small", { "controlPlane.count": 1, "encryption.diskKey": "tpm" }],
+    ["small", { "controlPlane.count": 1, "talos.hostDns": true }],
+    ["single", { "controlPlane.count": 3, "kubernetes.version": "1.36.3" }],
+  ] as const
+).map(([base, change]) => ({ base, keys: Object.keys(change), change }));
+
 function combine(edits: readonly CatalogEdit[], base: Base): Omit<Pair, "index"> {
   return { base, keys: edits.map(({ key }) => key), change: Object.assign({}, ...edits.map(({ change }) => change)) };
 }
@@ -48,7 +57,7 @@ function drawCombinations(): readonly Omit<Pair, "index">[] {
 /** `wanted`: "all", or indexes and ranges such as "7,100-149". By default a few that need only the small base. */
 export function selectPairs(wanted: string | undefined): readonly Pair[] {
   const singles = CATALOG.map((edit) => combine([edit], edit.base));
-  const pairs = [...singles, ...drawCombinations()].map((pair, index) => ({ ...pair, index }));
+  const pairs = [...singles, ...drawCombinations(), ...WITH_COUNT].map((pair, index) => ({ ...pair, index }));
   if (wanted === "all") return pairs;
   if (wanted === undefined) {
     const small = pairs.filter(({ base }) => base === "small");

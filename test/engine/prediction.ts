@@ -9,9 +9,12 @@ import { netChanges } from "../../rehearsal/engine/operations";
 const WITH_STEPS =
   /(?:instance:Instance|group:Group|loadBalancer:LoadBalancer|logGroup:LogGroup|s3\/bucket:Bucket|kms\/key:Key)::|talos:Secrets\$/;
 
+const REPOSITORY_NAMESPACE = /v1:Namespace::add-ons-repository-/;
+
 /** By the end of a URN: what an effect must say if the engine deletes or replaces the resource. */
 const ANNOUNCED: readonly (readonly [urn: RegExp, text: RegExp])[] = [
-  [/ApplicationNamespace\$.*:Namespace::/, /deletes the namespace/],
+  [REPOSITORY_NAMESPACE, /deletes the namespace/],
+  [/v1:Namespace::add-ons-gateway-/, /gateway's namespace/],
   [/detector:Detector::/, /GuardDuty's findings/],
   [/(?:natGateway:NatGateway|eip:Eip)::/, /NAT gateway|off the internet/],
   [/ec2clientvpn\/endpoint:Endpoint::/, /replaces the Client VPN endpoint|how users reach/],
@@ -57,7 +60,10 @@ function listEngineSteps({ log, printed }: EngineRun, state: readonly DeployedRe
     if (!WITH_STEPS.test(urn) || change === "create" || change === "update") return [];
     const inputs = state.find((one) => one.urn === urn)?.inputs as Readonly<Record<string, string>>;
     const name = nameResource(urn, inputs);
-    return [`${change === "delete" ? "removed" : /:Group::/.test(urn) ? "recreated" : "replaced"} ${name}`];
+    // The model goes by the names in AWS.
+    const asked = log.asked.find((one) => one.urn === urn);
+    const isGone = change === "delete" || asked?.inputs["name"] !== inputs["name"];
+    return [`${isGone ? "removed" : /:Group::/.test(urn) ? "recreated" : "replaced"} ${name}`];
   });
   const updated = log.steps.flatMap(({ kind, type, urn, diffs = [] }) => {
     if (kind !== "update") return [];
@@ -98,7 +104,7 @@ function listUnannounced(effects: readonly Effect[], { log }: EngineRun): readon
 /** A namespace's deletion has no step in the model. */
 function listKeptNamespaces(effects: readonly Effect[], { log }: EngineRun): readonly string[] {
   const predicted = effects.filter(({ text }) => text.startsWith("deletes the namespace")).length;
-  const deleted = log.changes.filter(({ kind, urn }) => kind === "delete" && ANNOUNCED[0]?.[0].test(urn)).length;
+  const deleted = log.changes.filter(({ kind, urn }) => kind === "delete" && REPOSITORY_NAMESPACE.test(urn)).length;
   return predicted > deleted ? ["only predicted: the deletion of a namespace"] : [];
 }
 
@@ -127,6 +133,8 @@ export function listDisagreements(
 ): readonly string[] {
   const rejected = listRejectedKeys(effects);
   if (rejected.length > 0) return compareRejections(rejected, run, isUpdate);
+  const mayStop = effects.some(({ text }) => text.startsWith("upgrades the workers only in that later run"));
+  if (mayStop && run.log.errors.some((error) => error.includes("workers not changed"))) return [];
   if (!run.succeeded) return [`not predicted: a failure: ${run.log.errors.join("\n") || run.printed}`];
   return [
     ...(run.printed.includes("is not compared with what is deployed") ? ["the program could not read the state"] : []),

@@ -111,9 +111,8 @@ it("removes a protected resource as the manual says", async () => {
   expect(rejected.printed).toContain("the KMS key of the backups in eu-west-1");
 
   unprotect(/BackupReplica.*key:Key::/);
-  expect(listLosses(succeeded(await stacks.run("up"))).filter((loss) => / (?:Bucket|Key)::/.test(loss))).toHaveLength(
-    2,
-  );
+  const deleted = ["Bucket", "Key"].map((type) => `delete ${type}::storage-replica-eu-west-1`);
+  expect(listLosses(succeeded(await stacks.run("up")))).toEqual(expect.arrayContaining(deleted));
 });
 
 describe(`with ${ACCEPT_CHANGES}`, () => {

@@ -5,7 +5,7 @@ import type { Configuration } from "../../../model/change/configuration";
 import type { Effect } from "../../../model/change/effect";
 import { KEY_EFFECTS, type Subject } from "../../../model/change/key-effects";
 import { recordedStack } from "../../stack/recorded-environment";
-import { BASES } from "./bases";
+import { BASES, IAM } from "./bases";
 import { CATALOG, type CatalogEdit } from "./catalog";
 import { describeEdited, type Edits } from "./sides";
 
@@ -25,6 +25,8 @@ const NAMES = /\[\]\.(?:name|namespace)$/;
 /** Add-ons that cannot be turned off. */
 const CONSTANT = /^addOns\.(?:aws-.*|cilium|cert-manager|flux|snapshot-controller)\.enabled$/;
 
+const BOUNDED = { ...BASES.small, "account.permissionsBoundaryArn": `${IAM}:policy/boundary` };
+
 const described = new Map<Edits, Configuration>();
 
 function describeOnce(edits: Edits): Configuration {
@@ -39,7 +41,14 @@ function compareBothWays(before: Configuration, after: Configuration): readonly 
 
 const compared = CATALOG.map((edit) => {
   const after = { ...BASES[edit.base], ...edit.change };
-  return { ...edit, after, effects: compareBothWays(describeOnce(BASES[edit.base]), describeOnce(after)) };
+  const effects = [
+    ...compareBothWays(describeOnce(BASES[edit.base]), describeOnce(after)),
+    // `bootstrap` also writes the permissions boundary, which allows what the environment's roles need.
+    ...(edit.base === "small" && !edit.key.startsWith("account.")
+      ? compareBothWays(describeOnce(BOUNDED), describeOnce({ ...BOUNDED, ...edit.change }))
+      : []),
+  ];
+  return { ...edit, after, effects };
 });
 
 function isCause(key: CatalogEdit["key"], { causes }: Effect): boolean {

@@ -73,6 +73,7 @@ it.each<[string, Edits, Edits?]>([
   ["talosAuthority", { talosAuthority: undefined }, { talosAuthority: "a" }],
   ["protection.deletionProtection", { "talos.image": AMI }, { "protection.disposable": true }],
   ["talos.image", { "talos.image": AMI }, SINGLE],
+  ["talos.image", { "talos.image": AMI, "controlPlane.count": 1 }, { ...SINGLE, "controlPlane.count": 3 }],
   ["encryption.diskKey", { "encryption.diskKey": "tpm" }, SINGLE],
   ["backups", { "kubernetes.version": "1.36.3" }, { ...SINGLE, backups: undefined }],
 ])("rejects a change of %s: %j", (...[key, change, base]) => {
@@ -98,6 +99,11 @@ it.each<[Edits, readonly string[], Edits?]>([
   [{ "kubernetes.version": "1.36.3" }, all("replaced", ...CONTROL_PLANE, ...GENERAL)],
   [{ "controlPlane.instanceType": "m7i.xlarge" }, all("restarted", ...CONTROL_PLANE)],
   [{ "workers.0.labels": { tier: "web" } }, all("replaced", ...GENERAL)],
+  [
+    { "registryLogins.0.revision": 2 },
+    all("replaced", ...CONTROL_PLANE),
+    { registryLogins: [{ registry: "docker.io", username: "puller" }], registryPasswords: "a" },
+  ],
   [{ "workers.0.name": "main" }, all("removed", ...GENERAL)],
   [{ "access.bastion.image": AMI }, all("replaced", "bastion", "bastion-standby")],
   [{ tags: { owner: "shop" }, "workers.0.size": 6, ...volume(200) }, []],
