@@ -61,7 +61,7 @@ export function selectPairs(wanted: string | undefined): readonly Pair[] {
   if (wanted === "all") return pairs;
   if (wanted === undefined) {
     const small = pairs.filter(({ base }) => base === "small");
-    const combined = small.filter(({ keys }) => keys.length > 1).slice(0, 2);
+    const combined = small.filter(({ keys }) => keys.length > 1).slice(-4);
     return [...small.filter(({ keys }) => QUICK_KEYS.includes(keys.join())), ...combined];
   }
   if (!/^\d+(?:-\d+)?(?:,\d+(?:-\d+)?)*$/.test(wanted)) {
