@@ -39,7 +39,10 @@ function describeEngineVersion({ before, after }: SettingChange, _: string, now:
   const parts = String(now["engine"]).includes("postgres") ? 1 : 2;
   const [old = "", current = ""] = [before, after].map((version) => String(version).split(".", parts).join("."));
   const order = current.localeCompare(old, "en", { numeric: true });
-  if (order < 0) return "RDS cannot return to an earlier major version";
+  // "16" stands for any 16.x, so only versions of the same precision are compared.
+  const isAsPrecise = String(before).split(".").length === String(after).split(".").length;
+  const isOlder = isAsPrecise && String(after).localeCompare(String(before), "en", { numeric: true }) < 0;
+  if (order < 0 || isOlder) return "RDS cannot return to an earlier version";
   return order > 0 && now["allowMajorVersionUpgrade"] !== true ? "RDS needs allowMajorVersionUpgrade" : undefined;
 }
 

@@ -107,6 +107,8 @@ export function findReplacement(
     const replacement = earlier.get(source);
     // Palisade's own resources keep their ids, except in changes that cannot be deployed.
     if (replacement === undefined || isFromStackFile(source)) return false;
+    // Stores refer to these groups by name, and a new name is a changed input of the store.
+    if (/(?:Subnet|Parameter)Group$/.test(typeOf(source))) return false;
     return replacement.is !== "none" || (current?.hasHiddenInput && listChangedInputs(comparison, source).length > 0);
   });
   const possible = [

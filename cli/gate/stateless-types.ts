@@ -91,6 +91,8 @@ const KUBERNETES: Readonly<Record<string, string>> = {
 };
 
 const RULES = [
+  // Tags select what lifecycle and backup policies, and the EBS driver, keep or delete.
+  /^aws:(ec2|dynamodb)\/tag:Tag$/,
   /^aws:backup\/\w+:(Plan|Selection)$/,
   /^aws:(dlm|ecr|imagebuilder)\/\w+:LifecyclePolicy$/,
   /^aws:ecr\/\w+:RepositoryCreationTemplate$/,

@@ -84,21 +84,27 @@ function listRemarks({ accepted, lowered, known, impact }: Difference): string {
   return `${parts.length === 0 ? "" : ` with ${new Intl.ListFormat("en-GB").format(parts)}`}${impact.isComplete ? "" : unknown}`;
 }
 
-/** The flows don't cover these, or only where every other layer lets a connection through. */
-const OPENS_PORTS =
-  /NetworkPolicy(?:Patch)?$|SecurityGroup(?:Ingress|Egress)?(?:Rule)?$|^kubernetes:.*:(?:Gateway|Ingress|\w+Route)$/;
+/**
+ * The flows cover neither pods nor the interfaces that a managed service creates. A label, a prefix list or another
+ * security group can open those, so nothing is known about ports once a team's resource changes.
+ */
+function mayOpenPorts({ added, changed, removed, properties }: Difference["resources"]): boolean {
+  const edited = changed.filter((urn) => properties[urn]?.every((input) => input === "tags") !== true);
+  return [...added, ...edited, ...removed].some((urn) =>
+    isFromStackFile(urn)
+      ? /^kubernetes:.*(?:NetworkPolicy|:Gateway)$/.test(typeOf(urn))
+      : !/^p(?:alisade|ulumi):/.test(typeOf(urn)),
+  );
+}
 
 function describeAllClear({ impact: { effects, isComplete, opened }, resources }: Difference): string {
-  const mayOpenPorts = [...resources.added, ...resources.changed, ...resources.removed].some((urn) =>
-    OPENS_PORTS.test(typeOf(urn)),
-  );
   const lacks = (kind: EffectKind): boolean => effects.every((effect) => effect.kind !== kind);
   const keepsNodes = lacks("nodes") && effects.every((effect) => effect.kind !== "capacity" || "urn" in effect);
   if (!isComplete || !lacks("rejected")) return "";
   const sentence = new Intl.ListFormat("en").format([
     ...(keepsNodes ? ["no node is replaced"] : []),
     ...(lacks("data") ? ["no data is deleted"] : []),
-    ...(opened?.length === 0 && !mayOpenPorts ? ["no port is opened"] : []),
+    ...(opened?.length === 0 && !mayOpenPorts(resources) ? ["no port is opened"] : []),
   ]);
   return sentence === "" ? "" : `${sentence.charAt(0).toUpperCase()}${sentence.slice(1)}.`;
 }

@@ -30,11 +30,15 @@ const ACCOUNT = { id: "111122223333", region: "us-east-1" };
 const createUrn = (type: string): string => `urn:pulumi:test::test::${type}::test`;
 
 export class AwsPlugin {
-  private constructor(
-    private readonly client: ResourceProviderClient,
-    private readonly actions: string[],
-    readonly stop: () => void,
-  ) {}
+  private readonly client: ResourceProviderClient;
+  private readonly actions: string[];
+  readonly stop: () => void;
+
+  private constructor(client: ResourceProviderClient, actions: string[], stop: () => void) {
+    this.client = client;
+    this.actions = actions;
+    this.stop = stop;
+  }
 
   static async start(): Promise<AwsPlugin> {
     preparePlugin("aws");

@@ -228,6 +228,7 @@ it.each<[string, StateResource, StateResource | undefined, boolean]>([
     database({ engineVersion: "17.2", allowMajorVersionUpgrade: true }),
     false,
   ],
+  ["a minor version goes back", database({ engineVersion: "16.10" }), database({ engineVersion: "16.4" }), true],
   ["a minor version changes", database({ engineVersion: "16.4" }), database({ engineVersion: "16.10" }), false],
   ["one with deletion protection is removed", database({ deletionProtection: true }), undefined, true],
 ])("decides whether a deployment fails if %s", (_, before, now, isRejected) => {
@@ -253,6 +254,7 @@ it("names what interrupts a team's application", () => {
 it.each([
   ["aws:cloudwatch/logGroup:LogGroup", { importID: "legacy" }, "Data", "imported"],
   ["aws:s3/bucketObjectv2:BucketObjectv2", {}, "Data", "may overwrite existing data"],
+  ["aws:ec2/tag:Tag", {}, "Data", "may expire existing data"],
   ["aws:autoscaling/schedule:Schedule", {}, "Nodes", "may terminate nodes"],
   ["aws:sns/topicSubscription:TopicSubscription", {}, "Access", "added"],
 ])("names a new %s that acts on what exists", (type, options, section, text) => {

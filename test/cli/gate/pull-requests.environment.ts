@@ -185,7 +185,7 @@ it("follows the bounds of a pool, for nodes and for cost", async () => {
 it("names a team's resources that change in place", async () => {
   const { shown, section } = await openPullRequest({ program: createStores({ database: { multiAz: true } }) }, STORES);
   expect(section("Other changes")).toContain("Your resources: changed rds.Instance `orders`");
-  expect(shown).toMatch(NO_DATA);
+  expect(shown).toContain("No node is replaced and no data is deleted.");
 });
 
 it("doesn't call ports closed if a network policy changes", async () => {
