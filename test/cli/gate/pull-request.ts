@@ -53,8 +53,9 @@ async function record({ keys, program, levels = {} }: Commit) {
     const palisade = require("../../../program/deploy") as typeof palisadeSdk;
     const cluster = await palisade.deploy();
     program?.({ cluster, palisade, aws: require("@pulumi/aws"), k8s: require("@pulumi/kubernetes") });
+    return cluster.outputs;
   });
-  const policies = new Map(Object.entries({ "outgoing-traffic-must-be-listed": "advisory", ...levels } as const));
+  const policies = new Map(Object.entries(levels));
   const names = { stack: "prod", from: "Pulumi.prod.yaml", secrets: "throw-away", disposable: false } as const;
   return { ...names, loaded, state: judged, reported: deployment, levels: { policies } };
 }
