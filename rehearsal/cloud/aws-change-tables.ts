@@ -112,6 +112,7 @@ export const REPLACED_BY: Readonly<Record<string, readonly string[]>> = {
 /** Inputs whose change updates the resource in place. Inputs in neither table were not measured. */
 export const UPDATED_BY: Readonly<Record<string, readonly string[]>> = {
   "aws:autoscaling/group:Group": [
+    "capacityRebalance",
     "defaultInstanceWarmup",
     "desiredCapacity",
     "forceDelete",
@@ -209,7 +210,7 @@ export const UPDATED_BY: Readonly<Record<string, readonly string[]>> = {
   "aws:ec2/networkAcl:NetworkAcl": ["subnetIds", "tags"],
   "aws:ec2/networkAclRule:NetworkAclRule": [],
   "aws:ec2/networkInterface:NetworkInterface": ["description", "securityGroups", "sourceDestCheck", "tags"],
-  "aws:ec2/route:Route": ["gatewayId", "natGatewayId", "transitGatewayId"],
+  "aws:ec2/route:Route": ["gatewayId", "natGatewayId", "transitGatewayId", "vpcPeeringConnectionId"],
   "aws:ec2/routeTable:RouteTable": ["tags"],
   "aws:ec2/routeTableAssociation:RouteTableAssociation": ["routeTableId"],
   "aws:ec2/securityGroup:SecurityGroup": ["tags"],
