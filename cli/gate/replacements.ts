@@ -66,6 +66,11 @@ function isRegional({ now }: Comparison, urn: string): boolean {
   return !hasOwn && /^aws:(?!(?:iam|cloudfront|route53|globalaccelerator|budgets|organizations)\/)/.test(typeOf(urn));
 }
 
+/** Scaling a StatefulSet deletes PVCs only by its retention policy. */
+export function mayDeleteClaims(side: Side, urn: string): boolean {
+  return (side.lifecycles?.[urn]?.nested?.["spec.persistentVolumeClaimRetentionPolicy"] ?? UNSET) !== UNSET;
+}
+
 export function findReplacement(
   comparison: Comparison,
   urn: string,
@@ -93,16 +98,11 @@ export function findReplacement(
     ...(isMoved("region") && isRegional(comparison, urn) ? ["the provider's region"] : []),
   ];
   if (certain.length > 0) return { is: "certain", inputs: certain };
-  // Scaling a StatefulSet deletes PVCs only by its retention policy.
-  const keepsClaims = current?.nested?.["spec.persistentVolumeClaimRetentionPolicy"] === UNSET;
   const risky =
-    store && [...store.replacedBy, ...store.atRisk].filter((path) => path !== "spec.replicas" || !keepsClaims);
-  // The state keeps the old value of an ignored input, whatever the program has said since.
-  const unignored = (old?.ignored ?? []).filter(
-    (path) =>
-      !isIgnored(now, urn, path) &&
-      (path === "*" || (risky?.some((one) => `${one}.`.startsWith(`${path}.`)) ?? path !== "tags")),
-  );
+    store &&
+    [...store.replacedBy, ...store.atRisk].filter((path) => path !== "spec.replicas" || mayDeleteClaims(now, urn));
+  // An ignored input may have any value in AWS, which the run now overwrites.
+  const unignored = (old?.ignored ?? []).filter((path) => !isIgnored(now, urn, path) && !path.startsWith("tags"));
   const sources = (current?.sources ?? []).filter((source) => {
     const replacement = earlier.get(source);
     // Palisade's own resources keep their ids, except in changes that cannot be deployed.

@@ -16,6 +16,7 @@ import {
   findReplacement,
   isIgnored,
   listChangedInputs,
+  mayDeleteClaims,
   type Replacement,
   type Side,
 } from "./replacements";
@@ -165,6 +166,7 @@ const CONTROLS_ACCESS =
 
 const CARRIES_DATA =
   /SecurityGroup(?:Ingress|Egress)?Rule$|:(?:SecurityGroup|TopicSubscription|LogSubscriptionFilter|BucketReplicationConfig|VpcPeeringConnection)$/;
+const SCALES_PODS = /:(?:HorizontalPodAutoscaler|ScaledObject)$/;
 const MOVES_NODES = /^aws:autoscaling\/(?:schedule|policy):|:InstanceState$/;
 const WRITES_DATA = /:(?:BucketObject(?:v2)?|ObjectCopy|TableItem|SecretVersion|Invocation|Statement)$|^command:/;
 
@@ -179,6 +181,14 @@ function describeRules(comparison: Comparison, urn: string): readonly ResourceEf
     return [create(urn, "data", "imported; its inputs may expire or replace what exists", { action: "unknown" })];
   }
   if (MOVES_NODES.test(type) && urn in comparison.now.resources) return [create(urn, "nodes", "may terminate nodes")];
+  const { now } = comparison;
+  if (
+    SCALES_PODS.test(type) &&
+    urn in now.resources &&
+    Object.keys(now.resources).some((one) => mayDeleteClaims(now, one))
+  ) {
+    return [create(urn, "data", "may scale down a StatefulSet that deletes its PVCs", { inputs, action: "unknown" })];
+  }
   if (deletesDataByRule(type) || (isNew && WRITES_DATA.test(type))) {
     // A rule for a store that the same change creates has nothing to delete yet.
     const sources = comparison.now.lifecycles?.[urn]?.sources ?? [];

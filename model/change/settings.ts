@@ -85,6 +85,7 @@ function resolveDefaults(config: StackConfig, plan: Plan): object {
     },
     workers: config.workers.map((pool, index) => ({
       ...pool,
+      architecture: pool.architecture === talos.architecture ? undefined : pool.architecture,
       image: pool.image && nameImage(pool.image),
       patches: namePatches(`workers[${index}].patches`, pool.patches, steps),
     })),

@@ -284,6 +284,15 @@ it.each([
   );
 });
 
+it("knows that an autoscaler can delete the PVCs of a StatefulSet", () => {
+  const scaler = create("kubernetes:autoscaling/v2:HorizontalPodAutoscaler", "a");
+  const count = (spec: Inputs) => {
+    const set = create("kubernetes:apps/v1:StatefulSet", "a", { spec });
+    return compare([set], [set, scaler], "Data").length;
+  };
+  expect([count({}), count({ persistentVolumeClaimRetentionPolicy: { whenScaled: "Delete" } })]).toEqual([0, 1]);
+});
+
 it("rejects a renamed project once", () => {
   const report = reportOf([database({}, { protect: true })]);
   const baseline = readBaseline(JSON.stringify(report).replaceAll("::palisade::", "::shop::"), "test");

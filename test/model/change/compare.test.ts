@@ -43,6 +43,7 @@ it.each<[string, Edits, Edits?]>([
   ["no edit", {}],
   ["a default that is written out", { "network.dnsZone": "prod.palisade.internal", "controlPlane.placement": ZONES }],
   ["an add-on that was on already", { addOns: { falco: { enabled: true } }, "controlPlane.autoHeal": true }],
+  ["a pool's default architecture", { "workers.0.architecture": "amd64" }],
   ["a reordered list", { workers: [pool("b"), pool("a")] }, { workers: [pool("a"), pool("b")] }],
 ])("%s has no effect", (...[, change, base]) => {
   expect(compareEdits(change, base)).toEqual([]);
