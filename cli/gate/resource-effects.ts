@@ -170,6 +170,16 @@ const SCALES_PODS = /:(?:HorizontalPodAutoscaler|ScaledObject)$/;
 const MOVES_NODES = /^aws:autoscaling\/(?:schedule|policy):|:InstanceState$/;
 const WRITES_DATA = /:(?:BucketObject(?:v2)?|ObjectCopy|TableItem|SecretVersion|Invocation|Statement)$|^command:/;
 
+const FILTERS = ["filterCriteria", "filterPolicy"];
+
+/** A resource of an unknown type that patches an object, or that names a store of the baseline. */
+function actsOnStore({ before, now }: Comparison, urn: string): boolean {
+  if (!holdsData(now, urn) || findStoreType(urn) !== undefined) return false;
+  const isStore = (source: string): boolean =>
+    source in before.resources && findStoreType(source) !== undefined && !typeOf(source).startsWith("aws:kms/");
+  return typeOf(urn).endsWith("Patch") || (now.lifecycles?.[urn]?.sources ?? []).some(isStore);
+}
+
 /** Resources whose effect is on others. */
 function describeRules(comparison: Comparison, urn: string): readonly ResourceEffect[] {
   const type = typeOf(urn);
@@ -188,6 +198,15 @@ function describeRules(comparison: Comparison, urn: string): readonly ResourceEf
     Object.keys(now.resources).some((one) => mayDeleteClaims(now, one))
   ) {
     return [create(urn, "data", "may scale down a StatefulSet that deletes its PVCs", { inputs, action: "unknown" })];
+  }
+  const dropsMessages = (isKept ? inputs : Object.keys(now.properties?.[urn] ?? {})).filter((input) =>
+    FILTERS.includes(input),
+  );
+  if (dropsMessages.length > 0) {
+    return [create(urn, "data", "drops the messages that don't match", { inputs: dropsMessages, action: "unknown" })];
+  }
+  if (isNew && !deletesDataByRule(type) && !WRITES_DATA.test(type) && actsOnStore(comparison, urn)) {
+    return [create(urn, "data", "acts on an existing resource that may hold data", { action: "unknown" })];
   }
   if (deletesDataByRule(type) || (isNew && WRITES_DATA.test(type))) {
     // A rule for a store that the same change creates has nothing to delete yet.

@@ -92,7 +92,7 @@ function mayOpenPorts({ added, changed, removed, properties }: Difference["resou
   const edited = changed.filter((urn) => properties[urn]?.every((input) => input === "tags") !== true);
   return [...added, ...edited, ...removed].some((urn) =>
     isFromStackFile(urn)
-      ? /^kubernetes:.*(?:NetworkPolicy|:Gateway)$/.test(typeOf(urn))
+      ? /kubernetes:[^$]*(?:NetworkPolicy::|:Gateway::|:Release::.*cilium$)/.test(urn)
       : !/^p(?:alisade|ulumi):/.test(typeOf(urn)),
   );
 }

@@ -254,6 +254,13 @@ it("names what interrupts a team's application", () => {
 it.each([
   ["aws:cloudwatch/logGroup:LogGroup", { importID: "legacy" }, "Data", "imported"],
   ["aws:s3/bucketObjectv2:BucketObjectv2", {}, "Data", "may overwrite existing data"],
+  ["kubernetes:apps/v1:StatefulSetPatch", {}, "Data", "acts on an existing resource"],
+  [
+    "aws:lambda/eventSourceMapping:EventSourceMapping",
+    { inputs: { filterCriteria: {} } },
+    "Data",
+    "drops the messages",
+  ],
   ["aws:ec2/tag:Tag", {}, "Data", "may expire existing data"],
   ["aws:autoscaling/schedule:Schedule", {}, "Nodes", "may terminate nodes"],
   ["aws:sns/topicSubscription:TopicSubscription", {}, "Access", "added"],

@@ -201,6 +201,11 @@ it("doesn't call ports closed if a network policy changes", async () => {
   expect(shown).not.toMatch(/no port/i);
 });
 
+it("doesn't call ports closed if Cilium's values change", async () => {
+  const { shown } = await openPullRequest({ keys: { "addOns.cilium.values": { policyAuditMode: true } } });
+  expect(shown).toContain("No node is replaced and no data is deleted.");
+});
+
 it("names the ports and the cost of a public API", async () => {
   const { section } = await openPullRequest({
     keys: { "access.api": { exposure: "allow-list", cidrs: ["203.0.113.0/24"] } },
