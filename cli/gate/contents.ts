@@ -16,14 +16,14 @@ import type { Contents } from "./report";
 import { digest } from "./resource-changes";
 
 /** `secrets`: "throw-away" for a recorded program, whose secrets are new in each run. */
-export function contentsOf(state: State, secrets: "kept" | "throw-away"): Contents {
+export function contentsOf(state: State, secrets: "kept" | "throw-away", inClear?: State): Contents {
   const { resources } = state.deployment;
   const stack = new StackView(resources.map((resource) => outputsView(resource)));
   const region = String(stack.ofType(AWS_PROVIDER)[0]?.props["region"]);
   return {
     flows: reachableFlows(stack).map(flowText),
     machines: machineFields(state, secrets),
-    lifecycles: collectLifecycles(resources),
+    lifecycles: collectLifecycles(resources, secrets === "throw-away" ? inClear?.deployment.resources : []),
     monthlyCost: Math.round(costOf(resources as readonly PricedResource[], region).monthly),
     nodeCosts: priceNodes(resources as readonly PricedResource[], region),
   };

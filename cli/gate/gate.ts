@@ -100,9 +100,9 @@ export function evaluateSubject(
   });
 }
 
-function describeSubject({ loaded, reported, secrets }: Subject): Contents {
+function describeSubject({ loaded, reported, secrets, state }: Subject): Contents {
   const { contentsOf, describeEnvironment } = require("./contents") as typeof import("./contents");
-  return { ...contentsOf(reported, secrets), ...(loaded && describeEnvironment(loaded, reported)) };
+  return { ...contentsOf(reported, secrets, state), ...(loaded && describeEnvironment(loaded, reported)) };
 }
 
 function writeReport(folder: string, stack: string, format: keyof typeof ENDINGS, text: string): void {

@@ -18,6 +18,8 @@ export const lifecycleSchema = z.object({
   /** Its option `replaceOnChanges`, and a digest of `replacementTrigger`. */
   replacedOn: z.array(z.string()).readonly().optional(),
   trigger: z.string().optional(),
+  /** Short digests of its secret inputs, which the report's other digests leave out. */
+  secretInputs: z.record(z.string(), z.string()).optional(),
   /** It has the option `import`, so it exists before it is added. */
   isImported: z.boolean().optional(),
   /** Its `ignoreChanges` option. */
@@ -71,7 +73,12 @@ interface Options {
   readonly importID?: string;
 }
 
-export function collectLifecycles(resources: readonly (StateResource & Options)[]): Lifecycles {
+/** `inClear`: the same resources of a recorded program, with the values of secrets. */
+export function collectLifecycles(
+  resources: readonly (StateResource & Options)[],
+  inClear: readonly StateResource[] = [],
+): Lifecycles {
+  const clear = new Map(inClear.map((resource) => [resource.urn, resource]));
   const aliases = new Map<string | undefined, readonly string[]>();
   const byUrn = new Map(resources.map((resource) => [resource.urn, resource]));
   const parents = new Set(resources.map(({ parent }) => parent));
@@ -103,6 +110,7 @@ export function collectLifecycles(resources: readonly (StateResource & Options)[
             : propertyDigests(Object.fromEntries(paths.map((path) => [path, readPath(inputs, path) ?? null]))),
         guards: Object.keys(guards).length === 0 ? undefined : guards,
         replacedOn,
+        secretInputs: isTeams ? digestSecretInputs(clear.get(urn)) : undefined,
         isImported: resource.importID ? true : undefined,
         trigger: trigger === undefined || trigger === null ? undefined : digest(trigger, 8),
         ignored: resource.ignoreChanges,
@@ -138,6 +146,21 @@ function describeProvider(
   const inputs: Readonly<Record<string, unknown>> = isOther ? provider.inputs : {};
   const target = [...TARGET_SETTINGS, "kubeconfig"].map((name) => inputs[name]);
   return { region: digest(inputs["region"] ?? home?.inputs["region"] ?? null, 8), target: digest(target, 8) };
+}
+
+/**
+ * The SDK marks some inputs as secrets whatever they hold, such as a Kubernetes Secret's. The stack file's secrets are
+ * placeholders here. What comes from a generated key differs in each run, so only its field names count.
+ */
+function digestSecretInputs(resource: StateResource | undefined): Lifecycle["secretInputs"] {
+  const { inputs = {}, propertyDependencies = {} } = resource ?? {};
+  const secrets = Object.entries(inputs)
+    .filter(([, value]) => JSON.stringify(value).includes(SECRET_SIGNATURE))
+    .map(([name, value]) => {
+      const isGenerated = propertyDependencies[name]?.some((urn) => /^(?:random|tls):/.test(typeOf(urn)));
+      return [name, JSON.stringify(value, (_, part) => (isGenerated && typeof part === "string" ? "" : part))];
+    });
+  return secrets.length === 0 ? undefined : propertyDigests(Object.fromEntries(secrets));
 }
 
 /** `replacing` is undefined if any input could replace the resource. */

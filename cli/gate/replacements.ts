@@ -4,7 +4,7 @@ import { resourceName, typeOf } from "../exported-state";
 import { findStoreType } from "./data-stores";
 import { CONFIGURATION_INPUT, isControlPlaneNode, type Lifecycles } from "./lifecycle";
 import type { MachineDifference } from "./machine-fields";
-import { type Properties, propertyDigests, type ResourceDifference } from "./resource-changes";
+import { listDiffering, type Properties, propertyDigests, type ResourceDifference } from "./resource-changes";
 
 /** One side of a comparison. An older baseline lacks some of it. */
 export interface Side {
@@ -30,7 +30,10 @@ export interface Replacement {
 
 /** Without options and ignored inputs. A baseline without digests of inputs yields "inputs". */
 export function listChangedInputs({ now, before, resources }: Comparison, urn: string): readonly string[] {
-  const named = (resources.properties[urn] ?? []).filter((input) => !input.startsWith("option "));
+  const secrets = listDiffering(now.lifecycles?.[urn]?.secretInputs, before.lifecycles?.[urn]?.secretInputs);
+  const named = [...new Set([...(resources.properties[urn] ?? []), ...secrets])].filter(
+    (input) => !input.startsWith("option "),
+  );
   if (named.length === 0) return now.resources[urn] === before.resources[urn] ? [] : ["inputs"];
   return named.filter((input) => !isIgnored(now, urn, input));
 }
@@ -45,11 +48,14 @@ export function comparePath(comparison: Comparison, urn: string, path: string): 
   const [input = path] = path.split(".");
   if (!listChangedInputs(comparison, urn).includes(input) || isIgnored(now, urn, path)) return "same";
   if (input === path) return "differs";
+  if (input in (now.lifecycles?.[urn]?.secretInputs ?? {})) return "unknown";
   const [old, current] = [before, now].map((side) => side.lifecycles?.[urn]?.nested?.[path]);
   return old === undefined || current === undefined ? "unknown" : old === current ? "same" : "differs";
 }
 
 const { unset: UNSET, on: ON } = propertyDigests({ unset: null, on: true });
+
+const WITHOUT_DEFAULT = /^(?:kmsKey\w*|rangeKey|localSecondaryIndexes)$/;
 
 /** An input that appears or disappears may have the provider's default, or keep the value that AWS has. */
 function mayBeDefault({ before, now }: Comparison, urn: string, path: string): boolean {
@@ -57,7 +63,7 @@ function mayBeDefault({ before, now }: Comparison, urn: string, path: string): b
   const [old = UNSET, current = UNSET] = [before, now].map((side) =>
     path.includes(".") ? side.lifecycles?.[urn]?.nested?.[path] : side.properties?.[urn]?.[path],
   );
-  return current === UNSET || (old === UNSET && current !== ON);
+  return current === UNSET || (old === UNSET && current !== ON && !WITHOUT_DEFAULT.test(path));
 }
 
 /** The AWS provider gives its region to each resource that has none of its own, except to those of global services. */
@@ -123,6 +129,16 @@ export function findReplacement(
 }
 
 const WORKER_TEMPLATE = "$palisade:aws:Workers$aws:ec2/launchTemplate:LaunchTemplate::";
+/** The inputs of a group that the stack file's keys set, and whose effects those declare. */
+const GROUP_KEYS = [
+  "capacityRebalance",
+  "desiredCapacity",
+  "maxSize",
+  "minSize",
+  "mixedInstancesPolicy",
+  "tags",
+  "targetGroupArns",
+];
 const STOPS_INSTANCE = ["ami", "ebsOptimized", "instanceType", "primaryNetworkInterface", "userDataBase64", "inputs"];
 
 /** Control plane nodes and Auto Scaling groups whose recorded resources differ in a way that can disrupt nodes. */
@@ -135,6 +151,11 @@ export function listTouchedNodes(comparison: Comparison): readonly string[] {
       const isStopped = changed.some((input) => STOPS_INSTANCE.includes(input));
       return isStopped || comparePath(comparison, urn, CONFIGURATION_INPUT) !== "same";
     }
+    const group = listChangedInputs(
+      comparison,
+      urn.replace("ec2/launchTemplate:LaunchTemplate", "autoscaling/group:Group"),
+    );
+    if (group.some((input) => !GROUP_KEYS.includes(input))) return true;
     const configuration = resourceName(urn).replace(/^workers-(.+)-[^-]+$/, "worker-$1");
     return changed.some((input) => input !== "tags") || configurations.has(configuration);
   };

@@ -187,8 +187,13 @@ function describeRules(comparison: Comparison, urn: string): readonly ResourceEf
   const inputs = isKept ? listChangedInputs(comparison, urn).filter((input) => input !== "tags") : [];
   if (isKept && inputs.length === 0) return [];
   const isNew = !(urn in comparison.before.resources);
-  if (isNew && comparison.now.lifecycles?.[urn]?.isImported && holdsData(comparison.now, urn)) {
-    return [create(urn, "data", "imported; its inputs may expire or replace what exists", { action: "unknown" })];
+  const mayExist = comparison.now.lifecycles?.[urn]?.isImported || comparison.now.properties?.[urn]?.["overwrite"];
+  if (isNew && mayExist && holdsData(comparison.now, urn)) {
+    return [
+      create(urn, "data", "imported or overwritten; its inputs may expire or replace what exists", {
+        action: "unknown",
+      }),
+    ];
   }
   if (MOVES_NODES.test(type) && urn in comparison.now.resources) return [create(urn, "nodes", "may terminate nodes")];
   const { now } = comparison;

@@ -91,6 +91,8 @@ const KUBERNETES: Readonly<Record<string, string>> = {
 };
 
 const RULES = [
+  // It deletes every record that it doesn't list.
+  /^aws:route53\/recordsExclusive:/,
   // Tags select what lifecycle and backup policies, and the EBS driver, keep or delete.
   /^aws:(ec2|dynamodb)\/tag:Tag$/,
   /^aws:backup\/\w+:(Plan|Selection)$/,

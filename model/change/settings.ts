@@ -90,7 +90,11 @@ function resolveDefaults(config: StackConfig, plan: Plan): object {
       patches: namePatches(`workers[${index}].patches`, pool.patches, steps),
     })),
     gitOps: {
-      repositories: config.gitOps.repositories.map((one) => ({ ...one, quota: one.quota ?? quotaSchema.parse({}) })),
+      repositories: config.gitOps.repositories.map((one) => ({
+        ...one,
+        path: one.path.replace(/(?<=[^./])\/+$/, ""),
+        quota: one.quota ?? quotaSchema.parse({}),
+      })),
     },
     applications: { ...applications, ecrCredentialProvider: applications.ecrCredentialProvider ?? true },
     logs: {

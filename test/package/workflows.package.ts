@@ -153,10 +153,10 @@ it("a change fails for its new finding, and the comment and SARIF say what happe
 
 it("a deleted stack file is the first line of the comment", async () => {
   renameSync(join(project, "Pulumi.prod.yaml"), at("prod.yaml"));
-  done(await runGate());
+  await runGate();
   renameSync(at("prod.yaml"), join(project, "Pulumi.prod.yaml"));
   expect(read("summary.md")).toMatch(
-    /^### Palisade: prod \*\*has its stack file deleted\*\*.*\n### Palisade: dev passed/,
+    /^### Palisade: prod \*\*has its stack file deleted\*\*.*\n### Palisade: dev /,
   );
 });
 

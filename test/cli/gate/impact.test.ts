@@ -261,6 +261,8 @@ it.each([
     "Data",
     "drops the messages",
   ],
+  ["aws:ssm/parameter:Parameter", { inputs: { overwrite: true } }, "Data", "overwritten"],
+  ["aws:route53/recordsExclusive:RecordsExclusive", {}, "Data", "may expire existing data"],
   ["aws:ec2/tag:Tag", {}, "Data", "may expire existing data"],
   ["aws:autoscaling/schedule:Schedule", {}, "Nodes", "may terminate nodes"],
   ["aws:sns/topicSubscription:TopicSubscription", {}, "Access", "added"],

@@ -206,6 +206,30 @@ it("doesn't call ports closed if Cilium's values change", async () => {
   expect(shown).toContain("No node is replaced and no data is deleted.");
 });
 
+it("sees a new value in a Kubernetes Secret, and none in a generated one", async () => {
+  const withSecret = (mode: string): Commit => ({
+    program: ({ cluster, k8s }) => {
+      const { RandomPassword } = require("@pulumi/random") as typeof import("@pulumi/random");
+      const password = new RandomPassword("password", { length: 20 }).result;
+      new k8s.core.v1.Secret("settings", { stringData: { mode } }, cluster.kubernetes);
+      new k8s.core.v1.Secret("generated", { stringData: { password } }, cluster.kubernetes);
+    },
+  });
+  const { section, judged } = await openPullRequest(withSecret("the-new-mode"), withSecret("old"));
+  expect(section("Data").split("\n").slice(1)).toEqual([expect.stringContaining("Secret `settings` (`stringData`)")]);
+  expect(formOf("json", judged)).not.toContain("the-new-mode");
+});
+
+it("names the workers whose group a transform changes", async () => {
+  const baseline = (json: string) => {
+    const report = JSON.parse(json);
+    const urn = Object.keys(report.properties).find((one) => one.endsWith(":Group::workers-general-a")) ?? "";
+    report.properties[urn].maxInstanceLifetime = "0000";
+    return JSON.stringify(report);
+  };
+  expect((await openPullRequest({}, undefined, baseline)).section("Nodes")).toMatch(/may replace workers-general-a$/);
+});
+
 it("names the ports and the cost of a public API", async () => {
   const { section } = await openPullRequest({
     keys: { "access.api": { exposure: "allow-list", cidrs: ["203.0.113.0/24"] } },
