@@ -5,7 +5,7 @@
 const { createHash } = require("node:crypto");
 const { mkdirSync, readFileSync, renameSync, writeFileSync } = require("node:fs");
 const Module = require("node:module");
-const { dirname, join } = require("node:path");
+const { dirname, join, sep } = require("node:path");
 
 /** Beside the packages that are installed. */
 const CACHES = join(dirname(require.resolve("esbuild/package.json")), "..", ".cache");
@@ -16,9 +16,22 @@ const OPTIONS = {
   format: "cjs",
   platform: "node",
   target: "node20",
-  // With --enable-source-maps. The SDK reads a map for each stack trace that it takes, which takes time.
-  sourcemap: process.sourceMapsEnabled ? "inline" : false,
 };
+/** Palisade's folders that create no resource, in a checkout. */
+const WITHOUT_RESOURCES = ["cli", "config", "dev", "model", "operations", "pki", "policy", "sandbox"].map((name) =>
+  join(__dirname, "..", name, sep),
+);
+const isDebugging = process.env.PALISADE_DEBUG !== undefined;
+
+// Node parses the map of each file that it loads, which would take a fifth of the gate's time. Only the lines that
+// create resources are needed. Node has the option from 22.14 on.
+if (process.sourceMapsEnabled && !isDebugging) Module.setSourceMapsSupport?.(true, { nodeModules: false });
+
+function selectOptions(file) {
+  const isNeeded = isDebugging || !WITHOUT_RESOURCES.some((folder) => file.startsWith(folder));
+  return { ...OPTIONS, sourcemap: process.sourceMapsEnabled && isNeeded ? "inline" : false };
+}
+
 const VERSION = require("esbuild/package.json").version;
 
 // Code that was compiled once is read again: from Node 22 on.
@@ -26,9 +39,10 @@ Module.enableCompileCache?.(join(CACHES, "palisade-compile"));
 
 Module._extensions[".ts"] = (module, file) => {
   const source = readFileSync(file, "utf8");
+  const options = selectOptions(file);
   const key = createHash("sha256")
     // A map names the file: another checkout with the same modules has others.
-    .update(JSON.stringify([VERSION, OPTIONS, source, OPTIONS.sourcemap ? file : ""]))
+    .update(JSON.stringify([VERSION, options, source, options.sourcemap ? file : ""]))
     .digest("hex");
   module._compile(kept(join(CACHE, `${key}.js`)) ?? translated(source, file, `${key}.js`), file);
 };
@@ -50,7 +64,7 @@ function seal(code) {
 
 function translated(source, file, name) {
   // Loaded where it is needed: most runs translate nothing.
-  const { code } = require("esbuild").transformSync(source, { ...OPTIONS, sourcefile: file });
+  const { code } = require("esbuild").transformSync(source, { ...selectOptions(file), sourcefile: file });
   try {
     mkdirSync(CACHE, { recursive: true });
     const beside = join(CACHE, `${name}.${process.pid}`);
