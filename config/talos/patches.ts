@@ -101,7 +101,18 @@ function readEntry(entry: unknown, key: string, minor: string, directory: string
   return reject(locate(), wrong, wrong.includes("ENOENT") ? `${fix}, relative to the folder of Pulumi.yaml` : fix);
 }
 
+/** A command reads the stack file, and then its program does. Parsing thousands of documents takes a second. */
+const longTexts = new Map<string, Read>();
+
 function readText(text: string, minor: string, locate: Locate): Read {
+  if (text.length < LONGEST / 16) return parseText(text, minor, locate);
+  const key = [minor, locate(), text].join("\n");
+  const read = longTexts.get(key) ?? parseText(text, minor, locate);
+  longTexts.set(key, read);
+  return read;
+}
+
+function parseText(text: string, minor: string, locate: Locate): Read {
   if (text.length > LONGEST)
     return reject(locate(), "is larger than 256 KiB", "a machine configuration has no room for it");
   const { steps, problems } = readPatch(text, minor, locate);

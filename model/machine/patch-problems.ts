@@ -16,9 +16,17 @@ const SECRET_LIMIT = 65_536;
 /** For the certificates and keys of a control plane node: in base64, five RSA 4096 keys and four certificates. */
 const KEYS_RESERVE = 32_768;
 
+/** A command checks the same plan again when it runs the program. */
+let last: { readonly key: string; readonly problems: readonly Problem[] } | undefined;
+
 /** Each problem once, however many nodes have it. */
 export function findPatchProblems(machines: MachinePlan): readonly Problem[] {
-  return listDistinct(allMachines(machines).flatMap((node) => checkNode(machines.cluster, node)));
+  if (allMachines(machines).every(({ patches }) => patches === undefined)) return [];
+  const key = JSON.stringify(machines);
+  if (last?.key !== key) {
+    last = { key, problems: listDistinct(allMachines(machines).flatMap((node) => checkNode(machines.cluster, node))) };
+  }
+  return last.problems;
 }
 
 export function listDistinct(problems: readonly Problem[]): readonly Problem[] {
