@@ -20,6 +20,8 @@ export interface Impact {
   readonly accepted: readonly { readonly effect: Effect; readonly reason: string }[];
   /** Both sides have their configuration. Otherwise there may be more effects. */
   readonly isComplete: boolean;
+  /** Palisade's resources that change although no key does. What that does is unknown. */
+  readonly unexplained: readonly string[];
   /** Flows that were not possible before, those from the internet first. Missing if the baseline has no flows. */
   readonly opened?: readonly string[];
   /** USD a month; an older baseline has none. `unpriced`: added and changed resources that the estimate leaves out. */
@@ -56,11 +58,15 @@ export function assessImpact(now: ReportSide, before: ReportSide, changes: Chang
   const reasons = effects.flatMap((effect) =>
     effect.kind === "rejected" ? [{ effect, reason: findReason(now, before, effect.key ?? "") }] : [],
   );
-  const { added, changed, properties } = changes.resources;
+  const { added, changed, removed, properties } = changes.resources;
   const resized = changed.filter((urn) => properties[urn]?.every((input) => /^(?:tags$|option )/.test(input)) !== true);
   return {
     effects,
     resourceEffects,
+    unexplained:
+      declared?.some(({ causes }) => causes.length > 0) === false
+        ? [...added, ...resized, ...removed].filter(isFromStackFile)
+        : [],
     rejected: reasons.flatMap(({ effect, reason }) => (reason === undefined ? [effect] : [])),
     accepted: reasons.flatMap(({ effect, reason }) => (reason === undefined ? [] : [{ effect, reason }])),
     isComplete: [declared && before.resources, before.properties, before.lifecycles, before.flows].every(
@@ -118,7 +124,7 @@ function findUnexplainedNodes(comparison: Comparison, declared: readonly Effect[
   const names = listTouchedNodes(comparison).filter((name) => !explained.has(name));
   const kept = new Set(Object.keys(comparison.now.resources).map(resourceName));
   const steps = names.map((name): Step => {
-    const target = name.startsWith("workers-") ? "workers" : "control-plane";
+    const target = name.startsWith("workers-") ? "workers" : name.startsWith("bastion") ? "bastion" : "control-plane";
     return { target, name, action: kept.has(name) ? "replaced" : "removed" };
   });
   const text = `the program or Palisade changes, and may replace ${listWords(names)}`;

@@ -40,8 +40,8 @@ export type Lifecycle = z.infer<typeof lifecycleSchema>;
 /** By URN. */
 export type Lifecycles = Readonly<Record<string, Lifecycle>>;
 
-/** Has the digest of a control plane node's machine configuration, whose change replaces the node. */
-export const CONFIGURATION_INPUT = `tags.${CONFIGURATION_TAG}`;
+/** The nested inputs that replace an instance. The tag has the digest of a control plane node's configuration. */
+export const INSTANCE_PATHS = [`tags.${CONFIGURATION_TAG}`, "rootBlockDevice.encrypted", "rootBlockDevice.kmsKeyId"];
 
 /** The types that answer requests, or lead to what does. */
 export const SERVES =
@@ -55,8 +55,9 @@ export const IDENTITY = [
   "spec.volumeClaimTemplates",
 ];
 
-export function isControlPlaneNode(urn: string): boolean {
-  return urn.includes("$palisade:aws:ControlPlane$aws:ec2/instance:Instance::");
+/** A control plane node or a bastion. */
+export function isInstance(urn: string): boolean {
+  return isFromStackFile(urn) && typeOf(urn) === "aws:ec2/instance:Instance";
 }
 
 /** The type of a provider's resource has a module. A component's own data is in its children. */
@@ -86,9 +87,7 @@ export function collectLifecycles(
     resources.flatMap((resource) => {
       const { urn, type, inputs, parent, provider = "" } = resource;
       const store = findStoreType(urn);
-      const replacing = isControlPlaneNode(urn)
-        ? [CONFIGURATION_INPUT]
-        : [store?.replacedBy ?? [], store?.atRisk ?? []].flat();
+      const replacing = isInstance(urn) ? INSTANCE_PATHS : [store?.replacedBy ?? [], store?.atRisk ?? []].flat();
       const isTeams = !isFromStackFile(urn);
       const identity = isTeams && type.startsWith("kubernetes:") && SERVES.test(type) ? IDENTITY : [];
       const replacedOn = isTeams ? resource.replaceOnChanges : undefined;
@@ -100,7 +99,9 @@ export function collectLifecycles(
       aliases.set(urn, former);
       // A component without children is one that a provider expands, such as a Helm chart.
       const isOpaque = !parents.has(urn) && !/^(?:palisade|pulumi):/.test(type);
-      const holdsData = resource.custom === true ? !holdsNoData(type, inputs) : isOpaque;
+      // Ignored data is written by something else than the program.
+      const isWritten = resource.ignoreChanges?.some((path) => /^(?:\*$|data|binaryData)/.test(path)) === true;
+      const holdsData = resource.custom === true ? isWritten || !holdsNoData(type, inputs) : isOpaque;
       const guards = isTeams || store ? readGuards(type, inputs) : {};
       const trigger = isTeams ? resource.replacementTrigger : undefined;
       const lifecycle = defined({

@@ -2,7 +2,7 @@
 import { isFromStackFile } from "../../policy/stack/origin";
 import { resourceName, typeOf } from "../exported-state";
 import { findStoreType } from "./data-stores";
-import { CONFIGURATION_INPUT, isControlPlaneNode, type Lifecycles } from "./lifecycle";
+import { INSTANCE_PATHS, isInstance, type Lifecycles } from "./lifecycle";
 import type { MachineDifference } from "./machine-fields";
 import { listDiffering, type Properties, propertyDigests, type ResourceDifference } from "./resource-changes";
 
@@ -55,7 +55,7 @@ export function comparePath(comparison: Comparison, urn: string, path: string): 
 
 const { unset: UNSET, on: ON } = propertyDigests({ unset: null, on: true });
 
-const WITHOUT_DEFAULT = /^(?:kmsKey\w*|rangeKey|localSecondaryIndexes)$/;
+const WITHOUT_DEFAULT = /^(?:kmsKey\w*|rangeKey|snapshotIdentifier|localSecondaryIndexes)$/;
 
 /** An input that appears or disappears may have the provider's default, or keep the value that AWS has. */
 function mayBeDefault({ before, now }: Comparison, urn: string, path: string): boolean {
@@ -139,17 +139,18 @@ const GROUP_KEYS = [
   "tags",
   "targetGroupArns",
 ];
-const STOPS_INSTANCE = ["ami", "ebsOptimized", "instanceType", "primaryNetworkInterface", "userDataBase64", "inputs"];
+/** Any other input may stop or replace an instance. */
+const KEEPS_INSTANCE = ["disableApiTermination", "forceDestroy", "monitoring", "tags"];
 
-/** Control plane nodes and Auto Scaling groups whose recorded resources differ in a way that can disrupt nodes. */
+/** Instances and Auto Scaling groups whose recorded resources differ in a way that can disrupt nodes. */
 export function listTouchedNodes(comparison: Comparison): readonly string[] {
   const { before, machines, now } = comparison;
   const configurations = new Set(machines?.fields.flatMap(({ nodes }) => nodes));
   const isTouched = (urn: string): boolean => {
     const changed = listChangedInputs(comparison, urn);
-    if (isControlPlaneNode(urn)) {
-      const isStopped = changed.some((input) => STOPS_INSTANCE.includes(input));
-      return isStopped || comparePath(comparison, urn, CONFIGURATION_INPUT) !== "same";
+    if (isInstance(urn)) {
+      const isStopped = changed.some((input) => input !== "rootBlockDevice" && !KEEPS_INSTANCE.includes(input));
+      return isStopped || INSTANCE_PATHS.some((path) => comparePath(comparison, urn, path) !== "same");
     }
     const group = listChangedInputs(
       comparison,
@@ -160,7 +161,7 @@ export function listTouchedNodes(comparison: Comparison): readonly string[] {
     return changed.some((input) => input !== "tags") || configurations.has(configuration);
   };
   return Object.keys(before.resources)
-    .filter((urn) => isControlPlaneNode(urn) || urn.includes(WORKER_TEMPLATE))
+    .filter((urn) => isInstance(urn) || urn.includes(WORKER_TEMPLATE))
     .filter((urn) => !(urn in now.resources) || isTouched(urn))
     .map(resourceName);
 }

@@ -167,7 +167,7 @@ const CONTROLS_ACCESS =
 const CARRIES_DATA =
   /SecurityGroup(?:Ingress|Egress)?Rule$|:(?:SecurityGroup|TopicSubscription|LogSubscriptionFilter|BucketReplicationConfig|VpcPeeringConnection)$/;
 const SCALES_PODS = /:(?:HorizontalPodAutoscaler|ScaledObject)$/;
-const MOVES_NODES = /^aws:autoscaling\/(?:schedule|policy):|:InstanceState$/;
+const MOVES_NODES = /^aws:autoscaling\/(?:schedule|policy):|:InstanceState$|^kubernetes:core\/v1:Node(?:Patch)?$/;
 const WRITES_DATA = /:(?:BucketObject(?:v2)?|ObjectCopy|TableItem|SecretVersion|Invocation|Statement)$|^command:/;
 
 const FILTERS = ["filterCriteria", "filterPolicy"];
@@ -195,7 +195,8 @@ function describeRules(comparison: Comparison, urn: string): readonly ResourceEf
       }),
     ];
   }
-  if (MOVES_NODES.test(type) && urn in comparison.now.resources) return [create(urn, "nodes", "may terminate nodes")];
+  if (MOVES_NODES.test(type) && urn in comparison.now.resources)
+    return [create(urn, "nodes", "may terminate or drain nodes")];
   const { now } = comparison;
   if (
     SCALES_PODS.test(type) &&

@@ -92,19 +92,21 @@ function mayOpenPorts({ added, changed, removed, properties }: Difference["resou
   const edited = changed.filter((urn) => properties[urn]?.every((input) => input === "tags") !== true);
   return [...added, ...edited, ...removed].some((urn) =>
     isFromStackFile(urn)
-      ? /kubernetes:[^$]*(?:NetworkPolicy::|:Gateway::|:Release::.*cilium$)/.test(urn)
+      ? /kubernetes:[^$]*(?:NetworkPolicy::|:Gateway::)/.test(urn)
       : !/^p(?:alisade|ulumi):/.test(typeOf(urn)),
   );
 }
 
-function describeAllClear({ impact: { effects, isComplete, opened }, resources }: Difference): string {
+function describeAllClear({ impact: { effects, isComplete, opened, unexplained }, resources }: Difference): string {
   const lacks = (kind: EffectKind): boolean => effects.every((effect) => effect.kind !== kind);
   const keepsNodes = lacks("nodes") && effects.every((effect) => effect.kind !== "capacity" || "urn" in effect);
-  if (!isComplete || !lacks("rejected")) return "";
+  if (!isComplete || !lacks("rejected") || unexplained.length > 0) return "";
+  // Helm values can do whatever the chart can.
+  const hasNewValues = effects.some(({ causes }) => causes.some(({ key }) => /^addOns\..*\.values$/.test(key)));
   const sentence = new Intl.ListFormat("en").format([
     ...(keepsNodes ? ["no node is replaced"] : []),
     ...(lacks("data") ? ["no data is deleted"] : []),
-    ...(opened?.length === 0 && !mayOpenPorts(resources) ? ["no port is opened"] : []),
+    ...(opened?.length === 0 && !hasNewValues && !mayOpenPorts(resources) ? ["no port is opened"] : []),
   ]);
   return sentence === "" ? "" : `${sentence.charAt(0).toUpperCase()}${sentence.slice(1)}.`;
 }
@@ -186,6 +188,9 @@ function describeOthers({ impact, resources }: Difference, style: Style): readon
       style,
     ),
     ...(plain.length === 0 ? [] : [`In place: ${listFirst(plain)}`]),
+    ...(impact.unexplained.length === 0
+      ? []
+      : [`The program or Palisade changes ${nameResources(impact.unexplained, style)}`]),
     ...(own.length === 0 ? [] : [`Your resources: ${own.join("; ")}`]),
   ];
 }

@@ -130,6 +130,12 @@ describe("data", () => {
       database({}, { replacementTrigger: 2 }),
       `${ORDERS} (replacementTrigger): replaced, without the data`,
     ],
+    [
+      "a ConfigMap that the application writes",
+      create("kubernetes:core/v1:ConfigMap", "a", {}, { ignoreChanges: ["data"] }),
+      undefined,
+      "ConfigMap a: deleted; may hold data",
+    ],
     ["a resource without data", create("aws:cloudwatch/metricAlarm:MetricAlarm", "a"), undefined, undefined],
   ])("%s", (_, before, now, line) => {
     expect(compare([before], now === undefined ? [] : [now], "Data")).toEqual(line === undefined ? [] : [line]);
@@ -264,7 +270,7 @@ it.each([
   ["aws:ssm/parameter:Parameter", { inputs: { overwrite: true } }, "Data", "overwritten"],
   ["aws:route53/recordsExclusive:RecordsExclusive", {}, "Data", "may expire existing data"],
   ["aws:ec2/tag:Tag", {}, "Data", "may expire existing data"],
-  ["aws:autoscaling/schedule:Schedule", {}, "Nodes", "may terminate nodes"],
+  ["aws:autoscaling/schedule:Schedule", {}, "Nodes", "may terminate or drain nodes"],
   ["aws:sns/topicSubscription:TopicSubscription", {}, "Access", "added"],
 ])("names a new %s that acts on what exists", (type, options, section, text) => {
   expect(compare([], [create(type, "a", {}, options)], section)).toEqual([expect.stringContaining(text)]);

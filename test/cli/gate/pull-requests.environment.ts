@@ -230,6 +230,19 @@ it("names the workers whose group a transform changes", async () => {
   expect((await openPullRequest({}, undefined, baseline)).section("Nodes")).toMatch(/may replace workers-general-a$/);
 });
 
+it("gives no all-clear if Palisade's resources change without a key", async () => {
+  const baseline = (json: string) => {
+    const report = JSON.parse(json);
+    for (const urn of Object.keys(report.properties).filter((one) => one.includes("ec2/instance:Instance::"))) {
+      report.properties[urn].cpuOptions = "0000";
+    }
+    return JSON.stringify(report);
+  };
+  const { shown, section } = await openPullRequest({}, undefined, baseline);
+  for (const name of ["control-plane-a", "bastion"]) expect(section("Nodes")).toContain(name);
+  expect(shown).not.toMatch(/no (?:data|node|port) is/i);
+});
+
 it("names the ports and the cost of a public API", async () => {
   const { section } = await openPullRequest({
     keys: { "access.api": { exposure: "allow-list", cidrs: ["203.0.113.0/24"] } },
