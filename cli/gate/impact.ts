@@ -8,7 +8,7 @@ import { isFromStackFile } from "../../policy/stack/origin";
 import { resourceName, typeOf } from "../exported-state";
 import { findOpened } from "./opened-ports";
 import { type Comparison, listTouchedNodes, type Side } from "./replacements";
-import { findResourceEffects, type ResourceEffect } from "./resource-effects";
+import { findResourceEffects, keepsTeamsData, type ResourceEffect } from "./resource-effects";
 
 export interface Impact {
   /** Of the stack file's keys, and of resources if they have a URN. */
@@ -22,6 +22,8 @@ export interface Impact {
   readonly isComplete: boolean;
   /** Palisade's resources that change although no key does. What that does is unknown. */
   readonly unexplained: readonly string[];
+  /** False also without an effect on data, if a change of a team's store is not known to be harmless. */
+  readonly keepsData: boolean;
   /** Flows that were not possible before, those from the internet first. Missing if the baseline has no flows. */
   readonly opened?: readonly string[];
   /** USD a month; an older baseline has none. `unpriced`: added and changed resources that the estimate leaves out. */
@@ -63,6 +65,7 @@ export function assessImpact(now: ReportSide, before: ReportSide, changes: Chang
   return {
     effects,
     resourceEffects,
+    keepsData: keepsTeamsData(comparison) && effects.every(({ kind }) => kind !== "data"),
     unexplained:
       declared?.some(({ causes }) => causes.length > 0) === false
         ? [...added, ...resized, ...removed].filter(isFromStackFile)

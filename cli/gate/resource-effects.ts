@@ -231,3 +231,26 @@ function describeRules(comparison: Comparison, urn: string): readonly ResourceEf
     ? [create(urn, "access", verb, { inputs })]
     : [];
 }
+
+/** Sizes, placement in the network, maintenance, and what `compareGuards` evaluates. */
+const KEEPS_DATA =
+  /^(?:tags|policy|instanceClass|instanceType|nodeType|(?:max)?[aA]llocatedStorage|size|iops|throughput|multiAz|publiclyAccessible|(?:vpcS|s)ecurityGroupIds|applyImmediately|visibilityTimeoutSeconds)$|Window$|etention|eletionProtection/;
+const CARRIES_MESSAGES =
+  /:(?:EventSourceMapping|FunctionEventInvokeConfig|TopicSubscription|Redrive\w*Policy|Event(?:Rule|Target))$/;
+
+/**
+ * Whether a team's changes are all known to keep data. Most other updates in place do too, so they raise no alarm, but
+ * one can overwrite a value or let messages expire.
+ */
+export function keepsTeamsData(comparison: Comparison): boolean {
+  const { before, now } = comparison;
+  return Object.keys(before.resources)
+    .filter((urn) => !isFromStackFile(urn))
+    .every((urn) => {
+      const inputs = urn in now.resources ? listChangedInputs(comparison, urn) : ["removed"];
+      if (CARRIES_MESSAGES.test(typeOf(urn))) return inputs.every((input) => input === "tags");
+      // Kubernetes objects are compared by their nested paths.
+      if (!holdsData(before, urn) || !(urn in now.resources) || typeOf(urn).startsWith("kubernetes:")) return true;
+      return inputs.every((input) => KEEPS_DATA.test(input));
+    });
+}

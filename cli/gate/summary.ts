@@ -97,7 +97,10 @@ function mayOpenPorts({ added, changed, removed, properties }: Difference["resou
   );
 }
 
-function describeAllClear({ impact: { effects, isComplete, opened, unexplained }, resources }: Difference): string {
+function describeAllClear({
+  impact: { effects, isComplete, keepsData, opened, unexplained },
+  resources,
+}: Difference): string {
   const lacks = (kind: EffectKind): boolean => effects.every((effect) => effect.kind !== kind);
   const keepsNodes = lacks("nodes") && effects.every((effect) => effect.kind !== "capacity" || "urn" in effect);
   if (!isComplete || !lacks("rejected") || unexplained.length > 0) return "";
@@ -105,7 +108,7 @@ function describeAllClear({ impact: { effects, isComplete, opened, unexplained }
   const hasNewValues = effects.some(({ causes }) => causes.some(({ key }) => /^addOns\..*\.values$/.test(key)));
   const sentence = new Intl.ListFormat("en").format([
     ...(keepsNodes ? ["no node is replaced"] : []),
-    ...(lacks("data") ? ["no data is deleted"] : []),
+    ...(keepsData ? ["no data is deleted"] : []),
     ...(opened?.length === 0 && !hasNewValues && !mayOpenPorts(resources) ? ["no port is opened"] : []),
   ]);
   return sentence === "" ? "" : `${sentence.charAt(0).toUpperCase()}${sentence.slice(1)}.`;

@@ -308,6 +308,19 @@ it("knows that an autoscaler can delete the PVCs of a StatefulSet", () => {
   expect([count({}), count({ persistentVolumeClaimRetentionPolicy: { whenScaled: "Delete" } })]).toEqual([0, 1]);
 });
 
+it.each([
+  ["aws:rds/instance:Instance", "instanceClass", true],
+  ["aws:sqs/queue:Queue", "redrivePolicy", false],
+  ["aws:ssm/parameter:Parameter", "description", false],
+  ["aws:lambda/eventSourceMapping:EventSourceMapping", "functionResponseTypes", false],
+  ["aws:cloudwatch/metricAlarm:MetricAlarm", "threshold", true],
+])("knows whether a %s keeps its data with a new %s", (type, input, keepsData) => {
+  const baseline = readBaseline(JSON.stringify(reportOf([create(type, "a", { [input]: "a" })])), "test");
+  if ("wrong" in baseline) throw new Error(baseline.wrong);
+  const { impact } = differenceOf(reportOf([create(type, "a", { [input]: "b" })]), baseline);
+  expect([impact.keepsData, impact.effects.some(({ kind }) => kind === "data")]).toEqual([keepsData, false]);
+});
+
 it("rejects a renamed project once", () => {
   const report = reportOf([database({}, { protect: true })]);
   const baseline = readBaseline(JSON.stringify(report).replaceAll("::palisade::", "::shop::"), "test");

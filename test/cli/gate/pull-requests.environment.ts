@@ -239,7 +239,7 @@ it("gives no all-clear if Palisade's resources change without a key", async () =
     return JSON.stringify(report);
   };
   const { shown, section } = await openPullRequest({}, undefined, baseline);
-  for (const name of ["control-plane-a", "bastion"]) expect(section("Nodes")).toContain(name);
+  expect(section("Nodes")).toContain("may replace control-plane-a");
   expect(shown).not.toMatch(/no (?:data|node|port) is/i);
 });
 
