@@ -244,6 +244,8 @@ const CARRIES_MESSAGES =
  */
 export function keepsTeamsData(comparison: Comparison): boolean {
   const { before, now } = comparison;
+  // Lifecycle and backup rules select by tags, and so does the EBS driver.
+  const hasRules = Object.keys(now.resources).some((urn) => !isFromStackFile(urn) && deletesDataByRule(typeOf(urn)));
   return Object.keys(before.resources)
     .filter((urn) => !isFromStackFile(urn))
     .every((urn) => {
@@ -251,6 +253,7 @@ export function keepsTeamsData(comparison: Comparison): boolean {
       if (CARRIES_MESSAGES.test(typeOf(urn))) return inputs.every((input) => input === "tags");
       // Kubernetes objects are compared by their nested paths.
       if (!holdsData(before, urn) || !(urn in now.resources) || typeOf(urn).startsWith("kubernetes:")) return true;
+      if (inputs.includes("tags") && (hasRules || typeOf(urn).startsWith("aws:ebs/"))) return false;
       return inputs.every((input) => KEEPS_DATA.test(input));
     });
 }

@@ -310,6 +310,8 @@ it("knows that an autoscaler can delete the PVCs of a StatefulSet", () => {
 
 it.each([
   ["aws:rds/instance:Instance", "instanceClass", true],
+  ["aws:sqs/queue:Queue", "tags", true],
+  ["aws:ebs/volume:Volume", "tags", false],
   ["aws:sqs/queue:Queue", "redrivePolicy", false],
   ["aws:ssm/parameter:Parameter", "description", false],
   ["aws:lambda/eventSourceMapping:EventSourceMapping", "functionResponseTypes", false],
