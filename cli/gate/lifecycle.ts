@@ -91,7 +91,9 @@ export function collectLifecycles(
       const isTeams = !isFromStackFile(urn);
       const identity = isTeams && type.startsWith("kubernetes:") && SERVES.test(type) ? IDENTITY : [];
       const replacedOn = isTeams ? resource.replaceOnChanges : undefined;
-      const paths = [...replacing, ...identity, ...(replacedOn ?? [])].filter((path) => /^\w+(?:\.\w+)+$/.test(path));
+      const paths = [...replacing, ...identity, ...(replacedOn ?? [])].filter((path) =>
+        /^\w+(?:\.[\w:]+)+$/.test(path),
+      );
       const former = [
         ...(resource.aliases ?? []),
         ...(aliases.get(parent) ?? []).map((alias) => inheritAlias(urn, parent ?? "", alias)),
@@ -101,7 +103,9 @@ export function collectLifecycles(
       const isOpaque = !parents.has(urn) && !/^(?:palisade|pulumi):/.test(type);
       // Ignored data is written by something else than the program.
       const isWritten = resource.ignoreChanges?.some((path) => /^(?:\*$|data|binaryData)/.test(path)) === true;
-      const holdsData = resource.custom === true ? isWritten || !holdsNoData(type, inputs) : isOpaque;
+      // The PVC of a generic ephemeral volume is deleted with its pod.
+      const hasClaims = type.startsWith("kubernetes:") && JSON.stringify(inputs).includes('"volumeClaimTemplate":');
+      const holdsData = resource.custom === true ? isWritten || hasClaims || !holdsNoData(type, inputs) : isOpaque;
       const guards = isTeams || store ? readGuards(type, inputs) : {};
       const trigger = isTeams ? resource.replacementTrigger : undefined;
       const lifecycle = defined({

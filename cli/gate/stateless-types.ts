@@ -49,7 +49,7 @@ const AWS: Readonly<Record<string, string>> = {
   opensearch: "DomainPolicy|VpcEndpoint",
   rds: "(Cluster)?(ParameterGroup|RoleAssociation)|ClusterEndpoint|EventSubscription|Proxy.*|SubnetGroup",
   redshift: "EventSubscription|ParameterGroup|SubnetGroup",
-  route53: ".*",
+  route53: "(?!Zone$).*",
   s3: [
     "AccessPoint|AccountPublicAccessBlock|AnalyticsConfiguration|Inventory",
     "Bucket(Acl|Logging|Metric|Notification|OwnershipControls|Policy|PublicAccessBlock)(V2)?",

@@ -155,9 +155,7 @@ it("a deleted stack file is the first line of the comment", async () => {
   renameSync(join(project, "Pulumi.prod.yaml"), at("prod.yaml"));
   await runGate();
   renameSync(at("prod.yaml"), join(project, "Pulumi.prod.yaml"));
-  expect(read("summary.md")).toMatch(
-    /^### Palisade: prod \*\*has its stack file deleted\*\*.*\n### Palisade: dev /,
-  );
+  expect(read("summary.md")).toMatch(/^### Palisade: prod \*\*has its stack file deleted\*\*.*\n### Palisade: dev /);
 });
 
 it("the pull request that adds the project is evaluated alone, so its findings count", async () => {

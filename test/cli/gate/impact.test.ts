@@ -136,6 +136,13 @@ describe("data", () => {
       undefined,
       "ConfigMap a: deleted; may hold data",
     ],
+    ["a hosted zone", create("aws:route53/zone:Zone", "a"), undefined, "route53.Zone a: deleted; may hold data"],
+    [
+      "a workload with ephemeral PVCs",
+      create("kubernetes:apps/v1:Deployment", "a", { spec: { ephemeral: { volumeClaimTemplate: {} } } }),
+      undefined,
+      "Deployment a: deleted; may hold data",
+    ],
     ["a resource without data", create("aws:cloudwatch/metricAlarm:MetricAlarm", "a"), undefined, undefined],
   ])("%s", (_, before, now, line) => {
     expect(compare([before], now === undefined ? [] : [now], "Data")).toEqual(line === undefined ? [] : [line]);

@@ -61,6 +61,12 @@ it("an unchanged project gets the all-clear, and nothing else", async () => {
   );
 });
 
+it("a new tag changes in place", async () => {
+  expect((await openPullRequest({ keys: { "tags.team": "shop" } })).shown).toBe(
+    "### Palisade: prod passed\n\n**Other changes**\n- In place: `tags` (adds `team: shop`)\n\nNo node is replaced, no data is deleted, and no port is opened.\n\n",
+  );
+});
+
 it("an upgrade names its versions, in 15 lines", async () => {
   const keys = { "talos.version": "v1.14.1", "talos.image": { id: "ami-0123456789abcdef0" } };
   const { passed, shown, section } = await openPullRequest({ keys });
