@@ -62,10 +62,11 @@ export function assessImpact(now: ReportSide, before: ReportSide, changes: Chang
   );
   const { added, changed, removed, properties } = changes.resources;
   const resized = changed.filter((urn) => properties[urn]?.every((input) => /^(?:tags$|option )/.test(input)) !== true);
+  const hasNewDefaultTags = changed.some((urn) => properties[urn]?.includes("defaultTags"));
   return {
     effects,
     resourceEffects,
-    keepsData: keepsTeamsData(comparison) && effects.every(({ kind }) => kind !== "data"),
+    keepsData: keepsTeamsData(comparison, hasNewDefaultTags) && effects.every(({ kind }) => kind !== "data"),
     unexplained:
       declared?.some(({ causes }) => causes.length > 0) === false
         ? [...added, ...resized, ...removed].filter(isFromStackFile)

@@ -242,14 +242,17 @@ const CARRIES_MESSAGES =
  * Whether a team's changes are all known to keep data. Most other updates in place do too, so they raise no alarm, but
  * one can overwrite a value or let messages expire.
  */
-export function keepsTeamsData(comparison: Comparison): boolean {
+export function keepsTeamsData(comparison: Comparison, hasNewDefaultTags: boolean): boolean {
   const { before, now } = comparison;
   // Lifecycle and backup rules select by tags, and so does the EBS driver.
   const hasRules = Object.keys(now.resources).some((urn) => !isFromStackFile(urn) && deletesDataByRule(typeOf(urn)));
+  const isUnknown = (urn: string): boolean => holdsData(now, urn) && findStoreType(urn) === undefined;
+  if (comparison.resources.added.some((urn) => !isFromStackFile(urn) && isUnknown(urn))) return false;
   return Object.keys(before.resources)
     .filter((urn) => !isFromStackFile(urn))
     .every((urn) => {
-      const inputs = urn in now.resources ? listChangedInputs(comparison, urn) : ["removed"];
+      const inherited = hasNewDefaultTags ? ["tags"] : [];
+      const inputs = urn in now.resources ? [...listChangedInputs(comparison, urn), ...inherited] : ["removed"];
       if (CARRIES_MESSAGES.test(typeOf(urn))) return inputs.every((input) => input === "tags");
       // Kubernetes objects are compared by their nested paths.
       if (!holdsData(before, urn) || !(urn in now.resources) || typeOf(urn).startsWith("kubernetes:")) return true;

@@ -330,6 +330,24 @@ it.each([
   expect([impact.keepsData, impact.effects.some(({ kind }) => kind === "data")]).toEqual([keepsData, false]);
 });
 
+it("doesn't know what a new resource of an unknown type, or an inherited tag, does to data", () => {
+  const keepsData = (before: readonly StateResource[], now: readonly StateResource[]) => {
+    const baseline = readBaseline(JSON.stringify(reportOf(before)), "test");
+    if ("wrong" in baseline) throw new Error(baseline.wrong);
+    return differenceOf(reportOf(now), baseline).impact.keepsData;
+  };
+  const tagged = (tag: string) => [
+    create("pulumi:providers:aws", "aws", { defaultTags: { tags: { tag } } }),
+    create("aws:ebs/volume:Volume", "a"),
+  ];
+  const stop = create("aws:ec2transitgateway/instanceState:InstanceState", "a");
+  expect([keepsData([], [database()]), keepsData([], [stop]), keepsData(tagged("a"), tagged("b"))]).toEqual([
+    true,
+    false,
+    false,
+  ]);
+});
+
 it("rejects a renamed project once", () => {
   const report = reportOf([database({}, { protect: true })]);
   const baseline = readBaseline(JSON.stringify(report).replaceAll("::palisade::", "::shop::"), "test");
