@@ -66,3 +66,8 @@ export function placeAt(schema: z.ZodType, value: unknown, path: readonly Proper
   }
   return here;
 }
+
+/** Follows a dotted path through maps, and not into lists. */
+export function readPath(root: unknown, path: string): unknown {
+  return path.split(".").reduce((value, key) => (isObject(value) ? value[key] : undefined), root);
+}

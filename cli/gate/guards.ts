@@ -1,4 +1,4 @@
-/** The inputs whose direction of change matters. They are numbers and switches, so a report may keep their values. */
+/** Inputs that are compared by value: numbers, Booleans, quantities and versions. A report stores these values. */
 import { isObject } from "../../config/schema-walk";
 import { parseQuantity } from "../../model/add-ons/quantity";
 import type { Effect, SettingChange } from "../../model/change/effect";

@@ -1,6 +1,6 @@
 /** What a report keeps about resources besides the digests of their inputs, to tell a replacement from an update. */
 import { z } from "zod";
-import { isObject } from "../../config/schema-walk";
+import { readPath } from "../../config/schema-walk";
 import { CONFIGURATION_TAG } from "../../model/control-plane/cluster-target";
 import { defined } from "../../model/defined";
 import { isFromStackFile } from "../../policy/stack/origin";
@@ -18,7 +18,7 @@ export const lifecycleSchema = z.object({
   /** Its option `replaceOnChanges`, and a digest of `replacementTrigger`. */
   replacedOn: z.array(z.string()).readonly().optional(),
   trigger: z.string().optional(),
-  /** Short digests of its secret inputs, which the report's other digests leave out. */
+  /** Short digests of secret inputs. The report's other digests exclude secrets. */
   secretInputs: z.record(z.string(), z.string()).optional(),
   /** It has the option `import`, so it exists before it is added. */
   isImported: z.boolean().optional(),
@@ -180,10 +180,6 @@ function describeSources(
   const text = JSON.stringify(paths.map((path) => readPath(inputs, path)));
   const hasHiddenInput = text.includes(UNKNOWN) || text.includes(`"${SIGNATURE_KEY}":"${SECRET_SIGNATURE}"`);
   return defined({ sources: sources.length === 0 ? undefined : sources, hasHiddenInput: hasHiddenInput || undefined });
-}
-
-function readPath(inputs: unknown, path: string): unknown {
-  return path.split(".").reduce((value, key) => (isObject(value) ? value[key] : undefined), inputs);
 }
 
 /** As Pulumi's engine does: a child gets its parent's former type, and its former name if it has that as a prefix. */

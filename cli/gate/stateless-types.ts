@@ -93,7 +93,7 @@ const KUBERNETES: Readonly<Record<string, string>> = {
 const RULES = [
   // It deletes every record that it doesn't list.
   /^aws:route53\/recordsExclusive:/,
-  // Tags select what lifecycle and backup policies, and the EBS driver, keep or delete.
+  // Lifecycle policies, backup plans and the EBS CSI driver select resources by tag.
   /^aws:(ec2|dynamodb)\/tag:Tag$/,
   /^aws:backup\/\w+:(Plan|Selection)$/,
   /^aws:(dlm|ecr|imagebuilder)\/\w+:LifecyclePolicy$/,

@@ -1,5 +1,5 @@
 /** What a reviewer reads, in the order of its importance. The comment and the terminal show the same. */
-import type { EffectKind, SettingChange } from "../../model/change/effect";
+import { type EffectKind, listWords, type SettingChange } from "../../model/change/effect";
 import { grouped } from "../../model/grouped";
 import { isFromStackFile } from "../../policy/stack/origin";
 import { resourceName, typeOf } from "../exported-state";
@@ -81,7 +81,7 @@ function listRemarks({ accepted, lowered, known, impact }: Difference): string {
   ];
   const parts = counts.flatMap(([number, ...words]) => (number === 0 ? [] : [count(number, ...words)]));
   const unknown = ", compared only in part (with an earlier release, or a state): nodes, data and access are unknown";
-  return `${parts.length === 0 ? "" : ` with ${new Intl.ListFormat("en-GB").format(parts)}`}${impact.isComplete ? "" : unknown}`;
+  return `${parts.length === 0 ? "" : ` with ${listWords(parts)}`}${impact.isComplete ? "" : unknown}`;
 }
 
 /**

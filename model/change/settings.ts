@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { quotaSchema } from "../../config/quota-schema";
 import { SECRET_KEYS, type StackConfig } from "../../config/schema";
-import { isObject } from "../../config/schema-walk";
+import { isObject, readPath } from "../../config/schema-walk";
 import type { PatchStep } from "../../config/talos/patch-reader";
 import { deployRoleArns } from "../arns";
 import { nameStateBucket } from "../names";
@@ -113,10 +113,6 @@ function namePatches(key: string, entries: readonly unknown[] = [], steps: reado
     const name = isFile ? entry : [...new Set(own.map(({ kind }) => kind || "v1alpha1"))].join(", ");
     return `${name} (${digestValue(own.map(({ where: _, ...step }) => step)).slice(0, 8)})`;
   });
-}
-
-function readPath(value: unknown, path: string): unknown {
-  return path.split(".").reduce((here, part) => (isObject(here) ? here[part] : undefined), value);
 }
 
 /** Sorts keys and lists. An empty list or map is the same as none. */

@@ -218,6 +218,10 @@ export function byRelease(one: string, other: string): number {
   return one.localeCompare(other, "en", { numeric: true });
 }
 
+export function minorOf(release: string): number {
+  return Number(release.split(".")[1]);
+}
+
 function isDistinct(nodes: readonly ControlPlaneTarget[], key: string): boolean {
   return new Set(nodes.map((node) => node[key as keyof ControlPlaneTarget])).size === nodes.length;
 }

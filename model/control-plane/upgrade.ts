@@ -27,10 +27,6 @@ export function refusalsOf(status: ClusterStatus, planned: Releases): readonly s
   ];
 }
 
-export function minorOf(release: string): number {
-  return Number(release.split(".")[1]);
-}
-
 /** Whether the next control plane may go. The vote alone isn't enough: a wrong setting would take away every API server. */
 export function isBack({ controlPlanes, settled }: ClusterStatus, identity: string): boolean {
   const node = controlPlanes.find((one) => one.identity === identity);

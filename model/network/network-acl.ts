@@ -99,7 +99,7 @@ export function networkAclProblems(
   ];
 }
 
-/** One more rule stays free: for the denial of `isolate`, and for a new entry, which is created before an old one goes. */
+/** Reserves one entry, for the deny rule of `isolate` or for a new rule that is created before the old one is deleted. */
 function findDirectionsWithRoom(entries: readonly NetworkAclEntry[]): NetworkAclPlan["pathMtu"] {
   return (["ingress", "egress"] as const).filter(
     (direction) => entries.filter((entry) => entry.direction === direction).length + 2 <= NETWORK_ACL_ENTRIES,

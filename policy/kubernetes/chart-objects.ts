@@ -163,7 +163,7 @@ const CRDS: Readonly<Record<string, RegExp>> = {
   "snapshot-controller": /^\w+\.(?:group)?snapshot\.storage\.k8s\.io$/,
 };
 
-/** The roles of each chart that lead to more rights. Their add-ons need them, and run on control plane nodes. */
+/** The roles of each chart that allow privilege escalation. The add-ons need them, and run on control plane nodes. */
 export const ESCALATING_ROLES: Readonly<Record<string, readonly string[]>> = {
   "aws-cloud-controller-manager": ["system:cloud-controller-manager"],
   "aws-ebs-csi-driver": ["ebs-external-attacher-role", "ebs-external-provisioner-role", "ebs-external-resizer-role"],
