@@ -2,7 +2,7 @@ const ES_MODULES = "(?:age-encryption|@noble|@scure)";
 
 /** Types are a gate of their own (tsc --noEmit): swc only strips them. */
 module.exports = {
-  testEnvironment: "<rootDir>/test/secret-scan/environment.ts",
+  testEnvironment: "<rootDir>/test/support/secret-scan/environment.ts",
   roots: ["<rootDir>/test"],
   testMatch: ["**/*.test.ts"],
   transform: {
@@ -16,11 +16,11 @@ module.exports = {
       { jsc: { parser: { syntax: "ecmascript" }, target: "es2024" }, module: { type: "commonjs" } },
     ],
   },
-  setupFiles: ["<rootDir>/test/setup/properties.ts"],
+  setupFiles: ["<rootDir>/test/support/setup/properties.ts"],
   // The Pulumi SDK serialises functions with the TypeScript compiler and npm's packages; zod has its messages in fifty languages.
   moduleNameMapper: {
     "(^@npmcli/arborist|^normalize-package-data|/typescript-shim|/locales/index\\.cjs)$":
-      "<rootDir>/test/setup/unused-module.ts",
+      "<rootDir>/test/support/setup/unused-module.ts",
   },
   transformIgnorePatterns: [`/node_modules/(?!${ES_MODULES}/)`],
   // A recorded stack holds megabytes per file. A worker that is started again has to record the environments again.

@@ -56,7 +56,7 @@ function projectFolder(from) {
 function main() {
   const required = [
     ["cli", "guard.cjs"],
-    ["loader", "typescript.cjs"],
+    ["cli", "loader.cjs"],
   ];
   return [
     ...NODE_OPTIONS,

@@ -1,5 +1,5 @@
 import type * as pulumi from "@pulumi/pulumi";
-import type { ServedDomain } from "../config/hostnames";
+import type { ServedDomain } from "../config/schema/hostnames";
 import type { PodLimits } from "../model/iam/pod-role-problems";
 import type { Surroundings } from "../model/kubernetes/allowed-traffic";
 

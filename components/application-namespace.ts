@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
-import type { Allowed } from "../config/allow";
-import type { Quota } from "../config/quota-schema";
+import type { Allowed } from "../config/schema/allow";
+import type { Quota } from "../config/schema/quota-schema";
 import { resolveAllow } from "../model/kubernetes/ambiguous-allow";
 import { checkNamespace, namespaceObjects, warnOfNamespace } from "../model/kubernetes/namespace";
 import { makeObjects } from "./add-ons/add-ons";

@@ -1,6 +1,6 @@
 import * as ec2 from "@pulumi/aws/ec2";
 import type * as pulumi from "@pulumi/pulumi";
-import type { Image } from "../config/schema";
+import type { Image } from "../config/schema/schema";
 import type { SegmentName } from "../model/network/network";
 
 /** Subnet ids by "<segment>-<zoneKey>". */

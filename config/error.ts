@@ -1,5 +1,5 @@
 /** The error for bad configuration. It lists every problem at once, each with its path, its value (unless that is secret) and a fix. */
-import { visible } from "./visible-text";
+import { visible } from "./read/visible-text";
 
 export interface Problem {
   /** `palisade:network.vpcCidr`, as `pulumi config set --path` takes it; `aws:region`; `stack` for the stack's name; or a file. */

@@ -1,8 +1,8 @@
 /** Loads the configuration of the running Pulumi program. No other file in config/ uses Pulumi. */
 import { isAbsolute } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
-import { type ConfigValues, checkConfig, NAMESPACE, type PlanCheck } from "./check";
-import type { SecretKey, StackConfig } from "./schema";
+import { type ConfigValues, checkConfig, NAMESPACE, type PlanCheck } from "./read/check";
+import type { SecretKey, StackConfig } from "./schema/schema";
 
 /** Secrets stay Outputs, separate from the configuration and the plan. Secrets that aren't set are missing. */
 export type StackSecrets = { readonly [K in SecretKey]?: pulumi.Output<string> };

@@ -3,9 +3,9 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { availableParallelism, cpus, tmpdir } from "node:os";
 import { join } from "node:path";
-import { ExitCode, ExpectedError } from "../cli/exit";
-import { ROOT } from "../cli/root";
-import { heading, progress, progressDone, table } from "../cli/terminal";
+import { ExitCode, ExpectedError } from "../cli/lib/exit";
+import { ROOT } from "../cli/lib/root";
+import { heading, progress, progressDone, table } from "../cli/lib/terminal";
 import { measureAmi } from "./bench/ami";
 import { measureApplications } from "./bench/applications";
 import { backupsReport } from "./bench/backups";
@@ -101,7 +101,7 @@ function subjectsOf(large: string): readonly Subject[] {
   ];
   const mocks = (...rest: readonly string[]) => [
     "--require",
-    join(ROOT, "loader", "typescript.cjs"),
+    join(ROOT, "cli", "loader.cjs"),
     join(ROOT, "dev", "bench", "mocked-program.ts"),
     ...rest,
   ];

@@ -1,8 +1,8 @@
 /** The checks besides tests: types, lint and format, generated pages. All of them run, and the exit code says whether one failed. */
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
-import { ExitCode } from "../cli/exit";
-import { ROOT } from "../cli/root";
+import { ExitCode } from "../cli/lib/exit";
+import { ROOT } from "../cli/lib/root";
 import { generateDocs } from "./docs";
 
 export function check(): number {

@@ -12,22 +12,22 @@ const NEEDED = ["esbuild", "commander", "jest"];
 /** Commands that `pulumi up` runs. Its program is using the installed modules then, so they must not be reinstalled. */
 const RUN_IN_PULUMI = ["cluster-access", "charts"];
 
-/** Commands that run tests: Jest's configuration, and the real programs that tools/build.mjs must build first. */
+/** Commands that run tests: Jest's configuration, and the real programs that dev/tools/build.mjs must build first. */
 const SUITES = {
   test: { programs: [], config: "jest.config.js" },
-  commands: { programs: [], config: "test/jest/commands.config.js" },
-  environments: { programs: [], config: "test/jest/environments.config.js" },
+  commands: { programs: [], config: "test/support/jest/commands.config.js" },
+  environments: { programs: [], config: "test/support/jest/environments.config.js" },
   judge: {
     programs: ["judge-1.13", "judge-1.14", "talosctl", "cilium-policy", "kubelet-config"],
-    config: "test/jest/talos.config.js",
+    config: "test/support/jest/talos.config.js",
   },
-  engine: { programs: ["pulumi", "engine-judge"], config: "test/jest/engine.config.js" },
-  providers: { programs: ["pulumi"], config: "test/jest/providers.config.js" },
-  review: { programs: ["helm"], config: "test/jest/review.config.js" },
-  "package-test": { programs: ["pulumi"], config: "test/jest/package.config.js" },
+  engine: { programs: ["pulumi", "engine-judge"], config: "test/support/jest/engine.config.js" },
+  providers: { programs: ["pulumi"], config: "test/support/jest/providers.config.js" },
+  review: { programs: ["helm"], config: "test/support/jest/review.config.js" },
+  "package-test": { programs: ["pulumi"], config: "test/support/jest/package.config.js" },
   "lab-test": {
     programs: ["lab", "talosctl", ...(process.env.PALISADE_LAB_PRIVILEGED === "1" ? ["add-ons", "helm"] : [])],
-    config: "test/jest/lab.config.js",
+    config: "test/support/jest/lab.config.js",
   },
 };
 
@@ -64,7 +64,7 @@ export function suite(name, rest) {
   if (config === undefined) return undefined;
   const jest = join(ROOT, "node_modules", "jest", "bin", "jest.js");
   return [
-    ...(programs.length === 0 ? [] : [[join(ROOT, "tools", "build.mjs"), ...programs]]),
+    ...(programs.length === 0 ? [] : [[join(ROOT, "dev", "tools", "build.mjs"), ...programs]]),
     [jest, "--config", join(ROOT, config), ...rest],
   ];
 }

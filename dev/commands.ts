@@ -1,17 +1,17 @@
 /** The commands of a checkout: those for users, and those for people who work on Palisade. */
 
 import { type Command, Option } from "commander";
-import { commands } from "../cli/commands";
-import { drillCommand } from "../rehearsal/drill/commands";
-import { labCommands } from "../rehearsal/lab-commands";
-import { rehearseCommand } from "../rehearsal/rehearse-commands";
+import { commands } from "../cli/commands/index";
+import { drillCommand } from "../test/rigs/drills/commands";
+import { labCommands } from "../test/rigs/lab/commands";
+import { rehearseCommand } from "../test/rigs/lifecycle/commands";
 import { BENCH_PARTS, type BenchPart } from "./bench/parts";
 import { testCommands } from "./test-commands";
 
 export function allCommands(): Command {
   const program = commands({
     engine: (selection) => {
-      const { enginePreview } = require("../rehearsal/engine/preview") as typeof import("../rehearsal/engine/preview");
+      const { enginePreview } = require("../test/rigs/engine/preview") as typeof import("../test/rigs/engine/preview");
       return enginePreview(selection);
     },
   });

@@ -1,8 +1,8 @@
 /** docs/reference/configuration.md, generated from the schema. */
 import { z } from "zod";
-import { type KeyDoc, keyDoc } from "../config/key";
-import { configSchema, SECRET_KEY_MEANINGS, SECRET_KEYS } from "../config/schema";
-import { optionsOf, shapeOf, unwrapped } from "../config/schema-walk";
+import { optionsOf, shapeOf, unwrapped } from "../config/read/schema-walk";
+import { type KeyDoc, keyDoc } from "../config/schema/key";
+import { configSchema, SECRET_KEY_MEANINGS, SECRET_KEYS } from "../config/schema/schema";
 import { summarizeKey } from "../model/change/key-effects";
 
 export interface KeyRow {
@@ -90,7 +90,7 @@ function section(name: string, schema: z.ZodType): string {
 
 const INTRODUCTION = `# Configuration
 
-<!-- Generated from config/schema.ts by dev/config-docs.ts: do not edit. -->
+<!-- Generated from config/schema/schema.ts by dev/config-docs.ts: do not edit. -->
 
 Each environment is a Pulumi stack with the stack file \`Pulumi.<environment>.yaml\`. Its name is part of every
 resource's name. It has 1 to 12 lowercase letters, digits and dashes, begins with a letter, and does not end with a

@@ -1,8 +1,8 @@
 /** The generated pages in docs/. Each follows only from the source that it describes. */
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { ExitCode } from "../cli/exit";
-import { ROOT } from "../cli/root";
+import { ExitCode } from "../cli/lib/exit";
+import { ROOT } from "../cli/lib/root";
 import { portMatrixDocument } from "../model/network/port-table";
 import { renderChecklist } from "./checklist-docs";
 import { generate as configurationDocument } from "./config-docs";

@@ -2,11 +2,11 @@
 import { cpSync, mkdirSync, mkdtempSync, realpathSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { ROOT } from "../cli/root";
+import { ROOT } from "../cli/lib/root";
 
 /** Node's arguments for `npx palisade`. The checkout's own start script would work in the checkout. */
 export const PALISADE: readonly string[] = [
-  ...["cli/guard.cjs", "loader/typescript.cjs"].flatMap((file) => ["--require", join(ROOT, file)]),
+  ...["cli/guard.cjs", "cli/loader.cjs"].flatMap((file) => ["--require", join(ROOT, file)]),
   join(ROOT, "cli", "main.ts"),
 ];
 

@@ -1,11 +1,11 @@
 /**
- * Generates operations/etcd/fields.ts from the k8s.io modules that tools/lab pins. The .proto files have each field's
+ * Generates operations/etcd/fields.ts from the k8s.io modules that dev/tools/lab pins. The .proto files have each field's
  * number and type, and only the Go structs have its name in JSON.
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type Field, MapField, parse } from "protobufjs";
-import { moduleSources } from "../rehearsal/lab/programs";
+import { moduleSources } from "../test/rigs/lab/programs";
 
 export const FIELDS_FILE = "operations/etcd/fields.ts";
 

@@ -1,8 +1,8 @@
 /** Runs a command of this checkout. Exit codes: 0 passed, 1 failed, 2 could not run. */
 
-import { refuseKeptOptions } from "../cli/npm-options";
-import { runCommand } from "../cli/run-command";
+import { runCommand } from "../cli/lib/run-command";
 import { allCommands } from "./commands";
+import { refuseKeptOptions } from "./npm-options";
 
 runCommand(async () => {
   const program = allCommands();

@@ -12,7 +12,7 @@ const DIST = join(ROOT, "dist");
 const require = createRequire(import.meta.url);
 
 /** The folders with everything that users run. */
-const FOLDERS = ["pki", "config", "model", "components", "operations", "program", "policy", "sandbox", "cli"];
+const FOLDERS = ["pki", "config", "model", "components", "operations", "program", "policy", "cli"];
 /** These create files that the package already has. */
 const LEFT_OUT = ["operations/bundle.ts", "policy/index.ts"];
 /** The files that package.json exports. */
@@ -20,11 +20,11 @@ const ENTRY_POINTS = ["program/deploy.ts", "program/components.ts", "policy/star
 /** Files that are used without compiling them. */
 const COPIED = [
   "cli/guard.cjs",
-  "cli/init/workflows",
+  "cli/commands/init/workflows",
   "cli/node-binary.mjs",
-  "cli/report/page.css",
+  "cli/commands/report/page.css",
   "cli/start.mjs",
-  "loader/typescript.cjs",
+  "cli/loader.cjs",
   "policy/suppressions.yaml",
 ];
 
@@ -50,7 +50,7 @@ function makePackage() {
     cpSync(join(ROOT, path), join(DIST, path), { recursive: true });
     if (path.endsWith(".yaml")) write(join(DIST, path), asInstalled(readFileSync(join(ROOT, path), "utf8")));
   }
-  require("../loader/typescript.cjs");
+  require("../cli/loader.cjs");
   const bundle = require("../operations/bundle.ts").functionsBundle();
   write(join(DIST, "operations", "functions.bundle.js"), asInstalled(bundle));
 }

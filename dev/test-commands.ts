@@ -67,11 +67,11 @@ ${SUITE_HELP}`,
   program
     .command("judge")
     .description("check Palisade's machine configurations with Talos' own programs")
-    .argument("[pattern...]", "part of a suite's path under test/talos")
+    .argument("[pattern...]", "part of a suite's path under test/e2e/talos")
     .addHelpText(
       "after",
       `
-Builds Talos' loader, validator and talosctl from the pinned modules in tools/
+Builds Talos' loader, validator and talosctl from the modules in dev/tools/
 into .palisade/tools/. That needs Go, and takes minutes the first time.
 
 Examples:
@@ -90,12 +90,12 @@ Exit codes:
   program
     .command("engine")
     .description("compare the program and the policies on the real Pulumi engine with the offline preview")
-    .argument("[pattern...]", "part of a suite's path under test/engine")
+    .argument("[pattern...]", "part of a suite's path under test/e2e/engine")
     .addHelpText(
       "after",
       `
 Builds the Pulumi CLI and the engine's policy runner from the pinned modules
-in tools/ into .palisade/tools/. That needs Go, and takes 5 minutes the first
+in dev/tools/. That needs Go, and takes 5 minutes the first
 time. The providers are simulated: no account, login or network is needed.
 
 Examples:
@@ -114,12 +114,12 @@ Exit codes:
   program
     .command("providers")
     .description("run the program and the policies with real providers")
-    .argument("[pattern...]", "part of a suite's path under test/providers")
+    .argument("[pattern...]", "part of a suite's path under test/e2e/providers")
     .addHelpText(
       "after",
       `
 Uses Pulumi's plugins where they are installed. Otherwise it builds them from
-tools/ and conda-forge, which needs micromamba. It always needs Go, and Python
+dev/tools/ and conda-forge, which needs micromamba. It needs Go, and Python
 3.11 for moto, which gets every AWS request. No account or login is needed.
 first-up runs Cilium, and needs root and an opt-in: see CONTRIBUTING.md.
 
@@ -142,7 +142,7 @@ Exit codes:
       "after",
       `
 Renders each chart with the planned values, by a Helm that is built from its
-pinned module in tools/ into .palisade/tools/. That needs Go, and takes minutes
+pinned module in dev/tools/. That needs Go, and takes minutes
 the first time. Gets the charts that are missing (npm run charts).
 
 Examples:
@@ -158,7 +158,7 @@ Exit codes:
   program
     .command("package-test")
     .description("install the package in empty folders and use it there")
-    .argument("[pattern...]", "part of a suite's path under test/package")
+    .argument("[pattern...]", "part of a suite's path under test/e2e/package")
     .addHelpText(
       "after",
       `
@@ -182,7 +182,7 @@ Exit codes:
   program
     .command("lab-test")
     .description("test configurations and the function reconcile with real Talos nodes")
-    .argument("[pattern...]", "part of a suite's path under test/lab")
+    .argument("[pattern...]", "part of a suite's path under test/e2e/lab")
     .addHelpText(
       "after",
       `

@@ -3,7 +3,7 @@
  * they lead to the Kubernetes API.
  */
 import { createHash } from "node:crypto";
-import type { Image, StackConfig } from "../config/schema";
+import type { Image, StackConfig } from "../config/schema/schema";
 import { defined } from "./defined";
 import { physicalName } from "./names";
 import { planDns } from "./network/dns";

@@ -1,5 +1,5 @@
 /** How requests reach applications: a network load balancer that leads to one pool, and the names of the applications. */
-import type { StackConfig, WorkerPool } from "../config/schema";
+import type { StackConfig, WorkerPool } from "../config/schema/schema";
 import { physicalName } from "./names";
 import type { SegmentName } from "./network/network";
 import { ROLE_SEGMENTS } from "./network/peers";

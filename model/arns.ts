@@ -3,7 +3,7 @@
  * computed here, so that no policy document has to wait for a resource.
  */
 
-import type { StackConfig } from "../config/schema";
+import type { StackConfig } from "../config/schema/schema";
 import { arn, bucketName, partitionOf, pathName, physicalName, roleArn } from "./names";
 import type { TalosRole } from "./talos-roles";
 

@@ -1,8 +1,9 @@
 /** What Palisade's AWS provider takes from the `aws:` keys of a stack, and warnings about the rest. */
-import type { IgnoreTags } from "../config/aws-settings";
+
 import type { Problem } from "../config/error";
-import type { StackConfig } from "../config/schema";
-import { render, renderName } from "../config/secret-text";
+import type { IgnoreTags } from "../config/read/aws-settings";
+import { render, renderName } from "../config/read/secret-text";
+import type { StackConfig } from "../config/schema/schema";
 
 /** Palisade's IAM policies, the cloud controller and the autoscaler find resources by these tags. */
 const OWN_PREFIXES = ["palisade:", "kubernetes.io/cluster/", "kubernetes.io/role/", "k8s.io/cluster-autoscaler/"];

@@ -1,7 +1,7 @@
 /** All images, charts and endpoints that the environment pulls from or connects to. An isolated site must mirror these. */
 
-import { findSchematic } from "../config/image-contents";
-import type { Image, StackConfig } from "../config/schema";
+import { findSchematic } from "../config/schema/image-contents";
+import type { Image, StackConfig } from "../config/schema/schema";
 import { FLUENT_BIT_IMAGE, KUBE_BENCH_IMAGE } from "./add-ons/pins";
 import { type AddOnsPlan, releasesOf } from "./add-ons/plan";
 import { chartFile } from "./add-ons/release";

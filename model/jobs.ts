@@ -1,6 +1,6 @@
 /** Functions that run on a schedule, each with a role, a log group and an alarm of the same name. */
-import { NEW_ACCOUNT_MEMORY_MIB } from "../config/backups-schema";
-import type { StackConfig } from "../config/schema";
+import { NEW_ACCOUNT_MEMORY_MIB } from "../config/schema/backups-schema";
+import type { StackConfig } from "../config/schema/schema";
 import { functionName, type JobKey, logGroupName } from "./arns";
 import { arn } from "./names";
 

@@ -1,5 +1,5 @@
 /** Customer-managed KMS keys, one per purpose, each with a policy for what its services really need. */
-import type { StackConfig } from "../config/schema";
+import type { StackConfig } from "../config/schema/schema";
 import { type KeyPurpose, keyAlias } from "./arns";
 import type { PolicyDocument } from "./iam/iam-document";
 import {

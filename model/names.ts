@@ -1,5 +1,5 @@
 /** Physical names and ARNs. Names that other systems refer to are fixed here, so that policy documents are complete in a preview. */
-import type { StackConfig } from "../config/schema";
+import type { StackConfig } from "../config/schema/schema";
 
 export const PROJECT = "palisade";
 

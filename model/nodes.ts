@@ -1,6 +1,6 @@
 /** Control planes with fixed identities and addresses, and worker groups, one per pool and zone. */
-import { isEnabled } from "../config/add-ons-schema";
-import type { Image, StackConfig, Volume, WorkerPool } from "../config/schema";
+import { isEnabled } from "../config/schema/add-ons-schema";
+import type { Image, StackConfig, Volume, WorkerPool } from "../config/schema/schema";
 import { labelsOf } from "./applications";
 import { defined } from "./defined";
 import { physicalName } from "./names";

@@ -1,8 +1,8 @@
 /** The whole plan as one frozen value: plain data, computed from the configuration and known before anything is created. */
 
 import type { Problem } from "../config/error";
-import { findSchematic } from "../config/image-contents";
-import type { StackConfig } from "../config/schema";
+import { findSchematic } from "../config/schema/image-contents";
+import type { StackConfig } from "../config/schema/schema";
 import { type AccessPlan, planAccess } from "./access";
 import { type AddOnsPlan, findAddOnProblems, planAddOns } from "./add-ons/plan";
 import { type ApplicationsPlan, planApplications } from "./applications";

@@ -1,8 +1,8 @@
 /** Checks that the pods of Talos and the add-ons fit on the nodes, by their requests. */
 import type { Problem } from "../config/error";
-import { architectureOf, estimateSize, familyOf, isBurstable } from "../config/instance-type";
-import type { StackConfig } from "../config/schema";
-import { render, renderPath } from "../config/secret-text";
+import { render, renderPath } from "../config/read/secret-text";
+import { architectureOf, estimateSize, familyOf, isBurstable } from "../config/schema/instance-type";
+import type { StackConfig } from "../config/schema/schema";
 import { planAddOns } from "./add-ons/plan";
 import { type Amounts, addUp, listPlannedPods, type PlannedPods } from "./add-ons/requests";
 import { planNetwork } from "./network/network";

@@ -1,9 +1,10 @@
 /** Private ECR repositories that workers pull from, and the registries of the add-ons that also publish on Docker Hub. */
-import { TALOS_IMAGE_OWNER, TALOS_IMAGE_SCHEMATIC } from "../config/contracts";
-import { listEcrSources } from "../config/ecr";
+
 import type { Problem } from "../config/error";
-import { readContents } from "../config/image-contents";
-import type { StackConfig } from "../config/schema";
+import { TALOS_IMAGE_OWNER, TALOS_IMAGE_SCHEMATIC } from "../config/schema/contracts";
+import { listEcrSources } from "../config/schema/ecr";
+import { readContents } from "../config/schema/image-contents";
+import type { StackConfig } from "../config/schema/schema";
 import { partitionOf } from "./names";
 
 /** As in AWS' managed policy AmazonEC2ContainerRegistryPullOnly, without its action for pull-through caches. */

@@ -1,5 +1,5 @@
 /** Secrets Manager: the cluster's secrets bundle and the configuration of each control plane, with the roles that may read them. */
-import type { StackConfig } from "../config/schema";
+import type { StackConfig } from "../config/schema/schema";
 import { deployRoleArns, type KeyPurpose, roleArnOf } from "./arns";
 import type { PolicyDocument } from "./iam/iam-document";
 import { pathName } from "./names";

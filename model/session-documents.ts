@@ -2,7 +2,7 @@
  * SSM session documents for the bastion. Their names include the environment. SSM-SessionManagerRunShell, which
  * sessions without a document use, applies to the whole account and region, so it's left alone.
  */
-import type { StackConfig } from "../config/schema";
+import type { StackConfig } from "../config/schema/schema";
 import { keyAlias, logGroupName } from "./arns";
 import { arn, physicalName } from "./names";
 import { addressAt, cidrSize } from "./network/cidr";

@@ -1,6 +1,6 @@
 /** Buckets: audit trail, backups and the token issuer in the home region, and one replica of the backups in each backup region. */
 
-import type { StackConfig } from "../config/schema";
+import type { StackConfig } from "../config/schema/schema";
 import { BACKUPS, hasOwnTrail } from "./arns";
 import { planSecondAccount, type SecondAccountPlan } from "./backups/second-account";
 import { defined } from "./defined";

@@ -1,5 +1,5 @@
 /** Short-lived talosconfigs: an IAM role for each role of Talos, the function that issues them, and its key. The daily check of certificates uses that key too. */
-import type { StackConfig } from "../config/schema";
+import type { StackConfig } from "../config/schema/schema";
 import { deployRoleArns, functionArn, functionName } from "./arns";
 import { tunnelGrants } from "./deploy-role/access-grants";
 import type { ConditionBlock, PolicyDocument } from "./iam/iam-document";

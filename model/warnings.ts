@@ -1,8 +1,9 @@
 /** Warnings about a valid stack file: settings that are risky, or that releases have read differently. */
-import { OLDEST_KUBERNETES } from "../config/add-ons-schema";
+
 import { formatProblem, type Problem } from "../config/error";
-import { warnOfHostnames } from "../config/namespace-args";
-import type { StackConfig } from "../config/schema";
+import { OLDEST_KUBERNETES } from "../config/schema/add-ons-schema";
+import { warnOfHostnames } from "../config/schema/namespace-args";
+import type { StackConfig } from "../config/schema/schema";
 import { warnOfAddOnValues } from "./add-ons/plan";
 import { warnOfVolumeTags } from "./add-ons/volumes";
 import { warnOfAwsSettings } from "./aws-provider";

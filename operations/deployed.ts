@@ -1,5 +1,5 @@
 /** A deployed environment, as operations see it. The caller provides the connections. */
-import type { StackConfig } from "../config/schema";
+import type { StackConfig } from "../config/schema/schema";
 import type { ClusterStatus, ClusterTarget } from "../model/control-plane/cluster-target";
 import type { Plan } from "../model/plan";
 import type { Dependencies, Session } from "./reconcile/session";

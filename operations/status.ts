@@ -1,7 +1,7 @@
 /** The rows of the command status. A source that cannot be read makes its rows unknown, and hides no others. */
 import { AutoScalingClient, DescribeInstanceRefreshesCommand } from "@aws-sdk/client-auto-scaling";
 import { CloudWatchClient, DescribeAlarmsCommand, type MetricAlarm } from "@aws-sdk/client-cloudwatch";
-import type { Product } from "../config/releases";
+import type { Product } from "../config/schema/releases";
 import { listAlarmNames } from "../model/monitoring/alarm-names";
 import { HEALTH_ALARMS, type HealthMetric, REFRESH_RUNBOOK } from "../model/monitoring/health";
 import { listSupportEnds } from "../model/monitoring/support";

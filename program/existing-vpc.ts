@@ -2,7 +2,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { rejectChanges } from "../components/cluster-watch";
 import { formatProblem } from "../config/error";
-import type { StackConfig } from "../config/schema";
+import type { StackConfig } from "../config/schema/schema";
 import type { Plan } from "../model/plan";
 import { LIMITS } from "../operations/aws-call";
 import { requireCaller } from "../operations/aws-identity";

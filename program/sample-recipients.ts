@@ -1,6 +1,6 @@
 /** A stack file that was copied from a sample would write backups that nobody can read, and the restore test would pass. */
 import { RunError } from "@pulumi/pulumi/errors";
-import { SAMPLE_RECIPIENTS } from "../config/backups-schema";
+import { SAMPLE_RECIPIENTS } from "../config/schema/backups-schema";
 import type { Plan } from "../model/plan";
 
 /** AWS uses these in its documentation, and so do the samples. */

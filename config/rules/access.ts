@@ -1,5 +1,5 @@
 /** Checks that the ways in are complete and fit the network. */
-import { architectureOf } from "../instance-type";
+import { architectureOf } from "../schema/instance-type";
 import { destinations, isBehindTransitGateway } from "./destinations";
 import { usesTransitGateway } from "./egress";
 import { type Rule, when } from "./rule";

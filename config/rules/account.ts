@@ -1,5 +1,5 @@
 /** Checks that region, zones and ARNs match. */
-import { arnPartition, zonesOf } from "../regions";
+import { arnPartition, zonesOf } from "../schema/regions";
 import { type Finding, type Rule, when } from "./rule";
 
 const zones: Rule = ({ account, protection }) => {

@@ -1,6 +1,6 @@
 /** Checks that the add-ons' settings have an effect, and that pools scale safely. */
-import type { AddOnName } from "../add-ons-schema";
-import { architectureOf, sizeOf } from "../instance-type";
+import type { AddOnName } from "../schema/add-ons-schema";
+import { architectureOf, sizeOf } from "../schema/instance-type";
 import { type Finding, type Rule, when } from "./rule";
 
 const checkInstalled: Rule = ({ addOns, applications, gitOps, workers }) => {

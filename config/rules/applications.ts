@@ -1,6 +1,6 @@
 /** Checks that what lets people reach applications is complete, and fits the network and the pools. */
-import { checkAllow } from "../allow";
-import { rejectUnservedHostnames } from "../hostnames";
+import { checkAllow } from "../schema/allow";
+import { rejectUnservedHostnames } from "../schema/hostnames";
 import { type Rule, when } from "./rule";
 import { lacksPrivateRoutes } from "./vpc";
 

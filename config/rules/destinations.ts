@@ -1,8 +1,9 @@
 /** Checks the networks that nodes send data to. Each needs a route, and must not overlap the cluster's networks. */
-import { type Cidr, contains, formatAddress, isPrivate, overlaps, parseCidr } from "../cidr";
-import { isEcrHost } from "../ecr";
-import { addressOf, hostOf, portOf } from "../host-schema";
-import { renderPath } from "../secret-text";
+
+import { renderPath } from "../read/secret-text";
+import { type Cidr, contains, formatAddress, isPrivate, overlaps, parseCidr } from "../schema/cidr";
+import { isEcrHost } from "../schema/ecr";
+import { addressOf, hostOf, portOf } from "../schema/host-schema";
 import { type Finding, type Rule, type Sections, when } from "./rule";
 import { lacksPrivateRoutes } from "./vpc";
 

@@ -1,9 +1,10 @@
 /** Checks `network.destinations`: each entry is of one kind, has a route, and can be told from the others. */
-import { type Cidr, isPrivate, isPublic, overlaps, parseCidr } from "../cidr";
-import { MAX_DESTINATION_CIDRS, MAX_DESTINATION_RULES, MAX_DESTINATIONS } from "../destination-schema";
-import { zonesOf } from "../regions";
-import { renderPath } from "../secret-text";
-import { MAX_SUBNETS } from "../vpc-schema";
+
+import { renderPath } from "../read/secret-text";
+import { type Cidr, isPrivate, isPublic, overlaps, parseCidr } from "../schema/cidr";
+import { MAX_DESTINATION_CIDRS, MAX_DESTINATION_RULES, MAX_DESTINATIONS } from "../schema/destination-schema";
+import { zonesOf } from "../schema/regions";
+import { MAX_SUBNETS } from "../schema/vpc-schema";
 import { type Finding, type Rule, type Sections, when } from "./rule";
 import { hasExistingVpc, lacksPrivateRoutes } from "./vpc";
 

@@ -1,8 +1,8 @@
 /** Checks that machine images are available in the region and fit the nodes. */
-import { AMAZON_LINUX_OWNER, TALOS_IMAGE_OWNER } from "../contracts";
-import { listEcrSources } from "../ecr";
-import { ECR_EXTENSION } from "../image-contents";
-import { arnPartition } from "../regions";
+import { AMAZON_LINUX_OWNER, TALOS_IMAGE_OWNER } from "../schema/contracts";
+import { listEcrSources } from "../schema/ecr";
+import { ECR_EXTENSION } from "../schema/image-contents";
+import { arnPartition } from "../schema/regions";
 import { type Rule, type Sections, when } from "./rule";
 
 interface Named {

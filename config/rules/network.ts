@@ -1,8 +1,9 @@
 /** Checks that networks don't overlap, that the private zone hides no name, and that there are addresses for every node. */
-import { type Cidr, overlaps, parseCidr } from "../cidr";
-import { MAX_NODES } from "../node-schema";
-import { REQUIRED_MIRRORS } from "../registry-schema";
-import { renderPath } from "../secret-text";
+
+import { renderPath } from "../read/secret-text";
+import { type Cidr, overlaps, parseCidr } from "../schema/cidr";
+import { MAX_NODES } from "../schema/node-schema";
+import { REQUIRED_MIRRORS } from "../schema/registry-schema";
 import { EGRESS_RULES } from "./egress";
 import { PRIVATE_ZONE_RULES } from "./private-zone";
 import { type Rule, type Sections, when } from "./rule";

@@ -1,7 +1,7 @@
 /** Checks that versions match, that instance types have the image's architecture, that control planes survive the loss of a zone, and that pods can run. */
-import { OLDEST_KUBERNETES } from "../add-ons-schema";
-import { contractOf } from "../contracts";
-import { architectureOf, isBurstable } from "../instance-type";
+import { OLDEST_KUBERNETES } from "../schema/add-ons-schema";
+import { contractOf } from "../schema/contracts";
+import { architectureOf, isBurstable } from "../schema/instance-type";
 import { IMAGE_RULES } from "./images";
 import { type Rule, type Sections, when } from "./rule";
 

@@ -1,7 +1,8 @@
 /** Checks the private hosted zone. It hides all other names at and below it from the VPC, so nodes must not need any of them. */
-import { hostOf } from "../host-schema";
-import { REQUIRED_MIRRORS } from "../registry-schema";
-import { renderPath } from "../secret-text";
+
+import { renderPath } from "../read/secret-text";
+import { hostOf } from "../schema/host-schema";
+import { REQUIRED_MIRRORS } from "../schema/registry-schema";
 import type { Rule, Sections } from "./rule";
 
 interface Domain {

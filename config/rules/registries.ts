@@ -1,7 +1,7 @@
 /** Checks that nodes can reach the ECR sources, and that each registry login would be used. */
-import { isEcrHost, listEcrSources } from "../ecr";
-import { hostOf } from "../host-schema";
-import { arnPartition, REGIONS } from "../regions";
+import { isEcrHost, listEcrSources } from "../schema/ecr";
+import { hostOf } from "../schema/host-schema";
+import { arnPartition, REGIONS } from "../schema/regions";
 import { type Finding, type Rule, when } from "./rule";
 
 const ecrSources: Rule = ({ account, applications, network, registryMirrors }) => {

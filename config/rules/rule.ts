@@ -1,6 +1,7 @@
 /** Rules that compare keys with each other. They only get the valid parts of a configuration, and ignore the rest. */
-import type { ConfigSections } from "../schema";
-import type { ValidPart } from "../valid-part";
+
+import type { ValidPart } from "../read/valid-part";
+import type { ConfigSections } from "../schema/schema";
 
 export type Sections = ValidPart<ConfigSections>;
 

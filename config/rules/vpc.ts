@@ -1,8 +1,9 @@
 /** Checks the keys of an existing VPC and of central egress, as far as that is possible without AWS. */
-import { type Cidr, contains, overlaps, parseCidr } from "../cidr";
-import { zonesOf } from "../regions";
-import { renderPath } from "../secret-text";
-import { MAX_SUBNETS, REQUIRED_TIERS, SHAREABLE_TIERS, TIERS, type Tier } from "../vpc-schema";
+
+import { renderPath } from "../read/secret-text";
+import { type Cidr, contains, overlaps, parseCidr } from "../schema/cidr";
+import { zonesOf } from "../schema/regions";
+import { MAX_SUBNETS, REQUIRED_TIERS, SHAREABLE_TIERS, TIERS, type Tier } from "../schema/vpc-schema";
 import { type Finding, type Rule, type Sections, when } from "./rule";
 
 const LIST = ["network", "subnets"] as const;

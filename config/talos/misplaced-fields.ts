@@ -1,6 +1,6 @@
 /** Fields that Talos knows, but rejects beside the documents that Palisade writes or on a worker. */
 import type { Problem } from "../error";
-import { partOf } from "../schema-walk";
+import { partOf } from "../read/schema-walk";
 import type { PatchStep } from "./patch-reader";
 import { getTalosTypes, MAIN_KIND } from "./types";
 

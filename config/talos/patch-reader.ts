@@ -1,8 +1,9 @@
 /** Reads a strategic merge patch as Talos' loader does (configloader/internal/decoder), and reports every mistake. */
-import { CONTRACTS } from "../contracts";
+
 import type { Problem } from "../error";
-import { render, renderName } from "../secret-text";
-import { nearest, unknownNameFix } from "../suggestion";
+import { render, renderName } from "../read/secret-text";
+import { nearest, unknownNameFix } from "../read/suggestion";
+import { CONTRACTS } from "../schema/contracts";
 import { type Locate, type PatchNode, parsePatchYaml } from "./patch-yaml";
 import { isNull, readScalar, resolveScalar } from "./scalars";
 import { ANY, dereference, findType, getTalosTypes, MAIN_KIND, type TalosType } from "./types";

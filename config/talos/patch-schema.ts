@@ -1,6 +1,6 @@
 /** The keys that hold Talos configuration patches. config/talos/patches.ts checks their contents. */
 import { z } from "zod";
-import { checked, key } from "../key";
+import { checked, key } from "../schema/key";
 
 const MOST_PATCHES = 50;
 

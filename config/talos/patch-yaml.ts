@@ -1,10 +1,10 @@
 /** Parses the YAML of a patch. Scalars stay text, because only Talos' types say what they mean. */
 import { isAlias, isScalar, isSeq, LineCounter, type ParsedNode, parseAllDocuments } from "yaml";
 import type { Problem } from "../error";
-import { DEEPEST } from "../json-text";
-import { objectNameFault } from "../object-name";
-import { renderName } from "../secret-text";
-import { findTextProblems, normalizeLineEnds, syntaxProblems } from "../stack-yaml";
+import { DEEPEST } from "../read/json-text";
+import { objectNameFault } from "../read/object-name";
+import { renderName } from "../read/secret-text";
+import { findTextProblems, normalizeLineEnds, syntaxProblems } from "../read/stack-yaml";
 import type { Scalar } from "./scalars";
 
 export type PatchNode = { readonly line: number } & (

@@ -1,10 +1,11 @@
 /** Reads the Talos patches of a stack file, inline or from their files. */
-import { contractOf } from "../contracts";
+
 import type { Problem } from "../error";
-import { readFileText } from "../file-text";
-import { isObject } from "../schema-walk";
-import { holdsKnownSecret, withoutPlaceholders } from "../secret-form";
-import { render, renderName, renderPath, secretPaths } from "../secret-text";
+import { readFileText } from "../read/file-text";
+import { isObject } from "../read/schema-walk";
+import { holdsKnownSecret, withoutPlaceholders } from "../read/secret-form";
+import { render, renderName, renderPath, secretPaths } from "../read/secret-text";
+import { contractOf } from "../schema/contracts";
 import { findMisplacedFields } from "./misplaced-fields";
 import { ESCAPED_PATCH, formatField, type PatchStep, readPatch } from "./patch-reader";
 import type { Locate } from "./patch-yaml";

@@ -1,6 +1,6 @@
 /** Reads scalars as Talos' YAML library (go.yaml.in/yaml/v4) does: the field's type decides what a text means. */
 import { isValid as isAddress, isValidCIDR } from "ipaddr.js";
-import type { Fault } from "../key";
+import type { Fault } from "../schema/key";
 import type { TalosType } from "./types";
 
 export interface Scalar {

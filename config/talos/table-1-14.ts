@@ -1,4 +1,4 @@
-/** Generated from Talos 1.14 by test/talos/types.judge.ts: do not edit. */
+/** Generated from Talos 1.14 by test/e2e/talos/types.judge.ts: do not edit. */
 export const TABLE: string = `
 kind v1alpha1 v1alpha1.Config
 kind BGPInstanceConfig network.BGPInstanceConfig named

@@ -8,12 +8,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { crc32 } from "node:zlib";
-import { GIB } from "../../cli/ami/disk";
-import { loadEnvironment } from "../../cli/environment";
-import { ROOT } from "../../cli/root";
-import { heading, table } from "../../cli/terminal";
-import { readSampleDisk } from "../../rehearsal/ami/disk";
-import { awsVariables } from "../../rehearsal/aws-api/aws-api";
+import { GIB } from "../../cli/commands/ami/disk";
+import { loadEnvironment } from "../../cli/lib/environment";
+import { ROOT } from "../../cli/lib/root";
+import { heading, table } from "../../cli/lib/terminal";
+import { readSampleDisk } from "../../test/rigs/ami/disk";
+import { awsVariables } from "../../test/rigs/aws-api/aws-api";
 import { processRun } from "./process-run";
 
 const [SECTOR, MIB] = [512, 1024 ** 2];

@@ -1,7 +1,7 @@
 /** Times previews of examples/shop, and of many namespaces, against the same stack file with only the cluster. */
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { heading, progress, table } from "../../cli/terminal";
+import { heading, progress, table } from "../../cli/lib/terminal";
 import { copyExample, PALISADE } from "../example-project";
 import { processRun, spreadOf } from "./process-run";
 

@@ -2,21 +2,21 @@
 import { createReadStream, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { cpus, loadavg } from "node:os";
 import { dirname, join } from "node:path";
-import { ExpectedError } from "../../cli/exit";
-import { ROOT } from "../../cli/root";
-import { cleanUpOnSignal } from "../../cli/run-command";
-import { heading, table, tell } from "../../cli/terminal";
+import { ExpectedError } from "../../cli/lib/exit";
+import { ROOT } from "../../cli/lib/root";
+import { cleanUpOnSignal } from "../../cli/lib/run-command";
+import { heading, table, tell } from "../../cli/lib/terminal";
 import type { SavedBackup } from "../../operations/backup/backup";
 import { FILES } from "../../operations/backup/store";
 import type { Bytes } from "../../pki/age-stream";
 import { renderBundle } from "../../pki/bundle-yaml";
 import { clientCertificate } from "../../pki/client-certificate";
-import { awsVariables } from "../../rehearsal/aws-api/aws-api";
-import { runFunction } from "../../rehearsal/aws-api/function-run";
-import type { AwsCall, Reply } from "../../rehearsal/drill/moto";
-import { Site } from "../../rehearsal/drill/site";
-import { build } from "../../rehearsal/lab";
-import { builtProgram } from "../../rehearsal/lab/programs";
+import { awsVariables } from "../../test/rigs/aws-api/aws-api";
+import { runFunction } from "../../test/rigs/aws-api/function-run";
+import type { AwsCall, Reply } from "../../test/rigs/drills/moto";
+import { Site } from "../../test/rigs/drills/site";
+import { builtProgram } from "../../test/rigs/lab/programs";
+import { build } from "../../test/rigs/lab/run";
 import type { Filling } from "./fill-etcd";
 
 type Usage = Readonly<Record<"wall" | "cpu" | "peak" | "anonymous", number>>;
@@ -87,7 +87,7 @@ async function fill(site: Site, mib: number): Promise<void> {
     hours: 1,
   });
   const pid = readFileSync(site.file(`nodes/${NODE}/pid`), "utf8").trim();
-  const script = ["--require", join(ROOT, "loader/typescript.cjs"), join(__dirname, "fill-etcd.ts")];
+  const script = ["--require", join(ROOT, "cli/loader.cjs"), join(__dirname, "fill-etcd.ts")];
   const filling: Filling = { ...client, ca: authority.crt, mib };
   await run(site, ["nsenter", `--target=${pid}`, "--net", process.execPath, ...script], JSON.stringify(filling));
 }

@@ -3,10 +3,10 @@ import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import { ExpectedError } from "../../cli/exit";
-import type { State } from "../../cli/judge";
-import { ROOT } from "../../cli/root";
-import { progress } from "../../cli/terminal";
+import type { State } from "../../cli/evaluate/judge";
+import { ExpectedError } from "../../cli/lib/exit";
+import { ROOT } from "../../cli/lib/root";
+import { progress } from "../../cli/lib/terminal";
 import { manifests, terraformPlan } from "./terraform-plan";
 
 const VERSION = "3.3.30";

@@ -1,6 +1,6 @@
 /** Makes a large state from a recorded one, by copying its buckets, keys, roles, secrets, functions and alarms many times. */
-import type { State } from "../../cli/judge";
-import type { StateResource } from "../../cli/state-view";
+import type { State } from "../../cli/evaluate/judge";
+import type { StateResource } from "../../cli/evaluate/state-view";
 
 /** Types that aren't copied, because a stack has only one environment, network and set of nodes. */
 const ONCE = /^(?:pulumi:|palisade:|talos:|aws:(?:autoscaling|cloudtrail|ec2\w*|lb|route53|vpc)\/)/;

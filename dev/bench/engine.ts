@@ -2,12 +2,12 @@
 import { existsSync, mkdtempSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { loadEnvironment } from "../../cli/environment";
-import { compilePolicyPack } from "../../cli/policy-pack";
-import { ROOT } from "../../cli/root";
-import { heading, progress } from "../../cli/terminal";
-import { type EngineRun, EngineStack, engineFailure } from "../../rehearsal/engine/engine-stack";
-import { findPulumi } from "../../rehearsal/engine/pulumi-command";
+import { compilePolicyPack } from "../../cli/commands/policy/policy-pack";
+import { loadEnvironment } from "../../cli/lib/environment";
+import { ROOT } from "../../cli/lib/root";
+import { heading, progress } from "../../cli/lib/terminal";
+import { type EngineRun, EngineStack, engineFailure } from "../../test/rigs/engine/engine-stack";
+import { findPulumi } from "../../test/rigs/engine/pulumi-command";
 import { processRun, spreadOf } from "./process-run";
 import { spreads } from "./spreads";
 

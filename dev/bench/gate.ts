@@ -2,8 +2,8 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { ROOT } from "../../cli/root";
-import { heading, progress } from "../../cli/terminal";
+import { ROOT } from "../../cli/lib/root";
+import { heading, progress } from "../../cli/lib/terminal";
 import { checkovRun, findCheckov, writeForCheckov } from "./checkov";
 import { processRun, spreadOf } from "./process-run";
 import { recordStaging } from "./recorded-staging";

@@ -2,9 +2,9 @@
 import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { loadEnvironment } from "../../cli/environment";
-import { ExpectedError } from "../../cli/exit";
-import { ROOT } from "../../cli/root";
+import { loadEnvironment } from "../../cli/lib/environment";
+import { ExpectedError } from "../../cli/lib/exit";
+import { ROOT } from "../../cli/lib/root";
 import { renderMachineConfig } from "../../model/machine/documents";
 import { allMachines } from "../../model/machine/plan";
 import { renderBundle } from "../../pki/bundle-yaml";

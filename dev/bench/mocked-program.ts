@@ -5,8 +5,8 @@
 import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
-import { ROOT } from "../../cli/root";
-import { parseStackFile, readStackFile } from "../../config/stack-file";
+import { ROOT } from "../../cli/lib/root";
+import { parseStackFile, readStackFile } from "../../config/read/stack-file";
 
 async function run(environment: string, file: string | undefined): Promise<void> {
   const stackFile =

@@ -3,8 +3,8 @@
  * the policies to find them all, and the benchmark runs checkov on the same resources.
  */
 
-import type { State } from "../../cli/judge";
-import type { StateResource } from "../../cli/state-view";
+import type { State } from "../../cli/evaluate/judge";
+import type { StateResource } from "../../cli/evaluate/state-view";
 import type { ItemId } from "../../policy/checklist/checklist";
 
 export interface PlantedDefect {

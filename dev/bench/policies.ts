@@ -2,9 +2,9 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { judge, type State } from "../../cli/judge";
-import { ROOT } from "../../cli/root";
-import { heading, progress, table } from "../../cli/terminal";
+import { judge, type State } from "../../cli/evaluate/judge";
+import { ROOT } from "../../cli/lib/root";
+import { heading, progress, table } from "../../cli/lib/terminal";
 import { RULES } from "../../policy/catalogue";
 import { type CheckovFinding, checkovRun, findCheckov, writeForCheckov } from "./checkov";
 import { copiedState } from "./copied-state";

@@ -1,7 +1,7 @@
 /** Runs a command as a whole process, and times it from start to exit. */
 import { spawn } from "node:child_process";
-import { ExpectedError } from "../../cli/exit";
-import { ROOT } from "../../cli/root";
+import { ExpectedError } from "../../cli/lib/exit";
+import { ROOT } from "../../cli/lib/root";
 
 export interface Run {
   readonly milliseconds: number;

@@ -1,8 +1,8 @@
 /** Times the reachability proof on a made-up network with 1,000 security group rules. */
 
-import { reachableFlows } from "../../cli/reach/flows";
-import { outputsView, type StateResource } from "../../cli/state-view";
-import { heading, progress, table } from "../../cli/terminal";
+import { reachableFlows } from "../../cli/commands/reach/flows";
+import { outputsView, type StateResource } from "../../cli/evaluate/state-view";
+import { heading, progress, table } from "../../cli/lib/terminal";
 import { StackView } from "../../policy/stack/stack";
 import { spreadOf } from "./process-run";
 

@@ -1,10 +1,11 @@
 /** Staging as the policies get it, with the values of its throw-away secrets. A process can record only once. */
-import { loadEnvironment } from "../../cli/environment";
-import type { State } from "../../cli/judge";
-import { recordProgram } from "../../cli/program";
-import { ROOT } from "../../cli/root";
-import { progress } from "../../cli/terminal";
-import { ThrowAwayKeys } from "../../sandbox/throw-away-keys";
+
+import type { State } from "../../cli/evaluate/judge";
+import { recordProgram } from "../../cli/evaluate/program";
+import { loadEnvironment } from "../../cli/lib/environment";
+import { ROOT } from "../../cli/lib/root";
+import { progress } from "../../cli/lib/terminal";
+import { ThrowAwayKeys } from "../../cli/offline/throw-away-keys";
 
 let recorded: State | undefined;
 

@@ -1,4 +1,4 @@
-import { table } from "../../cli/terminal";
+import { table } from "../../cli/lib/terminal";
 import { spreadOf } from "./process-run";
 
 /** A table of the figures of several runs, with one row for each subject. */

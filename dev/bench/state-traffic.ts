@@ -2,11 +2,11 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { S3 } from "@aws-sdk/client-s3";
-import { Backend } from "../../cli/bootstrap/backend";
-import { ExpectedError } from "../../cli/exit";
-import { ROOT } from "../../cli/root";
-import { heading, progress, table } from "../../cli/terminal";
-import { MotoProject } from "../../rehearsal/providers/moto-project";
+import { Backend } from "../../cli/commands/bootstrap/backend";
+import { ExpectedError } from "../../cli/lib/exit";
+import { ROOT } from "../../cli/lib/root";
+import { heading, progress, table } from "../../cli/lib/terminal";
+import { MotoProject } from "../../test/rigs/providers/moto-project";
 
 const ENVIRONMENT = "dev";
 const STACK_FILE = join(ROOT, "examples", "minimal", `Pulumi.${ENVIRONMENT}.yaml`);

@@ -1,5 +1,5 @@
 /** Converts a state's resources to checkov's input: a Terraform plan as JSON, and Kubernetes manifests. For comparisons only. */
-import type { State } from "../../cli/judge";
+import type { State } from "../../cli/evaluate/judge";
 
 type Properties = Readonly<Record<string, unknown>>;
 

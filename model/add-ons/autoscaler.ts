@@ -1,5 +1,5 @@
 /** cluster-autoscaler: adds nodes for pods that find no room, and removes nodes that nobody needs. */
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { podIdentity } from "../iam/pod-identity";
 import type { NetworkPlan } from "../network/network";
 import { planWorkers } from "../nodes";

@@ -1,5 +1,5 @@
 /** cert-manager: gets the certificate of the applications' domain, and renews it. */
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { podIdentity } from "../iam/pod-identity";
 import { CERT_MANAGER as ACCOUNT } from "./accounts";
 import { CERT_MANAGER } from "./pins";

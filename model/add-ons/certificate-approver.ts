@@ -1,6 +1,6 @@
 /** Approves the serving certificates of kubelets. Nothing in Kubernetes does that, and without it logs, exec and metrics fail. */
 
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { getNodeDomain } from "../names";
 import { type NetworkPlan, segmentOf } from "../network/network";
 import { CERTIFICATE_APPROVER } from "./pins";

@@ -1,5 +1,5 @@
 /** Cilium: the pod network, and services without kube-proxy. */
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { GATEWAY_NODES, planApplications } from "../applications";
 import { podSecurityLabels } from "../kubernetes/namespace";
 import { KUBE_PRISM_PORT } from "../machine/network";

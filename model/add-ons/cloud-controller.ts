@@ -1,5 +1,5 @@
 /** The AWS cloud controller: gives nodes their provider ID, addresses and zone, and deletes nodes whose instance is gone. */
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { CLOUD_CONTROLLER, selectImage } from "./pins";
 import { API_ON_LOOPBACK, FROM_THE_START, ON_CONTROL_PLANES, RESTRICTED_CONTAINER, RESTRICTED_POD } from "./placement";
 import { type ReleasePlan, tagOf } from "./release";

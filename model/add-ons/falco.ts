@@ -1,6 +1,6 @@
 /** Falco watches system calls on every node. It prints what it finds, and the log forwarder takes it from there. */
 import { stringify } from "yaml";
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { chooseImageName } from "../registries";
 import { FALCO } from "./pins";
 import { RESTRICTED_CONTAINER, WORKING_NODES } from "./placement";

@@ -1,5 +1,5 @@
 /** Flux: applies what application teams have in their repositories. */
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { FLUX } from "./pins";
 import { ON_CONTROL_PLANES, TOLERATES_CONTROL_PLANES, WORKING_NODES } from "./placement";
 import { partsOf, type ReleasePlan } from "./release";

@@ -2,11 +2,11 @@
  * What kube-bench reports for a correct Talos node, and why (checklist CMP-02). It has no profile for Talos, so it looks for files that kubeadm writes, and for
  * arguments that Talos sets in files.
  *
- * As in Talos' documentation, it runs as a pod that sees the host's processes but not its files. test/lab/agents.lab.ts confirms the results for benchmark 1.12
+ * As in Talos' documentation, it runs as a pod that sees the host's processes but not its files. test/e2e/lab/agents.lab.ts confirms the results for benchmark 1.12
  * with contract 1.14. The failures for 1.10 are from that documentation, and the others are derived from the text of the checks and from Talos' arguments.
  */
 
-import type { ScrapedComponent } from "../../config/applications-schema";
+import type { ScrapedComponent } from "../../config/schema/applications-schema";
 
 export const KUBE_BENCH_BENCHMARKS = ["1.10", "1.11", "1.12"] as const;
 export type KubeBenchBenchmark = (typeof KUBE_BENCH_BENCHMARKS)[number];

@@ -1,5 +1,5 @@
 /** Runs kube-bench daily on a control plane and on a worker, and prints where its result isn't the expected one. */
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { type KubernetesObject, type ObjectGroup, OURS } from "../kubernetes/object";
 import { contractOf } from "../machine/contract";
 import { chooseImageName } from "../registries";

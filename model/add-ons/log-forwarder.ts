@@ -5,7 +5,7 @@
  */
 import { createHash } from "node:crypto";
 import { stringify } from "yaml";
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { ALERTS, type LogGroupKey, logGroupName } from "../arns";
 import { defined } from "../defined";
 import { podIdentity } from "../iam/pod-identity";

@@ -1,5 +1,5 @@
 /** metrics-server: provides data for `kubectl top` and for pod autoscaling. */
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { METRICS_SERVER } from "./pins";
 import { ON_CONTROL_PLANES, replicasOf, TOLERATES_CONTROL_PLANES, WORKING_NODES } from "./placement";
 import { type ReleasePlan, tagOf } from "./release";

@@ -1,5 +1,5 @@
 /** Where add-on pods run, and how they reach the API before there is a pod network. */
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { KUBE_PRISM_PORT } from "../machine/network";
 
 export const CONTROL_PLANE = "node-role.kubernetes.io/control-plane";

@@ -1,5 +1,5 @@
 /** The CPU and memory that the planned pods of add-ons request, with the stack file's Helm values. */
-import { partOf } from "../../config/schema-walk";
+import { partOf } from "../../config/read/schema-walk";
 import { type AddOnsPlan, isRelease } from "./plan";
 import { parseQuantity } from "./quantity";
 import { ADD_ON_WORKLOADS, type AddOnWorkload } from "./workloads";

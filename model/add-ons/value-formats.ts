@@ -1,6 +1,7 @@
 /** What the charts, and the programs that they start, accept for each tuning value other than `resources`. */
-import type { AddOnName } from "../../config/add-ons-schema";
-import { partOf } from "../../config/schema-walk";
+
+import { partOf } from "../../config/read/schema-walk";
+import type { AddOnName } from "../../config/schema/add-ons-schema";
 import type { ChartValues } from "./release";
 
 export interface ValueFault {

@@ -1,7 +1,7 @@
 /** Volumes for pods: the driver for EBS, and the controller that takes snapshots through it. */
 import type { Problem } from "../../config/error";
-import type { StackConfig } from "../../config/schema";
-import { renderPath } from "../../config/secret-text";
+import { renderPath } from "../../config/read/secret-text";
+import type { StackConfig } from "../../config/schema/schema";
 import { podIdentity } from "../iam/pod-identity";
 import { physicalName } from "../names";
 import { VOLUME_DRIVER as DRIVER_ACCOUNT } from "./accounts";

@@ -1,5 +1,5 @@
 /** Backups: where they are, the functions that write and test them, and snapshots of volumes. */
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import type { Chart } from "../add-ons/release";
 import { keyAlias } from "../arns";
 import { listCopyRegions } from "../iam/backup-policies";

@@ -2,7 +2,7 @@
  * The second account's side of the replication, for its own administrators to deploy. It is a CloudFormation template
  * so that neither the deploy role nor Pulumi's state has any part in it.
  */
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { roleArnOf } from "../arns";
 import { deny } from "../iam/bucket-policies";
 import type { PolicyDocument, Statement } from "../iam/iam-document";

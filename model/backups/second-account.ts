@@ -1,5 +1,5 @@
 /** The copy of the backups in another AWS account. That account owns the bucket and the key: the stack only replicates. */
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { bucketArn, physicalName } from "../names";
 
 export interface SecondAccountPlan {

@@ -3,7 +3,7 @@
  * report stores it, so each side is described by its own version of Palisade. Whatever is missing is unknown.
  */
 import { z } from "zod";
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { configurationDigests, digestNode } from "../machine/digests";
 import type { Plan } from "../plan";
 import { encodeUserData, renderCanonical } from "../user-data";

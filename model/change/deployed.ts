@@ -2,8 +2,9 @@
  * The configuration that a stack's state shows. It is read from the resources themselves, and from no stored copy of the
  * stack file, so it also holds after a failed run and for the state of every release.
  */
-import { architectureOf } from "../../config/instance-type";
-import { isObject, partOf, readPath } from "../../config/schema-walk";
+
+import { isObject, partOf, readPath } from "../../config/read/schema-walk";
+import { architectureOf } from "../../config/schema/instance-type";
 import { CONFIGURATION_TAG } from "../control-plane/cluster-target";
 import { readFixedSettings } from "../control-plane/single-node";
 import { defined } from "../defined";

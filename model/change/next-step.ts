@@ -1,6 +1,6 @@
 /** Chooses the next step of an upgrade, and says until when it can be reverted. */
-import { contractOf } from "../../config/contracts";
-import { findSeries, type Product, RELEASES } from "../../config/releases";
+import { contractOf } from "../../config/schema/contracts";
+import { findSeries, type Product, RELEASES } from "../../config/schema/releases";
 import { byRelease, type ClusterStatus, minorOf } from "../control-plane/cluster-target";
 
 /** As the stack file writes them: "v1.14.1" and "1.36.2". */

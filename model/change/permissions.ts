@@ -1,7 +1,7 @@
 /** What `bootstrap` writes for an environment, to tell whether a change needs it again. */
 
 import { z } from "zod";
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { deployRoleArns } from "../arns";
 import { type BoundaryPolicy, boundaryPolicy } from "../deploy-role/boundary";
 import { buildPodBoundary } from "../deploy-role/pod-boundary";

@@ -1,8 +1,8 @@
 /** The stack file's values by key, in a form in which only a change of meaning is a difference. */
 import { createHash } from "node:crypto";
-import { quotaSchema } from "../../config/quota-schema";
-import { SECRET_KEYS, type StackConfig } from "../../config/schema";
-import { isObject, readPath } from "../../config/schema-walk";
+import { isObject, readPath } from "../../config/read/schema-walk";
+import { quotaSchema } from "../../config/schema/quota-schema";
+import { SECRET_KEYS, type StackConfig } from "../../config/schema/schema";
 import type { PatchStep } from "../../config/talos/patch-reader";
 import { deployRoleArns } from "../arns";
 import { selectRef } from "../kubernetes/git-ops";

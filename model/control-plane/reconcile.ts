@@ -1,7 +1,7 @@
 /** The function `reconcile`, which joins control planes to the cluster: what it's told, and what triggers it. */
 
-import { isEnabled } from "../../config/add-ons-schema";
-import type { StackConfig } from "../../config/schema";
+import { isEnabled } from "../../config/schema/add-ons-schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { CLUSTER_MARKERS, functionArn, functionName } from "../arns";
 import { defined } from "../defined";
 import type { ClusterPlan } from "../machine/plan";

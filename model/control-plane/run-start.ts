@@ -1,5 +1,5 @@
 /** What a run of `pulumi up` decides from the plan, the stack's state and the function's first answer. */
-import { architectureOf } from "../../config/instance-type";
+import { architectureOf } from "../../config/schema/instance-type";
 import type { AddOnsPlan } from "../add-ons/plan";
 import type { Deployed } from "../change/deployed";
 import { configurationDigests } from "../machine/digests";

@@ -3,7 +3,7 @@
  * administrator's kubectl and `npm run reconcile`.
  */
 
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { CLUSTER_MARKERS, listEventRegions, logGroupArn, roleArnOf, topicArn, viaService } from "../arns";
 import { arn, bucketArn, bucketName, physicalName } from "../names";
 import { TALOS_ROLE_NAMES } from "../talos-roles";

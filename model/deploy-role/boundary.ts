@@ -1,6 +1,6 @@
 /** The permissions boundary of the environment's roles: whatever policies they get, they can do no more than this. */
 
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import type { Statement } from "../iam/iam-document";
 import { planRoles, type RolePlan } from "../iam/roles";
 import { arn, bucketArn, bucketName, partitionOf, pathName, physicalName, roleArn } from "../names";

@@ -1,6 +1,6 @@
 /** EC2. The IDs of its resources aren't known before they exist, so tags identify the environment. */
-import type { StackConfig } from "../../config/schema";
-import type { Tier } from "../../config/vpc-schema";
+import type { StackConfig } from "../../config/schema/schema";
+import type { Tier } from "../../config/schema/vpc-schema";
 import { defined } from "../defined";
 import type { ConditionBlock } from "../iam/iam-document";
 import { arn, partitionOf } from "../names";

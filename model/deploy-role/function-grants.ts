@@ -1,5 +1,5 @@
 /** Functions, alarms, the dashboard and scheduled snapshots. They go into policies with room: a role can have ten. */
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { FUNCTIONS, functionArn, JOBS } from "../arns";
 import { arn, physicalName } from "../names";
 import { calledIn, type Grant, granting, limitToNew, made, own } from "./grant";

@@ -1,5 +1,5 @@
 /** One statement of the deploy role, with actions that a configuration may not all need. */
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { defined } from "../defined";
 import type { ConditionBlock } from "../iam/iam-document";
 import { arn } from "../names";

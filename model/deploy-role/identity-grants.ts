@@ -1,5 +1,5 @@
 /** Roles, who may use them, and service-linked roles. No users, access keys or managed policies, and never the deploy role itself. */
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { autoscalingRoleArn, deployRoleArns, type RoleKey, roleArnOf, roleNameOf } from "../arns";
 import { defined } from "../defined";
 import { identityProviderArn } from "../iam/pod-identity";

@@ -1,5 +1,5 @@
 /** What the commands for backups and incidents need beyond the rights of `pulumi up`. */
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { BACKUPS, INCIDENTS, incidentsBucket, viaService } from "../arns";
 import { arn, bucketArn, bucketName, partitionOf, physicalName } from "../names";
 import { arnsIn, calledIn, type Grant, granting, keyRegions, made, own } from "./grant";

@@ -1,5 +1,5 @@
 /** Load balancers and worker groups. */
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { arn, physicalName } from "../names";
 import { calledIn, type Grant, granting, keepsTag, made, own, staysOwn } from "./grant";
 

@@ -1,5 +1,5 @@
 /** The permissions boundary of applications' roles. Add-ons keep the environment's, so no team's entry can widen or break them. */
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { physicalName } from "../names";
 import { type BoundaryPolicy, boundaryPolicy } from "./boundary";
 import { toStatements } from "./team-permissions";

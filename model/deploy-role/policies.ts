@@ -1,7 +1,7 @@
 /** The managed policies of the role that runs `pulumi preview`, `up`, `refresh` and `destroy` for one environment. */
 
 import { ConfigError } from "../../config/error";
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { defined } from "../defined";
 import { IAM_LIMITS, measurePolicy, type PolicyDocument, type Statement } from "../iam/iam-document";
 import { physicalName } from "../names";

@@ -1,6 +1,6 @@
 /** DNS, logs, session documents, the trail and the alarms. */
 
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import {
   type EventRuleKey,
   eventRuleName,

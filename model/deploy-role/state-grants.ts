@@ -1,5 +1,5 @@
 /** Pulumi's own state and secrets: what `pulumi` itself reads and writes, whatever the program creates. */
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { defined } from "../defined";
 import { bucketArn, PROJECT } from "../names";
 import { actions, type Grant } from "./grant";

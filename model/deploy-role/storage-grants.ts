@@ -1,5 +1,5 @@
 /** Keys, buckets and secrets. */
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { type KeyPurpose, keyAlias, secretArnPattern, viaService } from "../arns";
 import { arn, bucketArn, bucketName } from "../names";
 import { BUNDLE_SECRET, MACHINE_CONFIG_SECRET } from "../secrets";

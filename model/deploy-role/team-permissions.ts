@@ -1,5 +1,5 @@
 /** What the stack file adds to the deploy role, for the resources that a team's program creates beside the cluster. */
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { defined } from "../defined";
 import type { Statement } from "../iam/iam-document";
 import { physicalName } from "../names";

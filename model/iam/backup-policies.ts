@@ -1,5 +1,5 @@
 /** What the roles that write and test backups may do. */
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { BACKUPS, keyAlias, RESTORE_TEST_CONDITION, viaService } from "../arns";
 import { arn, bucketArn, bucketName, clusterTags, partitionOf } from "../names";
 import { RESTORE_TEST_RECORD } from "./bucket-policies";

@@ -1,6 +1,6 @@
 /** Bucket policies: TLS only, this account only, and who may write. */
 
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { BACKUPS, deployRoleArns, roleArnOf, trailArn } from "../arns";
 import { defined } from "../defined";
 import { bucketArn, bucketName } from "../names";

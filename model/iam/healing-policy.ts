@@ -1,5 +1,5 @@
 /** IAM permissions of the reconcile function for starting and rebooting control plane nodes. */
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { keyAlias, viaService } from "../arns";
 import { ISOLATED_TAG } from "../control-plane/cluster-target";
 import { arn } from "../names";

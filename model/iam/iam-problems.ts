@@ -1,6 +1,6 @@
 /** Configurations whose IAM documents AWS would reject or ignore. */
 import type { Problem } from "../../config/error";
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { buildPodBoundary } from "../deploy-role/pod-boundary";
 import { buildInlinePolicy } from "../deploy-role/team-permissions";
 import { physicalName } from "../names";

@@ -2,7 +2,7 @@
  * Key policy statements. Using a key is granted to a service, through a service (ViaService) or to a named role. The
  * account root may only administer it.
  */
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import {
   autoscalingRoleArn,
   deployRoleArns,

@@ -2,7 +2,7 @@
  * AWS rights for pods. AWS trusts tokens of service accounts, because it can read who issues them and with which key in
  * two public files. A role names the one service account that may assume it.
  */
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { type RoleKey, roleArnOf } from "../arns";
 import { type PodIdentity, podIdentityFor, TOKEN_AUDIENCE } from "../kubernetes/aws-identity";
 import { arn } from "../names";

@@ -1,6 +1,6 @@
 /** What the add-ons may do in AWS. Each has a role of its own, which only its service account can assume. */
 
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { ALERTS, keyAlias, logGroupArn, viaService } from "../arns";
 import { arn, clusterTags, partitionOf, physicalName } from "../names";
 import type { PolicyDocument } from "./iam-document";

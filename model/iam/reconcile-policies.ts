@@ -1,5 +1,5 @@
 /** What the role of the function `reconcile` may do besides reading the configurations of control planes. */
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { CLUSTER_MARKERS, type FunctionKey, functionArn, logGroupArn } from "../arns";
 import { arn, bucketArn, bucketName, physicalName } from "../names";
 import { planApiLoadBalancers } from "../network/api-load-balancer";

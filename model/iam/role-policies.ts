@@ -1,5 +1,5 @@
 /** Trust policies and permissions of the environment's IAM roles. */
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { type KeyPurpose, keyAlias, type LogGroupKey, logGroupArn, secretArnPattern, viaService } from "../arns";
 import { planSecondAccount } from "../backups/second-account";
 import { defined } from "../defined";

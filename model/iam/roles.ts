@@ -1,6 +1,6 @@
 /** IAM roles of the environment. All their ARNs are known from names in the plan. */
 
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { CERT_MANAGER, CLUSTER_AUTOSCALER, LOG_FORWARDER, VOLUME_DRIVER } from "../add-ons/accounts";
 import { hasOwnTrail, hasReplicas, type JobKey, type RoleKey, roleArnOf, roleNameOf } from "../arns";
 import { defined } from "../defined";

@@ -3,7 +3,7 @@
  * itself: there is no webhook that could be down.
  */
 
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { KUBE_BENCH_IMAGE } from "../add-ons/pins";
 import { CONTROL_PLANE } from "../add-ons/placement";
 import { chooseImageName } from "../registries";

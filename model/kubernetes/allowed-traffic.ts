@@ -2,7 +2,7 @@
  * Exceptions from a namespace's default deny. Kubernetes' own policies say what they can. They can't name the API server
  * or the gateway, whose traffic has a node's address: for those there are Cilium's.
  */
-import { type Allowed, type Pods, readPods } from "../../config/allow";
+import { type Allowed, type Pods, readPods } from "../../config/schema/allow";
 import type { DestinationPlan } from "../network/destinations";
 import { type KubernetesObject, OURS } from "./object";
 

@@ -1,6 +1,7 @@
 /** In 27369fb, every key in `from` and `to` of an `ApplicationNamespace` was a pod label. Later, some got a meaning. */
-import { type AllowContext, checkEntry, hasPodLabels } from "../../config/allow";
-import { isObject } from "../../config/schema-walk";
+
+import { isObject } from "../../config/read/schema-walk";
+import { type AllowContext, checkEntry, hasPodLabels } from "../../config/schema/allow";
 
 type Entry = Readonly<Record<string, unknown>>;
 

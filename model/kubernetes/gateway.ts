@@ -1,6 +1,6 @@
 /** Where requests enter the cluster: one gateway for all applications, and its certificate. */
 
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { type ApplicationsPlan, planApplications } from "../applications";
 import { POD_NETWORK } from "./cluster-dns";
 import { namespaceObjects, REACHABLE } from "./namespace";

@@ -1,7 +1,7 @@
 /** Namespaces of application teams whose contents come from a repository, and the namespace of Flux, which brings them. */
 
-import { isOciUrl, REF_KEYS, type Repository } from "../../config/git-ops-schema";
-import type { StackConfig } from "../../config/schema";
+import { isOciUrl, REF_KEYS, type Repository } from "../../config/schema/git-ops-schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { ARTIFACTS_PORT, FLUX_ACCOUNT, FLUX_NAMESPACE } from "../add-ons/flux";
 import type { Surroundings } from "./allowed-traffic";
 import { POD_NETWORK } from "./cluster-dns";

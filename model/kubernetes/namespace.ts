@@ -1,9 +1,10 @@
 /** A namespace that is closed until something is allowed: pod security, a quota, defaults, and no traffic in either direction. */
-import type { Allowed } from "../../config/allow";
+
 import { ConfigError, formatProblem } from "../../config/error";
-import type { ServedDomain } from "../../config/hostnames";
-import { checkNamespaceArgs, warnOfHostnames } from "../../config/namespace-args";
-import { DEFAULT_QUOTA, type Quota } from "../../config/quota-schema";
+import type { Allowed } from "../../config/schema/allow";
+import type { ServedDomain } from "../../config/schema/hostnames";
+import { checkNamespaceArgs, warnOfHostnames } from "../../config/schema/namespace-args";
+import { DEFAULT_QUOTA, type Quota } from "../../config/schema/quota-schema";
 import { defined } from "../defined";
 import { allowGateway, allowObjects, type Surroundings } from "./allowed-traffic";
 import { type KubernetesObject, OURS } from "./object";

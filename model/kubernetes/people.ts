@@ -2,8 +2,8 @@
  * What people may do with the Kubernetes API, by group. A group comes with a client certificate or from single sign-on,
  * where the stack file says which groups of the identity provider are meant.
  */
-import { isOciUrl } from "../../config/git-ops-schema";
-import type { StackConfig } from "../../config/schema";
+import { isOciUrl } from "../../config/schema/git-ops-schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { type KubernetesObject, type ObjectGroup, OURS } from "./object";
 
 const RBAC = "rbac.authorization.k8s.io";

@@ -3,7 +3,7 @@
  * denial is stronger than any policy that allows, whoever writes it.
  */
 
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { planApplications } from "../applications";
 import { listComponentPorts } from "../network/ports";
 import { ciliumPorts, POD_NAMESPACE } from "./allowed-traffic";

@@ -1,5 +1,5 @@
 /** What `applications.scraper` may read. model/kubernetes/pod-isolation.ts exempts it from the denials. */
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { ciliumPorts, KUBERNETES_API_PORT, POD_NAMESPACE } from "./allowed-traffic";
 import { type KubernetesObject, OURS } from "./object";
 

@@ -1,5 +1,5 @@
 /** Kinds of volumes that claims may ask for. */
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { keyAlias } from "../arns";
 import { arn } from "../names";
 import { type ObjectGroup, OURS } from "./object";

@@ -1,6 +1,6 @@
 /** Whether the planned network stops a connection that a node opens. */
-import { isPrivate, isSpecial, parseCidr } from "../../config/cidr";
-import type { StackConfig } from "../../config/schema";
+import { isPrivate, isSpecial, parseCidr } from "../../config/schema/cidr";
+import type { StackConfig } from "../../config/schema/schema";
 import { cidrContains } from "../network/cidr";
 import { ANY_CIDR, type NetworkPlan } from "../network/network";
 import { peerCidrs } from "../network/peers";

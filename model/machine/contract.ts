@@ -1,5 +1,5 @@
 /** The Talos minor version decides the form of a machine configuration. Only documents.ts asks for it. */
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 
 export type Contract = "1.13" | "1.14";
 

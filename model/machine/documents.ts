@@ -1,5 +1,5 @@
 /** All documents of one node, in the order in which they're written. Only this file chooses the form by contract. */
-import { partOf } from "../../config/schema-walk";
+import { partOf } from "../../config/read/schema-walk";
 import type { SecretsBundle } from "../../pki/bundle";
 import { renderDocuments, sortBy } from "../user-data";
 import { document } from "./document";

@@ -2,7 +2,7 @@
  * The fields of a machine configuration that name something for the node to connect to. Name servers, time servers and
  * the other fields in managed-settings.ts aren't here, because a patch can't change them.
  */
-import { isObject, partOf } from "../../config/schema-walk";
+import { isObject, partOf } from "../../config/read/schema-walk";
 import { formatField } from "../../config/talos/patch-reader";
 import { MAIN_KIND } from "../../config/talos/types";
 

@@ -3,8 +3,8 @@
  * methods. It is not all of Talos' validation: docs/guides/nodes.md shows how to run that.
  */
 import type { Problem } from "../../config/error";
-import { partOf } from "../../config/schema-walk";
-import { renderName } from "../../config/secret-text";
+import { partOf } from "../../config/read/schema-walk";
+import { renderName } from "../../config/read/secret-text";
 import { formatField, type PatchStep } from "../../config/talos/patch-reader";
 import type { Contract } from "./contract";
 import { identifyDocument } from "./strategic-merge";

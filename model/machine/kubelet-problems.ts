@@ -1,9 +1,9 @@
 /**
  * Settings with which the kubelet exits: ValidateKubeletConfiguration, and what it parses later while it starts.
- * test/talos/kubelet.judge.ts compares the result with Kubernetes' code. docs/guides/nodes.md lists what isn't covered.
+ * test/e2e/talos/kubelet.judge.ts compares the result with Kubernetes' code. docs/guides/nodes.md lists what isn't covered.
  */
 import type { Problem } from "../../config/error";
-import { partOf } from "../../config/schema-walk";
+import { partOf } from "../../config/read/schema-walk";
 import { findHighestCpu, parseDuration, parsePercentage, parseQuantity } from "./go-values";
 import {
   DEFAULT_EVICTION,

@@ -1,7 +1,7 @@
 /** The settings that a node's kubelet ends up with: flags over its file, over Talos' defaults, over its own. */
 import type { Problem } from "../../config/error";
-import { isObject, partOf } from "../../config/schema-walk";
-import { render, renderName } from "../../config/secret-text";
+import { isObject, partOf } from "../../config/read/schema-walk";
+import { render, renderName } from "../../config/read/secret-text";
 import type { PatchStep } from "../../config/talos/patch-reader";
 import { resolveScalar } from "../../config/talos/scalars";
 import { dereference, findType, getTalosTypes, MAIN_KIND, type TalosType } from "../../config/talos/types";

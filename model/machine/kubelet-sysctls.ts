@@ -1,6 +1,6 @@
 /** Talos starts the kubelet with `protectKernelDefaults`, so it exits unless six kernel parameters have its own values. */
 import type { Problem } from "../../config/error";
-import { partOf } from "../../config/schema-walk";
+import { partOf } from "../../config/read/schema-walk";
 import type { PatchStep } from "../../config/talos/patch-reader";
 
 /**

@@ -1,9 +1,9 @@
 /** The settings that a patch may not change, because other resources or Palisade's operations depend on their values. */
 import { isDeepStrictEqual } from "node:util";
-import type { ScrapedComponent } from "../../config/applications-schema";
 import type { Problem } from "../../config/error";
-import { isObject, partOf } from "../../config/schema-walk";
-import { renderName } from "../../config/secret-text";
+import { isObject, partOf } from "../../config/read/schema-walk";
+import { renderName } from "../../config/read/secret-text";
+import type { ScrapedComponent } from "../../config/schema/applications-schema";
 import { formatField, type PatchStep } from "../../config/talos/patch-reader";
 import { MAIN_KIND } from "../../config/talos/types";
 import { type ArgumentComponent, isDeniedArgument } from "./arguments";

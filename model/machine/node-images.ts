@@ -1,8 +1,8 @@
 /** What the stack file says about the AMIs of nodes, for the policies. */
-import { TALOS_IMAGE_OWNER, TALOS_IMAGE_SCHEMATIC } from "../../config/contracts";
-import { readContents } from "../../config/image-contents";
-import { isAccelerated } from "../../config/instance-type";
-import type { Image, StackConfig } from "../../config/schema";
+import { TALOS_IMAGE_OWNER, TALOS_IMAGE_SCHEMATIC } from "../../config/schema/contracts";
+import { readContents } from "../../config/schema/image-contents";
+import { isAccelerated } from "../../config/schema/instance-type";
+import type { Image, StackConfig } from "../../config/schema/schema";
 
 export interface NodeImages {
   /** The keys that name an official AMI by its owner. */

@@ -1,7 +1,7 @@
 /** Patches that name an endpoint behind a closed port, or a proxy. */
 import type { Problem } from "../../config/error";
-import { partOf } from "../../config/schema-walk";
-import { renderName } from "../../config/secret-text";
+import { partOf } from "../../config/read/schema-walk";
+import { renderName } from "../../config/read/secret-text";
 import { MAIN_KIND } from "../../config/talos/types";
 import { type Address, findClosedHop, type PlannedNetwork, parseAddress } from "./closed-hops";
 import { type Endpoint, listEndpoints, PROXY } from "./endpoint-fields";

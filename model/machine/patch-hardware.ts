@@ -1,8 +1,8 @@
 /** Patches that need a disk, memory or CPUs that the node's instance type doesn't have. */
 import type { Problem } from "../../config/error";
-import { estimateSize, mayHaveInstanceStore } from "../../config/instance-type";
-import { partOf } from "../../config/schema-walk";
-import { renderName } from "../../config/secret-text";
+import { partOf } from "../../config/read/schema-walk";
+import { renderName } from "../../config/read/secret-text";
+import { estimateSize, mayHaveInstanceStore } from "../../config/schema/instance-type";
 import { formatField } from "../../config/talos/patch-reader";
 import { MAIN_KIND } from "../../config/talos/types";
 import { findHighestCpu } from "./go-values";

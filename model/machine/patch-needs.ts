@@ -1,5 +1,5 @@
 /** Compares what patches need with what the nodes have: open ports, disks, memory and CPUs. */
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { planNetwork } from "../network/network";
 import { planFlows } from "../network/ports";
 import { machineDocuments } from "./documents";

@@ -1,6 +1,6 @@
 /** A node with the result of its patches, for the checks that compare it with the rest of the environment. */
 import type { Problem } from "../../config/error";
-import { partOf } from "../../config/schema-walk";
+import { partOf } from "../../config/read/schema-walk";
 import type { PatchStep } from "../../config/talos/patch-reader";
 import type { ClusterPlan, MachineNodePlan } from "./plan";
 import { identifyDocument } from "./strategic-merge";

@@ -1,6 +1,6 @@
 /** What machine configurations are made of, without their secrets: plain data from the configuration and the network. */
-import type { ScrapedComponent } from "../../config/applications-schema";
-import type { StackConfig } from "../../config/schema";
+import type { ScrapedComponent } from "../../config/schema/applications-schema";
+import type { StackConfig } from "../../config/schema/schema";
 import type { PatchStep } from "../../config/talos/patch-reader";
 import { labelsOf } from "../applications";
 import { defined } from "../defined";

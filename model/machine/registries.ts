@@ -1,9 +1,9 @@
 /** Registry mirrors and logins, additional trusted roots, and the signatures that images need. */
 
 import { createPublicKey } from "node:crypto";
-import { parsePasswords } from "../../config/registry-passwords";
-import { getLoginHost } from "../../config/registry-schema";
-import type { StackConfig } from "../../config/schema";
+import { parsePasswords } from "../../config/read/registry-passwords";
+import { getLoginHost } from "../../config/schema/registry-schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { defined } from "../defined";
 import { listEcrRepositories } from "../registries";
 import { sortBy } from "../user-data";

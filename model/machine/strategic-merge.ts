@@ -1,11 +1,11 @@
 /**
  * Talos' strategic merge (configpatcher/strategic.go, merge/merge.go and decoder/selector.go), on plain data. It keeps
- * Talos' surprises too, so that a patch means the same here as in talosctl. test/talos/patches.judge.ts compares them.
+ * Talos' surprises too, so that a patch means the same here as in talosctl. test/e2e/talos/patches.judge.ts compares them.
  */
 import { isDeepStrictEqual } from "node:util";
 import type { Problem } from "../../config/error";
-import { isObject, partOf } from "../../config/schema-walk";
-import { renderName } from "../../config/secret-text";
+import { isObject, partOf } from "../../config/read/schema-walk";
+import { renderName } from "../../config/read/secret-text";
 import { type Fields, formatField, type PatchStep } from "../../config/talos/patch-reader";
 import { ANY, dereference, getTalosTypes, MAIN_KIND, type TalosType } from "../../config/talos/types";
 import type { Contract } from "./contract";

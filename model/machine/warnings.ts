@@ -1,7 +1,7 @@
 /** Settings that Talos accepts and that then don't work. A cluster can run with them, so they are no errors. */
 import type { Problem } from "../../config/error";
-import { partOf } from "../../config/schema-walk";
-import { renderName } from "../../config/secret-text";
+import { partOf } from "../../config/read/schema-walk";
+import { renderName } from "../../config/read/secret-text";
 import { formatField } from "../../config/talos/patch-reader";
 import { machineDocuments } from "./documents";
 import { listDistinct } from "./patch-problems";

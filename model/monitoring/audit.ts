@@ -1,6 +1,6 @@
 /** Log groups, the trail, the alarm topic, and the event rules that send to it. */
 
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import {
   ALERTS,
   hasOwnTrail,

@@ -1,5 +1,5 @@
 /** EventBridge patterns for events of AWS: what people are alerted to at once. */
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { deployRoleArns, type EventRuleKey, eventRuleName, forwardsGlobalEvents, GLOBAL_EVENTS_REGION } from "../arns";
 import { VOLUME_RUNBOOK } from "../backups/backup-alarms";
 import { arn, pathName, physicalName } from "../names";

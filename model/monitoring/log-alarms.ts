@@ -1,6 +1,6 @@
 /** Which lines in the nodes' logs raise an alarm. The forwarder copies them into a log group for each alarm. */
-import { isEnabled } from "../../config/add-ons-schema";
-import type { StackConfig } from "../../config/schema";
+import { isEnabled } from "../../config/schema/add-ons-schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { ALERTS, type Alert, logGroupName } from "../arns";
 import { physicalName } from "../names";
 

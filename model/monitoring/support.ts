@@ -1,4 +1,4 @@
-import { describeSupport, PRODUCT_NAMES, type Product } from "../../config/releases";
+import { describeSupport, PRODUCT_NAMES, type Product } from "../../config/schema/releases";
 
 /** Such as "Kubernetes support ends 2027-06-28", for each running version that Palisade knows. */
 export function listSupportEnds(versions: Readonly<Record<Product, string>>, now: Date): readonly string[] {

@@ -1,5 +1,5 @@
 /** Network load balancers for the Kubernetes API: always an internal one, plus an internet-facing one if there is an allow-list. */
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { physicalName } from "../names";
 import type { SegmentName } from "./network";
 import { ROLE_SEGMENTS } from "./peers";

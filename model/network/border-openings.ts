@@ -2,7 +2,7 @@
  * What each segment's border must let through so that the flows of the matrix work: requests and replies, also through
  * gateways and with preserved client addresses.
  */
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { isPrivateCidr } from "./cidr";
 import { isBehindTransitGateway, type NetworkPlan, type SegmentName, segmentOf } from "./network";
 import { isRole, peerCidrs, preservedClientFlows, ROLE_SEGMENTS } from "./peers";

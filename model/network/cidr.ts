@@ -1,5 +1,5 @@
 /** IPv4 blocks as text. A block with host bits set counts as its network. */
-import { type Cidr, contains, formatAddress, isPrivate, parseCidr } from "../../config/cidr";
+import { type Cidr, contains, formatAddress, isPrivate, parseCidr } from "../../config/schema/cidr";
 
 /** Number of addresses of a block, 1 to 2^32. */
 export function cidrSize(cidr: string): number {

@@ -1,5 +1,5 @@
 /** The destinations of `network.destinations`, as network policies and the port matrix need them. */
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { defined } from "../defined";
 import { mergeCidrs } from "./cidr";
 import { listTierCidrs } from "./existing-vpc";

@@ -1,5 +1,5 @@
 /** The private hosted zone and the API's name, fixed before anything exists. */
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { defined } from "../defined";
 import { PROJECT } from "../names";
 

@@ -1,5 +1,5 @@
 /** VPC endpoints: which AWS services are reached privately, and what each endpoint allows. */
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { hasOwnTrail } from "../arns";
 import type { ConditionBlock, PolicyDocument, Statement } from "../iam/iam-document";
 import { bucketArn, bucketName, partitionOf } from "../names";

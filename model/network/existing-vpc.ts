@@ -1,7 +1,7 @@
 /** The subnets of an existing VPC, as segments of the plan. */
-import { zonesOf } from "../../config/regions";
-import type { StackConfig } from "../../config/schema";
-import type { Tier } from "../../config/vpc-schema";
+import { zonesOf } from "../../config/schema/regions";
+import type { StackConfig } from "../../config/schema/schema";
+import type { Tier } from "../../config/schema/vpc-schema";
 import { coverCidrs, mergeCidrs } from "./cidr";
 import type { ProvisioningPlan, SegmentName, SegmentPlan, SubnetPlan } from "./network";
 

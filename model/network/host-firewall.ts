@@ -1,5 +1,5 @@
 /** Talos host firewall documents (NetworkDefaultActionConfig, NetworkRuleConfig) from the port matrix. They contain no secret. */
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { mergeCidrs } from "./cidr";
 import type { NetworkPlan } from "./network";
 import { peerCidrs, preservedClientFlows } from "./peers";

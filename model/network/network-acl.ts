@@ -12,7 +12,7 @@
  * security group, and again by the control planes' ACL.
  */
 import type { Problem } from "../../config/error";
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { type BorderOpening, borderOpenings } from "./border-openings";
 import { cidrContains, cidrKey } from "./cidr";
 import { ANY_CIDR, type NetworkPlan, type SegmentName } from "./network";

@@ -1,7 +1,7 @@
 /** The VPC as data: segments, subnets, route tables and NAT. Each segment is one CIDR block over all zones. */
 import type { Problem } from "../../config/error";
-import { zonesOf } from "../../config/regions";
-import type { StackConfig } from "../../config/schema";
+import { zonesOf } from "../../config/schema/regions";
+import type { StackConfig } from "../../config/schema/schema";
 import { defined } from "../defined";
 import { pathName } from "../names";
 import { addressAt, canonicalCidr, cidrContains, isPrivateCidr, mergeCidrs, subCidr } from "./cidr";

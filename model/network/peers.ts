@@ -1,5 +1,5 @@
 /** Where the peers of the port matrix are: segments for roles, and address blocks for everything outside the VPC. */
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { mergeCidrs } from "./cidr";
 import { type DestinationPeer, planDestinations, toPeer } from "./destinations";
 import { hasInterfaceEndpoints } from "./endpoints";

@@ -10,8 +10,8 @@
  * a control plane never calls itself through the load balancer, and client addresses can be preserved for the audit
  * log.
  */
-import type { ScrapedComponent } from "../../config/applications-schema";
-import type { StackConfig } from "../../config/schema";
+import type { ScrapedComponent } from "../../config/schema/applications-schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { defined } from "../defined";
 import { type DestinationPeer, type DestinationPlan, planDestinations, toPeer } from "./destinations";
 

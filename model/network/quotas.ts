@@ -1,6 +1,6 @@
 /** AWS quotas that a valid configuration can exceed: https://docs.aws.amazon.com/vpc/latest/userguide/amazon-vpc-limits.html */
 import type { Problem } from "../../config/error";
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import type { NetworkPlan } from "./network";
 import { networkAclProblems } from "./network-acl";
 import type { Flow } from "./ports";

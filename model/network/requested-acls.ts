@@ -1,6 +1,6 @@
 /** The network ACL entries that the owner of an existing VPC must allow. They come from the port matrix. */
-import type { StackConfig } from "../../config/schema";
-import type { Tier } from "../../config/vpc-schema";
+import type { StackConfig } from "../../config/schema/schema";
+import type { Tier } from "../../config/schema/vpc-schema";
 import { type BorderOpening, borderOpenings } from "./border-openings";
 import { cidrContains, cidrSize, coverCidrs } from "./cidr";
 import { listEndpointCidrs, listTierCidrs } from "./existing-vpc";

@@ -1,5 +1,5 @@
 /** Security groups from the port matrix: one rule resource per flow, peer and direction. */
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { physicalName } from "../names";
 import { cidrKey } from "./cidr";
 import { type DestinationPeer, planDestinations } from "./destinations";

@@ -1,5 +1,5 @@
 /** Proposes subnets and cluster ranges for a VPC that another team creates. */
-import { REQUIRED_TIERS, TIERS, type Tier } from "../../config/vpc-schema";
+import { REQUIRED_TIERS, TIERS, type Tier } from "../../config/schema/vpc-schema";
 import { cidrContains, cidrSize, subCidr } from "./cidr";
 
 export interface ProposedSubnet {

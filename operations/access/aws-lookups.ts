@@ -1,6 +1,6 @@
 /** Finds in AWS what a call to the Kubernetes API needs: the cluster's secrets bundle, the load balancers' addresses and the bastion. */
 import type { EC2Client } from "@aws-sdk/client-ec2";
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { pathName } from "../../model/names";
 import type { Plan } from "../../model/plan";
 import { BUNDLE_SECRET } from "../../model/secrets";

@@ -1,7 +1,7 @@
 /** Whether this machine can reach the Kubernetes API, and whether the API is ready. */
 import { request } from "node:https";
 import { setTimeout as pause } from "node:timers/promises";
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import type { Plan } from "../../model/plan";
 import { ExpectedError } from "../expected-error";
 import { AwsLookups } from "./aws-lookups";

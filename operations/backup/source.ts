@@ -1,5 +1,5 @@
 /** Chooses the backup for a restore. */
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { planSecondAccount } from "../../model/backups/second-account";
 import { defined } from "../../model/defined";
 import { bucketName } from "../../model/names";

@@ -1,5 +1,5 @@
 /** Explains AWS' denials. The formats are in the IAM User Guide, "Troubleshoot access denied error messages". */
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { deployRoleArns } from "../../model/arns";
 import { arn } from "../../model/names";
 import type { Finding } from "./finding";

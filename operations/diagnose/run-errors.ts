@@ -1,5 +1,5 @@
 /** Explains the errors of a failed `up`. */
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { explainDenials, isDenied } from "./denials";
 import type { Finding, Findings } from "./finding";
 import { explainLimit } from "./limits";

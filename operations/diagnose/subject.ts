@@ -1,7 +1,7 @@
 /** The environment that is diagnosed, and what several checks read of it. Each is read once. */
 import { EC2, type Instance, paginateDescribeInstances } from "@aws-sdk/client-ec2";
 import { Lambda } from "@aws-sdk/client-lambda";
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { type ClusterStatus, parseClusterStatus } from "../../model/control-plane/cluster-target";
 import { ENVIRONMENT_TAG } from "../../model/deploy-role/grant";
 import type { Plan } from "../../model/plan";

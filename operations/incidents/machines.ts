@@ -1,7 +1,7 @@
 /** An environment's nodes in EC2. */
 import { AutoScalingClient, DetachInstancesCommand } from "@aws-sdk/client-auto-scaling";
 import { EC2, type Filter, type ResourceType, type TagSpecification } from "@aws-sdk/client-ec2";
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { ISOLATED_TAG } from "../../model/control-plane/cluster-target";
 import { baseTags } from "../../model/names";
 import { awsProblem, nameOf, tagOf } from "../aws-call";

@@ -1,6 +1,6 @@
 /** Turns backups, files and the data of nodes into snapshots that a rebuild can restore. Each is read in full first. */
 import { status } from "@grpc/grpc-js";
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { minorOf } from "../../model/control-plane/cluster-target";
 import type { Bytes } from "../../pki/age-stream";
 import type { Source } from "../backup/source";

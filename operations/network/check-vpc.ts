@@ -1,7 +1,7 @@
 /** Looks up the existing VPC of a stack file, and compares the two. */
 import type { EC2 } from "@aws-sdk/client-ec2";
 import type { Problem } from "../../config/error";
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import type { Plan } from "../../model/plan";
 import { AwsError } from "../aws-error";
 import { describeVpc, listInterfaces } from "./describe-vpc";

@@ -1,8 +1,8 @@
 /** Compares a stack file with the existing VPC that it names. Nothing here calls AWS. */
 import type { NetworkInterface, Route, Subnet } from "@aws-sdk/client-ec2";
 import type { Problem } from "../../config/error";
-import type { StackConfig } from "../../config/schema";
-import type { ExistingSubnet } from "../../config/vpc-schema";
+import type { StackConfig } from "../../config/schema/schema";
+import type { ExistingSubnet } from "../../config/schema/vpc-schema";
 import { getNodeDomain } from "../../model/names";
 import { addressAt, cidrContains } from "../../model/network/cidr";
 import { ANY_CIDR } from "../../model/network/network";

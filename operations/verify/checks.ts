@@ -4,7 +4,7 @@ import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { connect } from "node:tls";
 import { CloudWatchLogsClient, paginateFilterLogEvents } from "@aws-sdk/client-cloudwatch-logs";
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { LOG_FORWARDER } from "../../model/add-ons/accounts";
 import { FORWARDER_PORT } from "../../model/add-ons/log-forwarder";
 import { RESTRICTED_CONTAINER, RESTRICTED_POD, TOLERATES_CONTROL_PLANES } from "../../model/add-ons/placement";

@@ -1,6 +1,6 @@
 /** Creates a PVC from a kept volume or a snapshot. It deletes nothing, and changes no existing PVC. */
 import { createHash, randomUUID } from "node:crypto";
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { EBS_DRIVER, VOLUME_CLASS } from "../../model/kubernetes/volume-classes";
 import type { Deployed } from "../deployed";
 import { ExpectedError } from "../expected-error";

@@ -6,7 +6,7 @@ import {
   type Snapshot,
   type Volume,
 } from "@aws-sdk/client-ec2";
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { keyAlias } from "../../model/arns";
 import { defined } from "../../model/defined";
 import { baseTags, clusterTags } from "../../model/names";

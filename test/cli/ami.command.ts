@@ -10,27 +10,27 @@ import { EBS } from "@aws-sdk/client-ebs";
 import { EC2 } from "@aws-sdk/client-ec2";
 import { KMS } from "@aws-sdk/client-kms";
 import { validateIdentityPolicy } from "@cloud-copilot/iam-policy";
-import { checkImages } from "../../cli/doctor/machines";
-import { loadEnvironment } from "../../cli/environment";
-import { ROOT } from "../../cli/root";
-import { TALOS_IMAGE_SCHEMATIC } from "../../config/contracts";
+import { checkImages } from "../../cli/commands/doctor/machines";
+import { loadEnvironment } from "../../cli/lib/environment";
+import { ROOT } from "../../cli/lib/root";
+import { TALOS_IMAGE_SCHEMATIC } from "../../config/schema/contracts";
 import { deployPolicies } from "../../model/deploy-role/policies";
-import { readSampleDisk, SIGNING_CERT } from "../../rehearsal/ami/disk";
-import { type FactoryMock, startFactory } from "../../rehearsal/ami/factory";
-import { awsVariables } from "../../rehearsal/aws-api/aws-api";
-import { type AwsCall, type Interceptor, type Moto, type Reply, startMoto } from "../../rehearsal/drill/moto";
 import { decodeOperation, type Operation, readTags } from "../iam/operation";
-import { authorizedTypes } from "../model/deploy-role/authorization-reference";
-import { BACKEND } from "../model/deploy-role/backend";
-import { TYPES } from "../model/deploy-role/decision";
-import { type Document, simulate } from "../model/iam-evaluator";
-import { type Ended, run } from "./command";
+import { readSampleDisk, SIGNING_CERT } from "../rigs/ami/disk";
+import { type FactoryMock, startFactory } from "../rigs/ami/factory";
+import { awsVariables } from "../rigs/aws-api/aws-api";
+import { type AwsCall, type Interceptor, type Moto, type Reply, startMoto } from "../rigs/drills/moto";
+import { type Ended, run } from "../support/cli/command";
+import { authorizedTypes } from "../support/model/deploy-role/authorization-reference";
+import { BACKEND } from "../support/model/deploy-role/backend";
+import { TYPES } from "../support/model/deploy-role/decision";
+import { type Document, simulate } from "../support/model/iam-evaluator";
 
 jest.setTimeout(180_000);
 
 const [ACCOUNT, REGION, BLOCK, MIB] = ["111122223333", "eu-central-1", 512 * 1024, 1024 ** 2];
 const ECR = "siderolabs/ecr-credential-provider";
-const STACK = readFileSync(join(ROOT, "test/stack/files/Pulumi.staging.yaml"), "utf8").replace(
+const STACK = readFileSync(join(ROOT, "test/support/stack/files/Pulumi.staging.yaml"), "utf8").replace(
   'owner: "540036508848"',
   '# Reviewed by security.\n      owner: "540036508848" # Sidero Labs',
 );

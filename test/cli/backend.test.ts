@@ -1,10 +1,10 @@
 import { gzipSync } from "node:zlib";
-import { Backend } from "../../cli/bootstrap/backend";
-import { loadEnvironment } from "../../cli/environment";
+import { Backend } from "../../cli/commands/bootstrap/backend";
+import { loadEnvironment } from "../../cli/lib/environment";
 
 const STATE = ".pulumi/stacks/palisade/staging.json";
 const LOCK = ".pulumi/locks/organization/palisade/staging/1.json";
-const { config } = loadEnvironment({ environment: "staging", file: "test/stack/files/Pulumi.staging.yaml" });
+const { config } = loadEnvironment({ environment: "staging", file: "test/support/stack/files/Pulumi.staging.yaml" });
 
 /** `objects`: the second of each key's last change. */
 function createBackend(objects: Readonly<Record<string, number>>): Backend {

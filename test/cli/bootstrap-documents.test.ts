@@ -6,13 +6,13 @@ import {
   buildTrustStatement,
   isEquivalent,
   type Statement,
-} from "../../cli/bootstrap/documents";
-import { loadEnvironment } from "../../cli/environment";
-import { type Document, decide, type Request } from "../model/iam-evaluator";
+} from "../../cli/commands/bootstrap/documents";
+import { loadEnvironment } from "../../cli/lib/environment";
+import { type Document, decide, type Request } from "../support/model/iam-evaluator";
 
 const { config } = loadEnvironment({
   environment: "staging",
-  file: join(__dirname, "../stack/files/Pulumi.staging.yaml"),
+  file: join(__dirname, "../support/stack/files/Pulumi.staging.yaml"),
 });
 const IAM = `arn:aws:iam::${config.account.id}:`;
 const SSO = "role/aws-reserved/sso.amazonaws.com/eu-west-1/AWSReservedSSO_";

@@ -4,7 +4,7 @@ import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { getCharts } from "../../cli/charts";
+import { getCharts } from "../../cli/commands/charts/charts";
 import { type Chart, chartFile } from "../../model/add-ons/release";
 
 const ARCHIVE = "an archive";

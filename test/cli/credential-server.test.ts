@@ -1,6 +1,7 @@
-/** The endpoint from which Pulumi gets the deploy role's sessions. test/package has the Pulumi CLI use it. */
-import type { Credentials } from "../../cli/aws/client";
-import { type CredentialServer, serveCredentials } from "../../cli/up/credential-server";
+/** The endpoint from which Pulumi gets the deploy role's sessions. test/e2e/package has the Pulumi CLI use it. */
+
+import { type CredentialServer, serveCredentials } from "../../cli/commands/up/credential-server";
+import type { Credentials } from "../../cli/lib/aws/client";
 
 let server: CredentialServer;
 afterEach(() => {

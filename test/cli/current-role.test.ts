@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { requireCurrentRole } from "../../cli/up/current-role";
+import { requireCurrentRole } from "../../cli/commands/up/current-role";
 
 const plan = {
   account: { id: "111122223333", region: "eu-central-1", zones: [] },

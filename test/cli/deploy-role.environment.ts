@@ -2,8 +2,8 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { ROOT } from "../../cli/root";
-import { run } from "./command";
+import { ROOT } from "../../cli/lib/root";
+import { run } from "../support/cli/command";
 
 const KEY = "arn:aws:kms:eu-central-1:111122223333:key/11111111-2222-3333-4444-555555555555";
 const BACKEND = ["--state-bucket", "example-pulumi-state", "--state-key", KEY, "--config-key", KEY];
@@ -49,7 +49,7 @@ it("prints the role and its policies as JSON, and writes the same documents", as
 });
 
 it("prints a summary in 80 columns without options for the documents", async () => {
-  const file = join(ROOT, "test", "stack", "files", "Pulumi.staging.yaml");
+  const file = join(ROOT, "test", "support", "stack", "files", "Pulumi.staging.yaml");
   const { code, stdout } = await run("deploy-role", "staging", ...BACKEND, "--config", file);
   expect(code).toBe(0);
   expect(stdout).toContain("arn:aws:iam::111122223333:role/palisade-staging-deploy");

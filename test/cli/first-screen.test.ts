@@ -1,8 +1,9 @@
 /** The first screen stays one, however much there is to say. */
-import { costOf } from "../../cli/cost/cost";
-import { renderFirstScreen } from "../../cli/preview/first-screen";
-import type { Finding, RuleResult, Verdict } from "../../cli/verdict";
-import { ownEnvironment } from "../stack/own-environments";
+
+import { renderFirstScreen } from "../../cli/commands/preview/first-screen";
+import type { Finding, RuleResult, Verdict } from "../../cli/evaluate/verdict";
+import { costOf } from "../../cli/lib/cost/cost";
+import { ownEnvironment } from "../support/stack/own-environments";
 
 const { plan } = ownEnvironment("staging");
 const [group] = plan.workers;

@@ -3,8 +3,8 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Log } from "sarif";
-import { ROOT } from "../../cli/root";
-import { run } from "./command";
+import { ROOT } from "../../cli/lib/root";
+import { run } from "../support/cli/command";
 
 const folder = mkdtempSync(join(tmpdir(), "palisade-gate-"));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -12,7 +12,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 it("an environment passes, in a file, with the line of the stack file that each advice is about", async () => {
   const out = join(folder, "staging.sarif");
   // Unlike the sample, it gets advice to set a key. Locations are still in the project's stack file.
-  const file = "test/stack/files/Pulumi.staging.yaml";
+  const file = "test/support/stack/files/Pulumi.staging.yaml";
   expect(await run("gate", "staging", "--config", join(ROOT, file), "--format", "sarif", "--out", out)).toEqual({
     code: 0,
     stdout: "",

@@ -3,8 +3,8 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSy
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Log } from "sarif";
-import { recordedResources } from "../stack/recorded-environment";
-import { run } from "./command";
+import { run } from "../support/cli/command";
+import { recordedResources } from "../support/stack/recorded-environment";
 
 let folder = "";
 beforeAll(() => {

@@ -1,9 +1,9 @@
-import { renderHardening } from "../../cli/render/hardening";
-import { WIDTH } from "../../cli/terminal";
+import { renderHardening } from "../../cli/lib/render/hardening";
+import { WIDTH } from "../../cli/lib/terminal";
 import { machineDocuments } from "../../model/machine/documents";
 import { HARDENING, placeText, valueAt } from "../../model/machine/hardening";
 import { NAMED_SECRETS } from "../../model/machine/redaction";
-import { ownEnvironment } from "../stack/own-environments";
+import { ownEnvironment } from "../support/stack/own-environments";
 
 /** Without the spaces and breaks that a column adds. */
 const solid = (text: string) => text.replaceAll(/\s+/g, "");

@@ -2,8 +2,8 @@
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { ROOT } from "../../cli/root";
-import { started } from "./command";
+import { ROOT } from "../../cli/lib/root";
+import { started } from "../support/cli/command";
 
 /** In a process of its own: jest's loader cannot take the library, which has ES modules alone. */
 const PRINT_HELPS = `
@@ -20,7 +20,7 @@ const PRINT_HELPS = `
   console.log(JSON.stringify(helps));`;
 
 function allHelps(): Readonly<Record<string, string>> {
-  const args = ["--require", "./loader/typescript.cjs", "--eval", PRINT_HELPS];
+  const args = ["--require", "./cli/loader.cjs", "--eval", PRINT_HELPS];
   const { stdout } = spawnSync(process.execPath, args, { cwd: ROOT, encoding: "utf8" });
   return JSON.parse(stdout) as Readonly<Record<string, string>>;
 }

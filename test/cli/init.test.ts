@@ -1,4 +1,4 @@
-/** What `palisade init` writes and refuses. test/package runs it as a team does. */
+/** What `palisade init` writes and refuses. test/e2e/package runs it as a team does. */
 
 import {
   mkdirSync,
@@ -12,10 +12,10 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { checkedEnvironment } from "../../cli/environment";
-import { addWorkflows, type InitOptions, init } from "../../cli/init/init";
-import { findMarks, pinValues } from "../../cli/init/marks";
-import { readStackFile } from "../../config/stack-file";
+import { addWorkflows, type InitOptions, init } from "../../cli/commands/init/init";
+import { findMarks, pinValues } from "../../cli/commands/init/marks";
+import { checkedEnvironment } from "../../cli/lib/environment";
+import { readStackFile } from "../../config/read/stack-file";
 import { decryptWith, encryptFor } from "../../pki/age";
 import { RULES } from "../../policy/catalogue";
 import { dayOf, readSuppressions } from "../../policy/suppressions";

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { inputText } from "../../cli/input-text";
+import { inputText } from "../../cli/lib/input-text";
 
 const folder = mkdtempSync(join(tmpdir(), "palisade-input-"));
 afterAll(() => rmSync(folder, { recursive: true }));

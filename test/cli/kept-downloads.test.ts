@@ -6,17 +6,17 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
-import { Backend } from "../../cli/bootstrap/backend";
-import { getCharts } from "../../cli/charts";
-import { loadEnvironment } from "../../cli/environment";
-import { keepDownloads, restoreDownloads } from "../../cli/up/kept-downloads";
+import { Backend } from "../../cli/commands/bootstrap/backend";
+import { getCharts } from "../../cli/commands/charts/charts";
+import { keepDownloads, restoreDownloads } from "../../cli/commands/up/kept-downloads";
+import { loadEnvironment } from "../../cli/lib/environment";
 import { type Chart, chartFiles } from "../../model/add-ons/release";
 import { stateGrants } from "../../model/deploy-role/state-grants";
 import { matchesStars } from "../../policy/stack/wildcard";
 
 const ARCHIVE = "an archive";
 const digest = createHash("sha256").update(ARCHIVE).digest("hex");
-const { config } = loadEnvironment({ environment: "staging", file: "test/stack/files/Pulumi.staging.yaml" });
+const { config } = loadEnvironment({ environment: "staging", file: "test/support/stack/files/Pulumi.staging.yaml" });
 
 type Answer = (response: ServerResponse) => void;
 const hang: Answer = () => {};

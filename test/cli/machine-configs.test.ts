@@ -3,14 +3,14 @@ import { generateKeyPairSync } from "node:crypto";
 import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse, parseAllDocuments, stringify } from "yaml";
-import { loadEnvironment } from "../../cli/environment";
-import { ROOT } from "../../cli/root";
+import { loadEnvironment } from "../../cli/lib/environment";
+import { ROOT } from "../../cli/lib/root";
 import { renderMachineConfig } from "../../model/machine/documents";
 import { allMachines } from "../../model/machine/plan";
 import { renderBundle } from "../../pki/bundle-yaml";
 import { newBundle } from "../../pki/new-bundle";
-import { secretPaths, secretsIn } from "../components/secret-texts";
-import { type Ended, run, started } from "./command";
+import { type Ended, run, started } from "../support/cli/command";
+import { secretPaths, secretsIn } from "../support/components/secret-texts";
 import { at, copy, files, inFolder, modeOf, textOf, useFiles } from "./secrets-files";
 
 useFiles();

@@ -1,8 +1,8 @@
 /** What `doctor` concludes from Lambda's concurrency limit. */
-import { listNewAccountLimits } from "../../cli/doctor/new-account";
-import type { StackConfig } from "../../config/schema";
+import { listNewAccountLimits } from "../../cli/commands/doctor/new-account";
+import type { StackConfig } from "../../config/schema/schema";
 import { buildPlan } from "../../model/plan";
-import { prod } from "../model/environments";
+import { prod } from "../support/model/environments";
 
 const listLines = (concurrency: number | undefined, config: StackConfig = prod): readonly string[] =>
   listNewAccountLimits(buildPlan(config), concurrency).map(({ status, message }) => `${status} ${message}`);

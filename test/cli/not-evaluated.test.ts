@@ -1,14 +1,14 @@
 /** Every form of a result names the resource types and the costs that were not evaluated. */
-import { formOf } from "../../cli/gate/forms";
-import { gateReport } from "../../cli/gate/report";
-import { judge } from "../../cli/judge";
-import { assessmentResults } from "../../cli/report/oscal";
-import { reportPage } from "../../cli/report/page";
-import type { StateResource } from "../../cli/state-view";
+import { formOf } from "../../cli/commands/gate/forms";
+import { gateReport } from "../../cli/commands/gate/report";
+import { assessmentResults } from "../../cli/commands/report/oscal";
+import { reportPage } from "../../cli/commands/report/page";
+import { judge } from "../../cli/evaluate/judge";
+import type { StateResource } from "../../cli/evaluate/state-view";
 import { RULES } from "../../policy/catalogue";
 import { policiesOf } from "../../policy/pack";
-import { type Inputs, resource, stateOf } from "../policy/fixture";
-import { call, server, stackRequest } from "../policy/sdk-handlers";
+import { type Inputs, resource, stateOf } from "../support/policy/fixture";
+import { call, server, stackRequest } from "../support/policy/sdk-handlers";
 
 const custom = (type: string, inputs: Inputs = {}): StateResource => ({
   ...resource(type, "shop", inputs),

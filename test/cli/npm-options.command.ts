@@ -3,8 +3,8 @@ import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { ROOT } from "../../cli/root";
-import type { Ended } from "./command";
+import { ROOT } from "../../cli/lib/root";
+import type { Ended } from "../support/cli/command";
 
 let folder: string;
 

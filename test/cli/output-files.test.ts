@@ -16,8 +16,8 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { writeOutputFile, writeOutputFiles } from "../../cli/output-files";
-import { ROOT } from "../../cli/root";
+import { writeOutputFile, writeOutputFiles } from "../../cli/lib/output-files";
+import { ROOT } from "../../cli/lib/root";
 
 /** A number that no process has: above every limit of process ids. */
 const GONE = 99_999_999;
@@ -163,11 +163,11 @@ describe("one file that an option names", () => {
   /** In a process of its own: one that waits for ever hears no signal but this. */
   function refusalOf(path: string): string {
     const program = `
-      try { require("./cli/output-files").writeOutputFile("--out", ${JSON.stringify(path)}, "x"); }
+      try { require("./cli/lib/output-files").writeOutputFile("--out", ${JSON.stringify(path)}, "x"); }
       catch (error) { process.stdout.write(error.message); }`;
     const { signal, stdout } = spawnSync(
       process.execPath,
-      ["--require", join(ROOT, "loader", "typescript.cjs"), "--eval", program],
+      ["--require", join(ROOT, "cli", "loader.cjs"), "--eval", program],
       { cwd: ROOT, encoding: "utf8", timeout: 30_000, killSignal: "SIGKILL" },
     );
     expect(signal).toBeNull();

@@ -3,8 +3,8 @@ import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { parseAllDocuments } from "yaml";
 import type { SecretsBundle } from "../../pki/bundle";
-import { secretPaths, secretsIn } from "../components/secret-texts";
-import { run, started } from "./command";
+import { run, started } from "../support/cli/command";
+import { secretPaths, secretsIn } from "../support/components/secret-texts";
 import { type Settings, stackCopies } from "./stack-copies";
 
 /** Name of a stack that only these tests have. */
@@ -13,7 +13,8 @@ const copies = stackCopies([NAME]);
 const WRITTEN = copies.written(NAME);
 
 /** The tests' own production, which is of contract 1.13, with something changed. */
-const stackFile = (change: (config: Settings) => void) => copies.stackFile(change, "test/stack/files/Pulumi.prod.yaml");
+const stackFile = (change: (config: Settings) => void) =>
+  copies.stackFile(change, "test/support/stack/files/Pulumi.prod.yaml");
 
 describe("machine configurations", () => {
   const machine = (name: string) => readFileSync(join(WRITTEN, "machine", `${name}.yaml`), "utf8");

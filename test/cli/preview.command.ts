@@ -3,7 +3,7 @@ import { spawn, spawnSync } from "node:child_process";
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { ROOT } from "../../cli/root";
+import { ROOT } from "../../cli/lib/root";
 
 /** Names of stacks that only these tests have. */
 const NAMES = ["test-where", "test-ended"] as const;

@@ -1,5 +1,5 @@
 /** The long form of a preview: every table, within 80 columns. */
-import { run } from "./command";
+import { run } from "../support/cli/command";
 import { stackCopies } from "./stack-copies";
 
 const { stackFile } = stackCopies(["test-longest", "test-span"]);

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import type { RuleResult } from "../../cli/verdict";
-import { run } from "./command";
+import type { RuleResult } from "../../cli/evaluate/verdict";
+import { run } from "../support/cli/command";
 import { stackCopies } from "./stack-copies";
 
 const { stackFile, written } = stackCopies(["test-good", "test-bad"]);

@@ -11,8 +11,8 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { ExpectedError } from "../../cli/exit";
-import { writePrivateFolder } from "../../cli/private-folder";
+import { ExpectedError } from "../../cli/lib/exit";
+import { writePrivateFolder } from "../../cli/lib/private-folder";
 
 /** The module itself, of which an import would be a copy. */
 const fs = require("node:fs") as typeof import("node:fs");

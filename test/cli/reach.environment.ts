@@ -2,11 +2,11 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { StateResource } from "../../cli/state-view";
-import { idOf, resource, stateOf, UNKNOWN } from "../policy/fixture";
-import { instance, subnet, vpc } from "../policy/network-fixture";
-import { GROUP } from "../policy/openings";
-import { run } from "./command";
+import type { StateResource } from "../../cli/evaluate/state-view";
+import { run } from "../support/cli/command";
+import { idOf, resource, stateOf, UNKNOWN } from "../support/policy/fixture";
+import { instance, subnet, vpc } from "../support/policy/network-fixture";
+import { GROUP } from "../support/policy/openings";
 
 let folder = "";
 beforeAll(() => {

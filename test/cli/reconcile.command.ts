@@ -2,15 +2,15 @@
 import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { loadEnvironment } from "../../cli/environment";
-import { ROOT } from "../../cli/root";
+import { loadEnvironment } from "../../cli/lib/environment";
+import { ROOT } from "../../cli/lib/root";
 import { renderMachineConfig } from "../../model/machine/documents";
 import { newBundle } from "../../pki/new-bundle";
-import { AwsApi } from "../../rehearsal/aws-api/aws-api";
-import type { CloudFacts } from "../../rehearsal/aws-api/cloud-facts";
+import { AwsApi } from "../rigs/aws-api/aws-api";
+import type { CloudFacts } from "../rigs/aws-api/cloud-facts";
 
 /** The sample stack files may change without the tests. */
-const STACK_FILE = join(ROOT, "test", "stack", "files", "Pulumi.staging.yaml");
+const STACK_FILE = join(ROOT, "test", "support", "stack", "files", "Pulumi.staging.yaml");
 const { plan } = loadEnvironment({ environment: "staging", file: STACK_FILE });
 const CONTROL_PLANES = plan.controlPlane.nodes.map(({ identity, name, address }) => ({
   identity,

@@ -4,10 +4,10 @@ import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { ROOT } from "../../cli/root";
-import type { DeploymentResource } from "../../sandbox/deployment";
-import { recordedResources } from "../stack/recorded-environment";
-import { run } from "./command";
+import { ROOT } from "../../cli/lib/root";
+import type { DeploymentResource } from "../../cli/offline/deployment";
+import { run } from "../support/cli/command";
+import { recordedResources } from "../support/stack/recorded-environment";
 import { begun, interrupted, labelled, resourcesOf, VPC } from "./recovery/interrupted-state";
 import { ownExports } from "./recovery/own-exports";
 

@@ -2,8 +2,8 @@
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { ROOT } from "../../cli/root";
-import { run } from "./command";
+import { ROOT } from "../../cli/lib/root";
+import { run } from "../support/cli/command";
 
 let folder = "";
 beforeAll(() => {
@@ -19,7 +19,7 @@ const file = (name: string, text?: string): string => {
 
 it("writes the page of an environment without secrets of its machine configurations, and prints the verdict", async () => {
   const out = file("staging.html");
-  const stackFile = join(ROOT, "test", "stack", "files", "Pulumi.staging.yaml");
+  const stackFile = join(ROOT, "test", "support", "stack", "files", "Pulumi.staging.yaml");
   const { code, stdout, stderr } = await run("report", "staging", "--config", stackFile, "--out", out);
   expect([code, stderr]).toEqual([0, ""]);
   expect(stdout).toMatch(/^PASSED staging: \d+ policies passed, 0 failed, 0 undecided/);

@@ -1,7 +1,7 @@
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type RestoreNamespaceOptions, restoreNamespace } from "../../cli/incidents/restore-namespace";
+import { type RestoreNamespaceOptions, restoreNamespace } from "../../cli/commands/incidents/restore-namespace";
 
 const folder = mkdtempSync(join(tmpdir(), "palisade-export-"));
 const [file, encrypted, output] = [join(folder, "text"), join(folder, "encrypted"), join(folder, "shop.yaml")];

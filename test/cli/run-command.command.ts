@@ -1,12 +1,12 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
-import { ROOT } from "../../cli/root";
+import { ROOT } from "../../cli/lib/root";
 
-const MODULE = JSON.stringify(join(ROOT, "cli", "run-command.ts"));
+const MODULE = JSON.stringify(join(ROOT, "cli", "lib", "run-command.ts"));
 
 function runScript(command: string, variables: Readonly<Record<string, string>> = {}) {
   const script = `require(${MODULE}).runCommand(async () => { ${command} })`;
-  const { status, stderr } = spawnSync(process.execPath, ["--require", "./loader/typescript.cjs", "--eval", script], {
+  const { status, stderr } = spawnSync(process.execPath, ["--require", "./cli/loader.cjs", "--eval", script], {
     cwd: ROOT,
     encoding: "utf8",
     env: { ...process.env, ...variables },

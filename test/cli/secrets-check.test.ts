@@ -1,8 +1,8 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { readBundleFile } from "../../cli/secrets/bundle-file";
-import { secretsCheck } from "../../cli/secrets/secrets";
+import { readBundleFile } from "../../cli/commands/secrets/bundle-file";
+import { secretsCheck } from "../../cli/commands/secrets/secrets";
 import { renderBundle } from "../../pki/bundle-yaml";
 import {
   at,

@@ -2,13 +2,13 @@
 import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { ExpectedError } from "../../cli/exit";
-import { ROOT } from "../../cli/root";
+import { ExpectedError } from "../../cli/lib/exit";
+import { ROOT } from "../../cli/lib/root";
 import { decryptWith, encryptFor } from "../../pki/age";
 import type { SecretsBundle } from "../../pki/bundle";
 import { renderBundle } from "../../pki/bundle-yaml";
-import { sharedBundle } from "../pki/shared-bundle";
-import { type Ended, run } from "./command";
+import { type Ended, run } from "../support/cli/command";
+import { sharedBundle } from "../support/pki/shared-bundle";
 
 export const START = join(ROOT, "cli", "start.mjs");
 

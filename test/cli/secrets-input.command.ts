@@ -3,7 +3,7 @@ import { spawn, spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { renderBundle } from "../../pki/bundle-yaml";
-import type { Ended } from "./command";
+import type { Ended } from "../support/cli/command";
 import { at, copy, decrypted, files, inFolder, START, textOf, useFiles } from "./secrets-files";
 
 useFiles();

@@ -1,9 +1,9 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { secretsNew } from "../../cli/secrets/secrets";
+import { secretsNew } from "../../cli/commands/secrets/secrets";
 import { readBundle } from "../../pki/bundle-yaml";
-import { sharedBundle } from "../pki/shared-bundle";
-import { started } from "./command";
+import { started } from "../support/cli/command";
+import { sharedBundle } from "../support/pki/shared-bundle";
 import { at, decrypted, files, inFolder, modeOf, refusal, secrets, textOf, useFiles } from "./secrets-files";
 
 /** That each has keys of its own is shown by test/pki/new-bundle.test.ts. */

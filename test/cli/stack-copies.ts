@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
-import { ROOT } from "../../cli/root";
+import { ROOT } from "../../cli/lib/root";
 
 export type Settings = Record<string, unknown>;
 

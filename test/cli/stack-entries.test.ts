@@ -1,5 +1,5 @@
 /** Adding and replacing keys of a stack file as people write it. */
-import { setEntry } from "../../cli/upgrade/stack-edits";
+import { setEntry } from "../../cli/commands/upgrade/stack-edits";
 
 const set = (text: string, key: string, value: unknown) => setEntry(text, ["network", key], value, "palisade");
 

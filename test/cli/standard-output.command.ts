@@ -1,9 +1,9 @@
 /** Standard output that cannot be written, as on a full disk: what is there already has to be told all the same. */
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
-import { ROOT } from "../../cli/root";
+import { ROOT } from "../../cli/lib/root";
 import { readBundle } from "../../pki/bundle-yaml";
-import type { Ended } from "./command";
+import type { Ended } from "../support/cli/command";
 import { at, copy, decrypted, files, inFolder, START, textOf, useFiles } from "./secrets-files";
 
 useFiles();

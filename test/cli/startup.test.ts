@@ -1,21 +1,21 @@
 /** Loading modules can take longer than a command's own work. */
 import { execFileSync } from "node:child_process";
-import { ROOT } from "../../cli/root";
+import { ROOT } from "../../cli/lib/root";
 
 function listModules(file: string): string {
   const script = `require(${JSON.stringify(file)}); console.log(Object.keys(require.cache).join("\\n"))`;
-  const args = ["--require", "./loader/typescript.cjs", "--eval", script];
+  const args = ["--require", "./cli/loader.cjs", "--eval", script];
   return execFileSync(process.execPath, args, { cwd: ROOT, encoding: "utf8" });
 }
 
 it("lists the commands without the schema, the plan or an SDK", () => {
   const modules = listModules("./dev/commands");
-  expect(modules).toContain("cli/gate/commands.ts");
-  expect(modules.match(/config\/schema\.ts|model\/plan\.ts|@pulumi|@aws-sdk/g)).toBeNull();
+  expect(modules).toContain("cli/commands/gate/commands.ts");
+  expect(modules.match(/config\/schema\/schema\.ts|model\/plan\.ts|@pulumi|@aws-sdk/g)).toBeNull();
 });
 
 it("loads the gate without an SDK, which a state doesn't need", () => {
-  const modules = listModules("./cli/gate/gate");
+  const modules = listModules("./cli/commands/gate/gate");
   expect(modules).toContain("policy/catalogue.ts");
   expect(modules.match(/@pulumi|@aws-sdk/g)).toBeNull();
 });

@@ -6,17 +6,17 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { loadEnvironment } from "../../cli/environment";
-import { selectionOf } from "../../cli/options";
-import { ROOT } from "../../cli/root";
+import { loadEnvironment } from "../../cli/lib/environment";
+import { selectionOf } from "../../cli/lib/options";
+import { ROOT } from "../../cli/lib/root";
 import { listAlarmNames } from "../../model/monitoring/alarm-names";
 import { FILES } from "../../operations/backup/store";
 import type { StatusRow } from "../../operations/status";
 import { signManifest } from "../../pki/backup-signature";
-import { awsVariables } from "../../rehearsal/aws-api/aws-api";
-import { run } from "./command";
+import { awsVariables } from "../rigs/aws-api/aws-api";
+import { run } from "../support/cli/command";
 
-const config = join(ROOT, "test/stack/files/Pulumi.staging.yaml");
+const config = join(ROOT, "test/support/stack/files/Pulumi.staging.yaml");
 const controlPlanes = [..."abc"].map((identity) => ({ identity, state: "voting" }));
 /** The answer of a release without readings. */
 const EARLIER = {

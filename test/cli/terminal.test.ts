@@ -1,4 +1,4 @@
-import { NARROW, table } from "../../cli/terminal";
+import { NARROW, table } from "../../cli/lib/terminal";
 
 const COLUMNS = [
   { title: "NAME", width: 20 },

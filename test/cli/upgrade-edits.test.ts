@@ -1,6 +1,6 @@
-import { applyEdits, type Edit, readValue } from "../../cli/upgrade/stack-edits";
-import { parseProjectFile } from "../../config/project-file";
-import { parseStackFile } from "../../config/stack-file";
+import { applyEdits, type Edit, readValue } from "../../cli/commands/upgrade/stack-edits";
+import { parseProjectFile } from "../../config/read/project-file";
+import { parseStackFile } from "../../config/read/stack-file";
 
 const VERSION: Edit = { path: ["talos", "version"], value: "v1.14.1" };
 const POOL: Edit = { path: ["workers", 0, "image", "id"], value: "ami-2" };

@@ -7,15 +7,15 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text as readBody } from "node:stream/consumers";
 import { promisify } from "node:util";
-import { ROOT } from "../../cli/root";
-import { TALOS_IMAGE_OWNER } from "../../config/contracts";
-import { awsVariables } from "../../rehearsal/aws-api/aws-api";
-import { type Ended, run } from "./command";
+import { ROOT } from "../../cli/lib/root";
+import { TALOS_IMAGE_OWNER } from "../../config/schema/contracts";
+import { awsVariables } from "../rigs/aws-api/aws-api";
+import { type Ended, run } from "../support/cli/command";
 
 const ACCOUNT = "111122223333";
 const folder = mkdtempSync(join(tmpdir(), "palisade-upgrade-"));
 const file = join(folder, "Pulumi.staging.yaml");
-const NEW = readFileSync(join(ROOT, "test/stack/files/Pulumi.staging.yaml"), "utf8");
+const NEW = readFileSync(join(ROOT, "test/support/stack/files/Pulumi.staging.yaml"), "utf8");
 const OLD = NEW.replaceAll("v1.14.1", "v1.13.9").replace("1.36.2", "1.35.12");
 
 const official = (release: string, architecture = "amd64"): string => `talos-${release}-eu-central-1-${architecture}`;
@@ -301,7 +301,7 @@ test("as a process, it overrides Pulumi.yaml for one environment, and keeps the 
   chmodSync(file, 0o640);
   const args = [
     "--require",
-    join(ROOT, "loader/typescript.cjs"),
+    join(ROOT, "cli/loader.cjs"),
     join(ROOT, "cli/main.ts"),
     "upgrade",
     "staging",

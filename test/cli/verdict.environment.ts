@@ -1,12 +1,12 @@
 /** A stack that fails: the exit code, and what a person reads. */
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import type { recordProgram } from "../../cli/program";
-import { renderVerdict, verdictLine } from "../../cli/render/verdict";
-import { ROOT } from "../../cli/root";
-import type { Finding, RuleResult, Verdict } from "../../cli/verdict";
-import type { DeploymentResource } from "../../sandbox/deployment";
-import { KeptKeys } from "../stack/kept-keys";
+import type { recordProgram } from "../../cli/evaluate/program";
+import type { Finding, RuleResult, Verdict } from "../../cli/evaluate/verdict";
+import { renderVerdict, verdictLine } from "../../cli/lib/render/verdict";
+import { ROOT } from "../../cli/lib/root";
+import type { DeploymentResource } from "../../cli/offline/deployment";
+import { KeptKeys } from "../support/stack/kept-keys";
 
 const NAME = "test-failed";
 
@@ -22,8 +22,8 @@ function openedTalosApi(resource: DeploymentResource): DeploymentResource {
 }
 
 it("exits with 1, names the rule, the resource and what to do, and shows no value", async () => {
-  jest.doMock("../../cli/program", () => {
-    const actual = jest.requireActual<{ recordProgram: typeof recordProgram }>("../../cli/program");
+  jest.doMock("../../cli/evaluate/program", () => {
+    const actual = jest.requireActual<{ recordProgram: typeof recordProgram }>("../../cli/evaluate/program");
     return {
       ...actual,
       recordProgram: async (...args: Parameters<typeof recordProgram>) => {
@@ -41,7 +41,8 @@ it("exits with 1, names the rule, the resource and what to do, and shows no valu
     printed.push(String(text));
     return true;
   });
-  const { preview } = require("../../cli/preview/preview") as typeof import("../../cli/preview/preview");
+  const { preview } =
+    require("../../cli/commands/preview/preview") as typeof import("../../cli/commands/preview/preview");
   const file = join(ROOT, "Pulumi.staging.yaml");
   const code = await preview({ environment: NAME, file, json: false, full: true, keys: new KeptKeys() });
   write.mockRestore();

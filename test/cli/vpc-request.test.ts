@@ -1,12 +1,12 @@
-/** The request for the network team. test/package/init-vpc.package.ts builds a VPC from one. */
+/** The request for the network team. test/e2e/package/init-vpc.package.ts builds a VPC from one. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { checkedEnvironment, type LoadedEnvironment } from "../../cli/environment";
-import { ROOT } from "../../cli/root";
-import { planProposal, printRequest } from "../../cli/vpc-request/request";
-import { renderRequest } from "../../cli/vpc-request/request-text";
-import { parseStackFile, readStackFile, type StackFile } from "../../config/stack-file";
-import { REQUIRED_TIERS } from "../../config/vpc-schema";
+import { planProposal, printRequest } from "../../cli/commands/vpc-request/request";
+import { renderRequest } from "../../cli/commands/vpc-request/request-text";
+import { checkedEnvironment, type LoadedEnvironment } from "../../cli/lib/environment";
+import { ROOT } from "../../cli/lib/root";
+import { parseStackFile, readStackFile, type StackFile } from "../../config/read/stack-file";
+import { REQUIRED_TIERS } from "../../config/schema/vpc-schema";
 import { borderOpenings } from "../../model/network/border-openings";
 import { cidrContains } from "../../model/network/cidr";
 import { planRequestedAcls } from "../../model/network/requested-acls";

@@ -1,10 +1,10 @@
 /** Every form of a result has the warnings, as text, and they fail nothing. */
-import { formOf } from "../../cli/gate/forms";
-import { gateReport } from "../../cli/gate/report";
-import { judge } from "../../cli/judge";
-import { assessmentResults } from "../../cli/report/oscal";
-import { reportPage } from "../../cli/report/page";
-import { resource, stateOf } from "../policy/fixture";
+import { formOf } from "../../cli/commands/gate/forms";
+import { gateReport } from "../../cli/commands/gate/report";
+import { assessmentResults } from "../../cli/commands/report/oscal";
+import { reportPage } from "../../cli/commands/report/page";
+import { judge } from "../../cli/evaluate/judge";
+import { resource, stateOf } from "../support/policy/fixture";
 
 const TYPE = "palisade:kubernetes:ApplicationNamespace";
 const WARNING = "allow.db is ambiguous";

@@ -5,8 +5,8 @@ import { baseTags } from "../../model/names";
 import { planApiLoadBalancers } from "../../model/network/api-load-balancer";
 import { planDns } from "../../model/network/dns";
 import { planEndpoints } from "../../model/network/endpoints";
-import { stackConfig } from "../model/stack-config";
-import { Recording } from "./recording";
+import { Recording } from "../support/components/recording";
+import { stackConfig } from "../support/model/stack-config";
 
 const config = stackConfig();
 const tags = baseTags(config);

@@ -8,8 +8,8 @@ import { PodRole } from "../../components/pod-role";
 import { selectPodBoundary } from "../../model/deploy-role/pod-boundary";
 import { podTrust } from "../../model/iam/pod-identity";
 import { planEndpoints } from "../../model/network/endpoints";
-import { stackConfig } from "../model/stack-config";
-import { Recording } from "./recording";
+import { Recording } from "../support/components/recording";
+import { stackConfig } from "../support/model/stack-config";
 
 const config = stackConfig();
 const POLICY = { Version: "2012-10-17", Statement: [{ Effect: "Allow", Action: "s3:PutObject", Resource: "*" }] };

@@ -1,14 +1,14 @@
 import * as iam from "@pulumi/aws/iam";
 import * as pulumi from "@pulumi/pulumi";
+import { REDACTED_SECRET } from "../../cli/offline/deployment";
 import { Alarms } from "../../components/alarms";
 import { LogGroups } from "../../components/log-groups";
 import { ThreatDetection } from "../../components/threat-detection";
 import { Trail } from "../../components/trail";
 import { planAudit } from "../../model/monitoring/audit";
 import { baseTags } from "../../model/names";
-import { REDACTED_SECRET } from "../../sandbox/deployment";
-import { prod } from "../model/environments";
-import { Recording } from "./recording";
+import { Recording } from "../support/components/recording";
+import { prod } from "../support/model/environments";
 
 const audit = planAudit(prod);
 const tags = baseTags(prod);

@@ -1,14 +1,14 @@
 import * as ec2 from "@pulumi/aws/ec2";
 import type { ComponentResourceOptions, ResourceTransformation } from "@pulumi/pulumi";
 import { Bastion } from "../../components/bastion";
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { planAccess } from "../../model/access";
 import { baseTags } from "../../model/names";
 import { planNetwork } from "../../model/network/network";
 import { planFlows } from "../../model/network/ports";
 import { planSecurityGroups } from "../../model/network/security-groups";
-import { stackConfig } from "../model/stack-config";
-import { Recording } from "./recording";
+import { Recording } from "../support/components/recording";
+import { stackConfig } from "../support/model/stack-config";
 
 const INSTANCE = "aws:ec2/instance:Instance";
 const DOCUMENT = "aws:ssm/document:Document";

@@ -2,13 +2,13 @@
 import { Release, type ReleaseArgs } from "@pulumi/kubernetes/helm/v3/release";
 import { Chart } from "@pulumi/kubernetes/helm/v4/chart";
 import * as pulumi from "@pulumi/pulumi";
-import { judge, type State } from "../../cli/judge";
+import { judge, type State } from "../../cli/evaluate/judge";
 import { recordChartOutputs } from "../../components/chart-outputs";
 import { visibleObjects } from "../../policy/kubernetes/kubernetes-judgement";
 import { policiesOf } from "../../policy/pack";
 import { readSuppressions, type Suppressions } from "../../policy/suppressions";
-import { call, server, stackRequest } from "../policy/sdk-handlers";
-import { Recording } from "./recording";
+import { Recording } from "../support/components/recording";
+import { call, server, stackRequest } from "../support/policy/sdk-handlers";
 
 const REMOTE = { chart: "shop", version: "1.2.3", namespace: "shop", repositoryOpts: { repo: "https://example.com" } };
 /** What 7b8e0db computes for that chart with one string in `image.tag`. */

@@ -1,10 +1,10 @@
 import { ClientVpn } from "../../components/client-vpn";
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { planAccess } from "../../model/access";
 import { baseTags } from "../../model/names";
 import { planNetwork } from "../../model/network/network";
-import { stackConfig } from "../model/stack-config";
-import { Recording } from "./recording";
+import { Recording } from "../support/components/recording";
+import { stackConfig } from "../support/model/stack-config";
 
 const ENDPOINT = "aws:ec2clientvpn/endpoint:Endpoint";
 const ASSOCIATION = "aws:ec2clientvpn/networkAssociation:NetworkAssociation";

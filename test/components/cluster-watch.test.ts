@@ -5,7 +5,7 @@ import type { ClusterStatus, ControlPlaneState } from "../../model/control-plane
 import { configurationDigests } from "../../model/machine/digests";
 import { buildPlan } from "../../model/plan";
 import { watchCluster } from "../../program/preparation";
-import { prod } from "../model/environments";
+import { prod } from "../support/model/environments";
 
 const plan = buildPlan(prod);
 const MINUTES = 60_000;

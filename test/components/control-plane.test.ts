@@ -1,16 +1,16 @@
 import { gunzipSync } from "node:zlib";
 import { ComponentResource, type ComponentResourceOptions, type CustomResourceOptions } from "@pulumi/pulumi";
+import { invokeAnswer } from "../../cli/offline/aws-resource-model";
 import { ControlPlane } from "../../components/control-plane";
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { baseTags, clusterTags } from "../../model/names";
 import { planBootFirewall } from "../../model/network/host-firewall";
 import { planNetwork } from "../../model/network/network";
 import { planFlows } from "../../model/network/ports";
 import { planControlPlane } from "../../model/nodes";
 import { renderCanonical } from "../../model/user-data";
-import { invokeAnswer } from "../../sandbox/aws-resource-model";
-import { stackConfig } from "../model/stack-config";
-import { Recording } from "./recording";
+import { Recording } from "../support/components/recording";
+import { stackConfig } from "../support/model/stack-config";
 
 const INSTANCE = "aws:ec2/instance:Instance";
 const INTERFACE = "aws:ec2/networkInterface:NetworkInterface";

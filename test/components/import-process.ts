@@ -4,9 +4,9 @@
  */
 import { readFileSync } from "node:fs";
 import * as pulumi from "@pulumi/pulumi";
+import { record } from "../../cli/offline/recorder";
 import { importedSecrets, withTalosAuthority } from "../../components/imported-secrets";
 import { KubernetesProvider } from "../../components/kubernetes-provider";
-import { record } from "../../sandbox/recorder";
 
 export interface ImportCase {
   readonly text: string;

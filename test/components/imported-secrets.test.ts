@@ -3,15 +3,15 @@ import { generateKeyPairSync } from "node:crypto";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import * as pulumi from "@pulumi/pulumi";
-import { ROOT } from "../../cli/root";
+import { ROOT } from "../../cli/lib/root";
+import { record } from "../../cli/offline/recorder";
 import { importedSecrets } from "../../components/imported-secrets";
 import { encryptFor } from "../../pki/age";
 import type { SecretsBundle } from "../../pki/bundle";
 import { renderBundle } from "../../pki/bundle-yaml";
-import { record } from "../../sandbox/recorder";
-import { sharedBundle } from "../pki/shared-bundle";
+import { secretsIn } from "../support/components/secret-texts";
+import { sharedBundle } from "../support/pki/shared-bundle";
 import type { ImportCase, ImportOutcome } from "./import-process";
-import { secretsIn } from "./secret-texts";
 
 const DAY = 24 * 3600 * 1000;
 const NOW = new Date("2030-01-01T00:00:00Z");
@@ -148,7 +148,7 @@ describe("a bundle that is bad", () => {
     const cases = CASES.map(([, of]): ImportCase => ({ text, now: NOW.toISOString(), ...of() }));
     const { stdout, stderr } = spawnSync(
       process.execPath,
-      ["--require", "./loader/typescript.cjs", join(__dirname, "import-process.ts")],
+      ["--require", "./cli/loader.cjs", join(__dirname, "import-process.ts")],
       { cwd: ROOT, input: JSON.stringify(cases), encoding: "utf8" },
     );
     // For the bundle that is valid for ten more days.

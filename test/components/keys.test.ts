@@ -2,8 +2,8 @@ import * as iam from "@pulumi/aws/iam";
 import { Keys } from "../../components/keys";
 import { planKeys } from "../../model/keys";
 import { baseTags } from "../../model/names";
-import { prod } from "../model/environments";
-import { Recording } from "./recording";
+import { Recording } from "../support/components/recording";
+import { prod } from "../support/model/environments";
 
 const plans = planKeys(prod);
 const tags = baseTags(prod);

@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
+import type { PropertyMap } from "../../cli/offline/deployment";
 import { KubernetesProvider, type KubernetesProviderArgs } from "../../components/kubernetes-provider";
-import type { PropertyMap } from "../../sandbox/deployment";
-import { Recording } from "./recording";
+import { Recording } from "../support/components/recording";
 
 const PROVIDER = "pulumi:providers:kubernetes";
 const AUTHORITY = "-----BEGIN CERTIFICATE-----\n";

@@ -6,8 +6,8 @@ import { planEndpoints } from "../../model/network/endpoints";
 import { planNetwork } from "../../model/network/network";
 import { planNetworkAcls } from "../../model/network/network-acl";
 import { planFlows } from "../../model/network/ports";
-import { type Switches, stackConfig } from "../model/stack-config";
-import { Recording } from "./recording";
+import { Recording } from "../support/components/recording";
+import { type Switches, stackConfig } from "../support/model/stack-config";
 
 function build(change: Partial<Switches> = {}) {
   const config = stackConfig(change);

@@ -2,8 +2,8 @@ import { StringAsset } from "@pulumi/pulumi/asset";
 import { ClusterWatch } from "../../components/cluster-watch";
 import { Environment } from "../../components/environment";
 import { buildPlan } from "../../model/plan";
-import { staging } from "../model/environments";
-import { Recording } from "./recording";
+import { Recording } from "../support/components/recording";
+import { staging } from "../support/model/environments";
 
 test("in a running cluster, the backup function changes before the first control plane node", async () => {
   const plan = buildPlan(staging);

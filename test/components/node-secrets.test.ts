@@ -1,17 +1,17 @@
 import { isDeepStrictEqual } from "node:util";
 import * as pulumi from "@pulumi/pulumi";
+import { REDACTED_SECRET } from "../../cli/offline/deployment";
 import { NodeSecrets } from "../../components/node-secrets";
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { baseTags } from "../../model/names";
 import { planSecrets } from "../../model/secrets";
 import type { SecretsBundle } from "../../pki/bundle";
 import { readBundle, renderBundle } from "../../pki/bundle-yaml";
-import { REDACTED_SECRET } from "../../sandbox/deployment";
-import { stackConfig } from "../model/stack-config";
-import { sharedBundle } from "../pki/shared-bundle";
+import { Recording } from "../support/components/recording";
+import { secretsIn } from "../support/components/secret-texts";
+import { stackConfig } from "../support/model/stack-config";
+import { sharedBundle } from "../support/pki/shared-bundle";
 import { keyArn, keyArns } from "./key-arns";
-import { Recording } from "./recording";
-import { secretsIn } from "./secret-texts";
 
 const SECRET = "aws:secretsmanager/secret:Secret";
 const POLICY = "aws:secretsmanager/secretPolicy:SecretPolicy";

@@ -3,8 +3,8 @@ import { ReconcileFunction } from "../../components/reconcile-function";
 import { parseClusterTarget } from "../../model/control-plane/cluster-target";
 import { baseTags } from "../../model/names";
 import { buildPlan } from "../../model/plan";
-import { prod } from "../model/environments";
-import { Recording } from "./recording";
+import { Recording } from "../support/components/recording";
+import { prod } from "../support/model/environments";
 
 const FUNCTION = "aws:lambda/function:Function";
 const PERMISSION = "aws:lambda/permission:Permission";

@@ -3,13 +3,13 @@ import { gunzipSync } from "node:zlib";
 import * as pulumi from "@pulumi/pulumi";
 import { parseAllDocuments } from "yaml";
 import { configurationDigests, MachineConfigs } from "../../components/machine-configs";
-import { TALOS_IMAGE_OWNER, TALOS_IMAGE_SCHEMATIC } from "../../config/contracts";
-import type { StackConfig } from "../../config/schema";
+import { TALOS_IMAGE_OWNER, TALOS_IMAGE_SCHEMATIC } from "../../config/schema/contracts";
+import type { StackConfig } from "../../config/schema/schema";
 import { buildPlan } from "../../model/plan";
 import { chooseImageName, warnOfCustomAmis } from "../../model/registries";
-import { createPrivateImagesConfig } from "../model/private-images";
-import { sharedBundle } from "../pki/shared-bundle";
-import { Recording } from "./recording";
+import { Recording } from "../support/components/recording";
+import { createPrivateImagesConfig } from "../support/model/private-images";
+import { sharedBundle } from "../support/pki/shared-bundle";
 
 const config = createPrivateImagesConfig();
 

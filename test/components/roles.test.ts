@@ -2,8 +2,8 @@ import { Roles } from "../../components/roles";
 import { autoscalingRoleSuffix } from "../../model/arns";
 import { planRoles } from "../../model/iam/roles";
 import { baseTags } from "../../model/names";
-import { prod } from "../model/environments";
-import { Recording } from "./recording";
+import { Recording } from "../support/components/recording";
+import { prod } from "../support/model/environments";
 
 const BOUNDARY = "arn:aws:iam::111122223333:policy/palisade-prod-boundary";
 const plans = planRoles(prod);

@@ -3,8 +3,8 @@ import { SecurityGroups } from "../../components/security-groups";
 import { baseTags, clusterTags } from "../../model/names";
 import { planFlows } from "../../model/network/ports";
 import { planSecurityGroups } from "../../model/network/security-groups";
-import { stackConfig } from "../model/stack-config";
-import { Recording } from "./recording";
+import { Recording } from "../support/components/recording";
+import { stackConfig } from "../support/model/stack-config";
 
 const config = stackConfig({ adminCidrs: ["10.200.0.0/16"], clients: ["198.51.100.0/24"], wireGuard: true });
 const groups = planSecurityGroups(config, planFlows(config));

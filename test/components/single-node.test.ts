@@ -1,15 +1,15 @@
 import * as pulumi from "@pulumi/pulumi";
-import { checkedEnvironment } from "../../cli/environment";
+import { checkedEnvironment } from "../../cli/lib/environment";
 import { configurationDigests } from "../../components/machine-configs";
 import { SingleNode } from "../../components/single-node";
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import type { ClusterStatus } from "../../model/control-plane/cluster-target";
 import { type NodeReport, readFixedSettings } from "../../model/control-plane/single-node";
 import { renderMachineConfig } from "../../model/machine/documents";
 import { NAMED_SECRETS } from "../../model/machine/redaction";
 import { buildPlan } from "../../model/plan";
-import { full, machinesOf } from "../model/machine/clusters";
-import { readReleasedStack } from "../released/projects";
+import { readReleasedStack } from "../e2e/released/projects";
+import { full, machinesOf } from "../support/model/machine/clusters";
 
 const { config, plan } = checkedEnvironment(readReleasedStack("27369fb-init", "dev"));
 const { controlPlane, talos, network, encryption } = config;

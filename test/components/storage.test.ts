@@ -1,10 +1,10 @@
 import { Storage } from "../../components/storage";
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { baseTags } from "../../model/names";
 import { planStorage } from "../../model/storage";
-import { disposable, prod } from "../model/environments";
+import { Recording } from "../support/components/recording";
+import { disposable, prod } from "../support/model/environments";
 import { keyArns } from "./key-arns";
-import { Recording } from "./recording";
 
 const replicationRoleArn = "arn:aws:iam::111122223333:role/palisade-prod-backup-replication";
 

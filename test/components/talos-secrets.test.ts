@@ -1,12 +1,12 @@
 import { isDeepStrictEqual } from "node:util";
+import { REDACTED_SECRET } from "../../cli/offline/deployment";
+import type { RecordOptions } from "../../cli/offline/recorder";
+import { ThrowAwayKeys } from "../../cli/offline/throw-away-keys";
 import { TalosSecrets } from "../../components/talos-secrets";
 import type { SecretsBundle } from "../../pki/bundle";
 import { readBundle, renderBundle } from "../../pki/bundle-yaml";
-import { REDACTED_SECRET } from "../../sandbox/deployment";
-import type { RecordOptions } from "../../sandbox/recorder";
-import { ThrowAwayKeys } from "../../sandbox/throw-away-keys";
-import { Recording } from "./recording";
-import { partsOf, secretPaths, secretsIn } from "./secret-texts";
+import { Recording } from "../support/components/recording";
+import { partsOf, secretPaths, secretsIn } from "../support/components/secret-texts";
 
 const KEY = "tls:index/privateKey:PrivateKey";
 const CERTIFICATE = "tls:index/selfSignedCert:SelfSignedCert";

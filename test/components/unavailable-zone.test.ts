@@ -1,11 +1,11 @@
 import { ComponentResource, type ResourceTransformation } from "@pulumi/pulumi";
-import { checkedEnvironment } from "../../cli/environment";
+import { checkedEnvironment } from "../../cli/lib/environment";
 import { ControlPlane } from "../../components/control-plane";
 import { configurationDigests } from "../../components/machine-configs";
 import { parseClusterTarget } from "../../model/control-plane/cluster-target";
-import { changed } from "../stack/changed-settings";
-import { ownStackFile } from "../stack/own-environments";
-import { Recording } from "./recording";
+import { Recording } from "../support/components/recording";
+import { changed } from "../support/stack/changed-settings";
+import { ownStackFile } from "../support/stack/own-environments";
 
 const [A, B, C] = ["eu-central-1a", "eu-central-1b", "eu-central-1c"] as const;
 

@@ -1,7 +1,7 @@
 import { WebLoadBalancer } from "../../components/web-load-balancer";
 import { planApplications } from "../../model/applications";
-import { stackConfig } from "../model/stack-config";
-import { Recording } from "./recording";
+import { Recording } from "../support/components/recording";
+import { stackConfig } from "../support/model/stack-config";
 
 function build(exposure: "networks" | "internet", hostedZoneId?: string) {
   const config = stackConfig({ applications: { exposure, cidrs: [] } });

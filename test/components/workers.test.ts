@@ -1,13 +1,13 @@
 import type { ComponentResourceOptions } from "@pulumi/pulumi";
+import { templateOf } from "../../cli/offline/scaling-group";
 import { Workers } from "../../components/workers";
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { type DeployedGroup, readDeployed } from "../../model/change/deployed";
 import { baseTags, clusterTags } from "../../model/names";
 import { planNetwork } from "../../model/network/network";
 import { planWorkers } from "../../model/nodes";
-import { templateOf } from "../../sandbox/scaling-group";
-import { stackConfig } from "../model/stack-config";
-import { Recording } from "./recording";
+import { Recording } from "../support/components/recording";
+import { stackConfig } from "../support/model/stack-config";
 
 const TEMPLATE = "aws:ec2/launchTemplate:LaunchTemplate";
 const GROUP = "aws:autoscaling/group:Group";

@@ -1,5 +1,5 @@
-import { REGIONS } from "../../config/regions";
-import { type Edit, messagesAfter } from "./sample";
+import { REGIONS } from "../../config/schema/regions";
+import { type Edit, messagesAfter } from "../support/config/sample";
 
 const cases: readonly (readonly [name: string, edits: readonly Edit[], told: readonly string[]])[] = [
   [

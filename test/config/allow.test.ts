@@ -1,7 +1,7 @@
 /** `allow` and `quota`, as arguments of ApplicationNamespace and in gitOps.repositories. */
 import { formatProblem } from "../../config/error";
-import { checkNamespaceArgs } from "../../config/namespace-args";
-import { messagesAfter } from "./sample";
+import { checkNamespaceArgs } from "../../config/schema/namespace-args";
+import { messagesAfter } from "../support/config/sample";
 
 const ORDERS = { name: "orders-db", ports: [5432] };
 const BLOCKED = "is blocked by the egress rules of the workers' security group";

@@ -1,4 +1,4 @@
-import { type Edit, messagesAfter } from "./sample";
+import { type Edit, messagesAfter } from "../support/config/sample";
 
 const open = { exposure: "internet", pool: "general", domain: "apps.example.com" };
 

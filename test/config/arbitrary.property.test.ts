@@ -1,8 +1,8 @@
 import fc from "fast-check";
-import { checkConfig } from "../../config/check";
 import { ConfigError, type Problem } from "../../config/error";
-import { environmentName, flat, validConfig } from "./arbitrary";
-import { changedConfig } from "./changed-config";
+import { checkConfig } from "../../config/read/check";
+import { environmentName, flat, validConfig } from "../support/config/arbitrary";
+import { changedConfig } from "../support/config/changed-config";
 
 function problemsOf(environment: string, values: Record<string, string>): readonly Problem[] {
   try {

@@ -1,8 +1,8 @@
-import { checkConfig } from "../../config/check";
 import { ConfigError, formatProblem } from "../../config/error";
-import { SECRET_PLACEHOLDER } from "../../config/secret-values";
-import { flat } from "./arbitrary";
-import { edited, messagesAfter, messagesOf, sample } from "./sample";
+import { checkConfig } from "../../config/read/check";
+import { SECRET_PLACEHOLDER } from "../../config/read/secret-values";
+import { flat } from "../support/config/arbitrary";
+import { edited, messagesAfter, messagesOf, sample } from "../support/config/sample";
 
 const PLAIN = "; remove it, and replace the secret: anyone who can read the stack file knows it";
 const WEBHOOK = "https://hooks.example.com/T000/very-secret";

@@ -1,8 +1,8 @@
 /** Bad input in `network.destinations`. */
 import { RESERVED_NAMES } from "../../config/rules/egress";
-import { REQUIRED_MIRRORS } from "../../config/schema";
+import { REQUIRED_MIRRORS } from "../../config/schema/schema";
 import { MATRIX } from "../../model/network/ports";
-import { type Edit, messagesAfter } from "./sample";
+import { type Edit, messagesAfter } from "../support/config/sample";
 
 const PEERING = "pcx-0a1b2c3d4e5f60718";
 const TRANSIT: Edit = ["access.transitGatewayId", "tgw-0a1b2c3d4e5f60718"];

@@ -1,6 +1,6 @@
 /** Hosts and ports of the log collector and of mirrors: such that nodes can reach them. */
-import { REQUIRED_MIRRORS } from "../../config/schema";
-import { type Edit, messagesAfter } from "./sample";
+import { REQUIRED_MIRRORS } from "../../config/schema/schema";
+import { type Edit, messagesAfter } from "../support/config/sample";
 
 const siem = (endpoint: string, ...cidrs: readonly string[]): readonly Edit[] => [
   ["logs.siem", { endpoint, cidrs: cidrs.length > 0 ? cidrs : ["198.51.100.0/28"] }],

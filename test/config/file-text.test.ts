@@ -2,8 +2,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ConfigError, formatProblem } from "../../config/error";
-import { readFileText } from "../../config/file-text";
-import { readStackFile } from "../../config/stack-file";
+import { readFileText } from "../../config/read/file-text";
+import { readStackFile } from "../../config/read/stack-file";
 
 const directory = mkdtempSync(join(tmpdir(), "palisade-file-text-"));
 afterAll(() => rmSync(directory, { recursive: true }));

@@ -1,5 +1,5 @@
 /** The sources, decryption and variables of gitOps.repositories. */
-import { messagesAfter } from "./sample";
+import { messagesAfter } from "../support/config/sample";
 
 const OCI = "oci://ghcr.io/example/shop";
 const DIGEST = `sha256:${"0a".repeat(32)}`;

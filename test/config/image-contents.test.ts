@@ -1,9 +1,9 @@
-import { checkedEnvironment } from "../../cli/environment";
-import { ECR_EXTENSION } from "../../config/image-contents";
+import { checkedEnvironment } from "../../cli/lib/environment";
+import { ECR_EXTENSION } from "../../config/schema/image-contents";
 import { describeConfiguration } from "../../model/change/configuration";
-import { changed } from "../stack/changed-settings";
-import { ownStackFile } from "../stack/own-environments";
-import { type Edit, messagesAfter } from "./sample";
+import { type Edit, messagesAfter } from "../support/config/sample";
+import { changed } from "../support/stack/changed-settings";
+import { ownStackFile } from "../support/stack/own-environments";
 
 const ID = "ami-0f1e2d3c4b5a69788";
 const FITTING = { version: "v1.14.1", architecture: "amd64", extensions: [] };

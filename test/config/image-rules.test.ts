@@ -1,5 +1,5 @@
 /** Images that fit the region, the release and what runs on them. */
-import { type Edit, messagesAfter } from "./sample";
+import { type Edit, messagesAfter } from "../support/config/sample";
 
 const TALOS = "540036508848";
 const AMAZON_LINUX = "137112412989";

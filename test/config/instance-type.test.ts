@@ -1,6 +1,6 @@
 /** Families and sizes that exist, and that a node fits into. */
-import { architectureOf, isKnownFamily, isNitro } from "../../config/instance-type";
-import { type Edit, messagesAfter } from "./sample";
+import { architectureOf, isKnownFamily, isNitro } from "../../config/schema/instance-type";
+import { type Edit, messagesAfter } from "../support/config/sample";
 
 const pool = (instanceType: string): Edit => ["workers.0.instanceType", instanceType];
 const disposable: Edit = ["protection.disposable", true];

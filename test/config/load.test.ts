@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { loadConfig, pulumiConfigSource } from "../../config/load";
-import { readStackFile } from "../../config/stack-file";
+import { readStackFile } from "../../config/read/stack-file";
 
 const WEBHOOK = "https://hooks.example.com/T000/very-secret";
 

@@ -1,5 +1,5 @@
-import { REQUIRED_MIRRORS } from "../../config/schema";
-import { type Edit, messagesAfter } from "./sample";
+import { REQUIRED_MIRRORS } from "../../config/schema/schema";
+import { type Edit, messagesAfter } from "../support/config/sample";
 
 const MIRRORS = REQUIRED_MIRRORS.map((registry) => ({
   registry,

@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ConfigError, formatProblem } from "../../config/error";
-import { parseStackFile, readStackFile } from "../../config/stack-file";
-import { type Edit, messagesAfter, messagesOf } from "./sample";
+import { parseStackFile, readStackFile } from "../../config/read/stack-file";
+import { type Edit, messagesAfter, messagesOf } from "../support/config/sample";
 
 describe("a value that looks valid", () => {
   test.each<[string, readonly Edit[], string]>([

@@ -1,4 +1,4 @@
-import { type Edit, messagesAfter } from "./sample";
+import { type Edit, messagesAfter } from "../support/config/sample";
 
 const cases: readonly (readonly [name: string, edits: readonly Edit[], told: readonly string[]])[] = [
   [

@@ -1,5 +1,5 @@
-import { flat } from "./arbitrary";
-import { messagesAfter, messagesOf, sample } from "./sample";
+import { flat } from "../support/config/arbitrary";
+import { messagesAfter, messagesOf, sample } from "../support/config/sample";
 
 const NAMES = Object.getOwnPropertyNames(Object.prototype);
 const FAULT = "has a name that is reserved in JavaScript";

@@ -1,6 +1,6 @@
 /** The VPC's own zone answers for every name at and below it: none that nodes look up may be there. */
-import { REQUIRED_MIRRORS } from "../../config/schema";
-import { type Edit, messagesAfter } from "./sample";
+import { REQUIRED_MIRRORS } from "../../config/schema/schema";
+import { type Edit, messagesAfter } from "../support/config/sample";
 
 const FIX =
   'use a separate zone, for example "staging.palisade.internal": inside the VPC, the zone answers for every name at and below it';

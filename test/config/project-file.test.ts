@@ -1,12 +1,12 @@
-/** test/engine/configuration.engine.ts compares the merge with the Pulumi CLI's. */
+/** test/e2e/engine/configuration.engine.ts compares the merge with the Pulumi CLI's. */
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { stringify } from "yaml";
-import { checkedEnvironment } from "../../cli/environment";
+import { checkedEnvironment } from "../../cli/lib/environment";
 import { ConfigError, formatProblem } from "../../config/error";
-import { readStackFile } from "../../config/stack-file";
-import { sample } from "./sample";
+import { readStackFile } from "../../config/read/stack-file";
+import { sample } from "../support/config/sample";
 
 const STACK = stringify({
   config: Object.fromEntries(Object.entries(sample()).map(([name, value]) => [`palisade:${name}`, value])),

@@ -1,10 +1,10 @@
 /** ECR sources, registry logins and their passwords in a stack file. */
 import { randomBytes } from "node:crypto";
 import { stringify } from "yaml";
-import { REQUIRED_MIRRORS } from "../../config/schema";
-import { parseStackFile } from "../../config/stack-file";
-import { flat } from "./arbitrary";
-import { type Edit, edited, messagesAfter, messagesOf } from "./sample";
+import { parseStackFile } from "../../config/read/stack-file";
+import { REQUIRED_MIRRORS } from "../../config/schema/schema";
+import { flat } from "../support/config/arbitrary";
+import { type Edit, edited, messagesAfter, messagesOf } from "../support/config/sample";
 
 const KEY = "palisade:registryPasswords";
 const ECR = "111122223333.dkr.ecr.eu-central-1.amazonaws.com";

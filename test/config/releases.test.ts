@@ -1,5 +1,5 @@
-import { CONTRACTS } from "../../config/contracts";
-import { describeSupport, findSeries, RELEASES } from "../../config/releases";
+import { CONTRACTS } from "../../config/schema/contracts";
+import { describeSupport, findSeries, RELEASES } from "../../config/schema/releases";
 
 test("the table has exactly the versions that a stack file can name", () => {
   expect(RELEASES.talos.map(({ minor }) => `1.${minor}`)).toEqual(CONTRACTS.map(({ talos }) => talos));

@@ -1,5 +1,5 @@
 /** Nodes that take pods, and control planes that survive a zone. */
-import { type Edit, messagesAfter } from "./sample";
+import { type Edit, messagesAfter } from "../support/config/sample";
 
 const pool = (change: object) => ({ name: "a", instanceType: "m7i.large", size: 1, min: 1, max: 1, ...change });
 const taints = (...effects: readonly string[]) => ({ taints: effects.map((effect) => ({ key: "x", effect })) });

@@ -1,7 +1,7 @@
-import { contractOf } from "../../config/contracts";
-import { architectureOf, isBurstable } from "../../config/instance-type";
-import { REGIONS, zonesOf } from "../../config/regions";
-import { configSchema } from "../../config/schema";
+import { contractOf } from "../../config/schema/contracts";
+import { architectureOf, isBurstable } from "../../config/schema/instance-type";
+import { REGIONS, zonesOf } from "../../config/schema/regions";
+import { configSchema } from "../../config/schema/schema";
 import { keyRows } from "../../dev/config-docs";
 
 const rows = keyRows(configSchema);

@@ -1,8 +1,8 @@
-import { configSchema } from "../../config/schema";
-import { isCiphertext, isSecretName, looksSecret } from "../../config/secret-form";
-import { secretPaths } from "../../config/secret-text";
+import { isCiphertext, isSecretName, looksSecret } from "../../config/read/secret-form";
+import { secretPaths } from "../../config/read/secret-text";
+import { configSchema } from "../../config/schema/schema";
 import { keyRows } from "../../dev/config-docs";
-import { edited, messagesAfter, messagesOf } from "./sample";
+import { edited, messagesAfter, messagesOf } from "../support/config/sample";
 
 /** Made of parts, so that no scanner takes this file for a leak. */
 const of = (...parts: readonly string[]) => parts.join("");

@@ -1,10 +1,11 @@
 /** Secrets anywhere in a stack file: other namespaces, keys of the file, comments, beside and below `secure`. */
-import { checkConfig } from "../../config/check";
+
 import { ConfigError, formatProblem } from "../../config/error";
-import { SECRET_PLACEHOLDER } from "../../config/secret-values";
-import { parseStackFile } from "../../config/stack-file";
-import { flat } from "./arbitrary";
-import { messagesOf, sample } from "./sample";
+import { checkConfig } from "../../config/read/check";
+import { SECRET_PLACEHOLDER } from "../../config/read/secret-values";
+import { parseStackFile } from "../../config/read/stack-file";
+import { flat } from "../support/config/arbitrary";
+import { messagesOf, sample } from "../support/config/sample";
 
 const ID = ["AK", "IAABCDEFGHIJKLMNOP"].join("");
 const KEY = ["wJalrXUtnFEMI", "K7MDENG", "bPxRfiCYEXAMPLEKEY"].join("/");

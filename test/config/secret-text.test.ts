@@ -1,7 +1,7 @@
 import { ConfigError, formatProblem } from "../../config/error";
-import { render, renderBelow, renderName, renderPath } from "../../config/secret-text";
-import { flat } from "./arbitrary";
-import { messagesAfter, messagesOf, sample } from "./sample";
+import { render, renderBelow, renderName, renderPath } from "../../config/read/secret-text";
+import { flat } from "../support/config/arbitrary";
+import { messagesAfter, messagesOf, sample } from "../support/config/sample";
 
 /** Escape, newline, 8-bit CSI, delete, right-to-left override, zero-width space, line separator, tag character. */
 const HOSTILE = "\u001b[2J\n\u009b31m\u007f\u202e\u200b\u2028\u{e0041}";

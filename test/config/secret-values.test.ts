@@ -1,11 +1,11 @@
-import { checkConfig } from "../../config/check";
 import { ConfigError, formatProblem } from "../../config/error";
-import { SECRET_PLACEHOLDER } from "../../config/secret-values";
+import { checkConfig } from "../../config/read/check";
+import { SECRET_PLACEHOLDER } from "../../config/read/secret-values";
 import { encryptFor } from "../../pki/age";
 import { renderBundle } from "../../pki/bundle-yaml";
 import { newBundle } from "../../pki/new-bundle";
-import { flat } from "./arbitrary";
-import { sample } from "./sample";
+import { flat } from "../support/config/arbitrary";
+import { sample } from "../support/config/sample";
 
 const NOW = new Date("2026-11-25T12:00:00Z");
 const BUNDLE = "palisade:secretsBundle";

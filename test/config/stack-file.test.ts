@@ -1,10 +1,10 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { checkConfig } from "../../config/check";
 import { ConfigError, formatProblem } from "../../config/error";
-import { SECRET_PLACEHOLDER } from "../../config/secret-values";
-import { environmentsIn, parseStackFile, readStackFile } from "../../config/stack-file";
+import { checkConfig } from "../../config/read/check";
+import { SECRET_PLACEHOLDER } from "../../config/read/secret-values";
+import { environmentsIn, parseStackFile, readStackFile } from "../../config/read/stack-file";
 
 function messages(run: () => unknown): readonly string[] {
   try {

@@ -1,5 +1,5 @@
 import { ConfigError, formatProblem } from "../../config/error";
-import { parseStackFile } from "../../config/stack-file";
+import { parseStackFile } from "../../config/read/stack-file";
 
 function told(text: string, file = "f.yaml"): readonly string[] {
   try {

@@ -1,4 +1,4 @@
-import { nearest } from "../../config/suggestion";
+import { nearest } from "../../config/read/suggestion";
 
 test.each([
   ["a", ["nat", "api", "id"], undefined],

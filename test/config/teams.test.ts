@@ -1,5 +1,5 @@
 /** Settings for the teams that use the cluster: images, repositories, sign-on and pools of their own. */
-import { type Edit, messagesAfter } from "./sample";
+import { type Edit, messagesAfter } from "../support/config/sample";
 
 const repository = { namespace: "shop", url: "https://git.example.com/shop" };
 const signOn = { issuerUrl: "https://login.example.com", clientId: "palisade" };

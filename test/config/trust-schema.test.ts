@@ -1,4 +1,4 @@
-import { type Edit, messagesAfter } from "./sample";
+import { type Edit, messagesAfter } from "../support/config/sample";
 
 /** PEM that holds an ASN.1 sequence, and nothing more. */
 const block = (label: string, first = 0x30) =>

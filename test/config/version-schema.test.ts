@@ -1,4 +1,4 @@
-import { type Edit, messagesAfter } from "./sample";
+import { type Edit, messagesAfter } from "../support/config/sample";
 
 const official = (name: string): Edit => ["talos.image", { owner: "540036508848", name }];
 

@@ -1,6 +1,6 @@
 /** An existing VPC and central egress in the stack file. */
-import { describeNetwork, listSubnets } from "./existing-vpc";
-import { type Edit, messagesAfter } from "./sample";
+import { describeNetwork, listSubnets } from "../support/config/existing-vpc";
+import { type Edit, messagesAfter } from "../support/config/sample";
 
 const TRANSIT: Edit = ["access.transitGatewayId", "tgw-0a1b2c3d4e5f60718"];
 const inVpc = (...edits: readonly Edit[]) => messagesAfter(["network", describeNetwork()], ...edits);

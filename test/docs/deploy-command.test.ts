@@ -1,10 +1,10 @@
 /** Plain `pulumi up` runs no policy, and works as typed in `palisade shell`. So nothing may send users to it. */
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { ROOT } from "../../cli/root";
+import { ROOT } from "../../cli/lib/root";
 import { DOCS, PAGES, readPage } from "./pages";
 
-const SHIPPED = ["cli", "components", "config", "model", "operations", "pki", "policy", "program", "sandbox"];
+const SHIPPED = ["cli", "components", "config", "model", "operations", "pki", "policy", "program"];
 const COMMENT = /^\s*(?:\/?\*|\/\/|#)/;
 const PLAIN_UP = /pulumi(?:\s+|", ")up\b(?!.*--policy-pack)/;
 
@@ -24,8 +24,8 @@ it("names pulumi up in no message but the help of the command that runs it", () 
       .map((name) => `${folder}/${name}`),
   );
   expect(findLines(files)).toEqual([
-    expect.stringMatching(/^cli\/up\/commands.ts: .*with the policy pack/),
-    expect.stringMatching(/^cli\/up\/commands.ts: .*passed on to/),
+    expect.stringMatching(/^cli\/commands\/up\/commands.ts: .*with the policy pack/),
+    expect.stringMatching(/^cli\/commands\/up\/commands.ts: .*passed on to/),
   ]);
 });
 

@@ -2,9 +2,9 @@
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { ROOT } from "../../cli/root";
-import { configSchema } from "../../config/schema";
-import { shapeOf } from "../../config/schema-walk";
+import { ROOT } from "../../cli/lib/root";
+import { shapeOf } from "../../config/read/schema-walk";
+import { configSchema } from "../../config/schema/schema";
 import { keyRows } from "../../dev/config-docs";
 import { PAGE_WIDTH } from "../../dev/wrap-prose";
 import { DOCS, PAGES, readBlocks, readPage, readProse } from "./pages";
@@ -19,11 +19,11 @@ const PRINT_OPTIONS = `
     return [[name.join(" "), below.options.flatMap(({ short, long }) => [short, long])], ...list(below, name)];
   });
   const programs = [require("./cli/commands").commands(), require("./dev/commands").allCommands()];
-  require("./cli/init/commands").initCommands(programs[0]);
+  require("./cli/commands/init/commands").initCommands(programs[0]);
   console.log(JSON.stringify(programs.map((program) => Object.fromEntries(list(program)))));`;
 
 const [PACKAGE, CHECKOUT] = JSON.parse(
-  spawnSync(process.execPath, ["--require", "./loader/typescript.cjs", "--eval", PRINT_OPTIONS], {
+  spawnSync(process.execPath, ["--require", "./cli/loader.cjs", "--eval", PRINT_OPTIONS], {
     cwd: ROOT,
     encoding: "utf8",
   }).stdout,
@@ -142,7 +142,7 @@ it("has every page and heading that the source names", () => {
   const pattern = String.raw`docs/[A-Za-z/-]+\.md(#[a-z0-9-]+)?`;
   const { stdout } = spawnSync(
     "git",
-    ["grep", "-oE", pattern, "--", ".", ":!test/released/27*", ":!test/released/7b*", ":!CHANGELOG.md"],
+    ["grep", "-oE", pattern, "--", ".", ":!test/e2e/released/27*", ":!test/released/7b*", ":!CHANGELOG.md"],
     {
       cwd: ROOT,
       encoding: "utf8",
@@ -159,5 +159,5 @@ it("asks for the versions that the program needs", () => {
   const tested = /Pulumi CLI \(([\d.]+)\)/.exec(readPage("docs/design/testing.md"))?.[1];
   expect(readPage("cli/node-binary.mjs")).toContain(`const [MAJOR, MINOR] = [${node}];`);
   expect(readPage("Pulumi.yaml")).toContain(`requiredPulumiVersion: ">=${/\) (3\.\d+) or newer/.exec(guide)?.[1]}.0"`);
-  expect(readPage("tools/pulumi/go.mod")).toContain(`pulumi/pkg/v3 v${tested}.0`);
+  expect(readPage("dev/tools/pulumi/go.mod")).toContain(`pulumi/pkg/v3 v${tested}.0`);
 });

@@ -1,7 +1,7 @@
 /** The pages of the manual, and their code blocks. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { ROOT } from "../../cli/root";
+import { ROOT } from "../../cli/lib/root";
 
 export const DOCS: readonly string[] = readdirSync(join(ROOT, "docs"), { recursive: true, encoding: "utf8" })
   .filter((name) => name.endsWith(".md"))

@@ -1,14 +1,14 @@
 /** Every stack file and TypeScript sample of the manual compiles, and passes the gate. */
 import { join } from "node:path";
 import ts from "typescript";
-import { judge } from "../../cli/judge";
-import { environmentLevels } from "../../cli/policy-settings";
-import { ROOT } from "../../cli/root";
-import { parseStackFile } from "../../config/stack-file";
+import { judge } from "../../cli/evaluate/judge";
+import { environmentLevels } from "../../cli/evaluate/policy-settings";
+import { ROOT } from "../../cli/lib/root";
+import type { RecordedStack } from "../../cli/offline/recorder";
+import { parseStackFile } from "../../config/read/stack-file";
 import { RULES } from "../../policy/catalogue";
 import { NO_SUPPRESSIONS } from "../../policy/suppressions";
-import type { RecordedStack } from "../../sandbox/recorder";
-import { KeptKeys } from "../stack/kept-keys";
+import { KeptKeys } from "../support/stack/kept-keys";
 import { PAGES } from "./pages";
 import { assembleSamples, type Sample } from "./samples";
 
@@ -27,7 +27,7 @@ const keys = new KeptKeys();
 async function recordSample({ page, stackFile, program }: Sample): Promise<RecordedStack> {
   // The SDK keeps the state of a run in its modules.
   jest.resetModules();
-  const { record } = require("../../sandbox/recorder") as typeof import("../../sandbox/recorder");
+  const { record } = require("../../cli/offline/recorder") as typeof import("../../cli/offline/recorder");
   const { values, secretKeys } = parseStackFile(page, ENVIRONMENT, stackFile);
   const { outputText } = ts.transpileModule(program, { compilerOptions: OPTIONS });
   return await record({ project: "palisade", stack: ENVIRONMENT, config: values, secretKeys, keys }, () => {

@@ -1,7 +1,7 @@
 /** Assembles a page's samples into whole stack files and programs, by the rules in CONTRIBUTING.md ("Write docs"). */
 import { isDeepStrictEqual } from "node:util";
 import { parse, parseAllDocuments, stringify } from "yaml";
-import { isObject } from "../../config/schema-walk";
+import { isObject } from "../../config/read/schema-walk";
 import { readBlocks, readPage } from "./pages";
 
 export interface Sample {
@@ -11,7 +11,7 @@ export interface Sample {
 }
 
 const BOUNDARY = "arn:aws:iam::111122223333:policy/palisade-staging";
-const BASE = merge(parse(readPage("test/stack/files/Pulumi.staging.yaml")).config, {
+const BASE = merge(parse(readPage("test/support/stack/files/Pulumi.staging.yaml")).config, {
   "palisade:account": { permissionsBoundaryArn: `${BOUNDARY}-boundary`, podBoundaryArn: `${BOUNDARY}-pod-boundary` },
 });
 

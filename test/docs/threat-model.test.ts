@@ -18,6 +18,6 @@ it("every claim in the column Cannot links to a test", () => {
 });
 
 it.each(links)("$file has the test: $title", ({ file, title }) => {
-  expect(file).toMatch(/^\.\.\/\.\.\/test\/(?:lab\/|iam\/|providers\/first-up)/);
+  expect(file).toMatch(/^\.\.\/\.\.\/test\/(?:e2e\/lab\/|iam\/|e2e\/providers\/first-up)/);
   expect(read(file).includes(`"${title}",`)).toBe(true);
 });

@@ -1,5 +1,5 @@
 /** What IAM would know of an account's resources. It comes only from the requests and responses so far. */
-import type { Document } from "../model/iam-evaluator";
+import type { Document } from "../support/model/iam-evaluator";
 import { findValues, type Operation } from "./operation";
 
 export interface KnownResource {

@@ -1,9 +1,9 @@
 /** Evaluates recorded requests with iam-simulate: identity policies, permissions boundary and resource policy together. */
-import type { DeployDocuments } from "../../cli/deploy-role";
+import type { DeployDocuments } from "../../cli/commands/deploy-role/deploy-role";
 import type { Plan } from "../../model/plan";
-import type { Observer } from "../../rehearsal/drill/moto";
-import { authorizedTypes, hasForm } from "../model/deploy-role/authorization-reference";
-import { type Decision, type Document, decide, simulate } from "../model/iam-evaluator";
+import type { Observer } from "../rigs/drills/moto";
+import { authorizedTypes, hasForm } from "../support/model/deploy-role/authorization-reference";
+import { type Decision, type Document, decide, simulate } from "../support/model/iam-evaluator";
 import { AccountState } from "./account-state";
 import { type Authorization, type Context, listAuthorizations } from "./authorizations";
 import { listImplied } from "./implied";

@@ -1,5 +1,5 @@
 /** Translates an operation into what IAM decides for it: one action on one resource at a time, with condition keys. */
-import { type AuthorizedType, authorizedTypes, hasForm } from "../model/deploy-role/authorization-reference";
+import { type AuthorizedType, authorizedTypes, hasForm } from "../support/model/deploy-role/authorization-reference";
 import type { AccountState } from "./account-state";
 import { findValues, type Operation, readTags } from "./operation";
 

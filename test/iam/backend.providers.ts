@@ -5,12 +5,12 @@ import { join } from "node:path";
 import { KMS } from "@aws-sdk/client-kms";
 import { S3 } from "@aws-sdk/client-s3";
 import { LocalWorkspace } from "@pulumi/pulumi/automation";
-import { listDeployDocuments } from "../../cli/deploy-role";
-import { awsVariables } from "../../rehearsal/aws-api/aws-api";
-import { type Observer, startMoto } from "../../rehearsal/drill/moto";
-import { findPulumi } from "../../rehearsal/engine/pulumi-command";
-import { BACKEND } from "../model/deploy-role/backend";
-import { ownEnvironment } from "../stack/own-environments";
+import { listDeployDocuments } from "../../cli/commands/deploy-role/deploy-role";
+import { awsVariables } from "../rigs/aws-api/aws-api";
+import { type Observer, startMoto } from "../rigs/drills/moto";
+import { findPulumi } from "../rigs/engine/pulumi-command";
+import { BACKEND } from "../support/model/deploy-role/backend";
+import { ownEnvironment } from "../support/stack/own-environments";
 import { Audit } from "./audit";
 
 test("the deploy role may preview, update, refresh, import and destroy a stack", async () => {

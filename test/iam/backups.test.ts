@@ -3,8 +3,8 @@ import { validateResourcePolicy } from "@cloud-copilot/iam-policy";
 import { buildSecondAccountTemplate } from "../../model/backups/second-account-template";
 import { boundaryPolicy } from "../../model/deploy-role/boundary";
 import { buildPlan } from "../../model/plan";
-import { prod } from "../model/environments";
-import { type Document, simulate } from "../model/iam-evaluator";
+import { prod } from "../support/model/environments";
+import { type Document, simulate } from "../support/model/iam-evaluator";
 
 const [FIRST, SECOND, REGION] = [prod.account.id, "777788889999", "eu-north-1"];
 const keyArn = `arn:aws:kms:${REGION}:${SECOND}:key/1234abcd-12ab-34cd-56ef-1234567890ab`;

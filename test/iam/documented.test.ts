@@ -4,11 +4,11 @@ import { boundaryPolicy } from "../../model/deploy-role/boundary";
 import { buildPodBoundary, findUncovered } from "../../model/deploy-role/pod-boundary";
 import { deployPolicies } from "../../model/deploy-role/policies";
 import { buildPlan } from "../../model/plan";
-import { authorizedTypes } from "../model/deploy-role/authorization-reference";
-import { BACKEND } from "../model/deploy-role/backend";
-import { TYPES } from "../model/deploy-role/decision";
-import { prod } from "../model/environments";
-import { simulate } from "../model/iam-evaluator";
+import { authorizedTypes } from "../support/model/deploy-role/authorization-reference";
+import { BACKEND } from "../support/model/deploy-role/backend";
+import { TYPES } from "../support/model/deploy-role/decision";
+import { prod } from "../support/model/environments";
+import { simulate } from "../support/model/iam-evaluator";
 import { Audit } from "./audit";
 import type { Context } from "./authorizations";
 

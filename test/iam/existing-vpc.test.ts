@@ -1,13 +1,13 @@
 /** The deploy role of examples/existing-vpc, decided by the independent evaluator, on what the VPC's owner has. */
 import { join } from "node:path";
-import { checkedEnvironment } from "../../cli/environment";
-import { ROOT } from "../../cli/root";
-import { readStackFile } from "../../config/stack-file";
+import { checkedEnvironment } from "../../cli/lib/environment";
+import { ROOT } from "../../cli/lib/root";
+import { readStackFile } from "../../config/read/stack-file";
 import { boundaryPolicy } from "../../model/deploy-role/boundary";
 import { deployPolicies } from "../../model/deploy-role/policies";
 import { TYPE_ACTIONS } from "../../model/deploy-role/type-actions";
-import { BACKEND } from "../model/deploy-role/backend";
-import { simulate } from "../model/iam-evaluator";
+import { BACKEND } from "../support/model/deploy-role/backend";
+import { simulate } from "../support/model/iam-evaluator";
 
 const { config, plan } = checkedEnvironment(readStackFile(join(ROOT, "examples", "existing-vpc"), "prod"));
 const { id: accountId, region } = config.account;

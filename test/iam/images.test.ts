@@ -1,11 +1,11 @@
 /** NOT RECORDED: what workers send to pull from ECR, from the source of ecr-credential-provider and AWS' documentation. */
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { boundaryPolicy } from "../../model/deploy-role/boundary";
 import { findIamProblems } from "../../model/iam/iam-problems";
 import { planRoles } from "../../model/iam/roles";
 import { planEndpoints } from "../../model/network/endpoints";
-import { prod } from "../model/environments";
-import { decide, simulate } from "../model/iam-evaluator";
+import { prod } from "../support/model/environments";
+import { decide, simulate } from "../support/model/iam-evaluator";
 
 const [OWN, SHARED] = ["111122223333", "444455556666"];
 const SOURCES = [

@@ -1,12 +1,12 @@
 /** Tests for the requests that the real AWS provider sent while it created, updated, refreshed and destroyed a stack. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { listDeployDocuments } from "../../cli/deploy-role";
-import { checkedEnvironment } from "../../cli/environment";
-import type { StackFile } from "../../config/stack-file";
+import { listDeployDocuments } from "../../cli/commands/deploy-role/deploy-role";
+import { checkedEnvironment } from "../../cli/lib/environment";
+import type { StackFile } from "../../config/read/stack-file";
 import { actionsOfTypes, TYPE_ACTIONS } from "../../model/deploy-role/type-actions";
-import type { Observer } from "../../rehearsal/drill/moto";
-import { BACKEND } from "../model/deploy-role/backend";
+import type { Observer } from "../rigs/drills/moto";
+import { BACKEND } from "../support/model/deploy-role/backend";
 import { Audit, type Deployment, type Findings } from "./audit";
 import { decodeOperation } from "./operation";
 

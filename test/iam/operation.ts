@@ -3,8 +3,8 @@ import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { cbor } from "@smithy/core/cbor";
-import { ROOT } from "../../cli/root";
-import type { AwsCall } from "../../rehearsal/drill/moto";
+import { ROOT } from "../../cli/lib/root";
+import type { AwsCall } from "../rigs/drills/moto";
 
 export interface Operation {
   /** IAM's prefix. */

@@ -1,15 +1,15 @@
 /** An isolated environment with ECR sources and a login for its mirror, before the whole policy pack. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { judge } from "../../cli/judge";
-import { ROOT } from "../../cli/root";
-import { REQUIRED_MIRRORS } from "../../config/schema";
-import { SECRET_PLACEHOLDER } from "../../config/secret-values";
+import { judge } from "../../cli/evaluate/judge";
+import { ROOT } from "../../cli/lib/root";
+import { SECRET_PLACEHOLDER } from "../../config/read/secret-values";
+import { REQUIRED_MIRRORS } from "../../config/schema/schema";
 import { RULES } from "../../policy/catalogue";
 import { readSuppressions } from "../../policy/suppressions";
-import { changed } from "../stack/changed-settings";
-import { ownStackFile } from "../stack/own-environments";
-import { recordedStack } from "../stack/recorded-environment";
+import { changed } from "../support/stack/changed-settings";
+import { ownStackFile } from "../support/stack/own-environments";
+import { recordedStack } from "../support/stack/recorded-environment";
 
 test("has one finding, the password in workers' user data, which the guide's suppression accepts", async () => {
   const images = ["111122223333", "444455556666"].map((id) => `${id}.dkr.ecr.eu-central-1.amazonaws.com/shop/`);

@@ -6,13 +6,13 @@ import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { ElasticLoadBalancingV2 } from "@aws-sdk/client-elastic-load-balancing-v2";
 import { KMS } from "@aws-sdk/client-kms";
-import { deployedTarget, invoke } from "../../cli/access/deployed";
-import { listDeployDocuments } from "../../cli/deploy-role";
-import { checkedEnvironment } from "../../cli/environment";
-import { IncidentRecord } from "../../cli/incidents/procedure";
-import { ROOT } from "../../cli/root";
-import { talosconfig } from "../../cli/talosconfig/talosconfig";
-import { readStackFile } from "../../config/stack-file";
+import { deployedTarget, invoke } from "../../cli/commands/access/deployed";
+import { listDeployDocuments } from "../../cli/commands/deploy-role/deploy-role";
+import { IncidentRecord } from "../../cli/commands/incidents/procedure";
+import { talosconfig } from "../../cli/commands/talosconfig/talosconfig";
+import { checkedEnvironment } from "../../cli/lib/environment";
+import { ROOT } from "../../cli/lib/root";
+import { readStackFile } from "../../config/read/stack-file";
 import { CLUSTER_MARKERS, FUNCTIONS, functionName, keyAlias } from "../../model/arns";
 import { CLUSTER_TARGET_VARIABLE, type ClusterTarget } from "../../model/control-plane/cluster-target";
 import { SIGNING } from "../../model/talos-access";
@@ -38,12 +38,12 @@ import { listVolumeSources } from "../../operations/volumes/sources";
 import { renderBundle } from "../../pki/bundle-yaml";
 import { authoritiesOf, fingerprintsOf, issuerCertificate } from "../../pki/issuer";
 import { newBundle } from "../../pki/new-bundle";
-import { awsVariables } from "../../rehearsal/aws-api/aws-api";
-import { Account } from "../../rehearsal/drill/account";
-import { type AwsCall, type Moto, type Observer, type Reply, startMoto } from "../../rehearsal/drill/moto";
-import { BACKEND } from "../model/deploy-role/backend";
-import { changeSections } from "../providers/every-feature";
-import { ownEnvironment } from "../stack/own-environments";
+import { changeSections } from "../e2e/providers/every-feature";
+import { awsVariables } from "../rigs/aws-api/aws-api";
+import { Account } from "../rigs/drills/account";
+import { type AwsCall, type Moto, type Observer, type Reply, startMoto } from "../rigs/drills/moto";
+import { BACKEND } from "../support/model/deploy-role/backend";
+import { ownEnvironment } from "../support/stack/own-environments";
 import { Audit } from "./audit";
 
 const loaded = ownEnvironment("prod");
@@ -158,7 +158,10 @@ test("certificate-monitor", async () => {
 
 test("talosconfig: the command, and then its function", async () => {
   const folder = mkdtempSync(join(tmpdir(), "palisade-iam-"));
-  const options = { config: join(ROOT, "test/stack/files/Pulumi.prod.yaml"), output: join(folder, "talosconfig") };
+  const options = {
+    config: join(ROOT, "test/support/stack/files/Pulumi.prod.yaml"),
+    output: join(folder, "talosconfig"),
+  };
   await talosconfig("prod", { ...options, role: "os:reader", node: "a" }).finally(() => {
     Object.assign(process.env, awsVariables(moto.address));
     rmSync(folder, { recursive: true });

@@ -1,16 +1,16 @@
 /** A team's own AWS resources: the deploy role's extra statements, and what the preview says of a `PodRole`. */
 import { validateIdentityPolicy } from "@cloud-copilot/iam-policy";
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { deployPolicies } from "../../model/deploy-role/policies";
 import { buildInlinePolicy, findUncoveredTypes } from "../../model/deploy-role/team-permissions";
 import { findIamProblems } from "../../model/iam/iam-problems";
 import { findPodRoleProblems, findPodRoleWarnings } from "../../model/iam/pod-role-problems";
 import { planEndpoints } from "../../model/network/endpoints";
-import { messagesAfter } from "../config/sample";
-import { BACKEND } from "../model/deploy-role/backend";
-import { TYPES } from "../model/deploy-role/decision";
-import { decide } from "../model/iam-evaluator";
-import { stackConfig } from "../model/stack-config";
+import { messagesAfter } from "../support/config/sample";
+import { BACKEND } from "../support/model/deploy-role/backend";
+import { TYPES } from "../support/model/deploy-role/decision";
+import { decide } from "../support/model/iam-evaluator";
+import { stackConfig } from "../support/model/stack-config";
 
 const base = stackConfig();
 const [OWN, PARTNER, STRANGER] = ["111122223333", "444455556666", "777788889999"];

@@ -3,9 +3,9 @@ import { boundaryPolicy } from "../../model/deploy-role/boundary";
 import { buildPodBoundary } from "../../model/deploy-role/pod-boundary";
 import { deployPolicies } from "../../model/deploy-role/policies";
 import { buildPlan } from "../../model/plan";
-import { BACKEND } from "../model/deploy-role/backend";
-import { TYPES } from "../model/deploy-role/decision";
-import { prod } from "../model/environments";
+import { BACKEND } from "../support/model/deploy-role/backend";
+import { TYPES } from "../support/model/deploy-role/decision";
+import { prod } from "../support/model/environments";
 import { Audit } from "./audit";
 
 const plan = buildPlan(prod);

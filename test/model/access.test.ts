@@ -1,11 +1,11 @@
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { planAccess } from "../../model/access";
 import { addressAt, cidrContains, cidrSize } from "../../model/network/cidr";
 import { planNetwork, segmentOf } from "../../model/network/network";
 import { planFlows } from "../../model/network/ports";
 import { planControlPlane } from "../../model/nodes";
-import { prod, staging } from "./environments";
-import { PLAIN, stackConfig } from "./stack-config";
+import { prod, staging } from "../support/model/environments";
+import { PLAIN, stackConfig } from "../support/model/stack-config";
 
 const access = (config: StackConfig) => planAccess(config, planNetwork(config));
 

@@ -1,5 +1,5 @@
 /** Entries of `allow` that 27369fb read as pod labels. */
-import type { Allowed } from "../../config/allow";
+import type { Allowed } from "../../config/schema/allow";
 import { allowObjects } from "../../model/kubernetes/allowed-traffic";
 import { resolveAllow } from "../../model/kubernetes/ambiguous-allow";
 

@@ -1,8 +1,8 @@
 import { planAudit } from "../../model/monitoring/audit";
 import { matchesEvent } from "../../policy/monitoring/security-events";
 import { properties } from "../../policy/stack/value";
-import { disposable, prod, staging } from "./environments";
-import { decide } from "./iam-evaluator";
+import { disposable, prod, staging } from "../support/model/environments";
+import { decide } from "../support/model/iam-evaluator";
 
 const matchesPattern = (pattern: unknown, event: unknown) => matchesEvent(properties(pattern), properties(event));
 

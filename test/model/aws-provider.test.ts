@@ -1,8 +1,8 @@
-import { checkConfig } from "../../config/check";
+import { checkConfig } from "../../config/read/check";
 import { planIgnoredTags } from "../../model/aws-provider";
 import { buildPlan } from "../../model/plan";
-import { flat } from "../config/arbitrary";
-import { sample } from "../config/sample";
+import { flat } from "../support/config/arbitrary";
+import { sample } from "../support/config/sample";
 
 function load(settings: Readonly<Record<string, unknown>>, secretKeys: readonly string[] = []) {
   const given = Object.entries(settings).map(([key, value]) => [

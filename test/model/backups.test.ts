@@ -1,11 +1,11 @@
 /** Who may do what with backups and evidence, and which settings are refused. */
-import { backupsSchema, SAMPLE_RECIPIENTS } from "../../config/backups-schema";
+import { backupsSchema, SAMPLE_RECIPIENTS } from "../../config/schema/backups-schema";
 import { planRoles } from "../../model/iam/roles";
 import { buildPlan } from "../../model/plan";
 import { refuseSampleRecipients } from "../../program/sample-recipients";
-import { may } from "./deploy-role/decision";
-import { prod } from "./environments";
-import { decide } from "./iam-evaluator";
+import { may } from "../support/model/deploy-role/decision";
+import { prod } from "../support/model/environments";
+import { decide } from "../support/model/iam-evaluator";
 
 const resource = "arn:aws:s3:::palisade-prod-backups-111122223333-eu-central-1/etcd/recent/1/snapshot.db.age";
 const ACTIONS = ["PutObject", "GetObject", "DeleteObject", "DeleteObjectVersion", "BypassGovernanceRetention"];

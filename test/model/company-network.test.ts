@@ -1,14 +1,14 @@
 /** The plan in an existing VPC, and with central egress. */
-import { checkConfig } from "../../config/check";
+import { checkConfig } from "../../config/read/check";
 import { listRejections } from "../../model/change/compare";
 import { describePlan } from "../../model/change/configuration";
 import { readDeployed } from "../../model/change/deployed";
 import { cidrContains, coverCidrs } from "../../model/network/cidr";
 import { planHostFirewall } from "../../model/network/host-firewall";
 import { buildPlan, planProblems } from "../../model/plan";
-import { flat } from "../config/arbitrary";
-import { describeNetwork } from "../config/existing-vpc";
-import { type Edit, edited } from "../config/sample";
+import { flat } from "../support/config/arbitrary";
+import { describeNetwork } from "../support/config/existing-vpc";
+import { type Edit, edited } from "../support/config/sample";
 
 function load(...edits: readonly Edit[]) {
   const { config } = checkConfig(

@@ -1,14 +1,14 @@
 /** What an organization brings to a stack file: its tags, and the roles of its Identity Center. */
-import { checkConfig } from "../../config/check";
-import type { StackConfig } from "../../config/schema";
+import { checkConfig } from "../../config/read/check";
+import type { StackConfig } from "../../config/schema/schema";
 import { readValue } from "../../model/add-ons/release-values";
 import { applyOverrides } from "../../model/add-ons/values";
 import { planVolumeDriver } from "../../model/add-ons/volumes";
 import { volumeDriverPolicy } from "../../model/iam/pod-role-policies";
 import { buildPlan, planProblems } from "../../model/plan";
-import { flat } from "../config/arbitrary";
-import { type Edit, edited } from "../config/sample";
-import { decide } from "./iam-evaluator";
+import { flat } from "../support/config/arbitrary";
+import { type Edit, edited } from "../support/config/sample";
+import { decide } from "../support/model/iam-evaluator";
 
 function load(...edits: readonly Edit[]): StackConfig {
   const source = { environment: "staging", values: flat(edited(edits)), isSecret: () => false };

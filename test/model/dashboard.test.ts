@@ -1,4 +1,4 @@
-import { loadEnvironment } from "../../cli/environment";
+import { loadEnvironment } from "../../cli/lib/environment";
 import { listAlarmNames } from "../../model/monitoring/alarm-names";
 import { planDashboard, type Widget } from "../../model/monitoring/dashboard";
 import type { Plan } from "../../model/plan";

@@ -1,14 +1,14 @@
 /** What follows from `network.destinations` and `applications.scraper` in each layer of the plan. */
-import { MAX_DESTINATION_CIDRS } from "../../config/destination-schema";
-import type { StackConfig } from "../../config/schema";
+import { MAX_DESTINATION_CIDRS } from "../../config/schema/destination-schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { planHostFirewall } from "../../model/network/host-firewall";
 import { planNetwork, segmentOf } from "../../model/network/network";
 import { planNetworkAcls } from "../../model/network/network-acl";
 import { planFlows } from "../../model/network/ports";
 import { findQuotaProblems } from "../../model/network/quotas";
 import { planSecurityGroups } from "../../model/network/security-groups";
+import { type Switches, stackConfig } from "../support/model/stack-config";
 import { aclAllows, hostAllows } from "./packets";
-import { type Switches, stackConfig } from "./stack-config";
 
 type Destination = NonNullable<StackConfig["network"]["destinations"]>[number];
 

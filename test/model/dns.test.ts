@@ -1,5 +1,5 @@
 import { planDns } from "../../model/network/dns";
-import { stackConfig } from "./stack-config";
+import { stackConfig } from "../support/model/stack-config";
 
 test("the API's name is in the environment's own zone unless another is configured", () => {
   expect(planDns(stackConfig())).toEqual({

@@ -3,9 +3,9 @@ import * as pins from "../../model/add-ons/pins";
 import { planImages } from "../../model/images";
 import { listLayerBuckets, planEndpoints } from "../../model/network/endpoints";
 import { buildPlan } from "../../model/plan";
-import { prod } from "./environments";
-import { decide } from "./iam-evaluator";
-import { stackConfig, switches } from "./stack-config";
+import { prod } from "../support/model/environments";
+import { decide } from "../support/model/iam-evaluator";
+import { stackConfig, switches } from "../support/model/stack-config";
 
 test("both modes have the same services, because the management segment never has a way to the internet", () => {
   const services = (mode: "public-egress" | "isolated") =>

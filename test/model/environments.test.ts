@@ -1,11 +1,11 @@
 /** Environments of one account share no key, bucket, role, log group, topic or rule. */
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { autoscalingRoleArn } from "../../model/arns";
 import { planRoles } from "../../model/iam/roles";
 import { planKeys } from "../../model/keys";
 import { planAudit } from "../../model/monitoring/audit";
 import { planStorage } from "../../model/storage";
-import { prod, staging } from "./environments";
+import { prod, staging } from "../support/model/environments";
 
 /** Everything whose name must be unique in the account or globally, with its region if names are regional. */
 function names(config: StackConfig): readonly string[] {

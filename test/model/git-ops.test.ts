@@ -1,10 +1,10 @@
-import { gitOpsSchema } from "../../config/git-ops-schema";
+import { gitOpsSchema } from "../../config/schema/git-ops-schema";
 import { planFlux } from "../../model/add-ons/flux";
 import { planAddOns } from "../../model/add-ons/plan";
 import { listPlannedPods } from "../../model/add-ons/requests";
 import { gitOpsNamespaces } from "../../model/kubernetes/git-ops";
 import { planNetwork } from "../../model/network/network";
-import { stackConfig } from "./stack-config";
+import { stackConfig } from "../support/model/stack-config";
 
 function planRepository(settings: object): Readonly<Record<string, unknown>> {
   const repositories = [{ namespace: "shop", url: "https://git.example.com/shop", ...settings }];

@@ -1,13 +1,13 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { ROOT } from "../../cli/root";
-import { controlPlaneSchema } from "../../config/node-schema";
+import { ROOT } from "../../cli/lib/root";
+import { controlPlaneSchema } from "../../config/schema/node-schema";
 import { machineDocuments } from "../../model/machine/documents";
 import { NAMED_SECRETS } from "../../model/machine/redaction";
 import { HEALTH_ALARMS, REFRESH_RUNBOOK } from "../../model/monitoring/health";
 import { buildPlan } from "../../model/plan";
 import { matchesEvent } from "../../policy/monitoring/security-events";
-import { prod, staging } from "./environments";
+import { prod, staging } from "../support/model/environments";
 
 test.each([...HEALTH_ALARMS.map(({ runbook }) => runbook), REFRESH_RUNBOOK])("%s exists", (runbook) => {
   const [file = "", anchor = ""] = runbook.split("#");

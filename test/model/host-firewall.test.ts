@@ -4,8 +4,8 @@ import { planBootFirewall, planHostFirewall } from "../../model/network/host-fir
 import { planNetwork, segmentOf } from "../../model/network/network";
 import { peerCidrs, ROLE_SEGMENTS } from "../../model/network/peers";
 import { planFlows } from "../../model/network/ports";
+import { stackConfig, switches } from "../support/model/stack-config";
 import { hostAllows, interestingPorts, matrixAllows, packets, parties } from "./packets";
-import { stackConfig, switches } from "./stack-config";
 
 function planOf(on: Parameters<typeof stackConfig>[0]) {
   const config = stackConfig(on);

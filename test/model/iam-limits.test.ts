@@ -1,6 +1,6 @@
 /** No valid configuration exceeds a size limit of IAM or of a resource policy. */
 import fc from "fast-check";
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { boundaryPolicy } from "../../model/deploy-role/boundary";
 import { deployPolicies } from "../../model/deploy-role/policies";
 import { TYPE_ACTIONS } from "../../model/deploy-role/type-actions";
@@ -8,8 +8,8 @@ import { findIamProblems, warnOfTrustPolicies } from "../../model/iam/iam-proble
 import { planRoles } from "../../model/iam/roles";
 import { partitionOf } from "../../model/names";
 import { buildPlan, planProblems } from "../../model/plan";
-import { ownEnvironment } from "../stack/own-environments";
-import { prod } from "./environments";
+import { prod } from "../support/model/environments";
+import { ownEnvironment } from "../support/stack/own-environments";
 
 const REGIONS = [
   ["ap-southeast-3", "ap-southeast-1", "ap-southeast-2", "ap-northeast-1", "ap-northeast-2"],

@@ -1,12 +1,12 @@
-import { CONTRACTS } from "../../config/contracts";
-import { REQUIRED_MIRRORS } from "../../config/registry-schema";
-import type { StackConfig } from "../../config/schema";
+import { CONTRACTS } from "../../config/schema/contracts";
+import { REQUIRED_MIRRORS } from "../../config/schema/registry-schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { FLUENT_BIT_IMAGE, KUBE_BENCH_IMAGE } from "../../model/add-ons/pins";
 import { planAddOns, releasesOf } from "../../model/add-ons/plan";
 import { IMAGE_PINS, type ImageReference, pinsOf, planImages } from "../../model/images";
 import { planEndpoints } from "../../model/network/endpoints";
 import { planNetwork } from "../../model/network/network";
-import { stackConfig } from "./stack-config";
+import { stackConfig } from "../support/model/stack-config";
 
 const schematic = "0".repeat(64);
 

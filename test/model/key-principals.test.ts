@@ -1,8 +1,8 @@
 /** What a key's own policy allows the roles that run Pulumi, whatever the account's IAM policies say. */
 import type { PolicyDocument } from "../../model/iam/iam-document";
 import { planKeys, planReplicaKey } from "../../model/keys";
-import { prod } from "./environments";
-import { decide, type Request } from "./iam-evaluator";
+import { prod } from "../support/model/environments";
+import { decide, type Request } from "../support/model/iam-evaluator";
 
 const ROOT = "arn:aws:iam::111122223333:root";
 const OPERATOR = "arn:aws:iam::111122223333:role/operator";

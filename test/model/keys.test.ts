@@ -1,9 +1,9 @@
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import type { KeyPurpose } from "../../model/arns";
 import type { PolicyDocument } from "../../model/iam/iam-document";
 import { planKeys, planReplicaKey } from "../../model/keys";
-import { disposable, prod, staging } from "./environments";
-import { decide, type Request } from "./iam-evaluator";
+import { disposable, prod, staging } from "../support/model/environments";
+import { decide, type Request } from "../support/model/iam-evaluator";
 
 const ROOT = "arn:aws:iam::111122223333:root";
 const OPERATOR = "arn:aws:iam::111122223333:role/operator";

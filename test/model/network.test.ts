@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { cidrContains } from "../../model/network/cidr";
 import { planNetwork, segmentOf } from "../../model/network/network";
-import { stackConfig, switches } from "./stack-config";
+import { stackConfig, switches } from "../support/model/stack-config";
 
 test("places segments by block and subnets by zone letter", () => {
   const network = planNetwork(stackConfig({ letters: ["a", "h"] }));

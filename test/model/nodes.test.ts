@@ -1,9 +1,9 @@
 import fc from "fast-check";
-import type { StackConfig, WorkerPool } from "../../config/schema";
+import type { StackConfig, WorkerPool } from "../../config/schema/schema";
 import { cidrContains } from "../../model/network/cidr";
 import { planNetwork, segmentOf } from "../../model/network/network";
 import { planControlPlane, planWorkers } from "../../model/nodes";
-import { stackConfig } from "./stack-config";
+import { stackConfig } from "../support/model/stack-config";
 
 function withControlPlane(change: Partial<StackConfig["controlPlane"]>, letters = ["a", "b", "c"]): StackConfig {
   const config = stackConfig({ letters });

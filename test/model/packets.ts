@@ -1,5 +1,5 @@
 /** Packets to test the port matrix exhaustively, and what each layer does with them. Written independently of the code for those layers. */
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { addressAt, cidrContains } from "../../model/network/cidr";
 import type { HostFirewallDocument } from "../../model/network/host-firewall";
 import type { NetworkPlan } from "../../model/network/network";

@@ -1,7 +1,7 @@
 import { planNetwork } from "../../model/network/network";
 import { activeRoles, externalCidrs, peerCidrs, preservedClientFlows, ROLE_SEGMENTS } from "../../model/network/peers";
 import { planFlows } from "../../model/network/ports";
-import { stackConfig } from "./stack-config";
+import { stackConfig } from "../support/model/stack-config";
 
 test("the segment of each role", () => {
   expect(ROLE_SEGMENTS).toEqual({

@@ -1,10 +1,10 @@
 import fc from "fast-check";
-import { checkConfig } from "../../config/check";
 import { ConfigError, type Problem } from "../../config/error";
-import type { StackConfig } from "../../config/schema";
+import { checkConfig } from "../../config/read/check";
+import type { StackConfig } from "../../config/schema/schema";
 import { buildPlan, planProblems } from "../../model/plan";
-import { environmentName, flat, validConfig } from "../config/arbitrary";
-import { changedConfig } from "../config/changed-config";
+import { environmentName, flat, validConfig } from "../support/config/arbitrary";
+import { changedConfig } from "../support/config/changed-config";
 
 function check(environment: string, values: Record<string, string>): StackConfig | readonly Problem[] {
   try {

@@ -1,12 +1,12 @@
-import { checkConfig } from "../../config/check";
 import { formatProblem } from "../../config/error";
+import { checkConfig } from "../../config/read/check";
 import { parseRequests } from "../../model/add-ons/requests";
 import { buildPlan, planProblems } from "../../model/plan";
 import { checkPodFit } from "../../model/pod-fit";
-import { flat } from "../config/arbitrary";
-import { type Edit, edited } from "../config/sample";
-import { prod, staging } from "./environments";
-import { everyAddOn } from "./stack-config";
+import { flat } from "../support/config/arbitrary";
+import { type Edit, edited } from "../support/config/sample";
+import { prod, staging } from "../support/model/environments";
+import { everyAddOn } from "../support/model/stack-config";
 
 function load(...edits: readonly Edit[]): ReturnType<typeof checkConfig>["config"] {
   const values = flat(edited([["protection.disposable", true], ...edits]));

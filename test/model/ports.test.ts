@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { isRole } from "../../model/network/peers";
 import { portMatrixDocument } from "../../model/network/port-table";
 import { MATRIX, planFlows } from "../../model/network/ports";
-import { PLAIN, stackConfig, switches } from "./stack-config";
+import { PLAIN, stackConfig, switches } from "../support/model/stack-config";
 
 const EVERYTHING = {
   ...PLAIN,

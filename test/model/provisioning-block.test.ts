@@ -1,7 +1,7 @@
 /** network.provisioningCidr */
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { buildPlan, planProblems } from "../../model/plan";
-import { prod } from "./environments";
+import { prod } from "../support/model/environments";
 
 function move(provisioningCidr: string): StackConfig {
   return { ...prod, network: { ...prod.network, vpcCidr: "10.20.0.0/16", provisioningCidr } };

@@ -1,10 +1,10 @@
-import { checkedEnvironment } from "../../cli/environment";
+import { checkedEnvironment } from "../../cli/lib/environment";
 import type { Deployed } from "../../model/change/deployed";
 import type { ClusterStatus, ControlPlaneState } from "../../model/control-plane/cluster-target";
 import { isTurnOver, type PlannedNode, planRoll } from "../../model/control-plane/roll";
 import { listStartRejections, planStart, selectAddOns } from "../../model/control-plane/run-start";
 import { buildPlan } from "../../model/plan";
-import { ownStackFile } from "../stack/own-environments";
+import { ownStackFile } from "../support/stack/own-environments";
 
 type State = ControlPlaneState | "no-api";
 

@@ -1,7 +1,8 @@
 /** What follows from `applications.scraper.components` in each layer of the plan. */
-import { SCRAPED_COMPONENTS, type ScrapedComponent } from "../../config/applications-schema";
+
 import { formatProblem } from "../../config/error";
-import type { StackConfig } from "../../config/schema";
+import { SCRAPED_COMPONENTS, type ScrapedComponent } from "../../config/schema/applications-schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { readPatches } from "../../config/talos/patches";
 import { planCilium } from "../../model/add-ons/cilium";
 import { kubeBench } from "../../model/add-ons/kube-bench";
@@ -14,7 +15,7 @@ import { planNetwork } from "../../model/network/network";
 import { planNetworkAcls } from "../../model/network/network-acl";
 import { planFlows } from "../../model/network/ports";
 import { planSecurityGroups } from "../../model/network/security-groups";
-import { CONTRACTS, type Contract, machinesOf, plain } from "./machine/clusters";
+import { CONTRACTS, type Contract, machinesOf, plain } from "../support/model/machine/clusters";
 import { aclAllows, groupsAllow, hostAllows, type Party } from "./packets";
 
 const WORKER: Party = { peer: "worker", address: "10.40.128.9" };

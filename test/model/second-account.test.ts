@@ -1,7 +1,7 @@
-import { checkedEnvironment } from "../../cli/environment";
+import { checkedEnvironment } from "../../cli/lib/environment";
 import { planBackupAlarms } from "../../model/backups/backup-alarms";
-import { changed } from "../stack/changed-settings";
-import { ownEnvironment, ownStackFile } from "../stack/own-environments";
+import { changed } from "../support/stack/changed-settings";
+import { ownEnvironment, ownStackFile } from "../support/stack/own-environments";
 
 const KEY = "arn:aws:kms:eu-north-1:777788889999:key/1234abcd-12ab-34cd-56ef-1234567890ab";
 const { account } = ownEnvironment("staging").config;

@@ -1,10 +1,10 @@
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { secretArnPattern } from "../../model/arns";
 import { planRoles } from "../../model/iam/roles";
 import { planKeys } from "../../model/keys";
 import { BUNDLE_SECRET, MACHINE_CONFIG_SECRET, planSecrets, type SecretPlan } from "../../model/secrets";
-import { disposable, prod, staging } from "./environments";
-import { type Decision, decide } from "./iam-evaluator";
+import { disposable, prod, staging } from "../support/model/environments";
+import { type Decision, decide } from "../support/model/iam-evaluator";
 
 const ACCOUNT = "111122223333";
 const FOREIGN = "999988887777";

@@ -2,8 +2,8 @@ import fc from "fast-check";
 import { planNetwork } from "../../model/network/network";
 import { planFlows } from "../../model/network/ports";
 import { planSecurityGroups } from "../../model/network/security-groups";
+import { stackConfig, switches } from "../support/model/stack-config";
 import { groupsAllow, matrixAllows, packets } from "./packets";
-import { stackConfig, switches } from "./stack-config";
 
 const groupsOf = (config: ReturnType<typeof stackConfig>) => planSecurityGroups(config, planFlows(config));
 

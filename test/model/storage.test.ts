@@ -1,7 +1,7 @@
-import type { StackConfig } from "../../config/schema";
+import type { StackConfig } from "../../config/schema/schema";
 import { type BucketPlan, issuerUrl, planStorage } from "../../model/storage";
-import { disposable, prod, staging } from "./environments";
-import { decide, type Request } from "./iam-evaluator";
+import { disposable, prod, staging } from "../support/model/environments";
+import { decide, type Request } from "../support/model/iam-evaluator";
 
 const OPERATOR = "arn:aws:iam::111122223333:role/operator";
 const TRAIL = "arn:aws:cloudtrail:eu-central-1:111122223333:trail/palisade-prod-trail";

@@ -3,8 +3,8 @@ import { signingKeyPolicy } from "../../model/iam/key-policies";
 import { planRoles } from "../../model/iam/roles";
 import { talosRoleTrust } from "../../model/talos-access";
 import { TALOS_ROLE_NAMES } from "../../model/talos-roles";
-import { prod } from "./environments";
-import { decide } from "./iam-evaluator";
+import { prod } from "../support/model/environments";
+import { decide } from "../support/model/iam-evaluator";
 
 const SSO = "aws-reserved/sso.amazonaws.com/eu-central-1/AWSReservedSSO_Platform_";
 const role = (name: string) => `arn:aws:iam::111122223333:role/${name}`;

@@ -11,7 +11,7 @@ import {
   UserDataError,
   userDataProblems,
 } from "../../model/user-data";
-import { stackConfig } from "./stack-config";
+import { stackConfig } from "../support/model/stack-config";
 
 const config = stackConfig({ adminCidrs: ["10.200.0.0/16"], wireGuard: true });
 const firewall = planHostFirewall(config, planNetwork(config), planFlows(config));

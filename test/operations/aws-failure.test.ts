@@ -1,4 +1,4 @@
-/** The causes that no mock of a service produces. test/package checks the others in every command. */
+/** The causes that no mock of a service produces. test/e2e/package checks the others in every command. */
 import { diagnose } from "../../operations/aws-failure";
 
 it.each([

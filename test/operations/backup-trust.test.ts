@@ -1,4 +1,4 @@
-/** Which backup a restore chooses. A mock S3 sets the times; test/lab/backups.lab.ts has moto. */
+/** Which backup a restore chooses. A mock S3 sets the times; test/e2e/lab/backups.lab.ts has moto. */
 import { createHash, randomBytes } from "node:crypto";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
@@ -9,7 +9,7 @@ import { type Choice, findBackup, openCatalog, type Place, storeOf } from "../..
 import { reviewBackups } from "../../operations/backup/trust";
 import { decrypterFor, newIdentity } from "../../pki/age";
 import { deriveSigner } from "../../pki/backup-signature";
-import { prod } from "../model/environments";
+import { prod } from "../support/model/environments";
 
 jest.mock("../../pki/bundle-yaml", () => ({ renderBundle: () => "bundle" }));
 

@@ -1,4 +1,4 @@
-/** A backup whose stream fails, and the edges of age's chunks. A map stands in for the bucket; test/lab/backups.lab.ts has the rest. */
+/** A backup whose stream fails, and the edges of age's chunks. A map stands in for the bucket; test/e2e/lab/backups.lab.ts has the rest. */
 import { createHash, randomBytes } from "node:crypto";
 import { buffer } from "node:stream/consumers";
 import { NAMED_SECRETS } from "../../model/machine/redaction";

@@ -1,6 +1,6 @@
 import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { ROOT } from "../../cli/root";
+import { ROOT } from "../../cli/lib/root";
 import { functionsBundle } from "../../operations/bundle";
 import { functionsBundleFile } from "../../operations/bundle-file";
 

@@ -5,7 +5,7 @@ import {
   decideCsr,
   SERVING_SIGNER,
 } from "../../operations/reconcile/csr-decision";
-import { createCsr } from "./csr";
+import { createCsr } from "../support/operations/csr";
 
 const [WORKER, CONTROL_PLANE] = ["ip-10-0-1-5.eu-west-1.compute.internal", "ip-10-0-0-5.eu-west-1.compute.internal"];
 const atMinute = (minute: number): Date => new Date(Date.UTC(2030, 0, 1, 0, minute));

@@ -10,7 +10,7 @@ import { decide } from "../../operations/reconcile/decision";
 import type { Observation } from "../../operations/reconcile/observation";
 import { observe } from "../../operations/reconcile/observe";
 import { decideRemoval } from "../../operations/reconcile/removal-decision";
-import { createMember, createObservation } from "./observations";
+import { createMember, createObservation } from "../support/operations/observations";
 
 jest.mock("../../operations/reconcile/observe", () => ({ observe: jest.fn() }));
 jest.mock("../../operations/kubernetes/api", () => ({

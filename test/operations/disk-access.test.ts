@@ -5,7 +5,7 @@ import { planIsolation } from "../../operations/incidents/isolate";
 import { Machines } from "../../operations/incidents/machines";
 import { Quarantine } from "../../operations/incidents/quarantine";
 import { nodesAt } from "../../operations/kubernetes/api";
-import { prod } from "../model/environments";
+import { prod } from "../support/model/environments";
 
 jest.mock("../../operations/incidents/evidence");
 jest.mock("../../operations/kubernetes/api");

@@ -5,7 +5,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { buffer } from "node:stream/consumers";
 import { BackupStore } from "../../operations/backup/store";
-import { awsVariables } from "../../rehearsal/aws-api/aws-api";
+import { awsVariables } from "../rigs/aws-api/aws-api";
 
 const OBJECT = randomBytes(100_000);
 const before = { ...process.env };

@@ -3,7 +3,7 @@ import { clusterStatusOf } from "../../operations/reconcile/cluster-status";
 import type { Observation } from "../../operations/reconcile/observation";
 import { decideRemoval } from "../../operations/reconcile/removal-decision";
 import { stuck } from "../../operations/reconcile/stuck";
-import { createObservation } from "./observations";
+import { createObservation } from "../support/operations/observations";
 
 /** Node b has the member ID 1, and c has 2. Every member reports every alarm. */
 const CORRUPT_B = "memberID:1 alarm:CORRUPT";

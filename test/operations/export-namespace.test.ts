@@ -2,7 +2,7 @@ import { createCipheriv, randomBytes } from "node:crypto";
 import { xsalsa20poly1305 } from "@noble/ciphers/salsa.js";
 import { Writer } from "protobufjs";
 import { parseAllDocuments } from "yaml";
-import { renderExport, summarizeExport } from "../../cli/incidents/export-text";
+import { renderExport, summarizeExport } from "../../cli/commands/incidents/export-text";
 import { findEncryptionKeys } from "../../operations/etcd/encryption-keys";
 import { type ExportOptions, exportNamespace } from "../../operations/incidents/export-namespace";
 

@@ -4,8 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type ClusterStatus, parseClusterStatus } from "../../model/control-plane/cluster-target";
 import { functionsBundle } from "../../operations/bundle";
-import { AwsApi } from "../../rehearsal/aws-api/aws-api";
-import { type FunctionResult, runFunction } from "../../rehearsal/aws-api/function-run";
+import { AwsApi } from "../rigs/aws-api/aws-api";
+import { type FunctionResult, runFunction } from "../rigs/aws-api/function-run";
 import { Environment } from "./environment";
 
 const folder = mkdtempSync(join(tmpdir(), "palisade-handler-"));

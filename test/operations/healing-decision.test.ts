@@ -1,6 +1,6 @@
 import { decideHealing } from "../../operations/reconcile/healing-decision";
 import type { Observation } from "../../operations/reconcile/observation";
-import { createMember, createObservation } from "./observations";
+import { createMember, createObservation } from "../support/operations/observations";
 
 /** `history`: "EVENT NODE MINUTES_AGO", with commas between. `leases`: their ages in seconds, by node. */
 function decide(seen: Observation, history = "", quota?: number, leases: Record<string, number> = { a: 0 }): string {

@@ -4,7 +4,7 @@ import { decideHealing } from "../../operations/reconcile/healing-decision";
 import { readJournal } from "../../operations/reconcile/healing-journal";
 import { findPause } from "../../operations/reconcile/healing-pause";
 import type { Dependencies } from "../../operations/reconcile/session";
-import { createObservation } from "./observations";
+import { createObservation } from "../support/operations/observations";
 
 jest.mock("../../operations/reconcile/reconcile", () => ({
   look: async () => ({ cluster: "whole", controlPlanes: [] }),

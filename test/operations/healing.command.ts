@@ -3,8 +3,8 @@ import { checkQuotaRaise } from "../../operations/incidents/raise-quota";
 import { heal } from "../../operations/reconcile/healing";
 import { pauseHealing } from "../../operations/reconcile/healing-journal";
 import { releaseInstance } from "../../operations/reconcile/removal";
+import { createObservation } from "../support/operations/observations";
 import { Environment } from "./environment";
-import { createObservation } from "./observations";
 
 const LEASES = "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases";
 

@@ -8,7 +8,7 @@ import { describeHealth, type StatusRow } from "../../operations/status";
 import { measureEtcdVolume } from "../../operations/talos/etcd-volume";
 import { CA_HOURS } from "../../pki/bundle";
 import { certificateAuthority } from "../../pki/certificate-authority";
-import { createObservation } from "./observations";
+import { createObservation } from "../support/operations/observations";
 
 const NOW = new Date("2027-01-10T12:00:00Z");
 

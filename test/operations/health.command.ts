@@ -4,7 +4,7 @@ import { SERVING_SIGNER } from "../../operations/reconcile/csr-decision";
 import { checkHealth, type Health } from "../../operations/reconcile/health";
 import { look } from "../../operations/reconcile/reconcile";
 import { certificateAuthority } from "../../pki/certificate-authority";
-import { serverCertificate } from "./certificates";
+import { serverCertificate } from "../support/operations/certificates";
 import { Environment } from "./environment";
 
 const GIB = 2 ** 30;

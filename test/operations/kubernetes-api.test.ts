@@ -3,7 +3,7 @@ import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { list } from "../../operations/kubernetes/api";
 import { certificateAuthority } from "../../pki/certificate-authority";
-import { serverCertificate } from "./certificates";
+import { serverCertificate } from "../support/operations/certificates";
 
 /** Lists from a server that answers the first `busy` requests as kube-apiserver does while a watch cache starts. */
 async function listAfter(busy: number): Promise<readonly object[]> {

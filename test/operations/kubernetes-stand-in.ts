@@ -3,7 +3,7 @@ import { createServer, type Server } from "node:https";
 import type { AddressInfo } from "node:net";
 import type { TLSSocket } from "node:tls";
 import type { CertificateAndKey } from "../../pki/bundle";
-import { serverCertificate } from "./certificates";
+import { serverCertificate } from "../support/operations/certificates";
 
 interface NodeObject {
   readonly name: string;

@@ -2,7 +2,7 @@ import type { Deployed } from "../../operations/deployed";
 import { ask, list } from "../../operations/kubernetes/api";
 import { planVolumeRestore, type RestoreVolumeOptions } from "../../operations/volumes/restore";
 import * as sources from "../../operations/volumes/sources";
-import { prod } from "../model/environments";
+import { prod } from "../support/model/environments";
 
 jest.mock("../../operations/kubernetes/api");
 jest.mock("../../operations/volumes/sources");

@@ -2,7 +2,7 @@ import { X509Certificate } from "node:crypto";
 import { OPERATORS_PREFIX } from "../../model/kubernetes/people";
 import { signOperator } from "../../operations/access/operator";
 import { ask, type KubernetesApi } from "../../operations/kubernetes/api";
-import { sharedBundle } from "../pki/shared-bundle";
+import { sharedBundle } from "../support/pki/shared-bundle";
 
 jest.mock("../../operations/kubernetes/api");
 

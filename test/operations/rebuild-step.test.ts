@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { selectFirstMember } from "../../operations/reconcile/rebuild-step";
-import { createObservation } from "./observations";
+import { createObservation } from "../support/operations/observations";
 
 it.each([
   ["empty empty empty", "14 14 14", "c"],

@@ -1,4 +1,4 @@
-/** The real decisions on a mock cluster whose data is one word. test/lab runs them on real nodes. */
+/** The real decisions on a mock cluster whose data is one word. test/e2e/lab runs them on real nodes. */
 import { NoBackupError } from "../../operations/backup/source";
 import { planRebuild, type RebuildEffects } from "../../operations/incidents/rebuild";
 import { ensureMarker, mergeViews } from "../../operations/incidents/rebuild-effects";
@@ -6,7 +6,7 @@ import { type Progress, readProgress } from "../../operations/incidents/rebuild-
 import type { RebuildOptions, Snapshot } from "../../operations/incidents/rebuild-source";
 import { clusterStatusOf } from "../../operations/reconcile/cluster-status";
 import type { NodeObservation } from "../../operations/reconcile/observation";
-import { createObservation } from "./observations";
+import { createObservation } from "../support/operations/observations";
 
 let nodes: string[];
 /** Newest first. The ID names the data: "old", "live", "restored", or a survivor's letter. */

@@ -5,7 +5,7 @@ import { observe } from "../../operations/reconcile/observe";
 import { removeMember } from "../../operations/reconcile/removal";
 import type { Session } from "../../operations/reconcile/session";
 import { StepError } from "../../operations/step-error";
-import { createObservation } from "./observations";
+import { createObservation } from "../support/operations/observations";
 
 jest.mock("../../operations/reconcile/observe", () => ({ observe: jest.fn() }));
 jest.mock("node:timers/promises", () => ({ setTimeout: async () => {} }));

@@ -1,18 +1,18 @@
 /**
  * `pulumi up --refresh` with the real ClusterWatch, makeNodes and NodeSecrets, on an engine that only compares inputs with
  * its state and applies the difference to a SimulatedCluster. It assumes that a member guard precedes the deletion of every
- * instance, which test/engine shows.
+ * instance, which test/e2e/engine shows.
  */
 import { ClusterWatch } from "../../components/cluster-watch";
 import { NodeSecrets } from "../../components/node-secrets";
 import { makeNodes, type NodesArgs } from "../../components/nodes";
-import type { StackConfig } from "../../config/schema";
-import { partOf } from "../../config/schema-walk";
+import { partOf } from "../../config/read/schema-walk";
+import type { StackConfig } from "../../config/schema/schema";
 import type { AddOnsPlan } from "../../model/add-ons/plan";
 import type { Deployed } from "../../model/change/deployed";
 import { CONFIGURATION_TAG } from "../../model/control-plane/cluster-target";
 import { buildPlan, type Plan } from "../../model/plan";
-import { prod } from "../model/environments";
+import { prod } from "../support/model/environments";
 import type { OnEffect } from "./simulated-clock";
 import { NEVER_READY, type SimulatedCluster, type SimulatedNode, UNBOOTABLE_IMAGE } from "./simulated-cluster";
 import type { Engine, Registration, Values } from "./simulated-pulumi";

@@ -9,7 +9,7 @@ import {
 } from "../../operations/talos/machine-service";
 import { fingerprintOf } from "../../operations/talos/peer";
 import type { CertificateAndKey } from "../../pki/bundle";
-import { serverCertificate } from "./certificates";
+import { serverCertificate } from "../support/operations/certificates";
 
 /** The etcd members of one cluster. Their IDs are too large for a JavaScript number. */
 export class EtcdStandIn {

@@ -1,7 +1,7 @@
 import { volumeClasses } from "../../model/kubernetes/volume-classes";
 import { chooseSource } from "../../operations/volumes/restore";
 import type { VolumeSource } from "../../operations/volumes/sources";
-import { prod } from "../model/environments";
+import { prod } from "../support/model/environments";
 
 function build(id: string, more: Partial<VolumeSource> = {}): VolumeSource {
   const kind = id.startsWith("vol") ? "volume" : "snapshot";

@@ -1,11 +1,11 @@
-/** A stack file against the VPC that EC2 describes. test/package/init-vpc.package.ts does the same on moto. */
+/** A stack file against the VPC that EC2 describes. test/e2e/package/init-vpc.package.ts does the same on moto. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { NetworkInterface, Route, RouteTable, Subnet } from "@aws-sdk/client-ec2";
-import { checkedEnvironment } from "../../cli/environment";
-import { ROOT } from "../../cli/root";
+import { checkedEnvironment } from "../../cli/lib/environment";
+import { ROOT } from "../../cli/lib/root";
 import { formatProblem } from "../../config/error";
-import { parseStackFile } from "../../config/stack-file";
+import { parseStackFile } from "../../config/read/stack-file";
 import type { DescribedVpc } from "../../operations/network/describe-vpc";
 import { checkInterfaces, findVpcProblems, type VpcSettings } from "../../operations/network/vpc-problems";
 

@@ -3,7 +3,7 @@ import { parse, stringify } from "yaml";
 import type { SecretsBundle } from "../../pki/bundle";
 import type { BundleProblem } from "../../pki/bundle-problem";
 import { readBundle, renderBundle } from "../../pki/bundle-yaml";
-import { sharedBundle } from "./shared-bundle";
+import { sharedBundle } from "../support/pki/shared-bundle";
 
 /** When the bundle is created, and when it's read. */
 export const NOW = new Date("2030-01-01T00:00:00Z");

@@ -3,8 +3,8 @@ import { buildPlan } from "../../model/plan";
 import { clusterIdentity } from "../../operations/reconcile/cluster-identity";
 import type { SecretsBundle } from "../../pki/bundle";
 import { deriveControlPlaneToken, deriveJoinTokens, separateTokens, setToken } from "../../pki/join-tokens";
-import { prod } from "../model/environments";
-import { sharedBundle } from "./shared-bundle";
+import { prod } from "../support/model/environments";
+import { sharedBundle } from "../support/pki/shared-bundle";
 
 it.each(["v1.13.9", "v1.14.1"])(
   "Talos %s: workers lack the control plane's token, and revoke stores what up would",

@@ -2,8 +2,8 @@ import { renderMachineConfig } from "../../model/machine/documents";
 import { buildPlan } from "../../model/plan";
 import { clusterIdentity } from "../../operations/reconcile/cluster-identity";
 import { listChangedKeys } from "../../pki/key-digests";
-import { prod } from "../model/environments";
-import { sharedBundle } from "./shared-bundle";
+import { prod } from "../support/model/environments";
+import { sharedBundle } from "../support/pki/shared-bundle";
 
 it.each(["v1.13.9", "v1.14.1"])("a configuration for Talos %s matches only its own bundle", async (version) => {
   const bundle = await sharedBundle(new Date("2030-01-01T00:00:00Z"));

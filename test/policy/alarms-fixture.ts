@@ -1,7 +1,7 @@
 /** Rules, topics, filters and alarms of small stacks that tell somebody of events. */
-import type { StateResource } from "../../cli/state-view";
-import { type Inputs, resource, UNKNOWN } from "./fixture";
-import { document } from "./policy-documents";
+import type { StateResource } from "../../cli/evaluate/state-view";
+import { type Inputs, resource, UNKNOWN } from "../support/policy/fixture";
+import { document } from "../support/policy/policy-documents";
 import { functionArn, topicArn } from "./schedules-fixture";
 
 export const TARGET = "aws:cloudwatch/eventTarget:EventTarget";

@@ -1,23 +1,23 @@
 /** Policies and results for an existing VPC and for central egress. */
 import { gunzipSync, gzipSync } from "node:zlib";
-import { checkedEnvironment } from "../../cli/environment";
-import { formOf } from "../../cli/gate/forms";
-import { gateReport } from "../../cli/gate/report";
-import { judge, type State, stackOf } from "../../cli/judge";
-import { reachableFlows } from "../../cli/reach/flows";
-import { answer } from "../../cli/reach/question";
-import { reportedGroups } from "../../cli/report/items";
-import { assessmentResults } from "../../cli/report/oscal";
-import { reportPage } from "../../cli/report/page";
-import type { Verdict } from "../../cli/verdict";
+import { formOf } from "../../cli/commands/gate/forms";
+import { gateReport } from "../../cli/commands/gate/report";
+import { reachableFlows } from "../../cli/commands/reach/flows";
+import { answer } from "../../cli/commands/reach/question";
+import { reportedGroups } from "../../cli/commands/report/items";
+import { assessmentResults } from "../../cli/commands/report/oscal";
+import { reportPage } from "../../cli/commands/report/page";
+import { judge, type State, stackOf } from "../../cli/evaluate/judge";
+import type { Verdict } from "../../cli/evaluate/verdict";
+import { checkedEnvironment } from "../../cli/lib/environment";
 import { RULES } from "../../policy/catalogue";
 import { proofOf } from "../../policy/reachability/proof";
 import { ports } from "../../policy/reachability/traffic";
-import { changed } from "../stack/changed-settings";
-import { nameOf } from "../stack/recorded-environment";
-import { CENTRAL_EGRESS, EXISTING_VPC, OPENINGS, record, VPC_CHANGES } from "./company-networks";
-import { EGRESS_RULE } from "./openings";
-import { asInFirstPreview, Draft, IDS } from "./recorded";
+import { CENTRAL_EGRESS, EXISTING_VPC, OPENINGS, record, VPC_CHANGES } from "../support/policy/company-networks";
+import { EGRESS_RULE } from "../support/policy/openings";
+import { asInFirstPreview, Draft, IDS } from "../support/policy/recorded";
+import { changed } from "../support/stack/changed-settings";
+import { nameOf } from "../support/stack/recorded-environment";
 
 const MATRIX = "reachability-must-equal-the-port-matrix";
 const OF_NETWORK = RULES.filter(({ id }) => /^INF-(?:0\d|1[29]|2[13])$|^ACC-11$/.test(id));

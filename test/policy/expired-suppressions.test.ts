@@ -1,12 +1,13 @@
 /** A suppression near its end and after it: in the preview and the gate, and in the pack as `up` starts it. */
-import { judge, type State } from "../../cli/judge";
-import { listDeployedFindings } from "../../cli/up/expired-suppressions";
+
+import { listDeployedFindings } from "../../cli/commands/up/expired-suppressions";
+import { judge, type State } from "../../cli/evaluate/judge";
 import { RULES } from "../../policy/catalogue";
 import { policiesOf } from "../../policy/pack";
 import { type DeployedFinding, readSuppressions, suppressionOf } from "../../policy/suppressions";
-import { type Inputs, resource, stateOf, UNKNOWN } from "./fixture";
-import { recorded } from "./recorded";
-import { call, resourceRequest, server, stackRequest } from "./sdk-handlers";
+import { type Inputs, resource, stateOf, UNKNOWN } from "../support/policy/fixture";
+import { recorded } from "../support/policy/recorded";
+import { call, resourceRequest, server, stackRequest } from "../support/policy/sdk-handlers";
 
 const POLICY = "resources-must-not-be-public";
 /** With a resource policy that finds nothing here, because the pack learns the inputs from those. */

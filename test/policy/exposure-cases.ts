@@ -1,7 +1,25 @@
 /** What every rule about one port must tell, whoever may reach that port. */
 import type { StackRule } from "../../policy/rule";
-import { environment, failed, idOf, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "./fixture";
-import { EGRESS_RULE, GROUP, group, INGRESS_RULE, type Opening, SEPARATE_RULE, spellings } from "./openings";
+import {
+  environment,
+  failed,
+  idOf,
+  NOT_APPLICABLE,
+  PASS,
+  resource,
+  told,
+  UNKNOWN,
+  undecided,
+} from "../support/policy/fixture";
+import {
+  EGRESS_RULE,
+  GROUP,
+  group,
+  INGRESS_RULE,
+  type Opening,
+  SEPARATE_RULE,
+  spellings,
+} from "../support/policy/openings";
 
 export interface ExposedPort {
   readonly rule: StackRule;

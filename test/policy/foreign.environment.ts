@@ -1,8 +1,8 @@
 /** Stacks that are not ours: what is wrong in them is found on its resource, and what is right passes. */
 
-import { judge, type State } from "../../cli/judge";
+import { judge, type State } from "../../cli/evaluate/judge";
 import { PLANTED_DEFECTS, PLANTED_STACK } from "../../dev/bench/planted-defects";
-import { nameOf } from "../stack/recorded-environment";
+import { nameOf } from "../support/stack/recorded-environment";
 import { INLINE_RULES } from "./foreign/inline-rules";
 import { MANIFESTS } from "./foreign/manifests";
 

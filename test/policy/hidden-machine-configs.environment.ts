@@ -1,9 +1,9 @@
 /** The real environments with a weak configuration where a rule might not look: no such stack passes. */
-import type { State } from "../../cli/judge";
-import { ENVIRONMENTS } from "../stack/recorded-environment";
-import { judgeAccepted } from "./accepted";
+import type { State } from "../../cli/evaluate/judge";
+import { judgeAccepted } from "../support/policy/accepted";
+import { asInFirstPreview, Draft, recorded } from "../support/policy/recorded";
+import { ENVIRONMENTS } from "../support/stack/recorded-environment";
 import { HIDDEN_CONFIGS, type Moment } from "./hidden-machine-configs";
-import { asInFirstPreview, Draft, recorded } from "./recorded";
 
 describe.each(ENVIRONMENTS)("%s does not pass", (environment) => {
   const states = new Map<Moment, State>();

@@ -1,8 +1,8 @@
 /** Weak configurations where a rule might not look, as changes to a whole stack. */
 import { gzipSync } from "node:zlib";
-import { type Inputs, UNKNOWN } from "./fixture";
-import { hardened, yamlOf } from "./machine-config-fixture";
-import type { Draft } from "./recorded";
+import { type Inputs, UNKNOWN } from "../support/policy/fixture";
+import { hardened, yamlOf } from "../support/policy/machine-config-fixture";
+import type { Draft } from "../support/policy/recorded";
 
 /** Deployed: ids are known. First preview: neither they nor what the provider computes. */
 export type Moment = "deployed" | "first preview";

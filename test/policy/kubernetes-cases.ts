@@ -1,9 +1,18 @@
 /** What every rule about Kubernetes objects must tell, whatever it looks at. */
 
-import type { StateResource } from "../../cli/state-view";
+import type { StateResource } from "../../cli/evaluate/state-view";
 import type { StackRule } from "../../policy/rule";
-import { environment, failed, NOT_APPLICABLE, PASS, resource, type Told, told, undecided } from "./fixture";
-import { object } from "./kubernetes-fixture";
+import {
+  environment,
+  failed,
+  NOT_APPLICABLE,
+  PASS,
+  resource,
+  type Told,
+  told,
+  undecided,
+} from "../support/policy/fixture";
+import { object } from "../support/policy/kubernetes-fixture";
 
 interface Cases {
   /** Passes, with something looked at. */

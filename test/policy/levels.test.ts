@@ -2,12 +2,12 @@
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { judge } from "../../cli/judge";
-import { ROOT } from "../../cli/root";
+import { judge } from "../../cli/evaluate/judge";
+import { ROOT } from "../../cli/lib/root";
 import { RULES } from "../../policy/catalogue";
 import { LEVELS_FOLDER, type Levels, levelOf, levelsIn, problemsIn, readLevels } from "../../policy/levels";
 import { fail, judged, PASS, type ResourceRule } from "../../policy/rule";
-import { resource, stateOf } from "./fixture";
+import { resource, stateOf } from "../support/policy/fixture";
 
 const rule = (name: string, facts: Partial<ResourceRule> = {}): ResourceRule => ({
   id: "CMP-09",

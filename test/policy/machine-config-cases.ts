@@ -1,9 +1,9 @@
 /** What every rule about machine configurations must tell, whatever it looks at. */
 import { gzipSync } from "node:zlib";
-import { judge } from "../../cli/judge";
+import { judge } from "../../cli/evaluate/judge";
 import { RULES } from "../../policy/catalogue";
 import type { StackRule } from "../../policy/rule";
-import { failed, NOT_APPLICABLE, PASS, resource, stateOf, told, UNKNOWN, undecided } from "./fixture";
+import { failed, NOT_APPLICABLE, PASS, resource, stateOf, told, UNKNOWN, undecided } from "../support/policy/fixture";
 import {
   bootFirewall,
   CONTRACTS,
@@ -17,7 +17,7 @@ import {
   type Role,
   type TalosDocument,
   yamlOf,
-} from "./machine-config-fixture";
+} from "../support/policy/machine-config-fixture";
 import { MACHINE_CONFIG_MUTATIONS } from "./machine-config-mutations";
 
 interface Looks {

@@ -1,10 +1,10 @@
 /** The rules about machine configurations on the configurations that the real program makes: each weakening of them is refused. */
 
-import { judge, type State } from "../../cli/judge";
+import { judge, type State } from "../../cli/evaluate/judge";
 import { RULES } from "../../policy/catalogue";
-import { ENVIRONMENTS } from "../stack/recorded-environment";
-import { mutationsOf, withConfiguration } from "./machine-config-states";
-import { recorded } from "./recorded";
+import { mutationsOf, withConfiguration } from "../support/policy/machine-config-states";
+import { recorded } from "../support/policy/recorded";
+import { ENVIRONMENTS } from "../support/stack/recorded-environment";
 
 /** The rules that advise and are not content with the environments as they are. */
 const ADVISED = ["volume-keys-must-not-follow-from-the-node", "images-must-be-signed-by-somebody-known"];

@@ -1,11 +1,11 @@
 /** Each rule refuses the whole stack for one change: that of staging as it is deployed, and that of prod before anything exists. */
-import type { State } from "../../cli/judge";
-import type { RuleResult } from "../../cli/verdict";
+import type { State } from "../../cli/evaluate/judge";
+import type { RuleResult } from "../../cli/evaluate/verdict";
 import { RULES } from "../../policy/catalogue";
-import { readBehavior, replayBehavior } from "../providers/provider-behavior";
-import { judgeAccepted } from "./accepted";
+import { readBehavior, replayBehavior } from "../e2e/providers/provider-behavior";
+import { judgeAccepted } from "../support/policy/accepted";
+import { Draft, notPassed, recorded } from "../support/policy/recorded";
 import { MUTATIONS, toldOf } from "./mutations";
-import { Draft, notPassed, recorded } from "./recorded";
 
 const MANDATORY = RULES.filter(({ level }) => level === "mandatory");
 

@@ -4,16 +4,16 @@
  */
 
 import * as proto from "@pulumi/pulumi/proto/analyzer_pb";
-import { judge, type State } from "../../cli/judge";
+import { judge, type State } from "../../cli/evaluate/judge";
 import { RULES } from "../../policy/catalogue";
 import { policiesOf } from "../../policy/pack";
 import type { ResourceRule, Rule, StackRule } from "../../policy/rule";
 import { findStackFileAdvice } from "../../policy/stack-file-advice";
-import { judgeAccepted } from "./accepted";
-import { type Inputs, idOf, resource, stateOf, UNKNOWN } from "./fixture";
-import { group, INGRESS_RULE } from "./openings";
-import { recorded, TAGS, withoutSubject } from "./recorded";
-import { call, resourceRequest, SIGNATURE, server, stackRequest } from "./sdk-handlers";
+import { judgeAccepted } from "../support/policy/accepted";
+import { type Inputs, idOf, resource, stateOf, UNKNOWN } from "../support/policy/fixture";
+import { group, INGRESS_RULE } from "../support/policy/openings";
+import { recorded, TAGS, withoutSubject } from "../support/policy/recorded";
+import { call, resourceRequest, SIGNATURE, server, stackRequest } from "../support/policy/sdk-handlers";
 
 interface Answer {
   /** "<policy> <urn>: <message>", sorted. */

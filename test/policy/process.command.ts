@@ -3,8 +3,8 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { readFileSync, statSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
-import { compilePolicyPack } from "../../cli/policy-pack";
-import { ROOT } from "../../cli/root";
+import { compilePolicyPack } from "../../cli/commands/policy/policy-pack";
+import { ROOT } from "../../cli/lib/root";
 import { RULES } from "../../policy/catalogue";
 import { NO_SUPPRESSIONS, suppressionRule } from "../../policy/suppressions";
 

@@ -1,6 +1,6 @@
 /** What policies mend at the level `remediate`: through the SDK's own request handler, as the engine calls it, and offline. */
 
-import { judge } from "../../cli/judge";
+import { judge } from "../../cli/evaluate/judge";
 import { RULES } from "../../policy/catalogue";
 import { keyRotation } from "../../policy/keys/kms-keys";
 import { NAMESPACE } from "../../policy/kubernetes/kubernetes-objects";
@@ -11,8 +11,8 @@ import { policiesOf } from "../../policy/pack";
 import { fail, judged, PASS, type ResourceRule, type Rule, type StackRule } from "../../policy/rule";
 import { instanceMetadata } from "../../policy/stack/instances";
 import { NO_SUPPRESSIONS, readSuppressions, type Suppressions } from "../../policy/suppressions";
-import { type Inputs, resource, stateOf, UNKNOWN } from "./fixture";
-import { call, resourceRequest, SIGNATURE, server } from "./sdk-handlers";
+import { type Inputs, resource, stateOf, UNKNOWN } from "../support/policy/fixture";
+import { call, resourceRequest, SIGNATURE, server } from "../support/policy/sdk-handlers";
 
 const INGRESS_RULE = "aws:vpc/securityGroupIngressRule:SecurityGroupIngressRule";
 const LOG_GROUP = "aws:cloudwatch/logGroup:LogGroup";

@@ -1,7 +1,7 @@
 /** Functions and what runs them, as small stacks have them. */
-import type { StateResource } from "../../cli/state-view";
-import { type Inputs, resource } from "./fixture";
-import { ACCOUNT, roleArn } from "./policy-documents";
+import type { StateResource } from "../../cli/evaluate/state-view";
+import { type Inputs, resource } from "../support/policy/fixture";
+import { ACCOUNT, roleArn } from "../support/policy/policy-documents";
 
 export const functionArn = (name: string) => `arn:aws:lambda:eu-central-1:${ACCOUNT}:function:${name}`;
 export const topicArn = (name: string) => `arn:aws:sns:eu-central-1:${ACCOUNT}:${name}`;

@@ -1,11 +1,11 @@
-import { judge } from "../../cli/judge";
-import { alikeFindings } from "../../cli/render/findings";
+import { judge } from "../../cli/evaluate/judge";
+import { alikeFindings } from "../../cli/lib/render/findings";
 import { RULES } from "../../policy/catalogue";
 import { COMPONENT_KEYS, findStackFileAdvice, STACK_FILE_ADVICE } from "../../policy/stack-file-advice";
-import { readReleasedStack } from "../released/projects";
-import { recordedStack } from "../stack/recorded-environment";
-import { resource, stateOf } from "./fixture";
-import { namesKeys } from "./stack-file-keys";
+import { readReleasedStack } from "../e2e/released/projects";
+import { resource, stateOf } from "../support/policy/fixture";
+import { namesKeys } from "../support/policy/stack-file-keys";
+import { recordedStack } from "../support/stack/recorded-environment";
 
 test.each(Object.entries(STACK_FILE_ADVICE))("the advice for %s names a rule and keys that exist", (policy, advice) => {
   expect(RULES.map(({ name }) => name)).toContain(policy);

@@ -1,16 +1,16 @@
 /** The pack on the real program: everything passes. mutations.environment.ts has the changes that each rule refuses. */
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { judge, type State } from "../../cli/judge";
+import { judge, type State } from "../../cli/evaluate/judge";
 import { RULES } from "../../policy/catalogue";
 import type { Rule } from "../../policy/rule";
-import { ENVIRONMENTS, recordedResources } from "../stack/recorded-environment";
-import { ACCEPTED, judgeAccepted } from "./accepted";
+import { ACCEPTED, judgeAccepted } from "../support/policy/accepted";
+import { IDS, notPassed, recorded, withoutSubject } from "../support/policy/recorded";
+import { ENVIRONMENTS, recordedResources } from "../support/stack/recorded-environment";
 import { MACHINE_CONFIG_MUTATIONS } from "./machine-config-mutations";
 import { MUTATIONS } from "./mutations";
 import { NODE_IMAGE_MUTATIONS } from "./mutations/node-images";
 import { OWN_GROUP_MUTATION } from "./mutations/team-resources";
-import { IDS, notPassed, recorded, withoutSubject } from "./recorded";
 
 const MANDATORY = RULES.filter(({ level }) => level === "mandatory");
 

@@ -1,6 +1,6 @@
 /** Buckets, keys and trails that pass every rule about them, to be changed one property at a time. */
-import type { StateResource } from "../../cli/state-view";
-import { type Inputs, idOf, resource } from "./fixture";
+import type { StateResource } from "../../cli/evaluate/state-view";
+import { type Inputs, idOf, resource } from "../support/policy/fixture";
 
 const REGION = "eu-central-1";
 

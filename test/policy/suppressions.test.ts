@@ -1,8 +1,8 @@
 /** What somebody answers for: only what is written well, for the time that is written, and only what is found. */
-import { judge } from "../../cli/judge";
+import { judge } from "../../cli/evaluate/judge";
 import { fail, judged, type ResourceRule } from "../../policy/rule";
 import { dayOf, NO_SUPPRESSIONS, readSuppressions, suppressionOf, unmatched } from "../../policy/suppressions";
-import { resource, stateOf } from "./fixture";
+import { resource, stateOf } from "../support/policy/fixture";
 
 const TODAY = "2026-11-25";
 const FACTS = { statement: "A holds", level: "mandatory", references: [], remediation: "Mend it." } as const;

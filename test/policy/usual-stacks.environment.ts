@@ -1,11 +1,11 @@
 /** What teams write beside a cluster, and the verdict that helps them. */
 
-import { judge } from "../../cli/judge";
-import type { StateResource } from "../../cli/state-view";
+import { judge } from "../../cli/evaluate/judge";
+import type { StateResource } from "../../cli/evaluate/state-view";
 import { RULES } from "../../policy/catalogue";
-import { nameOf } from "../stack/recorded-environment";
-import { environment, type Inputs, idOf, resource, stateOf } from "./fixture";
-import { GROUP } from "./openings";
+import { environment, type Inputs, idOf, resource, stateOf } from "../support/policy/fixture";
+import { GROUP } from "../support/policy/openings";
+import { nameOf } from "../support/stack/recorded-environment";
 
 /** "INF-05 nodes", for each finding of an item. */
 function found(ids: readonly string[], ...resources: readonly StateResource[]): readonly string[] {

@@ -2,12 +2,12 @@
  * Every change to a real stack that the tests of the pack apply, one state each, made when it is asked for. The engine takes most of a second for a
  * whole stack, so each change stands in one environment, and with ids or without; PALISADE_PARITY=all has each in all.
  */
-import type { State } from "../../cli/judge";
-import { ENVIRONMENTS, type EnvironmentName } from "../stack/recorded-environment";
+import type { State } from "../../cli/evaluate/judge";
+import { mutationsOf, withConfiguration } from "../support/policy/machine-config-states";
+import { asInFirstPreview, Draft, IDS } from "../support/policy/recorded";
+import { ENVIRONMENTS, type EnvironmentName } from "../support/stack/recorded-environment";
 import { HIDDEN_CONFIGS } from "./hidden-machine-configs";
-import { mutationsOf, withConfiguration } from "./machine-config-states";
 import { MUTATIONS } from "./mutations";
-import { asInFirstPreview, Draft, IDS } from "./recorded";
 
 export interface ViolatingState {
   readonly change: string;

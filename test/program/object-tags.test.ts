@@ -4,7 +4,7 @@ import { BucketObject } from "@pulumi/aws/s3/bucketObject";
 import { BucketObjectv2 } from "@pulumi/aws/s3/bucketObjectv2";
 import * as pulumi from "@pulumi/pulumi";
 import { limitObjectTags } from "../../program/object-tags";
-import { Recording } from "../components/recording";
+import { Recording } from "../support/components/recording";
 
 const DEFAULTS = Object.fromEntries([..."abcdefghi"].map((name) => [name, "default"]));
 const ELEVEN = { bucket: "example", tags: { j: "own", k: "own" } };

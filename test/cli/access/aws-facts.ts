@@ -1,5 +1,5 @@
 /** What the AWS mock answers to the access commands. */
-import type { CloudFacts } from "../../../rehearsal/aws-api/cloud-facts";
+import type { CloudFacts } from "../../rigs/aws-api/cloud-facts";
 
 export interface AwsAnswers {
   /** The secrets bundle; undefined if there is no secret. */

@@ -1,6 +1,6 @@
 /** `cluster-access credential` as client-go runs it. */
 import { newBundle } from "../../../pki/new-bundle";
-import { ApiServer } from "./api-server";
+import { ApiServer } from "../../support/cli/access/api-server";
 import { API_NAME, LocalCluster } from "./local-cluster";
 
 const OPERATOR = "palisade-operator of system:masters";

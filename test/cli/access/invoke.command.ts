@@ -1,11 +1,11 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { invoke } from "../../../cli/access/deployed";
+import { invoke } from "../../../cli/commands/access/deployed";
 import { buildPlan } from "../../../model/plan";
 import { AwsCloud } from "../../../operations/reconcile/aws-cloud";
-import { awsVariables } from "../../../rehearsal/aws-api/aws-api";
-import { staging } from "../../model/environments";
+import { awsVariables } from "../../rigs/aws-api/aws-api";
+import { staging } from "../../support/model/environments";
 
 const errors: string[] = [];
 const lambda = createServer((_, response) => {

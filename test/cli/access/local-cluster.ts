@@ -5,13 +5,13 @@ import { request } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { loadEnvironment } from "../../../cli/environment";
-import { ROOT } from "../../../cli/root";
+import { loadEnvironment } from "../../../cli/lib/environment";
+import { ROOT } from "../../../cli/lib/root";
 import type { SecretsBundle } from "../../../pki/bundle";
 import { renderBundle } from "../../../pki/bundle-yaml";
 import { newBundle } from "../../../pki/new-bundle";
-import { AwsApi } from "../../../rehearsal/aws-api/aws-api";
-import { ApiServer } from "./api-server";
+import { AwsApi } from "../../rigs/aws-api/aws-api";
+import { ApiServer } from "../../support/cli/access/api-server";
 import { AwsCli } from "./aws-cli";
 import { type AwsAnswers, describeAccount } from "./aws-facts";
 
@@ -29,7 +29,7 @@ export interface Credential {
 }
 
 /** The sample stack files may change without the tests. */
-const STACK_FILE = join(ROOT, "test", "stack", "files", "Pulumi.staging.yaml");
+const STACK_FILE = join(ROOT, "test", "support", "stack", "files", "Pulumi.staging.yaml");
 const FILES = join(ROOT, ".palisade", "cluster-access");
 
 export class LocalCluster {

@@ -2,10 +2,10 @@ import { copyFileSync, mkdtempSync, rmSync } from "node:fs";
 import { createServer, type Server } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { loadEnvironment } from "../../../cli/environment";
-import { ROOT } from "../../../cli/root";
+import { loadEnvironment } from "../../../cli/lib/environment";
+import { ROOT } from "../../../cli/lib/root";
 import { openReach, type Reach } from "../../../operations/access/reach";
-import { AwsApi } from "../../../rehearsal/aws-api/aws-api";
+import { AwsApi } from "../../rigs/aws-api/aws-api";
 import { AwsCli } from "./aws-cli";
 import { type AwsAnswers, describeAccount } from "./aws-facts";
 
@@ -24,7 +24,7 @@ const before = { ...process.env };
 beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), "palisade-reach-"));
   const file = join(folder, "Pulumi.test.yaml");
-  copyFileSync(join(ROOT, "test", "stack", "files", "Pulumi.staging.yaml"), file);
+  copyFileSync(join(ROOT, "test", "support", "stack", "files", "Pulumi.staging.yaml"), file);
   node = createServer((client) => client.destroy());
   await new Promise<void>((resolve) => node.listen(PORT, NEAR, resolve));
   cli = new AwsCli(folder, PORT);

@@ -1,16 +1,16 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { loadFailedRun, readEventLog, saveFailedRun } from "../../../cli/diagnose/last-run";
-import { loadEnvironment } from "../../../cli/environment";
-import { reportOutcome } from "../../../cli/up/outcome";
+import { loadFailedRun, readEventLog, saveFailedRun } from "../../../cli/commands/diagnose/last-run";
+import { reportOutcome } from "../../../cli/commands/up/outcome";
+import { loadEnvironment } from "../../../cli/lib/environment";
 import { awaitAddOns, diagnoseEnvironment } from "../../../operations/diagnose/diagnose";
 import type { Finding } from "../../../operations/diagnose/finding";
 
 jest.mock("../../../operations/diagnose/diagnose", () => ({ awaitAddOns: jest.fn(), diagnoseEnvironment: jest.fn() }));
 
 const environment = `u${process.pid}`;
-const loaded = loadEnvironment({ environment, file: "test/stack/files/Pulumi.staging.yaml" });
+const loaded = loadEnvironment({ environment, file: "test/support/stack/files/Pulumi.staging.yaml" });
 const folder = mkdtempSync(join(tmpdir(), "palisade-events-"));
 const PREVIEW = { summaryEvent: { isPreview: true } };
 const UPDATE = { summaryEvent: { isPreview: false } };

@@ -4,13 +4,13 @@ import { createServer, type Server } from "node:http";
 import { createServer as createTlsServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
-import type { LoadedEnvironment } from "../../../cli/environment";
+import type { LoadedEnvironment } from "../../../cli/lib/environment";
 import { ADD_ON_WORKLOADS } from "../../../model/add-ons/workloads";
 import type { ClusterStatus } from "../../../model/control-plane/cluster-target";
 import { issuerUrl } from "../../../model/storage";
 import { renderBundle } from "../../../pki/bundle-yaml";
 import { newBundle } from "../../../pki/new-bundle";
-import { serverCertificate } from "../access/api-server";
+import { serverCertificate } from "../../support/cli/access/api-server";
 
 export interface Facts {
   /** False for an empty account. */

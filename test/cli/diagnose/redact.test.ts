@@ -1,4 +1,4 @@
-import { redact, redactSettings } from "../../../cli/diagnose/redact";
+import { redact, redactSettings } from "../../../cli/commands/diagnose/redact";
 import { plantSecrets } from "./planted-secrets";
 
 afterEach(() => jest.restoreAllMocks());

@@ -1,15 +1,15 @@
 /** What `doctor` says of an organization's boundary, and whether @cloud-copilot/iam-simulate agrees. */
 import { runUnsafeSimulation } from "@cloud-copilot/iam-simulate";
 import fc from "fast-check";
-import { describeForeignBoundaries, listForeignBoundaries } from "../../../cli/bootstrap/boundaries";
-import { type Document, type Statement, toDocument } from "../../../cli/bootstrap/documents";
-import { compareBoundary } from "../../../cli/doctor/boundaries";
-import { evaluateBoundary } from "../../../cli/doctor/coverage";
-import type { StackConfig } from "../../../config/schema";
+import { describeForeignBoundaries, listForeignBoundaries } from "../../../cli/commands/bootstrap/boundaries";
+import { type Document, type Statement, toDocument } from "../../../cli/commands/bootstrap/documents";
+import { compareBoundary } from "../../../cli/commands/doctor/boundaries";
+import { evaluateBoundary } from "../../../cli/commands/doctor/coverage";
+import type { StackConfig } from "../../../config/schema/schema";
 import { deployPolicies } from "../../../model/deploy-role/policies";
 import { TYPE_ACTIONS } from "../../../model/deploy-role/type-actions";
 import { statementsOf } from "../../../policy/identity/iam";
-import { prod } from "../../model/environments";
+import { prod } from "../../support/model/environments";
 
 const { id: ID, region: REGION } = prod.account;
 const COMPANY = `arn:aws:iam::${ID}:policy/org/Company`;

@@ -1,9 +1,9 @@
 /** Every key of the stack file that can name something in AWS has a lookup in `doctor`. */
 import { z } from "zod";
-import { CHECKED_ELSEWHERE, LOOKUPS } from "../../../cli/doctor/references";
-import { key, keyDoc } from "../../../config/key";
-import { configSchema } from "../../../config/schema";
-import { shapeOf, unwrapped } from "../../../config/schema-walk";
+import { CHECKED_ELSEWHERE, LOOKUPS } from "../../../cli/commands/doctor/references";
+import { shapeOf, unwrapped } from "../../../config/read/schema-walk";
+import { key, keyDoc } from "../../../config/schema/key";
+import { configSchema } from "../../../config/schema/schema";
 
 /** They look like references, and why they are none. */
 const NOT_IN_AWS: Readonly<Record<string, string>> = {
@@ -37,7 +37,7 @@ function listForgotten(schema: z.ZodType): readonly string[] {
   );
 }
 
-it("has an entry in cli/doctor/references.ts for every id, ARN and bucket of the schema", () => {
+it("has an entry in cli/commands/doctor/references.ts for every id, ARN and bucket of the schema", () => {
   expect(listForgotten(configSchema)).toEqual([]);
 });
 

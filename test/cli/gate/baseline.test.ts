@@ -1,11 +1,11 @@
 /** Beside an earlier report, only what is new or worse fails; nothing that was there is lost or counted twice. */
 import fc from "fast-check";
-import { type Baseline, differenceOf, readBaseline } from "../../../cli/gate/baseline";
-import { type GateReport, gateReport } from "../../../cli/gate/report";
-import { judge } from "../../../cli/judge";
+import { type Baseline, differenceOf, readBaseline } from "../../../cli/commands/gate/baseline";
+import { type GateReport, gateReport } from "../../../cli/commands/gate/report";
+import { judge } from "../../../cli/evaluate/judge";
 import { talosApi } from "../../../policy/network/security-groups";
-import { describeEdited } from "../../model/change/sides";
-import { resource, stateOf } from "../../policy/fixture";
+import { describeEdited } from "../../support/model/change/sides";
+import { resource, stateOf } from "../../support/policy/fixture";
 import { accepted, one, reportOf, rule } from "./reports";
 
 /** As a file that was written and is read again. */

@@ -1,5 +1,5 @@
-import { AWS_STORES } from "../../../cli/gate/aws-stores";
-import { deletesDataByRule, findStoreType, holdsNoData } from "../../../cli/gate/data-stores";
+import { AWS_STORES } from "../../../cli/commands/gate/aws-stores";
+import { deletesDataByRule, findStoreType, holdsNoData } from "../../../cli/commands/gate/data-stores";
 import { ENVIRONMENT } from "../../../policy/stack/environment";
 
 const createUrn = (type: string): string => `urn:pulumi:prod::shop::${type}::orders`;

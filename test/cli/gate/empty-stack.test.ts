@@ -1,7 +1,7 @@
 /** No verdict fails without a finding that says why. */
-import { withEmptiness } from "../../../cli/gate/empty-stack";
-import { judge } from "../../../cli/judge";
-import { stateOf } from "../../policy/fixture";
+import { withEmptiness } from "../../../cli/commands/gate/empty-stack";
+import { judge } from "../../../cli/evaluate/judge";
+import { stateOf } from "../../support/policy/fixture";
 import { STACK } from "./reports";
 
 it.each([

@@ -1,9 +1,9 @@
 /** The forms of a report: each with every finding, nothing that its reader would take for its own, and no value. */
-import { differenceOf, readBaseline } from "../../../cli/gate/baseline";
-import { junitReport } from "../../../cli/gate/junit";
-import { markdownComment, renderFailure } from "../../../cli/gate/markdown";
-import type { GateReport } from "../../../cli/gate/report";
-import { sarifLog } from "../../../cli/gate/sarif";
+import { differenceOf, readBaseline } from "../../../cli/commands/gate/baseline";
+import { junitReport } from "../../../cli/commands/gate/junit";
+import { markdownComment, renderFailure } from "../../../cli/commands/gate/markdown";
+import type { GateReport } from "../../../cli/commands/gate/report";
+import { sarifLog } from "../../../cli/commands/gate/sarif";
 import { accepted, one, reportOf, rule } from "./reports";
 
 const NASTY = "a<b>|`*@org\u0026'\"";

@@ -1,6 +1,6 @@
 /** Moving the gateway to another pool is an outage, which every way to a deployment announces. */
 import * as pulumi from "@pulumi/pulumi";
-import { renderChange } from "../../../cli/gate/text";
+import { renderChange } from "../../../cli/commands/gate/text";
 import { readDeployed } from "../../../model/change/deployed";
 import { warnOfOutages } from "../../../program/deployed-state";
 import { type Commit, openPullRequest, record } from "./pull-request";

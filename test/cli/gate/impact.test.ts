@@ -2,14 +2,14 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { differenceOf, readBaseline } from "../../../cli/gate/baseline";
-import { assessImpact } from "../../../cli/gate/impact";
-import { createLocator } from "../../../cli/gate/locations";
-import { stabilizeInputs } from "../../../cli/gate/stable-inputs";
-import { summarize } from "../../../cli/gate/summary";
-import type { StateResource } from "../../../cli/state-view";
-import { SIGNATURE_KEY } from "../../../sandbox/deployment";
-import { type Inputs, resource } from "../../policy/fixture";
+import { differenceOf, readBaseline } from "../../../cli/commands/gate/baseline";
+import { assessImpact } from "../../../cli/commands/gate/impact";
+import { createLocator } from "../../../cli/commands/gate/locations";
+import { stabilizeInputs } from "../../../cli/commands/gate/stable-inputs";
+import { summarize } from "../../../cli/commands/gate/summary";
+import type { StateResource } from "../../../cli/evaluate/state-view";
+import { SIGNATURE_KEY } from "../../../cli/offline/deployment";
+import { type Inputs, resource } from "../../support/policy/fixture";
 import { one, reportOf } from "./reports";
 
 const folder = mkdtempSync(join(tmpdir(), "palisade-impact-"));

@@ -2,16 +2,16 @@
 import type * as awsSdk from "@pulumi/aws";
 import type * as kubernetesSdk from "@pulumi/kubernetes";
 import { parseDocument } from "yaml";
-import { checkedEnvironment } from "../../../cli/environment";
-import { readBaseline } from "../../../cli/gate/baseline";
-import { formOf } from "../../../cli/gate/forms";
-import { evaluateSubject } from "../../../cli/gate/gate";
-import { parseStackFile } from "../../../config/stack-file";
+import { readBaseline } from "../../../cli/commands/gate/baseline";
+import { formOf } from "../../../cli/commands/gate/forms";
+import { evaluateSubject } from "../../../cli/commands/gate/gate";
+import { checkedEnvironment } from "../../../cli/lib/environment";
+import { parseStackFile } from "../../../config/read/stack-file";
 import type { Level } from "../../../policy/levels";
 import { NO_SUPPRESSIONS, type Suppressions } from "../../../policy/suppressions";
 import type * as palisadeSdk from "../../../program/deploy";
-import { KeptKeys } from "../../stack/kept-keys";
-import { ownStackFile } from "../../stack/own-environments";
+import { KeptKeys } from "../../support/stack/kept-keys";
+import { ownStackFile } from "../../support/stack/own-environments";
 
 export interface Program {
   readonly cluster: palisadeSdk.Cluster;
@@ -45,8 +45,9 @@ function editStackFile(keys: Commit["keys"] = {}) {
 export async function record({ keys, program, levels = {} }: Commit) {
   const loaded = checkedEnvironment(editStackFile(keys));
   jest.resetModules();
-  const { withReadableBundle } = require("../../../cli/program") as typeof import("../../../cli/program");
-  const recorder = require("../../../sandbox/recorder") as typeof import("../../../sandbox/recorder");
+  const { withReadableBundle } =
+    require("../../../cli/evaluate/program") as typeof import("../../../cli/evaluate/program");
+  const recorder = require("../../../cli/offline/recorder") as typeof import("../../../cli/offline/recorder");
   const { values, secretKeys } = await withReadableBundle(loaded.stackFile);
   const options = { project: "palisade", stack: "prod", config: values, secretKeys, keys: throwAwayKeys };
   const { judged, deployment } = await recorder.record(options, async () => {

@@ -1,5 +1,5 @@
 /** What the gate answers to pull requests, and what a reviewer sees without opening the details. */
-import { formOf } from "../../../cli/gate/forms";
+import { formOf } from "../../../cli/commands/gate/forms";
 import { type Commit, openPullRequest, type Program, record } from "./pull-request";
 
 const NO_DATA = /no data is deleted/i;

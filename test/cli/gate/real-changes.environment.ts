@@ -1,12 +1,12 @@
 /** The details of a comment, for recorded resources without their configuration. pull-requests.environment.ts has the summary. */
-import { differenceOf, readBaseline } from "../../../cli/gate/baseline";
-import { contentsOf } from "../../../cli/gate/contents";
-import { markdownComment } from "../../../cli/gate/markdown";
-import { type GateReport, gateReport } from "../../../cli/gate/report";
-import { judge, type State } from "../../../cli/judge";
-import type { StateResource } from "../../../cli/state-view";
-import { ownStackFile } from "../../stack/own-environments";
-import { recordedStack } from "../../stack/recorded-environment";
+import { differenceOf, readBaseline } from "../../../cli/commands/gate/baseline";
+import { contentsOf } from "../../../cli/commands/gate/contents";
+import { markdownComment } from "../../../cli/commands/gate/markdown";
+import { type GateReport, gateReport } from "../../../cli/commands/gate/report";
+import { judge, type State } from "../../../cli/evaluate/judge";
+import type { StateResource } from "../../../cli/evaluate/state-view";
+import { ownStackFile } from "../../support/stack/own-environments";
+import { recordedStack } from "../../support/stack/recorded-environment";
 
 const CONFIGS = "palisade:talos:MachineConfigs";
 

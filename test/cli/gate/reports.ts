@@ -1,12 +1,12 @@
 /** A report as a gate makes it, of a small stack. */
-import { contentsOf } from "../../../cli/gate/contents";
-import { type GateReport, gateReport } from "../../../cli/gate/report";
-import { judge } from "../../../cli/judge";
-import type { StateResource } from "../../../cli/state-view";
+import { contentsOf } from "../../../cli/commands/gate/contents";
+import { type GateReport, gateReport } from "../../../cli/commands/gate/report";
+import { judge } from "../../../cli/evaluate/judge";
+import type { StateResource } from "../../../cli/evaluate/state-view";
 import { type Levels, OWN_LEVELS } from "../../../policy/levels";
 import { fail, inconclusive, judged, type ResourceRule } from "../../../policy/rule";
 import { NO_SUPPRESSIONS, type Suppressions } from "../../../policy/suppressions";
-import { type Inputs, resource, stateOf } from "../../policy/fixture";
+import { type Inputs, resource, stateOf } from "../../support/policy/fixture";
 
 export const TYPE = "test:a/b:C";
 

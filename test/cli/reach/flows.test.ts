@@ -1,10 +1,10 @@
 /** Everything that can flow, as a list. */
-import { reachableFlows } from "../../../cli/reach/flows";
-import { outputsView, type StateResource } from "../../../cli/state-view";
+import { reachableFlows } from "../../../cli/commands/reach/flows";
+import { outputsView, type StateResource } from "../../../cli/evaluate/state-view";
 import { StackView } from "../../../policy/stack/stack";
-import { idOf, resource } from "../../policy/fixture";
-import { associate, instance, NETWORK, subnet } from "../../policy/network-fixture";
-import { GROUP } from "../../policy/openings";
+import { idOf, resource } from "../../support/policy/fixture";
+import { associate, instance, NETWORK, subnet } from "../../support/policy/network-fixture";
+import { GROUP } from "../../support/policy/openings";
 
 const https = { protocol: "tcp", fromPort: 443, toPort: 443 };
 const ssh = { protocol: "tcp", fromPort: 22, toPort: 22 };

@@ -1,7 +1,7 @@
 /** States after an interrupted run, made from the recorded environments. */
 import { readFileSync } from "node:fs";
-import type { DeploymentResource } from "../../../sandbox/deployment";
-import { nameOf } from "../../stack/recorded-environment";
+import type { DeploymentResource } from "../../../cli/offline/deployment";
+import { nameOf } from "../../support/stack/recorded-environment";
 
 export const VPC = "aws:ec2/vpc:Vpc::network";
 export const FOUND_VPC = "vpc-0123456789abcdef0";

@@ -1,10 +1,10 @@
 /** How interrupted creations are found, for every type that both environments create. */
-import { ID_FORMS } from "../../../cli/recovery/id-forms";
-import { LOOKUPS } from "../../../cli/recovery/lookups";
-import { identityText } from "../../../cli/recovery/pending";
-import { type Place, placeOf } from "../../../sandbox/aws-resource-model";
-import type { DeploymentResource } from "../../../sandbox/deployment";
-import { ENVIRONMENTS, recordedEnvironment } from "../../stack/recorded-environment";
+import { ID_FORMS } from "../../../cli/commands/recovery/id-forms";
+import { LOOKUPS } from "../../../cli/commands/recovery/lookups";
+import { identityText } from "../../../cli/commands/recovery/pending";
+import { type Place, placeOf } from "../../../cli/offline/aws-resource-model";
+import type { DeploymentResource } from "../../../cli/offline/deployment";
+import { ENVIRONMENTS, recordedEnvironment } from "../../support/stack/recorded-environment";
 
 /** Types whose importer takes another text than the id that it stores. */
 const KEPT_AS: Readonly<Record<string, RegExp>> = {

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { DeploymentResource } from "../../../sandbox/deployment";
+import type { DeploymentResource } from "../../../cli/offline/deployment";
 
 export interface OwnExports {
   /** Path of a file in the folder, or of the folder itself. */

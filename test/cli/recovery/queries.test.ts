@@ -1,8 +1,8 @@
 /** The --query of every lookup, evaluated: it prints the import id where the resource is there, and nothing where it is not. */
 import { search } from "jmespath";
-import { ID_FORMS, printedId } from "../../../cli/recovery/id-forms";
-import { LOOKUPS } from "../../../cli/recovery/lookups";
-import type { PendingOperation } from "../../../cli/recovery/pending";
+import { ID_FORMS, printedId } from "../../../cli/commands/recovery/id-forms";
+import { LOOKUPS } from "../../../cli/commands/recovery/lookups";
+import type { PendingOperation } from "../../../cli/commands/recovery/pending";
 import { ACCOUNT_ANSWERS } from "./account-answers";
 import { ACCOUNT, type CannedAnswer, REGION } from "./canned-answer";
 import { MACHINE_ANSWERS } from "./machine-answers";

@@ -1,7 +1,8 @@
 /** Repairs a state in which one resource was being replaced by another. */
-import type { ExportedState, StateResource } from "../../../cli/exported-state";
-import { type PendingOperation, pendingOperations } from "../../../cli/recovery/pending";
-import { repaired } from "../../../cli/recovery/repair";
+
+import { type PendingOperation, pendingOperations } from "../../../cli/commands/recovery/pending";
+import { repaired } from "../../../cli/commands/recovery/repair";
+import type { ExportedState, StateResource } from "../../../cli/lib/exported-state";
 
 const URN = "urn:pulumi:test::palisade::aws:ec2/instance:Instance::control-plane-b";
 const PROVIDER = "urn:pulumi:test::palisade::pulumi:providers:aws::aws";

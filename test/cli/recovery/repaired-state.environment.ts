@@ -1,9 +1,9 @@
 /** `npm run recover -- ... -o FILE`: which answers are accepted, and the resulting state. */
 import { spawnSync } from "node:child_process";
 import { rmSync, statSync, writeFileSync } from "node:fs";
-import type { DeploymentResource } from "../../../sandbox/deployment";
-import { recordedResources } from "../../stack/recorded-environment";
-import { run } from "../command";
+import type { DeploymentResource } from "../../../cli/offline/deployment";
+import { run } from "../../support/cli/command";
+import { recordedResources } from "../../support/stack/recorded-environment";
 import { begun, FOUND_VPC, interrupted, labelled, resourcesOf, VPC } from "./interrupted-state";
 import { ownExports } from "./own-exports";
 

@@ -3,7 +3,7 @@ import { RULES } from "../../../policy/catalogue";
 import { CHECKLIST, CHECKLIST_ITEMS, ESSENTIAL_POLICIES, type ItemId } from "../../../policy/checklist/checklist";
 import { EVIDENCE } from "../../../policy/checklist/evidence";
 import { NO_SUPPRESSIONS, suppressionRule } from "../../../policy/suppressions";
-import { ACCEPTED } from "../../policy/accepted";
+import { ACCEPTED } from "../../support/policy/accepted";
 
 const byRule = new Set<ItemId>([...RULES, suppressionRule(NO_SUPPRESSIONS)].map(({ id }) => id));
 const byEvidence = new Set<ItemId>(EVIDENCE.map(({ id }) => id));

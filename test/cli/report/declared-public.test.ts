@@ -1,6 +1,6 @@
 /** A suppression without an expiry is shown as permanent, and its item is not satisfied. */
-import { assessmentResults } from "../../../cli/report/oscal";
-import { reportPage } from "../../../cli/report/page";
+import { assessmentResults } from "../../../cli/commands/report/oscal";
+import { reportPage } from "../../../cli/commands/report/page";
 import { one, reportOf } from "../gate/reports";
 
 const made = new Date("2026-12-17T08:00:00Z");

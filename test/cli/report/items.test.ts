@@ -1,6 +1,6 @@
 /** An item has passed only where every rule of it has: nothing that is open, undecided or without a subject looks passed. */
 
-import { countsOf, RESULTS, reportedGroups } from "../../../cli/report/items";
+import { countsOf, RESULTS, reportedGroups } from "../../../cli/commands/report/items";
 import { CHECKLIST_ITEMS } from "../../../policy/checklist/checklist";
 import { EVIDENCE } from "../../../policy/checklist/evidence";
 import { accepted, one, reportOf, rule } from "../gate/reports";

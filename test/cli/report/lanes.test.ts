@@ -1,8 +1,8 @@
 /** The picture says what the port matrix says: nothing more, nothing less. */
-import { lanesOf, portText } from "../../../cli/report/lanes";
-import { networkPicture } from "../../../cli/report/network-picture";
-import { rowsOf } from "../../../cli/report/network-rows";
-import { ownEnvironment } from "../../stack/own-environments";
+import { lanesOf, portText } from "../../../cli/commands/report/lanes";
+import { networkPicture } from "../../../cli/commands/report/network-picture";
+import { rowsOf } from "../../../cli/commands/report/network-rows";
+import { ownEnvironment } from "../../support/stack/own-environments";
 
 describe.each(["staging", "prod"])("%s", (environment) => {
   const { plan } = ownEnvironment(environment);

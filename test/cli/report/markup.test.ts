@@ -1,4 +1,4 @@
-import { html, Markup } from "../../../cli/report/markup";
+import { html, Markup } from "../../../cli/commands/report/markup";
 
 it("escapes every value, but not its own markup", () => {
   const name = `<script>alert("x")</script>&'`;

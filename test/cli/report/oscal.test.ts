@@ -1,5 +1,5 @@
 /** OSCAL assessment results. That the real schema takes them was seen with compliance-trestle 3.12.4 (OSCAL 1.1.3) and 5.2.0. */
-import { assessmentResults } from "../../../cli/report/oscal";
+import { assessmentResults } from "../../../cli/commands/report/oscal";
 import { accepted, one, reportOf, rule } from "../gate/reports";
 
 const made = new Date("2026-12-17T08:00:00Z");

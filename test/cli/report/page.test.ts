@@ -1,6 +1,6 @@
 /** The page is whole by itself, and nothing of the stack can become a part of it. */
-import { reportPage } from "../../../cli/report/page";
-import { ownEnvironment } from "../../stack/own-environments";
+import { reportPage } from "../../../cli/commands/report/page";
+import { ownEnvironment } from "../../support/stack/own-environments";
 import { accepted, one, reportOf, rule } from "../gate/reports";
 
 const NASTY = `"><script>alert(1)</script><img src=x onerror='x'>`;

@@ -1,11 +1,11 @@
 import { Provider } from "@pulumi/kubernetes/provider";
 import * as pulumi from "@pulumi/pulumi";
+import type { DeploymentResource } from "../../../cli/offline/deployment";
 import { AddOns, stampValues } from "../../../components/add-ons/add-ons";
 import { planAddOns, releasesOf } from "../../../model/add-ons/plan";
 import { planNetwork } from "../../../model/network/network";
-import type { DeploymentResource } from "../../../sandbox/deployment";
-import { stackConfig } from "../../model/stack-config";
-import { Recording } from "../recording";
+import { Recording } from "../../support/components/recording";
+import { stackConfig } from "../../support/model/stack-config";
 
 const RELEASE = "kubernetes:helm.sh/v3:Release";
 const DEPLOYMENT = "kubernetes:apps/v1:Deployment";

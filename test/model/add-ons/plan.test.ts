@@ -1,9 +1,9 @@
-import type { StackConfig } from "../../../config/schema";
+import type { StackConfig } from "../../../config/schema/schema";
 import { planAddOns, releasesOf } from "../../../model/add-ons/plan";
 import { type ChartValue, chartFile } from "../../../model/add-ons/release";
 import { planNetwork } from "../../../model/network/network";
 import { planFlows } from "../../../model/network/ports";
-import { everyAddOn, stackConfig } from "../stack-config";
+import { everyAddOn, stackConfig } from "../../support/model/stack-config";
 
 const plan = (config: StackConfig) => planAddOns(config, planNetwork(config));
 const config = stackConfig();

@@ -1,11 +1,11 @@
-import { checkConfig } from "../../../config/check";
 import { ConfigError, formatProblem } from "../../../config/error";
+import { checkConfig } from "../../../config/read/check";
 import { releasesOf } from "../../../model/add-ons/plan";
 import type { ChartValues } from "../../../model/add-ons/release";
 import { buildPlan, type Plan, planProblems } from "../../../model/plan";
 import { TUNING_VALUES } from "../../../policy/kubernetes/add-on-values";
-import { flat } from "../../config/arbitrary";
-import { type Edit, edited } from "../../config/sample";
+import { flat } from "../../support/config/arbitrary";
+import { type Edit, edited } from "../../support/config/sample";
 
 function planWith(...edits: readonly Edit[]): Plan {
   const source = { environment: "staging", values: flat(edited(edits)), isSecret: () => false };

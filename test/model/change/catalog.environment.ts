@@ -1,13 +1,13 @@
 /** What KEY_EFFECTS declares about nodes, groups and permissions is what the plans of the catalog's edits show. */
-import { SECRET_PLACEHOLDER } from "../../../config/secret-values";
+import { SECRET_PLACEHOLDER } from "../../../config/read/secret-values";
 import { compareConfigurations } from "../../../model/change/compare";
 import type { Configuration } from "../../../model/change/configuration";
 import type { Effect } from "../../../model/change/effect";
 import { KEY_EFFECTS, type Subject } from "../../../model/change/key-effects";
-import { recordedStack } from "../../stack/recorded-environment";
-import { BASES, IAM } from "./bases";
+import { BASES, IAM } from "../../support/model/change/bases";
+import { describeEdited, type Edits } from "../../support/model/change/sides";
+import { recordedStack } from "../../support/stack/recorded-environment";
 import { CATALOG, type CatalogEdit } from "./catalog";
-import { describeEdited, type Edits } from "./sides";
 
 const hasStep = ({ steps = [] }: Effect, target: string): boolean => steps.some((step) => step.target === target);
 

@@ -1,8 +1,8 @@
-import { configSchema, SECRET_KEYS } from "../../../config/schema";
+import { configSchema, SECRET_KEYS } from "../../../config/schema/schema";
 import { keyRows } from "../../../dev/config-docs";
 import { describePlan } from "../../../model/change/configuration";
 import { KEY_EFFECTS, summarizeKey } from "../../../model/change/key-effects";
-import { compareEdits, describeEdited, type Edits } from "./sides";
+import { compareEdits, describeEdited, type Edits } from "../../support/model/change/sides";
 
 const ZONES = ["eu-central-1a", "eu-central-1b", "eu-central-1c"];
 const AMI = { id: "ami-0123456789abcdef0" };

@@ -1,4 +1,4 @@
-import { contractOf } from "../../../config/contracts";
+import { contractOf } from "../../../config/schema/contracts";
 import { listRejections } from "../../../model/change/compare";
 import { chooseStep, listAvailable, type Versions } from "../../../model/change/next-step";
 import { minorOf } from "../../../model/control-plane/cluster-target";

@@ -1,7 +1,7 @@
-import type { StackConfig } from "../../../config/schema";
-import { prod, staging } from "../environments";
-import type { Request } from "../iam-evaluator";
-import { may } from "./decision";
+import type { StackConfig } from "../../../config/schema/schema";
+import { may } from "../../support/model/deploy-role/decision";
+import { prod, staging } from "../../support/model/environments";
+import type { Request } from "../../support/model/iam-evaluator";
 
 const resource = ({ account }: StackConfig, service: string, name: string) =>
   `arn:aws:${service}:${account.region}:${account.id}:${name}`;

@@ -1,8 +1,9 @@
 /** The permissions boundary: what it allows the environment's roles, and what it prevents the deploy role from doing. */
 
 import fc from "fast-check";
-import { checkConfig } from "../../../config/check";
-import type { StackConfig } from "../../../config/schema";
+import type { DeploymentResource } from "../../../cli/offline/deployment";
+import { checkConfig } from "../../../config/read/check";
+import type { StackConfig } from "../../../config/schema/schema";
 import { boundaryPolicy, buildExactBoundary } from "../../../model/deploy-role/boundary";
 import { compactStatements } from "../../../model/deploy-role/compaction";
 import { deployPolicies, POLICY_LIMITS } from "../../../model/deploy-role/policies";
@@ -10,15 +11,14 @@ import { TYPE_ACTIONS } from "../../../model/deploy-role/type-actions";
 import type { Statement } from "../../../model/iam/iam-document";
 import { planRoles } from "../../../model/iam/roles";
 import { partitionOf } from "../../../model/names";
-import type { DeploymentResource } from "../../../sandbox/deployment";
-import { environmentName, flat, validConfig } from "../../config/arbitrary";
-import { changed } from "../../stack/changed-settings";
-import { ownEnvironment, ownStackFile } from "../../stack/own-environments";
-import { recordedStack } from "../../stack/recorded-environment";
-import { disposable, prod, staging } from "../environments";
-import { type Decision, decide, type Request } from "../iam-evaluator";
-import { BACKEND } from "./backend";
-import { requestsOf } from "./requests";
+import { environmentName, flat, validConfig } from "../../support/config/arbitrary";
+import { BACKEND } from "../../support/model/deploy-role/backend";
+import { requestsOf } from "../../support/model/deploy-role/requests";
+import { disposable, prod, staging } from "../../support/model/environments";
+import { type Decision, decide, type Request } from "../../support/model/iam-evaluator";
+import { changed } from "../../support/stack/changed-settings";
+import { ownEnvironment, ownStackFile } from "../../support/stack/own-environments";
+import { recordedStack } from "../../support/stack/recorded-environment";
 
 const BOUNDARY = "arn:aws:iam::111122223333:policy/palisade-prod-boundary";
 const OTHER = "arn:aws:iam::aws:policy/AdministratorAccess";

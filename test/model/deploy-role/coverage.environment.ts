@@ -1,14 +1,15 @@
 /** The deploy role may do everything that the program's resources need, and nothing to other resources. */
-import type { StackConfig } from "../../../config/schema";
+
+import type { DeploymentResource } from "../../../cli/offline/deployment";
+import type { StackConfig } from "../../../config/schema/schema";
 import { type DeployPolicy, deployPolicies, resourceGrants } from "../../../model/deploy-role/policies";
 import { actionsOfTypes, TYPE_ACTIONS } from "../../../model/deploy-role/type-actions";
-import type { DeploymentResource } from "../../../sandbox/deployment";
-import { ownEnvironment } from "../../stack/own-environments";
-import { ENVIRONMENTS, recordedResources } from "../../stack/recorded-environment";
-import { decide } from "../iam-evaluator";
-import { authorizedTypes, hasForm } from "./authorization-reference";
-import { BACKEND } from "./backend";
-import { type AskedRequest, requestsOf, TAG } from "./requests";
+import { authorizedTypes, hasForm } from "../../support/model/deploy-role/authorization-reference";
+import { BACKEND } from "../../support/model/deploy-role/backend";
+import { type AskedRequest, requestsOf, TAG } from "../../support/model/deploy-role/requests";
+import { decide } from "../../support/model/iam-evaluator";
+import { ownEnvironment } from "../../support/stack/own-environments";
+import { ENVIRONMENTS, recordedResources } from "../../support/stack/recorded-environment";
 
 interface Recorded {
   readonly config: StackConfig;

@@ -1,17 +1,17 @@
 /** The documents fit IAM's limits, and there are things that the role may never do. */
 import fc from "fast-check";
-import { checkConfig } from "../../../config/check";
-import type { StackConfig } from "../../../config/schema";
+import { checkConfig } from "../../../config/read/check";
+import type { StackConfig } from "../../../config/schema/schema";
 import { deployRoleArns } from "../../../model/arns";
 import { deployPolicies, POLICY_LIMITS } from "../../../model/deploy-role/policies";
 import { actionsOfTypes } from "../../../model/deploy-role/type-actions";
 import { planRoles } from "../../../model/iam/roles";
-import { environmentName, flat, validConfig } from "../../config/arbitrary";
-import { disposable, prod, staging } from "../environments";
-import type { Request } from "../iam-evaluator";
-import { authorizedTypes } from "./authorization-reference";
-import { BACKEND } from "./backend";
-import { may, statementsOf, TYPES } from "./decision";
+import { environmentName, flat, validConfig } from "../../support/config/arbitrary";
+import { authorizedTypes } from "../../support/model/deploy-role/authorization-reference";
+import { BACKEND } from "../../support/model/deploy-role/backend";
+import { may, statementsOf, TYPES } from "../../support/model/deploy-role/decision";
+import { disposable, prod, staging } from "../../support/model/environments";
+import type { Request } from "../../support/model/iam-evaluator";
 
 const CONFIGS = [staging, prod, disposable];
 

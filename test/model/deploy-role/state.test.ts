@@ -1,6 +1,6 @@
-import type { Request } from "../iam-evaluator";
-import { BACKEND } from "./backend";
-import { may } from "./decision";
+import { BACKEND } from "../../support/model/deploy-role/backend";
+import { may } from "../../support/model/deploy-role/decision";
+import type { Request } from "../../support/model/iam-evaluator";
 
 describe("Pulumi's state", () => {
   const object = (path: string) => `arn:aws:s3:::${BACKEND.bucket}/.pulumi/${path}`;

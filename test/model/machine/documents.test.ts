@@ -3,7 +3,7 @@ import { machineDocuments, renderMachineConfig } from "../../../model/machine/do
 import { allMachines, type MachineNodePlan } from "../../../model/machine/plan";
 import { NAMED_SECRETS } from "../../../model/machine/redaction";
 import { renderDocuments } from "../../../model/user-data";
-import { CONTRACTS, full, MARKED_SECRETS, machinesOf, plain } from "./clusters";
+import { CONTRACTS, full, MARKED_SECRETS, machinesOf, plain } from "../../support/model/machine/clusters";
 
 const CLUSTERS = CONTRACTS.flatMap((contract) =>
   ([plain, full] as const).map((make) => [contract, make.name, machinesOf(make(contract))] as const),

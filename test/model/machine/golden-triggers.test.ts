@@ -6,14 +6,14 @@ import { createHash } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
-import { checkedEnvironment } from "../../../cli/environment";
-import { ROOT } from "../../../cli/root";
+import { checkedEnvironment } from "../../../cli/lib/environment";
+import { ROOT } from "../../../cli/lib/root";
 import { configurationDigests } from "../../../components/machine-configs";
 import { machineDocuments } from "../../../model/machine/documents";
 import { NAMED_SECRETS } from "../../../model/machine/redaction";
 import { buildPlan } from "../../../model/plan";
 import { encodeUserData, renderCanonical } from "../../../model/user-data";
-import { readReleasedStack, STACKS_OF_7B8E0DB } from "../../released/projects";
+import { readReleasedStack, STACKS_OF_7B8E0DB } from "../../e2e/released/projects";
 
 interface Trigger {
   readonly meaning: string;

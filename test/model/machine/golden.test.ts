@@ -1,6 +1,6 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { GOLDEN_FOLDER, goldens, textOf } from "./goldens";
+import { GOLDEN_FOLDER, goldens, textOf } from "../../support/model/machine/goldens";
 
 const GOLDENS = goldens();
 const update = process.env["UPDATE_GOLDEN"] === "1" && process.env["CI"] === undefined;

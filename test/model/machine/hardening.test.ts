@@ -1,9 +1,9 @@
-import type { StackConfig } from "../../../config/schema";
+import type { StackConfig } from "../../../config/schema/schema";
 import { machineDocuments } from "../../../model/machine/documents";
 import { HARDENING, type HardeningRow, placeText, valueAt } from "../../../model/machine/hardening";
 import { SYSCTLS } from "../../../model/machine/host";
 import { NAMED_SECRETS } from "../../../model/machine/redaction";
-import { CONTRACTS, type Contract, full, machinesOf, plain } from "./clusters";
+import { CONTRACTS, type Contract, full, machinesOf, plain } from "../../support/model/machine/clusters";
 
 /** The expected value for each measure that has a single one: that a field exists doesn't prove that its value is right. */
 const VALUES: Readonly<Record<string, unknown>> = {

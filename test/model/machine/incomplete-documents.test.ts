@@ -1,5 +1,5 @@
-import { createDocument, INCOMPLETE_CASES } from "./merge-cases";
-import { planPatched } from "./patched";
+import { createDocument, INCOMPLETE_CASES } from "../../support/model/machine/merge-cases";
+import { planPatched } from "../../support/model/machine/patched";
 
 it.each(INCOMPLETE_CASES)("rejects %s", (patch, message) => {
   expect(planPatched("1.14", { all: [patch] }).problems).toEqual([expect.stringContaining(message)]);

@@ -1,8 +1,8 @@
-/** The messages for kubelet settings. test/talos/kubelet.judge.ts compares the verdicts with the kubelet's. */
+/** The messages for kubelet settings. test/e2e/talos/kubelet.judge.ts compares the verdicts with the kubelet's. */
 import { findPatchProblems } from "../../../model/machine/patch-problems";
-import { CONTRACTS } from "./clusters";
-import { createKubeletPatch } from "./kubelet-cases";
-import { planPatched } from "./patched";
+import { CONTRACTS } from "../../support/model/machine/clusters";
+import { createKubeletPatch } from "../../support/model/machine/kubelet-cases";
+import { planPatched } from "../../support/model/machine/patched";
 
 const POOL = "palisade:workers[0].patches[0] (line 1)";
 const ALL = "palisade:talos.patches[0] (line 1)";

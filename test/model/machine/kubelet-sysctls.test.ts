@@ -1,6 +1,6 @@
-import type { Contract } from "./clusters";
-import { createDocument } from "./merge-cases";
-import { planPatched } from "./patched";
+import type { Contract } from "../../support/model/machine/clusters";
+import { createDocument } from "../../support/model/machine/merge-cases";
+import { planPatched } from "../../support/model/machine/patched";
 
 const inMain = (params: string): string => `machine: {sysctls: {${params}}}`;
 const inDocument = (params: string): string => createDocument("SysctlConfig", `params: {${params}}`);

@@ -1,9 +1,9 @@
 import { parseAllDocuments } from "yaml";
 import { configurationDigests } from "../../../components/machine-configs";
-import type { StackConfig } from "../../../config/schema";
+import type { StackConfig } from "../../../config/schema/schema";
 import { machineDocuments } from "../../../model/machine/documents";
 import { renderCanonical } from "../../../model/user-data";
-import { CONTRACTS, full, MARKED_SECRETS, machinesOf } from "./clusters";
+import { CONTRACTS, full, MARKED_SECRETS, machinesOf } from "../../support/model/machine/clusters";
 
 /** Reverses all maps, and all lists but those under the keys in `kept`. */
 function reverse<T>(value: T, kept: readonly string[]): T {

@@ -1,15 +1,16 @@
 /** Patches that need a port, a disk or a capacity, from the stack file to its errors and to the plan's warnings. */
-import { checkConfig } from "../../../config/check";
+
 import { ConfigError, formatProblem } from "../../../config/error";
+import { checkConfig } from "../../../config/read/check";
 import { dereference, getTalosTypes, type TalosType } from "../../../config/talos/types";
 import { ENDPOINT_USES } from "../../../model/machine/endpoint-fields";
 import { findManagedChanges } from "../../../model/machine/managed-settings";
 import { buildPlan, planProblems } from "../../../model/plan";
-import { flat } from "../../config/arbitrary";
-import { type Edit, edited } from "../../config/sample";
-import { CONTRACTS, machinesOf, plain } from "./clusters";
-import { createKubeletPatch } from "./kubelet-cases";
-import { createDocument } from "./merge-cases";
+import { flat } from "../../support/config/arbitrary";
+import { type Edit, edited } from "../../support/config/sample";
+import { CONTRACTS, machinesOf, plain } from "../../support/model/machine/clusters";
+import { createKubeletPatch } from "../../support/model/machine/kubelet-cases";
+import { createDocument } from "../../support/model/machine/merge-cases";
 
 /** Each line begins with "error" or "warning". */
 function check(...edits: readonly Edit[]): readonly string[] {

@@ -1,13 +1,13 @@
 /** Managed settings are checked on a step's preview, so the preview must show all that the step changes. */
 import { isDeepStrictEqual } from "node:util";
 import fc from "fast-check";
-import { isObject } from "../../../config/schema-walk";
+import { isObject } from "../../../config/read/schema-walk";
 import { readPatch } from "../../../config/talos/patch-reader";
 import { createBaseDocuments } from "../../../model/machine/documents";
 import { NAMED_SECRETS } from "../../../model/machine/redaction";
 import { identifyDocument, PatchError, Patcher } from "../../../model/machine/strategic-merge";
-import { createPatches } from "../../talos/generated-patches";
-import { CONTRACTS, full, machinesOf } from "./clusters";
+import { createPatches } from "../../e2e/talos/generated-patches";
+import { CONTRACTS, full, machinesOf } from "../../support/model/machine/clusters";
 
 function listChanges(before: unknown, after: unknown, path = ""): readonly unknown[] {
   if (!isObject(before) && !isObject(after)) return isDeepStrictEqual(before, after) ? [] : [[path, before, after]];

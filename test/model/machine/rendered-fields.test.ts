@@ -2,7 +2,7 @@
 import { machineDocuments } from "../../../model/machine/documents";
 import { HARDENING, type Place, type TalosOwn } from "../../../model/machine/hardening";
 import { NAMED_SECRETS } from "../../../model/machine/redaction";
-import { CONTRACTS, type Contract, full, machinesOf, plain } from "./clusters";
+import { CONTRACTS, type Contract, full, machinesOf, plain } from "../../support/model/machine/clusters";
 
 /** Fields that aren't measures: what a cluster consists of, its names, and its maintenance. In the format of `fields`. */
 const NO_MEASURE: Readonly<Record<string, readonly string[]>> = {

@@ -1,10 +1,10 @@
 import { generateKeyPairSync } from "node:crypto";
-import { partOf } from "../../../config/schema-walk";
+import { partOf } from "../../../config/read/schema-walk";
 import { createBaseDocuments } from "../../../model/machine/documents";
 import { allMachines } from "../../../model/machine/plan";
 import { NAMED_SECRETS } from "../../../model/machine/redaction";
-import { certificateOf } from "../../policy/certificates";
-import { CONTRACTS, machinesOf, plain } from "./clusters";
+import { CONTRACTS, machinesOf, plain } from "../../support/model/machine/clusters";
+import { certificateOf } from "../../support/policy/certificates";
 
 const { publicKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
 const KEY = publicKey.export({ type: "spki", format: "pem" }).toString();

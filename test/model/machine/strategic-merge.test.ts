@@ -1,10 +1,10 @@
-import { partOf } from "../../../config/schema-walk";
+import { partOf } from "../../../config/read/schema-walk";
 import { readPatch } from "../../../config/talos/patch-reader";
 import { createBaseDocuments } from "../../../model/machine/documents";
 import { NAMED_SECRETS } from "../../../model/machine/redaction";
 import { applySteps } from "../../../model/machine/strategic-merge";
-import { full, machinesOf } from "./clusters";
-import { MERGE_CASES, type MergeCase } from "./merge-cases";
+import { full, machinesOf } from "../../support/model/machine/clusters";
+import { MERGE_CASES, type MergeCase } from "../../support/model/machine/merge-cases";
 
 function applyCase({ contract, patches }: MergeCase): readonly object[] {
   const { cluster, controlPlanes } = machinesOf(full(contract));

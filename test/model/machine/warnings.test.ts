@@ -1,12 +1,12 @@
 import { generateKeyPairSync } from "node:crypto";
-import { checkedEnvironment } from "../../../cli/environment";
+import { checkedEnvironment } from "../../../cli/lib/environment";
 import { formatProblem } from "../../../config/error";
 import { warnOfMachines } from "../../../model/machine/warnings";
-import { certificateOf } from "../../policy/certificates";
-import { ownStackFile } from "../../stack/own-environments";
-import { CONTRACTS, machinesOf, plain } from "./clusters";
-import { createDocument } from "./merge-cases";
-import { planPatched } from "./patched";
+import { CONTRACTS, machinesOf, plain } from "../../support/model/machine/clusters";
+import { createDocument } from "../../support/model/machine/merge-cases";
+import { planPatched } from "../../support/model/machine/patched";
+import { certificateOf } from "../../support/policy/certificates";
+import { ownStackFile } from "../../support/stack/own-environments";
 
 const createVolume = (kind: string, match: string, name = "data"): string =>
   createDocument(kind, `name: ${name}, provisioning: {diskSelector: {match: '${match}'}, maxSize: 1GiB}`);

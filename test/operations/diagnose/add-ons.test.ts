@@ -1,4 +1,4 @@
-import { renderDiagnosis } from "../../../cli/diagnose/render";
+import { renderDiagnosis } from "../../../cli/commands/diagnose/render";
 import { checkAddOns } from "../../../operations/diagnose/add-ons";
 import { findCertificateProblem, listUnreadyAddOns } from "../../../operations/kubernetes/add-ons";
 import { list } from "../../../operations/kubernetes/api";

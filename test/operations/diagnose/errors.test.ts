@@ -1,16 +1,19 @@
 import { parse } from "yaml";
-import { sanitize } from "../../../cli/diagnose/render";
-import { checkedEnvironment, loadEnvironment } from "../../../cli/environment";
-import type { StackConfig } from "../../../config/schema";
+import { sanitize } from "../../../cli/commands/diagnose/render";
+import { checkedEnvironment, loadEnvironment } from "../../../cli/lib/environment";
+import type { StackConfig } from "../../../config/schema/schema";
 import { deployPolicies } from "../../../model/deploy-role/policies";
 import { buildInlinePolicy } from "../../../model/deploy-role/team-permissions";
 import type { Finding } from "../../../operations/diagnose/finding";
 import { explainErrors } from "../../../operations/diagnose/run-errors";
-import { BACKEND } from "../../model/deploy-role/backend";
-import { TYPES } from "../../model/deploy-role/decision";
-import { type Decision, decide } from "../../model/iam-evaluator";
+import { BACKEND } from "../../support/model/deploy-role/backend";
+import { TYPES } from "../../support/model/deploy-role/decision";
+import { type Decision, decide } from "../../support/model/iam-evaluator";
 
-const { config, stackFile } = loadEnvironment({ environment: "staging", file: "test/stack/files/Pulumi.staging.yaml" });
+const { config, stackFile } = loadEnvironment({
+  environment: "staging",
+  file: "test/support/stack/files/Pulumi.staging.yaml",
+});
 const { id, region } = config.account;
 const QUEUE = `arn:aws:sqs:${region}:${id}:orders`;
 const URN = "urn:pulumi:staging::palisade::palisade:index:Environment$aws:sqs/queue:Queue::orders";

@@ -1,4 +1,4 @@
-import type { StateResource } from "../../../cli/state-view";
+import type { StateResource } from "../../../cli/evaluate/state-view";
 import { backupCopies, bundleCopies } from "../../../policy/backups/backup-storage";
 import {
   environment,
@@ -11,7 +11,7 @@ import {
   told,
   UNKNOWN,
   undecided,
-} from "../fixture";
+} from "../../support/policy/fixture";
 import { BUCKET, bucket, key, setting } from "../storage-fixture";
 
 const AWAY = "eu-west-1";

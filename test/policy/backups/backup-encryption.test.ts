@@ -1,5 +1,15 @@
 import { backupEncryption } from "../../../policy/backups/scheduled-work";
-import { environment, failed, type Inputs, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../fixture";
+import {
+  environment,
+  failed,
+  type Inputs,
+  NOT_APPLICABLE,
+  PASS,
+  resource,
+  told,
+  UNKNOWN,
+  undecided,
+} from "../../support/policy/fixture";
 import { lambda, nightly } from "../schedules-fixture";
 
 const RECIPIENT = `age1${"q".repeat(58)}`;

@@ -1,5 +1,15 @@
 import { backupRetention } from "../../../policy/backups/backup-storage";
-import { environment, failed, type Inputs, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../fixture";
+import {
+  environment,
+  failed,
+  type Inputs,
+  NOT_APPLICABLE,
+  PASS,
+  resource,
+  told,
+  UNKNOWN,
+  undecided,
+} from "../../support/policy/fixture";
 import { BUCKET, type BucketParts, bucket } from "../storage-fixture";
 
 const backups = ({ bucket: inputs, settings }: BucketParts = {}) =>

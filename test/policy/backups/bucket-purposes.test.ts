@@ -1,7 +1,7 @@
-import { outputsView, type StateResource } from "../../../cli/state-view";
+import { outputsView, type StateResource } from "../../../cli/evaluate/state-view";
 import { auditBuckets, backupBuckets } from "../../../policy/backups/buckets";
 import { StackView } from "../../../policy/stack/stack";
-import { type Inputs, idOf, resource, UNKNOWN } from "../fixture";
+import { type Inputs, idOf, resource, UNKNOWN } from "../../support/policy/fixture";
 import { lambda, nightly } from "../schedules-fixture";
 import { BUCKET, setting, trail } from "../storage-fixture";
 

@@ -1,4 +1,4 @@
-import { inputsView, outputsView, type StateResource } from "../../../cli/state-view";
+import { inputsView, outputsView, type StateResource } from "../../../cli/evaluate/state-view";
 import {
   bucketsAt,
   copiesOf,
@@ -14,7 +14,7 @@ import {
 import { PASS } from "../../../policy/rule";
 import { type ResourceView, StackView, valueAt } from "../../../policy/stack/stack";
 import { UNKNOWN as HIDDEN, type Value } from "../../../policy/stack/value";
-import { type Inputs, idOf, resource, UNKNOWN } from "../fixture";
+import { type Inputs, idOf, resource, UNKNOWN } from "../../support/policy/fixture";
 
 const BUCKET = "aws:s3/bucket:Bucket";
 const part = (name: string) => `aws:s3/${name.charAt(0).toLowerCase()}${name.slice(1)}:${name}`;

@@ -1,6 +1,16 @@
 import { certificateMonitor } from "../../../policy/backups/scheduled-work";
+import {
+  environment,
+  failed,
+  type Inputs,
+  NOT_APPLICABLE,
+  PASS,
+  resource,
+  told,
+  UNKNOWN,
+  undecided,
+} from "../../support/policy/fixture";
 import { heard, subscription, topic } from "../alarms-fixture";
-import { environment, failed, type Inputs, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../fixture";
 import { lambda, nightly, topicArn } from "../schedules-fixture";
 
 const TO_TOPIC = { ALARM_TOPIC_ARN: topicArn("alarms") };

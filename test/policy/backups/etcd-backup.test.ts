@@ -1,5 +1,14 @@
 import { etcdBackup } from "../../../policy/backups/scheduled-work";
-import { environment, failed, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../fixture";
+import {
+  environment,
+  failed,
+  NOT_APPLICABLE,
+  PASS,
+  resource,
+  told,
+  UNKNOWN,
+  undecided,
+} from "../../support/policy/fixture";
 import { lambda, nightly } from "../schedules-fixture";
 
 const backup = lambda("etcd-backup");

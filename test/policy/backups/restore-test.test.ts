@@ -1,6 +1,15 @@
 import { restoreTest } from "../../../policy/backups/scheduled-work";
+import {
+  environment,
+  failed,
+  type Inputs,
+  NOT_APPLICABLE,
+  PASS,
+  told,
+  UNKNOWN,
+  undecided,
+} from "../../support/policy/fixture";
 import { heard } from "../alarms-fixture";
-import { environment, failed, type Inputs, NOT_APPLICABLE, PASS, told, UNKNOWN, undecided } from "../fixture";
 import { lambda, nightly, topicArn } from "../schedules-fixture";
 
 const restore = lambda("restore-test", { ALARM_TOPIC_ARN: topicArn("alarms") });

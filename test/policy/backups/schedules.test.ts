@@ -1,9 +1,9 @@
-import { outputsView, type StateResource } from "../../../cli/state-view";
+import { outputsView, type StateResource } from "../../../cli/evaluate/state-view";
 import { jobsFor } from "../../../policy/backups/jobs";
 import { StackView } from "../../../policy/stack/stack";
 import { UNKNOWN as HIDDEN } from "../../../policy/stack/value";
-import { resource, UNKNOWN } from "../fixture";
-import { roleArn } from "../policy-documents";
+import { resource, UNKNOWN } from "../../support/policy/fixture";
+import { roleArn } from "../../support/policy/policy-documents";
 import { functionArn, lambda, nightly } from "../schedules-fixture";
 
 const SCHEDULE = "aws:scheduler/schedule:Schedule";

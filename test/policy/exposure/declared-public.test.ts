@@ -1,10 +1,10 @@
 /** Suppressions without an expiry: for one entry point of the team's, and for nothing else. */
-import { judge } from "../../../cli/judge";
-import type { StateResource } from "../../../cli/state-view";
-import type { Verdict } from "../../../cli/verdict";
+import { judge } from "../../../cli/evaluate/judge";
+import type { StateResource } from "../../../cli/evaluate/state-view";
+import type { Verdict } from "../../../cli/evaluate/verdict";
 import { RULES } from "../../../policy/catalogue";
 import { readSuppressions, type Suppressions } from "../../../policy/suppressions";
-import { environment, type Inputs, idOf, resource, stateOf, UNKNOWN } from "../fixture";
+import { environment, type Inputs, idOf, resource, stateOf, UNKNOWN } from "../../support/policy/fixture";
 
 const CDN = "aws:cloudfront/distribution:Distribution";
 const BALANCER = "aws:lb/loadBalancer:LoadBalancer";

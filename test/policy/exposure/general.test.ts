@@ -1,9 +1,9 @@
 /** What teams add beside a cluster: everything public or unencrypted is one finding, and the rest is none. */
-import { judge } from "../../../cli/judge";
-import type { StateResource } from "../../../cli/state-view";
+import { judge } from "../../../cli/evaluate/judge";
+import type { StateResource } from "../../../cli/evaluate/state-view";
 import { RULES } from "../../../policy/catalogue";
-import { environment, type Inputs, idOf, resource, stateOf, UNKNOWN } from "../fixture";
-import { ACCOUNT, awsProvider, document, OTHER_ACCOUNT } from "../policy-documents";
+import { environment, type Inputs, idOf, resource, stateOf, UNKNOWN } from "../../support/policy/fixture";
+import { ACCOUNT, awsProvider, document, OTHER_ACCOUNT } from "../../support/policy/policy-documents";
 
 const made = (kind: string, inputs: Inputs = {}, name = "made"): StateResource => {
   const type = kind.split("/")[1] ?? "";

@@ -1,13 +1,13 @@
 /** Programs of teams on the production stack file, recorded and evaluated as the gate does it. */
-import { judge } from "../../../cli/judge";
+import { judge } from "../../../cli/evaluate/judge";
+import type { RecordedStack } from "../../../cli/offline/recorder";
 import { RULES } from "../../../policy/catalogue";
 import { readSuppressions } from "../../../policy/suppressions";
 import type { Cluster } from "../../../program/deploy";
-import type { RecordedStack } from "../../../sandbox/recorder";
-import { KeptKeys } from "../../stack/kept-keys";
-import { ownStackFile } from "../../stack/own-environments";
-import { nameOf } from "../../stack/recorded-environment";
-import { document } from "../policy-documents";
+import { document } from "../../support/policy/policy-documents";
+import { KeptKeys } from "../../support/stack/kept-keys";
+import { ownStackFile } from "../../support/stack/own-environments";
+import { nameOf } from "../../support/stack/recorded-environment";
 
 const tags = { environment: "prod", owner: "shop", "data-class": "internal", "cost-center": "4711" };
 
@@ -15,7 +15,7 @@ type Aws = typeof import("@pulumi/aws");
 
 async function recordBeside(add: (cluster: Cluster, aws: Aws) => Promise<void> | void): Promise<RecordedStack> {
   jest.resetModules();
-  const { record } = require("../../../sandbox/recorder") as typeof import("../../../sandbox/recorder");
+  const { record } = require("../../../cli/offline/recorder") as typeof import("../../../cli/offline/recorder");
   const { values: config, secretKeys } = ownStackFile("prod");
   return await record({ project: "palisade", stack: "prod", config, secretKeys, keys: new KeptKeys() }, async () => {
     const { deploy } = require("../../../program/deploy") as typeof import("../../../program/deploy");

@@ -1,6 +1,6 @@
 /** A stack as many teams have it: one VPC, security groups with their rules inline, instances that get their Talos configuration as plain user data. */
-import { idOf, resource, stateOf } from "../fixture";
-import { hardened, yamlOf } from "../machine-config-fixture";
+import { idOf, resource, stateOf } from "../../support/policy/fixture";
+import { hardened, yamlOf } from "../../support/policy/machine-config-fixture";
 
 const GROUP = "aws:ec2/securityGroup:SecurityGroup";
 const anywhere = { protocol: "-1", fromPort: 0, toPort: 0, cidrBlocks: ["0.0.0.0/0"] };

@@ -1,5 +1,5 @@
 /** A stack that installs applications only: YAML files, whose objects are children of a ConfigFile, and one custom resource. No cluster and no AWS in it. */
-import { resource, stateOf } from "../fixture";
+import { resource, stateOf } from "../../support/policy/fixture";
 
 type Body = Readonly<Record<string, unknown>>;
 

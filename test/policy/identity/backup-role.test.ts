@@ -1,6 +1,16 @@
 import { backupRole } from "../../../policy/backups/scheduled-work";
-import { environment, failed, type Inputs, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../fixture";
-import { roleArn } from "../policy-documents";
+import {
+  environment,
+  failed,
+  type Inputs,
+  NOT_APPLICABLE,
+  PASS,
+  resource,
+  told,
+  UNKNOWN,
+  undecided,
+} from "../../support/policy/fixture";
+import { roleArn } from "../../support/policy/policy-documents";
 import { lambda, nightly } from "../schedules-fixture";
 
 const role = (inputs: Inputs = {}) =>

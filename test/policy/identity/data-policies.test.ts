@@ -1,6 +1,16 @@
 import { dataPolicies } from "../../../policy/identity/data-policies";
-import { failed, type Inputs, idOf, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../fixture";
-import { ACCOUNT, awsProvider, document, OTHER_ACCOUNT, ROOT, roleArn } from "../policy-documents";
+import {
+  failed,
+  type Inputs,
+  idOf,
+  NOT_APPLICABLE,
+  PASS,
+  resource,
+  told,
+  UNKNOWN,
+  undecided,
+} from "../../support/policy/fixture";
+import { ACCOUNT, awsProvider, document, OTHER_ACCOUNT, ROOT, roleArn } from "../../support/policy/policy-documents";
 
 const BUCKET = "aws:s3/bucket:Bucket";
 const SECRET = "aws:secretsmanager/secret:Secret";

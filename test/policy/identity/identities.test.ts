@@ -1,6 +1,15 @@
 import { identities } from "../../../policy/identity/role-trust";
-import { failed, type Inputs, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../fixture";
-import { ACCOUNT, document } from "../policy-documents";
+import {
+  failed,
+  type Inputs,
+  NOT_APPLICABLE,
+  PASS,
+  resource,
+  told,
+  UNKNOWN,
+  undecided,
+} from "../../support/policy/fixture";
+import { ACCOUNT, document } from "../../support/policy/policy-documents";
 
 const ROLE = "aws:iam/role:Role";
 const ATTACHMENT = "aws:iam/policyAttachment:PolicyAttachment";

@@ -1,4 +1,4 @@
-import type { StateResource } from "../../../cli/state-view";
+import type { StateResource } from "../../../cli/evaluate/state-view";
 import { nodeRoles } from "../../../policy/identity/node-roles";
 import {
   environment,
@@ -11,8 +11,8 @@ import {
   told,
   UNKNOWN,
   undecided,
-} from "../fixture";
-import { ACCOUNT, document } from "../policy-documents";
+} from "../../support/policy/fixture";
+import { ACCOUNT, document } from "../../support/policy/policy-documents";
 
 const ROLE = "aws:iam/role:Role";
 const PROFILE = "aws:iam/instanceProfile:InstanceProfile";

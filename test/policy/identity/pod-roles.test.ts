@@ -1,5 +1,5 @@
 /** Roles of pods name their resources, and a team adds nothing to Palisade's roles. */
-import type { StateResource } from "../../../cli/state-view";
+import type { StateResource } from "../../../cli/evaluate/state-view";
 import { clusterRoles, ROLE_PROPERTIES } from "../../../policy/identity/cluster-roles";
 import { podRoles } from "../../../policy/identity/pod-roles";
 import { rolePermissions } from "../../../policy/identity/role-permissions";
@@ -15,8 +15,8 @@ import {
   told,
   UNKNOWN,
   undecided,
-} from "../fixture";
-import { ACCOUNT, document, POD_TRUST, roleArn } from "../policy-documents";
+} from "../../support/policy/fixture";
+import { ACCOUNT, document, POD_TRUST, roleArn } from "../../support/policy/policy-documents";
 
 const INLINE = "aws:iam/rolePolicy:RolePolicy";
 const PROD = environment({ environment: "prod" });

@@ -1,5 +1,14 @@
 import { rolePermissions } from "../../../policy/identity/role-permissions";
-import { failed, type Inputs, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../fixture";
+import {
+  failed,
+  type Inputs,
+  NOT_APPLICABLE,
+  PASS,
+  resource,
+  told,
+  UNKNOWN,
+  undecided,
+} from "../../support/policy/fixture";
 
 const ROLE = "aws:iam/role:Role";
 const DOCUMENT_TYPES = [

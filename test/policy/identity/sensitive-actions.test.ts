@@ -6,10 +6,10 @@ import { podRoles } from "../../../policy/identity/pod-roles";
 import { isRejectedOutright } from "../../../policy/identity/role-permissions";
 import { SENSITIVE_ACTIONS } from "../../../policy/identity/sensitive-actions";
 import { ROLE } from "../../../policy/stack/aws-types";
-import { authorizedTypes } from "../../model/deploy-role/authorization-reference";
-import { decide } from "../../model/iam-evaluator";
-import { type Inputs, PASS, resource, type Told, told } from "../fixture";
-import { document, POD_TRUST } from "../policy-documents";
+import { authorizedTypes } from "../../support/model/deploy-role/authorization-reference";
+import { decide } from "../../support/model/iam-evaluator";
+import { type Inputs, PASS, resource, type Told, told } from "../../support/policy/fixture";
+import { document, POD_TRUST } from "../../support/policy/policy-documents";
 
 interface Action {
   readonly name: string;

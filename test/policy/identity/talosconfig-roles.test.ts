@@ -2,9 +2,18 @@ import { generateKeyPairSync } from "node:crypto";
 import { stringify } from "yaml";
 import { backupTalosconfig } from "../../../policy/backups/scheduled-work";
 import { talosconfigs } from "../../../policy/identity/talos-access";
-import { certificateOf } from "../certificates";
-import { environment, failed, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../fixture";
-import { base64 } from "../private-keys";
+import { certificateOf } from "../../support/policy/certificates";
+import {
+  environment,
+  failed,
+  NOT_APPLICABLE,
+  PASS,
+  resource,
+  told,
+  UNKNOWN,
+  undecided,
+} from "../../support/policy/fixture";
+import { base64 } from "../../support/policy/private-keys";
 import { lambda, nightly } from "../schedules-fixture";
 
 const { publicKey } = generateKeyPairSync("ed25519");

@@ -1,6 +1,16 @@
 import { foreignTrust, trustPolicies } from "../../../policy/identity/role-trust";
-import { failed, type Inputs, NOT_APPLICABLE, PASS, resource, type Told, told, UNKNOWN, undecided } from "../fixture";
-import { ACCOUNT, awsProvider, document, OTHER_ACCOUNT, ROOT, roleArn } from "../policy-documents";
+import {
+  failed,
+  type Inputs,
+  NOT_APPLICABLE,
+  PASS,
+  resource,
+  type Told,
+  told,
+  UNKNOWN,
+  undecided,
+} from "../../support/policy/fixture";
+import { ACCOUNT, awsProvider, document, OTHER_ACCOUNT, ROOT, roleArn } from "../../support/policy/policy-documents";
 
 const role = (assumeRolePolicy: unknown) => resource("aws:iam/role:Role", "role", { assumeRolePolicy });
 const trusting = (statement: Inputs) => role(document({ Action: "sts:AssumeRole", ...statement }));

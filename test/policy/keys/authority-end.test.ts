@@ -1,10 +1,20 @@
 import { generateKeyPairSync } from "node:crypto";
 import { authorityWatch } from "../../../policy/backups/scheduled-work";
 import { authorityEnd } from "../../../policy/keys/certificates";
-import { certificateOf } from "../certificates";
-import { environment, failed, type Inputs, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../fixture";
-import { carried, changed, hardened } from "../machine-config-fixture";
-import { base64 } from "../private-keys";
+import { certificateOf } from "../../support/policy/certificates";
+import {
+  environment,
+  failed,
+  type Inputs,
+  NOT_APPLICABLE,
+  PASS,
+  resource,
+  told,
+  UNKNOWN,
+  undecided,
+} from "../../support/policy/fixture";
+import { carried, changed, hardened } from "../../support/policy/machine-config-fixture";
+import { base64 } from "../../support/policy/private-keys";
 import { lambda, nightly } from "../schedules-fixture";
 
 describe("the life of an authority", () => {

@@ -1,5 +1,15 @@
 import { authorityPin } from "../../../policy/backups/scheduled-work";
-import { environment, failed, type Inputs, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../fixture";
+import {
+  environment,
+  failed,
+  type Inputs,
+  NOT_APPLICABLE,
+  PASS,
+  resource,
+  told,
+  UNKNOWN,
+  undecided,
+} from "../../support/policy/fixture";
 import { lambda, nightly } from "../schedules-fixture";
 
 const FINGERPRINT = Array.from({ length: 32 }, () => "AB").join(":");

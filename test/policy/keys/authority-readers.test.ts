@@ -1,4 +1,4 @@
-import type { StateResource } from "../../../cli/state-view";
+import type { StateResource } from "../../../cli/evaluate/state-view";
 import { authorityReaders } from "../../../policy/keys/authority";
 import {
   environment,
@@ -12,9 +12,9 @@ import {
   told,
   UNKNOWN,
   undecided,
-} from "../fixture";
-import { ACCOUNT, document, ROOT, roleArn } from "../policy-documents";
-import { KEY as PRIVATE_KEY } from "../private-keys";
+} from "../../support/policy/fixture";
+import { ACCOUNT, document, ROOT, roleArn } from "../../support/policy/policy-documents";
+import { KEY as PRIVATE_KEY } from "../../support/policy/private-keys";
 
 const SECRET = "aws:secretsmanager/secret:Secret";
 const VERSION = "aws:secretsmanager/secretVersion:SecretVersion";

@@ -1,5 +1,4 @@
 import { alarmedAuthorityUse, recordedAuthorityUse } from "../../../policy/keys/authority";
-import { heard, unmade, watch } from "../alarms-fixture";
 import {
   environment,
   failed,
@@ -11,7 +10,8 @@ import {
   told,
   UNKNOWN,
   undecided,
-} from "../fixture";
+} from "../../support/policy/fixture";
+import { heard, unmade, watch } from "../alarms-fixture";
 
 const READERS = ["arn:aws:iam::123456789012:role/deploy"];
 const ARN = "arn:aws:secretsmanager:eu-central-1:123456789012:secret:";

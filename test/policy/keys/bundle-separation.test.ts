@@ -1,6 +1,16 @@
-import type { StateResource } from "../../../cli/state-view";
+import type { StateResource } from "../../../cli/evaluate/state-view";
 import { bundleSeparation } from "../../../policy/keys/secrets-bundle";
-import { environment, failed, idOf, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../fixture";
+import {
+  environment,
+  failed,
+  idOf,
+  NOT_APPLICABLE,
+  PASS,
+  resource,
+  told,
+  UNKNOWN,
+  undecided,
+} from "../../support/policy/fixture";
 import { bucket, key } from "../storage-fixture";
 
 const SECRET = "aws:secretsmanager/secret:Secret";

@@ -1,5 +1,5 @@
 import { certificateLifetimes } from "../../../policy/keys/certificates";
-import { failed, type Inputs, NOT_APPLICABLE, PASS, resource, told, UNKNOWN } from "../fixture";
+import { failed, type Inputs, NOT_APPLICABLE, PASS, resource, told, UNKNOWN } from "../../support/policy/fixture";
 
 const REQUEST = "tls:index/certRequest:CertRequest";
 const request = (organization?: unknown) =>

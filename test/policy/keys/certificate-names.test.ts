@@ -1,7 +1,7 @@
 import { certificateNames } from "../../../policy/keys/certificates";
-import { failed, PASS, told } from "../fixture";
+import { failed, PASS, told } from "../../support/policy/fixture";
+import { carried, changed, facts, hardened } from "../../support/policy/machine-config-fixture";
 import { describeMachineConfigRule } from "../machine-config-cases";
-import { carried, changed, facts, hardened } from "../machine-config-fixture";
 
 describeMachineConfigRule(certificateNames);
 

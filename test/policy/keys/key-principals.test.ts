@@ -1,6 +1,16 @@
 import { keyPrincipals } from "../../../policy/keys/kms-keys";
-import { failed, type Inputs, idOf, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../fixture";
-import { ACCOUNT, document, ROOT } from "../policy-documents";
+import {
+  failed,
+  type Inputs,
+  idOf,
+  NOT_APPLICABLE,
+  PASS,
+  resource,
+  told,
+  UNKNOWN,
+  undecided,
+} from "../../support/policy/fixture";
+import { ACCOUNT, document, ROOT } from "../../support/policy/policy-documents";
 
 const KEY_POLICY = "aws:kms/keyPolicy:KeyPolicy";
 const key = (inputs: Inputs = {}) => resource("aws:kms/key:Key", "key", inputs);

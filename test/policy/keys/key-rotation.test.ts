@@ -1,5 +1,14 @@
 import { keyRotation } from "../../../policy/keys/kms-keys";
-import { failed, type Inputs, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../fixture";
+import {
+  failed,
+  type Inputs,
+  NOT_APPLICABLE,
+  PASS,
+  resource,
+  told,
+  UNKNOWN,
+  undecided,
+} from "../../support/policy/fixture";
 
 const judged = (inputs: Inputs, type = "aws:kms/key:Key") => told(keyRotation, resource(type, "made", inputs));
 const rotated = { enableKeyRotation: true };

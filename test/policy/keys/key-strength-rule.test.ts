@@ -1,10 +1,27 @@
 import { generateKeyPairSync } from "node:crypto";
 import { authorityKey, generatedKey } from "../../../policy/keys/certificates";
-import { certificateOf } from "../certificates";
-import { failed, type Inputs, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../fixture";
+import { certificateOf } from "../../support/policy/certificates";
+import {
+  failed,
+  type Inputs,
+  NOT_APPLICABLE,
+  PASS,
+  resource,
+  told,
+  UNKNOWN,
+  undecided,
+} from "../../support/policy/fixture";
+import {
+  type Change,
+  CONTRACTS,
+  carried,
+  changed,
+  hardened,
+  machineConfigs,
+  ROLES,
+} from "../../support/policy/machine-config-fixture";
+import { base64, boundary } from "../../support/policy/private-keys";
 import { SECRET } from "../machine-config-cases";
-import { type Change, CONTRACTS, carried, changed, hardened, machineConfigs, ROLES } from "../machine-config-fixture";
-import { base64, boundary } from "../private-keys";
 
 const PRIVATE_KEY = "tls:index/privateKey:PrivateKey";
 const judged = (inputs: Inputs) => told(generatedKey, resource(PRIVATE_KEY, "key", inputs));

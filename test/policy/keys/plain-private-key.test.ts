@@ -1,7 +1,16 @@
 import { plainPrivateKeyInput, plainPrivateKeyOutput } from "../../../policy/keys/plain-secrets";
-import { failed, type Inputs, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../fixture";
-import { CONTRACTS, changed, hardened, yamlOf } from "../machine-config-fixture";
-import { base64, KEY, KEYS, PUBLIC_KEYS, packed } from "../private-keys";
+import {
+  failed,
+  type Inputs,
+  NOT_APPLICABLE,
+  PASS,
+  resource,
+  told,
+  UNKNOWN,
+  undecided,
+} from "../../support/policy/fixture";
+import { CONTRACTS, changed, hardened, yamlOf } from "../../support/policy/machine-config-fixture";
+import { base64, KEY, KEYS, PUBLIC_KEYS, packed } from "../../support/policy/private-keys";
 
 const INSTANCE = "aws:ec2/instance:Instance";
 const TEMPLATE = "aws:ec2/launchTemplate:LaunchTemplate";

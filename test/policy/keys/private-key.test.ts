@@ -1,7 +1,7 @@
 import { createHash, generateKeyPairSync, randomBytes } from "node:crypto";
 import { secretsIn } from "../../../policy/keys/plain-secrets";
-import { certificateOf } from "../certificates";
-import { base64, boundary, KEY, KEYS, PUBLIC_KEYS, packed, wrapped } from "../private-keys";
+import { certificateOf } from "../../support/policy/certificates";
+import { base64, boundary, KEY, KEYS, PUBLIC_KEYS, packed, wrapped } from "../../support/policy/private-keys";
 
 /** What is found of private keys. */
 const findPrivateKey = (text: string) => {

@@ -1,5 +1,15 @@
 import { secretStorage } from "../../../policy/keys/secrets-bundle";
-import { failed, type Inputs, idOf, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../fixture";
+import {
+  failed,
+  type Inputs,
+  idOf,
+  NOT_APPLICABLE,
+  PASS,
+  resource,
+  told,
+  UNKNOWN,
+  undecided,
+} from "../../support/policy/fixture";
 import { key } from "../storage-fixture";
 
 const own = key("secrets");

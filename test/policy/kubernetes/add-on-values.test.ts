@@ -1,12 +1,12 @@
-import type { StateResource } from "../../../cli/state-view";
-import type { AddOnSettings } from "../../../config/add-ons-schema";
+import type { StateResource } from "../../../cli/evaluate/state-view";
+import type { AddOnSettings } from "../../../config/schema/add-ons-schema";
 import { planAddOns, releasesOf } from "../../../model/add-ons/plan";
 import { chartFile } from "../../../model/add-ons/release";
 import { planNetwork } from "../../../model/network/network";
 import { HELM_RELEASE } from "../../../policy/kubernetes/helm-render";
-import { everyAddOn, stackConfig } from "../../model/stack-config";
-import { resource } from "../fixture";
-import { listOpenFindings } from "./helm-fixture";
+import { everyAddOn, stackConfig } from "../../support/model/stack-config";
+import { resource } from "../../support/policy/fixture";
+import { listOpenFindings } from "../../support/policy/kubernetes/helm-fixture";
 
 function createReleases(addOns: AddOnSettings): readonly StateResource[] {
   const config = { ...everyAddOn(stackConfig()), addOns };

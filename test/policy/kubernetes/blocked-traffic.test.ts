@@ -1,11 +1,11 @@
-/** The hops inside the cluster. test/examples/shop.environment.ts has those of the VPC. */
-import type { StateResource } from "../../../cli/state-view";
-import type { Allowed } from "../../../config/allow";
+/** The hops inside the cluster. test/repo/examples/shop.environment.ts has those of the VPC. */
+import type { StateResource } from "../../../cli/evaluate/state-view";
+import type { Allowed } from "../../../config/schema/allow";
 import { namespaceObjects } from "../../../model/kubernetes/namespace";
 import { blockedTraffic } from "../../../policy/kubernetes/blocked-traffic";
-import { type Inputs, PASS, resource, told, UNKNOWN } from "../fixture";
+import { type Inputs, PASS, resource, told, UNKNOWN } from "../../support/policy/fixture";
+import { object, typeOf } from "../../support/policy/kubernetes-fixture";
 import { findings } from "../kubernetes-cases";
-import { object, typeOf } from "../kubernetes-fixture";
 
 function createNamespace(name: string, entry?: Allowed): readonly StateResource[] {
   return namespaceObjects({ name, allow: entry && { one: entry } }, {}).map((one) =>

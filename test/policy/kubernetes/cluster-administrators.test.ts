@@ -1,10 +1,10 @@
-import { judge } from "../../../cli/judge";
+import { judge } from "../../../cli/evaluate/judge";
 import { RULES } from "../../../policy/catalogue";
 import { clusterAdministrators, rightsForEverybody } from "../../../policy/kubernetes/kubernetes-access";
 import { readSuppressions } from "../../../policy/suppressions";
-import { type Inputs, PASS, resource, stateOf, told, UNKNOWN } from "../fixture";
+import { type Inputs, PASS, resource, stateOf, told, UNKNOWN } from "../../support/policy/fixture";
+import { object } from "../../support/policy/kubernetes-fixture";
 import { describeObjectRule, findings, hidden } from "../kubernetes-cases";
-import { object } from "../kubernetes-fixture";
 
 const group = (name: unknown) => ({ kind: "Group", name, apiGroup: "rbac.authorization.k8s.io" });
 const binding = (role: unknown, subjects: unknown, kind = "ClusterRoleBinding") =>

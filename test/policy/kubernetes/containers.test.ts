@@ -6,9 +6,9 @@ import {
   verifiedKubelets,
 } from "../../../policy/kubernetes/containers";
 import { repositoryOf } from "../../../policy/stack/image-references";
-import { environment, type Inputs, PASS, resource, told, UNKNOWN } from "../fixture";
+import { environment, type Inputs, PASS, resource, told, UNKNOWN } from "../../support/policy/fixture";
+import { container, IMAGE, object, pod } from "../../support/policy/kubernetes-fixture";
 import { describeObjectRule, findings, hidden } from "../kubernetes-cases";
-import { container, IMAGE, object, pod } from "../kubernetes-fixture";
 
 const RULES = [containerImages, containerResources, readOnlyFileSystems, secretsInEnvironment, verifiedKubelets];
 for (const rule of RULES) describeObjectRule(rule, { clean: [pod()] });

@@ -1,13 +1,13 @@
 /** Suppressions of Helm charts as 27369fb needed them: they accept what they accepted then, and nothing else. */
-import { judge } from "../../../cli/judge";
-import type { StateResource } from "../../../cli/state-view";
+import { judge } from "../../../cli/evaluate/judge";
+import type { StateResource } from "../../../cli/evaluate/state-view";
 import { RULES } from "../../../policy/catalogue";
 import { HELM_CHART, HELM_RELEASE } from "../../../policy/kubernetes/helm-render";
 import { policiesOf } from "../../../policy/pack";
 import { readSuppressions, type Suppressions } from "../../../policy/suppressions";
-import { resource, stateOf } from "../fixture";
-import { call, server, stackRequest } from "../sdk-handlers";
-import { createRelease } from "./helm-fixture";
+import { resource, stateOf } from "../../support/policy/fixture";
+import { createRelease } from "../../support/policy/kubernetes/helm-fixture";
+import { call, server, stackRequest } from "../../support/policy/sdk-handlers";
 
 const POD = { metadata: { name: "web" }, spec: { hostPID: true, containers: [] } };
 const FOR_EVERYBODY = {
@@ -19,7 +19,7 @@ const FOR_EVERYBODY = {
 };
 const mockDocuments = [{ apiVersion: "v1", kind: "Pod", ...POD }, FOR_EVERYBODY];
 
-// Helm is not needed to tell whose findings they are. test/review/team-charts.review.ts renders charts.
+// Helm is not needed to tell whose findings they are. test/e2e/review/team-charts.review.ts renders charts.
 jest.mock("../../../policy/kubernetes/helm-render", () => {
   const real = jest.requireActual("../../../policy/kubernetes/helm-render");
   return {

@@ -1,7 +1,7 @@
 import { exposedServices } from "../../../policy/kubernetes/kubernetes-traffic";
-import { type Inputs, PASS, told } from "../fixture";
+import { type Inputs, PASS, told } from "../../support/policy/fixture";
+import { object } from "../../support/policy/kubernetes-fixture";
 import { describeObjectRule, findings } from "../kubernetes-cases";
-import { object } from "../kubernetes-fixture";
 
 const PREFIX = "service.beta.kubernetes.io/aws-load-balancer-";
 const service = (annotations: Inputs, spec: Inputs = {}) =>

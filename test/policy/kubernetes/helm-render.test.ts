@@ -1,10 +1,10 @@
-/** Charts that can't be rendered. test/review/team-charts.review.ts has those that Helm renders. */
+/** Charts that can't be rendered. test/e2e/review/team-charts.review.ts has those that Helm renders. */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { HELM_CHART, HELM_RELEASE } from "../../../policy/kubernetes/helm-render";
-import type { Inputs } from "../fixture";
-import { createRelease, listOpenFindings } from "./helm-fixture";
+import type { Inputs } from "../../support/policy/fixture";
+import { createRelease, listOpenFindings } from "../../support/policy/kubernetes/helm-fixture";
 
 const REMOTE = { chart: "shop", version: "1.2.3", repositoryOpts: { repo: "https://charts.example.com" } };
 const folder = mkdtempSync(join(tmpdir(), "palisade-chart-"));

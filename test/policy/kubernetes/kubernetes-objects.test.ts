@@ -1,11 +1,11 @@
 /** Every spelling of a Kubernetes object is seen once, in the same form. */
 
-import { outputsView, type StateResource } from "../../../cli/state-view";
+import { outputsView, type StateResource } from "../../../cli/evaluate/state-view";
 import { type KubernetesObject, kubernetesObjects, part, podOf } from "../../../policy/kubernetes/kubernetes-objects";
 import { StackView } from "../../../policy/stack/stack";
 import { UNKNOWN as HIDDEN } from "../../../policy/stack/value";
-import { type Inputs, resource, UNKNOWN } from "../fixture";
-import { object } from "../kubernetes-fixture";
+import { type Inputs, resource, UNKNOWN } from "../../support/policy/fixture";
+import { object } from "../../support/policy/kubernetes-fixture";
 
 const CONFIG_MAP = { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "settings", namespace: "apps" } };
 const YAML = "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: settings\n  namespace: apps\n";

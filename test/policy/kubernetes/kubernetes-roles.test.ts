@@ -1,7 +1,7 @@
 import { kubernetesRoles } from "../../../policy/kubernetes/kubernetes-access";
-import { type Inputs, PASS, told, UNKNOWN } from "../fixture";
+import { type Inputs, PASS, told, UNKNOWN } from "../../support/policy/fixture";
+import { object } from "../../support/policy/kubernetes-fixture";
 import { describeObjectRule, findings, hidden } from "../kubernetes-cases";
-import { object } from "../kubernetes-fixture";
 
 const role = (fields: Inputs, name = "role", kind = "ClusterRole") =>
   object("rbac.authorization.k8s.io/v1", kind, name, fields, kind === "Role" ? { namespace: "apps" } : {});

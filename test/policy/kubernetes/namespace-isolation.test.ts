@@ -1,7 +1,7 @@
 import { namespaceIsolation } from "../../../policy/kubernetes/kubernetes-traffic";
-import { type Inputs, PASS, resource, told, UNKNOWN } from "../fixture";
+import { type Inputs, PASS, resource, told, UNKNOWN } from "../../support/policy/fixture";
+import { denyAll, namespace, object } from "../../support/policy/kubernetes-fixture";
 import { describeObjectRule, findings, hidden } from "../kubernetes-cases";
-import { denyAll, namespace, object } from "../kubernetes-fixture";
 
 describeObjectRule(namespaceIsolation, { clean: [namespace("apps"), denyAll("apps")] });
 

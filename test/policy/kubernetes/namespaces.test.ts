@@ -1,7 +1,7 @@
 import { defaultNamespace, namespaceLabels, namespaceQuotas } from "../../../policy/kubernetes/namespaces";
-import { type Inputs, PASS, resource, told, UNKNOWN } from "../fixture";
+import { type Inputs, PASS, resource, told, UNKNOWN } from "../../support/policy/fixture";
+import { LABELS, namespace, object, pod, podSpec, quota } from "../../support/policy/kubernetes-fixture";
 import { describeObjectRule, findings, hidden } from "../kubernetes-cases";
-import { LABELS, namespace, object, pod, podSpec, quota } from "../kubernetes-fixture";
 
 describeObjectRule(namespaceLabels, { clean: [namespace("apps")] });
 describeObjectRule(namespaceQuotas, { clean: [namespace("apps"), quota("apps")] });

@@ -1,6 +1,6 @@
 /** Routes whose host name another namespace reserves. */
-import { judge } from "../../../cli/judge";
-import { resource, stateOf } from "../fixture";
+import { judge } from "../../../cli/evaluate/judge";
+import { resource, stateOf } from "../../support/policy/fixture";
 
 const GATEWAY_API = "kubernetes:gateway.networking.k8s.io/v1";
 

@@ -1,7 +1,7 @@
 import { restrictedWorkloads } from "../../../policy/kubernetes/restricted-workloads";
-import { type Inputs, PASS, resource, told, UNKNOWN } from "../fixture";
+import { type Inputs, PASS, resource, told, UNKNOWN } from "../../support/policy/fixture";
+import { container, deployment, object, pod, podSpec } from "../../support/policy/kubernetes-fixture";
 import { describeObjectRule, findings, hidden } from "../kubernetes-cases";
-import { container, deployment, object, pod, podSpec } from "../kubernetes-fixture";
 
 describeObjectRule(restrictedWorkloads, { clean: [pod(), deployment()] });
 

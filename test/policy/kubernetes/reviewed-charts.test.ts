@@ -5,8 +5,8 @@ import { planNetwork } from "../../../model/network/network";
 import { visibleObjects } from "../../../policy/kubernetes/kubernetes-judgement";
 import { REVIEWED_CHARTS } from "../../../policy/kubernetes/reviewed-charts";
 import { isListed } from "../../../policy/stack/image-references";
-import { stackConfig } from "../../model/stack-config";
-import { PASS, resource, told, undecided } from "../fixture";
+import { stackConfig } from "../../support/model/stack-config";
+import { PASS, resource, told, undecided } from "../../support/policy/fixture";
 
 const config = stackConfig();
 const releases = releasesOf(planAddOns(config, planNetwork(config)));

@@ -1,8 +1,17 @@
 import { runtimeSensor } from "../../../policy/monitoring/node-agents";
-import { environment, failed, type Inputs, NOT_APPLICABLE, PASS, resource, told, UNKNOWN } from "../fixture";
+import {
+  environment,
+  failed,
+  type Inputs,
+  NOT_APPLICABLE,
+  PASS,
+  resource,
+  told,
+  UNKNOWN,
+} from "../../support/policy/fixture";
+import { container, deployment, IMAGE, object, pod, podSpec } from "../../support/policy/kubernetes-fixture";
+import { carried, hardened } from "../../support/policy/machine-config-fixture";
 import { findings, hidden } from "../kubernetes-cases";
-import { container, deployment, IMAGE, object, pod, podSpec } from "../kubernetes-fixture";
-import { carried, hardened } from "../machine-config-fixture";
 
 const DIGEST = IMAGE.slice(IMAGE.indexOf("@"));
 const NONE = "the cluster has no runtime sensor (Falco or Tetragon)";

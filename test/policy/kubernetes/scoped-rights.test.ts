@@ -1,8 +1,8 @@
-import type { StateResource } from "../../../cli/state-view";
+import type { StateResource } from "../../../cli/evaluate/state-view";
 import { clusterAdministrators, kubernetesRoles } from "../../../policy/kubernetes/kubernetes-access";
-import { type Inputs, PASS, resource, told, UNKNOWN } from "../fixture";
+import { type Inputs, PASS, resource, told, UNKNOWN } from "../../support/policy/fixture";
+import { LABELS, namespace, object, ofAddOns } from "../../support/policy/kubernetes-fixture";
 import { findings } from "../kubernetes-cases";
-import { LABELS, namespace, object, ofAddOns } from "../kubernetes-fixture";
 
 const RBAC = "rbac.authorization.k8s.io";
 const WEB = { kind: "ServiceAccount", name: "web", namespace: "shop" };

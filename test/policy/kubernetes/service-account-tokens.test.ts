@@ -1,7 +1,7 @@
 import { serviceAccountTokens } from "../../../policy/kubernetes/kubernetes-access";
-import { type Inputs, PASS, resource, told, UNKNOWN } from "../fixture";
+import { type Inputs, PASS, resource, told, UNKNOWN } from "../../support/policy/fixture";
+import { object, pod } from "../../support/policy/kubernetes-fixture";
 import { describeObjectRule, findings, hidden } from "../kubernetes-cases";
-import { object, pod } from "../kubernetes-fixture";
 
 const account = (name: string, fields: Inputs = {}) => object("v1", "ServiceAccount", name, fields);
 const mounting = (spec: Inputs) => pod({ automountServiceAccountToken: undefined, ...spec });

@@ -1,11 +1,11 @@
-import { checkedEnvironment } from "../../../cli/environment";
+import { checkedEnvironment } from "../../../cli/lib/environment";
 import { policyFacts } from "../../../components/policy-facts";
 import { peoplesRights } from "../../../model/kubernetes/people";
 import { buildPlan } from "../../../model/plan";
 import { clusterAdministrators } from "../../../policy/kubernetes/kubernetes-access";
-import { changed } from "../../stack/changed-settings";
-import { ownStackFile } from "../../stack/own-environments";
-import { environment, PASS, resource, told } from "../fixture";
+import { environment, PASS, resource, told } from "../../support/policy/fixture";
+import { changed } from "../../support/stack/changed-settings";
+import { ownStackFile } from "../../support/stack/own-environments";
 
 const BINDING = "kubernetes:rbac.authorization.k8s.io/v1:ClusterRoleBinding";
 const singleSignOn = {

@@ -1,7 +1,7 @@
 import { visibleObjects } from "../../../policy/kubernetes/kubernetes-judgement";
-import { environment, failed, NOT_APPLICABLE, PASS, resource, told, undecided } from "../fixture";
+import { environment, failed, NOT_APPLICABLE, PASS, resource, told, undecided } from "../../support/policy/fixture";
+import { pod } from "../../support/policy/kubernetes-fixture";
 import { MISSING } from "../kubernetes-cases";
-import { pod } from "../kubernetes-fixture";
 
 describe("kubernetes-objects-must-be-in-the-stack", () => {
   test("passes for objects, and for the children of a chart", () => {

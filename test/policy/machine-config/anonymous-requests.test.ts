@@ -1,7 +1,7 @@
 import { anonymousRequests } from "../../../policy/machine-config/control-plane";
-import { PASS, told } from "../fixture";
+import { PASS, told } from "../../support/policy/fixture";
+import { type Change, carried, changed, facts, hardened } from "../../support/policy/machine-config-fixture";
 import { describeMachineConfigRule } from "../machine-config-cases";
-import { type Change, carried, changed, facts, hardened } from "../machine-config-fixture";
 
 describeMachineConfigRule(anonymousRequests, { roles: ["control-plane"] });
 

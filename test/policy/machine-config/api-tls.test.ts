@@ -1,7 +1,7 @@
 import { apiTls } from "../../../policy/machine-config/control-plane";
-import { PASS, told } from "../fixture";
+import { PASS, told } from "../../support/policy/fixture";
+import { carried, changed, facts, hardened } from "../../support/policy/machine-config-fixture";
 import { describeMachineConfigRule } from "../machine-config-cases";
-import { carried, changed, facts, hardened } from "../machine-config-fixture";
 
 describeMachineConfigRule(apiTls, { roles: ["control-plane"] });
 

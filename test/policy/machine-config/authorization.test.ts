@@ -1,7 +1,7 @@
 import { authorization } from "../../../policy/machine-config/control-plane";
-import { failed, PASS, told } from "../fixture";
+import { failed, PASS, told } from "../../support/policy/fixture";
+import { type Change, carried, changed, facts, hardened } from "../../support/policy/machine-config-fixture";
 import { describeMachineConfigRule } from "../machine-config-cases";
-import { type Change, carried, changed, facts, hardened } from "../machine-config-fixture";
 
 describeMachineConfigRule(authorization, { roles: ["control-plane"] });
 

@@ -1,8 +1,8 @@
 import { randomBytes } from "node:crypto";
 import { etcdEncryption } from "../../../policy/machine-config/encryption";
-import { failed, PASS, told } from "../fixture";
+import { failed, PASS, told } from "../../support/policy/fixture";
+import { type Change, carried, changed, hardened } from "../../support/policy/machine-config-fixture";
 import { describeMachineConfigRule } from "../machine-config-cases";
-import { type Change, carried, changed, hardened } from "../machine-config-fixture";
 
 /** Of this run. */
 const KEY = randomBytes(32).toString("base64");

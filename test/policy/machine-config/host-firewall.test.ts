@@ -1,7 +1,7 @@
 import { hostFirewall } from "../../../policy/machine-config/host-firewall";
-import { environment, failed, PASS, told } from "../fixture";
+import { environment, failed, PASS, told } from "../../support/policy/fixture";
+import { bootFirewall, type Change, carried, changed, hardened } from "../../support/policy/machine-config-fixture";
 import { describeMachineConfigRule } from "../machine-config-cases";
-import { bootFirewall, type Change, carried, changed, hardened } from "../machine-config-fixture";
 
 describeMachineConfigRule(hostFirewall, { partial: true });
 

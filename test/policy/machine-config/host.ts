@@ -1,5 +1,5 @@
 /** Features, volumes and the installation of a host. */
-import type { Change } from "../machine-config-fixture";
+import type { Change } from "../../support/policy/machine-config-fixture";
 import { type MachineConfigMutation, mutations, row } from "./mutation";
 
 const features = mutations("unused-features-must-be-off", [

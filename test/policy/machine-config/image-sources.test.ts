@@ -1,6 +1,5 @@
 import { imageMirrors, imageVerification } from "../../../policy/machine-config/image-sources";
-import { failed, NOT_APPLICABLE, PASS, told, undecided } from "../fixture";
-import { describeMachineConfigRule, SECRET } from "../machine-config-cases";
+import { failed, NOT_APPLICABLE, PASS, told, undecided } from "../../support/policy/fixture";
 import {
   type Change,
   CONTRACTS,
@@ -10,7 +9,8 @@ import {
   hardened,
   machineConfigs,
   type TalosDocument,
-} from "../machine-config-fixture";
+} from "../../support/policy/machine-config-fixture";
+import { describeMachineConfigRule, SECRET } from "../machine-config-cases";
 
 const mirror = (name: string, more = {}): TalosDocument => ({
   apiVersion: "v1alpha1",

@@ -1,7 +1,7 @@
 import { kernelParameters } from "../../../policy/machine-config/node-features";
-import { PASS, told } from "../fixture";
+import { PASS, told } from "../../support/policy/fixture";
+import { carried, changed, hardened } from "../../support/policy/machine-config-fixture";
 import { describeMachineConfigRule } from "../machine-config-cases";
-import { carried, changed, hardened } from "../machine-config-fixture";
 
 describeMachineConfigRule(kernelParameters);
 

@@ -1,8 +1,8 @@
 import { knownArguments } from "../../../policy/machine-config/component-arguments";
 import { unusedFeatures } from "../../../policy/machine-config/node-features";
-import { failed, PASS, told } from "../fixture";
+import { failed, PASS, told } from "../../support/policy/fixture";
+import { carried, changed, hardened } from "../../support/policy/machine-config-fixture";
 import { describeMachineConfigRule } from "../machine-config-cases";
-import { carried, changed, hardened } from "../machine-config-fixture";
 
 describeMachineConfigRule(knownArguments);
 

@@ -1,10 +1,10 @@
 import { gzipSync } from "node:zlib";
-import { outputsView } from "../../../cli/state-view";
+import { outputsView } from "../../../cli/evaluate/state-view";
 import { carriersOf } from "../../../policy/machine-config/machine-config-judgement";
 import { StackView } from "../../../policy/stack/stack";
-import { resource, UNKNOWN } from "../fixture";
+import { resource, UNKNOWN } from "../../support/policy/fixture";
+import { hardened, machineConfigs, yamlOf } from "../../support/policy/machine-config-fixture";
 import { SECRET } from "../machine-config-cases";
-import { hardened, machineConfigs, yamlOf } from "../machine-config-fixture";
 
 const CONFIG = yamlOf(hardened("1.13"));
 const packed = gzipSync(CONFIG).toString("base64");

@@ -1,6 +1,6 @@
 import { gzipSync } from "node:zlib";
 import { machineConfigText } from "../../../policy/machine-config/machine-config";
-import { hardened, yamlOf } from "../machine-config-fixture";
+import { hardened, yamlOf } from "../../support/policy/machine-config-fixture";
 
 const packed = (text: string) => gzipSync(text).toString("base64");
 const base64 = (text: string) => Buffer.from(text).toString("base64");

@@ -8,7 +8,7 @@ import {
   truth,
   within,
 } from "../../../policy/machine-config/machine-config";
-import { CONTRACTS, hardened, ROLES, yamlOf } from "../machine-config-fixture";
+import { CONTRACTS, hardened, ROLES, yamlOf } from "../../support/policy/machine-config-fixture";
 
 function documentsOf(text: string): readonly TalosDocument[] {
   const read = machineConfigText(text);

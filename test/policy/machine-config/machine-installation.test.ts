@@ -1,7 +1,7 @@
 import { machineInstallation, supportedReleases } from "../../../policy/machine-config/node-features";
-import { PASS, told } from "../fixture";
+import { PASS, told } from "../../support/policy/fixture";
+import { carried, changed, facts, hardened } from "../../support/policy/machine-config-fixture";
 import { describeMachineConfigRule } from "../machine-config-cases";
-import { carried, changed, facts, hardened } from "../machine-config-fixture";
 
 describeMachineConfigRule(machineInstallation);
 describeMachineConfigRule(supportedReleases);

@@ -1,5 +1,5 @@
 /** Forms of a change to a hardened machine configuration, in either contract. */
-import { type Change, CONTRACTS, type Contract, type Role } from "../machine-config-fixture";
+import { type Change, CONTRACTS, type Contract, type Role } from "../../support/policy/machine-config-fixture";
 
 export interface MachineConfigMutation {
   /** Name of the rule. */

@@ -1,16 +1,16 @@
 /** The policies on configurations that were patched as a stack file patches them. */
-import { judge } from "../../../cli/judge";
+import { judge } from "../../../cli/evaluate/judge";
 import { getTalosTypes, MAIN_KIND } from "../../../config/talos/types";
 import { machineDocuments } from "../../../model/machine/documents";
 import { NAMED_SECRETS } from "../../../model/machine/redaction";
 import { RULES } from "../../../policy/catalogue";
 import { unusedFeatures } from "../../../policy/machine-config/node-features";
 import { REVIEWED_KINDS } from "../../../policy/machine-config/reviewed-kinds";
-import { CONTRACTS, type Contract } from "../../model/machine/clusters";
-import { createDocument } from "../../model/machine/merge-cases";
-import { planPatched } from "../../model/machine/patched";
-import { failed, stateOf, told } from "../fixture";
-import { carried, changed, hardened, type TalosDocument } from "../machine-config-fixture";
+import { CONTRACTS, type Contract } from "../../support/model/machine/clusters";
+import { createDocument } from "../../support/model/machine/merge-cases";
+import { planPatched } from "../../support/model/machine/patched";
+import { failed, stateOf, told } from "../../support/policy/fixture";
+import { carried, changed, hardened, type TalosDocument } from "../../support/policy/machine-config-fixture";
 
 function listFindings(contract: Contract, patches: readonly string[]): readonly string[] {
   const { machines, problems } = planPatched(contract, { controlPlane: patches });

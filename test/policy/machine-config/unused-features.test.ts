@@ -1,7 +1,14 @@
 import { unusedFeatures } from "../../../policy/machine-config/node-features";
-import { failed, PASS, told } from "../fixture";
+import { failed, PASS, told } from "../../support/policy/fixture";
+import {
+  bootFirewall,
+  type Change,
+  carried,
+  changed,
+  facts,
+  hardened,
+} from "../../support/policy/machine-config-fixture";
 import { describeMachineConfigRule } from "../machine-config-cases";
-import { bootFirewall, type Change, carried, changed, facts, hardened } from "../machine-config-fixture";
 
 describeMachineConfigRule(unusedFeatures, { partial: true });
 

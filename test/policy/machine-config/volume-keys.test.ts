@@ -1,7 +1,7 @@
 import { encryptedVolumes, volumeKeySource } from "../../../policy/machine-config/encryption";
-import { PASS, told } from "../fixture";
+import { PASS, told } from "../../support/policy/fixture";
+import { type Change, carried, changed, hardened } from "../../support/policy/machine-config-fixture";
 import { describeMachineConfigRule } from "../machine-config-cases";
-import { type Change, carried, changed, hardened } from "../machine-config-fixture";
 
 describeMachineConfigRule(encryptedVolumes);
 describeMachineConfigRule(volumeKeySource);

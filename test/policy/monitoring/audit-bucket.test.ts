@@ -1,5 +1,14 @@
 import { auditBucket } from "../../../policy/monitoring/trail";
-import { failed, type Inputs, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../fixture";
+import {
+  failed,
+  type Inputs,
+  NOT_APPLICABLE,
+  PASS,
+  resource,
+  told,
+  UNKNOWN,
+  undecided,
+} from "../../support/policy/fixture";
 import { BUCKET, type BucketParts, bucket, MANAGEMENT, NO_DELIVERIES, objectsOf, trail } from "../storage-fixture";
 
 const saysOf = (parts: BucketParts, inputs: Inputs = {}) => told(auditBucket, ...bucket("audit", parts), trail(inputs));

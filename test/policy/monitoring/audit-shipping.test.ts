@@ -1,5 +1,5 @@
 import { auditShipping } from "../../../policy/monitoring/node-agents";
-import { environment, failed, type Inputs, NOT_APPLICABLE, PASS, resource, told } from "../fixture";
+import { environment, failed, type Inputs, NOT_APPLICABLE, PASS, resource, told } from "../../support/policy/fixture";
 
 const TOLERATIONS = [{ key: "node-role.kubernetes.io/control-plane", operator: "Exists", effect: "NoSchedule" }];
 const AUDIT = { name: "audit", hostPath: { path: "/var/log/audit" } };

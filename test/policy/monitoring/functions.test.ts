@@ -1,6 +1,15 @@
 import { functionCallers, functionRuntime } from "../../../policy/monitoring/functions";
-import { failed, type Inputs, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../fixture";
-import { ACCOUNT, awsProvider, OTHER_ACCOUNT, roleArn } from "../policy-documents";
+import {
+  failed,
+  type Inputs,
+  NOT_APPLICABLE,
+  PASS,
+  resource,
+  told,
+  UNKNOWN,
+  undecided,
+} from "../../support/policy/fixture";
+import { ACCOUNT, awsProvider, OTHER_ACCOUNT, roleArn } from "../../support/policy/policy-documents";
 
 const FUNCTION = "aws:lambda/function:Function";
 const PERMISSION = "aws:lambda/permission:Permission";

@@ -1,5 +1,15 @@
 import { logEncryption, logRetention } from "../../../policy/monitoring/logs";
-import { failed, type Inputs, idOf, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../fixture";
+import {
+  failed,
+  type Inputs,
+  idOf,
+  NOT_APPLICABLE,
+  PASS,
+  resource,
+  told,
+  UNKNOWN,
+  undecided,
+} from "../../support/policy/fixture";
 import { key } from "../storage-fixture";
 
 const group = (inputs: Inputs, stack = "test") => {

@@ -1,6 +1,15 @@
 import { messageEncryption, messagePrincipals } from "../../../policy/monitoring/functions";
-import { failed, type Inputs, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../fixture";
-import { ACCOUNT, document, ROOT } from "../policy-documents";
+import {
+  failed,
+  type Inputs,
+  NOT_APPLICABLE,
+  PASS,
+  resource,
+  told,
+  UNKNOWN,
+  undecided,
+} from "../../support/policy/fixture";
+import { ACCOUNT, document, ROOT } from "../../support/policy/policy-documents";
 
 const TOPIC = "aws:sns/topic:Topic";
 const QUEUE = "aws:sqs/queue:Queue";

@@ -1,7 +1,6 @@
-import type { StateResource } from "../../../cli/state-view";
+import type { StateResource } from "../../../cli/evaluate/state-view";
 import { securityAlarms } from "../../../policy/monitoring/security-alarms";
 import { SECURITY_EVENTS } from "../../../policy/monitoring/security-events";
-import { heard, listener, subscription, TARGET, topic, unmade, watch } from "../alarms-fixture";
 import {
   environment,
   failed,
@@ -13,8 +12,9 @@ import {
   told,
   UNKNOWN,
   undecided,
-} from "../fixture";
-import { ACCOUNT, document, ROOT, roleArn } from "../policy-documents";
+} from "../../support/policy/fixture";
+import { ACCOUNT, document, ROOT, roleArn } from "../../support/policy/policy-documents";
+import { heard, listener, subscription, TARGET, topic, unmade, watch } from "../alarms-fixture";
 import { functionArn } from "../schedules-fixture";
 
 const EVERYTHING = { source: [{ prefix: "aws." }] };

@@ -1,5 +1,15 @@
 import { trail as rule } from "../../../policy/monitoring/trail";
-import { environment, failed, type Inputs, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../fixture";
+import {
+  environment,
+  failed,
+  type Inputs,
+  NOT_APPLICABLE,
+  PASS,
+  resource,
+  told,
+  UNKNOWN,
+  undecided,
+} from "../../support/policy/fixture";
 import { bucket, key, MANAGEMENT, objectsOf, trail } from "../storage-fixture";
 
 const BACKUPS = bucket("backups", { bucket: { tags: { "palisade:role": "backups" } } });

@@ -1,5 +1,5 @@
 /** Ways in for people that ask less, show less or lead further. */
-import { GROUP, INGRESS_RULE } from "../openings";
+import { GROUP, INGRESS_RULE } from "../../support/policy/openings";
 import type { Mutation } from "./mutation";
 
 const VPN = "aws:ec2clientvpn/endpoint:Endpoint";

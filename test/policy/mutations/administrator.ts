@@ -1,4 +1,4 @@
-import type { Draft } from "../recorded";
+import type { Draft } from "../../support/policy/recorded";
 
 const REQUEST = "tls:index/certRequest:CertRequest";
 const NAME = "administrator";

@@ -1,8 +1,8 @@
 /** Alarms that are raised no longer. */
 import { SECURITY_EVENTS } from "../../../policy/monitoring/security-events";
-import { nameOf } from "../../stack/recorded-environment";
-import type { Inputs } from "../fixture";
-import type { Draft } from "../recorded";
+import type { Inputs } from "../../support/policy/fixture";
+import type { Draft } from "../../support/policy/recorded";
+import { nameOf } from "../../support/stack/recorded-environment";
 import type { Mutation } from "./mutation";
 
 const RULE = "aws:cloudwatch/eventRule:EventRule";

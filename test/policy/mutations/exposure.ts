@@ -1,7 +1,7 @@
 /** Security-group rules that open a guarded port. */
-import type { Inputs } from "../fixture";
-import { GROUP, INGRESS_RULE } from "../openings";
-import type { Draft } from "../recorded";
+import type { Inputs } from "../../support/policy/fixture";
+import { GROUP, INGRESS_RULE } from "../../support/policy/openings";
+import type { Draft } from "../../support/policy/recorded";
 import type { Mutation } from "./mutation";
 
 const group = (draft: Draft, role: string) => draft.first(GROUP, { "palisade:role": role });

@@ -1,8 +1,9 @@
 /** Keys, secrets, roles and who may use them. */
-import { nameOf } from "../../stack/recorded-environment";
-import { type Inputs, UNKNOWN } from "../fixture";
-import { document, roleArn } from "../policy-documents";
-import type { Draft } from "../recorded";
+
+import { type Inputs, UNKNOWN } from "../../support/policy/fixture";
+import { document, roleArn } from "../../support/policy/policy-documents";
+import type { Draft } from "../../support/policy/recorded";
+import { nameOf } from "../../support/stack/recorded-environment";
 import type { Mutation } from "./mutation";
 
 const ROLE = "aws:iam/role:Role";

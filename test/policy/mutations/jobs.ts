@@ -1,8 +1,8 @@
 /** Scheduled jobs in place of the program's own, each complete but for one thing. */
 import type { Purpose } from "../../../policy/backups/jobs";
-import { nameOf } from "../../stack/recorded-environment";
-import { type Inputs, UNKNOWN } from "../fixture";
-import type { Draft } from "../recorded";
+import { type Inputs, UNKNOWN } from "../../support/policy/fixture";
+import type { Draft } from "../../support/policy/recorded";
+import { nameOf } from "../../support/stack/recorded-environment";
 import type { Mutation } from "./mutation";
 
 const FUNCTION = "aws:lambda/function:Function";

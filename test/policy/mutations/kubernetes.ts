@@ -1,10 +1,9 @@
 /** Kubernetes objects that a cluster must not get, in the spellings that a program has for them. The others that each needs are clean. */
 
 import { stringify } from "yaml";
-import type { StateResource } from "../../../cli/state-view";
+import type { StateResource } from "../../../cli/evaluate/state-view";
 import { computeDigest } from "../../../policy/kubernetes/helm-digest";
-import { nameOf } from "../../stack/recorded-environment";
-import { type Inputs, resource } from "../fixture";
+import { type Inputs, resource } from "../../support/policy/fixture";
 import {
   container,
   denyAll,
@@ -16,7 +15,8 @@ import {
   pod,
   podSpec,
   quota,
-} from "../kubernetes-fixture";
+} from "../../support/policy/kubernetes-fixture";
+import { nameOf } from "../../support/stack/recorded-environment";
 import type { Mutation } from "./mutation";
 
 const RBAC = "rbac.authorization.k8s.io";

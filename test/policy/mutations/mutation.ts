@@ -1,4 +1,4 @@
-import type { Draft } from "../recorded";
+import type { Draft } from "../../support/policy/recorded";
 
 export interface Mutation {
   /** Name of the rule that the change is meant for. */

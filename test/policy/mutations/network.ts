@@ -1,8 +1,9 @@
 /** Weakened networks: what leaves security groups, who may use trustd, and what is no longer apart. */
-import { nameOf } from "../../stack/recorded-environment";
-import { type Inputs, UNKNOWN } from "../fixture";
-import { EGRESS_RULE, GROUP, INGRESS_RULE, SEPARATE_RULE } from "../openings";
-import type { Draft } from "../recorded";
+
+import { type Inputs, UNKNOWN } from "../../support/policy/fixture";
+import { EGRESS_RULE, GROUP, INGRESS_RULE, SEPARATE_RULE } from "../../support/policy/openings";
+import type { Draft } from "../../support/policy/recorded";
+import { nameOf } from "../../support/stack/recorded-environment";
 import type { Mutation } from "./mutation";
 
 const group = (draft: Draft, role: string) => draft.first(GROUP, { "palisade:role": role });

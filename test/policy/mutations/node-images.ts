@@ -1,4 +1,4 @@
-import type { Inputs } from "../fixture";
+import type { Inputs } from "../../support/policy/fixture";
 import type { Mutation } from "./mutation";
 
 function changeFacts(rule: string, change: string, facts: Inputs, message: string): Mutation {

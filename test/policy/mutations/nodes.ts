@@ -1,8 +1,8 @@
 /** Nodes that are changed in place, and calls to AWS that leave the VPC. */
 
+import { templateOf } from "../../../cli/offline/scaling-group";
 import { encodeUserData, renderDocuments } from "../../../model/user-data";
-import { templateOf } from "../../../sandbox/scaling-group";
-import { nameOf } from "../../stack/recorded-environment";
+import { nameOf } from "../../support/stack/recorded-environment";
 import type { Mutation } from "./mutation";
 
 const INSTANCE = "aws:ec2/instance:Instance";

@@ -1,9 +1,9 @@
 /** Changes of routes, ACLs, balancers and groups that open a way which no single rule shows, or close one that is needed. */
-import type { StateResource } from "../../../cli/state-view";
-import { nameOf } from "../../stack/recorded-environment";
-import type { Inputs } from "../fixture";
-import { EGRESS_RULE, GROUP, INGRESS_RULE } from "../openings";
-import type { Draft } from "../recorded";
+import type { StateResource } from "../../../cli/evaluate/state-view";
+import type { Inputs } from "../../support/policy/fixture";
+import { EGRESS_RULE, GROUP, INGRESS_RULE } from "../../support/policy/openings";
+import type { Draft } from "../../support/policy/recorded";
+import { nameOf } from "../../support/stack/recorded-environment";
 import type { Mutation } from "./mutation";
 
 const MATRIX = "reachability-must-equal-the-port-matrix";

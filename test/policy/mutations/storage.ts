@@ -1,9 +1,9 @@
 /** Trails, logs, buckets, backups, secrets, certificates, tags, and environments without internet. */
 
-import type { StateResource } from "../../../cli/state-view";
-import { nameOf } from "../../stack/recorded-environment";
-import { type Inputs, UNKNOWN } from "../fixture";
-import type { Draft } from "../recorded";
+import type { StateResource } from "../../../cli/evaluate/state-view";
+import { type Inputs, UNKNOWN } from "../../support/policy/fixture";
+import type { Draft } from "../../support/policy/recorded";
+import { nameOf } from "../../support/stack/recorded-environment";
 import { addAdministrator } from "./administrator";
 import type { Mutation } from "./mutation";
 

@@ -1,8 +1,8 @@
 import { generateKeyPairSync } from "node:crypto";
 import { stringify } from "yaml";
-import { nameOf } from "../../stack/recorded-environment";
-import { certificateOf } from "../certificates";
-import { base64 } from "../private-keys";
+import { certificateOf } from "../../support/policy/certificates";
+import { base64 } from "../../support/policy/private-keys";
+import { nameOf } from "../../support/stack/recorded-environment";
 import type { Mutation } from "./mutation";
 
 export const TALOSCONFIG_MUTATIONS: readonly Mutation[] = [

@@ -1,7 +1,7 @@
 /** A team's database, with one thing wrong at a time. */
 import { ROLE } from "../../../policy/stack/aws-types";
-import { GROUP, INGRESS_RULE } from "../openings";
-import { document, POD_TRUST } from "../policy-documents";
+import { GROUP, INGRESS_RULE } from "../../support/policy/openings";
+import { document, POD_TRUST } from "../../support/policy/policy-documents";
 import type { Mutation } from "./mutation";
 
 const DATABASE = "aws:rds/instance:Instance";

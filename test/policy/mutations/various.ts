@@ -1,10 +1,10 @@
 /** A change for each rule that came first: nodes, volumes, keys, permissions, logs, protection. */
 import { generateKeyPairSync } from "node:crypto";
-import { nameOf } from "../../stack/recorded-environment";
-import { certificateOf } from "../certificates";
-import type { Inputs } from "../fixture";
-import { DEFAULT_GROUP } from "../openings";
-import { KEY, packed } from "../private-keys";
+import { certificateOf } from "../../support/policy/certificates";
+import type { Inputs } from "../../support/policy/fixture";
+import { DEFAULT_GROUP } from "../../support/policy/openings";
+import { KEY, packed } from "../../support/policy/private-keys";
+import { nameOf } from "../../support/stack/recorded-environment";
 import type { Mutation } from "./mutation";
 
 const INSTANCE = "aws:ec2/instance:Instance";

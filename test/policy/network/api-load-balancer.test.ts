@@ -10,8 +10,8 @@ import {
   told,
   UNKNOWN,
   undecided,
-} from "../fixture";
-import { GROUP } from "../openings";
+} from "../../support/policy/fixture";
+import { GROUP } from "../../support/policy/openings";
 
 const BALANCER = "aws:lb/loadBalancer:LoadBalancer";
 const LISTENER = "aws:lb/listener:Listener";

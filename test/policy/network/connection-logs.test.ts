@@ -1,5 +1,5 @@
 import { connectionLogs } from "../../../policy/network/people-access";
-import { failed, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../fixture";
+import { failed, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../../support/policy/fixture";
 
 describe("connection-logs of a Client VPN", () => {
   const vpn = (connectionLogOptions: unknown) =>

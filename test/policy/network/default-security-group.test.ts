@@ -1,6 +1,16 @@
 import { defaultSecurityGroup } from "../../../policy/network/security-groups";
-import { failed, type Inputs, idOf, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../fixture";
-import { DEFAULT_GROUP, EGRESS_RULE, group, INGRESS_RULE, SEPARATE_RULE } from "../openings";
+import {
+  failed,
+  type Inputs,
+  idOf,
+  NOT_APPLICABLE,
+  PASS,
+  resource,
+  told,
+  UNKNOWN,
+  undecided,
+} from "../../support/policy/fixture";
+import { DEFAULT_GROUP, EGRESS_RULE, group, INGRESS_RULE, SEPARATE_RULE } from "../../support/policy/openings";
 
 const VPC = "aws:ec2/vpc:Vpc";
 const vpc = (name = "vpc") =>

@@ -1,6 +1,15 @@
 import { descriptions } from "../../../policy/network/security-groups";
-import { failed, type Inputs, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../fixture";
-import { DEFAULT_GROUP, EGRESS_RULE, GROUP, INGRESS_RULE, SEPARATE_RULE } from "../openings";
+import {
+  failed,
+  type Inputs,
+  NOT_APPLICABLE,
+  PASS,
+  resource,
+  told,
+  UNKNOWN,
+  undecided,
+} from "../../support/policy/fixture";
+import { DEFAULT_GROUP, EGRESS_RULE, GROUP, INGRESS_RULE, SEPARATE_RULE } from "../../support/policy/openings";
 
 const NONE: readonly unknown[] = [
   undefined,

@@ -1,5 +1,15 @@
 import { endpointPolicies } from "../../../policy/network/endpoints";
-import { failed, type Inputs, idOf, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../fixture";
+import {
+  failed,
+  type Inputs,
+  idOf,
+  NOT_APPLICABLE,
+  PASS,
+  resource,
+  told,
+  UNKNOWN,
+  undecided,
+} from "../../support/policy/fixture";
 
 const ENDPOINT = "aws:ec2/vpcEndpoint:VpcEndpoint";
 const EVERYTHING = { Effect: "Allow", Principal: "*", Action: "*", Resource: "*" };

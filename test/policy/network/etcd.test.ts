@@ -1,7 +1,7 @@
 import { etcd } from "../../../policy/network/security-groups";
+import { environment, failed, idOf, PASS, resource, told, UNKNOWN, undecided } from "../../support/policy/fixture";
+import { group, INGRESS_RULE, type Opening } from "../../support/policy/openings";
 import { describeExposure, inEverySpelling } from "../exposure-cases";
-import { environment, failed, idOf, PASS, resource, told, UNKNOWN, undecided } from "../fixture";
-import { group, INGRESS_RULE, type Opening } from "../openings";
 
 const TITLE = "2379-2380/tcp (etcd)";
 const says = (peer: string) => `opens ${TITLE} to ${peer}; only control plane nodes may reach it`;

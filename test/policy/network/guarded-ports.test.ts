@@ -1,5 +1,5 @@
 import { balancedPorts } from "../../../policy/network/load-balancers";
-import { failed, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../fixture";
+import { failed, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../../support/policy/fixture";
 
 const TYPES = [
   "aws:lb/listener:Listener",

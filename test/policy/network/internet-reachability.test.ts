@@ -1,8 +1,18 @@
-import type { StateResource } from "../../../cli/state-view";
+import type { StateResource } from "../../../cli/evaluate/state-view";
 import { internetReachability } from "../../../policy/network/reachability";
-import { failed, type Inputs, idOf, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../fixture";
-import { associate, gateway, instance, route, subnet, TABLE, vpc } from "../network-fixture";
-import { GROUP } from "../openings";
+import {
+  failed,
+  type Inputs,
+  idOf,
+  NOT_APPLICABLE,
+  PASS,
+  resource,
+  told,
+  UNKNOWN,
+  undecided,
+} from "../../support/policy/fixture";
+import { associate, gateway, instance, route, subnet, TABLE, vpc } from "../../support/policy/network-fixture";
+import { GROUP } from "../../support/policy/openings";
 
 /** A subnet on the internet, by a stack of somebody else: nothing has a tag. */
 const NETWORK: readonly StateResource[] = [

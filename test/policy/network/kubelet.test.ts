@@ -1,7 +1,7 @@
 import { kubelet } from "../../../policy/network/security-groups";
+import { failed, idOf, PASS, told } from "../../support/policy/fixture";
+import type { Opening } from "../../support/policy/openings";
 import { describeExposure, inEverySpelling } from "../exposure-cases";
-import { failed, idOf, PASS, told } from "../fixture";
-import type { Opening } from "../openings";
 
 const PORT = { from: 10250, to: 10250 };
 const says = (peer: string) => `opens 10250/tcp (kubelet) to ${peer}; only control plane nodes may reach it`;

@@ -1,7 +1,7 @@
 import { kubernetesApi } from "../../../policy/network/security-groups";
+import { failed, idOf, PASS, told } from "../../support/policy/fixture";
+import { group, type Opening } from "../../support/policy/openings";
 import { describeExposure, inEverySpelling } from "../exposure-cases";
-import { failed, idOf, PASS, told } from "../fixture";
-import { group, type Opening } from "../openings";
 
 const allowed = "nodes, administrators, load balancers and listed networks";
 const says = (peer: string) => `opens 6443/tcp (Kubernetes API) to ${peer}; only ${allowed} may reach it`;

@@ -1,7 +1,7 @@
 import { listedPorts } from "../../../policy/network/security-groups";
+import { failed, idOf, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../../support/policy/fixture";
+import { EGRESS_RULE, GROUP, group, INGRESS_RULE, type Opening } from "../../support/policy/openings";
 import { inEverySpelling } from "../exposure-cases";
-import { failed, idOf, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../fixture";
-import { EGRESS_RULE, GROUP, group, INGRESS_RULE, type Opening } from "../openings";
 
 const MESSAGE = "admits every protocol or port from outside its own security group; list the ports that are needed";
 const site: Opening["peer"] = { cidr: "10.0.0.0/8" };

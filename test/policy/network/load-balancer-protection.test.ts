@@ -10,8 +10,8 @@ import {
   told,
   UNKNOWN,
   undecided,
-} from "../fixture";
-import { SUBNET } from "../network-fixture";
+} from "../../support/policy/fixture";
+import { SUBNET } from "../../support/policy/network-fixture";
 
 const subnets = [
   resource(SUBNET, "a", { availabilityZone: "eu-central-1a" }),

@@ -1,7 +1,7 @@
 import { encodeUserData, renderDocuments } from "../../../model/user-data";
 import { maintenanceMode } from "../../../policy/network/maintenance-mode";
 import { FUNCTION, INSTANCE, SUBNET } from "../../../policy/stack/aws-types";
-import { failed, idOf, PASS, resource, type Told, told } from "../fixture";
+import { failed, idOf, PASS, resource, type Told, told } from "../../support/policy/fixture";
 
 const tag = (role: string): object => ({ tags: { "palisade:role": role } });
 const MANAGEMENT = { "palisade:segment": "management" };

@@ -1,6 +1,5 @@
-import type { StateResource } from "../../../cli/state-view";
+import type { StateResource } from "../../../cli/evaluate/state-view";
 import { narrowAccess } from "../../../policy/network/people-access";
-import { inEverySpelling } from "../exposure-cases";
 import {
   environment,
   failed,
@@ -12,9 +11,10 @@ import {
   told,
   UNKNOWN,
   undecided,
-} from "../fixture";
-import { INSTANCE } from "../network-fixture";
-import { GROUP, group, type Opening } from "../openings";
+} from "../../support/policy/fixture";
+import { INSTANCE } from "../../support/policy/network-fixture";
+import { GROUP, group, type Opening } from "../../support/policy/openings";
+import { inEverySpelling } from "../exposure-cases";
 
 const anyone: Opening["peer"] = { cidr: "10.0.0.0/24" };
 const WIDE = "rule: targetNetworkCidr must be a part of the VPC, not all of it or more";

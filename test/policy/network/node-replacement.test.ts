@@ -1,6 +1,15 @@
 import { nodeReplacement } from "../../../policy/stack/instances";
-import { failed, type Inputs, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../fixture";
-import { INSTANCE, SCALING_GROUP, TEMPLATE } from "../network-fixture";
+import {
+  failed,
+  type Inputs,
+  NOT_APPLICABLE,
+  PASS,
+  resource,
+  told,
+  UNKNOWN,
+  undecided,
+} from "../../support/policy/fixture";
+import { INSTANCE, SCALING_GROUP, TEMPLATE } from "../../support/policy/network-fixture";
 
 const REFRESH = { strategy: "Rolling" };
 const NUMBER = "must be a number, so that a preview shows the change";

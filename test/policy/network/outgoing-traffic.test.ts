@@ -1,7 +1,7 @@
 import { outgoingTraffic } from "../../../policy/network/security-groups";
+import { failed, idOf, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../../support/policy/fixture";
+import { EGRESS_RULE, GROUP, group, type Opening } from "../../support/policy/openings";
 import { inEverySpelling } from "../exposure-cases";
-import { failed, idOf, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../fixture";
-import { EGRESS_RULE, GROUP, group, type Opening } from "../openings";
 
 const world: Opening["peer"] = { cidr: "0.0.0.0/0" };
 const EVERYTHING = "lets out every protocol or port; list the ports that are needed";

@@ -1,5 +1,14 @@
-import type { StateResource } from "../../../cli/state-view";
-import { failed, type Inputs, idOf, NOT_APPLICABLE, PASS, resource, UNKNOWN, undecided } from "../fixture";
+import type { StateResource } from "../../../cli/evaluate/state-view";
+import {
+  failed,
+  type Inputs,
+  idOf,
+  NOT_APPLICABLE,
+  PASS,
+  resource,
+  UNKNOWN,
+  undecided,
+} from "../../support/policy/fixture";
 import {
   associate,
   EIP,
@@ -10,7 +19,7 @@ import {
   subnet,
   TEMPLATE,
   TO_INTERNET,
-} from "../network-fixture";
+} from "../../support/policy/network-fixture";
 
 const PUBLIC = "node: must not have a public address";
 

@@ -1,6 +1,6 @@
 /** Two roles and one row: what is more, what is less, and what is not known. */
 
-import type { StateResource } from "../../../cli/state-view";
+import type { StateResource } from "../../../cli/evaluate/state-view";
 import { reachability } from "../../../policy/network/reachability";
 import {
   environment,
@@ -13,9 +13,9 @@ import {
   told,
   UNKNOWN,
   undecided,
-} from "../fixture";
-import { instance, subnet, vpc } from "../network-fixture";
-import { EGRESS_RULE, GROUP, INGRESS_RULE } from "../openings";
+} from "../../support/policy/fixture";
+import { instance, subnet, vpc } from "../../support/policy/network-fixture";
+import { EGRESS_RULE, GROUP, INGRESS_RULE } from "../../support/policy/openings";
 
 const MATRIX = {
   flows: [["web", "store", "tcp", 5432, 5432]],

@@ -1,6 +1,6 @@
-import type { StateResource } from "../../../cli/state-view";
+import type { StateResource } from "../../../cli/evaluate/state-view";
 import { privateNodes } from "../../../policy/network/interfaces";
-import { failed, idOf, PASS, resource, told, UNKNOWN, undecided } from "../fixture";
+import { failed, idOf, PASS, resource, told, UNKNOWN, undecided } from "../../support/policy/fixture";
 import {
   ASSOCIATION,
   associate,
@@ -14,7 +14,7 @@ import {
   SUBNET,
   subnet,
   TABLE,
-} from "../network-fixture";
+} from "../../support/policy/network-fixture";
 
 describe("routes", () => {
   const node = instance({ subnetId: idOf("odd") });

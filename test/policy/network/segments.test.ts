@@ -1,8 +1,18 @@
-import type { StateResource } from "../../../cli/state-view";
+import type { StateResource } from "../../../cli/evaluate/state-view";
 import { segments } from "../../../policy/network/interfaces";
-import { failed, type Inputs, idOf, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../fixture";
-import { INSTANCE, INTERFACE, SCALING_GROUP, SUBNET, TEMPLATE } from "../network-fixture";
-import { GROUP } from "../openings";
+import {
+  failed,
+  type Inputs,
+  idOf,
+  NOT_APPLICABLE,
+  PASS,
+  resource,
+  told,
+  UNKNOWN,
+  undecided,
+} from "../../support/policy/fixture";
+import { INSTANCE, INTERFACE, SCALING_GROUP, SUBNET, TEMPLATE } from "../../support/policy/network-fixture";
+import { GROUP } from "../../support/policy/openings";
 
 const NAMES = ["control-plane", "worker", "management", "balancer"];
 const network = NAMES.flatMap((name) => [resource(SUBNET, `${name}-net`), resource(GROUP, `${name}-group`)]);

@@ -1,7 +1,17 @@
-import type { StateResource } from "../../../cli/state-view";
+import type { StateResource } from "../../../cli/evaluate/state-view";
 import { serviceEndpoints } from "../../../policy/network/endpoints";
-import { failed, type Inputs, idOf, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../fixture";
-import { associate, INSTANCE, route, subnet, TABLE, vpc } from "../network-fixture";
+import {
+  failed,
+  type Inputs,
+  idOf,
+  NOT_APPLICABLE,
+  PASS,
+  resource,
+  told,
+  UNKNOWN,
+  undecided,
+} from "../../support/policy/fixture";
+import { associate, INSTANCE, route, subnet, TABLE, vpc } from "../../support/policy/network-fixture";
 
 const node = resource(INSTANCE, "node", { tags: { "palisade:role": "worker" }, subnetId: idOf("private") });
 const endpoint = (service: string, inputs: Inputs = {}) =>

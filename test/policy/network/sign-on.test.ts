@@ -1,6 +1,15 @@
 import { signOn } from "../../../policy/network/people-access";
-import { failed, type Inputs, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../fixture";
-import { INSTANCE } from "../network-fixture";
+import {
+  failed,
+  type Inputs,
+  NOT_APPLICABLE,
+  PASS,
+  resource,
+  told,
+  UNKNOWN,
+  undecided,
+} from "../../support/policy/fixture";
+import { INSTANCE } from "../../support/policy/network-fixture";
 
 const CERTIFICATE = { type: "certificate-authentication" };
 const SAML = { type: "federated-authentication" };

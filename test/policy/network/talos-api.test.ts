@@ -1,7 +1,7 @@
 import { talosApi } from "../../../policy/network/security-groups";
+import { environment, failed, idOf, PASS, resource, told, UNKNOWN, undecided } from "../../support/policy/fixture";
+import { DEFAULT_GROUP, group, type Opening, spellings } from "../../support/policy/openings";
 import { describeExposure, inEverySpelling } from "../exposure-cases";
-import { environment, failed, idOf, PASS, resource, told, UNKNOWN, undecided } from "../fixture";
-import { DEFAULT_GROUP, group, type Opening, spellings } from "../openings";
 
 const says = (peer: string) =>
   `opens 50000/tcp (Talos API) to ${peer}; only administrators and management functions may reach it`;

@@ -1,6 +1,6 @@
 import { trustd } from "../../../policy/network/security-groups";
+import { failed, idOf, PASS, told } from "../../support/policy/fixture";
 import { describeExposure, inEverySpelling } from "../exposure-cases";
-import { failed, idOf, PASS, told } from "../fixture";
 
 const TITLE = "50001/tcp (trustd)";
 const says = (peer: string) => `opens ${TITLE} to ${peer}; only nodes of the cluster may reach it`;

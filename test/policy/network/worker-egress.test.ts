@@ -1,7 +1,7 @@
-import { judge } from "../../../cli/judge";
+import { judge } from "../../../cli/evaluate/judge";
 import { workerEgress } from "../../../policy/network/worker-egress";
+import { Draft, IDS, recorded } from "../../support/policy/recorded";
 import { OWN_GROUP_MUTATION } from "../mutations/team-resources";
-import { Draft, IDS, recorded } from "../recorded";
 
 test.each(IDS)("only a team's own group that the workers cannot reach gets advice, with ids %s", async (ids) => {
   const draft = new Draft(await recorded("staging", ids));

@@ -3,22 +3,22 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type * as Aws from "@pulumi/aws";
-import { checkedEnvironment } from "../../../cli/environment";
-import { judge, type State, stackOf } from "../../../cli/judge";
-import { answer, findDeclaredTraffic } from "../../../cli/reach/question";
-import { rowsOf } from "../../../cli/report/network-rows";
-import type { StackFile } from "../../../config/stack-file";
+import { answer, findDeclaredTraffic } from "../../../cli/commands/reach/question";
+import { rowsOf } from "../../../cli/commands/report/network-rows";
+import { judge, type State, stackOf } from "../../../cli/evaluate/judge";
+import { checkedEnvironment } from "../../../cli/lib/environment";
+import type { RecordOptions } from "../../../cli/offline/recorder";
+import type { StackFile } from "../../../config/read/stack-file";
 import { RULES } from "../../../policy/catalogue";
 import { type Proof, proofOf } from "../../../policy/reachability/proof";
 import { nameOf, obstacle, stepText } from "../../../policy/reachability/survey";
 import { ports } from "../../../policy/reachability/traffic";
 import type { Cluster } from "../../../program/deploy";
-import type { RecordOptions } from "../../../sandbox/recorder";
-import { run } from "../../cli/command";
-import { changeSections } from "../../providers/every-feature";
-import { KeptKeys } from "../../stack/kept-keys";
-import { ownStackFile } from "../../stack/own-environments";
-import { Draft } from "../recorded";
+import { changeSections } from "../../e2e/providers/every-feature";
+import { run } from "../../support/cli/command";
+import { Draft } from "../../support/policy/recorded";
+import { KeptKeys } from "../../support/stack/kept-keys";
+import { ownStackFile } from "../../support/stack/own-environments";
 
 const DESTINATIONS = [
   { name: "orders-db", subnets: "database", ports: [5432] },
@@ -121,7 +121,7 @@ async function recordWith(
   create: (aws: typeof Aws, cluster: Cluster) => unknown,
 ): Promise<State> {
   jest.resetModules();
-  const { record } = require("../../../sandbox/recorder") as typeof import("../../../sandbox/recorder");
+  const { record } = require("../../../cli/offline/recorder") as typeof import("../../../cli/offline/recorder");
   const options = { project: "palisade", stack, config, secretKeys, keys: new KeptKeys(), ...(ids && { ids }) };
   const recorded = await record(options, () => async () => {
     const { deploy } = require("../../../program/deploy") as typeof import("../../../program/deploy");

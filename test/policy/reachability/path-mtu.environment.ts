@@ -1,9 +1,9 @@
 /** The rules for Path MTU Discovery let ICMP through network ACLs, but no connection. */
-import { judge } from "../../../cli/judge";
+import { judge } from "../../../cli/evaluate/judge";
 import { RULES } from "../../../policy/catalogue";
-import { recordedEnvironment } from "../../stack/recorded-environment";
-import { EGRESS_RULE, GROUP, INGRESS_RULE } from "../openings";
-import { Draft } from "../recorded";
+import { EGRESS_RULE, GROUP, INGRESS_RULE } from "../../support/policy/openings";
+import { Draft } from "../../support/policy/recorded";
+import { recordedEnvironment } from "../../support/stack/recorded-environment";
 
 const MATRIX = RULES.filter(({ name }) => name === "reachability-must-equal-the-port-matrix");
 

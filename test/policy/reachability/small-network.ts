@@ -1,8 +1,8 @@
 /** Random networks small enough to send every packet that matters, as a description and as the resources that make it. */
 import fc from "fast-check";
-import type { StateResource } from "../../../cli/state-view";
-import { type Inputs, idOf, resource } from "../fixture";
-import { EGRESS_RULE, GROUP, INGRESS_RULE, SEPARATE_RULE } from "../openings";
+import type { StateResource } from "../../../cli/evaluate/state-view";
+import { type Inputs, idOf, resource } from "../../support/policy/fixture";
+import { EGRESS_RULE, GROUP, INGRESS_RULE, SEPARATE_RULE } from "../../support/policy/openings";
 
 export type Protocol = "tcp" | "udp" | "icmp" | "-1";
 

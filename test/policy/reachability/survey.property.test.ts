@@ -1,6 +1,6 @@
 /** The prover against single packets, over random small networks. */
 import fc from "fast-check";
-import { outputsView } from "../../../cli/state-view";
+import { outputsView } from "../../../cli/evaluate/state-view";
 import { parseBlock } from "../../../policy/network/block";
 import { proofOf } from "../../../policy/reachability/proof";
 import type { End, Pair } from "../../../policy/reachability/survey";

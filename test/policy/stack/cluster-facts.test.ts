@@ -1,7 +1,7 @@
-import { outputsView, type StateResource } from "../../../cli/state-view";
+import { outputsView, type StateResource } from "../../../cli/evaluate/state-view";
 import { clusterFacts } from "../../../policy/stack/environment";
 import { StackView } from "../../../policy/stack/stack";
-import { environment, UNKNOWN } from "../fixture";
+import { environment, UNKNOWN } from "../../support/policy/fixture";
 
 const factsOf = (...resources: readonly StateResource[]) =>
   clusterFacts(new StackView(resources.map((made) => outputsView(made))));

@@ -1,6 +1,15 @@
-import type { StateResource } from "../../../cli/state-view";
+import type { StateResource } from "../../../cli/evaluate/state-view";
 import { deletionProtection } from "../../../policy/stack/every-resource";
-import { environment, failed, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../fixture";
+import {
+  environment,
+  failed,
+  NOT_APPLICABLE,
+  PASS,
+  resource,
+  told,
+  UNKNOWN,
+  undecided,
+} from "../../support/policy/fixture";
 
 const BUCKET = "aws:s3/bucket:Bucket";
 const PROTECT = "must have the resource option protect";

@@ -1,10 +1,10 @@
-import { outputsView } from "../../../cli/state-view";
+import { outputsView } from "../../../cli/evaluate/state-view";
 import { policyFacts } from "../../../components/policy-facts";
 import { buildPlan } from "../../../model/plan";
 import { policyFactsOf } from "../../../policy/stack/environment";
 import { StackView } from "../../../policy/stack/stack";
-import { disposable, prod } from "../../model/environments";
-import { environment } from "../fixture";
+import { disposable, prod } from "../../support/model/environments";
+import { environment } from "../../support/policy/fixture";
 
 const stackOf = (...made: readonly ReturnType<typeof environment>[]) =>
   new StackView(made.map((resource) => outputsView(resource)));

@@ -1,6 +1,6 @@
 import { manualChanges } from "../../../policy/stack/instances";
-import { failed, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../fixture";
-import { INSTANCE, TEMPLATE } from "../network-fixture";
+import { failed, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../../support/policy/fixture";
+import { INSTANCE, TEMPLATE } from "../../support/policy/network-fixture";
 
 describe("manual-changes", () => {
   test.each([INSTANCE, TEMPLATE])("are refused through an SSH key, %s", (type) => {

@@ -1,15 +1,15 @@
 import { createHash } from "node:crypto";
-import { checkedEnvironment } from "../../../cli/environment";
-import { judge } from "../../../cli/judge";
+import { judge } from "../../../cli/evaluate/judge";
+import { checkedEnvironment } from "../../../cli/lib/environment";
 import { policyFacts } from "../../../components/policy-facts";
-import { TALOS_IMAGE_SCHEMATIC } from "../../../config/contracts";
+import { TALOS_IMAGE_SCHEMATIC } from "../../../config/schema/contracts";
 import { buildPlan } from "../../../model/plan";
 import { imageGpu, imageSchematic, imageTpm, talosBugs } from "../../../policy/stack/node-images";
-import { changed } from "../../stack/changed-settings";
-import { ownStackFile } from "../../stack/own-environments";
-import { environment, stateOf } from "../fixture";
+import { environment, stateOf } from "../../support/policy/fixture";
+import { Draft } from "../../support/policy/recorded";
+import { changed } from "../../support/stack/changed-settings";
+import { ownStackFile } from "../../support/stack/own-environments";
 import { NODE_IMAGE_MUTATIONS } from "../mutations/node-images";
-import { Draft } from "../recorded";
 
 const RULES = [imageGpu, imageSchematic, imageTpm, talosBugs];
 const CUSTOM = { image: { id: "ami-0f1e2d3c4b5a69788" }, schematic: "0".repeat(64) };

@@ -1,7 +1,17 @@
-import type { StateResource } from "../../../cli/state-view";
+import type { StateResource } from "../../../cli/evaluate/state-view";
 import { ownSecrets } from "../../../policy/stack/own-environment";
-import { environment, failed, type Inputs, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../fixture";
-import { ACCOUNT, awsProvider, document, OTHER_ACCOUNT } from "../policy-documents";
+import {
+  environment,
+  failed,
+  type Inputs,
+  NOT_APPLICABLE,
+  PASS,
+  resource,
+  told,
+  UNKNOWN,
+  undecided,
+} from "../../support/policy/fixture";
+import { ACCOUNT, awsProvider, document, OTHER_ACCOUNT } from "../../support/policy/policy-documents";
 
 const ours = environment({ environment: "prod" });
 const secret = (name: string, account = ACCOUNT) => `arn:aws:secretsmanager:eu-central-1:${account}:secret:${name}`;

@@ -1,6 +1,6 @@
 import { pinnedImages } from "../../../policy/stack/instances";
-import { failed, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../fixture";
-import { INSTANCE, TEMPLATE } from "../network-fixture";
+import { failed, NOT_APPLICABLE, PASS, resource, told, UNKNOWN, undecided } from "../../support/policy/fixture";
+import { INSTANCE, TEMPLATE } from "../../support/policy/network-fixture";
 
 const LOOKED_UP = "must not be looked up at each launch";
 

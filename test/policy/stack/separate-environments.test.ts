@@ -1,4 +1,4 @@
-import type { StateResource } from "../../../cli/state-view";
+import type { StateResource } from "../../../cli/evaluate/state-view";
 import { ownAccount, separateEnvironments } from "../../../policy/stack/own-environment";
 import {
   environment,
@@ -11,8 +11,8 @@ import {
   told,
   UNKNOWN,
   undecided,
-} from "../fixture";
-import { ACCOUNT, awsProvider, OTHER_ACCOUNT } from "../policy-documents";
+} from "../../support/policy/fixture";
+import { ACCOUNT, awsProvider, OTHER_ACCOUNT } from "../../support/policy/policy-documents";
 
 const VPC = "aws:ec2/vpc:Vpc";
 const SUBNET = "aws:ec2/subnet:Subnet";

@@ -1,6 +1,6 @@
-import { outputsView } from "../../../cli/state-view";
+import { outputsView } from "../../../cli/evaluate/state-view";
 import { StackView } from "../../../policy/stack/stack";
-import { idOf, resource, UNKNOWN } from "../fixture";
+import { idOf, resource, UNKNOWN } from "../../support/policy/fixture";
 
 const GROUP = "aws:ec2/securityGroup:SecurityGroup";
 const first = resource(GROUP, "first");

@@ -1,6 +1,16 @@
-import { judge } from "../../../cli/judge";
+import { judge } from "../../../cli/evaluate/judge";
 import { missingTags, tags } from "../../../policy/stack/every-resource";
-import { failed, type Inputs, NOT_APPLICABLE, PASS, resource, stateOf, told, UNKNOWN, undecided } from "../fixture";
+import {
+  failed,
+  type Inputs,
+  NOT_APPLICABLE,
+  PASS,
+  resource,
+  stateOf,
+  told,
+  UNKNOWN,
+  undecided,
+} from "../../support/policy/fixture";
 
 const ALL = { "palisade:environment": "test", owner: "platform", "data-class": "internal", "cost-center": "4711" };
 const VPC = "aws:ec2/vpc:Vpc";

@@ -1,6 +1,6 @@
-import { judge } from "../../../cli/judge";
+import { judge } from "../../../cli/evaluate/judge";
 import { unreadResources } from "../../../policy/stack/every-resource";
-import { NOT_APPLICABLE, resource, stateOf, told, UNKNOWN, undecided } from "../fixture";
+import { NOT_APPLICABLE, resource, stateOf, told, UNKNOWN, undecided } from "../../support/policy/fixture";
 
 const ELSEWHERE = "creates or changes resources in a form that no policy can evaluate";
 

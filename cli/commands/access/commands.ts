@@ -1,0 +1,116 @@
+/** `npm run kubeconfig`, and `cluster-access`, which kubeconfigs run: arguments, options and help. */
+import { type Command, InvalidArgumentError, Option } from "commander";
+import type { Place } from "../../../operations/access/relay";
+import type { Route } from "../../../operations/access/routes";
+import { CONFIG, type ConfigOption, ENVIRONMENT, nonEmpty, selectionOf } from "../../lib/options";
+
+export function accessCommands(program: Command): void {
+  program
+    .command("kubeconfig")
+    .description("write a kubeconfig, which contains no secret")
+    .argument(...ENVIRONMENT)
+    .option("--out <file>", "write here instead of .palisade/cluster-access/<environment>.kubeconfig", nonEmpty)
+    .option(...CONFIG)
+    .addHelpText(
+      "after",
+      `
+Examples:
+  npm run kubeconfig -- staging
+  npm run kubeconfig -- staging --out ~/.kube/staging
+
+kubectl then connects to the API by itself, and signs a certificate for each
+call with the shell's AWS credentials.
+See docs/guides/access.md.`,
+    )
+    .action(async (environment: string, options: ConfigOption & { readonly out?: string }) => {
+      const { writeKubeconfig } = require("./write-kubeconfig") as typeof import("./write-kubeconfig");
+      process.exitCode = await writeKubeconfig(selectionOf(environment, options), options.out);
+    });
+
+  const access = program
+    .command("cluster-access")
+    .description("kubectl's credential plugin and API tunnel")
+    .addHelpText("after", "\nExample:\n  npm run cluster-access -- credential staging");
+
+  access
+    .command("credential")
+    .description("connect to the API and print a client certificate for kubectl")
+    .argument(...ENVIRONMENT)
+    .option(...CONFIG)
+    .addHelpText(
+      "after",
+      `
+Prints an ExecCredential with a private key and a certificate that is valid for
+12 hours. Its log is .palisade/cluster-access/<environment>.log.`,
+    )
+    .action(async (environment: string, options: ConfigOption) => {
+      const { credential } = require("./credential") as typeof import("./credential");
+      process.exitCode = await credential(selectionOf(environment, options));
+    });
+
+  access
+    .command("check")
+    .description("show what this machine needs to reach the API; up runs it first")
+    .argument(...ENVIRONMENT)
+    .option(...CONFIG)
+    .addHelpText("after", "\nExample:\n  npm run cluster-access -- check staging")
+    .action(async (environment: string, options: ConfigOption) => {
+      const { check } = require("./readiness") as typeof import("./readiness");
+      process.exitCode = await check(selectionOf(environment, options));
+    });
+
+  access
+    .command("wait")
+    .description("wait until the API is ready and this machine can reach it")
+    .argument(...ENVIRONMENT)
+    .addOption(new Option("--minutes <minutes>", "how long to wait at most").default(20).argParser(Number))
+    .option(...CONFIG)
+    .addHelpText("after", "\nExample:\n  npm run cluster-access -- wait staging --minutes 5")
+    .action(async (environment: string, options: ConfigOption & { readonly minutes: number }) => {
+      const { wait } = require("./readiness") as typeof import("./readiness");
+      process.exitCode = await wait(selectionOf(environment, options), options.minutes);
+    });
+
+  access
+    .command("listen")
+    .description("keep the connection open; credential starts it, and it stops by itself")
+    .argument("<environment>", "name of the stack, which names the log file")
+    .requiredOption("--port <port>", "local port to listen on", port)
+    .requiredOption("--to <host:port>", "address of the API", place)
+    .option("--bastion <instance>", "instance ids of the bastions, separated by commas")
+    .option("--region <region>", "region of the bastion")
+    .option("--document <name>", "Session Manager document for the tunnel")
+    .addHelpText("after", "\nExample:\n  npm run cluster-access -- listen staging --port 20565 --to 10.20.0.5:6443")
+    .action(async (environment: string, options: ListenOptions, command: Command) => {
+      const { listen } = require("./listen") as typeof import("./listen");
+      process.exitCode = await listen(environment, options.port, routeOf(options, command));
+    });
+}
+
+interface ListenOptions {
+  readonly port: number;
+  readonly to: Place;
+  readonly bastion?: string;
+  readonly region?: string;
+  readonly document?: string;
+}
+
+function port(text: string): number {
+  const number = Number(text);
+  if (Number.isInteger(number) && number > 0 && number < 65_536) return number;
+  throw new InvalidArgumentError("Must be a port, from 1 to 65535.");
+}
+
+function place(text: string): Place {
+  const [, host = "", number = ""] = /^([^:]+):(\d+)$/.exec(text) ?? [];
+  return { host, port: port(number) };
+}
+
+function routeOf({ to, bastion, region, document }: ListenOptions, command: Command): Route {
+  if (bastion !== undefined && region !== undefined && document !== undefined) {
+    return { session: { ...to, bastions: bastion.split(","), region, document } };
+  }
+  if (bastion ?? region ?? document)
+    return command.error("error: --bastion, --region and --document must be used together");
+  return { direct: to };
+}

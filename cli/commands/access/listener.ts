@@ -1,0 +1,49 @@
+/** Starts `cluster-access listen` in the background. */
+import { fork } from "node:child_process";
+import type { Listener } from "../../../operations/access/local-port";
+import type { Route } from "../../../operations/access/routes";
+import { ExpectedError } from "../../lib/exit";
+import type { Started } from "./listen";
+import type { AccessLog } from "./log";
+
+export function createListener(environment: string, log: AccessLog): Listener {
+  return {
+    caller: callerOf(process.env),
+    start: (port, route) => startListener(environment, port, route, log),
+    log: (text) => log.write(text),
+  };
+}
+
+/** The process that asked for the credential. cli/start.mjs runs in between, and passes its id on. */
+function callerOf(variables: NodeJS.ProcessEnv): number {
+  return Number(variables["PALISADE_CALLER"] ?? process.ppid);
+}
+
+/** Resolves when the new process is connected, or when another one already listens. */
+async function startListener(environment: string, port: number, route: Route, log: AccessLog): Promise<void> {
+  const args = ["cluster-access", "listen", environment, "--port", String(port), ...argumentsOf(route)];
+  log.write(`starts ${args.join(" ")}`);
+  const child = fork(process.argv[1] ?? "", args, {
+    // In its own process group, because the engine kills the provider's group. Without output streams, because callers wait until those are closed.
+    detached: true,
+    stdio: ["ignore", "ignore", "ignore", "ipc"],
+  });
+  const started = await new Promise<Started>((resolve) => {
+    child.once("message", (message) => resolve(message as Started));
+    child.once("error", ({ message }) => resolve({ state: "failed", problem: message }));
+    child.once("exit", (code) =>
+      resolve({ state: "failed", problem: `cluster-access listen exited with code ${code}` }),
+    );
+  });
+  if (child.connected) child.disconnect();
+  child.unref();
+  if (started.state === "failed") throw new ExpectedError(started.problem);
+}
+
+function argumentsOf(route: Route): readonly string[] {
+  const { host, port } = "direct" in route ? route.direct : route.session;
+  const to = ["--to", `${host}:${port}`];
+  if ("direct" in route) return to;
+  const { bastions, region, document } = route.session;
+  return [...to, "--bastion", bastions.join(","), "--region", region, "--document", document];
+}

@@ -1,0 +1,23 @@
+/** `pulumi up` runs `check` before it creates anything, and `wait` before the first Kubernetes object. */
+import { openAsOperator } from "../../../operations/access/operator";
+import { checkAccess, waitForApi } from "../../../operations/access/readiness";
+import { type EnvironmentSelection, loadEnvironment } from "../../lib/environment";
+import { ExitCode } from "../../lib/exit";
+import { createListener } from "./listener";
+import { AccessLog } from "./log";
+
+export async function check(selection: EnvironmentSelection): Promise<number> {
+  const { config, plan } = loadEnvironment(selection);
+  await checkAccess(config, plan, print);
+  return ExitCode.passed;
+}
+
+export async function wait(selection: EnvironmentSelection, minutes: number): Promise<number> {
+  const listener = createListener(selection.environment, new AccessLog(selection.environment, "credential"));
+  await waitForApi(() => openAsOperator(loadEnvironment(selection), listener), minutes, print);
+  return ExitCode.passed;
+}
+
+function print(line: string): void {
+  process.stdout.write(`${line}\n`);
+}

@@ -1,0 +1,84 @@
+/** What a Talos disk boots, from its EFI partition. Names and paths are those of Talos' bootloader package. */
+import type { X509Certificate } from "node:crypto";
+import { render } from "../../../config/read/secret-text";
+import type { ImageContents } from "../../../config/schema/image-contents";
+import { ExpectedError } from "../../lib/exit";
+import { type Disk, describeDamage } from "./disk";
+import { Fat, type FatFile } from "./fat";
+import type { Partition } from "./partitions";
+
+export interface BootFiles {
+  readonly architecture: ImageContents["architecture"];
+  readonly hasBiosLoader: boolean;
+  /** The unified kernel image. A disk that boots only with GRUB has none. */
+  readonly kernel?: Kernel;
+}
+
+interface Kernel {
+  readonly version: string | undefined;
+  readonly platform: string | undefined;
+  /** The Authenticode signatures, which contain their certificates. */
+  readonly signatures: Buffer;
+}
+
+const LOADERS = { amd64: "bootx64.efi", arm64: "bootaa64.efi" } as const;
+const MAX_PART = 64 * 1024;
+
+export function readBootFiles(disk: Disk, partitions: readonly Partition[]): BootFiles {
+  const find = (label: string): Partition | undefined => partitions.find(({ name }) => name === label);
+  const efi = find("EFI");
+  const fat = efi && Fat.open(disk, efi);
+  const loaders = fat?.list("efi", "boot").map(({ name }) => name) ?? [];
+  const architecture = (["amd64", "arm64"] as const).find((one) => loaders.includes(LOADERS[one]));
+  if (fat === undefined || architecture === undefined || find("META") === undefined) {
+    throw new ExpectedError(
+      `${disk.name}: is not a Talos disk, which has a partition META and a boot loader in a partition EFI; use Talos' image for AWS, such as aws-amd64.raw.xz`,
+    );
+  }
+  const file = fat.list("efi", "linux").find(({ name }) => /^talos-.*\.efi$/.test(name));
+  const hasBiosLoader = architecture === "amd64" && find("BIOS") !== undefined;
+  return { architecture, hasBiosLoader, ...(file && { kernel: readKernel(disk, fat, file) }) };
+}
+
+/** A unified kernel image is a PE32+ program with os-release and the command line as sections. */
+function readKernel(disk: Disk, fat: Fat, file: FatFile): Kernel {
+  const read = (position: number, length: number): Buffer => fat.read(file, position, Math.min(length, MAX_PART));
+  const header = read(read(0x3c, 4).readUInt32LE(), MAX_PART);
+  if (header.length < 176 || header.toString("latin1", 0, 4) !== "PE\0\0") {
+    throw describeDamage(disk, "its kernel is not an EFI program");
+  }
+  const table = header.subarray(24 + header.readUInt16LE(20));
+  const sections = Array.from({ length: header.readUInt16LE(6) }, (_, index) => table.subarray(index * 40));
+  const readSection = (name: string): string => {
+    const section = sections.find((one) => one.length >= 40 && one.toString("latin1", 0, 8).split("\0")[0] === name);
+    return section === undefined ? "" : String(read(section.readUInt32LE(20), section.readUInt32LE(8)));
+  };
+  return {
+    version: /^VERSION_ID="?([\w.+-]+)/m.exec(readSection(".osrel"))?.[1],
+    platform: /(?:^|\s)talos\.platform=([\w-]+)/.exec(readSection(".cmdline"))?.[1],
+    signatures: read(header.readUInt32LE(168), header.readUInt32LE(172)),
+  };
+}
+
+/** Why nodes could not boot the disk as `contents` describes it. The firmware verifies the signature itself. */
+export function listMismatches(
+  { architecture, kernel }: BootFiles,
+  contents: ImageContents,
+  certificate: X509Certificate | undefined,
+): readonly string[] {
+  const { version = contents.version, platform = "aws" } = kernel ?? {};
+  const signatures = kernel?.signatures ?? Buffer.alloc(0);
+  return [
+    architecture !== contents.architecture &&
+      `is for ${architecture}, and its nodes are ${contents.architecture}; use the ${contents.architecture} image, or name another pool with --pool`,
+    version !== contents.version &&
+      `has Talos ${render(version)} instead of ${contents.version}; use an image of that release, or name its own with --talos`,
+    platform !== "aws" &&
+      `is for the platform ${render(platform)}, on which Talos reads no user data from EC2; use the image for aws`,
+    certificate !== undefined &&
+      !signatures.includes(certificate.raw) &&
+      (signatures.length === 0
+        ? "has no signed kernel; use a Secure Boot image, such as aws-amd64-secureboot.raw.xz"
+        : "has a kernel that is signed with another certificate; name that one with --signing-cert"),
+  ].filter((problem) => problem !== false);
+}

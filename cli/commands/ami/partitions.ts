@@ -1,0 +1,56 @@
+/** Reads a GUID partition table (UEFI specification, chapter 5). */
+import { crc32 } from "node:zlib";
+import { ExpectedError } from "../../lib/exit";
+import { type Disk, describeDamage, type Range, readDisk } from "./disk";
+
+export interface Partition extends Range {
+  readonly name: string;
+}
+
+const SECTOR = 512;
+
+/** The table's backup is in the disk's last sector, so a disk with both copies is complete. */
+export function readPartitions(disk: Disk): readonly Partition[] {
+  if (!hasHeader(disk, SECTOR)) {
+    throw new ExpectedError(
+      hasHeader(disk, 4096)
+        ? `${disk.name}: has sectors of 4096 bytes, and EBS volumes have 512; build it without diskImage.sectorSize`
+        : `${disk.name}: is not a disk image with a GUID partition table; use Talos' image for AWS, such as aws-amd64.raw.xz`,
+    );
+  }
+  const { other, entries } = readTable(disk, SECTOR);
+  if (other + SECTOR > disk.bytes) throw describeDamage(disk, `it has ${disk.bytes} of ${other + SECTOR} bytes`);
+  readTable(disk, other);
+  const partitions = entries
+    .filter((entry) => entry.subarray(0, 16).some(Boolean))
+    .map((entry) => ({
+      name: entry.toString("utf16le", 56, 128).split("\0")[0] ?? "",
+      start: readOffset(entry, 32),
+      end: readOffset(entry, 40) + SECTOR,
+    }));
+  if (partitions.some(({ start, end }) => start >= end || end > other)) {
+    throw describeDamage(disk, "a partition is outside the disk");
+  }
+  return partitions;
+}
+
+function hasHeader(disk: Disk, position: number): boolean {
+  return disk.bytes >= position + SECTOR && readDisk(disk, position, 8).toString("latin1") === "EFI PART";
+}
+
+function readTable(disk: Disk, position: number): { readonly other: number; readonly entries: readonly Buffer[] } {
+  const header = readDisk(disk, position, SECTOR);
+  const damage = describeDamage(disk, "a partition table has a wrong checksum");
+  const checksum = header.readUInt32LE(16);
+  header.writeUInt32LE(0, 16);
+  if (!hasHeader(disk, position) || crc32(header.subarray(0, header.readUInt32LE(12))) !== checksum) throw damage;
+  const [count, size] = [header.readUInt32LE(80), header.readUInt32LE(84)];
+  const table = readDisk(disk, readOffset(header, 72), count * size);
+  if (size < 128 || crc32(table) !== header.readUInt32LE(88)) throw damage;
+  const entries = Array.from({ length: count }, (_, index) => table.subarray(index * size, (index + 1) * size));
+  return { other: readOffset(header, 32), entries };
+}
+
+function readOffset(buffer: Buffer, at: number): number {
+  return Number(buffer.readBigUInt64LE(at)) * SECTOR;
+}

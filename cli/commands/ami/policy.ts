@@ -1,0 +1,55 @@
+/** The IAM policy of `ami`. It is not the deploy role's: whoever has it decides what nodes boot. */
+import type { StackConfig } from "../../../config/schema/schema";
+import { ENVIRONMENT_TAG } from "../../../model/deploy-role/grant";
+import type { PolicyDocument, Statement } from "../../../model/iam/iam-document";
+import { clusterTags, partitionOf } from "../../../model/names";
+import { VERSION_TAG } from "./tags";
+
+/** Every principal of the account may use this key through EC2, and so may Auto Scaling. */
+export const DEFAULT_KEY = "alias/aws/ebs";
+
+/** As in "Control access to EBS direct APIs using IAM" in the EBS User Guide. */
+const KEY_USE = ["CreateGrant", "Decrypt", "Encrypt", "GenerateDataKey*", "ReEncrypt*"].map((name) => `kms:${name}`);
+
+export function buildAmiPolicy(config: StackConfig, key: string): PolicyDocument {
+  const { account, environment } = config;
+  const { id, region } = account;
+  const prefix = `arn:${partitionOf(region)}`;
+  const [snapshots, images] = [`${prefix}:ec2:${region}::snapshot/*`, `${prefix}:ec2:${region}::image/*`];
+  const alias = /alias\/.+/.exec(key)?.[0];
+  const keyPrefix = key.startsWith("arn:") ? key.split(":", 5).join(":") : `${prefix}:kms:${region}:${id}`;
+  const keys = `${keyPrefix}:key/${alias === undefined ? key.split("/").at(-1) : "*"}`;
+  const byAlias = alias === undefined ? undefined : { "ForAnyValue:StringEquals": { "kms:ResourceAliases": alias } };
+  const tagged = (kind: "Request" | "Resource"): Statement["Condition"] => ({
+    StringEquals: { [`aws:${kind}Tag/${ENVIRONMENT_TAG}`]: environment },
+    // Any snapshot can be given the first two tags, but those of the cluster's volumes cannot lose theirs.
+    Null: {
+      [`aws:${kind}Tag/${VERSION_TAG}`]: "false",
+      ...Object.fromEntries(Object.keys(clusterTags(config)).map((tag) => [`aws:${kind}Tag/${tag}`, "true"])),
+    },
+  });
+  const allow = (
+    Sid: string,
+    Action: Statement["Action"],
+    Resource: Statement["Resource"],
+    Condition?: Statement["Condition"],
+  ): Statement => ({ Sid, Effect: "Allow", Action, Resource, ...(Condition && { Condition }) });
+  return {
+    Version: "2012-10-17",
+    Statement: [
+      allow("Find", ["ec2:DescribeImages", "ec2:DescribeSnapshots"], "*"),
+      allow("Start", "ebs:StartSnapshot", snapshots, tagged("Request")),
+      allow("Tag", "ec2:CreateTags", [snapshots, images], tagged("Request")),
+      allow("Register", "ec2:RegisterImage", images),
+      allow(
+        "UseOwn",
+        ["ebs:PutSnapshotBlock", "ebs:CompleteSnapshot", "ec2:RegisterImage", "ec2:DeleteSnapshot"],
+        snapshots,
+        tagged("Resource"),
+      ),
+      allow("DeregisterOwn", "ec2:DeregisterImage", images, tagged("Resource")),
+      allow("FindKey", "kms:DescribeKey", keys),
+      allow("UseKey", KEY_USE, keys, byAlias),
+    ],
+  };
+}

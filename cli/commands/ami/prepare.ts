@@ -1,0 +1,113 @@
+/** Reads or downloads the disk image, and checks all of it. */
+import { createHash, type X509Certificate } from "node:crypto";
+import { closeSync, createReadStream, statSync } from "node:fs";
+import { visible } from "../../../config/read/visible-text";
+import type { ImageContents } from "../../../config/schema/image-contents";
+import { ExpectedError } from "../../lib/exit";
+import { callersPath } from "../../lib/root";
+import { codeOf } from "../../lib/system";
+import { tell } from "../../lib/terminal";
+import { chooseBlocks } from "./blocks";
+import { type BootFiles, listMismatches, readBootFiles } from "./boot-files";
+import { BLOCK_BYTES, GIB } from "./disk";
+import { type Download, Factory } from "./factory";
+import { readPartitions } from "./partitions";
+import { formatMiB, trackProgress } from "./progress";
+import { parseCertificate, type Request } from "./request";
+import { type Unpacked, unpack } from "./unpack";
+
+export interface Resolved extends Request {
+  /** With Secure Boot. */
+  readonly certificate: X509Certificate | undefined;
+}
+
+export interface Prepared {
+  /** The caller closes it. */
+  readonly disk: Unpacked;
+  /** Of the download, or of the file if --sha256 asks for it. */
+  readonly sha256: string | undefined;
+  readonly boot: BootFiles;
+  readonly blocks: readonly number[];
+}
+
+/** Adds what only the factory knows: the schematic's ID and extensions, and the certificate. */
+export async function resolveRequest(request: Request): Promise<Resolved> {
+  const { source, contents } = request;
+  if ("file" in source) return request;
+  const factory = new Factory(request.factory);
+  const { id, extensions } = await factory.getSchematic(
+    "id" in source ? source.id : await factory.createSchematic(source.text),
+  );
+  const { version, architecture, ...features } = contents;
+  let { certificate } = request;
+  if (contents.secureBoot && certificate === undefined) {
+    certificate = parseCertificate(await factory.getSigningCertificate());
+    if (certificate === undefined) {
+      throw new ExpectedError(`${request.factory}: has no valid signing certificate; name it with --signing-cert`);
+    }
+  }
+  const complete: ImageContents = { version, architecture, schematic: id, extensions: [...extensions], ...features };
+  return { ...request, contents: complete, certificate };
+}
+
+export async function prepareDisk(request: Resolved): Promise<Prepared> {
+  const { source, contents, certificate, target } = request;
+  const factory = "file" in source ? undefined : new Factory(request.factory);
+  if (factory !== undefined) tell(`Requesting the image from ${request.factory}, which may have to build it first`);
+  const published = await factory?.getChecksum(contents);
+  const { name, chunks, bytes } = "file" in source ? openFile(source.file) : await download(request);
+  const show = trackProgress(factory === undefined ? "Reading" : "Downloading", bytes);
+  // Hashing takes most of the time for a raw file.
+  const hash = (factory ?? request.sha256) === undefined ? undefined : createHash("sha256");
+  async function* read(): AsyncIterable<Uint8Array> {
+    let done = 0;
+    for await (const chunk of chunks) {
+      done += chunk.length;
+      hash?.update(chunk);
+      show(done);
+      yield chunk;
+    }
+  }
+  const disk = await unpack({ name, chunks: read() }, target.volumeGiB * GIB);
+  try {
+    const sha256 = hash?.digest("hex");
+    const wrong = [request.sha256, published].find((digest) => digest !== undefined && digest !== sha256);
+    if (wrong !== undefined) {
+      throw new ExpectedError(`${name}: has the SHA-256 ${sha256} instead of ${wrong}; don't use this image`);
+    }
+    const partitions = readPartitions(disk);
+    const boot = readBootFiles(disk, partitions);
+    const problems = listMismatches(boot, contents, certificate);
+    if (problems.length > 0) throw new ExpectedError(problems.map((problem) => `${name}: ${problem}`).join("\n"));
+    const blocks = chooseBlocks(disk, partitions);
+    const origins = [request.sha256 && "--sha256", published && "the factory's checksum"].filter(Boolean);
+    const result = origins.length > 0 ? `matches ${origins.join(" and ")}` : "not compared: the factory publishes none";
+    tell(sha256 === undefined ? "The file's origin is not checked: add --sha256." : `SHA-256 ${sha256} (${result})`);
+    tell(
+      boot.kernel?.version === undefined
+        ? `The disk is complete and for ${boot.architecture}. It has no unified kernel image, so its release and platform are not checked.`
+        : `The disk is complete, and has Talos ${boot.kernel.version} for ${boot.architecture}.`,
+    );
+    tell(`${formatMiB(blocks.length * BLOCK_BYTES)} of its ${formatMiB(disk.bytes)} are in use.`);
+    return { disk, sha256, boot, blocks };
+  } catch (error) {
+    closeSync(disk.descriptor);
+    throw error;
+  }
+}
+
+function download({ factory, contents }: Resolved): Promise<Download> {
+  return new Factory(factory).download(contents);
+}
+
+function openFile(file: string): Download {
+  const [name, path] = [visible(file), callersPath(file)];
+  async function* read(): AsyncIterable<Uint8Array> {
+    try {
+      yield* createReadStream(path, { highWaterMark: BLOCK_BYTES });
+    } catch (error) {
+      throw new ExpectedError(`${name}: cannot be read (${codeOf(error)}); check the file and its disk`);
+    }
+  }
+  return { name, chunks: read(), bytes: statSync(path).size };
+}

@@ -1,0 +1,22 @@
+/** Progress of a transfer, on standard error. */
+import { progress, tell } from "../../lib/terminal";
+
+export function formatMiB(bytes: number): string {
+  return `${Math.ceil(bytes / 1024 ** 2)} MiB`;
+}
+
+/** A terminal gets one line that changes, and a log one line for each quarter. The result takes the bytes so far. */
+export function trackProgress(verb: string, total: number | undefined): (done: number) => void {
+  let [shownAt, quarters] = [0, 0];
+  return (done) => {
+    const share = total === undefined ? "" : ` of ${formatMiB(total)} (${Math.floor((100 * done) / total)}%)`;
+    const line = `${verb}: ${formatMiB(done)}${share}`;
+    const reached = total === undefined ? 0 : Math.floor((4 * done) / total);
+    if (reached > quarters && (reached === 4 || process.stderr.isTTY !== true)) tell(line);
+    else if (Date.now() - shownAt >= 200) {
+      progress(line);
+      shownAt = Date.now();
+    }
+    quarters = reached;
+  };
+}

@@ -1,0 +1,205 @@
+/** Uploads a disk through the EBS direct APIs, registers it as an AMI, and removes both unless that succeeds. */
+import { createHash } from "node:crypto";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { EBS } from "@aws-sdk/client-ebs";
+import type { Image as Ami, BootModeValues, EC2 } from "@aws-sdk/client-ec2";
+import { visible } from "../../../config/read/visible-text";
+import type { ImageContents } from "../../../config/schema/image-contents";
+import { ignoreMissing } from "../../../operations/aws-error";
+import { messageOf } from "../../../operations/step-error";
+import { ExpectedError } from "../../lib/exit";
+import { BLOCK_BYTES, type Disk, GIB, readDisk } from "./disk";
+
+export interface Publish {
+  readonly name: string;
+  readonly contents: ImageContents;
+  readonly tags: Readonly<Record<string, string>>;
+  readonly keyArn: string;
+  readonly bootMode: BootModeValues;
+  readonly uefiData: string | undefined;
+  readonly disk: Disk;
+  /** Indexes in ascending order. */
+  readonly blocks: readonly number[];
+}
+
+export interface Listener {
+  onBlock(done: number): void;
+  onMessage(text: string): void;
+}
+
+/** Blocks in flight, which are all that is in memory. */
+const CONCURRENCY = 8;
+/** EBS cancels a snapshot after this long without a block, also if the process is killed. It is the minimum. */
+const IDLE_MINUTES = 10;
+const WAIT_MINUTES = 30;
+const ROOT_DEVICE = "/dev/xvda";
+
+/** An account has at most one AMI of a name in a region. */
+export async function findOwnImage(ec2: EC2, name: string): Promise<Ami | undefined> {
+  const Filters = [{ Name: "name", Values: [name] }];
+  const { Images = [] } = await ec2.describeImages({ Owners: ["self"], Filters, IncludeDisabled: true });
+  return Images.find(({ State }) => State !== "deregistered");
+}
+
+export class Publication {
+  readonly #ebs: EBS;
+  readonly #ec2: EC2;
+  readonly #request: Publish;
+  readonly #listener: Listener;
+  readonly #stop = new AbortController();
+  #snapshotId: string | undefined;
+  #imageId: string | undefined;
+  readonly result: Promise<string>;
+
+  /** Starts at once. `result` is the AMI's ID, and rejects only after the cleanup. */
+  constructor(clients: { readonly ebs: EBS; readonly ec2: EC2 }, request: Publish, listener: Listener) {
+    this.#ebs = clients.ebs;
+    this.#ec2 = clients.ec2;
+    this.#request = request;
+    this.#listener = listener;
+    this.result = this.#publish().catch(async (error: unknown) => {
+      await this.#remove();
+      throw this.#stop.signal.aborted ? new ExpectedError("interrupted; no AMI was created") : error;
+    });
+  }
+
+  /** A call that creates something is not aborted, because its ID is needed to remove it. */
+  async cancel(): Promise<void> {
+    this.#stop.abort();
+    await this.result.catch(() => undefined);
+  }
+
+  async #publish(): Promise<string> {
+    const { name, keyArn, disk, blocks, tags } = this.#request;
+    const Tags = Object.entries(tags).map(([Key, Value]) => ({ Key, Value }));
+    const { SnapshotId = "" } = await this.#ebs.startSnapshot({
+      VolumeSize: Math.ceil(disk.bytes / GIB),
+      Description: name,
+      Encrypted: true,
+      KmsKeyArn: keyArn,
+      Timeout: IDLE_MINUTES,
+      Tags,
+    });
+    this.#snapshotId = SnapshotId;
+    await this.#ebs.completeSnapshot({
+      SnapshotId,
+      ChangedBlocksCount: blocks.length,
+      Checksum: await this.#upload(SnapshotId),
+      ChecksumAlgorithm: "SHA256",
+      ChecksumAggregationMethod: "LINEAR",
+    });
+    this.#listener.onMessage(`Waiting for the snapshot ${SnapshotId}`);
+    await this.#await(SnapshotId, "completed", async () => {
+      const [snapshot] = (await this.#ec2.describeSnapshots({ SnapshotIds: [SnapshotId] })).Snapshots ?? [];
+      return [snapshot?.State, snapshot?.StateMessage];
+    });
+    const imageId = await this.#register(SnapshotId, Tags);
+    await this.#await(imageId, "available", async () => {
+      const [image] = (await this.#ec2.describeImages({ ImageIds: [imageId] })).Images ?? [];
+      return [image?.State, image?.StateReason?.Message];
+    });
+    return imageId;
+  }
+
+  /** Returns the SHA-256 of the blocks' SHA-256s, with which EBS verifies that it has them all. */
+  async #upload(SnapshotId: string): Promise<string> {
+    const { disk, blocks } = this.#request;
+    const failed = new AbortController();
+    const total = createHash("sha256");
+    let [next, done] = [0, 0];
+    const work = async (): Promise<void> => {
+      const BlockData = Buffer.alloc(BLOCK_BYTES);
+      while (next < blocks.length && !failed.signal.aborted) {
+        this.#stop.signal.throwIfAborted();
+        // Nothing is awaited between taking a block and adding its checksum, so they are added in order.
+        const BlockIndex = blocks[next++] ?? 0;
+        const position = BlockIndex * BLOCK_BYTES;
+        readDisk(disk, position, Math.min(BLOCK_BYTES, disk.bytes - position)).copy(BlockData.fill(0));
+        const digest = createHash("sha256").update(BlockData).digest();
+        total.update(digest);
+        await this.#ebs.putSnapshotBlock(
+          {
+            SnapshotId,
+            BlockIndex,
+            BlockData,
+            DataLength: BLOCK_BYTES,
+            Checksum: digest.toString("base64"),
+            ChecksumAlgorithm: "SHA256",
+          },
+          { abortSignal: AbortSignal.any([this.#stop.signal, failed.signal]) },
+        );
+        this.#listener.onBlock(++done);
+      }
+    };
+    await Promise.all(Array.from({ length: CONCURRENCY }, () => work().catch((error) => failed.abort(error))));
+    failed.signal.throwIfAborted();
+    return total.digest("base64");
+  }
+
+  async #register(SnapshotId: string, Tags: NonNullable<Ami["Tags"]>): Promise<string> {
+    const { name, contents, bootMode, uefiData } = this.#request;
+    try {
+      const { ImageId = "" } = await this.#ec2.registerImage({
+        Name: name,
+        Description: `Talos ${contents.version} for ${contents.architecture}`,
+        Architecture: contents.architecture === "arm64" ? "arm64" : "x86_64",
+        VirtualizationType: "hvm",
+        EnaSupport: true,
+        ImdsSupport: "v2.0",
+        BootMode: bootMode,
+        ...(uefiData && { UefiData: uefiData }),
+        ...(contents.tpm && { TpmSupport: "v2.0" }),
+        RootDeviceName: ROOT_DEVICE,
+        BlockDeviceMappings: [
+          { DeviceName: ROOT_DEVICE, Ebs: { SnapshotId, VolumeType: "gp3", DeleteOnTermination: true } },
+        ],
+        TagSpecifications: [{ ResourceType: "image", Tags }],
+      });
+      this.#imageId = ImageId;
+      return ImageId;
+    } catch (error) {
+      // The name may be taken by an attempt whose response was lost, or by another run with the same input.
+      const found = await findOwnImage(this.#ec2, name).catch(() => undefined);
+      if (found?.ImageId === undefined) throw error;
+      if (found.BlockDeviceMappings?.some(({ Ebs }) => Ebs?.SnapshotId === SnapshotId)) this.#imageId = found.ImageId;
+      else await this.#remove();
+      return found.ImageId;
+    }
+  }
+
+  async #await(id: string, wanted: string, look: () => Promise<readonly (string | undefined)[]>): Promise<void> {
+    const end = Date.now() + WAIT_MINUTES * 60_000;
+    for (;;) {
+      // EC2 is eventually consistent, and may not know the ID yet.
+      const [state = "pending", reason] = (await look().catch(ignoreMissing)) ?? [];
+      this.#stop.signal.throwIfAborted();
+      if (state === wanted) return;
+      if (state !== "pending" || Date.now() > end) {
+        throw new ExpectedError(
+          `${id}: has the state ${state}${reason ? ` (${visible(reason)})` : ""}; check that you may use the KMS key, and try again`,
+        );
+      }
+      await sleep(3000, undefined, { signal: this.#stop.signal });
+    }
+  }
+
+  async #remove(): Promise<void> {
+    const [ImageId, SnapshotId] = [this.#imageId, this.#snapshotId];
+    [this.#imageId, this.#snapshotId] = [undefined, undefined];
+    const attempt = async (id: string, command: string, call: () => Promise<unknown>): Promise<void> => {
+      try {
+        await call();
+        this.#listener.onMessage(`Removed ${id}`);
+      } catch (error) {
+        const region = await this.#ec2.config.region();
+        this.#listener.onMessage(
+          `${id} is left: ${messageOf(error)}. Remove it with aws ec2 ${command} ${id} --region ${region}`,
+        );
+      }
+    };
+    if (ImageId) await attempt(ImageId, "deregister-image --image-id", () => this.#ec2.deregisterImage({ ImageId }));
+    if (SnapshotId) {
+      await attempt(SnapshotId, "delete-snapshot --snapshot-id", () => this.#ec2.deleteSnapshot({ SnapshotId }));
+    }
+  }
+}

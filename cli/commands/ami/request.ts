@@ -1,0 +1,150 @@
+/** Validates the options of `ami`, before any download or call to AWS. */
+import { X509Certificate } from "node:crypto";
+import { accessSync, constants, statSync } from "node:fs";
+import { readFileText } from "../../../config/read/file-text";
+import { render } from "../../../config/read/secret-text";
+import { contractOf, TALOS_IMAGE_SCHEMATIC } from "../../../config/schema/contracts";
+import { ECR_EXTENSION, type ImageContents } from "../../../config/schema/image-contents";
+import { EXTENSION_NAME, SCHEMATIC_ID } from "../../../config/schema/text-schema";
+import { ExpectedError } from "../../lib/exit";
+import type { ConfigOption } from "../../lib/options";
+import { callersPath } from "../../lib/root";
+import { codeOf } from "../../lib/system";
+import { isProtected, readSchematic } from "./factory";
+import { findTarget, type Stack, type Target } from "./stack";
+
+export interface AmiOptions extends ConfigOption {
+  readonly extension?: readonly string[];
+  readonly schematic?: string;
+  readonly file?: string;
+  readonly sha256?: string;
+  readonly pool?: string;
+  readonly talos?: string;
+  readonly secureBoot?: true;
+  readonly tpm?: true;
+  readonly signingCert?: string;
+  readonly kmsKey?: string;
+  readonly factory?: string;
+  readonly pin?: true;
+  readonly json?: true;
+  readonly printPolicy?: true;
+}
+
+export interface Request {
+  readonly target: Target;
+  /** Without what the factory adds. */
+  readonly contents: ImageContents;
+  readonly source: { readonly file: string } | { readonly id: string } | { readonly text: string };
+  readonly factory: string;
+  readonly sha256: string | undefined;
+  readonly certificate: X509Certificate | undefined;
+}
+
+type Reject = (option: string, wrong: string, fix: string, got?: string) => undefined;
+
+/** Throws ExpectedError with every problem. */
+export function readRequest(options: AmiOptions, stack: Stack): Request {
+  const { talos, workers, encryption, environment } = stack.config;
+  const { file, schematic, extension, factory = "https://factory.talos.dev", signingCert } = options;
+  const problems: string[] = [];
+  const reject: Reject = (option, wrong, fix, got) =>
+    void problems.push(`${option}: ${wrong}${got === undefined ? "" : `, got ${render(got)}`}; ${fix}`);
+
+  const target = findTarget(stack, options.pool);
+  if (target === undefined) {
+    reject("--pool", "is no worker pool", `use one of ${workers.map(({ name }) => name).join(", ")}`, options.pool);
+  }
+  const version = (options.talos ?? talos.version).replace(/^v?/, "v");
+  if (!/^v1\.\d{1,4}\.(?:0|[1-9]\d{0,3})$/.test(version) || contractOf(version) === undefined) {
+    reject("--talos", "is not a release that Palisade supports", `write it as ${talos.version}`, options.talos);
+  } else if (options.pin && version !== talos.version) {
+    const fix = `omit --pin: npx palisade upgrade ${environment} then writes the release and its AMIs together`;
+    reject("--pin", `needs an AMI of talos.version (${talos.version})`, fix, options.talos);
+  }
+  for (const name of extension?.filter((one) => !EXTENSION_NAME.test(one)) ?? []) {
+    reject("--extension", "is not the name of an extension", "write it as siderolabs/gvisor", name);
+  }
+  const sha256 = options.sha256?.toLowerCase();
+  if (sha256 !== undefined && !/^[0-9a-f]{64}$/.test(sha256)) {
+    reject("--sha256", "is not a SHA-256 digest", "write its 64 hexadecimal digits", sha256);
+  }
+  const url = URL.canParse(factory) ? new URL(factory) : undefined;
+  if (url === undefined || !isProtected(url) || `${url.username}${url.password}${url.search}${url.hash}` !== "") {
+    reject("--factory", "must be an https URL without a login or query", "write it as https://factory.example.com");
+  }
+  if (schematic !== undefined && (file ?? extension) !== undefined) {
+    reject("--schematic", `cannot be combined with ${file === undefined ? "--extension" : "--file"}`, "keep one");
+  }
+
+  // Other extensions or another release don't take away a protection.
+  const tpm = options.tpm ?? (encryption.diskKey === "tpm" || target?.current?.tpm === true);
+  const secureBoot = options.secureBoot ?? (tpm || signingCert !== undefined || target?.current?.secureBoot === true);
+  const certificate = signingCert === undefined ? undefined : readCertificate(signingCert, reject);
+  if (file !== undefined && secureBoot && signingCert === undefined) {
+    const fix = "name the one that signed the image: for Image Factory's, its /secureboot/signing-cert.pem";
+    reject("--signing-cert", "is required for Secure Boot with --file", fix);
+  }
+  const source = chooseSource(options, stack, target, reject);
+  if (problems.length > 0 || target === undefined || source === undefined) throw new ExpectedError(problems.join("\n"));
+  const contents: ImageContents = {
+    version,
+    architecture: target.architecture,
+    ...(file !== undefined && extension !== undefined && { extensions: [...new Set(extension)].sort() }),
+    ...(secureBoot && { secureBoot }),
+    ...(tpm && { tpm }),
+  };
+  return { target, contents, source, factory, sha256, certificate };
+}
+
+function chooseSource(
+  { file, schematic, extension }: AmiOptions,
+  { config }: Stack,
+  target: Target | undefined,
+  reject: Reject,
+): Request["source"] | undefined {
+  if (file !== undefined) {
+    try {
+      accessSync(callersPath(file), constants.R_OK);
+      if (statSync(callersPath(file)).isFile()) return { file };
+      return reject("--file", "is not a regular file", "name a disk image", file);
+    } catch (error) {
+      return reject("--file", `cannot be read (${codeOf(error)})`, "name a disk image that you can read", file);
+    }
+  }
+  if (extension !== undefined) {
+    // As in the official AMIs. Sorted, because the order is part of the schematic's ID.
+    const officialExtensions = [...new Set([...extension, ECR_EXTENSION])].sort();
+    return { text: JSON.stringify({ customization: { systemExtensions: { officialExtensions } } }) };
+  }
+  if (schematic !== undefined) return SCHEMATIC_ID.test(schematic) ? { id: schematic } : readFile(schematic, reject);
+  if (target === undefined) return undefined;
+  if (target.current?.schematic !== undefined) return { id: target.current.schematic };
+  if (target.current === undefined && !target.isUnknown) {
+    const hasOwnImage = config.workers[target.poolIndex ?? -1]?.image !== undefined;
+    return { id: hasOwnImage ? TALOS_IMAGE_SCHEMATIC : config.talos.schematic };
+  }
+  return reject(target.key, "is a custom AMI of an unknown schematic", "add --extension, --schematic or --file");
+}
+
+function readFile(file: string, reject: Reject): Request["source"] | undefined {
+  const read = readFileText(callersPath(file), "schematic");
+  if ("fault" in read) {
+    return reject("--schematic", `is no ID of 64 digits, and the file ${read.fault.wrong}`, read.fault.fix, file);
+  }
+  const parsed = readSchematic(read.text);
+  return "wrong" in parsed ? reject("--schematic", parsed.wrong, parsed.fix, file) : read;
+}
+
+function readCertificate(file: string, reject: Reject): X509Certificate | undefined {
+  const read = readFileText(callersPath(file), "PEM certificate");
+  if ("fault" in read) return reject("--signing-cert", read.fault.wrong, read.fault.fix, file);
+  return parseCertificate(read.text) ?? reject("--signing-cert", "is no certificate", "name one in PEM format", file);
+}
+
+export function parseCertificate(pem: string): X509Certificate | undefined {
+  try {
+    return new X509Certificate(pem);
+  } catch {
+    return undefined;
+  }
+}

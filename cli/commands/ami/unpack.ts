@@ -1,0 +1,152 @@
+/** Decompresses a disk image into a sparse file, so that all of it is checked before the upload starts. */
+import { spawn } from "node:child_process";
+import { createHash, randomUUID } from "node:crypto";
+import { once } from "node:events";
+import { closeSync, ftruncateSync, openSync, unlinkSync, writeSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { pipeline } from "node:stream/promises";
+import { createGunzip } from "node:zlib";
+import { ExpectedError } from "../../lib/exit";
+import { BLOCK_BYTES, type Disk, describeDamage } from "./disk";
+
+export interface Source {
+  readonly name: string;
+  /** Throws ExpectedError if it cannot be read to its end. */
+  readonly chunks: AsyncIterable<Uint8Array>;
+}
+
+export interface Unpacked extends Disk {
+  /** Of the disk's content, however it was compressed. */
+  readonly digest: string;
+  /** The indexes of the blocks that are not all zeros. */
+  readonly filled: ReadonlySet<number>;
+}
+
+type Chunks = AsyncIterable<Uint8Array>;
+type Sink = (chunks: Chunks) => Promise<void>;
+
+const MAGIC = { gzip: "1f8b", xz: "fd377a585a00", zstd: "28b52ffd" } as const;
+const ZEROS = Buffer.alloc(BLOCK_BYTES);
+
+/** The caller closes the descriptor. `maxBytes`: of the smallest volume that must hold the disk. */
+export async function unpack({ name, chunks }: Source, maxBytes: number): Promise<Unpacked> {
+  const descriptor = openScratchFile();
+  const content = createHash("sha256");
+  const filled = new Set<number>();
+  let bytes = 0;
+  const write: Sink = async (raw) => {
+    for await (const block of splitBlocks(raw)) {
+      if (bytes + block.length > maxBytes) {
+        throw new ExpectedError(
+          `${name}: is larger than its nodes' volume of ${maxBytes / 1024 ** 3} GiB; raise volume.sizeGiB`,
+        );
+      }
+      if (!block.equals(ZEROS.subarray(0, block.length))) {
+        filled.add(bytes / BLOCK_BYTES);
+        content.update(`${bytes}:`).update(block);
+        writeBlock(descriptor, block, bytes);
+      }
+      bytes += block.length;
+    }
+  };
+  const iterator = chunks[Symbol.asyncIterator]();
+  try {
+    const head = await readHead(iterator);
+    const all = (async function* (): Chunks {
+      for (let next: IteratorResult<Uint8Array> = { value: head }; !next.done; next = await iterator.next()) {
+        yield next.value;
+      }
+    })();
+    await decompress(name, head.toString("hex", 0, 6), all, write);
+    ftruncateSync(descriptor, bytes);
+    const digest = content.update(`${bytes}`).digest("hex");
+    return { name, descriptor, bytes, filled, digest };
+  } catch (error) {
+    closeSync(descriptor);
+    void iterator.return?.().catch(() => undefined);
+    throw error;
+  }
+}
+
+/** The file has no name once it is open, so nothing is left however the process ends. */
+function openScratchFile(): number {
+  const path = join(tmpdir(), `palisade-ami-${randomUUID()}`);
+  try {
+    const descriptor = openSync(path, "wx+", 0o600);
+    unlinkSync(path);
+    return descriptor;
+  } catch (error) {
+    throw describeScratchError(error);
+  }
+}
+
+function writeBlock(descriptor: number, block: Buffer, position: number): void {
+  try {
+    for (let done = 0; done < block.length; ) {
+      done += writeSync(descriptor, block, done, block.length - done, position + done);
+    }
+  } catch (error) {
+    throw describeScratchError(error);
+  }
+}
+
+function describeScratchError(error: unknown): ExpectedError {
+  const { code } = error as NodeJS.ErrnoException;
+  return new ExpectedError(`${tmpdir()}: cannot hold the unpacked image (${code}); free some space, or set TMPDIR`);
+}
+
+/** Enough to tell the format. */
+async function readHead(iterator: AsyncIterator<Uint8Array>): Promise<Buffer> {
+  let head = Buffer.alloc(0);
+  while (head.length < 6) {
+    const next = await iterator.next();
+    if (next.done) break;
+    head = Buffer.concat([head, next.value]);
+  }
+  return head;
+}
+
+/** Yields the same buffer again and again. Only the last block may be short. */
+async function* splitBlocks(chunks: Chunks): AsyncIterable<Buffer> {
+  const block = Buffer.alloc(BLOCK_BYTES);
+  let used = 0;
+  for await (const chunk of chunks) {
+    for (let offset = 0; offset < chunk.length; ) {
+      const part = chunk.subarray(offset, offset + BLOCK_BYTES - used);
+      block.set(part, used);
+      offset += part.length;
+      used = (used + part.length) % BLOCK_BYTES;
+      if (used === 0) yield block;
+    }
+  }
+  if (used > 0) yield block.subarray(0, used);
+}
+
+/** Each of the formats ends with a checksum, which its decompressor verifies. */
+async function decompress(name: string, magic: string, chunks: Chunks, write: Sink): Promise<void> {
+  if (magic.startsWith(MAGIC.xz)) return runDecompressor("xz", name, chunks, write);
+  if (magic.startsWith(MAGIC.zstd)) return runDecompressor("zstd", name, chunks, write);
+  if (!magic.startsWith(MAGIC.gzip)) return write(chunks);
+  await pipeline(chunks, createGunzip({ chunkSize: BLOCK_BYTES }), write).catch((error: NodeJS.ErrnoException) => {
+    throw error.code?.startsWith("Z_") ? describeDamage({ name }, `gzip: ${error.message}`) : error;
+  });
+}
+
+/** Node 20 has neither format. */
+async function runDecompressor(program: string, name: string, chunks: Chunks, write: Sink): Promise<void> {
+  const child = spawn(program, ["--decompress", "--stdout"], { stdio: ["pipe", "pipe", "ignore"] });
+  await once(child, "spawn").catch(() => {
+    throw new ExpectedError(`${name}: needs the program ${program}; install it, or decompress the file elsewhere`);
+  });
+  const closed = once(child, "close");
+  const results = await Promise.allSettled([pipeline(chunks, child.stdin), write(child.stdout)]);
+  const [code] = await closed;
+  // A broken pipe only follows from another failure.
+  for (const result of results) {
+    if (result.status === "rejected" && result.reason instanceof ExpectedError) throw result.reason;
+  }
+  if (code !== 0 || results.some(({ status }) => status === "rejected")) {
+    throw describeDamage({ name }, `${program} cannot decompress it`);
+  }
+}

@@ -1,0 +1,32 @@
+/** `npm run restore`: gives a backup to a person who has its identity. */
+import { text } from "node:stream/consumers";
+import { loadEnvironment } from "../../lib/environment";
+import { ExitCode, ExpectedError } from "../../lib/exit";
+import { selectionOf } from "../../lib/options";
+import { tell } from "../../lib/terminal";
+import { refuseExisting, streamToNewFile } from "../secrets/private-file";
+import { firstSound, type SourceOptions } from "./source";
+
+export interface RestoreOptions extends SourceOptions {
+  readonly output: string;
+}
+
+export async function restore(environment: string, options: RestoreOptions): Promise<number> {
+  const { output, secrets } = options;
+  const { config } = loadEnvironment(selectionOf(environment, options));
+  const isPiped = output === "-";
+  // Damage may show only at the end of a snapshot, when its reader would have most of it.
+  if (isPiped && (!secrets || process.stdout.isTTY)) {
+    throw new ExpectedError("--output: - is only for --secrets into a pipe; name a new file");
+  }
+  if (!isPiped) refuseExisting(output);
+  const source = await firstSound(config, options, async ({ store, backup, manifest, decrypter }) => {
+    const content = store[secrets ? "secrets" : "snapshot"](backup, manifest, decrypter);
+    if (isPiped) process.stdout.write(await text(content));
+    else await streamToNewFile(output, content);
+  });
+  const { talos, kubernetes } = source.manifest;
+  tell(`Restored ${source.backup.id}, of Talos ${talos} and Kubernetes ${kubernetes}.`);
+  if (!isPiped) tell(`${output} is not encrypted: delete it when you are done.`);
+  return ExitCode.passed;
+}

@@ -1,0 +1,84 @@
+/** The state bucket and its key. Settings that exist are kept, and missing ones are added. */
+import type { BucketLocationConstraint, LifecycleRule } from "@aws-sdk/client-s3";
+import type { StackConfig } from "../../../config/schema/schema";
+import { AwsError, ignoreMissing } from "../../../operations/aws-error";
+import { ExpectedError } from "../../lib/exit";
+import type { Backend } from "./backend";
+import { buildBucketStatements, parseDocument } from "./documents";
+import type { Key } from "./key";
+import { planIf, type Step } from "./step";
+
+const BLOCKED = { BlockPublicAcls: true, IgnorePublicAcls: true, BlockPublicPolicy: true, RestrictPublicBuckets: true };
+
+const OLD_VERSIONS: LifecycleRule = {
+  ID: "old-versions",
+  Status: "Enabled",
+  Filter: { Prefix: ".pulumi/" },
+  NoncurrentVersionExpiration: { NoncurrentDays: 90 },
+  AbortIncompleteMultipartUpload: { DaysAfterInitiation: 7 },
+};
+
+export async function planBucket(config: StackConfig, backend: Backend, key: Key): Promise<readonly Step[]> {
+  const { s3, bucket } = backend;
+  const objects = await backend.list("");
+  const [encryption, access, versioning, lifecycle, policy] =
+    objects === undefined
+      ? []
+      : await Promise.all([
+          s3.getBucketEncryption(bucket).catch(ignoreMissing),
+          s3.getPublicAccessBlock(bucket).catch(ignoreMissing),
+          s3.getBucketVersioning(bucket),
+          s3.getBucketLifecycleConfiguration(bucket).catch(ignoreMissing),
+          s3.getBucketPolicy(bucket).catch(ignoreMissing),
+        ]);
+  const [rule] = encryption?.ServerSideEncryptionConfiguration?.Rules ?? [];
+  const keyInUse = rule?.ApplyServerSideEncryptionByDefault?.KMSMasterKeyID;
+  const keySteps = await key.plan(keyInUse);
+  const isInUse = objects !== undefined && objects.length > 0;
+  // Others may depend on the settings of a bucket that the team has named.
+  if (config.account.stateBucket !== undefined && isInUse) {
+    if (keyInUse !== undefined) return keySteps;
+    throw new ExpectedError(
+      `account.stateBucket: has objects but no KMS key, got ${bucket.Bucket}; set its default encryption, or name a new bucket`,
+    );
+  }
+  const { Statement, ...rest } = parseDocument(policy?.Policy);
+  const missing = buildBucketStatements(config, bucket.Bucket).filter(
+    ({ Sid }) => !Statement.some((one) => one.Sid === Sid),
+  );
+  const blocks = Object.values(access?.PublicAccessBlockConfiguration ?? {}).filter((value) => value === true);
+  return [
+    ...keySteps,
+    ...planIf(objects === undefined, `Create the state bucket ${bucket.Bucket}`, () =>
+      create(backend, config.account.region),
+    ),
+    ...planIf(blocks.length < Object.keys(BLOCKED).length, "Block public access to the state bucket", () =>
+      s3.putPublicAccessBlock({ ...bucket, PublicAccessBlockConfiguration: BLOCKED }),
+    ),
+    ...planIf(versioning?.Status !== "Enabled", "Enable versioning of the state bucket", () =>
+      s3.putBucketVersioning({ ...bucket, VersioningConfiguration: { Status: "Enabled" } }),
+    ),
+    ...planIf(keyInUse === undefined, `Encrypt the state bucket with ${key.alias}`, () => {
+      const ApplyServerSideEncryptionByDefault = { SSEAlgorithm: "aws:kms", KMSMasterKeyID: key.arn } as const;
+      const Rules = [{ ApplyServerSideEncryptionByDefault, BucketKeyEnabled: true }];
+      return s3.putBucketEncryption({ ...bucket, ServerSideEncryptionConfiguration: { Rules } });
+    }),
+    // In a bucket that is in use, a new rule would delete history at once.
+    ...planIf(lifecycle === undefined && !isInUse, "Keep old versions of the state for 90 days", () =>
+      s3.putBucketLifecycleConfiguration({ ...bucket, LifecycleConfiguration: { Rules: [OLD_VERSIONS] } }),
+    ),
+    ...planIf(missing.length > 0, "Deny plain HTTP and the deletion of versions in the state bucket", () =>
+      s3.putBucketPolicy({ ...bucket, Policy: JSON.stringify({ ...rest, Statement: [...Statement, ...missing] }) }),
+    ),
+  ];
+}
+
+async function create({ s3, bucket: { Bucket } }: Backend, region: string): Promise<void> {
+  // S3 rejects us-east-1 as a constraint.
+  const CreateBucketConfiguration =
+    region === "us-east-1" ? undefined : { LocationConstraint: region as BucketLocationConstraint };
+  await s3.createBucket({ Bucket, CreateBucketConfiguration }).catch((error: unknown) => {
+    // The SDK has repeated a request whose response was lost.
+    if (!(error instanceof AwsError && error.code === "BucketAlreadyOwnedByYou")) throw error;
+  });
+}

@@ -1,0 +1,206 @@
+/** The deploy role, its policies and the permissions boundaries. */
+import { IAM, paginateListAttachedRolePolicies } from "@aws-sdk/client-iam";
+import type { StackConfig } from "../../../config/schema/schema";
+import { deployRoleArns } from "../../../model/arns";
+import { buildInlinePolicy, nameInlinePolicy } from "../../../model/deploy-role/team-permissions";
+import { physicalName } from "../../../model/names";
+import { ignoreMissing } from "../../../operations/aws-error";
+import type { Caller } from "../../../operations/aws-identity";
+import { collect, connect } from "../../lib/aws/client";
+import { ExpectedError } from "../../lib/exit";
+import {
+  buildTrustStatement,
+  type Document,
+  isEquivalent,
+  type ManagedPolicy,
+  parseDocument,
+  toDocument,
+} from "./documents";
+import { planIf, type Step } from "./step";
+
+/** IAM's limit for a managed policy. */
+const MOST_VERSIONS = 5;
+/** For people who run plain `pulumi up`, whose session nothing renews. */
+const LONGEST_SESSION_SECONDS = 4 * 3600;
+
+export interface Trust {
+  /** Added to the trust policy, also to that of an existing role. Nobody is ever removed. */
+  readonly named: readonly string[];
+  /** Whom a new role trusts if nobody is named. */
+  readonly findDefault: () => Promise<readonly string[]>;
+}
+
+/** `render` is called again when a step runs, because only then are the keys' ARNs known. */
+export async function planIam(
+  config: StackConfig,
+  render: () => readonly ManagedPolicy[],
+  trust: Trust,
+): Promise<readonly Step[]> {
+  const iam = connect(IAM, config.account);
+  const policies = render();
+  const attached = policies.filter(({ isBoundary }) => !isBoundary).map(({ arn }) => arn);
+  const { permissionsBoundaryArn, podBoundaryArn, deployBoundaryArn } = config.account;
+  const steps = await Promise.all([
+    ...policies.map((policy, index) => planPolicy(iam, policy, () => JSON.stringify(render()[index]?.document))),
+    ...deployRoleArns(config).map((role) => planRole(iam, config, role, attached, trust)),
+    ...[permissionsBoundaryArn, podBoundaryArn, deployBoundaryArn].map(async (PolicyArn) => {
+      if (PolicyArn === undefined || policies.some(({ arn }) => arn === PolicyArn)) return [];
+      if (await iam.getPolicy({ PolicyArn }).catch(ignoreMissing)) return [];
+      throw new ExpectedError(
+        `the boundary ${PolicyArn} does not exist; create it, or use the name from docs/guides/iam.md`,
+      );
+    }),
+  ]);
+  return steps.flat();
+}
+
+/** The caller as a trust policy names it. A session's ARN lacks the path of its role. */
+export async function findPrincipal({ account }: StackConfig, { arn, type, name }: Caller): Promise<string> {
+  if (type === "user") return arn;
+  if (type === "assumed-role") return (await connect(IAM, account).getRole({ RoleName: name })).Role?.Arn ?? "";
+  throw new ExpectedError(`${arn} cannot assume the deploy role; name the IAM user or role that deploys with --trust`);
+}
+
+async function planPolicy(
+  iam: IAM,
+  { name, arn: PolicyArn, document }: ManagedPolicy,
+  render: () => string,
+): Promise<readonly Step[]> {
+  const VersionId = (await iam.getPolicy({ PolicyArn }).catch(ignoreMissing))?.Policy?.DefaultVersionId;
+  if (VersionId === undefined) {
+    return [
+      {
+        text: `Create the policy ${name}`,
+        run: () => iam.createPolicy({ PolicyName: name, PolicyDocument: render() }),
+      },
+    ];
+  }
+  const current = parseDocument((await iam.getPolicyVersion({ PolicyArn, VersionId })).PolicyVersion?.Document);
+  return planIf(
+    !isEquivalent(current, document),
+    `Update the policy ${name} (${describeChange(current, document)})`,
+    async () => {
+      const { Versions = [] } = await iam.listPolicyVersions({ PolicyArn });
+      const unused = Versions.filter((one) => !one.IsDefaultVersion).map((one) => Number(one.VersionId?.slice(1)));
+      if (Versions.length >= MOST_VERSIONS)
+        await iam.deletePolicyVersion({ PolicyArn, VersionId: `v${Math.min(...unused)}` });
+      await iam.createPolicyVersion({ PolicyArn, PolicyDocument: render(), SetAsDefault: true });
+    },
+  );
+}
+
+function describeChange(before: Document, after: Document): string {
+  const listAllowed = ({ Statement }: Document) =>
+    new Set(Statement.flatMap(({ Effect, Action = [] }) => (Effect === "Allow" ? Action : [])));
+  const compare = (verb: string, one: Document, other: Document) => {
+    const known = listAllowed(other);
+    const actions = [...listAllowed(one)].filter((action) => !known.has(action));
+    const more = actions.length > 4 ? ` and ${actions.length - 4} more` : "";
+    return actions.length === 0 ? [] : [`${verb} ${actions.slice(0, 4).join(", ")}${more}`];
+  };
+  return (
+    [...compare("adds", after, before), ...compare("removes", before, after)].join("; ") ||
+    "other resources, conditions or denials"
+  );
+}
+
+async function planRole(
+  iam: IAM,
+  config: StackConfig,
+  arn: string,
+  policies: readonly string[],
+  trust: Trust,
+): Promise<readonly Step[]> {
+  const [, Path = "/", RoleName = ""] = /:role(.*\/)(.+)$/.exec(arn) ?? [];
+  const role = (await iam.getRole({ RoleName }).catch(ignoreMissing))?.Role;
+  // IAM finds a role by its name alone. The key policy would deny the real role, and so everybody, the stack's secrets.
+  if (role !== undefined && role.Arn !== arn) {
+    throw new ExpectedError(`account.deployRoleArns: must have the role's path, got ${arn}; write ${role.Arn}`);
+  }
+  const attached =
+    role === undefined
+      ? []
+      : await collect(paginateListAttachedRolePolicies({ client: iam }, { RoleName }), (page) =>
+          page.AttachedPolicies?.flatMap(({ PolicyArn }) => PolicyArn ?? []),
+        );
+  const missing = policies.filter((policy) => !attached.includes(policy));
+  const current = parseDocument(role?.AssumeRolePolicyDocument).Statement;
+  const wanted = role === undefined && trust.named.length === 0 ? await trust.findDefault() : trust.named;
+  const added = wanted.filter(
+    (principal) => !current.some(({ Sid: _, ...one }) => isEquivalent(one, buildTrustStatement(config, principal))),
+  );
+  const document = JSON.stringify(toDocument([...current, ...added.map((one) => buildTrustStatement(config, one))]));
+  const who = added
+    .map((principal) => (principal.includes(":user/") ? `${principal} (with MFA)` : principal))
+    .join(", ");
+  const trusted = current
+    .map(
+      ({ Principal, Condition }) =>
+        `${Object.values(Principal ?? {}).join(", ")}${Condition ? " (with conditions)" : ""}`,
+    )
+    .join(", ");
+  const PermissionsBoundary = config.account.deployBoundaryArn;
+  const boundary = role?.PermissionsBoundary?.PermissionsBoundaryArn;
+  const bounded = PermissionsBoundary === undefined ? "" : `, with the boundary ${PermissionsBoundary}`;
+  const rejectReserved = (fix: string): void => {
+    if (Path.startsWith("/aws-reserved/"))
+      throw new ExpectedError(`${RoleName}: only Identity Center can change it; add ${fix} to its permission set`);
+  };
+  return [
+    ...planIf(role === undefined, `Create the role ${RoleName}${who && ` for ${who}`}${bounded}`, () =>
+      iam.createRole({
+        RoleName,
+        Path,
+        Description: `Runs Pulumi for ${physicalName(config)}`,
+        AssumeRolePolicyDocument: document,
+        MaxSessionDuration: LONGEST_SESSION_SECONDS,
+        PermissionsBoundary,
+      }),
+    ),
+    // Before the policies: an organization may allow attaching them only to a role that has its boundary.
+    ...planIf(
+      role !== undefined && PermissionsBoundary !== undefined && boundary !== PermissionsBoundary,
+      `Set the boundary of ${RoleName} to ${PermissionsBoundary}${boundary === undefined ? "" : `, in place of ${boundary}`}`,
+      async () => {
+        rejectReserved("the boundary");
+        await iam.putRolePermissionsBoundary({ RoleName, PermissionsBoundary });
+      },
+    ),
+    ...planIf(role !== undefined && added.length > 0, `Let ${who} assume ${RoleName}`, () =>
+      iam.updateAssumeRolePolicy({ RoleName, PolicyDocument: document }),
+    ),
+    ...planIf(
+      missing.length > 0,
+      `Attach ${missing.length} of its policies to ${RoleName}${trusted && `, which trusts ${trusted}`}`,
+      async () => {
+        rejectReserved("the policies");
+        for (const PolicyArn of missing) await iam.attachRolePolicy({ RoleName, PolicyArn });
+      },
+    ),
+    ...(await planInlinePolicy(iam, config, RoleName)),
+  ];
+}
+
+/** Other inline policies of the role are the team's own, and stay. */
+async function planInlinePolicy(iam: IAM, config: StackConfig, RoleName: string): Promise<readonly Step[]> {
+  const target = { RoleName, PolicyName: nameInlinePolicy(config) };
+  const current = (await iam.getRolePolicy(target).catch(ignoreMissing))?.PolicyDocument;
+  const wanted = buildInlinePolicy(config)?.document;
+  const verb = current === undefined ? "Create" : "Update";
+  if (wanted === undefined) {
+    const text = `Update ${RoleName}: delete its inline policy ${target.PolicyName}`;
+    return planIf(current !== undefined, text, () => iam.deleteRolePolicy(target));
+  }
+  if (isEquivalent(parseDocument(current), wanted)) return [];
+  return [
+    {
+      text: `${verb} the inline policy ${target.PolicyName} of ${RoleName}`,
+      // In full, because whoever changed the stack file chose these, and an administrator approves them here.
+      details: wanted.Statement.map(
+        ({ Action, Resource, Condition }) =>
+          `${[Action].flat().join(", ")} on ${[Resource].flat().join(", ")}${Condition ? " (with conditions)" : ""}`,
+      ),
+      run: () => iam.putRolePolicy({ ...target, PolicyDocument: JSON.stringify(wanted) }),
+    },
+  ];
+}

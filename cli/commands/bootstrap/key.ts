@@ -1,0 +1,107 @@
+/** The KMS key of the state bucket, or the one for secrets in the state and the stack file. */
+import { type KeyMetadata, KMS, paginateListAliases, paginateListKeys } from "@aws-sdk/client-kms";
+import type { StackConfig } from "../../../config/schema/schema";
+import { ENVIRONMENT_TAG } from "../../../model/deploy-role/grant";
+import { baseTags, physicalName } from "../../../model/names";
+import { ignoreMissing, isFailure } from "../../../operations/aws-error";
+import { collect, connect } from "../../lib/aws/client";
+import { ExpectedError } from "../../lib/exit";
+import { buildDecryptionLimit, type Document, isEquivalent, parseDocument, type Statement } from "./documents";
+import { planIf, type Step } from "./step";
+
+export class Key {
+  readonly alias: string;
+  /** Undefined until the key is found or created. */
+  arn: string | undefined;
+  readonly #config: StackConfig;
+  readonly #kms: KMS;
+  readonly #description: string;
+
+  constructor(config: StackConfig, purpose: "state" | "config") {
+    this.alias = `alias/${physicalName(config, purpose)}`;
+    this.#config = config;
+    this.#kms = connect(KMS, config.account);
+    this.#description = `Pulumi ${purpose === "state" ? "state" : "secrets"} of ${config.environment}`;
+  }
+
+  /** `inUse`: the key that the bucket or the stack file names. A new key never takes its place. */
+  async plan(inUse: string | undefined): Promise<readonly Step[]> {
+    const kms = this.#kms;
+    const KeyId = inUse ?? this.alias;
+    const named = (await kms.describeKey({ KeyId }).catch(ignoreMissing))?.KeyMetadata;
+    if (named === undefined && KeyId !== this.alias) {
+      throw new ExpectedError(
+        `the KMS key ${KeyId} is in use, but is not in ${this.#config.account.region}; correct the state bucket's encryption or the stack file's secretsprovider`,
+      );
+    }
+    const key = named ?? (await this.#findWithoutAlias());
+    if (key !== undefined && key.KeyState !== "Enabled") {
+      const cancel = key.KeyState === "PendingDeletion" ? "aws kms cancel-key-deletion and " : "";
+      throw new ExpectedError(
+        `the KMS key ${KeyId} must be enabled, got ${key.KeyState}; run ${cancel}aws kms enable-key with --key-id ${key.KeyId}`,
+      );
+    }
+    this.arn = key?.Arn;
+    if (key === undefined) return [{ text: `Create the KMS key ${this.alias}`, run: () => this.#create() }];
+    if (named === undefined)
+      return [{ text: `Name the KMS key ${key.KeyId} ${this.alias}`, run: () => this.#create() }];
+    const needsRotation =
+      key.Description === this.#description && !(await kms.getKeyRotationStatus({ KeyId: key.Arn })).KeyRotationEnabled;
+    return planIf(needsRotation, `Enable rotation of ${KeyId}`, () => kms.enableKeyRotation({ KeyId: key.Arn }));
+  }
+
+  /** Puts the limit on decryption behind `steps`, in which the administrator uses the key. */
+  async planLimit(steps: readonly Step[]): Promise<readonly Step[]> {
+    const wanted = buildDecryptionLimit(this.#config);
+    const policy = this.arn === undefined ? undefined : await this.#readPolicy();
+    const current = policy?.Statement.find(({ Sid }) => Sid === wanted.Sid);
+    const write = async (limit: readonly Statement[]) => {
+      const { Statement, ...rest } = await this.#readPolicy();
+      const others = Statement.filter(({ Sid }) => Sid !== wanted.Sid);
+      const Policy = JSON.stringify({ ...rest, Statement: [...others, ...limit] });
+      await this.#kms.putKeyPolicy({ KeyId: this.arn, PolicyName: "default", Policy });
+    };
+    const isLifted = current !== undefined && steps.length > 0;
+    return [
+      ...planIf(isLifted, "Let administrators decrypt the stack's secrets for the next step", () => write([])),
+      ...steps,
+      ...planIf(
+        isLifted || !isEquivalent(current, wanted),
+        "Let only the deploy role decrypt the stack's secrets",
+        () => write([wanted]),
+      ),
+    ];
+  }
+
+  async #readPolicy(): Promise<Document> {
+    return parseDocument((await this.#kms.getKeyPolicy({ KeyId: this.arn, PolicyName: "default" })).Policy);
+  }
+
+  /** The alias comes last, so a key that has it is complete. */
+  async #create(): Promise<void> {
+    // Deploy roles administer keys with their environment's tag, and can claim keys without one. No environment has this name.
+    const tags = { ...baseTags(this.#config), [ENVIRONMENT_TAG]: `${this.#config.environment}:bootstrap` };
+    const Tags = Object.entries(tags).map(([TagKey, TagValue]) => ({ TagKey, TagValue }));
+    this.arn ??= (await this.#kms.createKey({ Description: this.#description, Tags })).KeyMetadata?.Arn;
+    await this.#kms.enableKeyRotation({ KeyId: this.arn });
+    await this.#kms.createAlias({ AliasName: this.alias, TargetKeyId: this.arn });
+  }
+
+  /** The key of an interrupted run. */
+  async #findWithoutAlias(): Promise<KeyMetadata | undefined> {
+    const client = this.#kms;
+    const [keys, aliases] = await Promise.all([
+      collect(paginateListKeys({ client }, {}), (page) => page.Keys),
+      collect(paginateListAliases({ client }, {}), (page) => page.Aliases),
+    ]);
+    for (const { KeyId } of keys.filter((key) => !aliases.some(({ TargetKeyId }) => TargetKeyId === key.KeyId))) {
+      const found = await client
+        .describeKey({ KeyId })
+        // Other keys' policies may shut out even administrators.
+        .catch((error: unknown) => (isFailure(error, "denied") ? undefined : ignoreMissing(error)));
+      const key = found?.KeyMetadata;
+      if (key?.Description === this.#description && key.KeyState === "Enabled") return key;
+    }
+    return undefined;
+  }
+}

@@ -1,0 +1,59 @@
+/** An environment's stack file as text, for what the configuration doesn't show: marks, and Pulumi's own keys. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { parse } from "yaml";
+import { ExpectedError } from "../../lib/exit";
+import { writeOutputFile } from "../../lib/output-files";
+import { PROJECT_FOLDER } from "../../lib/root";
+import { findMarks } from "../init/marks";
+import { describeUnfinished } from "./backend";
+
+/** Only for a file that `loadEnvironment` has accepted. */
+export class StackText {
+  readonly name: string;
+  readonly text: string;
+  readonly secrets: Readonly<Partial<Record<"secretsprovider" | "encryptedkey" | "encryptionsalt", string>>>;
+  readonly #environment: string;
+  readonly #path: string;
+
+  constructor(environment: string) {
+    this.#environment = environment;
+    this.name = `Pulumi.${environment}.yaml`;
+    this.#path = join(PROJECT_FOLDER, this.name);
+    this.text = readFileSync(this.#path, "utf8");
+    this.secrets = parse(this.text) as StackText["secrets"];
+  }
+
+  /** Undefined if `bootstrap` has nothing left to write into the file. */
+  findProblem(): string | undefined {
+    const keys = findMarks(this.text).map(({ key }) => key);
+    if (keys.length === 0 && this.secrets.secretsprovider !== undefined) return undefined;
+    const what = keys.length === 0 ? "no secretsprovider" : `unverified values (${keys.join(", ")})`;
+    return describeUnfinished(this.#environment, `${this.name} has ${what}`);
+  }
+
+  /** The KMS key that `secretsprovider` names. Throws ExpectedError for a provider that the deploy role can't use. */
+  findConfigKey(): string | undefined {
+    const { secretsprovider, encryptionsalt } = this.secrets;
+    if (secretsprovider === undefined && encryptionsalt === undefined) return undefined;
+    const [, key, query] = /^awskms:\/\/\/?([^?]+)\?(.*)$/.exec(secretsprovider ?? "") ?? [];
+    if (new URLSearchParams(query).get("context_stack") === this.#environment) return key;
+    throw new ExpectedError(
+      `${this.name}: secretsprovider must be an awskms:// URL with context_stack=${this.#environment}; move an existing stack with pulumi stack change-secrets-provider, or remove secretsprovider, encryptionsalt and all secrets for a new one`,
+    );
+  }
+
+  /** Adds the provider if the file has none. */
+  save(text: string, provider: string): void {
+    if (readFileSync(this.#path, "utf8") !== this.text) {
+      throw new ExpectedError(`${this.name}: has changed since the plan was shown, and was left as it is`);
+    }
+    const line = `secretsprovider: ${provider}${text.includes("\r\n") ? "\r\n" : "\n"}`;
+    const isMissing = this.secrets.secretsprovider === undefined;
+    writeOutputFile(
+      "stack file",
+      this.#path,
+      isMissing ? text.replace(/(?<=^\uFEFF?)(?=["']?config["']? *:)/m, line) : text,
+    );
+  }
+}

@@ -1,0 +1,77 @@
+/** `npm run charts`: downloads the charts of the add-ons, and etcd's programs for the restore test. */
+
+import { createHash } from "node:crypto";
+import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { CHARTS } from "../../../model/add-ons/pins";
+import { aroundManifest, type Chart, chartFile, chartFiles } from "../../../model/add-ons/release";
+import { ETCD_RELEASE } from "../../../model/backups/backups";
+import { ExitCode, ExpectedError } from "../../lib/exit";
+import { PROJECT_FOLDER } from "../../lib/root";
+import { codeOf } from "../../lib/system";
+
+const DOWNLOADS = [...CHARTS, ETCD_RELEASE];
+/** The largest has 21 MiB. */
+const TIMEOUT_SECONDS = 180;
+
+/** Downloads the missing charts. Throws one ExpectedError with every chart that can't be downloaded. */
+export async function getCharts(charts: readonly Chart[] = DOWNLOADS, root = PROJECT_FOLDER): Promise<number> {
+  const published = (chart: Chart) => join(root, chartFiles(chart)[0]);
+  const wanted = charts.filter((chart) => !isThere(published(chart), chart));
+  const results = await Promise.allSettled(wanted.map((chart) => getChart(chart, published(chart))));
+  for (const chart of charts.filter(({ isManifest }) => isManifest)) {
+    for (const [name, text] of Object.entries(aroundManifest(chart))) save(join(root, chartFile(chart), name), text);
+  }
+  const problems = results.flatMap((result, index) =>
+    result.status === "fulfilled" ? [] : [problemOf(wanted[index] as Chart, result.reason)],
+  );
+  if (problems.length > 0) throw new ExpectedError(problems.join("\n"));
+  return ExitCode.passed;
+}
+
+/** All charts if no name is given. */
+export function chartsOf(names: readonly string[]): readonly Chart[] {
+  const unknown = names.filter((name) => !DOWNLOADS.some((chart) => chart.name === name));
+  if (unknown.length > 0)
+    throw new ExpectedError(
+      `charts: unknown chart, got ${unknown.join(", ")}; use ${DOWNLOADS.map(({ name }) => name).join(", ")}`,
+    );
+  return names.length === 0 ? DOWNLOADS : DOWNLOADS.filter(({ name }) => names.includes(name));
+}
+
+export function isThere(file: string, { digest }: Chart): boolean {
+  return existsSync(file) && digestOf(readFileSync(file)) === digest;
+}
+
+async function getChart({ name, version, url, digest }: Chart, file: string): Promise<void> {
+  process.stderr.write(`charts: getting ${name} ${version}\n`);
+  const response = await fetch(url, { signal: AbortSignal.timeout(TIMEOUT_SECONDS * 1000) });
+  if (!response.ok) throw new ExpectedError(`answered ${response.status}`);
+  const archive = Buffer.from(await response.arrayBuffer());
+  const got = digestOf(archive);
+  if (got !== digest) throw new ExpectedError(`has the wrong SHA-256 (${got}), so it was not saved`);
+  save(file, archive);
+}
+
+/** Another process may read or download the same file, and must never see half of it. */
+export function save(file: string, contents: Buffer | string): void {
+  mkdirSync(dirname(file), { recursive: true });
+  const beside = `${file}.${process.pid}`;
+  writeFileSync(beside, contents);
+  renameSync(beside, file);
+}
+
+export function digestOf(archive: Buffer): string {
+  return createHash("sha256").update(archive).digest("hex");
+}
+
+/** fetch only says "fetch failed". The reason is in the error's cause. */
+function problemOf(chart: Chart, error: unknown): string {
+  const { name, version, url } = chart;
+  const cause = error instanceof Error ? error.cause : undefined;
+  const why =
+    error instanceof ExpectedError
+      ? error.message
+      : `cannot be downloaded (${codeOf(cause) ?? codeOf(error) ?? (error instanceof Error ? error.message : String(error))})`;
+  return `charts: ${name} ${version}: ${url} ${why}; download it elsewhere, and save it as ${chartFiles(chart)[0]}`;
+}

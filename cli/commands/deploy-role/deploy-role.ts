@@ -1,0 +1,145 @@
+/** `npm run deploy-role -- <environment>`: policies for the role that runs Pulumi, based on the resources that the program creates. */
+
+import { render } from "../../../config/read/secret-text";
+import { visible } from "../../../config/read/visible-text";
+import type { StackConfig } from "../../../config/schema/schema";
+import { deployRoleArns } from "../../../model/arns";
+import { defined } from "../../../model/defined";
+import { type BoundaryPolicy, boundaryPolicy } from "../../../model/deploy-role/boundary";
+import { buildPodBoundary } from "../../../model/deploy-role/pod-boundary";
+import { DATA_SOURCES, type DeployPolicy, deployPolicies, POLICY_LIMITS } from "../../../model/deploy-role/policies";
+import type { StateBackend } from "../../../model/deploy-role/state-grants";
+import { buildInlinePolicy, findUncoveredTypes } from "../../../model/deploy-role/team-permissions";
+import { TYPE_ACTIONS } from "../../../model/deploy-role/type-actions";
+import { IAM_LIMITS } from "../../../model/iam/iam-document";
+import { partitionOf } from "../../../model/names";
+import { recordWithoutIds } from "../../evaluate/program";
+import { type EnvironmentSelection, type LoadedEnvironment, loadEnvironment } from "../../lib/environment";
+import { ExitCode, ExpectedError } from "../../lib/exit";
+import { writePrivateFolder } from "../../lib/private-folder";
+import { projectName } from "../../lib/project";
+import { waitingSignals } from "../../lib/run-command";
+import { heading, table, tell } from "../../lib/terminal";
+
+export interface DeployRoleArgs extends EnvironmentSelection {
+  readonly stateBucket: string;
+  readonly stateKey: string;
+  readonly configKey: string;
+  readonly json: boolean;
+  /** Folder for one file per policy. */
+  readonly out?: string;
+}
+
+export interface DeployDocuments {
+  /** Attached to the deploy role. The boundaries are not. */
+  readonly policies: readonly DeployPolicy[];
+  /** Of the deploy role, with `account.deployPermissions`. */
+  readonly inlinePolicy?: BoundaryPolicy;
+  readonly boundary: BoundaryPolicy;
+  readonly podBoundary: BoundaryPolicy;
+}
+
+/** Every policy that an administrator creates for an environment. */
+export async function listDeployDocuments(
+  { stackFile, config }: Pick<LoadedEnvironment, "stackFile" | "config">,
+  backend: StateBackend,
+): Promise<DeployDocuments> {
+  // Only the types of the resources matter here.
+  const { deployment } = await recordWithoutIds(stackFile);
+  const resources = deployment.deployment.resources.filter(({ custom }) => custom);
+  const types = resources.map(({ type }) => type).filter((type) => type in TYPE_ACTIONS);
+  const uncovered = findUncoveredTypes(config, resources);
+  if (uncovered.length > 0) {
+    tell(
+      `Warning: the deploy role has no IAM permissions for your ${uncovered.map(visible).join(", ")}, so up would be denied. Add them to account.deployPermissions in Pulumi.${config.environment}.yaml, and run bootstrap (docs/guides/iam.md).`,
+    );
+  }
+  return {
+    policies: deployPolicies(config, [...types, ...DATA_SOURCES], { project: projectName(), ...backend }),
+    ...defined({ inlinePolicy: buildInlinePolicy(config) }),
+    boundary: boundaryPolicy(config),
+    podBoundary: buildPodBoundary(config),
+  };
+}
+
+export async function deployRole(args: DeployRoleArgs): Promise<number> {
+  const { stackFile, config } = loadEnvironment(args);
+  const documents = await listDeployDocuments({ stackFile, config }, backendOf(args, config));
+  const { policies, inlinePolicy, boundary, podBoundary } = documents;
+  const roles = deployRoleArns(config);
+  if (args.out !== undefined) {
+    await waitingSignals();
+    const files = [...policies, inlinePolicy ?? [], boundary, podBoundary]
+      .flat()
+      .map(({ name, document }) => [`${name}.json`, `${JSON.stringify(document, null, 2)}\n`]);
+    writePrivateFolder(args.out, Object.fromEntries(files) as Record<string, string>);
+  }
+  process.stdout.write(
+    args.json
+      ? `${JSON.stringify({ trust: { account: config.account.id, roles }, ...documents }, null, 2)}\n`
+      : told(config, documents, args.out),
+  );
+  return ExitCode.passed;
+}
+
+function backendOf(args: DeployRoleArgs, config: StackConfig): StateBackend {
+  if (!/^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/.test(args.stateBucket)) {
+    throw new ExpectedError(
+      `--state-bucket: must be the name of an S3 bucket, got ${render(args.stateBucket)}; write only the name, without s3:// and without a folder`,
+    );
+  }
+  const key = (option: string, value: string) => {
+    const partition = partitionOf(config.account.region);
+    if (new RegExp(`^arn:${partition}:kms:[a-z0-9-]+:\\d{12}:key/[\\w-]+$`).test(value)) return value;
+    throw new ExpectedError(
+      `${option}: must be the ARN of a KMS key in partition ${partition}, got ${render(value)}; aws kms describe-key --key-id <alias> prints it (IAM policies cannot use an alias)`,
+    );
+  };
+  return {
+    bucket: args.stateBucket,
+    stateKeyArn: key("--state-key", args.stateKey),
+    configKeyArn: key("--config-key", args.configKey),
+  };
+}
+
+function sizes(policies: readonly (DeployPolicy | BoundaryPolicy)[], limit: number = POLICY_LIMITS.characters): string {
+  return table(
+    [
+      { title: "POLICY", width: 48 },
+      { title: "STATEMENTS", width: 12 },
+      { title: "CHARACTERS", width: 20 },
+    ],
+    policies.map(({ name, document }) => [
+      name,
+      String(document.Statement.length),
+      `${JSON.stringify(document).length} of ${limit}`,
+    ]),
+  );
+}
+
+function told(
+  config: StackConfig,
+  { policies, inlinePolicy, boundary, podBoundary }: DeployDocuments,
+  out: string | undefined,
+): string {
+  const roles = deployRoleArns(config);
+  const arn = config.account.permissionsBoundaryArn;
+  return [
+    heading(`Deploy role (${roles.length})`),
+    ...roles,
+    heading(`Managed policies (${policies.length}; a role can have ${POLICY_LIMITS.perRole})`),
+    sizes(policies),
+    ...(inlinePolicy ? [heading("Inline policy"), sizes([inlinePolicy], IAM_LIMITS.inline)] : []),
+    heading("Permissions boundary of the environment's roles"),
+    sizes([boundary]),
+    arn ?? "Not used, because account.permissionsBoundaryArn is not set.",
+    heading("Permissions boundary of applications' roles"),
+    sizes([podBoundary]),
+    config.account.podBoundaryArn ?? "Not used, because account.podBoundaryArn is not set.",
+    "",
+    out === undefined
+      ? "To get the documents, use --out <folder> or --json."
+      : `Each policy is a file in ${visible(out)}. docs/guides/iam.md has the next commands.`,
+    "",
+  ].join("\n");
+}

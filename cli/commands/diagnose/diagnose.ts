@@ -1,0 +1,67 @@
+/** `palisade diagnose`. */
+import { requireCaller } from "../../../operations/aws-identity";
+import { CHECK_SECONDS, diagnoseEnvironment } from "../../../operations/diagnose/diagnose";
+import { type CheckResult, findFirstProblem } from "../../../operations/diagnose/finding";
+import type { FailedRun } from "../../../operations/diagnose/run-errors";
+import { messageOf } from "../../../operations/step-error";
+import { type LoadedEnvironment, loadEnvironment } from "../../lib/environment";
+import { ExitCode, ExpectedError } from "../../lib/exit";
+import { type ConfigOption, selectionOf } from "../../lib/options";
+import { writeOutputFile } from "../../lib/output-files";
+import { palisadeVersion } from "../../lib/project";
+import { cleanUpOnSignal } from "../../lib/run-command";
+import { tell, withProgress } from "../../lib/terminal";
+import { Backend } from "../bootstrap/backend";
+import { adoptCredentials, assumeDeployRole, isDeployRole, type MfaOptions } from "../up/role-session";
+import { loadFailedRun } from "./last-run";
+import { redactSettings } from "./redact";
+import { renderDiagnosis, sanitize } from "./render";
+
+export interface DiagnoseOptions extends ConfigOption, MfaOptions {
+  readonly out?: string;
+  readonly json?: true;
+}
+
+/** This machine's clock may be behind S3's. */
+const SKEW_MILLISECONDS = 5 * 60_000;
+
+export async function diagnose(environment: string, options: DiagnoseOptions): Promise<number> {
+  const loaded = loadEnvironment(selectionOf(environment, options));
+  const { config } = loaded;
+  // Another account may have a healthy environment of the same name.
+  const caller = await withProgress(requireCaller(config.account));
+  try {
+    if (!isDeployRole(config, caller)) adoptCredentials((await assumeDeployRole(config, caller, options)).first);
+  } catch (error) {
+    if (!(error instanceof ExpectedError)) throw error;
+    tell(`Continuing with your own credentials, with which some checks may not run: ${messageOf(error)}`);
+  }
+  const run = await findCurrentRun(loaded);
+  if (run !== undefined) tell(`Including the errors of the up that failed here at ${run.ended}.`);
+  const results = await runDiagnosis(loaded, run);
+  const first = findFirstProblem(results);
+  const report = { environment, first: first ?? null, results };
+  process.stdout.write(options.json ? `${JSON.stringify(report, null, 2)}\n` : renderDiagnosis(results));
+  if (options.out !== undefined) {
+    const versions = { palisade: palisadeVersion(), node: process.version, platform: process.platform };
+    const bundle = { time: new Date().toISOString(), versions, ...report, settings: redactSettings(config) };
+    writeOutputFile("--out", options.out, `${JSON.stringify(bundle, null, 2)}\n`);
+    tell(`Wrote ${options.out}. It names your account, resources and addresses: read it before you share it.`);
+  }
+  if (first !== undefined) return ExitCode.failed;
+  return results.some(({ status }) => status === "unknown") ? ExitCode.notJudged : ExitCode.passed;
+}
+
+/** Uses this process' credentials. The results are sanitized. */
+export async function runDiagnosis(loaded: LoadedEnvironment, run?: FailedRun): Promise<readonly CheckResult[]> {
+  tell(`Diagnosing ${loaded.config.environment}, for at most ${CHECK_SECONDS} s`);
+  return (await withProgress(diagnoseEnvironment({ ...loaded, cleanUpOnSignal }, run))).map(sanitize);
+}
+
+/** A later run elsewhere, such as in a pipeline, outdates this machine's record. */
+async function findCurrentRun({ config }: LoadedEnvironment): Promise<FailedRun | undefined> {
+  const run = loadFailedRun(config.environment);
+  if (run === undefined) return undefined;
+  const state = await withProgress(new Backend(config).findStateObject()).catch(() => undefined);
+  return (state?.LastModified?.getTime() ?? 0) > Date.parse(run.ended) + SKEW_MILLISECONDS ? undefined : run;
+}

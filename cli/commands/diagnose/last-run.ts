@@ -1,0 +1,80 @@
+/**
+ * The errors of `up`. They come from Pulumi's event log, as for its Automation API, so that Pulumi keeps the terminal.
+ * Those of a failed run stay in `.palisade/last-up/`, without secrets, until the next run.
+ */
+import { createReadStream, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { createInterface } from "node:readline";
+import { z } from "zod";
+import { defined } from "../../../model/defined";
+import type { FailedRun, RunError } from "../../../operations/diagnose/run-errors";
+import { PROJECT_FOLDER } from "../../lib/root";
+import { PRIVATE_FILE } from "../../lib/system";
+import { redact } from "./redact";
+
+/** Of the update, or of the preview if no update followed: Pulumi starts the file anew for each. */
+export interface RunEvents {
+  readonly errors: readonly RunError[];
+  readonly isCancelled: boolean;
+  readonly violatesPolicy: boolean;
+  readonly isPreview: boolean;
+}
+
+const engineEvent = z.object({
+  diagnosticEvent: z.object({ urn: z.string().optional(), message: z.string(), severity: z.string() }).optional(),
+  stdoutEvent: z.object({ message: z.string() }).optional(),
+  policyEvent: z.object({ enforcementLevel: z.string() }).optional(),
+  summaryEvent: z.object({ isPreview: z.boolean() }).optional(),
+});
+
+const failedRun = z.object({
+  ended: z.iso.datetime(),
+  errors: z.array(z.object({ urn: z.string().exactOptional(), message: z.string() })),
+  isHarmless: z.literal(true).exactOptional(),
+});
+
+/** Pulumi's own markup for colors. */
+const COLORS = /<\{%.*?%\}>/g;
+const CONCLUSION = /^(?:update|preview|refresh) failed$/;
+
+export async function readEventLog(file: string): Promise<RunEvents> {
+  const errors: RunError[] = [];
+  const seen = { isCancelled: false, violatesPolicy: false, isPreview: false };
+  for await (const line of existsSync(file) ? createInterface({ input: createReadStream(file) }) : []) {
+    const { diagnosticEvent, stdoutEvent, policyEvent, summaryEvent } = parseJson(engineEvent, line) ?? {};
+    seen.isCancelled ||= stdoutEvent?.message.includes("received; cancelling") === true;
+    seen.violatesPolicy ||= policyEvent?.enforcementLevel === "mandatory";
+    seen.isPreview ||= summaryEvent?.isPreview === true;
+    if (diagnosticEvent?.severity !== "error") continue;
+    const message = redact(diagnosticEvent.message.replace(COLORS, "").trim());
+    if (!CONCLUSION.test(message)) errors.push({ message, ...defined({ urn: diagnosticEvent.urn }) });
+  }
+  return { errors, ...seen };
+}
+
+function locateRecord(environment: string): string {
+  return join(PROJECT_FOLDER, ".palisade", "last-up", `${environment}.json`);
+}
+
+/** Without `run`, removes the record. */
+export function saveFailedRun(environment: string, run: FailedRun | undefined): void {
+  const file = locateRecord(environment);
+  rmSync(file, { force: true });
+  if (run === undefined) return;
+  mkdirSync(dirname(file), { recursive: true });
+  writeFileSync(file, JSON.stringify(run), { mode: PRIVATE_FILE });
+}
+
+export function loadFailedRun(environment: string): FailedRun | undefined {
+  const file = locateRecord(environment);
+  return existsSync(file) ? parseJson(failedRun, readFileSync(file, "utf8")) : undefined;
+}
+
+/** A killed process leaves half a line. */
+function parseJson<T>(schema: z.ZodType<T>, text: string): T | undefined {
+  try {
+    return schema.parse(JSON.parse(text));
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,84 @@
+/** Removes secrets from text that others wrote: consoles, logs, events and errors. In doubt, it removes. */
+import { stripVTControlCharacters } from "node:util";
+import { isNoSecret, isSecretName, looksSecret } from "../../../config/read/secret-form";
+
+const HIDDEN = "[secret]";
+/** The rest of a line is dropped, so that the patterns take bounded time. */
+const LONGEST_LINE = 6000;
+
+/** Also one whose end was cut off. Lines whose beginning was cut off count as random words. */
+const PEM = /-----BEGIN [A-Z0-9 ]{0,40}-----[\s\S]*?(?:-----END [A-Z0-9 ]{0,40}-----|$)/g;
+/** name=value, name: value, name:value, "name":"value" and --name value. */
+const ASSIGNMENT =
+  /(?<![\w.-])(?=([\w.-]{1,80})(\\?["']?(?:\s{0,3}=\s{0,3}|:\s{1,3}|(?<=["']):|(?<![:/][\w.-]{1,80}):(?![\w.-]{0,80}:))|(?<=--[\w.-]{1,80}) ))\1\2/g;
+const VALUE = /^(?:(?:Basic|Bearer|Token) \S+|\\?"[^"]*"?|'[^']*'?|[^\s,;&]+)/i;
+/** In YAML, a value may begin on the next line. */
+const NAME_AT_END = /(?<![\w.-])([\w.-]{1,80}):[ \t]{0,3}\r?\n[ \t]+/g;
+/** Only passwords have spaces. After "token: " or "credentials: ", the rest of a line is usually an error's cause. */
+const PASSWORD = /(pass(?:word|phrase): )\S.*/gi;
+const OTHER_SECRET_NAMES =
+  /(?:(?:^|[-_.])(?:pass|auth)|credentials?|cookie|webhook|encryptedkey|key-?data|session-?id)$/i;
+const RANDOM_WORD = /[A-Za-z0-9+/_-]{24,}={0,2}/g;
+
+export function redact(text: string): string {
+  let rest = stripVTControlCharacters(text).replace(PEM, HIDDEN);
+  for (const [name, value = ""] of Object.entries(process.env)) {
+    if (isSecretName(name) && value.length >= 8 && !isNoSecret(value)) rest = rest.replaceAll(value, HIDDEN);
+  }
+  rest = rest
+    .replace(NAME_AT_END, (text, name: string) => (hidesValue(name) ? `${name}: ` : text))
+    .replace(PASSWORD, `$1${HIDDEN}`);
+  return rest.split("\n").map(redactLine).join("\n");
+}
+
+function redactLine(whole: string): string {
+  const line = hideAssigned(whole.slice(0, LONGEST_LINE))
+    .replace(/\bBearer \S+/gi, `Bearer ${HIDDEN}`)
+    .replace(/(:\/\/[^\s?"]{1,2000})\?[^\s"]+/g, `$1?${HIDDEN}`)
+    .replace(/:\/\/[^/\s@":]{0,200}(?::(?!\d{1,5}\/)[^\s@"]{0,200})?@/g, "://")
+    .replace(/[^\s"']+/g, hideWord);
+  return looksSecret(line) ? HIDDEN : line;
+}
+
+function hideAssigned(line: string): string {
+  let [result, end] = ["", 0];
+  for (const { 0: start, 1: name = "", index } of line.matchAll(ASSIGNMENT)) {
+    if (index < end || !hidesValue(name)) continue;
+    const from = index + start.length;
+    const [value = ""] = VALUE.exec(line.slice(from)) ?? [];
+    if (/^["']?(?:true|false|null|arn:.*)?["']?$/.test(value)) continue;
+    result += line.slice(end, from) + HIDDEN;
+    end = from + value.length;
+  }
+  return result + line.slice(end);
+}
+
+function hidesValue(name: string): boolean {
+  return isSecretName(name) || OTHER_SECRET_NAMES.test(name);
+}
+
+function hideWord(word: string): string {
+  if (looksSecret(word)) return HIDDEN;
+  if (word.startsWith("arn:")) return word;
+  return word.replace(RANDOM_WORD, (run, index: number) => {
+    if (word.endsWith("sha256:", index)) return run;
+    // A name in camel case has whole words, and rarely changes between upper case, lower case and digits.
+    const changes = run.match(/[a-z][A-Z\d]|[A-Z][A-Z\d]|\d[A-Za-z]/g)?.length ?? 0;
+    const isName = changes <= run.length / 5 && (run.match(/[a-z]{4,}/g)?.length ?? 0) >= 3;
+    const isRandom = /[A-Z]/.test(run) && /[a-z]/.test(run) && !isName;
+    return isRandom || /[0-9a-f]{32}|[A-Z0-9]{24}/.test(run) ? HIDDEN : run;
+  });
+}
+
+/** Settings with content of any form, in which no pattern finds every secret. */
+const FREE_FORM = /^(?:patch(?:es)?|values|env|alarmEmails)$|Values$|Patches$/;
+
+/** For parsed configuration. */
+export function redactSettings(value: unknown, name = ""): unknown {
+  if (FREE_FORM.test(name)) return "[omitted]";
+  if (hidesValue(name) && typeof value !== "boolean") return HIDDEN;
+  if (typeof value === "string") return redact(value);
+  if (Array.isArray(value)) return value.map((item: unknown) => redactSettings(item));
+  if (typeof value !== "object" || value === null) return value;
+  return Object.fromEntries(Object.entries(value).map(([key, child]) => [redact(key), redactSettings(child, key)]));
+}

@@ -1,0 +1,129 @@
+/** Compares the permissions boundaries that somebody else writes with what their roles need. */
+import { IAM } from "@aws-sdk/client-iam";
+import type { StackConfig } from "../../../config/schema/schema";
+import { planSecondAccount } from "../../../model/backups/second-account";
+import { ENVIRONMENT_TAG, keyRegions } from "../../../model/deploy-role/grant";
+import { grouped } from "../../../model/grouped";
+import { partitionOf } from "../../../model/names";
+import { ignoreMissing } from "../../../operations/aws-error";
+import { type Statement, statementsOf } from "../../../policy/identity/iam";
+import { connect } from "../../lib/aws/client";
+import {
+  type BoundedRole,
+  type ForeignBoundary,
+  listDeployRoles,
+  listForeignBoundaries,
+} from "../bootstrap/boundaries";
+import { type Document, type ManagedPolicy, parseDocument, toDocument } from "../bootstrap/documents";
+import { type Context, combine, type Extent, evaluateBoundary } from "./coverage";
+import { gather, type Results, report } from "./result";
+
+/** More would hide the other results. `bootstrap --print` lists them all. */
+const MOST_ACTIONS = 12;
+
+export function checkBoundaries(config: StackConfig, policies: readonly ManagedPolicy[]): Promise<Results> {
+  const iam = connect(IAM, config.account);
+  const check = async (boundary: ForeignBoundary): Promise<Results> => {
+    const PolicyArn = boundary.arn;
+    const VersionId = (await iam.getPolicy({ PolicyArn }).catch(ignoreMissing))?.Policy?.DefaultVersionId;
+    if (VersionId === undefined)
+      return report("fail", `${boundary.key}: ${PolicyArn} does not exist; correct the ARN, or have it created`);
+    const { PolicyVersion } = await iam.getPolicyVersion({ PolicyArn, VersionId });
+    return compareBoundary(config, boundary, parseDocument(PolicyVersion?.Document));
+  };
+  // A role that was created by other means may have a boundary that the stack file doesn't name.
+  const unnamed = config.account.deployBoundaryArn === undefined ? listDeployRoles(config, policies) : [];
+  const checkUnnamed = async (role: BoundedRole): Promise<Results> => {
+    const found = await iam.getRole({ RoleName: nameRole(role) }).catch(ignoreMissing);
+    const arn = found?.Role?.PermissionsBoundary?.PermissionsBoundaryArn;
+    return arn === undefined ? [] : check({ key: "the deploy role's boundary", arn, roles: [role] });
+  };
+  return gather(
+    [...listForeignBoundaries(config, policies).map(check), ...unnamed.map(checkUnnamed)],
+    "none but those that bootstrap writes",
+  );
+}
+
+export function compareBoundary(
+  config: StackConfig,
+  { key, arn, roles }: ForeignBoundary,
+  document: Document,
+): Results {
+  const name = arn.split("/").at(-1);
+  const fix = `ask its owner to allow them (npx palisade bootstrap ${config.environment} --print lists all)`;
+  const measured = roles.map((role) => ({ role, actions: [...measureActions(config, role, document)] }));
+  const describe = (extent: Extent, status: "fail" | "warn", verb: string, advice: string): Results => {
+    const lists = measured
+      .map(({ role, actions }) => ({ role, list: actions.flatMap(([action, one]) => (one === extent ? action : [])) }))
+      .filter(({ list }) => list.length > 0);
+    return [...grouped(lists, ({ list }) => abridge(list))].flatMap(([actions, alike]) =>
+      report(
+        status,
+        `${key}: ${name} ${verb} ${alike.map(({ role }) => nameRole(role)).join(", ")}: ${actions}; ${advice}`,
+      ),
+    );
+  };
+  const results = [
+    // The entries for pods are an upper limit, of which no role may need all.
+    ...describe("none", key === "account.podBoundaryArn" ? "warn" : "fail", "denies", fix),
+    ...describe("some", "warn", "may deny", "that depends on the resource or a condition, so ask its owner"),
+  ];
+  return results.length > 0 ? results : report("pass", `${key}: ${name} allows all that its roles need`);
+}
+
+/** How much of each action of the role the boundary allows. */
+export function measureActions(
+  config: StackConfig,
+  role: BoundedRole,
+  boundary: Document,
+): ReadonlyMap<string, Extent> {
+  const read = (document: Document): readonly Statement[] => statementsOf(JSON.stringify(document)) ?? [];
+  const limits = read(boundary);
+  const needs = read(toDocument(role.statements)).flatMap(({ actions, resources, conditions }) =>
+    actions.flatMap((action) => resources.map((resource) => ({ action, resource: narrowPath(resource), conditions }))),
+  );
+  const entries = [...grouped(needs, ({ action }) => action)].map(([action, own]) => {
+    const extents = own.map((need) =>
+      evaluateBoundary(limits, { ...need, context: predictContext(config, role, action, need.resource) }),
+    );
+    return [action, combine(extents)] as const;
+  });
+  return new Map(entries.toSorted(([one], [other]) => one.localeCompare(other)));
+}
+
+/** The deploy role's policies leave the path of a service-linked role open, which would overlap every prefix of names. */
+function narrowPath(resource: string): string {
+  return resource.replace(":role/*AWSServiceRole", ":role/aws-service-role/*/AWSServiceRole");
+}
+
+/** The keys that boundaries commonly test, and whose values follow from the stack file. */
+function predictContext(config: StackConfig, role: BoundedRole, action: string, resource: string): Context {
+  const { account, environment } = config;
+  const secondAccount = planSecondAccount(config);
+  const regions = [...keyRegions(config), ...(secondAccount === undefined ? [] : [secondAccount.region])];
+  // A bucket's ARN has no region, but the names of Palisade's buckets end with it.
+  const named = [resource.split(":")[3] || regions.filter((region) => resource.includes(region))].flat();
+  const ofService = /^(?:iam|route53):/.test(action)
+    ? [partitionOf(account.region) === "aws" ? "us-east-1" : "us-gov-west-1"]
+    : [account.region];
+  const isOwnKey = role.usesOwnKeys === true && action.startsWith("kms:") && resource !== secondAccount?.keyArn;
+  return {
+    "aws:principalaccount": [account.id],
+    "aws:securetransport": ["true"],
+    "aws:requestedregion": named.length === 0 ? ofService : named.flatMap((one) => (one.includes("*") ? regions : one)),
+    ...(role.arn.includes("*") ? {} : { "aws:principalarn": [role.arn] }),
+    ...(account.permissionsBoundaryArn === undefined ? { "iam:permissionsboundary": [] } : {}),
+    ...(isOwnKey ? { [`aws:resourcetag/${ENVIRONMENT_TAG}`]: [environment] } : {}),
+  };
+}
+
+function nameRole({ arn }: BoundedRole): string {
+  return arn.slice(arn.lastIndexOf("/") + 1);
+}
+
+function abridge(actions: readonly string[]): string {
+  const more = actions.length - MOST_ACTIONS;
+  if (more <= 0) return actions.join(", ");
+  const services = new Set(actions.slice(MOST_ACTIONS).map((action) => action.split(":")[0]));
+  return `${actions.slice(0, MOST_ACTIONS).join(", ")} and ${more} more of ${[...services].join(", ")}`;
+}

@@ -1,0 +1,29 @@
+/** `palisade doctor`: arguments, options and help. */
+import type { Command } from "commander";
+import { ENVIRONMENT } from "../../lib/options";
+
+export function addDoctorCommand(program: Command): void {
+  program
+    .command("doctor")
+    .description("check this machine and the AWS account before up")
+    .argument(...ENVIRONMENT)
+    .option("--json", "print the results as JSON")
+    .addHelpText(
+      "after",
+      `
+Changes nothing. Run it with your own credentials: the deploy role may not read
+quotas or the account's settings.
+
+Example:
+  npm run doctor -- dev
+
+Exit codes:
+  0  every check passed, or only warns
+  1  a check failed
+  2  none failed, but one could not run`,
+    )
+    .action(async (environment: string, options: { readonly json?: true }) => {
+      const { doctor } = require("./doctor") as typeof import("./doctor");
+      process.exitCode = await doctor(environment, options.json === true);
+    });
+}

@@ -1,0 +1,90 @@
+/** `palisade doctor`: runs the checks concurrently, and prints their results. */
+import { visible } from "../../../config/read/visible-text";
+import { type Caller, requireCaller } from "../../../operations/aws-identity";
+import { messageOf } from "../../../operations/step-error";
+import { recordWithoutIds } from "../../evaluate/program";
+import { loadEnvironment } from "../../lib/environment";
+import { ExitCode } from "../../lib/exit";
+import { paint, progress, WIDTH, withProgress } from "../../lib/terminal";
+import { Backend } from "../bootstrap/backend";
+import { preparePolicies } from "../bootstrap/documents";
+import { StackText } from "../bootstrap/stack-text";
+import { surveyBackend } from "../bootstrap/survey";
+import { checkGuardDuty, checkNames, checkPublicAccess } from "./account";
+import { checkBoundaries } from "./boundaries";
+import { checkImages, checkInstanceTypes } from "./machines";
+import { checkExistingVpc } from "./network";
+import { checkNewAccount } from "./new-account";
+import { checkQuotas } from "./quotas";
+import { checkReferences } from "./references";
+import { gather, type Result, type Results, report } from "./result";
+import { checkBackend, checkDeployRole, checkIdentity, checkTools } from "./setup";
+
+export async function doctor(environment: string, json: boolean): Promise<number> {
+  const loaded = loadEnvironment({ environment });
+  const { config, plan } = loaded;
+  const file = new StackText(environment);
+  const backend = new Backend(config);
+  const caller = await withProgress(requireCaller(config.account)).catch(messageOf);
+  const getPolicies = memoize(() => preparePolicies(loaded, backend.bucket.Bucket));
+  const getSurvey = memoize(() => surveyBackend(loaded, backend, file));
+  const getManaged = memoize(() => backend.readManagedNames());
+  const record = async () => (await recordWithoutIds(loaded.stackFile)).judged;
+  progress("Checking");
+  // Recording the program blocks the event loop, which would count against the timeouts of requests.
+  if (typeof caller !== "string") await Promise.allSettled([getPolicies()]);
+  const inAccount = async (check: (caller: Caller) => Promise<Results>, why = "needs credentials of the account") =>
+    typeof caller === "string" ? report("unknown", why) : await check(caller);
+  const problem = file.findProblem();
+  const checks: Readonly<Record<string, Promise<Results>>> = {
+    tools: checkTools(plan),
+    "stack file": Promise.resolve(report(problem === undefined ? "pass" : "fail", problem ?? "no unverified value")),
+    identity: inAccount((known) => checkIdentity(config, known), String(caller)),
+    "new account": inAccount(() => checkNewAccount(plan)),
+    quotas: inAccount(() => checkQuotas(plan)),
+    AMIs: inAccount(() => checkImages(loaded)),
+    "instance types": inAccount(() => checkInstanceTypes(plan)),
+    "public access": inAccount(() => checkPublicAccess(plan)),
+    GuardDuty: inAccount(() => checkGuardDuty(plan, getManaged)),
+    names: inAccount(() => checkNames(plan, getManaged)),
+    references: inAccount(() => checkReferences({ config, getManaged })),
+    ...(plan.network.vpcId !== undefined && { network: inAccount(() => checkExistingVpc(loaded, record)) }),
+    boundaries: inAccount(async () => {
+      // Placeholders do for keys that can't be found. The check of the backend says why.
+      const survey = await getSurvey().catch(() => undefined);
+      return checkBoundaries(config, (await getPolicies())(survey?.stateKey.arn, survey?.configKey.arn));
+    }),
+    backend: inAccount(async () => checkBackend(config, backend, await getSurvey())),
+    "deploy role": inAccount(async () => checkDeployRole(config, await getSurvey(), await getPolicies())),
+  };
+  const named = Object.entries(checks).map(async ([check, run]) =>
+    (await gather([run])).map((one) => ({ check, ...one })),
+  );
+  const results = (await withProgress(Promise.all(named))).flat();
+  const count = (status: Result["status"]) => results.filter((result) => result.status === status).length;
+  const ready = count("fail") + count("unknown") === 0;
+  const summary = ready
+    ? `Ready. Next: npm run up -- ${environment}`
+    : `Not ready: ${count("fail")} failed, ${count("unknown")} unknown`;
+  const lines = json
+    ? [JSON.stringify({ environment, ready, results }, null, 2)]
+    : [...results.map(renderRow), "", summary];
+  process.stdout.write(`${lines.join("\n")}\n`);
+  if (ready) return ExitCode.passed;
+  return count("fail") > 0 ? ExitCode.failed : ExitCode.notJudged;
+}
+
+function memoize<T>(load: () => Promise<T>): () => Promise<T> {
+  let loaded: Promise<T> | undefined;
+  return () => (loaded ??= load());
+}
+
+const COLORS = { pass: paint.green, warn: paint.yellow, fail: paint.red, unknown: paint.yellow };
+const [STATUS, CHECK] = [8, 15];
+
+function renderRow({ check, status, message }: Result & { readonly check: string }): string {
+  // A long URL or ARN stays whole, so that it can be copied.
+  const lines = visible(message).match(new RegExp(`\\S.{0,${WIDTH - STATUS - CHECK - 1}}(?= |$)|\\S+`, "g")) ?? [];
+  const text = lines.join(`\n${" ".repeat(STATUS + CHECK)}`);
+  return `${COLORS[status](status.padEnd(STATUS))}${check.padEnd(CHECK)}${text}`;
+}

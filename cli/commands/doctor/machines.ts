@@ -1,0 +1,110 @@
+/** Checks that EC2 can launch the plan's instances: their AMIs, and their types in their zones. */
+import { type _InstanceType, EC2, type InstanceTypeInfo, paginateDescribeInstanceTypes } from "@aws-sdk/client-ec2";
+import { readContents } from "../../../config/schema/image-contents";
+import { architectureOf } from "../../../config/schema/instance-type";
+import type { StackConfig } from "../../../config/schema/schema";
+import { ENVIRONMENT_TAG } from "../../../model/deploy-role/grant";
+import type { Plan } from "../../../model/plan";
+import { tagOf } from "../../../operations/aws-call";
+import { describeMissingImage, findImage, listOfferings } from "../../lib/aws/catalog";
+import { collect, connect } from "../../lib/aws/client";
+import type { LoadedEnvironment } from "../../lib/environment";
+import { BASTION, listInstances } from "../../lib/instances";
+import { decodeContents, listDifferences } from "../ami/tags";
+import { type ImageUse, listImageUses } from "../upgrade/images";
+import { gather, type Results, report } from "./result";
+
+/** Rejects if the region lacks one of the types. */
+export function describeTypes(ec2: EC2, types: readonly string[]): Promise<readonly InstanceTypeInfo[]> {
+  const InstanceTypes = [...new Set(types)] as _InstanceType[];
+  return collect(paginateDescribeInstanceTypes({ client: ec2 }, { InstanceTypes }), (page) => page.InstanceTypes);
+}
+
+export function checkImages({ config, plan }: LoadedEnvironment): Promise<Results> {
+  const ec2 = connect(EC2, plan.account);
+  const needsTpm = config.encryption.diskKey === "tpm";
+  const uses = new Map(listInstances(plan).map((one) => [one.key, one]));
+  const parts = [...uses.values()].map(async ({ key, image, instanceType }) => {
+    const ami = await findImage(ec2, image);
+    if (ami === undefined) return report("fail", describeMissingImage(image, plan.account.region));
+    const architecture = architectureOf(instanceType) === "arm64" ? "arm64" : "x86_64";
+    if (ami.Architecture !== architecture) {
+      return report(
+        "fail",
+        `${key}: ${ami.ImageId} is for ${ami.Architecture}; use an AMI for ${architecture}, as ${instanceType} needs`,
+      );
+    }
+    if (!needsTpm || key === BASTION) return [];
+    const [type] = await describeTypes(ec2, [instanceType]);
+    return [
+      ...(ami.TpmSupport === "v2.0" ? [] : [`the AMI ${ami.ImageId}`]),
+      ...(type?.NitroTpmSupport === "supported" ? [] : [instanceType]),
+    ].flatMap((what) =>
+      report(
+        "fail",
+        `${what} has no NitroTPM; ${what === instanceType ? "use one that has" : `run npx palisade ami ${config.environment} --pin`} (docs/guides/nodes.md), or set encryption.diskKey to node-id`,
+      ),
+    );
+  });
+  const records = listImageUses(config).map((use) => checkCustomImage(ec2, use, config));
+  return gather(
+    [...parts, ...records],
+    `all exist and fit their instances; ${needsTpm ? "nodes have a TPM" : "no TPM is needed"}`,
+  );
+}
+
+/** Compares an AMI's tags with the stack file, and checks that the deploy role may launch one of this account. */
+async function checkCustomImage(ec2: EC2, { key, image, pool }: ImageUse, config: StackConfig): Promise<Results> {
+  const { account, environment, talos } = config;
+  const ami = await findImage(ec2, image);
+  if (ami?.OwnerId !== account.id) return [];
+  const command = `npx palisade ami ${environment}${pool === undefined ? "" : ` --pool ${pool}`} --pin`;
+  const [pinned, actual] = [readContents(image), decodeContents(ami)];
+  const differences = pinned && actual ? listDifferences(pinned, actual) : [];
+  const SnapshotIds = (ami.BlockDeviceMappings ?? []).flatMap(({ Ebs }) => Ebs?.SnapshotId ?? []);
+  const Filters = [{ Name: "snapshot-id", Values: SnapshotIds }];
+  const { Snapshots = [] } = SnapshotIds.length === 0 ? {} : await ec2.describeSnapshots({ Filters });
+  return [
+    ...differences.flatMap((field) =>
+      report(
+        "fail",
+        `${key}.contents.${field}: differs from the tags of ${ami.ImageId}; set it to ${JSON.stringify(actual?.[field] ?? false)}, or run ${command}`,
+      ),
+    ),
+    ...(pinned === undefined && actual !== undefined && actual.version !== talos.version
+      ? report("fail", `${key}: ${ami.ImageId} has Talos ${actual.version} instead of ${talos.version}; run ${command}`)
+      : []),
+    // A warning, because the role may have further policies.
+    ...Snapshots.filter((one) => one.OwnerId === account.id && tagOf(one, ENVIRONMENT_TAG) !== environment).flatMap(
+      ({ SnapshotId }) =>
+        report(
+          "warn",
+          `${key}: the deploy role can launch from ${SnapshotId} only with the tag ${ENVIRONMENT_TAG}=${environment}; add it, or run ${command}`,
+        ),
+    ),
+  ];
+}
+
+export async function checkInstanceTypes(plan: Plan): Promise<Results> {
+  const instances = listInstances(plan);
+  const types = [...new Set(instances.map(({ instanceType }) => instanceType))];
+  const offered = await listOfferings(connect(EC2, plan.account), types);
+  const zonesInUse = new Set(plan.network.segments.flatMap(({ subnets }) => subnets.map(({ zone }) => zone)));
+  const problems = [
+    ...[...zonesInUse]
+      .filter((zone) => !offered.has(zone))
+      .map((zone) => {
+        const key = plan.account.zones.includes(zone) ? "account.zones" : "network.databaseZones";
+        return `${key}: the account cannot use ${zone}; choose from ${[...offered.keys()].join(", ")}`;
+      }),
+    ...instances
+      .filter(({ zone, instanceType }) => offered.get(zone)?.includes(instanceType) === false)
+      .map(({ key, zone, instanceType }) => {
+        const zones = [...offered].filter(([, has]) => has.includes(instanceType)).map(([name]) => name);
+        const elsewhere = zones.length === 0 ? "" : `, or zones out of ${zones.join(", ")}`;
+        return `${key}.instanceType: ${zone} does not offer ${instanceType}; use another type${elsewhere}`;
+      }),
+  ];
+  if (problems.length === 0) return report("pass", `${types.join(", ")}: offered in their zones`);
+  return problems.flatMap((problem) => report("fail", problem));
+}

@@ -1,0 +1,193 @@
+/** Evaluates the port matrix against the real routes and network ACLs of an existing VPC. */
+import { grouped } from "../../../model/grouped";
+import { mergeCidrs } from "../../../model/network/cidr";
+import { ANY_CIDR } from "../../../model/network/network";
+import { ROUTE_TABLE, ROUTE_TABLE_ASSOCIATION } from "../../../policy/network/routes";
+import { cidrOf, type Network } from "../../../policy/reachability/network";
+import { ACL } from "../../../policy/reachability/network-acls";
+import { proofOf, Wanted } from "../../../policy/reachability/proof";
+import { type End, nameOf, type Pair, pathsBetween } from "../../../policy/reachability/survey";
+import {
+  covers,
+  difference,
+  EVERY_TCP,
+  type Gate,
+  intersection,
+  isEmpty,
+  NONE,
+  overlaps,
+  type Traffic,
+  trafficText,
+  union,
+} from "../../../policy/reachability/traffic";
+import { SUBNET } from "../../../policy/stack/aws-types";
+import type { ResourceView, StackView } from "../../../policy/stack/stack";
+import type { RealNetwork } from "./network-view";
+import { type Result, type Results, report } from "./result";
+
+/** One gate that stops a flow, or may. */
+interface Obstacle {
+  readonly status: "fail" | "warn";
+  /** "network ACL acl-0a1b2c3d". */
+  readonly where: string;
+  readonly pair: Pair;
+  /** The flow's ports that it affects. */
+  readonly traffic: Traffic;
+  /** Obstacles with the same text are fixed together. */
+  readonly fix: string;
+  /** Fills in PORTS and CIDRS of `fix`. */
+  readonly entry?: { readonly ports: Traffic; readonly cidr: string };
+}
+
+/** The number of the entry that ends every network ACL, and denies what is left. */
+const LAST_RULE = 32767;
+
+export function checkFlows({ stack, withoutS3Endpoint }: RealNetwork): Results {
+  const { network, pairs, matrix } = proofOf(stack);
+  if (matrix === undefined) return report("unknown", "the program has no port matrix; call deploy() once in it");
+  const wanted = new Wanted(network, matrix);
+  const isSample = selectSamples(network);
+  const needed = pairs.flatMap((pair) => {
+    const traffic = wanted.findExpected(pair);
+    return isEmpty(traffic) || !isSample(pair.from) || !isSample(pair.to) ? [] : { pair, traffic };
+  });
+  const obstacles = needed.flatMap(({ pair, traffic }) => findObstacles(network, pair, traffic));
+  const same = grouped(obstacles, ({ status, where, fix }) => [status, where, fix].join("\n"));
+  const detours = needed
+    .flatMap(({ pair: { from, to } }) => ("place" in from && nameOf(to) === "s3" ? [from.place.subnet] : []))
+    .map((subnet) => findTable(stack, subnet))
+    .filter((id) => withoutS3Endpoint.has(id));
+  return [
+    ...(obstacles.some(({ status }) => status === "fail")
+      ? []
+      : report("pass", "no route table or network ACL that this account can see blocks a flow of the port matrix")),
+    ...[...same.values()].flatMap(describeObstacles).toSorted((a, b) => a.status.localeCompare(b.status)),
+    ...(detours.length === 0
+      ? []
+      : report(
+          "warn",
+          `${listOnce(detours)}: no route to an S3 gateway endpoint, so images and backups take the default route; request one`,
+        )),
+  ];
+}
+
+/**
+ * A company may deny single public networks, which doesn't cut nodes off from the internet. So only the widest blocks
+ * stand for it. Other hosts with public addresses count only if the stack file names them.
+ */
+function selectSamples({ outside, addresses }: Network): (end: End) => boolean {
+  const readPrefix = ({ address }: End) => addresses.blockOf(address)?.prefix ?? 0;
+  const widest = Math.min(...outside.filter(({ name }) => name === "internet").map(readPrefix));
+  return (end) => "place" in end || (end.name === "internet" ? readPrefix(end) === widest : end.name !== "other-hosts");
+}
+
+/** All of them, not only the first, so that one request to the network team is enough. */
+function findObstacles(network: Network, pair: Pair, expected: Traffic): readonly Obstacle[] {
+  const { works } = pair.outcome;
+  const blocked = difference(expected, works.maybe);
+  const paths = pair.forwarded?.paths ?? pathsBetween(network, pair.from, pair.to);
+  // With several possible routes, the first is the one that is known to match.
+  const [path] = paths;
+  if (path === undefined) return [];
+  const tcp = intersection(expected, EVERY_TCP);
+  const found = [
+    ...path.requests.map((gate) => ({ gate, ports: expected, isReply: false })),
+    ...(isEmpty(tcp) ? [] : path.answers).map((gate) => ({
+      gate,
+      ports: gate.clientPorts ?? path.clientPorts,
+      isReply: true,
+    })),
+  ].flatMap(({ gate, ports, isReply }): readonly Obstacle[] => {
+    // Security groups and listeners are the stack's own, and the gate evaluates them.
+    if (gate.resource?.isExisting !== true && !gate.what.includes("NAT gateway")) return [];
+    const stopped = difference(ports, gate.passes.maybe);
+    const traffic = isReply ? tcp : stopped;
+    if (!isEmpty(stopped) && overlaps(blocked, traffic))
+      return [{ status: "fail", pair, traffic, ...proposeFix(network, pair, gate, stopped, isReply) }];
+    if (!isEmpty(stopped) || (covers(gate.passes.sure, ports) && !gate.isAssumed)) return [];
+    return [{ status: "warn", pair, traffic: expected, where: describeUnseen(network.stack, gate), fix: "" }];
+  });
+  if (found.length > 0 || paths.length === 1 || covers(works.sure, expected)) return found;
+  return [{ status: "warn", pair, traffic: expected, where: "a route whose prefix list can't be read", fix: "" }];
+}
+
+function proposeFix(
+  network: Network,
+  { from, to }: Pair,
+  { what, resource, openers, far, reason }: Gate,
+  ports: Traffic,
+  isReply: boolean,
+): Pick<Obstacle, "where" | "fix" | "entry"> {
+  const { stack, addresses } = network;
+  const name = resource?.name ?? "";
+  if (far === undefined) {
+    if (nameOf(to) !== "s3") return { where: `${what} of ${name}`, fix: reason ?? "" };
+    return { where: `route table ${findTable(stack, resource)}`, fix: "request a route to an S3 gateway endpoint" };
+  }
+  const entry = { ports, cidr: locate(network, far) };
+  if (resource?.type === ACL) {
+    const denying = openers.find(({ refuses, passes }) => refuses && overlaps(passes.maybe, ports));
+    const number = Number(denying?.resource.props["ruleNumber"] ?? LAST_RULE);
+    const order = number >= LAST_RULE ? "" : `, before the deny rule ${number}`;
+    const rule = what.startsWith("ingress") ? "an inbound rule for PORTS from" : "an outbound rule for PORTS to";
+    return { where: `network ACL ${name}`, fix: `request ${rule} CIDRS${isReply ? " (replies)" : ""}${order}`, entry };
+  }
+  // A private network needs a route of its own, instead of the default route to a NAT gateway.
+  const isBeforeNat = what.includes("NAT gateway") && !addresses.isPublic(far) && "place" in from;
+  const table = findTable(stack, isBeforeNat ? from.place.subnet : resource);
+  return { where: `route table ${table}`, fix: `request a route to CIDRS${describeRoute(reason, isBeforeNat)}`, entry };
+}
+
+function describeRoute(reason: string | undefined, isBeforeNat: boolean): string {
+  if (isBeforeNat || reason?.endsWith("NAT gateway") === true) return " that doesn't end at a NAT gateway";
+  return reason?.includes("blackhole") === true ? " in place of the blackhole" : "";
+}
+
+/** Nodes come and go, so an entry names the whole subnet. */
+function locate({ stack, addresses, outside }: Network, far: number): string {
+  const subnet = stack
+    .ofType(SUBNET)
+    .flatMap(cidrOf)
+    .find((block) => addresses.has(block, far));
+  const names = outside.filter(({ address }) => address === far).map(({ name }) => name);
+  if (names.includes("internet") && !names.includes("s3")) return ANY_CIDR;
+  return (subnet ?? addresses.blockOf(far))?.text ?? ANY_CIDR;
+}
+
+function findTable(stack: StackView, subnet: ResourceView | undefined): string {
+  const [association] =
+    subnet === undefined ? [] : stack.referrers(subnet, ROUTE_TABLE_ASSOCIATION, "subnetId").resources;
+  return (association && stack.refer(association, ["routeTableId"], ROUTE_TABLE).resources[0]?.name) ?? "";
+}
+
+function describeUnseen(stack: StackView, { what, resource, isAssumed }: Gate): string {
+  if (isAssumed) return `${what} ${resource?.name}, which this account can't see`;
+  if (resource?.type !== SUBNET) return "a NAT gateway whose subnet this account can't see";
+  return `the gateway or firewall that ${findTable(stack, resource)} leads to`;
+}
+
+function describeObstacles(same: readonly Obstacle[]): readonly Result[] {
+  const [first] = same;
+  if (first === undefined) return [];
+  const flows = [...grouped(same, ({ pair }) => `${nameOf(pair.from)} to ${nameOf(pair.to)}`)]
+    .map(([ends, own]) => `${ends} (${trafficText(own.map(({ traffic }) => traffic).reduce(union, NONE))})`)
+    .join(", ");
+  if (first.status === "warn") return report("warn", `not checked: ${flows}, beyond ${first.where}`);
+  const entries = [
+    ...grouped(
+      same.flatMap(({ entry }) => entry ?? []),
+      ({ cidr }) => cidr,
+    ),
+  ].map(([cidr, own]) => ({
+    cidr,
+    ports: first.fix.includes("PORTS") ? trafficText(own.map(({ ports }) => ports).reduce(union, NONE)) : "",
+  }));
+  const fixes = [...grouped(entries, ({ ports }) => ports)].map(([ports, own]) =>
+    first.fix.replace("PORTS", ports).replace("CIDRS", mergeCidrs(own.map(({ cidr }) => cidr)).join(", ")),
+  );
+  return report("fail", `${first.where} blocks ${flows}; ${fixes.join("; ") || first.fix}`);
+}
+
+function listOnce(names: readonly string[]): string {
+  return [...new Set(names)].sort().join(", ");
+}

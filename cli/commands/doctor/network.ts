@@ -1,0 +1,123 @@
+/** Checks what the policies can only assume of an existing VPC. */
+import { EC2, paginateDescribeFlowLogs, type VpcEndpoint } from "@aws-sdk/client-ec2";
+import type { Problem } from "../../../config/error";
+import type { StackConfig } from "../../../config/schema/schema";
+import { cidrContains } from "../../../model/network/cidr";
+import { listEndpointServices } from "../../../model/network/endpoints";
+import { listEndpointCidrs } from "../../../model/network/existing-vpc";
+import { findInterfaceProblems } from "../../../operations/network/check-vpc";
+import { type DescribedVpc, describeVpc, listVpcBlocks } from "../../../operations/network/describe-vpc";
+import { findVpcProblems, isShared } from "../../../operations/network/vpc-problems";
+import { type State, stackOf } from "../../evaluate/judge";
+import { collect, connect } from "../../lib/aws/client";
+import type { LoadedEnvironment } from "../../lib/environment";
+import { checkFlows } from "./network-flows";
+import { readNetwork } from "./network-view";
+import { gather, type Result, type Results, report } from "./result";
+
+/** `record` gives the program's resources. */
+export async function checkExistingVpc(
+  { config, plan }: Pick<LoadedEnvironment, "config" | "plan">,
+  record: () => Promise<State>,
+): Promise<Results> {
+  const { vpcId, subnets = [] } = config.network;
+  if (vpcId === undefined) return [];
+  const client = connect(EC2, plan.account);
+  const subnetIds = subnets.map(({ id }) => id);
+  const [described, interfaces] = await Promise.all([
+    describeVpc(client, vpcId, subnetIds),
+    findInterfaceProblems(client, config, plan),
+  ]);
+  const problems = [...findVpcProblems(config, described), ...interfaces.problems];
+  const compared = [
+    ...problems.map((problem) => convertProblem("fail", problem)),
+    ...interfaces.warnings.map((warning) => convertProblem("warn", warning)),
+    ...(problems.length > 0 ? [] : report("pass", `${vpcId} and its subnets match the stack file`)),
+  ];
+  if (described === undefined) return compared;
+  const evaluate = async () =>
+    checkFlows(await readNetwork(client, stackOf(await record()), described, plan.endpoints.s3.serviceName));
+  const hidden = `not checked: the flow logs and the default security group, which only account ${described.vpc.OwnerId} can see`;
+  const isHidden = isShared(described, plan.account.id);
+  return await gather([
+    Promise.resolve([...compared, ...checkDnsAttributes(described)]),
+    evaluate(),
+    Promise.resolve(checkEndpoints(config, described)),
+    ...(isHidden
+      ? [Promise.resolve(report("warn", hidden))]
+      : [checkFlowLogs(client, vpcId, subnetIds), checkDefaultGroup(client, vpcId)]),
+  ]);
+}
+
+function convertProblem(status: Result["status"], { path, message, got, fix }: Problem): Result {
+  return { status, message: `${path} ${message}${got === undefined ? "" : ` (got ${got})`}; ${fix}` };
+}
+
+/** `findVpcProblems` reports those that are off. */
+function checkDnsAttributes({ dnsSupport, dnsHostnames }: DescribedVpc): Results {
+  return dnsSupport === undefined || dnsHostnames === undefined
+    ? report("warn", "not checked: enableDnsSupport and enableDnsHostnames, without ec2:DescribeVpcAttribute")
+    : [];
+}
+
+function checkEndpoints(config: StackConfig, described: DescribedVpc): Results {
+  const services = listEndpointServices(config).map(({ service }) => service);
+  if (services.length === 0) return [];
+  const cidrs = listEndpointCidrs(config);
+  // Without private DNS, a hosted zone or a resolver rule decides whether clients use an endpoint.
+  const findEndpoint = (service: string): VpcEndpoint | undefined =>
+    described.endpoints?.find(
+      ({ ServiceName, State, PrivateDnsEnabled }) =>
+        ServiceName?.endsWith(`.${config.account.region}.${service}`) &&
+        State?.toLowerCase() === "available" &&
+        PrivateDnsEnabled,
+    );
+  const strays = described.subnets.filter(
+    ({ SubnetId = "", CidrBlock = "" }) =>
+      services.some((service) => findEndpoint(service)?.SubnetIds?.includes(SubnetId)) &&
+      !cidrs.some((cidr) => cidrContains(cidr, CidrBlock) || cidrContains(CidrBlock, cidr)),
+  );
+  const missing = services.filter((service) => findEndpoint(service) === undefined).join(", ");
+  const isLocal = cidrs.every((cidr) => listVpcBlocks(described).some((block) => cidrContains(block, cidr)));
+  const isVisible = isLocal && described.endpoints !== undefined && !isShared(described, config.account.id);
+  const results: Result[] = [];
+  if (strays.length > 0) {
+    const message = `the VPC has interface endpoints in ${strays.map(({ CidrBlock }) => CidrBlock).join(", ")}, which the security groups block; add that to network.endpointCidrs`;
+    results.push({ status: "fail", message });
+  }
+  if (missing !== "" && isVisible) {
+    const message = `no interface endpoint with private DNS for ${missing}; request them, set network.endpointCidrs to where they are, or set network.endpoints to s3`;
+    results.push({ status: "fail", message });
+  } else if (missing !== "") {
+    const message = `not checked: the interface endpoints in ${cidrs.join(", ")}; ask the network team for ${missing}`;
+    results.push({ status: "warn", message });
+  }
+  return results.length > 0
+    ? results
+    : report("pass", "every service has an interface endpoint; their security groups and policies were not checked");
+}
+
+async function checkFlowLogs(client: EC2, vpcId: string, subnetIds: readonly string[]): Promise<Results> {
+  const Filter = [{ Name: "resource-id", Values: [vpcId, ...subnetIds] }];
+  const logged = await collect(paginateDescribeFlowLogs({ client }, { Filter }), ({ FlowLogs }) =>
+    FlowLogs?.filter((log) => log.TrafficType === "ALL" && log.DeliverLogsStatus !== "FAILED").map(
+      ({ ResourceId }) => ResourceId,
+    ),
+  );
+  return logged.includes(vpcId) || subnetIds.every((id) => logged.includes(id))
+    ? report("pass", "a flow log records all traffic; its encryption and retention were not checked")
+    : report("warn", `no working flow log records all traffic (MON-01); request one for ${vpcId}`);
+}
+
+async function checkDefaultGroup(client: EC2, vpcId: string): Promise<Results> {
+  const Filters = [
+    { Name: "vpc-id", Values: [vpcId] },
+    { Name: "group-name", Values: ["default"] },
+  ];
+  const { SecurityGroups: [group] = [] } = await client.describeSecurityGroups({ Filters });
+  if (group === undefined) return report("warn", "not checked: the default security group, which is not visible");
+  const { GroupId, IpPermissions = [], IpPermissionsEgress = [] } = group;
+  return IpPermissions.length + IpPermissionsEgress.length === 0
+    ? report("pass", "the default security group has no rule")
+    : report("warn", `the default security group ${GroupId} has rules (INF-12); ask the VPC's owner to remove them`);
+}

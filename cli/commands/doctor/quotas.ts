@@ -1,0 +1,159 @@
+/** Checks the account's quotas against the plan, plus what others use. The environment's own resources count once. */
+import {
+  EC2,
+  paginateDescribeInstances,
+  paginateDescribeInternetGateways,
+  paginateDescribeVpcs,
+  type Tag,
+} from "@aws-sdk/client-ec2";
+import { ServiceQuotas } from "@aws-sdk/client-service-quotas";
+import { ENVIRONMENT_TAG } from "../../../model/deploy-role/grant";
+import type { Plan } from "../../../model/plan";
+import { tagOf } from "../../../operations/aws-call";
+import { ignoreMissing } from "../../../operations/aws-error";
+import { collect, connect } from "../../lib/aws/client";
+import { listInstances } from "../../lib/instances";
+import { describeTypes } from "./machines";
+import { gather, type Results, report } from "./result";
+
+/** EC2's vCPU quotas by the start of an instance type: name, On-Demand code, Spot code. The first match counts. */
+const VCPU_QUOTAS: readonly (readonly [RegExp, string, string, string?])[] = [
+  [/^dl/, "DL", "L-6E869C2A", "L-85EED4F7"],
+  [/^f/, "F", "L-74FC7D96", "L-88CF9481"],
+  [/^(?:g|vt)/, "G and VT", "L-DB2E81BA", "L-3819A6DF"],
+  [/^hpc/, "HPC", "L-F7808C92"],
+  [/^inf/, "Inf", "L-1945791B", "L-B5D1601B"],
+  [/^p/, "P", "L-417A185B", "L-7212CCBC"],
+  [/^trn/, "Trn", "L-2C3B7624", "L-6B0D517C"],
+  [/^u/, "High Memory", "L-43DA4232"],
+  [/^x/, "X", "L-7295265B", "L-E3A00192"],
+  [/^(?!mac)/, "Standard", "L-1216C47A", "L-34B43A08"],
+];
+
+interface Demand {
+  readonly name: string;
+  readonly ServiceCode: "ec2" | "vpc";
+  readonly QuotaCode: string;
+  readonly needed: number;
+  /** With every pool at its `max`. */
+  readonly most?: number;
+  readonly usedByOthers: number;
+}
+
+interface Tagged {
+  readonly Tags?: Tag[] | undefined;
+}
+
+export function checkQuotas(plan: Plan): Promise<Results> {
+  const client = connect(EC2, plan.account);
+  const { natZoneKeys, internetGateway, vpcId } = plan.network;
+  const count = async (
+    name: string,
+    ServiceCode: Demand["ServiceCode"],
+    QuotaCode: string,
+    needed: number,
+    list: Promise<readonly Tagged[]>,
+  ) => compare(plan, { name, ServiceCode, QuotaCode, needed, usedByOthers: keepOthers(plan, await list).length });
+  // Addresses that AWS manages for load balancers, and those of an own pool, don't count.
+  const addresses = client
+    .describeAddresses()
+    .then(({ Addresses = [] }) =>
+      Addresses.filter(
+        ({ ServiceManaged, PublicIpv4Pool = "amazon" }) => !ServiceManaged && PublicIpv4Pool === "amazon",
+      ),
+    );
+  const vpcs = collect(paginateDescribeVpcs({ client }, {}), ({ Vpcs }) =>
+    Vpcs?.filter(({ OwnerId }) => OwnerId === plan.account.id),
+  );
+  const gateways = collect(paginateDescribeInternetGateways({ client }, {}), (page) => page.InternetGateways);
+  return gather([
+    listVcpuDemands(client, plan).then((demands) => gather(demands.map((demand) => compare(plan, demand)))),
+    count("Elastic IPs", "ec2", "L-0263D0A3", natZoneKeys.length, addresses),
+    count("VPCs", "vpc", "L-F678F1CE", Number(vpcId === undefined), vpcs),
+    count("Internet gateways", "vpc", "L-A4707A72", Number(internetGateway), gateways),
+  ]);
+}
+
+function keepOthers<T extends Tagged>({ environment }: Plan, resources: readonly T[]): readonly T[] {
+  return resources.filter((resource) => tagOf(resource, ENVIRONMENT_TAG) !== environment);
+}
+
+async function listVcpuDemands(client: EC2, plan: Plan): Promise<readonly Demand[]> {
+  const Filters = [{ Name: "instance-state-name", Values: ["pending", "running"] }];
+  const running = await collect(paginateDescribeInstances({ client }, { Filters }), ({ Reservations }) =>
+    Reservations?.flatMap(({ Instances = [] }) => keepOthers(plan, Instances)),
+  );
+  const uses = [
+    ...running.map(({ InstanceType, InstanceLifecycle }) => ({
+      type: String(InstanceType),
+      isSpot: InstanceLifecycle === "spot",
+      size: 0,
+      max: 0,
+      others: 1,
+    })),
+    ...listInstances(plan).flatMap(({ instanceType: type, size, max, spotPercent }) => {
+      // Auto Scaling rounds in favor of On-Demand.
+      const countSpot = (all: number) => Math.floor((all * spotPercent) / 100);
+      return [
+        { type, isSpot: true, size: countSpot(size), max: countSpot(max), others: 0 },
+        { type, isSpot: false, size: size - countSpot(size), max: max - countSpot(max), others: 0 },
+      ];
+    }),
+  ];
+  const types = await describeTypes(
+    client,
+    uses.map(({ type }) => type),
+  );
+  const readVcpus = (type: string) =>
+    types.find((one) => one.InstanceType === type)?.VCpuInfo?.DefaultVCpus ?? Number.NaN;
+  return VCPU_QUOTAS.flatMap((quota) =>
+    [false, true].flatMap((isSpot) => {
+      const [, family, onDemand, spot] = quota;
+      const QuotaCode = isSpot ? spot : onDemand;
+      const counted = uses.filter(
+        (use) => use.isSpot === isSpot && VCPU_QUOTAS.find(([start]) => start.test(use.type)) === quota,
+      );
+      const sum = (key: "size" | "max" | "others") =>
+        counted.reduce((all, use) => all + use[key] * readVcpus(use.type), 0);
+      const name = `${isSpot ? "Spot" : "On-Demand"} ${family} vCPUs`;
+      if (QuotaCode === undefined) return [];
+      return [
+        {
+          name,
+          ServiceCode: "ec2" as const,
+          QuotaCode,
+          needed: sum("size"),
+          most: sum("max"),
+          usedByOthers: sum("others"),
+        },
+      ];
+    }),
+  );
+}
+
+async function compare({ account }: Plan, demand: Demand): Promise<Results> {
+  const { name, ServiceCode, QuotaCode, needed, most = needed, usedByOthers } = demand;
+  if (most === 0) return [];
+  const quotas = connect(ServiceQuotas, account);
+  // Some quotas have an applied value only after an increase.
+  const { Quota } =
+    (await quotas.getServiceQuota({ ServiceCode, QuotaCode }).catch(ignoreMissing)) ??
+    (await quotas.getAWSDefaultServiceQuota({ ServiceCode, QuotaCode }));
+  const free = Math.max(0, Number(Quota?.Value) - usedByOthers);
+  if (Number.isNaN(free + most))
+    return report("unknown", `${name}: AWS gave no figure; look at ${QuotaCode} in Service Quotas`);
+  const found = `${name}: needs ${needed}${most > needed ? ` (${most} at most)` : ""}, has ${free}${usedByOthers > 0 ? ` left of ${Quota?.Value}` : ""}`;
+  if (most <= free) return report("pass", found);
+  return report(
+    needed <= free ? "warn" : "fail",
+    `${found}; ${describeIncrease(account.region, demand, usedByOthers + most)}`,
+  );
+}
+
+export function describeIncrease(
+  region: string,
+  { ServiceCode, QuotaCode }: { readonly ServiceCode: string; readonly QuotaCode: string },
+  value: number,
+): string {
+  return `run aws service-quotas request-service-quota-increase --region ${region} --service-code ${ServiceCode} --quota-code ${QuotaCode} --desired-value ${value}`;
+}

@@ -1,0 +1,84 @@
+/** Looks up everything in AWS that the stack file names. A test compares both tables with the schema. */
+
+import { partOf } from "../../../config/read/schema-walk";
+import type { StackConfig } from "../../../config/schema/schema";
+import { messageOf } from "../../../operations/step-error";
+import {
+  checkAccount,
+  checkBucket,
+  checkCertificate,
+  checkPrincipal,
+  checkRepositories,
+  checkSamlProvider,
+  checkSecondAccount,
+  checkTrail,
+} from "./resource-lookups";
+import { gather, type Lookup, type Results, report, type Surroundings } from "./result";
+import { checkPeering, checkPrivateZone, checkPublicZone, checkTransitGateway, checkVpcRange } from "./route-lookups";
+
+/** By key, with `[]` for each entry of a list. */
+export const LOOKUPS: Readonly<Record<string, Lookup>> = {
+  "network.vpcCidr": checkVpcRange,
+  "network.hostedZoneId": checkPrivateZone,
+  "network.workloadBuckets[]": checkBucket,
+  "network.workloadAccounts[]": checkAccount,
+  "network.destinations[].peeringConnectionId": checkPeering,
+  "access.transitGatewayId": checkTransitGateway,
+  "access.clientVpn.serverCertificateArn": checkCertificate,
+  "access.clientVpn.clientCaCertificateArn": checkCertificate,
+  "access.clientVpn.samlProviderArn": checkSamlProvider,
+  "access.talos.admin[]": checkPrincipal,
+  "access.talos.operator[]": checkPrincipal,
+  "access.talos.reader[]": checkPrincipal,
+  "applications.hostedZoneId": checkPublicZone,
+  "applications.images[]": checkRepositories,
+  "logs.trail.arn": checkTrail,
+  "backups.secondAccount.keyArn": checkSecondAccount,
+};
+
+/** Keys that another check of `doctor` looks up, with that check's name. An entry covers the keys below it. */
+export const CHECKED_ELSEWHERE: Readonly<Record<string, string>> = {
+  "account.id": "identity",
+  "account.stateBucket": "backend",
+  "account.deployRoleArns": "deploy role",
+  "account.permissionsBoundaryArn": "boundaries",
+  "account.podBoundaryArn": "boundaries",
+  "account.deployBoundaryArn": "boundaries",
+  "network.vpcId": "network",
+  "network.subnets": "network",
+  "access.bastion.image": "AMIs",
+  "talos.image": "AMIs",
+  "workers[].image": "AMIs",
+};
+
+interface Found {
+  /** With the indexes of lists. */
+  readonly key: string;
+  readonly value: unknown;
+  readonly parent: unknown;
+}
+
+function listValues(config: StackConfig, pattern: string): readonly Found[] {
+  const descend = ({ key, value: parent }: Found, part: string): readonly Found[] => {
+    if (part === "[]")
+      return Array.isArray(parent) ? parent.map((value, index) => ({ key: `${key}[${index}]`, value, parent })) : [];
+    const value = partOf(parent, part);
+    return value === undefined ? [] : [{ key: key === "" ? part : `${key}.${part}`, value, parent }];
+  };
+  return (pattern.match(/\w+|\[\]/g) ?? []).reduce<readonly Found[]>(
+    (found, part) => found.flatMap((one) => descend(one, part)),
+    [{ key: "", value: config, parent: undefined }],
+  );
+}
+
+export function checkReferences(surroundings: Surroundings): Promise<Results> {
+  const parts = Object.entries(LOOKUPS).flatMap(([pattern, lookUp]) =>
+    listValues(surroundings.config, pattern).map(async ({ key, value, parent }) => {
+      const results = await lookUp(String(value), { ...surroundings, key, parent }).catch((error: unknown) =>
+        report("unknown", `not checked: ${messageOf(error)}`),
+      );
+      return results.map(({ status, message }) => ({ status, message: `${key}: ${message}` }));
+    }),
+  );
+  return gather(parts);
+}

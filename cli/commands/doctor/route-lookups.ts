@@ -1,0 +1,132 @@
+/** Lookups of what connects the VPC to other networks, and of hosted zones. */
+import { EC2, paginateDescribeVpcs } from "@aws-sdk/client-ec2";
+import { type GetHostedZoneResponse, Route53 } from "@aws-sdk/client-route-53";
+import { partOf } from "../../../config/read/schema-walk";
+import { contains, overlaps, parseCidr } from "../../../config/schema/cidr";
+import type { StackConfig } from "../../../config/schema/schema";
+import { planDns } from "../../../model/network/dns";
+import { ignoreMissing } from "../../../operations/aws-error";
+import { collect, connect } from "../../lib/aws/client";
+import { type Lookup, type Results, report } from "./result";
+
+/** With a filter, EC2 answers an unknown id with an empty list. Its error for one depends on the id's form. */
+function filterBy(Name: string, value: string): { Filters: { Name: string; Values: string[] }[] } {
+  return { Filters: [{ Name, Values: [value] }] };
+}
+
+function relate(relation: typeof overlaps, one = "", other = ""): boolean {
+  const [left, right] = [parseCidr(one), parseCidr(other)];
+  return left !== undefined && right !== undefined && relation(left, right);
+}
+
+export const checkVpcRange: Lookup = async (range, { config, getManaged }) => {
+  // The range of an existing VPC is that VPC's own.
+  if (config.network.vpcId !== undefined) return [];
+  const vpcs = await collect(paginateDescribeVpcs({ client: connect(EC2, config.account) }, {}), ({ Vpcs }) => Vpcs);
+  const overlapping = vpcs.flatMap(({ VpcId, CidrBlockAssociationSet = [] }) =>
+    CidrBlockAssociationSet.filter(
+      ({ CidrBlock, CidrBlockState }) => CidrBlockState?.State === "associated" && relate(overlaps, range, CidrBlock),
+    ).map(({ CidrBlock }) => ({ VpcId, CidrBlock })),
+  );
+  const managed = overlapping.length === 0 ? new Set() : await getManaged();
+  const others = overlapping.filter(({ VpcId }) => !managed.has(VpcId));
+  if (others.length === 0) return report("pass", `no other VPC of the account and region overlaps ${range}`);
+  return report(
+    "warn",
+    `${range} overlaps ${others.map(({ VpcId, CidrBlock }) => `${VpcId} (${CidrBlock})`).join(", ")}, so no peering connection or transit gateway can route to both; choose another range before the first up`,
+  );
+};
+
+export const checkTransitGateway: Lookup = async (id, { config: { account }, getManaged }) => {
+  const ec2 = connect(EC2, account);
+  const filter = filterBy("transit-gateway-id", id);
+  const [gateway] = (await ec2.describeTransitGateways(filter)).TransitGateways ?? [];
+  if (gateway === undefined) {
+    return report(
+      "fail",
+      `the account has no ${id} in ${account.region}; correct the id, or ask its owner to share it through AWS RAM`,
+    );
+  }
+  const { State = "", OwnerId, Options } = gateway;
+  if (!["available", "modifying"].includes(State)) return report("fail", `${id} is ${State}; name an available one`);
+  const { TransitGatewayVpcAttachments = [] } = await ec2.describeTransitGatewayVpcAttachments(filter);
+  const attached = TransitGatewayVpcAttachments.filter(({ State: state }) => state === "available");
+  const managed = attached.length === 0 ? new Set() : await getManaged();
+  if (attached.some(({ VpcId }) => managed.has(VpcId))) return report("pass", `the VPC is attached to ${id}`);
+  const warnings = [
+    ...(OwnerId !== account.id && Options?.AutoAcceptSharedAttachments !== "enable"
+      ? [
+          `${id} does not accept attachments automatically, so up fails at its routes; ask account ${OwnerId} to enable that, or to accept the attachment before you run up again`,
+        ]
+      : []),
+    ...(Options?.DefaultRouteTableAssociation === "enable" && Options.DefaultRouteTablePropagation === "enable"
+      ? []
+      : [`${id} adds no routes for a new attachment; ask its owner to add this one to its route tables`]),
+  ];
+  return warnings.length === 0 ? report("pass", `${id} is available`) : warnings.flatMap((one) => report("warn", one));
+};
+
+export const checkPeering: Lookup = async (id, { config, getManaged, parent }) => {
+  const { account, network } = config;
+  const found = await connect(EC2, account).describeVpcPeeringConnections(filterBy("vpc-peering-connection-id", id));
+  const peering = found.VpcPeeringConnections?.find(({ VpcPeeringConnectionId }) => VpcPeeringConnectionId === id);
+  if (peering === undefined) return report("fail", `the account has no ${id} in ${account.region}; correct the id`);
+  if (peering.Status?.Code !== "active")
+    return report("fail", `${id} is ${peering.Status?.Code}; have the other side accept it, or name an active one`);
+  const managed = await getManaged();
+  const sides = [peering.RequesterVpcInfo ?? {}, peering.AccepterVpcInfo ?? {}];
+  const [peer, ...more] = sides.filter(({ VpcId = "" }) => !managed.has(VpcId) && VpcId !== network.vpcId);
+  if (peer === undefined || more.length > 0) {
+    return report(
+      "fail",
+      `${id} connects ${sides.map(({ VpcId }) => VpcId).join(" and ")}, not this environment's VPC with another; deploy without the destination, and peer with the output vpcId`,
+    );
+  }
+  const ranges = [peer, ...(peer.CidrBlockSet ?? [])].map(({ CidrBlock }) => CidrBlock);
+  const outside = (partOf(parent, "cidrs") as readonly string[]).filter(
+    (cidr) => !ranges.some((range) => relate(contains, range, cidr)),
+  );
+  if (outside.length === 0) return report("pass", `${id} leads to ${peer.VpcId}`);
+  return report(
+    "warn",
+    `${outside.join(", ")} is not within ${peer.VpcId} (${[...new Set(ranges)].join(", ")}), and a peering connection leads no further; correct cidrs`,
+  );
+};
+
+/** `check` gets a zone that exists, and that can have records for `domain`. */
+async function checkZone(
+  { account }: StackConfig,
+  Id: string,
+  domain: string | undefined,
+  check: (zone: GetHostedZoneResponse) => Results,
+): Promise<Results> {
+  const zone = await connect(Route53, account).getHostedZone({ Id }).catch(ignoreMissing);
+  if (zone === undefined)
+    return report("fail", `the account has no hosted zone ${Id}; aws route53 list-hosted-zones prints its zones`);
+  const name = (zone.HostedZone?.Name ?? "").replace(/\.$/, "");
+  const problems = [
+    ...(domain === undefined || `.${domain}`.endsWith(`.${name}`)
+      ? []
+      : report("fail", `${Id} is the zone of ${name}; name the zone that contains ${domain}`)),
+    ...check(zone),
+  ];
+  return problems.length > 0 ? problems : report("pass", `${Id} is the zone of ${name}`);
+}
+
+export const checkPublicZone: Lookup = (id, { config }) =>
+  checkZone(config, id, config.applications.domain, ({ HostedZone }) =>
+    HostedZone?.Config?.PrivateZone === true
+      ? report("fail", `${id} is private, so Let's Encrypt cannot read it; name a public zone, or remove the key`)
+      : [],
+  );
+
+export const checkPrivateZone: Lookup = (id, { config }) =>
+  checkZone(config, id, planDns(config).zone, ({ HostedZone, VPCs = [] }) => {
+    const vpc = config.network.vpcId;
+    return HostedZone?.Config?.PrivateZone !== true || VPCs.some(({ VPCId }) => VPCId === vpc)
+      ? []
+      : report(
+          "warn",
+          `${id} is not associated with ${vpc}; have it associated, unless a Route 53 Profile or a Resolver rule leads there`,
+        );
+  });

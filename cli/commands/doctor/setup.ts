@@ -1,0 +1,54 @@
+/** Checks of this machine, of the caller, and of what `bootstrap` creates. */
+import { IAM } from "@aws-sdk/client-iam";
+import type { StackConfig } from "../../../config/schema/schema";
+import type { Plan } from "../../../model/plan";
+import { waysBesidesBastion } from "../../../operations/access/routes";
+import { missingTools } from "../../../operations/access/session";
+import type { Caller } from "../../../operations/aws-identity";
+import { connect } from "../../lib/aws/client";
+import { type Backend, describeUnfinished } from "../bootstrap/backend";
+import type { RenderPolicies } from "../bootstrap/documents";
+import { planIam } from "../bootstrap/iam";
+import type { Step } from "../bootstrap/step";
+import type { BackendSurvey } from "../bootstrap/survey";
+import { requirePulumi } from "../up/pulumi";
+import { listCodeDevices, NO_MFA_DEVICE, requireRoleCapable } from "../up/role-session";
+import { gather, type Results, report } from "./result";
+
+export async function checkTools(plan: Plan): Promise<Results> {
+  const pulumi = await gather([requirePulumi().then((version) => report("pass", `pulumi ${version}`))]);
+  if (plan.access.bastion === undefined) return pulumi;
+  const missing = missingTools();
+  if (missing.length === 0) return [...pulumi, ...report("pass", "aws and session-manager-plugin are on PATH")];
+  const others = waysBesidesBastion(plan);
+  const fixes = [`install ${missing.join(" and ")}`, ...others].join(", or ");
+  return [...pulumi, ...report(others.length > 0 ? "warn" : "fail", `up must reach the Kubernetes API; ${fixes}`)];
+}
+
+export async function checkIdentity({ account }: StackConfig, caller: Caller): Promise<Results> {
+  requireRoleCapable(caller);
+  const lacksMfa = caller.type === "user" && (await listCodeDevices(connect(IAM, account), caller)).length === 0;
+  return lacksMfa ? report("warn", `${caller.arn} ${NO_MFA_DEVICE}`) : report("pass", caller.arn);
+}
+
+export function checkBackend(config: StackConfig, { url }: Backend, { steps }: BackendSurvey): Results {
+  return reportSteps(config, steps, url);
+}
+
+export async function checkDeployRole(
+  config: StackConfig,
+  { stateKey, configKey }: BackendSurvey,
+  render: RenderPolicies,
+): Promise<Results> {
+  const steps = await planIam(config, () => render(stateKey.arn, configKey.arn), {
+    named: [],
+    findDefault: async () => [],
+  });
+  return reportSteps(config, steps, "its policies are current");
+}
+
+function reportSteps({ environment }: StackConfig, [first, ...rest]: readonly Step[], otherwise: string): Results {
+  if (first === undefined) return report("pass", otherwise);
+  const more = rest.length === 0 ? "" : `, and ${rest.length} more`;
+  return report("fail", describeUnfinished(environment, `left to do: ${first.text}${more}`));
+}

@@ -1,0 +1,34 @@
+/** `palisade raise-quota`: arguments, options and help. */
+import type { Command } from "commander";
+import { CONFIG, ENVIRONMENT } from "../../lib/options";
+import type { IncidentOptions } from "../incidents/procedure";
+
+export function addRaiseQuotaCommand(program: Command): void {
+  program
+    .command("raise-quota")
+    .description("raise the storage quota of a full etcd")
+    .argument(...ENVIRONMENT)
+    .option("--yes", "do not ask")
+    .option(...CONFIG)
+    .addHelpText(
+      "after",
+      `
+Reboots one control plane node at a time with 0.5 GiB more than the stack file's
+quota. Asks once. After an interruption, run it again.
+Runbook: docs/runbooks/full-etcd.md
+
+Example:
+  npm run raise-quota -- prod
+
+Exit codes:
+  0  done
+  1  started, but not finished: the last lines say why
+  2  nothing was changed`,
+    )
+    .action(async (environment: string, options: IncidentOptions) => {
+      const { runProcedure } = require("../incidents/procedure") as typeof import("../incidents/procedure");
+      const { planQuotaRaise } =
+        require("../../../operations/incidents/raise-quota") as typeof import("../../../operations/incidents/raise-quota");
+      process.exitCode = await runProcedure("raise-quota", environment, options, planQuotaRaise);
+    });
+}

@@ -1,0 +1,71 @@
+/** Describes a stack's network, machine configurations and cost, so that a later report can be compared with this one. */
+import { NAMESPACE } from "../../../config/read/check";
+import { describeConfiguration } from "../../../model/change/configuration";
+import { defined } from "../../../model/defined";
+import { AWS_PROVIDER } from "../../../policy/stack/aws-types";
+import { viewStack } from "../../../policy/stack/existing-vpc";
+import type { State } from "../../evaluate/judge";
+import { outputsView } from "../../evaluate/state-view";
+import { costOf, type PricedResource } from "../../lib/cost/cost";
+import type { LoadedEnvironment } from "../../lib/environment";
+import { resourceName } from "../../lib/exported-state";
+import { type ReachableFlow, reachableFlows } from "../reach/flows";
+import { collectLifecycles } from "./lifecycle";
+import { machineFields } from "./machine-fields";
+import type { Contents } from "./report";
+import { digest } from "./resource-changes";
+
+/** `secrets`: "throw-away" for a recorded program, whose secrets are new in each run. */
+export function contentsOf(state: State, secrets: "kept" | "throw-away", inClear?: State): Contents {
+  const { resources } = state.deployment;
+  const stack = viewStack(resources.map((resource) => outputsView(resource)));
+  const region = String(stack.ofType(AWS_PROVIDER)[0]?.props["region"]);
+  return {
+    flows: reachableFlows(stack).map(flowText),
+    machines: machineFields(state, secrets),
+    lifecycles: collectLifecycles(resources, secrets === "throw-away" ? inClear?.deployment.resources : []),
+    monthlyCost: Math.round(costOf(resources as readonly PricedResource[], region).monthly),
+    nodeCosts: priceNodes(resources as readonly PricedResource[], region),
+  };
+}
+
+/** The part of a report that an exported state lacks. */
+export function describeEnvironment(
+  { config, plan, stackFile }: LoadedEnvironment,
+  { deployment }: State,
+): Pick<Contents, "configuration" | "secrets" | "encryption"> {
+  const { secretsprovider, encryptedkey, ...ofSecrets } = stackFile.digests ?? {};
+  const digests = Object.entries(ofSecrets);
+  const isOwn = ([key]: readonly [string, string]): boolean => key.startsWith(`${NAMESPACE}:`);
+  const secrets = Object.fromEntries(
+    digests.filter(isOwn).map(([key, value]) => [key.slice(NAMESPACE.length + 1), value]),
+  );
+  const types = [...new Set(deployment.resources.map(({ type }) => type))];
+  return {
+    configuration: describeConfiguration(config, plan, { secrets, types }),
+    encryption: defined({ secretsprovider, encryptedkey }),
+    secrets: digest(digests.filter((entry) => !isOwn(entry)).sort(), 8),
+  };
+}
+
+function priceNodes(resources: readonly PricedResource[], region: string): Readonly<Record<string, number>> {
+  const templates = resources.filter(({ type }) => type === "aws:ec2/launchTemplate:LaunchTemplate");
+  return Object.fromEntries(
+    resources
+      .filter(({ type }) => type === "aws:autoscaling/group:Group")
+      .map((group) => {
+        const one = { ...group, inputs: { ...group.inputs, desiredCapacity: 1 } };
+        return [resourceName(group.urn), costOf([...templates, one], region).monthly];
+      }),
+  );
+}
+
+/** "admin-network to control-plane: tcp 6443 by load balancer api, transit gateway for 10.200.10.0/24". */
+function flowText({ from, to, protocol, ports, via, addresses, certain }: ReachableFlow): string {
+  const what = [
+    ports === "" ? protocol : `${protocol} ${ports}`,
+    ...(via.length === 0 ? [] : [`by ${via.join(", ")}`]),
+    ...(addresses.length === 0 ? [] : [`for ${addresses.join(", ")}`]),
+  ];
+  return `${from} to ${to}: ${what.join(" ")}${certain ? "" : ", perhaps"}`;
+}

@@ -1,0 +1,123 @@
+/** The effects of a change in words: keys with their values, and what follows from them. */
+import { isObject } from "../../../config/read/schema-walk";
+import type { Effect, Setting, SettingChange } from "../../../model/change/effect";
+import { grouped } from "../../../model/grouped";
+import { resourceName, typeOf } from "../../lib/exported-state";
+import { shortType } from "./resource-changes";
+import type { ResourceEffect } from "./resource-effects";
+
+/** Marks up what comes from the project, so that it stays text. */
+export interface Style {
+  code(name: string): string;
+  text(words: string): string;
+}
+
+/** Entries of a list, and characters of a value. The stack file's diff has the rest. */
+const [ENTRIES, LENGTH] = [6, 240];
+
+const PRODUCTS: Readonly<Record<string, string>> = { "talos.version": "Talos", "kubernetes.version": "Kubernetes" };
+
+export function listFirst(items: readonly string[], most = ENTRIES): string {
+  return (items.length <= most ? items : [...items.slice(0, most - 1), `and ${items.length - most + 1} more`]).join(
+    ", ",
+  );
+}
+
+function formatValue(value: Setting): string {
+  if (Array.isArray(value)) return value.map(formatValue).join(" ");
+  return isObject(value) ? listEntries(value).join("; ") : String(value ?? "unset");
+}
+
+function listEntries(value: Setting, above = ""): readonly string[] {
+  if (isObject(value)) return Object.entries(value).flatMap(([key, child]) => listEntries(child, `${above}${key}.`));
+  if (above !== "") return [`${above.slice(0, -1)}: ${formatValue(value)}`];
+  return Array.isArray(value) ? value.map(formatValue) : value === null ? [] : [String(value)];
+}
+
+export function describeChange({ key, before, after }: SettingChange, style: Style): string {
+  const show = (value: string): string => {
+    const short = value.length > LENGTH ? `${value.slice(0, LENGTH)}...` : value;
+    // GitHub turns a host name that begins with www into a link.
+    return /^(?!www)[\w./-]+$/.test(short) ? style.text(short) : style.code(short);
+  };
+  const name = PRODUCTS[key] ?? style.code(key);
+  if (String(before ?? after).startsWith("secret ")) {
+    return `${name} (a secret) ${before === null ? "added" : after === null ? "removed" : "set again"}`;
+  }
+  if (after === null && isObject(before)) return `${name} removed`;
+  if ([before, after].every((value) => typeof value !== "object" || value === null)) {
+    return `${name} ${show(formatValue(before))} → ${show(formatValue(after))}`;
+  }
+  const [old, now] = [listEntries(before), listEntries(after)];
+  const [former, current] = [new Set(old), new Set(now)];
+  const [added, removed] = [now.filter((one) => !former.has(one)), old.filter((one) => !current.has(one))];
+  if (added.length + removed.length === 0 || key.endsWith(".placement")) {
+    return `${name} ${show(old.join(", "))} → ${show(now.join(", "))}`;
+  }
+  // Patches and certificates are a name with a digest.
+  const strip = (entry: string): string => entry.replace(/ \([0-9a-f]{8,16}\)$/, "");
+  const edited = added.map(strip).filter((entry) => removed.some((other) => strip(other) === entry));
+  const list = (verb: string, entries: readonly string[]): readonly string[] =>
+    entries.length === 0 ? [] : [`${verb} ${listFirst(entries.map(show))}`];
+  const others = (entries: readonly string[]): readonly string[] =>
+    entries.map(strip).filter((entry) => !edited.includes(entry));
+  const parts = [...list("edits", edited), ...list("adds", others(added)), ...list("drops", others(removed))];
+  return `${name} (${parts.join("; ")})`;
+}
+
+/** "rds.Instance", as a program writes it. */
+function nameType(urn: string): string {
+  const module = /^aws:(\w+)\//.exec(typeOf(urn))?.[1];
+  return module === undefined ? shortType(urn) : `${module}.${shortType(urn)}`;
+}
+
+export function nameResources(urns: readonly string[], { code, text }: Style): string {
+  const types = [...grouped(urns, nameType)];
+  return listFirst(
+    types.map(
+      ([type, same]) =>
+        `${text(type)} ${listFirst(
+          same.map((urn) => code(resourceName(urn))),
+          4,
+        )}`,
+    ),
+  );
+}
+
+function isAboutResource(effect: Effect): effect is ResourceEffect {
+  return "urn" in effect;
+}
+
+/** One line for each set of causes, and one for all resources with the same effect. `shown` causes get no values. */
+export function describeEffects(
+  effects: readonly Effect[],
+  style: Style,
+  shown: ReadonlySet<SettingChange> = new Set(),
+): readonly string[] {
+  const describeCauses = ({ causes }: Effect): readonly string[] =>
+    causes.map((cause) => (shown.has(cause) ? style.code(cause.key) : describeChange(cause, style)));
+  const withFix = ({ text, fix }: Effect): string =>
+    style.text(fix === undefined ? text : `${text}. ${fix.charAt(0).toUpperCase()}${fix.slice(1)}`);
+  const ofKeys = grouped(
+    effects.filter((effect) => !isAboutResource(effect)),
+    (effect) => listFirst(describeCauses(effect)),
+  );
+  const ofResources = grouped(effects.filter(isAboutResource), (effect) => {
+    const causes = effect.causes.length > 0 ? describeCauses(effect) : effect.inputs.map(style.code);
+    return `${causes.length === 0 ? "" : ` (${listFirst(causes)})`}: ${withFix(effect)}`;
+  });
+  return [
+    ...[...ofKeys].map(([causes, same]) => {
+      const text = [...new Set(same.map(withFix))].join("; ");
+      if (causes === "") return `${text.charAt(0).toUpperCase()}${text.slice(1)}`;
+      return text === "" ? causes : `${causes}: ${text}`;
+    }),
+    ...[...ofResources].map(
+      ([rest, same]) =>
+        nameResources(
+          same.map(({ urn }) => urn),
+          style,
+        ) + rest,
+    ),
+  ];
+}

@@ -1,0 +1,70 @@
+/** Writes the report in each format. The code for a format is only loaded if it is used. */
+
+import type { Verdict } from "../../evaluate/verdict";
+import { palisadeVersion } from "../../lib/project";
+import type { Difference } from "./baseline";
+import type { GateFormat } from "./commands";
+import { convertImpact, withRejections } from "./impact-formats";
+import type { GateReport } from "./report";
+
+export interface Judged {
+  readonly report: GateReport;
+  readonly verdict: Verdict;
+  /** The changes since the baseline. Undefined if there is none. */
+  readonly difference: Difference | undefined;
+  /** With a baseline, this means that nothing is new or worse. */
+  readonly passed: boolean;
+  readonly disposable: boolean;
+}
+
+/** File name extensions. */
+export const ENDINGS = { json: "json", sarif: "sarif", junit: "xml", markdown: "md" } as const;
+export const REPORT_FORMATS = ["json", "sarif", "junit", "markdown"] as const satisfies readonly GateFormat[];
+
+export function formOf(format: GateFormat, { report, verdict, difference, passed, disposable }: Judged): string {
+  switch (format) {
+    case "json":
+      return `${JSON.stringify({ ...report, passed, difference: difference && withFingerprints(difference) }, null, 2)}\n`;
+    case "sarif": {
+      const { sarifLog } = require("./sarif") as typeof import("./sarif");
+      return `${JSON.stringify(sarifLog(withRejections(report, difference), palisadeVersion()), null, 2)}\n`;
+    }
+    case "junit": {
+      const { junitReport } = require("./junit") as typeof import("./junit");
+      return junitReport(withRejections(report, difference));
+    }
+    case "markdown": {
+      const { markdownComment } = require("./markdown") as typeof import("./markdown");
+      return markdownComment(report, difference, passed);
+    }
+    case "text": {
+      const { gateText } = require("./text") as typeof import("./text");
+      return gateText(report, verdict, { difference, disposable, passed });
+    }
+  }
+}
+
+/** Replaces findings by their fingerprints, because the report has the findings already. */
+function withFingerprints({
+  fresh,
+  worsened,
+  repeated: _,
+  known,
+  accepted,
+  advice,
+  hidden,
+  impact,
+  ...rest
+}: Difference) {
+  const prints = (findings: typeof fresh) => findings.map(({ fingerprint }) => fingerprint);
+  return {
+    new: prints(fresh),
+    worsened: prints(worsened),
+    known: prints(known),
+    accepted: prints(accepted),
+    advice: prints(advice),
+    hidden,
+    ...rest,
+    impact: convertImpact(impact, rest.machines),
+  };
+}

@@ -1,0 +1,165 @@
+/** `npm run gate`: judges an environment or an exported state, for a pull request. */
+import { basename, join } from "node:path";
+import { defined } from "../../../model/defined";
+import type { Plan } from "../../../model/plan";
+import { RULES } from "../../../policy/catalogue";
+import { type Levels, OWN_LEVELS } from "../../../policy/levels";
+import type { Suppressions } from "../../../policy/suppressions";
+import { judge, type State } from "../../evaluate/judge";
+import { acceptedFindings, environmentLevels } from "../../evaluate/policy-settings";
+import type { LoadedEnvironment } from "../../lib/environment";
+import { ExitCode, ExpectedError } from "../../lib/exit";
+import { ownerOf, readState } from "../../lib/exported-state";
+import { inputName, inputText } from "../../lib/input-text";
+import type { StackSource } from "../../lib/options";
+import { writeOutputFile } from "../../lib/output-files";
+import { projectName } from "../../lib/project";
+import { nameCommit } from "../../lib/repository";
+import { PROJECT_FOLDER } from "../../lib/root";
+import { interruptible } from "../../lib/run-command";
+import { progress, progressDone } from "../../lib/terminal";
+import type { Baseline } from "./baseline";
+import type { GateFormat } from "./commands";
+import { withEmptiness } from "./empty-stack";
+import { ENDINGS, formOf, type Judged, REPORT_FORMATS } from "./forms";
+import { type Contents, gateReport } from "./report";
+
+export interface GateArgs {
+  readonly source: StackSource;
+  readonly format: GateFormat;
+  /** An earlier report to compare this run with. */
+  readonly baseline?: string;
+  /** File for the report. By default it goes to standard output. */
+  readonly out?: string;
+  /** Folder for the report in every format except text. The files are named after the stack. */
+  readonly reports?: string;
+}
+
+export interface Subject {
+  /** Missing for an exported state. */
+  readonly plan?: Plan;
+  readonly loaded?: LoadedEnvironment;
+  readonly stack: string;
+  /** Name of the stack file or of the state's file. */
+  readonly from: string;
+  readonly state: State;
+  /** The same resources for the report, without the values of secrets. */
+  readonly reported: State;
+  readonly levels: Levels;
+  /** "throw-away" for a recorded program, whose secrets are new in each run. */
+  readonly secrets: "kept" | "throw-away";
+  readonly disposable: boolean;
+}
+
+/** Returns the exit code: 0 passed, 1 failed. Throws ExpectedError or ConfigError if the stack can't be judged. */
+export async function gate(args: GateArgs, suppressions: Suppressions = acceptedFindings()): Promise<number> {
+  const { baseline, format, reports, source } = args;
+  const commit = format === "markdown" || reports !== undefined ? nameCommit(PROJECT_FOLDER) : undefined;
+  let judged: Judged;
+  try {
+    const subject = await subjectOf(source).finally(progressDone);
+    const earlier = baseline === undefined ? undefined : baselineOf(baseline, subject.stack);
+    // It takes as long as the policies do, so it is left out if this report isn't compared, now or later.
+    const hasContents = format === "json" || baseline !== undefined || reports !== undefined;
+    judged = evaluateSubject(subject, suppressions, earlier, hasContents);
+  } catch (error) {
+    if ("environment" in source) writeFailure(args, source.environment, error, await commit);
+    throw error;
+  }
+  judged = { ...judged, report: { ...judged.report, ...defined({ commit: await commit }) } };
+  if (reports !== undefined) {
+    for (const each of REPORT_FORMATS) writeReport(reports, judged.report.stack, each, formOf(each, judged));
+  }
+  const text = formOf(format, judged);
+  if (args.out === undefined) process.stdout.write(text);
+  else writeOutputFile("--out", args.out, text);
+  return judged.passed ? ExitCode.passed : ExitCode.failed;
+}
+
+export function evaluateSubject(
+  subject: Subject,
+  suppressions: Suppressions,
+  baseline: Baseline | undefined,
+  hasContents = true,
+): Judged {
+  const { disposable, from, levels, reported, stack, state } = subject;
+  return interruptible(() => {
+    const verdict = withEmptiness(judge(state, RULES, suppressions, levels), stack, state.deployment.resources);
+    const report = gateReport(stack, from, reported, verdict, hasContents ? describeSubject(subject) : undefined);
+    if (baseline === undefined) return { report, verdict, difference: undefined, passed: verdict.passed, disposable };
+    const { differenceOf } = require("./baseline") as typeof import("./baseline");
+    const difference = differenceOf(report, baseline, {
+      evaluate: (policies) => {
+        const rules = RULES.filter(({ name }) => policies.includes(name));
+        return gateReport(stack, from, reported, judge(state, rules)).findings;
+      },
+      reviewed: suppressions.entries.map(({ digest }) => digest),
+    });
+    const passed = difference.fresh.length + difference.worsened.length + difference.impact.rejected.length === 0;
+    return { report, verdict, difference, passed, disposable };
+  });
+}
+
+function describeSubject({ loaded, reported, secrets, state }: Subject): Contents {
+  const { contentsOf, describeEnvironment } = require("./contents") as typeof import("./contents");
+  return { ...contentsOf(reported, secrets, state), ...(loaded && describeEnvironment(loaded, reported)) };
+}
+
+function writeReport(folder: string, stack: string, format: keyof typeof ENDINGS, text: string): void {
+  // The stack's name in a state may have any characters.
+  writeOutputFile("--reports", join(folder, `${stack.replaceAll(/[^\w.-]/g, "_")}.${ENDINGS[format]}`), text);
+}
+
+/** Only Palisade's own messages go into a comment: an error of the program may quote a secret. */
+function writeFailure({ reports }: GateArgs, stack: string, error: unknown, commit: string | undefined): void {
+  if (reports === undefined) return;
+  const { renderFailure } = require("./markdown") as typeof import("./markdown");
+  const isOwn = error instanceof ExpectedError || (error instanceof Error && error.name === "ConfigError");
+  const message = isOwn ? error.message : "The program failed. See the log of the gate.";
+  writeReport(reports, stack, "markdown", renderFailure(stack, message, commit));
+}
+
+/** Reads an exported state, or records an environment's resources. Throws ExpectedError or ConfigError. */
+export async function subjectOf(source: StackSource): Promise<Subject> {
+  if ("state" in source) {
+    const state = readState(source.state);
+    const { resources } = state.deployment;
+    const { stack = "state", project } = ownerOf(resources[0]?.urn ?? "") ?? {};
+    const levels = project === projectName() ? environmentLevels(stack) : OWN_LEVELS;
+    return {
+      stack,
+      from: basename(inputName(source.state)),
+      state,
+      reported: state,
+      levels,
+      secrets: "kept",
+      disposable: false,
+    };
+  }
+  progress("recording the program's resources ...");
+  const { loadEnvironment } = require("../../lib/environment") as typeof import("../../lib/environment");
+  const { recordProgram } = require("../../evaluate/program") as typeof import("../../evaluate/program");
+  const loaded = loadEnvironment(source);
+  const { stackFile, plan } = loaded;
+  const levels = environmentLevels(plan.environment);
+  const { judged, deployment } = await recordProgram(stackFile, "recorded", source.keys, PROJECT_FOLDER);
+  return {
+    plan,
+    loaded,
+    stack: plan.environment,
+    from: source.file === undefined ? `Pulumi.${plan.environment}.yaml` : basename(source.file),
+    state: judged,
+    reported: deployment,
+    levels,
+    secrets: "throw-away",
+    disposable: plan.facts.disposable,
+  };
+}
+
+function baselineOf(file: string, stack: string): Baseline {
+  const { readBaseline } = require("./baseline") as typeof import("./baseline");
+  const fix = `name a file that \`npm run gate -- ${stack} --format json --out FILE\` wrote`;
+  const read = readBaseline(inputText(file, fix), stack);
+  if ("wrong" in read) throw new ExpectedError(`${inputName(file)}: ${read.wrong}; ${fix}`);
+  return read;
+}

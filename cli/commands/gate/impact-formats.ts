@@ -1,0 +1,53 @@
+/** The impact of a change in the formats that programs read. */
+import { grouped } from "../../../model/grouped";
+import type { Difference } from "./baseline";
+import type { Impact } from "./impact";
+import type { MachineDifference } from "./machine-fields";
+import type { GateReport, ReportedFinding } from "./report";
+import { digest } from "./resource-changes";
+
+const POLICY = { id: "CMP-09", policy: "change-must-be-deployable", level: "mandatory" } as const;
+
+/** SARIF and JUnit only know findings, and would otherwise show nothing for a gate that failed. */
+export function withRejections(report: GateReport, difference: Difference | undefined): GateReport {
+  const findings = (difference?.impact.rejected ?? []).map((effect): ReportedFinding => {
+    const urn = "urn" in effect ? String(effect.urn) : undefined;
+    return {
+      ...POLICY,
+      severity: "high",
+      outcome: "fail",
+      urn: urn ?? Object.keys(report.resources)[0] ?? "",
+      message: urn === undefined ? `the change of ${effect.key} ${effect.text}` : effect.text,
+      remediation: `${urn === undefined ? `palisade:${effect.key}: ` : ""}${effect.fix}.`,
+      fingerprint: digest([POLICY.policy, effect.key], 32),
+    };
+  });
+  if (findings.length === 0) return report;
+  const counts = { checked: findings.length, passed: 0, failed: findings.length, inconclusive: 0, suppressed: 0 };
+  const rule = { ...POLICY, ...counts, statement: "The change can be deployed", outcome: "fail" } as const;
+  return { ...report, rules: [...report.rules, rule], findings: [...report.findings, ...findings] };
+}
+
+/** For JSON. `nodes` and `data` keep the form of release 0.2.0, with keys as the `inputs` of nodes. */
+export function convertImpact({ effects, resourceEffects, ...rest }: Impact, machines?: MachineDifference): object {
+  const nodes = effects.flatMap(({ causes, kind, text, steps = [] }): readonly object[] => {
+    const inputs = causes.map((cause) => cause.key);
+    if (kind === "rejected" && text.includes("the only control plane node")) {
+      return [{ names: ["control-plane-a"], action: "rejected", inputs, fields: [] }];
+    }
+    const own = steps.filter(({ target }) => target === "control-plane" || target === "workers");
+    return [...grouped(own, ({ action }) => (action === "deferred" ? "replaced" : action))].map(([action, same]) => {
+      const names = same.map(({ name }) => name);
+      const configurations = names.map((name) => name.replace(/^workers-(.+)-[^-]+$/, "worker-$1"));
+      const fields = (machines?.fields ?? []).filter((field) =>
+        field.nodes.some((name) => configurations.includes(name)),
+      );
+      return { names, action, inputs, fields: fields.map(({ path }) => path) };
+    });
+  });
+  const blocked = new Set(resourceEffects.flatMap(({ kind, urn }) => (kind === "rejected" ? [urn] : [])));
+  const data = resourceEffects.flatMap(({ urn, action, inputs }) =>
+    action === undefined ? [] : [{ urn, action, inputs, protected: blocked.has(urn) }],
+  );
+  return { effects, nodes, data, ...rest };
+}

@@ -1,0 +1,149 @@
+/** What a change does to a running environment: the effects of its keys and its resources, opened ports and the cost. */
+import { isObject } from "../../../config/read/schema-walk";
+import { compareConfigurations } from "../../../model/change/compare";
+import type { Configuration } from "../../../model/change/configuration";
+import { type Effect, listWords, type Step } from "../../../model/change/effect";
+import { defined } from "../../../model/defined";
+import { isFromStackFile } from "../../../policy/stack/origin";
+import { resourceName, typeOf } from "../../lib/exported-state";
+import { findOpened } from "./opened-ports";
+import { type Comparison, listTouchedNodes, type Side } from "./replacements";
+import { findResourceEffects, keepsTeamsData, type ResourceEffect } from "./resource-effects";
+
+export interface Impact {
+  /** Of the stack file's keys, and of resources if they have a URN. */
+  readonly effects: readonly (Effect | ResourceEffect)[];
+  /** Also those of Palisade's resources, which `effects` has by their keys. */
+  readonly resourceEffects: readonly ResourceEffect[];
+  /** The rejections that fail the gate, and those that `protection.acceptedChanges` lets pass. */
+  readonly rejected: readonly Effect[];
+  readonly accepted: readonly { readonly effect: Effect; readonly reason: string }[];
+  /** Both sides have their configuration. Otherwise there may be more effects. */
+  readonly isComplete: boolean;
+  /** Palisade's resources that change although no key does. What that does is unknown. */
+  readonly unexplained: readonly string[];
+  /** False also without an effect on data, if a change of a team's store is not known to be harmless. */
+  readonly keepsData: boolean;
+  /** Flows that were not possible before, those from the internet first. Missing if the baseline has no flows. */
+  readonly opened?: readonly string[];
+  /** USD a month; an older baseline has none. `unpriced`: added and changed resources that the estimate leaves out. */
+  readonly cost: { readonly before?: number; readonly after?: number; readonly unpriced: readonly string[] };
+}
+
+export interface ReportSide extends Side {
+  readonly configuration?: Configuration | undefined;
+  readonly encryption?: Readonly<Record<string, string>> | undefined;
+  readonly flows?: readonly string[] | undefined;
+  readonly monthlyCost?: number | undefined;
+  readonly nodeCosts?: Readonly<Record<string, number>> | undefined;
+  readonly notEvaluated?: { readonly costs: readonly string[] };
+}
+
+export interface Changes extends Pick<Comparison, "resources" | "machines"> {
+  readonly flows?: { readonly added: readonly string[]; readonly removed: readonly string[] };
+}
+
+export function assessImpact(now: ReportSide, before: ReportSide, changes: Changes): Impact {
+  const comparison = { now, before, ...changes };
+  const renamed = findRenamedProject(now, before);
+  const declared =
+    now.configuration && before.configuration && compareConfigurations(before.configuration, now.configuration);
+  const resourceEffects = renamed.length > 0 ? [] : findResourceEffects(comparison);
+  const kinds = new Set(declared?.map(({ kind }) => kind));
+  const effects = [
+    ...renamed,
+    ...compareEncryption(now, before),
+    ...(declared ?? []),
+    ...resourceEffects.filter(({ urn, kind }) => !isFromStackFile(urn) || !(kinds.has(kind) || kinds.has("rejected"))),
+    ...(kinds.has("rejected") || renamed.length > 0 ? [] : findUnexplainedNodes(comparison, declared ?? [])),
+  ];
+  const reasons = effects.flatMap((effect) =>
+    effect.kind === "rejected" ? [{ effect, reason: findReason(now, before, effect.key ?? "") }] : [],
+  );
+  const { added, changed, removed, properties } = changes.resources;
+  const resized = changed.filter((urn) => properties[urn]?.every((input) => /^(?:tags$|option )/.test(input)) !== true);
+  const hasNewDefaultTags = changed.some((urn) => properties[urn]?.includes("defaultTags"));
+  return {
+    effects,
+    resourceEffects,
+    keepsData: keepsTeamsData(comparison, hasNewDefaultTags) && effects.every(({ kind }) => kind !== "data"),
+    unexplained:
+      declared?.some(({ causes }) => causes.length > 0) === false
+        ? [...added, ...resized, ...removed].filter(isFromStackFile)
+        : [],
+    rejected: reasons.flatMap(({ effect, reason }) => (reason === undefined ? [effect] : [])),
+    accepted: reasons.flatMap(({ effect, reason }) => (reason === undefined ? [] : [{ effect, reason }])),
+    isComplete: [declared && before.resources, before.properties, before.lifecycles, before.flows].every(
+      (part) => Object.keys(part ?? {}).length > 0,
+    ),
+    ...defined({ opened: changes.flows && findOpened(changes.flows.added, before.flows ?? []) }),
+    cost: {
+      ...defined({ before: before.monthlyCost, after: estimateCost(now, before) }),
+      unpriced: [...added, ...resized].filter((urn) => now.notEvaluated?.costs.includes(typeOf(urn))),
+    },
+  };
+}
+
+/** The project's name is in every URN, and in the path of the state. */
+function findRenamedProject(now: ReportSide, before: ReportSide): readonly Effect[] {
+  const [old, current] = [before, now].map(({ resources }) => Object.keys(resources)[0]?.split("::")[1]);
+  if (old === undefined || current === undefined || old === current) return [];
+  const causes = [{ key: "name in Pulumi.yaml", before: old, after: current }];
+  const fix = "restore it, or first rename the stack with pulumi stack rename";
+  return [{ kind: "rejected", key: "name", causes, text: "starts from an empty state", fix }];
+}
+
+/** `encryptedkey` is the stack's data key, encrypted by `secretsprovider`. `bootstrap` adds both. */
+function compareEncryption(
+  { encryption: now = {} }: ReportSide,
+  { encryption: before = {} }: ReportSide,
+): readonly Effect[] {
+  const changed = Object.keys(before).filter((key) => before[key] !== now[key]);
+  if (changed.length === 0) return [];
+  if (changed.includes("encryptedkey") && now["encryptedkey"] === undefined) {
+    const [key, fix] = ["encryptedkey", "restore it, or use pulumi stack change-secrets-provider"];
+    return [
+      { kind: "rejected", key, causes: [], text: "without encryptedkey nobody can read the stack's secrets", fix },
+    ];
+  }
+  const text = changed.includes("encryptedkey")
+    ? "a new encryptedkey changes who can decrypt the stack's secrets"
+    : "secretsprovider changes without encryptedkey: up fails unless it names the same key and context";
+  return [{ kind: "access", causes: [], text }];
+}
+
+/** An entry that the baseline has too was for an earlier change. */
+function findReason(now: ReportSide, before: ReportSide, key: string): string | undefined {
+  const read = ({ configuration }: ReportSide, name: string): unknown => {
+    const entries = configuration?.settings["protection.acceptedChanges"];
+    return isObject(entries) && Object.hasOwn(entries, name) ? entries[name] : undefined;
+  };
+  const name = [key, "*"].find((one) => read(now, one) !== undefined && read(now, one) !== read(before, one));
+  return name === undefined ? undefined : String(read(now, name));
+}
+
+/** A transform in the program, or another version of Palisade, can change nodes without a key. */
+function findUnexplainedNodes(comparison: Comparison, declared: readonly Effect[]): readonly Effect[] {
+  const explained = new Set(declared.flatMap(({ steps = [] }) => steps.map(({ name }) => name)));
+  const names = listTouchedNodes(comparison).filter((name) => !explained.has(name));
+  const kept = new Set(Object.keys(comparison.now.resources).map(resourceName));
+  const steps = names.map((name): Step => {
+    const target = name.startsWith("workers-") ? "workers" : name.startsWith("bastion") ? "bastion" : "control-plane";
+    return { target, name, action: kept.has(name) ? "replaced" : "removed" };
+  });
+  const text = `the program or Palisade changes, and may replace ${listWords(names)}`;
+  return names.length === 0 ? [] : [{ kind: "nodes", causes: [], text, steps }];
+}
+
+/** An existing Auto Scaling group ignores a new `size`, and only moves into its new bounds. */
+function estimateCost(now: ReportSide, before: ReportSide): number | undefined {
+  const sizes = new Map(before.configuration?.groups?.map(({ name, size }) => [name, size]));
+  const correction = (now.configuration?.groups ?? []).reduce((sum, { name, min, size, max }) => {
+    const kept = Math.min(max, Math.max(min, sizes.get(name) ?? size));
+    return sum + (kept - size) * (now.nodeCosts?.[name] ?? 0);
+  }, 0);
+  if (now.monthlyCost === undefined || correction === 0) return now.monthlyCost;
+  const estimate = now.monthlyCost + correction;
+  // Both totals are rounded.
+  return Math.abs(estimate - (before.monthlyCost ?? 0)) <= 1 ? before.monthlyCost : Math.round(estimate);
+}

@@ -1,0 +1,69 @@
+/** The report as JUnit XML. Each rule is a test case, and each group of the checklist is a test suite. */
+import builder from "junit-report-builder";
+import { describeAssumptions } from "../../../policy/assumptions";
+import { CHECKLIST } from "../../../policy/checklist/checklist";
+import { describeNotEvaluated } from "../../evaluate/not-evaluated";
+import type { RuleResult } from "../../evaluate/verdict";
+import { resourceName } from "../../lib/exported-state";
+import type { GateReport, ReportedFinding } from "./report";
+
+export function junitReport(report: GateReport): string {
+  const xml = builder.newBuilder().name(`Palisade: ${report.stack}`);
+  for (const { id, title } of CHECKLIST) {
+    const rules = report.rules.filter((rule) => rule.id.startsWith(`${id}-`));
+    if (rules.length === 0) continue;
+    const suite = xml.testSuite().name(title);
+    for (const rule of rules) {
+      const test = suite.testCase().className(`palisade.${id}`).name(`${rule.id} ${rule.policy}`);
+      const about = report.findings.filter(({ policy }) => policy === rule.policy);
+      switch (outcomeOf(rule)) {
+        case "failed":
+          test.failure(linesOf(about.filter(({ suppression }) => suppression === undefined)).join("\n"), rule.outcome);
+          break;
+        case "skipped":
+          test.skipped();
+          test.standardOutput(
+            linesOf(about).join("\n") || WHY[rule.outcome] || "lowered to advice in this environment",
+          );
+          break;
+        default:
+          test.standardOutput([`${rule.checked} checked`, ...linesOf(about)].join("\n"));
+      }
+    }
+  }
+  const notices = [
+    ["Warnings", "warnings", report.warnings],
+    ["Assumed", "assumed", describeAssumptions(report.assumptions)],
+    ["Not evaluated", "not-evaluated", describeNotEvaluated(report.notEvaluated)],
+  ] as const;
+  for (const [title, name, texts] of notices) {
+    const suite = texts.length === 0 ? undefined : xml.testSuite().name(title);
+    // CI systems show the names of skipped tests, but rarely their output.
+    for (const text of texts) suite?.testCase().className(`palisade.${name}`).name(text).skipped();
+  }
+  return `${xml.build()}\n`;
+}
+
+/** Why a rule without findings is skipped. */
+const WHY: Partial<Readonly<Record<RuleResult["outcome"], string>>> = {
+  "not-applicable": "the stack has nothing that this policy applies to",
+  assumed: "depends on a network that others manage",
+  disabled: "disabled in this environment",
+};
+
+/** Rules that are lowered or assumed, or whose findings are accepted, have not passed. They are skipped, like rules that apply to nothing. */
+function outcomeOf({ outcome, level, lowered }: RuleResult): "failed" | "skipped" | "passed" {
+  if (outcome === "suppressed" || outcome in WHY || lowered) return "skipped";
+  return level === "mandatory" && outcome !== "pass" ? "failed" : "passed";
+}
+
+function linesOf(findings: readonly ReportedFinding[]): readonly string[] {
+  return findings.map(({ urn, outcome, message, suppression }) => {
+    const verb = outcome === "fail" ? "" : "could not be decided: ";
+    const accepted =
+      suppression === undefined
+        ? ""
+        : ` (suppressed ${suppression.expires === undefined ? "permanently" : `until ${suppression.expires}`} by ${suppression.owner})`;
+    return `${resourceName(urn)}: ${verb}${message}${accepted}`;
+  });
+}

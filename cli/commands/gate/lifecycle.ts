@@ -1,0 +1,203 @@
+/** What a report keeps about resources besides the digests of their inputs, to tell a replacement from an update. */
+import { z } from "zod";
+import { readPath } from "../../../config/read/schema-walk";
+import { CONFIGURATION_TAG } from "../../../model/control-plane/cluster-target";
+import { defined } from "../../../model/defined";
+import { isFromStackFile } from "../../../policy/stack/origin";
+import type { StateResource } from "../../evaluate/state-view";
+import { resourceName, typeOf } from "../../lib/exported-state";
+import { SECRET_SIGNATURE, SIGNATURE_KEY, UNKNOWN } from "../../offline/deployment";
+import { findStoreType, holdsNoData } from "./data-stores";
+import { readGuards } from "./guards";
+import { digest, propertyDigests } from "./resource-changes";
+
+export const lifecycleSchema = z.object({
+  /** Digests of replacing inputs that are inside another input, by path: "metadata.name". */
+  nested: z.record(z.string(), z.string()).optional(),
+  guards: z.record(z.string(), z.union([z.number(), z.boolean(), z.string()])).optional(),
+  /** Its option `replaceOnChanges`, and a digest of `replacementTrigger`. */
+  replacedOn: z.array(z.string()).readonly().optional(),
+  trigger: z.string().optional(),
+  /** Short digests of secret inputs. The report's other digests exclude secrets. */
+  secretInputs: z.record(z.string(), z.string()).optional(),
+  /** It has the option `import`, so it exists before it is added. */
+  isImported: z.boolean().optional(),
+  /** Its `ignoreChanges` option. */
+  ignored: z.array(z.string()).readonly().optional(),
+  /** Its former URNs. */
+  aliases: z.array(z.string()).readonly().optional(),
+  /** Only if `mayHoldData` would be wrong by the type alone. */
+  mayHoldData: z.boolean().optional(),
+  /** Digests of its provider's region, and of the settings that choose an account or a cluster. */
+  provider: z.object({ region: z.string(), target: z.string() }).optional(),
+  /** The resources from which it takes inputs that could replace it. */
+  sources: z.array(z.string()).optional(),
+  /** One of those inputs is a secret, or unknown in a preview. */
+  hasHiddenInput: z.boolean().optional(),
+});
+export type Lifecycle = z.infer<typeof lifecycleSchema>;
+
+/** By URN. */
+export type Lifecycles = Readonly<Record<string, Lifecycle>>;
+
+/** The nested inputs that replace an instance. The tag has the digest of a control plane node's configuration. */
+export const INSTANCE_PATHS = [`tags.${CONFIGURATION_TAG}`, "rootBlockDevice.encrypted", "rootBlockDevice.kmsKeyId"];
+
+/** The types that answer requests, or lead to what does. */
+export const SERVES =
+  /^kubernetes:.*:(?:Deployment|DaemonSet|StatefulSet|Service|Ingress|\w+Route)$|^aws:(?:a?lb\/(?:loadBalancer|listener)|route53\/record|cloudfront\/distribution|lambda\/function|apigateway\w*\/(?:api|restApi|stage)):/;
+/** A new value creates a workload again, or sends a Service's requests elsewhere. */
+export const IDENTITY = [
+  "metadata.name",
+  "metadata.namespace",
+  "spec.selector",
+  "spec.serviceName",
+  "spec.volumeClaimTemplates",
+];
+
+/** A control plane node or a bastion. */
+export function isInstance(urn: string): boolean {
+  return isFromStackFile(urn) && typeOf(urn) === "aws:ec2/instance:Instance";
+}
+
+/** The type of a provider's resource has a module. A component's own data is in its children. */
+export function mayHoldData(urn: string, lifecycle?: Lifecycle): boolean {
+  return lifecycle?.mayHoldData ?? (typeOf(urn).includes("/") && !holdsNoData(typeOf(urn)));
+}
+
+/** The resource options that the policies don't read. */
+interface Options {
+  readonly aliases?: readonly string[];
+  readonly replaceOnChanges?: readonly string[];
+  readonly replaceWith?: readonly string[];
+  readonly replacementTrigger?: unknown;
+  readonly importID?: string;
+}
+
+/** `inClear`: the same resources of a recorded program, with the values of secrets. */
+export function collectLifecycles(
+  resources: readonly (StateResource & Options)[],
+  inClear: readonly StateResource[] = [],
+): Lifecycles {
+  const clear = new Map(inClear.map((resource) => [resource.urn, resource]));
+  const aliases = new Map<string | undefined, readonly string[]>();
+  const byUrn = new Map(resources.map((resource) => [resource.urn, resource]));
+  const parents = new Set(resources.map(({ parent }) => parent));
+  return Object.fromEntries(
+    resources.flatMap((resource) => {
+      const { urn, type, inputs, parent, provider = "" } = resource;
+      const store = findStoreType(urn);
+      const replacing = isInstance(urn) ? INSTANCE_PATHS : [store?.replacedBy ?? [], store?.atRisk ?? []].flat();
+      const isTeams = !isFromStackFile(urn);
+      const identity = isTeams && type.startsWith("kubernetes:") && SERVES.test(type) ? IDENTITY : [];
+      const replacedOn = isTeams ? resource.replaceOnChanges : undefined;
+      const paths = [...replacing, ...identity, ...(replacedOn ?? [])].filter((path) =>
+        /^\w+(?:\.[\w:]+)+$/.test(path),
+      );
+      const former = [
+        ...(resource.aliases ?? []),
+        ...(aliases.get(parent) ?? []).map((alias) => inheritAlias(urn, parent ?? "", alias)),
+      ];
+      aliases.set(urn, former);
+      // A component without children is one that a provider expands, such as a Helm chart.
+      const isOpaque = !parents.has(urn) && !/^(?:palisade|pulumi):/.test(type);
+      // Ignored data is written by something else than the program.
+      const isWritten = resource.ignoreChanges?.some((path) => /^(?:\*$|data|binaryData)/.test(path)) === true;
+      // The PVC of a generic ephemeral volume is deleted with its pod.
+      const hasClaims = type.startsWith("kubernetes:") && JSON.stringify(inputs).includes('"volumeClaimTemplate":');
+      const holdsData = resource.custom === true ? isWritten || hasClaims || !holdsNoData(type, inputs) : isOpaque;
+      const guards = isTeams || store ? readGuards(type, inputs) : {};
+      const trigger = isTeams ? resource.replacementTrigger : undefined;
+      const lifecycle = defined({
+        nested:
+          paths.length === 0
+            ? undefined
+            : propertyDigests(Object.fromEntries(paths.map((path) => [path, readPath(inputs, path) ?? null]))),
+        guards: Object.keys(guards).length === 0 ? undefined : guards,
+        replacedOn,
+        secretInputs: isTeams ? digestSecretInputs(clear.get(urn)) : undefined,
+        isImported: resource.importID ? true : undefined,
+        trigger: trigger === undefined || trigger === null ? undefined : digest(trigger, 8),
+        ignored: resource.ignoreChanges,
+        aliases: former.length === 0 ? undefined : former,
+        mayHoldData: holdsData === mayHoldData(urn) ? undefined : holdsData,
+        provider: isTeams
+          ? describeProvider(byUrn.get(provider.slice(0, provider.lastIndexOf("::"))), resources)
+          : undefined,
+        ...(isTeams && holdsData ? describeSources(resource, store && replacing) : {}),
+      });
+      return Object.keys(lifecycle).length === 0 ? [] : [[urn, lifecycle]];
+    }),
+  );
+}
+
+const TARGET_SETTINGS = [
+  "allowedAccountIds",
+  "assumeRole",
+  "assumeRoles",
+  "profile",
+  "cluster",
+  "context",
+  "namespace",
+];
+
+/** A resource without a provider uses the default one, which `palisade up` starts in the cluster's region. */
+function describeProvider(
+  provider: StateResource | undefined,
+  resources: readonly StateResource[],
+): Lifecycle["provider"] {
+  const home = resources.find(({ type }) => type === "pulumi:providers:aws");
+  const isOther = provider !== undefined && provider !== home && !isFromStackFile(provider.urn);
+  const inputs: Readonly<Record<string, unknown>> = isOther ? provider.inputs : {};
+  const target = [...TARGET_SETTINGS, "kubeconfig"].map((name) => inputs[name]);
+  return { region: digest(inputs["region"] ?? home?.inputs["region"] ?? null, 8), target: digest(target, 8) };
+}
+
+/**
+ * The SDK marks some inputs as secrets whatever they hold, such as a Kubernetes Secret's. The stack file's secrets are
+ * placeholders here. What comes from a generated key differs in each run, so only its field names count.
+ */
+function digestSecretInputs(resource: StateResource | undefined): Lifecycle["secretInputs"] {
+  const { inputs = {}, propertyDependencies = {} } = resource ?? {};
+  const secrets = Object.entries(inputs)
+    .filter(([, value]) => JSON.stringify(value).includes(SECRET_SIGNATURE))
+    .map(([name, value]) => {
+      const isGenerated = propertyDependencies[name]?.some((urn) => /^(?:random|tls):/.test(typeOf(urn)));
+      return [name, JSON.stringify(value, (_, part) => (isGenerated && typeof part === "string" ? "" : part))];
+    });
+  return secrets.length === 0 ? undefined : propertyDigests(Object.fromEntries(secrets));
+}
+
+/** `replacing` is undefined if any input could replace the resource. */
+function describeSources(
+  { inputs, propertyDependencies = {}, replaceWith = [] }: StateResource & Options,
+  replacing: readonly string[] | undefined,
+): Pick<Lifecycle, "sources" | "hasHiddenInput"> {
+  const paths = replacing ?? Object.keys(inputs);
+  const sources = [
+    ...new Set([...paths.flatMap((path) => propertyDependencies[path.split(".")[0] ?? ""] ?? []), ...replaceWith]),
+  ];
+  const text = JSON.stringify(paths.map((path) => readPath(inputs, path)));
+  const hasHiddenInput = text.includes(UNKNOWN) || text.includes(`"${SIGNATURE_KEY}":"${SECRET_SIGNATURE}"`);
+  return defined({ sources: sources.length === 0 ? undefined : sources, hasHiddenInput: hasHiddenInput || undefined });
+}
+
+/** As Pulumi's engine does: a child gets its parent's former type, and its former name if it has that as a prefix. */
+function inheritAlias(urn: string, parent: string, parentAlias: string): string {
+  const [name, prefix] = [resourceName(urn), resourceName(parent)];
+  const former = name.startsWith(prefix) ? resourceName(parentAlias) + name.slice(prefix.length) : name;
+  return `${parentAlias.split("::", 3).join("::")}$${typeOf(urn)}::${former}`;
+}
+
+/** Moves a baseline's entries from the former URNs of resources to their current ones. */
+export function followAliases<Entry>(
+  entries: Readonly<Record<string, Entry>>,
+  now: Lifecycles,
+): Readonly<Record<string, Entry>> {
+  const moved = new Map(
+    Object.entries(now).flatMap(([urn, { aliases = [] }]) =>
+      urn in entries ? [] : aliases.map((alias) => [alias, urn] as const),
+    ),
+  );
+  return Object.fromEntries(Object.entries(entries).map(([urn, entry]) => [moved.get(urn) ?? urn, entry]));
+}

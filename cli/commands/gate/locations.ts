@@ -1,0 +1,50 @@
+/** Finds the line in a team's own files that a finding belongs to, for code scanning. */
+import { existsSync } from "node:fs";
+import { join, posix, relative } from "node:path";
+import { isMap, isScalar, LineCounter, parseDocument } from "yaml";
+import { readFileText } from "../../../config/read/file-text";
+import { isFromStackFile } from "../../../policy/stack/origin";
+import { programFile } from "../../lib/project";
+import { locateInRepository } from "../../lib/repository";
+import { PROJECT_FOLDER } from "../../lib/root";
+import type { ReportedFinding, Source } from "./report";
+
+/** Returns a function for the findings of one stack. Its paths start at the repository's root. */
+export function createLocator(stack: string, folder: string = PROJECT_FOLDER): (finding: ReportedFinding) => Source {
+  const project = locateInRepository(folder);
+  const main = relative(PROJECT_FOLDER, programFile()).replaceAll("\\", "/");
+  const program = { file: /\.[cm]?[jt]s$/.test(main) ? main : posix.join(main, "index.ts"), line: 1 };
+  const stackFile = `Pulumi.${stack}.yaml`;
+  const keys = existsSync(join(folder, stackFile)) ? readKeyLines(join(folder, stackFile)) : undefined;
+  const locate = ({ message, remediation, source, urn }: ReportedFinding): Source => {
+    const [, file, line] = /^(policy\/[\w./-]+\.yaml):(\d+): /.exec(message) ?? [];
+    if (file !== undefined) return { file, line: Number(line) };
+    if (source !== undefined || keys === undefined) return source ?? program;
+    const keyLine = findKeyLine(keys, remediation);
+    return keyLine !== undefined || isFromStackFile(urn) ? { file: stackFile, line: keyLine ?? 1 } : program;
+  };
+  return (finding) => {
+    const { file, line } = locate(finding);
+    return { file: posix.join(project, file), line };
+  };
+}
+
+/** The lines of "logs", "logs.retentionDays" and so on. */
+function readKeyLines(path: string): ReadonlyMap<string, number> {
+  const read = readFileText(path);
+  const lineCounter = new LineCounter();
+  const walk = (node: unknown, above: string): readonly (readonly [string, number])[] =>
+    (isMap(node) ? node.items : []).flatMap(({ key, value }) => {
+      if (!isScalar(key)) return [];
+      const name = `${above}${String(key.value).replace(/^palisade:/, "")}`;
+      return [[name, lineCounter.linePos(key.range?.[0] ?? 0).line] as const, ...walk(value, `${name}.`)];
+    });
+  return new Map("text" in read ? walk(parseDocument(read.text, { lineCounter }).get("config"), "") : []);
+}
+
+/** The first key that the advice names. If the file doesn't set it, the section that it belongs in. */
+function findKeyLine(keys: ReadonlyMap<string, number>, advice: string): number | undefined {
+  const named = advice.match(/(?<=palisade:)[\w.]+|\b\w+(?:\.\w+)+/g) ?? [];
+  const candidates = named.flatMap((key) => key.split(".").map((_, cut, parts) => parts.slice(0, parts.length - cut)));
+  return candidates.map((parts) => keys.get(parts.join("."))).find(Boolean);
+}

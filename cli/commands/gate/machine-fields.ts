@@ -1,0 +1,104 @@
+/**
+ * Machine configurations in a report: the path of each field, with a digest of its value. A later run can name the fields that differ. The report has no values,
+ * so it can't contain a secret that redaction would miss, such as a password in a URL.
+ */
+import { parseAllDocuments } from "yaml";
+import { isObject } from "../../../config/read/schema-walk";
+import type { State } from "../../evaluate/judge";
+import { digest } from "./resource-changes";
+
+/** Digests by the configuration's name ("control-plane-a"), then by path: "machine.sysctls.kernel.kptr_restrict", "NetworkRuleConfig etcd: ingress". */
+export type MachineFields = Readonly<Record<string, Readonly<Record<string, string>>>>;
+
+export interface MachineDifference {
+  /** Names of configurations. */
+  readonly added: readonly string[];
+  readonly removed: readonly string[];
+  /** Paths that differ. A new or removed document is a single entry: "new NetworkRuleConfig etcd", "gone NetworkRuleConfig etcd". */
+  readonly fields: readonly { readonly path: string; readonly nodes: readonly string[] }[];
+}
+
+const CONFIGS = "palisade:talos:MachineConfigs";
+/** Replaces a secret that was made for this run. It counts as equal to every other secret. */
+const THROW_AWAY = "secret";
+/** What the component writes instead of a secret: its name or its keyed digest. */
+const REDACTED = /^(secret|certificate):/;
+
+/**
+ * Empty for a stack that Palisade didn't create. `secrets`: "kept" compares their keyed digests, which stay the same as long as the stack exists.
+ * "throw-away" treats all secrets as equal.
+ */
+export function machineFields({ deployment }: State, secrets: "kept" | "throw-away"): MachineFields {
+  const outputs = deployment.resources.find(({ type }) => type === CONFIGS)?.outputs ?? {};
+  const texts = (secrets === "kept" ? outputs["redacted"] : undefined) ?? outputs["documents"];
+  if (typeof texts !== "object" || texts === null) return {};
+  const fields = new Map<string, Readonly<Record<string, string>>>();
+  return Object.fromEntries(
+    Object.entries(texts).flatMap(([name, text]) => {
+      if (typeof text !== "string") return [];
+      const read = fields.get(text) ?? fieldsOf(text, secrets);
+      fields.set(text, read);
+      return [[name, read]];
+    }),
+  );
+}
+
+function fieldsOf(text: string, secrets: "kept" | "throw-away"): Readonly<Record<string, string>> {
+  const fields: Record<string, string> = {};
+  for (const document of parseAllDocuments(text)) {
+    const content: unknown = document.toJS();
+    const { kind, name } = isObject(content) ? content : {};
+    const label = [kind, name].filter((part) => typeof part === "string").join(" ");
+    collect(content, label === "" ? "" : `${label}: `, "");
+  }
+  return fields;
+
+  // A list is a single field. Its indices mean nothing to a reader, and a new first item would change all of them.
+  function collect(value: unknown, document: string, path: string): void {
+    if (isObject(value) && Object.keys(value).length > 0) {
+      for (const [key, child] of Object.entries(value)) collect(child, document, path === "" ? key : `${path}.${key}`);
+    } else fields[`${document}${path}`] = digestOf(value, secrets);
+  }
+}
+
+function digestOf(value: unknown, secrets: "kept" | "throw-away"): string {
+  const secret = typeof value === "string" && REDACTED.test(value);
+  if (secret && secrets === "throw-away") return THROW_AWAY;
+  const own = digest(value, 16);
+  return secret ? `${THROW_AWAY} ${own}` : own;
+}
+
+export function machineDifference(now: MachineFields, before: MachineFields): MachineDifference {
+  const changed = new Map<string, string[]>();
+  for (const [node, fields] of Object.entries(now)) {
+    const old = before[node];
+    if (old === undefined) continue;
+    const paths = [...Object.keys(fields), ...Object.keys(old)].filter((path) => !isSame(fields[path], old[path]));
+    const [here, there] = [documentsOf(fields), documentsOf(old)];
+    const told = paths.map((path) => {
+      const document = documentOf(path);
+      if (here.has(document) && there.has(document)) return path;
+      return `${here.has(document) ? "new" : "gone"} ${document}`;
+    });
+    for (const path of new Set(told)) changed.set(path, [...(changed.get(path) ?? []), node]);
+  }
+  return {
+    added: Object.keys(now).filter((node) => before[node] === undefined),
+    removed: Object.keys(before).filter((node) => now[node] === undefined),
+    fields: [...changed].map(([path, nodes]) => ({ path, nodes })),
+  };
+}
+
+/** "NetworkRuleConfig etcd". Empty for the document without a kind. */
+function documentOf(path: string): string {
+  return /^([A-Z]\w*(?: \S+)?): /.exec(path)?.[1] ?? "";
+}
+
+function documentsOf(fields: Readonly<Record<string, string>>): ReadonlySet<string> {
+  return new Set(["", ...Object.keys(fields).map(documentOf)]);
+}
+
+function isSame(one: string | undefined, other: string | undefined): boolean {
+  if (one === other) return true;
+  return [one, other].includes(THROW_AWAY) && [one, other].every((digest) => digest?.startsWith(THROW_AWAY));
+}

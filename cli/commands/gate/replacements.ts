@@ -1,0 +1,167 @@
+/** Tells from the digests in two reports whether a resource is replaced. */
+import { isFromStackFile } from "../../../policy/stack/origin";
+import { resourceName, typeOf } from "../../lib/exported-state";
+import { findStoreType } from "./data-stores";
+import { INSTANCE_PATHS, isInstance, type Lifecycles } from "./lifecycle";
+import type { MachineDifference } from "./machine-fields";
+import { listDiffering, type Properties, propertyDigests, type ResourceDifference } from "./resource-changes";
+
+/** One side of a comparison. An older baseline lacks some of it. */
+export interface Side {
+  readonly resources: Readonly<Record<string, string>>;
+  readonly properties?: Properties | undefined;
+  readonly lifecycles?: Lifecycles | undefined;
+  /** Digest of the ciphertexts of the stack file's secrets in other namespaces. */
+  readonly secrets?: string | undefined;
+}
+
+export interface Comparison {
+  readonly now: Side;
+  readonly before: Side;
+  readonly resources: ResourceDifference;
+  readonly machines?: MachineDifference | undefined;
+}
+
+export interface Replacement {
+  /** `possible`: the change may replace the resource or delete data in place. */
+  readonly is: "certain" | "possible" | "none";
+  readonly inputs: readonly string[];
+}
+
+/** Without options and ignored inputs. A baseline without digests of inputs yields "inputs". */
+export function listChangedInputs({ now, before, resources }: Comparison, urn: string): readonly string[] {
+  const secrets = listDiffering(now.lifecycles?.[urn]?.secretInputs, before.lifecycles?.[urn]?.secretInputs);
+  const named = [...new Set([...(resources.properties[urn] ?? []), ...secrets])].filter(
+    (input) => !input.startsWith("option "),
+  );
+  if (named.length === 0) return now.resources[urn] === before.resources[urn] ? [] : ["inputs"];
+  return named.filter((input) => !isIgnored(now, urn, input));
+}
+
+export function isIgnored(side: Side, urn: string, path: string): boolean {
+  return side.lifecycles?.[urn]?.ignored?.some((one) => one === "*" || `${path}.`.startsWith(`${one}.`)) === true;
+}
+
+/** `unknown` for a nested path of which one side has no digest. */
+export function comparePath(comparison: Comparison, urn: string, path: string): "same" | "differs" | "unknown" {
+  const { now, before } = comparison;
+  const [input = path] = path.split(".");
+  if (!listChangedInputs(comparison, urn).includes(input) || isIgnored(now, urn, path)) return "same";
+  if (input === path) return "differs";
+  if (input in (now.lifecycles?.[urn]?.secretInputs ?? {})) return "unknown";
+  const [old, current] = [before, now].map((side) => side.lifecycles?.[urn]?.nested?.[path]);
+  return old === undefined || current === undefined ? "unknown" : old === current ? "same" : "differs";
+}
+
+const { unset: UNSET, on: ON } = propertyDigests({ unset: null, on: true });
+
+const WITHOUT_DEFAULT = /^(?:kmsKey\w*|rangeKey|snapshotIdentifier|localSecondaryIndexes)$/;
+
+/** An input that appears or disappears may have the provider's default, or keep the value that AWS has. */
+function mayBeDefault({ before, now }: Comparison, urn: string, path: string): boolean {
+  if (!typeOf(urn).startsWith("aws:")) return false;
+  const [old = UNSET, current = UNSET] = [before, now].map((side) =>
+    path.includes(".") ? side.lifecycles?.[urn]?.nested?.[path] : side.properties?.[urn]?.[path],
+  );
+  return current === UNSET || (old === UNSET && current !== ON && !WITHOUT_DEFAULT.test(path));
+}
+
+/** The AWS provider gives its region to each resource that has none of its own, except to those of global services. */
+function isRegional({ now }: Comparison, urn: string): boolean {
+  const hasOwn = now.properties?.[urn]?.["region"] !== undefined;
+  return !hasOwn && /^aws:(?!(?:iam|cloudfront|route53|globalaccelerator|budgets|organizations)\/)/.test(typeOf(urn));
+}
+
+/** Scaling a StatefulSet deletes PVCs only by its retention policy. */
+export function mayDeleteClaims(side: Side, urn: string): boolean {
+  return (side.lifecycles?.[urn]?.nested?.["spec.persistentVolumeClaimRetentionPolicy"] ?? UNSET) !== UNSET;
+}
+
+export function findReplacement(
+  comparison: Comparison,
+  urn: string,
+  earlier: ReadonlyMap<string, Replacement>,
+): Replacement {
+  const { now, before } = comparison;
+  const [old, current] = [before.lifecycles?.[urn], now.lifecycles?.[urn]];
+  const store = findStoreType(urn);
+  const changed = listChangedInputs(comparison, urn).filter((input) => input !== "tags");
+  const compare = (path: string): string => comparePath(comparison, urn, path);
+  const isMoved = (part: "region" | "target"): boolean =>
+    old?.provider !== undefined && current?.provider !== undefined && old.provider[part] !== current.provider[part];
+  // The engine matches a wildcard or an index against the paths that changed. Here only their first part is known.
+  const forced = (current?.replacedOn ?? []).flatMap((path) =>
+    path === "*" ? listChangedInputs(comparison, urn) : [path],
+  );
+  const isPlain = (path: string): boolean => /^[\w.]+$/.test(path);
+  const isTriggered = old?.trigger !== undefined && current?.trigger !== undefined && old.trigger !== current.trigger;
+  const certain = [
+    ...forced
+      .filter((path) => isPlain(path) && compare(path) === "differs")
+      .map((path) => `${path}, by replaceOnChanges`),
+    ...(isTriggered ? ["replacementTrigger"] : []),
+    ...(store?.replacedBy ?? []).filter((path) => compare(path) === "differs" && !mayBeDefault(comparison, urn, path)),
+    ...(isMoved("region") && isRegional(comparison, urn) ? ["the provider's region"] : []),
+  ];
+  if (certain.length > 0) return { is: "certain", inputs: certain };
+  const risky =
+    store &&
+    [...store.replacedBy, ...store.atRisk].filter((path) => path !== "spec.replicas" || mayDeleteClaims(now, urn));
+  // An ignored input may have any value in AWS, which the run now overwrites.
+  const unignored = (old?.ignored ?? []).filter((path) => !isIgnored(now, urn, path) && !path.startsWith("tags"));
+  const sources = (current?.sources ?? []).filter((source) => {
+    const replacement = earlier.get(source);
+    // Palisade's own resources keep their ids, except in changes that cannot be deployed.
+    if (replacement === undefined || isFromStackFile(source)) return false;
+    // Stores refer to these groups by name, and a new name is a changed input of the store.
+    if (/(?:Subnet|Parameter)Group$/.test(typeOf(source))) return false;
+    return replacement.is !== "none" || (current?.hasHiddenInput && listChangedInputs(comparison, source).length > 0);
+  });
+  const possible = [
+    ...(risky === undefined || changed.includes("inputs") ? changed : risky.filter((path) => compare(path) !== "same")),
+    ...forced.filter((path) => compare(isPlain(path) ? path : (/^\w+/.exec(path)?.[0] ?? "")) !== "same"),
+    ...(isMoved("target") ? ["the provider"] : []),
+    ...unignored.map((path) => `${path} (no longer ignored)`),
+    ...sources.map((source) => `an output of ${resourceName(source)}`),
+    ...(current?.hasHiddenInput && now.secrets !== before.secrets ? ["a secret"] : []),
+  ];
+  return { is: possible.length > 0 ? "possible" : "none", inputs: possible };
+}
+
+const WORKER_TEMPLATE = "$palisade:aws:Workers$aws:ec2/launchTemplate:LaunchTemplate::";
+/** The inputs of a group that the stack file's keys set, and whose effects those declare. */
+const GROUP_KEYS = [
+  "capacityRebalance",
+  "desiredCapacity",
+  "maxSize",
+  "minSize",
+  "mixedInstancesPolicy",
+  "tags",
+  "targetGroupArns",
+];
+/** Any other input may stop or replace an instance. */
+const KEEPS_INSTANCE = ["disableApiTermination", "forceDestroy", "monitoring", "tags"];
+
+/** Instances and Auto Scaling groups whose recorded resources differ in a way that can disrupt nodes. */
+export function listTouchedNodes(comparison: Comparison): readonly string[] {
+  const { before, machines, now } = comparison;
+  const configurations = new Set(machines?.fields.flatMap(({ nodes }) => nodes));
+  const isTouched = (urn: string): boolean => {
+    const changed = listChangedInputs(comparison, urn);
+    if (isInstance(urn)) {
+      const isStopped = changed.some((input) => input !== "rootBlockDevice" && !KEEPS_INSTANCE.includes(input));
+      return isStopped || INSTANCE_PATHS.some((path) => comparePath(comparison, urn, path) !== "same");
+    }
+    const group = listChangedInputs(
+      comparison,
+      urn.replace("ec2/launchTemplate:LaunchTemplate", "autoscaling/group:Group"),
+    );
+    if (group.some((input) => !GROUP_KEYS.includes(input))) return true;
+    const configuration = resourceName(urn).replace(/^workers-(.+)-[^-]+$/, "worker-$1");
+    return changed.some((input) => input !== "tags") || configurations.has(configuration);
+  };
+  return Object.keys(before.resources)
+    .filter((urn) => isInstance(urn) || urn.includes(WORKER_TEMPLATE))
+    .filter((urn) => !(urn in now.resources) || isTouched(urn))
+    .map(resourceName);
+}

@@ -1,0 +1,190 @@
+/** The gate's report on a stack, as `--format json` writes it. A later run can be compared with it. It has the stack file's values, but none of resources' inputs, except retention periods and switches against deletion. */
+
+import type { Configuration } from "../../../model/change/configuration";
+import { defined } from "../../../model/defined";
+import { isFromStackFile } from "../../../policy/stack/origin";
+import type { State } from "../../evaluate/judge";
+import type { Finding, RuleResult, Verdict } from "../../evaluate/verdict";
+import type { Lifecycles } from "./lifecycle";
+import type { MachineFields } from "./machine-fields";
+import { digest, type Properties, propertyDigests } from "./resource-changes";
+import { stabilizeInputs } from "./stable-inputs";
+
+/** Increase it when the format below changes. */
+export const REPORT_VERSION = 1;
+
+/** Where the program creates a resource: a file of the project, and a line, counted from 1. */
+export interface Source {
+  readonly file: string;
+  readonly line: number;
+}
+
+export interface ReportedFinding extends Finding {
+  /** Identifies policy and resource. It is the same in every run, even if the message changes. */
+  readonly fingerprint: string;
+  readonly source?: Source;
+}
+
+export interface GateReport {
+  readonly reportVersion: typeof REPORT_VERSION;
+  /** Name of the stack. */
+  readonly stack: string;
+  /** Name of the stack file or of the exported state. */
+  readonly from: string;
+  readonly passed: boolean;
+  readonly counts: Verdict["counts"];
+  readonly rules: readonly RuleResult[];
+  readonly findings: readonly ReportedFinding[];
+  readonly notEvaluated: Verdict["notEvaluated"];
+  readonly assumptions: Verdict["assumptions"];
+  readonly warnings: Verdict["warnings"];
+  /** Digest of each resource's inputs, by URN. The values of secrets and certificates don't count. */
+  readonly resources: Readonly<Record<string, string>>;
+  /** Short digests of each input and option, to find out which ones differ. */
+  readonly properties: Properties;
+  /** The possible connections, one text for each, sorted. */
+  readonly flows: readonly string[];
+  readonly machines: MachineFields;
+  readonly lifecycles?: Lifecycles;
+  /** USD, without `notEvaluated.costs`. */
+  readonly monthlyCost?: number;
+  /** USD a month for one node of each Auto Scaling group. */
+  readonly nodeCosts?: Readonly<Record<string, number>>;
+  /** Missing for an exported state. */
+  readonly configuration?: Configuration;
+  /** Digest of the ciphertexts of the stack file's secrets in other namespaces. */
+  readonly secrets?: string;
+  /** Digests of `secretsprovider` and `encryptedkey`. */
+  readonly encryption?: Readonly<Record<string, string>>;
+  /** "commit 1a2b3c4", if the project is in a Git repository. */
+  readonly commit?: string;
+}
+
+/** Hexadecimal digits of the digests for findings and for resources' inputs. */
+const DIGITS = 32;
+
+/** The part of a report that is only needed for comparisons. */
+export type Contents = Pick<
+  GateReport,
+  | "flows"
+  | "machines"
+  | "lifecycles"
+  | "monthlyCost"
+  | "nodeCosts"
+  | "configuration"
+  | "secrets"
+  | "encryption"
+  | "commit"
+>;
+
+export function gateReport(
+  stack: string,
+  from: string,
+  state: State,
+  verdict: Verdict,
+  contents: Contents = { flows: [], machines: {} },
+): GateReport {
+  const sources = new Map(
+    state.deployment.resources.map((resource) => [
+      resource.urn,
+      sourceOf((resource as { readonly sourcePosition?: string }).sourcePosition),
+    ]),
+  );
+  const inputs = state.deployment.resources.map(
+    (resource) => [resource.urn, stabilizeInputs(resource.inputs)] as const,
+  );
+  return {
+    reportVersion: REPORT_VERSION,
+    stack,
+    from,
+    passed: verdict.passed,
+    counts: verdict.counts,
+    rules: verdict.rules,
+    notEvaluated: verdict.notEvaluated,
+    assumptions: verdict.assumptions,
+    warnings: verdict.warnings,
+    findings: verdict.findings.map((finding) => {
+      const source = isFromStackFile(finding.urn) ? undefined : sources.get(finding.urn);
+      return {
+        ...finding,
+        fingerprint: digest([finding.policy, finding.urn], DIGITS),
+        ...defined({ source }),
+      };
+    }),
+    resources: Object.fromEntries(inputs.map(([urn, own]) => [urn, digest(own, DIGITS)] as const)),
+    properties: Object.fromEntries(
+      state.deployment.resources.map((resource, place) => [
+        resource.urn,
+        propertyDigests({ ...inputs[place]?.[1], ...optionsOf(resource) }),
+      ]),
+    ),
+    ...contents,
+  };
+}
+
+export interface Tally {
+  readonly passed: number;
+  readonly failed: number;
+  readonly undecided: number;
+  /** Rules that depend on a network that others manage. They have not passed. */
+  readonly assumed: number;
+  /** Advisory rules with findings. They don't fail the stack. */
+  readonly advice: number;
+  /** Rules whose findings are accepted for some time. They have not passed. */
+  readonly open: number;
+  readonly withoutSubject: number;
+  /** Rules that this environment treats as advice or switches off. They have not passed, whatever they found. */
+  readonly lowered: number;
+}
+
+/** Counts rules by result, each rule once. */
+export function tallyOf({ counts }: Pick<Verdict, "counts">): Tally {
+  return {
+    passed: counts.pass,
+    failed: counts.fail,
+    undecided: counts.inconclusive,
+    assumed: counts.assumed,
+    advice: counts.advice,
+    open: counts.suppressed,
+    withoutSubject: counts["not-applicable"],
+    lowered: counts.lowered + counts.disabled,
+  };
+}
+
+/** "36 policies passed", "1 failed", "0 undecided", and other results if there are any. */
+export function tallyText(tally: Tally): readonly string[] {
+  return [
+    `${tally.passed} policies passed`,
+    `${tally.failed} failed`,
+    `${tally.undecided} undecided`,
+    ...(tally.assumed === 0 ? [] : [`${tally.assumed} assumed`]),
+    ...(tally.advice === 0 ? [] : [`${tally.advice} with advice`]),
+    ...(tally.lowered === 0 ? [] : [`${tally.lowered} lowered in this environment`]),
+    ...(tally.open === 0 ? [] : [`${tally.open} suppressed`]),
+    ...(tally.withoutSubject === 0 ? [] : [`${tally.withoutSubject} not applicable`]),
+  ];
+}
+
+/** Findings that fail the gate: those of mandatory rules that nobody has accepted. */
+export function failing<Found extends { readonly level: string; readonly suppression?: object | undefined }>(report: {
+  readonly findings: readonly Found[];
+}): readonly Found[] {
+  return report.findings.filter(({ level, suppression }) => level === "mandatory" && suppression === undefined);
+}
+
+/** Reads Pulumi's "project:///components/network.ts#54,12". Undefined for other texts, and for files of libraries. */
+function sourceOf(position: string | undefined): Source | undefined {
+  const [, file, line] = /^project:\/\/\/([^#]+)#(\d+)(?:,\d+)?$/.exec(position ?? "") ?? [];
+  if (file === undefined || /^\.\.\/|(?:^|\/)node_modules\//.test(file)) return undefined;
+  return { file: decodeURI(file), line: Number(line) };
+}
+
+/** Resource options that can remove a protection without changing an input. */
+const OPTIONS = ["protect", "retainOnDelete", "ignoreChanges"] as const;
+
+/** The options that are set. A state leaves out the others. */
+function optionsOf(resource: object): Readonly<Record<string, unknown>> {
+  const given = resource as Readonly<Partial<Record<(typeof OPTIONS)[number], unknown>>>;
+  const isSet = (value: unknown) => value === true || (Array.isArray(value) && value.length > 0);
+  return Object.fromEntries(OPTIONS.flatMap((name) => (isSet(given[name]) ? [[`option ${name}`, given[name]]] : [])));
+}

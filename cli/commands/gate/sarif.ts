@@ -1,0 +1,96 @@
+/** The report as SARIF 2.1.0, for code scanning on GitHub and elsewhere. */
+import type { Log, ReportingDescriptor, Result } from "sarif";
+import { describeAssumptions } from "../../../policy/assumptions";
+import { RULES } from "../../../policy/catalogue";
+import type { RuleFacts } from "../../../policy/rule";
+import { describeNotEvaluated } from "../../evaluate/not-evaluated";
+import { resourceName } from "../../lib/exported-state";
+import { createLocator } from "./locations";
+import type { GateReport, ReportedFinding, Source } from "./report";
+
+/** GitHub sorts by these numbers: critical from 9.0, high from 7.0, medium from 4.0. */
+const SECURITY_SEVERITY: Readonly<Record<RuleFacts["severity"], string>> = {
+  critical: "9.5",
+  high: "8.0",
+  medium: "5.5",
+  low: "2.0",
+};
+
+export function sarifLog(report: GateReport, version: string): Log {
+  const locate = createLocator(report.stack);
+  const used = [...new Set([...RULES.map(({ name }) => name), ...report.rules.map(({ policy }) => policy)])];
+  return {
+    $schema: "https://json.schemastore.org/sarif-2.1.0.json",
+    version: "2.1.0",
+    runs: [
+      {
+        tool: {
+          driver: { name: "Palisade", semanticVersion: version, rules: used.map((name) => descriptor(name, report)) },
+        },
+        automationDetails: { id: `palisade/${report.stack}/` },
+        // Not results: GitHub would open an alert for each.
+        invocations: [
+          {
+            executionSuccessful: true,
+            toolExecutionNotifications: [
+              ...report.warnings,
+              ...describeAssumptions(report.assumptions).map((sentence) => `Assumed: ${sentence}.`),
+              ...describeNotEvaluated(report.notEvaluated).map((sentence) => `Not evaluated: ${sentence}.`),
+            ].map((text) => ({ level: "warning", message: { text } })),
+          },
+        ],
+        columnKind: "utf16CodeUnits",
+        // GitHub ignores `suppressions` (github/codeql-action issue 1230), so accepted findings would become open alerts.
+        results: report.findings
+          .filter(({ suppression }) => suppression === undefined)
+          .map((finding) => result(finding, used.indexOf(finding.policy), locate(finding))),
+      },
+    ],
+  };
+}
+
+function descriptor(name: string, report: GateReport): ReportingDescriptor {
+  const rule = RULES.find((candidate) => candidate.name === name);
+  const found = report.rules.find(({ policy }) => policy === name);
+  const told = report.findings.find(({ policy }) => policy === name);
+  const severity = rule?.severity ?? told?.severity ?? "high";
+  const statement = rule?.statement ?? found?.statement ?? name;
+  const help = rule?.remediation ?? told?.remediation ?? statement;
+  return {
+    id: name,
+    name,
+    shortDescription: { text: statement },
+    fullDescription: { text: `${rule?.id ?? found?.id ?? ""}: ${statement}.` },
+    help: { text: help },
+    defaultConfiguration: { level: levelOf(severity) },
+    properties: {
+      tags: [rule?.id ?? found?.id ?? "", ...(rule?.references ?? [])],
+      "security-severity": SECURITY_SEVERITY[severity],
+    },
+  };
+}
+
+function result(finding: ReportedFinding, ruleIndex: number, { file, line }: Source): Result {
+  return {
+    ruleId: finding.policy,
+    ruleIndex,
+    level: finding.level === "advisory" ? "note" : levelOf(finding.severity),
+    message: {
+      text: `${resourceName(finding.urn)}: ${finding.outcome === "fail" ? "" : "could not be decided: "}${finding.message}. ${finding.remediation}`,
+    },
+    locations: [
+      {
+        physicalLocation: {
+          artifactLocation: { uri: encodeURI(file), uriBaseId: "%SRCROOT%" },
+          region: { startLine: line },
+        },
+        logicalLocations: [{ fullyQualifiedName: finding.urn, kind: "resource" }],
+      },
+    ],
+    partialFingerprints: { "palisade/v1": finding.fingerprint },
+  };
+}
+
+function levelOf(severity: RuleFacts["severity"]): "error" | "warning" | "note" {
+  return severity === "critical" || severity === "high" ? "error" : severity === "medium" ? "warning" : "note";
+}

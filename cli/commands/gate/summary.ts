@@ -1,0 +1,201 @@
+/** What a reviewer reads, in the order of its importance. The comment and the terminal show the same. */
+import { type EffectKind, listWords, type SettingChange } from "../../../model/change/effect";
+import { grouped } from "../../../model/grouped";
+import { isFromStackFile } from "../../../policy/stack/origin";
+import { resourceName, typeOf } from "../../lib/exported-state";
+import { alikeFindings, worstFirst } from "../../lib/render/findings";
+import { type Difference, loweredText } from "./baseline";
+import { describeEffects, listFirst, nameResources, type Style } from "./effect-text";
+import type { Impact } from "./impact";
+import { failing, type GateReport, type ReportedFinding } from "./report";
+
+export interface Section {
+  readonly title: string;
+  readonly lines: readonly string[];
+}
+
+export interface Summary {
+  /** Follows "prod passed". Begins with a space or a comma, or is empty. */
+  readonly remarks: string;
+  readonly sections: readonly Section[];
+  /** What is known not to happen, as a sentence. May be empty. */
+  readonly allClear: string;
+}
+
+export function summarize(report: GateReport, difference: Difference | undefined, style: Style): Summary {
+  const { assumed } = report.counts;
+  const proviso = assumed === 0 ? "" : ` (${count(assumed, "policy", "policies")} assumed of the network, not checked)`;
+  if (difference === undefined) {
+    const sections = [
+      { title: "Findings", lines: describeFindings(failing(report), style) },
+      { title: "Warnings", lines: report.warnings.map(style.text) },
+    ];
+    const remarks = `${proviso}, not compared with a baseline: nodes, data, access and ports are unknown`;
+    return { remarks, sections: sections.filter(({ lines }) => lines.length > 0), allClear: "" };
+  }
+  const { fresh, worsened, repeated, advice, impact, warnings } = difference;
+  const shown = new Set<SettingChange>();
+  const select = (...kinds: readonly EffectKind[]): readonly string[] => {
+    const effects = impact.effects.filter(({ kind }) => kinds.includes(kind));
+    const lines = describeEffects(effects, style, shown);
+    for (const cause of effects.flatMap(({ causes }) => causes)) shown.add(cause);
+    return lines;
+  };
+  // Until the change can be deployed, what it would do to the rest says little.
+  const isPossible = impact.rejected.length === 0;
+  const sections: readonly Section[] = [
+    { title: "Cannot be deployed", lines: describeRejections(impact, style) },
+    {
+      title: "Findings",
+      lines: describeFindings([...fresh, ...worsened.filter((one) => !repeated.includes(one))], style),
+    },
+    { title: "Suppressed or lowered", lines: describeConcessions(difference, style) },
+    { title: "Warnings", lines: [...describeFindings(advice, style), ...warnings.map(style.text)] },
+    { title: "Data", lines: select("data") },
+    { title: "Access and protections", lines: select("access", "protection") },
+    ...(isPossible
+      ? [
+          { title: "Nodes and capacity", lines: select("nodes", "capacity") },
+          { title: "Ports opened", lines: impact.opened?.map(style.code) ?? [] },
+          { title: "Cost", lines: describeCost(impact, style) },
+          { title: "Other changes", lines: describeOthers(difference, style) },
+        ]
+      : []),
+  ];
+  return {
+    remarks: `${proviso}${listRemarks(difference)}`,
+    sections: sections.filter(({ lines }) => lines.length > 0),
+    allClear: describeAllClear(difference),
+  };
+}
+
+function count(number: number, one: string, many = `${one}s`): string {
+  return `${number} ${number === 1 ? one : many}`;
+}
+
+function listRemarks({ accepted, lowered, known, impact }: Difference): string {
+  const suppressions = new Set(accepted.map(({ suppression }) => JSON.stringify(suppression))).size;
+  const counts: readonly (readonly [number, string, string?])[] = [
+    [impact.rejected.length, "change that cannot be deployed", "changes that cannot be deployed"],
+    [suppressions + impact.accepted.length, "new suppression"],
+    [lowered.filter(({ to }) => to !== "without a subject").length, "lowered policy", "lowered policies"],
+    [alikeFindings(known).length, "known finding"],
+  ];
+  const parts = counts.flatMap(([number, ...words]) => (number === 0 ? [] : [count(number, ...words)]));
+  const unknown = ", compared only in part (with an earlier release, or a state): nodes, data and access are unknown";
+  return `${parts.length === 0 ? "" : ` with ${listWords(parts)}`}${impact.isComplete ? "" : unknown}`;
+}
+
+/**
+ * The flows cover neither pods nor the interfaces that a managed service creates. A label, a prefix list or another
+ * security group can open those, so nothing is known about ports once a team's resource changes.
+ */
+function mayOpenPorts({ added, changed, removed, properties }: Difference["resources"]): boolean {
+  const edited = changed.filter((urn) => properties[urn]?.every((input) => input === "tags") !== true);
+  return [...added, ...edited, ...removed].some((urn) =>
+    isFromStackFile(urn)
+      ? /kubernetes:[^$]*(?:NetworkPolicy::|:Gateway::)/.test(urn)
+      : !/^p(?:alisade|ulumi):/.test(typeOf(urn)),
+  );
+}
+
+function describeAllClear({
+  impact: { effects, isComplete, keepsData, opened, unexplained },
+  resources,
+}: Difference): string {
+  const lacks = (kind: EffectKind): boolean => effects.every((effect) => effect.kind !== kind);
+  const keepsNodes = lacks("nodes") && effects.every((effect) => effect.kind !== "capacity" || "urn" in effect);
+  if (!isComplete || !lacks("rejected") || unexplained.length > 0) return "";
+  // Helm values can do whatever the chart can.
+  const hasNewValues = effects.some(({ causes }) => causes.some(({ key }) => /^addOns\..*\.values$/.test(key)));
+  const sentence = new Intl.ListFormat("en").format([
+    ...(keepsNodes ? ["no node is replaced"] : []),
+    ...(keepsData ? ["no data is deleted"] : []),
+    ...(opened?.length === 0 && !hasNewValues && !mayOpenPorts(resources) ? ["no port is opened"] : []),
+  ]);
+  return sentence === "" ? "" : `${sentence.charAt(0).toUpperCase()}${sentence.slice(1)}.`;
+}
+
+function describeRejections({ rejected }: Impact, style: Style): readonly string[] {
+  if (rejected.length === 0) return [];
+  const names = [...new Set(rejected.map(({ key }) => key))];
+  const keys = (names.length > 3 ? ["*"] : names).map((key) => `${JSON.stringify(key)}: REASON`);
+  const entry = style.code(`acceptedChanges: { ${keys.join(", ")} }`);
+  return [
+    ...describeEffects(rejected, style),
+    `If the baseline is not what runs (never deployed, a failed upgrade, an unprotected resource), write ${entry} with a new reason in ${style.code("palisade:protection")}`,
+  ];
+}
+
+/** One line for each mistake, however many resources show it. */
+export function describeFindings(findings: readonly ReportedFinding[], { code, text }: Style): readonly string[] {
+  return alikeFindings(worstFirst(findings)).map(({ first, findings: group, what, names }) => {
+    const { id, policy, outcome, remediation, suppression } = first;
+    const verb = outcome === "fail" ? "" : "could not be decided: ";
+    const places = [...new Set(group.flatMap(({ source }) => (source ? [`${source.file}:${source.line}`] : [])))];
+    const where = places.length === 0 ? "" : ` (${listFirst(places, 4)})`;
+    const advice = suppression === undefined ? ` ${remediation}` : "";
+    return `${id} ${code(policy)} ${listFirst(names.map(code))}: ${text(`${verb}${what}${where}.${advice}`)}`;
+  });
+}
+
+function describeConcessions({ accepted, lowered, hidden, impact }: Difference, style: Style): readonly string[] {
+  const { code, text } = style;
+  const entries = grouped(accepted, ({ suppression }) => {
+    const until = suppression?.expires === undefined ? "permanently" : `until ${suppression.expires}`;
+    return text(`Suppressed ${until} by ${suppression?.owner}: ${suppression?.reason}`);
+  });
+  return [
+    ...[...entries].flatMap(([entry, same]) => describeFindings(same, style).map((line) => `${line} ${entry}`)),
+    ...impact.accepted.flatMap(({ effect: { fix: _, ...effect }, reason }) =>
+      describeEffects([effect], style).map((line) => `${line}. Accepted: ${text(reason)}`),
+    ),
+    ...[...grouped(lowered, loweredText)].map(
+      ([what, same]) => `${listFirst(same.map(({ policy }) => code(policy)))} ${what}`,
+    ),
+    ...describeFindings(hidden, style).map((line) => `No longer reported: ${line}`),
+  ];
+}
+
+function describeCost({ cost: { before, after, unpriced } }: Impact, style: Style): readonly string[] {
+  const format = (amount: number): string => amount.toLocaleString("en-US");
+  const parts = [
+    ...(after === undefined || before === undefined || after === before
+      ? []
+      : [`${after > before ? "+" : ""}${format(after - before)} USD a month (${format(before)} → ${format(after)})`]),
+    ...(unpriced.length === 0
+      ? []
+      : [`no price for ${listFirst([...new Set(unpriced.map(resourceName))].map(style.code))}`]),
+  ];
+  return parts.length === 0 ? [] : [parts.join("; ")];
+}
+
+function describeOthers({ impact, resources }: Difference, style: Style): readonly string[] {
+  const bootstrap = impact.effects.filter(({ kind }) => kind === "bootstrap");
+  const inPlace = impact.effects.filter(
+    ({ kind, causes }) => kind === "in-place" && causes[0]?.key !== "protection.acceptedChanges",
+  );
+  const plain = describeEffects(
+    inPlace.filter(({ text }) => text === ""),
+    style,
+  );
+  const named = new Set(impact.effects.map((effect) => ("urn" in effect ? effect.urn : "")));
+  const own = (["added", "changed", "removed"] as const).flatMap((verb) => {
+    const urns = resources[verb].filter(
+      (urn) => !isFromStackFile(urn) && !named.has(urn) && !/^p(?:alisade|ulumi):/.test(typeOf(urn)),
+    );
+    return urns.length === 0 ? [] : [`${verb} ${nameResources(urns, style)}`];
+  });
+  return [
+    ...bootstrap.map(({ text }) => `The change ${style.text(text)}`),
+    ...describeEffects(
+      inPlace.filter(({ text }) => text !== ""),
+      style,
+    ),
+    ...(plain.length === 0 ? [] : [`In place: ${listFirst(plain)}`]),
+    ...(impact.unexplained.length === 0
+      ? []
+      : [`The program or Palisade changes ${nameResources(impact.unexplained, style)}`]),
+    ...(own.length === 0 ? [] : [`Your resources: ${own.join("; ")}`]),
+  ];
+}

@@ -1,0 +1,92 @@
+/** An exported namespace as YAML and as a summary. No text of the old cluster may add a line or hide one. */
+import { Document, Scalar, visit } from "yaml";
+import { visible } from "../../../config/read/visible-text";
+import { grouped } from "../../../model/grouped";
+import type { ExportedClaim, NamespaceExport } from "../../../operations/incidents/export-namespace";
+import type { Portable } from "../../../operations/incidents/export-rules";
+
+/** For each reason, in the summary. The file has all. */
+const SHOWN_NAMES = 8;
+/** kubectl reads more forms of numbers than YAML defines, such as 0O1, and drops the spaces of a blank block. */
+const AMBIGUOUS = /^(?:[-+._]*\d|\s|<<$)/;
+
+export function renderExport(result: NamespaceExport): string {
+  const head = [
+    `The namespace ${result.namespace}, from another cluster. Read every object before you apply it.`,
+    ...describeOmitted(result, (names) => names),
+    ...describeVolumes(result),
+  ];
+  return [renderComments(head), ...result.objects.map(renderObject)].join("---\n");
+}
+
+/** Paragraphs. Those below a heading begin with two spaces. */
+export function summarizeExport(result: NamespaceExport): readonly string[] {
+  const { namespace, objects } = result;
+  const kinds = [...grouped(objects, ({ manifest }) => manifest.kind)].map(([kind, all]) => `${all.length} ${kind}`);
+  const notes = objects.flatMap(({ manifest: { kind, metadata }, notes }) =>
+    notes.map((note) => `  ${kind}/${metadata.name}: ${note}`),
+  );
+  const shorten = (names: readonly string[]): readonly string[] => {
+    const more = names.length - SHOWN_NAMES;
+    return [names.slice(0, SHOWN_NAMES).join(", ") + (more > 0 ? `, and ${more} more that the file lists` : "")];
+  };
+  return [
+    `Exported from ${namespace}: ${kinds.join(", ") || "nothing"}.`,
+    ...(namespace.startsWith("kube-") ? ["The new cluster has its own add-ons: apply only your own objects."] : []),
+    ...(notes.length > 0 ? ["", "To review:", ...notes] : []),
+    ...describeOmitted(result, shorten),
+    ...describeVolumes(result),
+  ];
+}
+
+function describeOmitted(
+  { omitted }: NamespaceExport,
+  formatNames: (names: readonly string[]) => readonly string[],
+): readonly string[] {
+  return [...grouped(omitted, ({ reason }) => reason)].flatMap(([reason, all]) => [
+    "",
+    `Left out (${all.length}). ${reason}:`,
+    ...formatNames(all.map(({ name }) => name)).map((line) => `  ${line}`),
+  ]);
+}
+
+function describeVolumes({ namespace, claims }: NamespaceExport): readonly string[] {
+  const describe = ({ name, volumeId, isBlock, fsType = "ext4" }: ExportedClaim): readonly string[] => {
+    if (volumeId === undefined) return [`  PVC ${name}: had no EBS volume; create the PVC, and copy its data yourself`];
+    const command = `  npx palisade restore-volume NEW_ENVIRONMENT ${namespace}/${name} --source ${volumeId} --profile admin`;
+    if (isBlock) return [`${command} --block`];
+    return fsType === "ext4"
+      ? [command]
+      : [`${command} --storage-class CLASS`, `  PVC ${name}: needs a StorageClass with the file system ${fsType}`];
+  };
+  return claims.length === 0
+    ? []
+    : ["", "Volumes. Restore them before you apply the file:", ...claims.flatMap(describe)];
+}
+
+function renderObject({ manifest, notes }: Portable): string {
+  // kubectl reads YAML 1.1, in which "no" is a boolean, "<<" merges, and U+2028 ends a line.
+  const document = new Document(manifest, { compat: "yaml-1.1", aliasDuplicateObjects: false });
+  visit(document, {
+    Scalar(_, node) {
+      const { value } = node;
+      if (typeof value === "string" && (AMBIGUOUS.test(value) || escapeHidden(value) !== value))
+        node.type = Scalar.QUOTE_DOUBLE;
+    },
+  });
+  const text = document.toString({ lineWidth: 0, directives: false, doubleQuotedAsJSON: true });
+  return renderComments(notes.map((note) => `REVIEW: ${note}`)) + escapeHidden(text);
+}
+
+/** Only valid inside double quotes. YAML has no surrogate pairs. */
+function escapeHidden(text: string): string {
+  return text.replaceAll(/[^\n -~]/gu, (character) =>
+    visible(character) === character && !/[\ufffe\uffff]/.test(character)
+      ? character
+      : `\\U${character.codePointAt(0)?.toString(16).padStart(8, "0")}`,
+  );
+}
+
+function renderComments(lines: readonly string[]): string {
+  return lines.map((line) => `${escapeHidden(visible(`# ${line}`)).trimEnd()}\n`).join("");
+}

@@ -1,0 +1,46 @@
+/** Connects the procedures of operations/incidents to stack files, local files and the terminal. */
+
+import { join } from "node:path";
+import { AwsLookups } from "../../../operations/access/aws-lookups";
+import { type IsolateOptions as IsolateChoices, planIsolation } from "../../../operations/incidents/isolate";
+import { planRevocation } from "../../../operations/incidents/revoke";
+import { formatJoinTokens } from "../../../pki/join-tokens";
+import { loadEnvironment } from "../../lib/environment";
+import { ExitCode, ExpectedError } from "../../lib/exit";
+import { selectionOf } from "../../lib/options";
+import { PROJECT_FOLDER } from "../../lib/root";
+import { keepTalosconfig, talosconfigFile } from "../talosconfig/file";
+import { type IncidentOptions, runProcedure } from "./procedure";
+
+export type IsolateOptions = IncidentOptions & IsolateChoices;
+
+export interface RevokeOptions extends IncidentOptions {
+  readonly printAuthority?: true;
+}
+
+export function isolate(environment: string, name: string, options: IsolateOptions): Promise<number> {
+  return runProcedure("isolate", environment, options, (deployed) =>
+    planIsolation(deployed, name, options, join(PROJECT_FOLDER, ".palisade", "evidence")),
+  );
+}
+
+export function revoke(environment: string, options: RevokeOptions): Promise<number> {
+  if (options.printAuthority) return printAuthority(environment, options);
+  return runProcedure("revoke", environment, options, async (deployed) =>
+    planRevocation(deployed, await new AwsLookups(deployed.config).storedBundle(), {
+      path: talosconfigFile(environment),
+      write: (text) => keepTalosconfig(deployed.config.environment, text),
+    }),
+  );
+}
+
+async function printAuthority(environment: string, options: RevokeOptions): Promise<number> {
+  if (process.stdout.isTTY) {
+    throw new ExpectedError(
+      "--print-authority: would show a key on the screen; pipe it into pulumi config set --secret palisade:talosAuthority",
+    );
+  }
+  const bundle = await new AwsLookups(loadEnvironment(selectionOf(environment, options)).config).bundle();
+  process.stdout.write(`${bundle.certs.os.crt}${bundle.certs.os.key.trimEnd()}\n${formatJoinTokens(bundle)}`);
+  return ExitCode.passed;
+}

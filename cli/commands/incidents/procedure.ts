@@ -1,0 +1,133 @@
+/** What commands for incidents share: show the steps, ask once, take them, and record each one. */
+import { randomBytes } from "node:crypto";
+import { PutObjectCommand, S3Client } from "@aws-sdk/client-s3";
+import { GetCallerIdentityCommand, STSClient } from "@aws-sdk/client-sts";
+import { visible } from "../../../config/read/visible-text";
+import type { StackConfig } from "../../../config/schema/schema";
+import { INCIDENTS, incidentsBucket } from "../../../model/arns";
+import { LIMITS, nameOf } from "../../../operations/aws-call";
+import type { Deployed } from "../../../operations/deployed";
+import type { Procedure } from "../../../operations/incidents/procedure";
+import { type Log, lineOf } from "../../../operations/log";
+import { messageOf } from "../../../operations/step-error";
+import { loadEnvironment } from "../../lib/environment";
+import { ExitCode } from "../../lib/exit";
+import { type ConfigOption, selectionOf } from "../../lib/options";
+import { confirm } from "../../lib/prompt";
+import { tell, withProgress } from "../../lib/terminal";
+import { withDeployed } from "../access/deployed";
+
+export interface IncidentOptions extends ConfigOption {
+  readonly yes?: true;
+}
+
+const INDENT = "      ";
+
+/** `prepare` changes nothing. */
+export async function runProcedure(
+  command: string,
+  environment: string,
+  options: IncidentOptions,
+  prepare: (deployed: Deployed) => Promise<Procedure>,
+): Promise<number> {
+  const loaded = loadEnvironment(selectionOf(environment, options));
+  const { id, region } = loaded.config.account;
+  tell(`Looking at ${environment} (account ${id}, ${region})`);
+  return await withDeployed(loaded, withoutRepeats(), async (deployed) => {
+    const procedure = await withProgress(prepare(deployed));
+    if (procedure.steps.length === 0) {
+      for (const paragraph of [...procedure.situation, "Nothing was changed."]) tell(paragraph);
+      return ExitCode.passed;
+    }
+    for (const paragraph of ["", ...procedure.situation, "", "This will:"]) tell(paragraph);
+    for (const [index, { text }] of procedure.steps.entries()) tell(text, `  ${index + 1}. `);
+    tell("");
+    if (!options.yes) await confirm(environment);
+    return await take(procedure, await IncidentRecord.begin(loaded.config, command, procedure));
+  });
+}
+
+function withoutRepeats(): Log {
+  let last = "";
+  return (entry) => {
+    if (entry.what === "begins" || lineOf(entry) === last) return;
+    last = lineOf(entry);
+    tell(entry.step === "look" || entry.step === "connect" ? entry.what : last, INDENT);
+  };
+}
+
+async function take({ steps, afterwards }: Procedure, record: IncidentRecord): Promise<number> {
+  let [isWhole, isStopped] = [true, false];
+  for (const [index, { text, run, isIndependent }] of steps.entries()) {
+    const problems: string[] = [];
+    tell(text, `[${index + 1}/${steps.length}] `);
+    await withProgress(run((problem) => problems.push(problem))).catch((error: unknown) => {
+      problems.push(messageOf(error));
+      isStopped = !isIndependent;
+    });
+    for (const problem of problems) tell(`FAILED: ${problem}`, INDENT);
+    isWhole &&= problems.length === 0;
+    await record.add(text, problems);
+    if (isStopped) break;
+  }
+  tell("");
+  await record.end();
+  if (isStopped) tell("Not finished. When the problem is solved, run the same command again.");
+  else {
+    tell(isWhole ? "Done." : "Done, except for what FAILED above.");
+    for (const line of afterwards) {
+      if (line.startsWith(" ")) process.stderr.write(`${visible(line)}\n`);
+      else tell(line);
+    }
+  }
+  return isWhole ? ExitCode.passed : ExitCode.failed;
+}
+
+/** One object, written again after each step. The bucket keeps and locks every version. If it fails, the work goes on. */
+export class IncidentRecord {
+  readonly #s3: S3Client;
+  readonly #place: { readonly Bucket: string; readonly Key: string };
+  readonly #head: object;
+  readonly #taken: object[] = [];
+  #failure: string | undefined;
+
+  private constructor(config: StackConfig, command: string, head: object) {
+    const begun = new Date().toISOString();
+    const name = `${begun.replaceAll(/[-:]|\.\d+/g, "")}-${command}-${randomBytes(2).toString("hex")}.json`;
+    this.#s3 = new S3Client({ ...LIMITS, region: config.account.region });
+    this.#place = { Bucket: incidentsBucket(config), Key: `${INCIDENTS}${name}` };
+    this.#head = { version: 1, environment: config.environment, command, begun, ...head };
+  }
+
+  static async begin(config: StackConfig, command: string, { situation, steps }: Procedure): Promise<IncidentRecord> {
+    const sts = new STSClient({ ...LIMITS, region: config.account.region });
+    const caller = await sts.send(new GetCallerIdentityCommand()).then(
+      ({ Arn }) => Arn,
+      () => "unknown",
+    );
+    const record = new IncidentRecord(config, command, { caller, situation, planned: steps.map(({ text }) => text) });
+    await record.#write();
+    return record;
+  }
+
+  async add(step: string, problems: readonly string[]): Promise<void> {
+    this.#taken.push({ step, ended: new Date().toISOString(), problems });
+    // A bucket that doesn't answer must not delay every step.
+    if (this.#failure === undefined) await this.#write();
+  }
+
+  async end(): Promise<void> {
+    if (this.#failure !== undefined) await this.#write();
+    const { Bucket, Key } = this.#place;
+    tell(
+      this.#failure === undefined
+        ? `Recorded in ${Bucket} as ${Key}`
+        : `Could not record this in ${Bucket} (${this.#failure}); keep this output.`,
+    );
+  }
+
+  async #write(): Promise<void> {
+    const Body = JSON.stringify({ ...this.#head, taken: this.#taken }, null, 2);
+    this.#failure = await this.#s3.send(new PutObjectCommand({ ...this.#place, Body })).then(() => undefined, nameOf);
+  }
+}

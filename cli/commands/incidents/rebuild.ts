@@ -1,0 +1,66 @@
+/** Connects `palisade rebuild` to backups, local files and the terminal. */
+import { visible } from "../../../config/read/visible-text";
+import { defined } from "../../../model/defined";
+import { AwsLookups } from "../../../operations/access/aws-lookups";
+import { planRebuild } from "../../../operations/incidents/rebuild";
+import { createRebuildEffects } from "../../../operations/incidents/rebuild-effects";
+import { describeBackup, FILE_PREFIX, openFile, verifyBackup } from "../../../operations/incidents/rebuild-snapshot";
+import {
+  type LoadBackup,
+  type RebuildOptions as RebuildChoices,
+  type Snapshot,
+  SURVIVOR,
+} from "../../../operations/incidents/rebuild-source";
+import { loadEnvironment } from "../../lib/environment";
+import { ExpectedError } from "../../lib/exit";
+import { firstSound, type SourceOptions } from "../backups/source";
+import { type IncidentOptions, runProcedure } from "./procedure";
+import { findSavedFile, readSnapshotFile, saveSnapshotFile } from "./snapshot-files";
+
+export type RebuildOptions = IncidentOptions & SourceOptions & RebuildChoices & { readonly file?: string };
+
+export function rebuild(environment: string, options: RebuildOptions): Promise<number> {
+  if (
+    options.backup === SURVIVOR &&
+    (options.from ?? options.region ?? options.secondAccount ?? options.before) !== undefined
+  ) {
+    throw new ExpectedError(
+      `--backup ${SURVIVOR}: restores no earlier backup; omit --before, --from, --region and --second-account`,
+    );
+  }
+  return runProcedure("rebuild", environment, options, async (deployed) => {
+    const { config } = deployed;
+    const owner = options.from === undefined ? config : loadEnvironment({ environment: options.from }).config;
+    const { clusterKey } = await deployed.session();
+    const loadFile = async (file: string): Promise<Snapshot> => {
+      const { certs } = await new AwsLookups(config).bundle();
+      return await readSnapshotFile(file, options.identity, (content) =>
+        openFile(config, certs.k8s.crt, visible(file), content),
+      );
+    };
+    const loadBackup: LoadBackup = async (backup, since) =>
+      describeBackup(
+        await firstSound(owner, { ...options, ...defined({ backup, since }) }, (one) =>
+          verifyBackup(config, clusterKey, one),
+        ),
+      );
+    const given = options.file === undefined ? undefined : await loadFile(options.file);
+    const load: LoadBackup = async (id, since) => {
+      if (!id?.startsWith(FILE_PREFIX)) return await loadBackup(id, since);
+      if (id === given?.id) return given;
+      const newer = since && (await loadBackup(id, since).catch(() => undefined));
+      return newer ?? (await loadFile(findSavedFile(id) ?? rejectMissing(id)));
+    };
+    const keep = (copy: Snapshot): Promise<string> => saveSnapshotFile(config.environment, options.identity, copy);
+    return await planRebuild(createRebuildEffects(deployed, { load, keep }), {
+      ...options,
+      ...defined({ backup: given?.id }),
+    });
+  });
+}
+
+function rejectMissing(id: string): never {
+  throw new ExpectedError(
+    `${id}: an unfinished rebuild chose this file, which is not in .palisade/rebuild here; get it from the machine of that run and add --file, or choose a backup with --backup`,
+  );
+}

@@ -1,0 +1,110 @@
+/** Connects `palisade restore-namespace` to backups, local files and the terminal. */
+
+import { visible } from "../../../config/read/visible-text";
+import type { StackConfig } from "../../../config/schema/schema";
+import { AwsLookups } from "../../../operations/access/aws-lookups";
+import { EtcdDatabase } from "../../../operations/etcd/database";
+import { findEncryptionKeys } from "../../../operations/etcd/encryption-keys";
+import { exportNamespace } from "../../../operations/incidents/export-namespace";
+import { describeBackup } from "../../../operations/incidents/rebuild-snapshot";
+import { planNamespaceRestore, readNamespace } from "../../../operations/incidents/restore-namespace";
+import type { Bytes } from "../../../pki/age-stream";
+import { loadEnvironment } from "../../lib/environment";
+import { ExitCode, ExpectedError } from "../../lib/exit";
+import { STANDARD_INPUT } from "../../lib/input-text";
+import { selectionOf } from "../../lib/options";
+import { tell } from "../../lib/terminal";
+import { firstSound, type SourceOptions } from "../backups/source";
+import { readBundleText } from "../secrets/bundle-file";
+import { refuseExisting, writeNewFile } from "../secrets/private-file";
+import { refusal } from "../secrets/private-input";
+import { renderExport, summarizeExport } from "./export-text";
+import { type IncidentOptions, runProcedure } from "./procedure";
+import { readSnapshotFile } from "./snapshot-files";
+
+export interface RestoreNamespaceOptions extends IncidentOptions, Omit<SourceOptions, "identity"> {
+  readonly identity?: string;
+  readonly file?: string;
+  readonly withoutVolumes?: true;
+  readonly output?: string;
+  readonly withRbac?: true;
+  /** A file with the old cluster's encryption keys. */
+  readonly withSecrets?: string;
+}
+
+export async function restoreNamespace(
+  environment: string,
+  namespace: string,
+  options: RestoreNamespaceOptions,
+): Promise<number> {
+  const { identity, file, output, withRbac, withSecrets } = options;
+  const problems = [
+    (identity ?? file) === undefined &&
+      "--identity: is needed to read a backup; add it, or name a snapshot with --file",
+    output === undefined &&
+      (withRbac ?? withSecrets) !== undefined &&
+      "--with-rbac, --with-secrets: are only for --output; a restore into the same cluster includes both",
+    output === STANDARD_INPUT && "--output: cannot be -, because the YAML is for review; name a new file",
+  ].filter((problem) => problem !== false);
+  if (problems.length > 0) throw new ExpectedError(problems.join("\n"));
+  if (output !== undefined) return await writeNamespace(environment, namespace, output, options);
+  return await runProcedure("restore-namespace", environment, options, async (deployed) => {
+    const { secretboxEncryptionSecret } = await new AwsLookups(deployed.config).bundle();
+    const objects = await readDatabase(
+      () => deployed.config,
+      options,
+      (database) => readNamespace(database, namespace, secretboxEncryptionSecret),
+    );
+    return await planNamespaceRestore(deployed, namespace, objects, options.withoutVolumes === true);
+  });
+}
+
+/** Calls no cluster. With `--file` it needs neither AWS nor a stack file. */
+async function writeNamespace(
+  environment: string,
+  namespace: string,
+  output: string,
+  options: RestoreNamespaceOptions,
+): Promise<number> {
+  refuseExisting(output);
+  const keys = options.withSecrets === undefined ? [] : await readKeys(options.withSecrets, options.identity);
+  const result = await readDatabase(
+    () => loadEnvironment(selectionOf(environment, options)).config,
+    options,
+    (database) => exportNamespace(database, namespace, { keys, withRbac: options.withRbac === true }),
+  );
+  writeNewFile(output, renderExport(result), { encrypted: false });
+  for (const line of summarizeExport(result)) {
+    // Commands are not wrapped, so that they can be copied.
+    if (line.startsWith("  npx ")) process.stderr.write(`${visible(line)}\n`);
+    else tell(line.trimStart(), line.startsWith(" ") ? "  " : "");
+  }
+  tell("");
+  tell(`Wrote ${output}. Read it before you apply it: docs/runbooks/new-cluster.md`);
+  if (keys.length > 0) tell("Its Secrets are not encrypted: do not commit it, and delete it when you are done.");
+  return ExitCode.passed;
+}
+
+async function readKeys(file: string, identity: string | undefined): Promise<readonly string[]> {
+  const keys = findEncryptionKeys((await readBundleText(file, identity)).text);
+  if (keys.length > 0) return keys;
+  throw refusal(
+    file,
+    "has no key that encrypts Secrets",
+    "name the old cluster's secrets bundle, or the machine configuration of one of its control plane nodes",
+  );
+}
+
+async function readDatabase<T>(
+  loadConfig: () => StackConfig,
+  options: RestoreNamespaceOptions,
+  read: (database: EtcdDatabase) => Promise<T>,
+): Promise<T> {
+  const open = async (content: Bytes): Promise<T> => await read(await EtcdDatabase.open(content));
+  if (options.file !== undefined) return await readSnapshotFile(options.file, options.identity, open);
+  let result: T | undefined;
+  await firstSound(loadConfig(), { identity: "", ...options }, async (source) => {
+    result = await open(describeBackup(source).read());
+  });
+  return result as T;
+}

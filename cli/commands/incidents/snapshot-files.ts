@@ -1,0 +1,67 @@
+/** The snapshots that `rebuild` reads from this machine, and saves to it when it can't use the bucket. */
+import { createReadStream, existsSync, mkdirSync, readdirSync } from "node:fs";
+import { join } from "node:path";
+import { buffer } from "node:stream/consumers";
+import { DamagedError } from "../../../operations/backup/snapshot-check";
+import type { Snapshot } from "../../../operations/incidents/rebuild-source";
+import { AgeError, decrypterFor, isAgeFile, loadAge } from "../../../pki/age";
+import { type Bytes, decryptedStream, encryptedStream } from "../../../pki/age-stream";
+import { callersPath, PROJECT_FOLDER } from "../../lib/root";
+import { codeOf } from "../../lib/system";
+import { readIdentities } from "../secrets/bundle-file";
+import { streamToNewFile } from "../secrets/private-file";
+import { refusal } from "../secrets/private-input";
+
+const FOLDER = join(PROJECT_FOLDER, ".palisade", "rebuild");
+
+/** Calls `open` with the file's content, which is decrypted if it is an age file. */
+export async function readSnapshotFile<T>(
+  file: string,
+  identity: string | undefined,
+  open: (content: Bytes) => Promise<T>,
+): Promise<T> {
+  const path = callersPath(file);
+  const head = await buffer(createReadStream(path, { end: 63 })).catch((error: unknown) => {
+    throw refusal(
+      file,
+      `cannot be read (${codeOf(error)})`,
+      "name an etcd snapshot, a member's db file or a backup's snapshot.db.age",
+    );
+  });
+  try {
+    const decrypter = identity === undefined ? undefined : decrypterFor((await readIdentities(identity)).identities);
+    if (!isAgeFile(head)) return await open(createReadStream(path));
+    if (decrypter === undefined) throw refusal(file, "is encrypted", "name its age identity with --identity");
+    return await open(decryptedStream(createReadStream(path), decrypter));
+  } catch (error) {
+    if (error instanceof AgeError)
+      throw refusal(error.about === "file" ? file : (identity ?? file), error.message, error.fix);
+    throw error instanceof DamagedError
+      ? refusal(file, `cannot be restored: ${error.message}`, "use another copy")
+      : error;
+  }
+}
+
+export function findSavedFile(id: string): string | undefined {
+  const name = existsSync(FOLDER)
+    ? readdirSync(FOLDER)
+        .toSorted()
+        .findLast((one) => one.endsWith(`-${id}.db.age`))
+    : undefined;
+  return name && join(FOLDER, name);
+}
+
+/** Encrypts to the user's own identity, which an environment without backups has too. Returns the path. */
+export async function saveSnapshotFile(environment: string, identity: string, snapshot: Snapshot): Promise<string> {
+  const [key] = /(?<=^\s*)AGE-SECRET-KEY-\S+/m.exec((await readIdentities(identity)).identities) ?? [];
+  const recipient = await loadAge()
+    .identityToRecipient(key ?? "")
+    .catch(() => {
+      throw refusal(identity, "is not an age identity", "use a file that age-keygen wrote");
+    });
+  const time = new Date().toISOString().replaceAll(/[-:]|\.\d+/g, "");
+  const path = join(FOLDER, `${environment}-${time}-${snapshot.id}.db.age`);
+  mkdirSync(FOLDER, { recursive: true });
+  await streamToNewFile(path, encryptedStream(snapshot.read(), [recipient]));
+  return path;
+}

@@ -1,0 +1,255 @@
+/** The commands for users: names, options and help. The code behind a command is loaded when it runs. */
+
+import { Command } from "commander";
+import { defined } from "../../model/defined";
+import { CONFIG, type ConfigOption, ENVIRONMENT, nonEmpty, OPTIONAL_ENVIRONMENT, selectionOf } from "../lib/options";
+import { palisadeVersion } from "../lib/project";
+import { NARROW } from "../lib/terminal";
+import { accessCommands } from "./access/commands";
+import { addAmiCommand } from "./ami/commands";
+import { backupCommands } from "./backups/commands";
+import { addBootstrapCommand } from "./bootstrap/commands";
+import { addDiagnoseCommand } from "./diagnose/commands";
+import { addDoctorCommand } from "./doctor/commands";
+import { addRaiseQuotaCommand } from "./etcd/commands";
+import { gateCommand } from "./gate/commands";
+import { incidentCommands } from "./incidents/commands";
+import { type EnginePreview, previewCommand } from "./preview/commands";
+import { reachCommand } from "./reach/commands";
+import { reconcileCommand } from "./reconcile/commands";
+import { recoverCommand } from "./recovery/commands";
+import { reportCommand } from "./report/commands";
+import { secretsCommands } from "./secrets/commands";
+import { withoutIdentities } from "./secrets/identity-text";
+import { addStatusCommand } from "./status/commands";
+import { talosconfigCommand } from "./talosconfig/commands";
+import { addShellCommand, addUpCommand } from "./up/commands";
+import { addUpgradeCommand } from "./upgrade/commands";
+import { verifyCommand } from "./verify/commands";
+import { addVolumeCommands } from "./volumes/commands";
+import { addVpcRequestCommand } from "./vpc-request/commands";
+
+/** What only a checkout has, or only the installed package. */
+interface Extras {
+  /** Lets `preview` run on Pulumi's own engine too. */
+  readonly engine?: EnginePreview;
+  readonly addInit?: (program: Command) => void;
+}
+
+export function commands({ engine, addInit }: Extras = {}): Command {
+  const program = new Command("palisade");
+  program
+    .description("Hardened Talos Linux Kubernetes on AWS, with Pulumi and CrossGuard policies.")
+    .exitOverride()
+    // Commander repeats arguments that it doesn't expect. One may be a key that the user gave instead of its file.
+    .configureOutput({ outputError: (text, write) => write(withoutIdentities(text)) })
+    // The same width on every terminal. The list of commands has only their names, because their arguments would leave no room for the descriptions.
+    .configureHelp({ helpWidth: NARROW, subcommandTerm: (command) => command.name() })
+    .showHelpAfterError("(run with --help for examples)")
+    // Only before the command: `up` and `shell` pass their options on, and `kubectl --version` must reach kubectl.
+    .enablePositionalOptions()
+    .version(palisadeVersion(), "-V, --version", "print Palisade's version")
+    .addHelpText(
+      "after",
+      `
+Examples:
+  npm run preview -- prod
+  npm run up -- prod
+  npm run gate -- --help
+
+Documentation: docs/guides/getting-started.md
+
+Exit codes:
+  0  done, or passed
+  1  a policy or check failed
+  2  could not run (invalid configuration, wrong usage, an error of a tool)`,
+    );
+
+  program.commandsGroup("Set up and deploy:");
+  addInit?.(program);
+  addBootstrapCommand(program);
+  addVpcRequestCommand(program);
+  addDoctorCommand(program);
+  addUpCommand(program);
+  addUpgradeCommand(program);
+  addAmiCommand(program);
+  addDiagnoseCommand(program);
+  recoverCommand(program);
+
+  program.commandsGroup("Review a change, without AWS credentials:");
+  previewCommand(program, engine);
+  gateCommand(program);
+  reachCommand(program);
+  reportCommand(program);
+
+  program.commandsGroup("Access a cluster:");
+  addShellCommand(program);
+  accessCommands(program);
+  talosconfigCommand(program);
+
+  program.commandsGroup("Check a cluster:");
+  addStatusCommand(program);
+  verifyCommand(program);
+  reconcileCommand(program);
+
+  program.commandsGroup("Back up, restore and respond to incidents:");
+  backupCommands(program);
+  addVolumeCommands(program);
+  incidentCommands(program);
+  addRaiseQuotaCommand(program);
+
+  program.commandsGroup("Work with your own tools:");
+  imagesCommand(program);
+  chartsCommand(program);
+  deployRoleCommand(program);
+  secretsCommands(program);
+  machineConfigsCommand(program);
+  policyCommand(program);
+
+  return program.commandsGroup("Help:").helpCommand("help [command]", "show the options and examples of a command");
+}
+
+function imagesCommand(program: Command): void {
+  program
+    .command("images")
+    .description("list the images, Helm charts and endpoints to mirror")
+    .argument(...OPTIONAL_ENVIRONMENT)
+    .option(...CONFIG)
+    .option("--json", "print JSON for a mirroring script")
+    .addHelpText("after", "\nExamples:\n  npm run images\n  npm run images -- prod --json")
+    .action((environment: string, options: ConfigOption & { readonly json?: true }) => {
+      const { listImages } = require("./images/images") as typeof import("./images/images");
+      process.exitCode = listImages({ ...selectionOf(environment, options), json: options.json === true });
+    });
+}
+
+function chartsCommand(program: Command): void {
+  program
+    .command("charts")
+    .argument("[names...]", "only these charts")
+    .description("download the Helm charts of the add-ons")
+    .addHelpText(
+      "after",
+      `
+A deployment downloads missing charts itself. If it has no internet access, run
+this command elsewhere and copy the folder.
+
+Example:
+  npm run charts
+
+Files: .palisade/charts/<name>-<version>-sha256-<digest>.tgz
+
+Exit codes:
+  0  every chart is present, with its pinned digest
+  2  a chart could not be downloaded, or has a different digest`,
+    )
+    .action(async (names: readonly string[]) => {
+      const { chartsOf, getCharts } = require("./charts/charts") as typeof import("./charts/charts");
+      process.exitCode = await getCharts(chartsOf(names));
+    });
+}
+
+interface MachineConfigsOptions extends ConfigOption {
+  readonly secrets: string;
+  readonly identity?: string;
+  readonly out: string;
+}
+
+function machineConfigsCommand(program: Command): void {
+  program
+    .command("machine-configs")
+    .description("write complete Talos machine configurations to files")
+    .argument(...ENVIRONMENT)
+    .requiredOption(
+      "--secrets <file>",
+      "secrets bundle in talosctl's format, plain or encrypted with age; - for standard input",
+      nonEmpty,
+    )
+    .option("--identity <file>", "age identity that decrypts the bundle; - for standard input", nonEmpty)
+    .requiredOption("--out <folder>", "a new folder, or an empty one that only you can read", nonEmpty)
+    .option(...CONFIG)
+    .addHelpText(
+      "after",
+      `
+Examples:
+  npm run machine-configs -- prod --secrets ../secrets.yaml.age \\
+    --identity ../key.txt --out ../machines
+  npm run machine-configs -- staging --secrets ../secrets.yaml \\
+    --out /media/usb/staging
+
+Files: <folder>/control-plane-<identity>.yaml and worker-<pool>.yaml, mode 0600.
+If one cannot be written, none is.`,
+    )
+    .action(async (environment: string, options: MachineConfigsOptions) => {
+      const { machineConfigs } =
+        require("./machine-configs/machine-configs") as typeof import("./machine-configs/machine-configs");
+      const { secrets, identity, out } = options;
+      process.exitCode = await machineConfigs({
+        ...selectionOf(environment, options),
+        secrets,
+        out,
+        ...defined({ identity }),
+      });
+    });
+}
+
+interface DeployRoleOptions extends ConfigOption {
+  readonly stateBucket: string;
+  readonly stateKey: string;
+  readonly configKey: string;
+  readonly out?: string;
+  readonly json?: true;
+}
+
+function deployRoleCommand(program: Command): void {
+  program
+    .command("deploy-role")
+    .description("print the IAM policies of the deploy role")
+    .argument(...ENVIRONMENT)
+    .requiredOption("--state-bucket <name>", "bucket of pulumi login s3://<name>", nonEmpty)
+    .requiredOption("--state-key <arn>", "KMS key that encrypts the bucket", nonEmpty)
+    .requiredOption("--config-key <arn>", "KMS key of the stack's secretsprovider", nonEmpty)
+    .option("--out <folder>", "write one file per policy into a new folder", nonEmpty)
+    .option(...CONFIG)
+    .option("--json", "print the role and the policies' documents as JSON")
+    .addHelpText(
+      "after",
+      `
+Examples:
+  npm run deploy-role -- staging --state-bucket example-pulumi-state \\
+    --state-key arn:aws:kms:eu-central-1:111122223333:key/1111... \\
+    --config-key arn:aws:kms:eu-central-1:111122223333:key/2222... \\
+    --out ../deploy-role
+  npm run --silent deploy-role -- prod ... --json | jq .policies
+
+Files: <folder>/<policy>.json, for aws iam create-policy. If one cannot be
+written, none is.
+
+Exit codes:
+  0  printed or written
+  2  bad configuration, wrong usage, or --out is not an empty folder`,
+    )
+    .action(async (environment: string, options: DeployRoleOptions) => {
+      const { deployRole } = require("./deploy-role/deploy-role") as typeof import("./deploy-role/deploy-role");
+      const { stateBucket, stateKey, configKey, json, out } = options;
+      process.exitCode = await deployRole({
+        ...selectionOf(environment, options),
+        stateBucket,
+        stateKey,
+        configKey,
+        json: json === true,
+        ...defined({ out }),
+      });
+    });
+}
+
+function policyCommand(program: Command): void {
+  program
+    .command("policy")
+    .description("prepare the policy pack for pulumi --policy-pack")
+    .addHelpText("after", "\nExample:\n  npm run policy && pulumi preview --policy-pack policy")
+    .action(() => {
+      const { preparePolicyPack } = require("./policy/policy-pack") as typeof import("./policy/policy-pack");
+      process.exitCode = preparePolicyPack();
+    });
+}

@@ -1,0 +1,64 @@
+/** `init --vpc` for an environment that has a stack file, such as the one that `vpc-request` was printed from. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { readProjectFile } from "../../../config/read/project-file";
+import { render } from "../../../config/read/secret-text";
+import { parseStackFile, readStackFile } from "../../../config/read/stack-file";
+import { requireCaller } from "../../../operations/aws-identity";
+import { checkedEnvironment } from "../../lib/environment";
+import { ExitCode, ExpectedError } from "../../lib/exit";
+import { writeOutputFile } from "../../lib/output-files";
+import { readSection } from "../../lib/stack-sections";
+import { WIDTH, withProgress, wrapped } from "../../lib/terminal";
+import { canAsk } from "./answers";
+import type { InitOptions } from "./init";
+import { pinVpc } from "./vpc";
+
+/** Changes only `palisade:network`, and zones that are marked as unverified. The file is replaced in one step. */
+export async function addVpc(options: InitOptions, folder: string): Promise<number> {
+  const { environment } = options;
+  const name = `Pulumi.${environment}.yaml`;
+  const stackFile = readStackFile(folder, environment);
+  const { id, region } = readSection(stackFile, "account");
+  // Without these two, the check throws with the stack file's own problems.
+  const account =
+    typeof id === "string" && typeof region === "string"
+      ? { id, region }
+      : checkedEnvironment(stackFile).config.account;
+  const conflicts = [
+    ["--account", options.account === account.id ? undefined : options.account],
+    ["--region", options.region === account.region ? undefined : options.region],
+    ["--production", options.production],
+    ["--alarm-email", options.alarmEmail],
+    ["--backup-region", options.backupRegion],
+  ].filter(([, value]) => value !== undefined);
+  if (conflicts.length > 0) {
+    throw new ExpectedError(
+      conflicts
+        .map(
+          ([option, value]) => `${option}: does not change ${name}, which exists, got ${render(value)}; leave it out`,
+        )
+        .join("\n"),
+    );
+  }
+  await withProgress(requireCaller(account));
+  const file = join(folder, name);
+  const before = readFileSync(file, "utf8");
+  const project = readProjectFile(folder);
+  const draft = { environment, text: before, project, account, mayAsk: canAsk(options) };
+  const { text, notes } = await pinVpc(draft, options);
+  const { config } = checkedEnvironment(parseStackFile(name, environment, text, project));
+  if (readFileSync(file, "utf8") !== before) {
+    throw new ExpectedError(`${name}: was edited during the lookup, and was left as it is; run the command again`);
+  }
+  if (text !== before) writeOutputFile("stack file", file, text);
+  const isMoved = readSection(stackFile, "network")["vpcId"] !== options.vpc;
+  const lines = [
+    `${text === before ? "Unchanged" : "Changed"}: ${name}. ${environment}: ${config.account.zones.join(", ")}, VPC ${config.network.vpcCidr}.`,
+    ...notes,
+    ...(isMoved ? ["A cluster that is deployed already cannot move to another VPC."] : []),
+  ].flatMap((note) => wrapped(note, WIDTH));
+  const next = ["preview", "bootstrap"].map((command) => `Next: npx palisade ${command} ${environment}`);
+  process.stdout.write(`${[...lines, "", ...next].join("\n")}\n`);
+  return ExitCode.passed;
+}

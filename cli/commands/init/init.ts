@@ -1,0 +1,221 @@
+/** `palisade init`: creates the files of a team's project, all of them or none. */
+
+import { existsSync, lstatSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { dirname, join, relative, resolve } from "node:path";
+import { ConfigError } from "../../../config/error";
+import { environmentProblems } from "../../../config/read/check";
+import { readFileText } from "../../../config/read/file-text";
+import { readProjectFile } from "../../../config/read/project-file";
+import { environmentsIn, parseStackFile } from "../../../config/read/stack-file";
+import { overlaps, parseCidr } from "../../../config/schema/cidr";
+import { newIdentity } from "../../../pki/age";
+import { isProduction } from "../../../policy/stack/environment";
+import { checkedEnvironment } from "../../lib/environment";
+import { ExitCode, ExpectedError } from "../../lib/exit";
+import { countVcpus } from "../../lib/instances";
+import { ROOT } from "../../lib/root";
+import { codeOf, PRIVATE_FILE } from "../../lib/system";
+import { WIDTH, withProgress, wrapped } from "../../lib/terminal";
+import { canAsk, gatherAnswers, type Questions } from "./answers";
+import { findMarks, pinValues } from "./marks";
+import { environmentFiles, type Files, IDENTITIES, packageFile, projectFiles } from "./template";
+import type { VpcOptions } from "./vpc";
+import { describeWorkflows, listMissingWorkflows } from "./workflows";
+
+export interface InitOptions extends Questions, VpcOptions {
+  readonly environment: string;
+  readonly backupRegion?: string;
+}
+
+/** `folder`: the user's folder. Throws ExpectedError or ConfigError before it writes anything. */
+export async function init(options: InitOptions, folder: string): Promise<number> {
+  const { environment } = options;
+  const wrongName = environmentProblems(environment);
+  if (wrongName.length > 0) throw new ConfigError("init", wrongName);
+  requireVpcOptions(options);
+  const name = `Pulumi.${environment}.yaml`;
+  if (options.vpc !== undefined && existsSync(join(folder, name))) {
+    const { addVpc } = require("./add-vpc") as typeof import("./add-vpc");
+    return await addVpc(options, folder);
+  }
+  const production = options.production === true || isProduction(`::${environment}`);
+  const answers = await gatherAnswers({ ...options, production });
+  const problems = [...answers.problems];
+  if (options.vpc !== undefined && !answers.isSignedIn) {
+    throw new ExpectedError(`--vpc: needs AWS credentials, so nothing was written: ${problems.join("; ")}`);
+  }
+  // The EC2 client is slow to load.
+  const lookups = answers.isSignedIn ? (require("./lookups") as typeof import("./lookups")) : undefined;
+  const listTakenRanges = async (): Promise<readonly string[]> => {
+    const inAccount = await lookups
+      ?.listVpcRanges(answers.region)
+      .catch(({ message }: Error) => void problems.push(message));
+    return [...listProjectRanges(folder), ...(inAccount ?? [])];
+  };
+  const vpcCidr = chooseVpcRange(production, options.vpc === undefined ? await listTakenRanges() : []);
+  const [snapshots, secrets] = await Promise.all([newIdentity(), newIdentity()]);
+  const facts = { ...options, ...answers, production, vpcCidr, identities: { snapshots, secrets } };
+  const files = { ...(isProject(folder) ? {} : newProject(folder)), ...environmentFiles(facts) };
+  let text = files[name] ?? "";
+  const project = readProjectFile(folder);
+  const check = () => checkedEnvironment(parseStackFile(name, environment, text, project));
+  const vpcNotes: string[] = [];
+  if (options.vpc !== undefined) {
+    const { pinVpc } = require("./vpc") as typeof import("./vpc");
+    const account = { id: answers.account, region: answers.region };
+    const pinned = await pinVpc({ environment, text, project, account, mayAsk: canAsk(options) }, options);
+    text = pinned.text;
+    vpcNotes.push(...pinned.notes);
+  }
+  if (lookups !== undefined) {
+    const resolved = await withProgress(lookups.resolveMarks(text, check().config));
+    text = pinValues(text, resolved.values);
+    problems.push(...resolved.problems);
+  }
+  const { plan, config } = check();
+  write(folder, { ...files, [name]: text });
+  const marks = findMarks(text).map(({ key }) => key);
+  const notes = [
+    `${environment}: account ${answers.account}, ${plan.account.zones.join(", ")}, VPC ${config.network.vpcCidr}. It needs an EC2 quota of ${countVcpus(plan)} vCPUs; a new account may have only 5.`,
+    ...vpcNotes,
+    ...config.account.backupRegions.map((region) => `Backups are copied to ${region} (account.backupRegions).`),
+    marks.length === 0
+      ? "Zones, instance types and AMIs were looked up in the account, and pinned."
+      : `Marked as unverified, for bootstrap to resolve: ${marks.join(", ")}.`,
+    ...[...new Set(problems)].map((problem) => `Reason: ${problem}`),
+    ...describeWorkflows(folder, Object.keys(files)),
+  ];
+  process.stdout.write(`${nextSteps(environment, Object.keys(files), notes)}\n`);
+  return ExitCode.passed;
+}
+
+function requireVpcOptions({ vpc, lookUp, subnets, endpointCidr, hostedZone, dnsZone }: InitOptions): void {
+  if (vpc !== undefined && lookUp !== true) {
+    throw new ExpectedError("--vpc: looks the VPC up in AWS; leave out --offline, or write network.subnets yourself");
+  }
+  if (vpc === undefined && (subnets ?? endpointCidr ?? hostedZone ?? dnsZone) !== undefined) {
+    throw new ExpectedError("init: --subnets, --endpoint-cidr, --hosted-zone and --dns-zone need --vpc; add it");
+  }
+}
+
+/** `init --workflows`, for a project that exists. */
+export function addWorkflows(folder: string): number {
+  if (!existsSync(join(folder, "Pulumi.yaml"))) {
+    throw new ExpectedError("--workflows: there is no Pulumi.yaml here; run npm run init -- <environment> first");
+  }
+  const files = listMissingWorkflows(folder);
+  write(folder, files);
+  const names = Object.keys(files);
+  const lines = [
+    names.length === 0 ? "All workflows exist. To get the current version of one, delete it first." : "Written:",
+    ...names.map((name) => `  ${name}`),
+    ...describeWorkflows(folder, names).flatMap((note) => wrapped(note, WIDTH)),
+  ];
+  process.stdout.write(`${lines.join("\n")}\n`);
+  return ExitCode.passed;
+}
+
+/** Every range that the project's stack files mention: their VPCs, and networks that those are connected to. */
+function listProjectRanges(folder: string): readonly string[] {
+  return environmentsIn(folder).flatMap((environment) => {
+    const read = readFileText(join(folder, `Pulumi.${environment}.yaml`));
+    return "text" in read ? (read.text.match(/\b10(?:\.\d+){3}\/[1-3]\d/g) ?? []) : [];
+  });
+}
+
+/** VPCs that overlap can never be connected. Kubernetes' services begin at 10.96.0.0. */
+function chooseVpcRange(production: boolean, taken: readonly string[]): string {
+  const blocks = taken.flatMap((range) => parseCidr(range) ?? []);
+  for (let second = production ? 40 : 20; second < 96; second++) {
+    const range = `10.${second}.0.0/16`;
+    const block = parseCidr(range);
+    if (block !== undefined && !blocks.some((other) => overlaps(block, other))) return range;
+  }
+  throw new ExpectedError(
+    "init: every /16 up to 10.95.0.0 is in use; run init --offline in an empty folder, and set network.vpcCidr yourself",
+  );
+}
+
+/** Whether `init` has already created a project here. Then it only adds an environment. */
+function isProject(folder: string): boolean {
+  const pack = join(folder, "policy", "index.js");
+  return (
+    existsSync(join(folder, "Pulumi.yaml")) &&
+    existsSync(pack) &&
+    readFileSync(pack, "utf8").includes("palisade/policy")
+  );
+}
+
+/** Leaves out package.json and .gitignore if they exist. `npm install` creates package.json, and the team may have changed both. */
+function newProject(folder: string): Files {
+  const suppressions = readFileSync(join(ROOT, "policy", "suppressions.yaml"), "utf8");
+  const { ".gitignore": ignored = "", ...files } = projectFiles(suppressions);
+  return {
+    ...(existsSync(join(folder, "package.json")) ? {} : { "package.json": packageFile(installedFrom(folder)) }),
+    ...(existsSync(join(folder, ".gitignore")) ? {} : { ".gitignore": ignored }),
+    ...files,
+    ...listMissingWorkflows(folder),
+  };
+}
+
+/** The version or address for package.json, from npm's record of where it got this package. */
+function installedFrom(folder: string): string {
+  const modules = resolve(ROOT, "..", "..");
+  const record = join(modules, ".package-lock.json");
+  const { packages } = (existsSync(record) ? JSON.parse(readFileSync(record, "utf8")) : { packages: {} }) as {
+    readonly packages: Readonly<Record<string, { readonly version?: string; readonly resolved?: string }>>;
+  };
+  const { version, resolved } = packages["node_modules/palisade"] ?? {};
+  if (version === undefined) {
+    throw new ExpectedError(
+      "init: there is no package.json; install Palisade in this folder first: npm install <its address>",
+    );
+  }
+  if (resolved === undefined || resolved.startsWith("https://registry.")) return version;
+  if (!resolved.startsWith("file:")) return resolved;
+  return `file:${relative(folder, resolve(dirname(modules), resolved.slice("file:".length)))}`;
+}
+
+/** Never overwrites a file. Throws one error with all existing files. If a file can't be written, the others are removed again. */
+function write(folder: string, files: Files): void {
+  const names = Object.keys(files);
+  const there = names.filter((name) => lstatSync(join(folder, name), { throwIfNoEntry: false }) !== undefined);
+  if (there.length > 0) {
+    throw new ExpectedError(
+      [
+        `init: ${there.length === 1 ? "this file exists" : "these files exist"} already, so nothing was written; move or delete ${there.length === 1 ? "it" : "them"}:`,
+        ...there.map((name) => `  ${name}`),
+      ].join("\n"),
+    );
+  }
+  const written: string[] = [];
+  try {
+    for (const [name, text] of Object.entries(files)) {
+      const file = join(folder, name);
+      mkdirSync(dirname(file), { recursive: true });
+      writeFileSync(file, text, { flag: "wx", ...(name.startsWith(IDENTITIES) ? { mode: PRIVATE_FILE } : {}) });
+      written.push(file);
+    }
+  } catch (error) {
+    for (const file of written) rmSync(file, { force: true });
+    throw new ExpectedError(
+      `init: cannot write to the folder (${codeOf(error)}), so no file was created; get permission, or use another folder`,
+    );
+  }
+}
+
+function nextSteps(environment: string, names: readonly string[], notes: readonly string[]): string {
+  return [
+    "Written:",
+    ...names.map((name) => `  ${name}`),
+    "",
+    ...notes.flatMap((note) => wrapped(note, WIDTH)),
+    "",
+    `Only the files in ${IDENTITIES}${environment} can decrypt backups. Git ignores them:`,
+    "move them to a safe place, such as your password manager.",
+    "",
+    ...(names.includes("package.json") ? ["Next: npm install"] : []),
+    `Next: npm run preview -- ${environment} (works without AWS credentials)`,
+    `Next: npm run bootstrap -- ${environment} (as an administrator of the account)`,
+  ].join("\n");
+}

@@ -1,0 +1,142 @@
+/** Resolves the unverified values of a stack file in its account. `init` and `bootstrap` share it. */
+import { type Image as Ami, EC2, paginateDescribeVpcs } from "@aws-sdk/client-ec2";
+import { GuardDuty } from "@aws-sdk/client-guardduty";
+import { AMAZON_LINUX_OWNER } from "../../../config/schema/contracts";
+import { zonesOf } from "../../../config/schema/regions";
+import type { Image, StackConfig } from "../../../config/schema/schema";
+import { listCompleteZones } from "../../../model/network/vpc-layout";
+import { describeMissingImage, findImage, listOfferings } from "../../lib/aws/catalog";
+import { collect, connect } from "../../lib/aws/client";
+import { ExpectedError } from "../../lib/exit";
+import { BASTION_IMAGE, BASTION_IMAGES, INSTANCE_TYPES, NO_EMAIL } from "./defaults";
+import { findMarks, type Marked, type Value } from "./marks";
+
+export interface Resolution {
+  readonly values: ReadonlyMap<string, Value>;
+  /** Why the others stay unverified. */
+  readonly problems: readonly string[];
+}
+
+/** The caller has checked the account. A value that works there is kept, because the user may have chosen it. */
+export async function resolveMarks(text: string, config: StackConfig, alarmEmail?: string): Promise<Resolution> {
+  const marks = findMarks(text);
+  const ec2 = connect(EC2, config.account);
+  let placement: Promise<ReadonlyMap<string, Value>> | undefined;
+  let bastion: Promise<Ami> | undefined;
+  const resolve = async ({ key, value }: Marked): Promise<Value | undefined> => {
+    if (key === ZONES || key.endsWith(".instanceType")) {
+      placement ??= placeInstances(ec2, config, marks);
+      return (await placement).get(key);
+    }
+    if (key === "account.id") return value;
+    if (key === "talos.image.name") return (await resolveImage(ec2, config, key, config.talos.image)).Name;
+    if ((key === BASTION_OWNER || key === BASTION_NAME) && config.access.bastion !== undefined) {
+      bastion ??= resolveImage(ec2, config, BASTION_NAME, ...listBastionSearches(config.access.bastion.image, marks));
+      return (await bastion)[key === BASTION_OWNER ? "OwnerId" : "Name"];
+    }
+    if (key === "logs.threatDetection") return await resolveDetector(config);
+    if (key !== "logs.alarmEmails") return undefined;
+    if (alarmEmail !== undefined) return [alarmEmail];
+    if (!value.includes(NO_EMAIL)) return value;
+    throw new ExpectedError(`${key}: nobody gets mail for ${NO_EMAIL}; write your address there, or use --alarm-email`);
+  };
+  const results = await Promise.allSettled(marks.map(resolve));
+  const values = new Map<string, Value>();
+  const problems = new Set<string>();
+  for (const [index, result] of results.entries()) {
+    const key = marks[index]?.key ?? "";
+    if (result.status === "rejected") {
+      if (!(result.reason instanceof ExpectedError)) throw result.reason;
+      problems.add(result.reason.message);
+    } else if (result.value !== undefined) values.set(key, result.value);
+    else problems.add(`${key}: is marked as unverified, but cannot be looked up; check it, and remove the comment`);
+  }
+  return { values, problems: [...problems] };
+}
+
+const ZONES = "account.zones";
+const BASTION_OWNER = "access.bastion.image.owner";
+const BASTION_NAME = "access.bastion.image.name";
+
+/** Chooses zones and instance types together, because not every zone offers every type. */
+async function placeInstances(
+  ec2: EC2,
+  { account, controlPlane, workers, access, network }: StackConfig,
+  marks: readonly Marked[],
+): Promise<ReadonlyMap<string, Value>> {
+  const isMarked = (key: string) => marks.some((mark) => mark.key === key);
+  const needs = [
+    { key: "controlPlane.instanceType", type: controlPlane.instanceType },
+    ...workers.map(({ instanceType }, index) => ({ key: `workers[${index}].instanceType`, type: instanceType })),
+    ...(access.bastion ? [{ key: "access.bastion.instanceType", type: access.bastion.instanceType }] : []),
+  ].map(({ key, type }) => ({ key, types: [type, ...(isMarked(key) ? listAlternatives(type) : [])] }));
+  const offered = await listOfferings(
+    ec2,
+    needs.flatMap(({ types }) => types),
+  );
+  const wanted = account.zones.length;
+  const others = network.subnets === undefined ? zonesOf(account.region) : listCompleteZones(network.subnets);
+  let zones = [...new Set([...account.zones, ...(isMarked(ZONES) ? others : [])])];
+  zones = zones.filter((zone) => offered.has(zone));
+  if (zones.length < wanted) {
+    throw new ExpectedError(
+      `${ZONES}: needs ${wanted}, but the account can use only [${zones.join(", ")}]; name those, or use another region`,
+    );
+  }
+  const values = new Map<string, Value>();
+  for (const { key, types } of needs) {
+    const findZones = (type: string) => zones.filter((zone) => offered.get(zone)?.includes(type));
+    const type = types.find((one) => findZones(one).length >= wanted);
+    if (type === undefined) {
+      throw new ExpectedError(
+        `${key}: is not offered in ${wanted} of ${zones.join(", ")}, got ${types[0]}; choose one from aws ec2 describe-instance-type-offerings --location-type availability-zone`,
+      );
+    }
+    values.set(key, type);
+    zones = findZones(type);
+  }
+  return values.set(ZONES, zones.slice(0, wanted).sort());
+}
+
+/** None for a type that the user chose: a smaller one must not take its place. */
+function listAlternatives(type: string): readonly string[] {
+  const { production, trial, bastion } = INSTANCE_TYPES;
+  return [production, trial, bastion].find((types) => types.includes(type)) ?? [];
+}
+
+/** In each opt-in region another account publishes Amazon Linux. The alias comes second: it includes verified partners. */
+function listBastionSearches(image: Image, marks: readonly Marked[]): readonly [Image, Image?] {
+  if ("id" in image) return [image];
+  const isDefault = (key: string, value: string) => marks.some((mark) => mark.key === key && mark.value === value);
+  const first = { ...image, name: isDefault(BASTION_NAME, BASTION_IMAGE) ? BASTION_IMAGES : image.name };
+  return isDefault(BASTION_OWNER, AMAZON_LINUX_OWNER) ? [first, { ...first, owner: "amazon" }] : [first];
+}
+
+async function resolveImage(
+  ec2: EC2,
+  { account }: StackConfig,
+  key: string,
+  image: Image,
+  fallback?: Image,
+): Promise<Ami> {
+  const found = (await findImage(ec2, image)) ?? (fallback && (await findImage(ec2, fallback)));
+  if (found === undefined)
+    throw new ExpectedError(`${key}: ${describeMissingImage(fallback ?? image, account.region)}`);
+  return found;
+}
+
+async function resolveDetector({ account, environment }: StackConfig): Promise<string> {
+  const guardDuty = connect(GuardDuty, account);
+  const [DetectorId] = (await guardDuty.listDetectors()).DetectorIds ?? [];
+  if (DetectorId === undefined) return "own";
+  // "existing" would delete a detector that an earlier `pulumi up` has created.
+  const { Tags } = await guardDuty.getDetector({ DetectorId });
+  return Tags?.["palisade:environment"] === environment ? "own" : "existing";
+}
+
+/** The address ranges of the region's VPCs. */
+export function listVpcRanges(region: string): Promise<readonly string[]> {
+  return collect(paginateDescribeVpcs({ client: connect(EC2, { region }) }, {}), ({ Vpcs = [] }) =>
+    Vpcs.flatMap((vpc) => vpc.CidrBlockAssociationSet ?? []).flatMap(({ CidrBlock }) => CidrBlock ?? []),
+  );
+}

@@ -1,0 +1,209 @@
+/** The files that `palisade init` creates in a team's project. */
+import { NEW_ACCOUNT_MEMORY_MIB } from "../../../config/schema/backups-schema";
+import { AMAZON_LINUX_OWNER, TALOS_IMAGE_OWNER } from "../../../config/schema/contracts";
+import { zonesOf } from "../../../config/schema/regions";
+import { BASTION_IMAGE, chooseBackupRegion, chooseInstanceType, NO_EMAIL } from "./defaults";
+import { formatValue, MARK } from "./marks";
+
+/** The settings that only the team knows. */
+export interface TeamFacts {
+  readonly environment: string;
+  readonly account: string;
+  readonly region: string;
+  readonly production: boolean;
+  readonly vpcCidr: string;
+  /** An existing VPC. Its keys are set after the lookup. */
+  readonly vpc?: string | undefined;
+  readonly alarmEmail?: string | undefined;
+  readonly backupRegion?: string | undefined;
+  /** age identities for backups. */
+  readonly identities: Readonly<Record<"snapshots" | "secrets", { readonly file: string; readonly recipient: string }>>;
+}
+
+export const IDENTITIES = "identities/";
+
+/** Contents of files by their path in the project. */
+export type Files = Readonly<Record<string, string>>;
+
+/** The files for the whole project. They are created with its first environment. */
+export function projectFiles(suppressions: string): Files {
+  return {
+    "Pulumi.yaml": PULUMI_YAML,
+    "index.ts": PROGRAM,
+    ".gitignore": "node_modules/\n.palisade/\n",
+    "policy/PulumiPolicy.yaml": POLICY_YAML,
+    "policy/package.json": POLICY_PACKAGE,
+    "policy/index.js": POLICY_PACK,
+    "policy/suppressions.yaml": suppressions,
+  };
+}
+
+/** `source`: the version or address that Palisade was installed from. */
+export function packageFile(source: string): string {
+  return `${JSON.stringify({ private: true, dependencies: { palisade: source } }, null, 2)}\n`;
+}
+
+export function environmentFiles(facts: TeamFacts): Files {
+  const folder = `${IDENTITIES}${facts.environment}`;
+  const levels = { "outgoing-traffic-must-be-listed": facts.production ? "mandatory" : "advisory" };
+  return {
+    [`${folder}/.gitignore`]: "*\n",
+    [`${folder}/snapshots.txt`]: facts.identities.snapshots.file,
+    [`${folder}/secrets.txt`]: facts.identities.secrets.file,
+    [`Pulumi.${facts.environment}.yaml`]: stackFile(facts),
+    [`policy/config/${facts.environment}.json`]: `${JSON.stringify(levels, null, 2)}\n`,
+  };
+}
+
+const PULUMI_YAML = `name: palisade
+description: Hardened Talos Linux Kubernetes on AWS, one cluster per stack
+main: index.ts
+runtime: nodejs
+`;
+
+const PROGRAM = `import { deploy } from "palisade";
+
+export = async () => {
+  const cluster = await deploy();
+  // Add your own resources here. cluster.network has the ids of the network, and
+  // cluster.kubernetes has the options for resources in the cluster.
+  return cluster.outputs;
+};
+`;
+
+const POLICY_YAML = `description: Palisade's policies, with this project's suppressions and enforcement levels
+runtime:
+  name: nodejs
+  options:
+    typescript: false
+`;
+
+/** Pulumi's SDK reads the pack's version from it. */
+const POLICY_PACKAGE = `${JSON.stringify({ name: "palisade-policy", version: "1.0.0", private: true }, null, 2)}\n`;
+
+const POLICY_PACK = `require("palisade/policy").startPolicyPack(__dirname);
+`;
+
+/** The AMIs of Talos are named as hack/cloud-image-uploader in its repository names them. */
+function stackFile(facts: TeamFacts): string {
+  const { environment, account, region, production, vpcCidr, identities } = facts;
+  const backupRegion = facts.backupRegion ?? (production ? chooseBackupRegion(region) : undefined);
+  const replicas =
+    backupRegion === undefined
+      ? ""
+      : `
+    # Backups are copied there. Check that your data may be stored in that region.
+    backupRegions: ${formatValue([backupRegion])}`;
+  const { summary, zones, network, sections } = production ? describeProduction(facts) : describeTrial(facts);
+  return `# ${environment}: ${summary}
+# docs/reference/configuration.md explains every key.
+config:
+  palisade:account:
+    id: "${account}" ${MARK}
+    region: ${region}
+    zones: ${formatValue(zonesOf(region).slice(0, zones))} ${MARK}${replicas}
+    # Limits for the IAM roles that the stack creates. bootstrap creates the policies.
+    permissionsBoundaryArn: arn:aws:iam::${account}:policy/palisade-${environment}-boundary
+    podBoundaryArn: arn:aws:iam::${account}:policy/palisade-${environment}-pod-boundary
+  palisade:network:
+    # Changing it later means rebuilding the cluster.
+    vpcCidr: ${vpcCidr}${facts.vpc === undefined ? network : ""}
+  palisade:access:
+    # Users reach the cluster through AWS Session Manager; no port is open to the internet.
+    bastion:
+      instanceType: ${chooseInstanceType("bastion", region)} ${MARK}
+      image:
+        owner: "${AMAZON_LINUX_OWNER}" ${MARK}
+        name: ${BASTION_IMAGE} ${MARK}
+  palisade:talos:
+    version: v1.14.1
+    image:
+      owner: "${TALOS_IMAGE_OWNER}"
+      name: talos-v1.14.1-${region}-amd64 ${MARK}
+  palisade:kubernetes:
+    version: "1.36.2"${sections}
+  palisade:backups:
+    # init wrote their identities to ${IDENTITIES}${environment}.
+    recipients: [${identities.snapshots.recipient}]
+    secretsRecipients: [${identities.secrets.recipient}]
+    # A new AWS account may allow Lambda functions only ${NEW_ACCOUNT_MEMORY_MIB} MiB. Without this key, backups get a whole vCPU.
+    memoryMiB: ${NEW_ACCOUNT_MEMORY_MIB}
+  palisade:tags:
+    # Change these to yours.
+    owner: platform
+    cost-center: none
+    data-class: internal
+`;
+}
+
+/** What differs between the two templates. */
+interface Variant {
+  readonly summary: string;
+  readonly zones: number;
+  readonly network: string;
+  readonly sections: string;
+}
+
+/** The smallest useful cluster: one control plane and one worker in one zone, with 4 GB each. */
+function describeTrial({ region, alarmEmail }: TeamFacts): Variant {
+  const instanceType = `${chooseInstanceType("trial", region)} ${MARK}`;
+  return {
+    summary: "a small cluster to try things out. Nothing in it is protected from deletion.",
+    zones: 1,
+    network: `
+    nat: single
+    # Calls to AWS go through the NAT gateway. "all" adds private endpoints, for 105 USD a month.
+    endpoints: s3`,
+    sections: `
+  palisade:controlPlane:
+    count: 1
+    instanceType: ${instanceType}
+    volume: { sizeGiB: 20, iops: 3000, throughputMiBps: 125 }
+  palisade:workers:
+    - name: general
+      instanceType: ${instanceType}
+      size: 1
+      min: 1
+      max: 3
+      volume: { sizeGiB: 30, iops: 3000, throughputMiBps: 125 }
+  palisade:logs:
+    retentionDays: 30${alarmEmail === undefined ? "" : `\n    alarmEmails: ${formatValue([alarmEmail])}`}
+  palisade:protection:
+    # Allows one control plane node and one zone. For a permanent cluster use init --production.
+    disposable: true
+    deletionProtection: false`,
+  };
+}
+
+function describeProduction({ region, alarmEmail }: TeamFacts): Variant {
+  const instanceType = `${chooseInstanceType("production", region)} ${MARK}`;
+  return {
+    summary: "a cluster that survives the loss of a zone, and is protected from deletion.",
+    zones: 3,
+    network: `
+    nat: per-zone
+    endpoints: all`,
+    sections: `
+  palisade:controlPlane:
+    count: 3
+    instanceType: ${instanceType}
+    volume: { sizeGiB: 100, iops: 3000, throughputMiBps: 125 }
+  palisade:workers:
+    - name: general
+      instanceType: ${instanceType}
+      size: 3
+      min: 3
+      max: 9
+  palisade:encryption:
+    # Encrypts pod traffic between nodes.
+    wireGuard: true
+  palisade:logs:
+    retentionDays: 400
+    # Each address has to confirm a message from AWS.
+    alarmEmails: ${alarmEmail === undefined ? `[${NO_EMAIL}] ${MARK}` : formatValue([alarmEmail])}
+    # "own" creates the region's GuardDuty detector, "existing" uses the one that is there.
+    threatDetection: own ${MARK}
+  palisade:protection:
+    deletionProtection: true`,
+  };
+}

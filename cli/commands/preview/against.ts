@@ -1,0 +1,120 @@
+/** `preview --against`: evaluates an earlier commit with its own program and packages, and shows what changes. */
+import { spawn } from "node:child_process";
+import { existsSync, mkdtempSync, readFileSync, realpathSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join, relative } from "node:path";
+import { render } from "../../../config/read/secret-text";
+import { acceptedFindings } from "../../evaluate/policy-settings";
+import type { EnvironmentSelection } from "../../lib/environment";
+import { ExitCode, ExpectedError } from "../../lib/exit";
+import type { StackSource } from "../../lib/options";
+import { runGit } from "../../lib/repository";
+import { PROJECT_FOLDER, ROOT } from "../../lib/root";
+import { cleanUpOnSignal } from "../../lib/run-command";
+import { codeOf } from "../../lib/system";
+import { progress, progressDone, tell } from "../../lib/terminal";
+import { type Baseline, readBaseline } from "../gate/baseline";
+import { evaluateSubject, subjectOf } from "../gate/gate";
+import { renderChange } from "../gate/text";
+import { findChangedLockfile, linkPackages } from "./base-packages";
+
+export async function previewChange(source: StackSource & EnvironmentSelection, ref: string): Promise<number> {
+  try {
+    const commit = await resolveCommit(ref);
+    const subject = await subjectOf(source);
+    progress(`evaluating ${commit.slice(0, 7)} ...`);
+    const baseline = await evaluateCommit(commit, source.environment, ref);
+    const { report, difference, passed } = evaluateSubject(subject, acceptedFindings(), baseline);
+    progressDone();
+    if (baseline === undefined) tell(`${ref} has no Pulumi.${source.environment}.yaml, so all findings count.`);
+    process.stdout.write(renderChange(report, difference, passed, ref));
+    return passed ? ExitCode.passed : ExitCode.failed;
+  } finally {
+    progressDone();
+  }
+}
+
+async function resolveCommit(ref: string): Promise<string> {
+  await runGit(PROJECT_FOLDER, ["rev-parse", "--show-toplevel"]).catch((error: unknown) => {
+    const problem =
+      codeOf(error) === "ENOENT" ? "git is not on PATH; install it" : "the project is in no Git repository";
+    throw new ExpectedError(`--against: ${problem}, or use npx palisade gate --baseline`);
+  });
+  return await runGit(PROJECT_FOLDER, ["rev-parse", "--verify", "--end-of-options", `${ref}^{commit}`]).catch(() => {
+    throw new ExpectedError(
+      `--against: is no commit, got ${render(ref)}; name a branch, a tag or a commit, or run git fetch`,
+    );
+  });
+}
+
+/** Undefined if the commit lacks the environment. */
+async function evaluateCommit(commit: string, environment: string, ref: string): Promise<Baseline | undefined> {
+  const folder = mkdtempSync(join(tmpdir(), "palisade-base-"));
+  const remove = (): void => rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
+  process.once("exit", remove);
+  const top = await runGit(PROJECT_FOLDER, ["rev-parse", "--show-toplevel"]);
+  const tree = join(folder, "tree");
+  const locate = (path: string): string => join(tree, relative(top, path));
+  // An index of its own leaves the repository untouched, also after Ctrl-C.
+  const index = { GIT_INDEX_FILE: join(folder, "index") };
+  await runGit(top, ["read-tree", commit], index);
+  await runGit(top, ["checkout-index", "--all", `--prefix=${tree}/`], index);
+  const project = realpathSync(PROJECT_FOLDER);
+  if (!existsSync(join(locate(project), `Pulumi.${environment}.yaml`))) return undefined;
+  const fail = (what: string, output: string): ExpectedError =>
+    new ExpectedError(`--against: ${what} at ${render(ref)}, so nothing was compared:\n${output.trim()}`);
+  const folders = listFolders(project, top);
+  const changed = folders.find((one) => findChangedLockfile(one, locate(one)) !== undefined);
+  if (changed === undefined) {
+    for (const one of folders) linkPackages(join(one, "node_modules"), top, tree);
+  } else {
+    if (!existsSync(join(locate(changed), "package-lock.json"))) {
+      const fix = "Install its packages in a worktree, and use npx palisade gate --baseline.";
+      throw fail(`${findChangedLockfile(changed, locate(changed))} differs, and npm has no lockfile`, fix);
+    }
+    tell(`${ref} has another package-lock.json: installing its packages ...`);
+    const install = await run("npm", ["ci", "--no-audit", "--no-fund"], locate(changed));
+    if (install.code !== 0) throw fail("npm ci fails", install.errors);
+  }
+  const out = join(folder, "baseline.json");
+  const starts = [
+    join(locate(project), "cli"),
+    ...folders.map((one) => join(locate(one), "node_modules/palisade/dist/cli")),
+  ];
+  const own = realpathSync(ROOT) === project ? starts : starts.slice(1);
+  const start = own.map((one) => join(one, "start.mjs")).find(existsSync) ?? join(ROOT, "cli", "start.mjs");
+  const { errors } = await run(
+    process.execPath,
+    [start, "gate", environment, "--format", "json", "--out", out],
+    locate(project),
+  );
+  if (!existsSync(out)) throw fail(`${environment} cannot be evaluated`, errors);
+  const baseline = readBaseline(readFileSync(out, "utf8"), environment);
+  if ("wrong" in baseline) throw fail(`the report ${baseline.wrong}`, errors);
+  return baseline;
+}
+
+/** From the project up to the repository's root: where npm may have put the lockfile and the packages. */
+function listFolders(folder: string, top: string): readonly string[] {
+  return relative(top, folder) === "" || folder === dirname(folder)
+    ? [folder]
+    : [folder, ...listFolders(dirname(folder), top)];
+}
+
+function run(program: string, args: readonly string[], cwd: string): Promise<{ code: number | null; errors: string }> {
+  const child = spawn(program, args, { cwd, stdio: ["ignore", "ignore", "pipe"] });
+  let errors = "";
+  child.stderr.setEncoding("utf8").on("data", (text: string) => {
+    errors += text;
+  });
+  const ended = new Promise<{ code: number | null; errors: string }>((resolve) => {
+    child.once("error", ({ message }) => resolve({ code: null, errors: message }));
+    child.once("close", (code) => resolve({ code, errors }));
+  });
+  // Its folder can only be removed when it has stopped writing.
+  const forget = cleanUpOnSignal(async () => {
+    child.kill();
+    await ended;
+  });
+  return ended.finally(forget);
+}

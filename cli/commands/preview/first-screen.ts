@@ -1,0 +1,253 @@
+/** The summary of a preview in under 40 lines. --full prints the rest. */
+
+import { grouped } from "../../../model/grouped";
+import { hasCentralEgress } from "../../../model/network/central-egress";
+import type { NetworkPlan } from "../../../model/network/network";
+import type { Plan } from "../../../model/plan";
+import { describeUncoveredTypes } from "../../../policy/coverage";
+import { LEVELS_FOLDER } from "../../../policy/levels";
+import type { Proof } from "../../../policy/reachability/proof";
+import { isAdvice, type Verdict } from "../../evaluate/verdict";
+import type { Cost } from "../../lib/cost/cost";
+import { costAdvice } from "../../lib/cost/cost";
+import { resourceName } from "../../lib/exported-state";
+import { countVcpus } from "../../lib/instances";
+import { costLine } from "../../lib/render/cost";
+import { alikeFindings, firstNames, worstFirst } from "../../lib/render/findings";
+import { paint, WIDTH, wrapped } from "../../lib/terminal";
+import { failing } from "../gate/report";
+import type { ReachableFlow } from "../reach/flows";
+
+export interface FirstScreen {
+  readonly plan: Plan;
+  /** Name of the stack file. */
+  readonly source: string;
+  readonly verdict: Verdict;
+  readonly flows: readonly ReachableFlow[];
+  readonly proof: Pick<Proof, "matrix" | "differences">;
+  readonly cost: Cost;
+  /** The folder of the preview's files. */
+  readonly folder: string;
+}
+
+type Row = readonly [title: string, ...texts: readonly string[]];
+
+const TITLE = 11;
+/** The most lines for failed policies. */
+const ROOM = 14;
+
+export function renderFirstScreen(screen: FirstScreen): string {
+  const { plan, source, verdict, cost, folder } = screen;
+  const { environment, account, versions } = plan;
+  const vcpus = countVcpus(plan);
+  const rows: readonly Row[] = [
+    [
+      "Cluster",
+      `Talos ${versions.talos}, Kubernetes ${versions.kubernetes}${vcpus === undefined ? "" : `, ${vcpus} vCPUs`}`,
+    ],
+    ["Account", `${account.id}, ${account.region}, as ${source} says`],
+    ["Nodes", ...nodes(plan)],
+    ["Network", network(plan)],
+    ["Access", ...waysIn(plan)],
+    ["Reachable", ...reachable(screen)],
+    ["Cost", costLine(cost, account.region, firstNames)],
+    ["Warnings", ...few(verdict.warnings, 3)],
+    ["Assumed", ...summarizeAssumptions(plan.network)],
+    ["Unchecked", ...describeUncoveredTypes(verdict.notEvaluated, (types) => firstNames(types, 4))],
+    // If the stack fails, the failures are enough to read.
+    ...(verdict.passed ? [["Advice", ...few([...costAdvice(plan), ...advice(verdict)], 3)] as const] : []),
+    ["Lowered", ...lowered(environment, verdict)],
+    ["Suppressed", ...accepted(verdict)],
+  ];
+  return `${[
+    headline(plan, verdict),
+    ...failures(verdict),
+    "",
+    ...rows.filter((row) => row.length > 1).flatMap(renderRow),
+    "",
+    ...wrapped(`Add --full for everything else. Files: ${folder}`, WIDTH).map(paint.dim),
+  ].join("\n")}\n`;
+}
+
+/** Advice, lowered and accepted policies are on separate lines below it. */
+function headline({ environment, facts }: Plan, { passed, counts }: Verdict): string {
+  const word = passed ? paint.green("PASSED") : paint.red("FAILED");
+  const counted = `${counts.pass} policies passed, ${counts.fail} failed, ${counts.inconclusive} undecided${counts.assumed === 0 ? "" : `, ${counts.assumed} assumed`}`;
+  return `${word} ${environment}: ${counted}${facts.disposable ? "\n  disposable: nothing is protected from deletion" : ""}`;
+}
+
+function few(texts: readonly string[], most: number): readonly string[] {
+  const rest = texts.length - most;
+  return rest > 0 ? [...texts.slice(0, most), `and ${rest} more`] : texts;
+}
+
+function renderRow([title, ...texts]: Row): readonly string[] {
+  // If there are several texts, the indent shows where each one begins.
+  const indent = texts.length > 1 ? "  " : "";
+  const lines = texts.flatMap((text) =>
+    wrapped(text, WIDTH - TITLE - indent.length).map((line, index) => (index === 0 ? line : `${indent}${line}`)),
+  );
+  return lines.map((line, index) =>
+    index === 0 ? `${paint.bold(title.padEnd(TITLE))}${line}` : `${" ".repeat(TITLE)}${line}`,
+  );
+}
+
+function nodes({ controlPlane, workers }: Plan): readonly string[] {
+  const count = controlPlane.nodes.length;
+  const pools = [...grouped(workers, ({ pool }) => pool)].map(([pool, groups]) => {
+    const sum = (key: "size" | "max") => groups.reduce((total, group) => total + group[key], 0);
+    return `${sum("size")} ${groups[0]?.instanceType} in pool ${pool}, at most ${sum("max")}`;
+  });
+  return [
+    `${count} ${count === 1 ? "control plane node" : "control plane nodes"}, ${controlPlane.instanceType}`,
+    ...few(pools, 4),
+  ];
+}
+
+function summarizeAssumptions(network: NetworkPlan): readonly string[] {
+  if (network.vpcId !== undefined)
+    return ["the VPC's routes, network ACLs, endpoints, flow logs and default security group: run npx palisade doctor"];
+  return hasCentralEgress(network) ? ["that the network behind the transit gateway leads to the internet"] : [];
+}
+
+function network({ network: own, account, endpoints }: Plan): string {
+  const { vpcId, vpcCidr, natZoneKeys, mode } = own;
+  const some = (count: number, one: string) => `${count} ${one}${count === 1 ? "" : "s"}`;
+  const gateways = natZoneKeys.length === 0 ? "the transit gateway" : some(natZoneKeys.length, "NAT gateway");
+  const out =
+    mode === "isolated" ? "no internet egress" : `${vpcId === undefined ? gateways : "its own routes"} to the internet`;
+  const aws = endpoints.interfaces.length;
+  return [
+    `${vpcId === undefined ? "" : `existing ${vpcId}, `}${vpcCidr} in ${some(account.zones.length, "zone")}`,
+    out,
+    ...(aws === 0 ? [] : [`${some(aws, "interface endpoint")} to AWS`]),
+  ].join(", ");
+}
+
+function waysIn({ access, facts, network: { vpcId } }: Plan): readonly string[] {
+  const route = vpcId === undefined ? "the transit gateway" : "the VPC's routes";
+  const ways = [
+    ...(access.bastion === undefined ? [] : ["a bastion, through Session Manager"]),
+    ...(access.clientVpn === undefined ? [] : ["Client VPN"]),
+    ...(facts.adminCidrs.length === 0 ? [] : [`${firstNames(facts.adminCidrs)}, through ${route}`]),
+    ...(facts.apiAllowListCidrs.length === 0
+      ? []
+      : [`${firstNames(facts.apiAllowListCidrs)}, from the internet, only to the Kubernetes API`]),
+  ];
+  return ways.length === 0 ? ["none: only from inside the VPC"] : ways;
+}
+
+/** Parts of the cluster itself. */
+const INSIDE = new Set([
+  "control-plane",
+  "worker",
+  "management-function",
+  "api-load-balancer",
+  "api-public-load-balancer",
+  "web-load-balancer",
+  "web-public-load-balancer",
+]);
+const CALLERS: Readonly<Record<string, string>> = {
+  admin: "administrators inside the VPC",
+  "admin-network": "networks of access.adminCidrs",
+  "api-client": "networks of access.api.cidrs",
+  "web-client": "networks of applications.cidrs",
+  internet: "the internet",
+  "vpn-clients": "the Client VPN",
+};
+const SERVICES: Readonly<Record<string, string>> = {
+  "6443": "Kubernetes API",
+  "8443": "applications",
+  "50000": "Talos API",
+};
+/** The most callers to name. The command `reach` lists all of them. */
+const SHOWN = 5;
+
+/** Who can connect to the cluster from outside its nodes, and what its nodes can reach on the internet. */
+function reachable({ verdict, flows, proof: { matrix, differences } }: FirstScreen): readonly string[] {
+  const out = flows.filter(({ to }) => to === "internet");
+  const isPrivateToo = flows.some(({ to, assumed }) => to === "other-networks" && assumed);
+  const callers = [
+    ...grouped(
+      flows.filter(({ from, to }) => !INSIDE.has(from) && !(to in CALLERS) && !to.startsWith("other-")),
+      ({ from }) => from,
+    ),
+  ];
+  // The flows don't include what AWS services expose themselves. A suppressed finding is still public.
+  const exposed = verdict.findings.filter(({ id, outcome }) => id === "INF-23" && outcome === "fail");
+  const names = [...new Set(exposed.map(({ urn }) => resourceName(urn)))];
+  return [
+    ...(matrix !== undefined && differences.length > 0
+      ? [paint.red(`${differences.length} differences from the port matrix: --full names them`)]
+      : []),
+    ...(names.length === 0 ? [] : [`public (INF-23): ${firstNames(names)}`]),
+    ...(names.length > 0 || callers.some(([from]) => from === "internet") ? [] : ["from the internet: nothing"]),
+    ...callers.slice(0, SHOWN).map(([from, own]) => `from ${CALLERS[from] ?? from}: ${servicesOf(own)}`),
+    ...(callers.length > SHOWN ? [`from ${callers.length - SHOWN} more`] : []),
+    `to the internet${isPrivateToo ? " and private networks" : ""}: ${describeEgress(out) || "nothing"}`,
+  ];
+}
+
+/** Sources share an entry only if they reach the same ports: "443/tcp from control-plane, worker". */
+function describeEgress(flows: readonly ReachableFlow[]): string {
+  const sources = [...grouped(flows, ({ from }) => from)].map(([from, own]) => ({ from, ports: servicesOf(own) }));
+  return [...grouped(sources, ({ ports }) => ports)]
+    .map(([ports, same]) => `${ports} from ${same.map(({ from }) => from).join(", ")}`)
+    .join("; ");
+}
+
+function servicesOf(flows: readonly ReachableFlow[]): string {
+  const named = flows.map(({ to, ports, protocol }) =>
+    to === "endpoint" || to === "existing-endpoint" || to === "s3"
+      ? "AWS services"
+      : to.startsWith("web-")
+        ? "applications"
+        : (SERVICES[ports] ?? `${ports}/${protocol}`),
+  );
+  return [...new Set(named)].join(", ");
+}
+
+function advice({ rules, findings }: Verdict): readonly string[] {
+  return rules.filter(isAdvice).map(({ policy }) => {
+    const about = findings.find((finding) => finding.policy === policy);
+    return `${policy}: ${about?.remediation ?? ""}`;
+  });
+}
+
+/** Names the file that lowers them, because nothing else in the output explains it. */
+function lowered(environment: string, { rules }: Verdict): readonly string[] {
+  const file = `${LEVELS_FOLDER}/${environment}.json`;
+  const advisory = rules.filter((rule) => rule.lowered === true).map(({ policy }) => policy);
+  const disabled = rules.filter(({ outcome }) => outcome === "disabled").map(({ policy }) => policy);
+  return [
+    ...(advisory.length === 0 ? [] : [`${firstNames(advisory)}: advice only, as ${file} says`]),
+    ...(disabled.length === 0 ? [] : [`${firstNames(disabled)}: switched off, as ${file} says`]),
+  ];
+}
+
+function accepted({ findings }: Verdict): readonly string[] {
+  const open = findings.flatMap(({ suppression }) => (suppression === undefined ? [] : [suppression.expires]));
+  const first = open.toSorted()[0];
+  return open.length === 0
+    ? []
+    : [
+        `${open.length} findings, ${first === undefined ? "permanently" : `the first until ${first}`}, as policy/suppressions.yaml says`,
+      ];
+}
+
+/** The worst failures first, as many as fit. */
+function failures(verdict: Verdict): readonly string[] {
+  const groups = alikeFindings(worstFirst(failing(verdict)));
+  const shown: string[] = [];
+  for (const [index, { first, what, names }] of groups.entries()) {
+    const verb = first.outcome === "fail" ? "" : "could not be decided: ";
+    const lines = [
+      "",
+      ...wrapped(`${first.id} ${first.policy}: ${firstNames(names)}`, WIDTH).map(paint.red),
+      ...wrapped(`${verb}${what}. ${first.remediation}`, WIDTH - 2).map((line) => `  ${line}`),
+    ];
+    if (index > 0 && shown.length + lines.length > ROOM) return [...shown, "", `and ${groups.length - index} more`];
+    shown.push(...lines);
+  }
+  return shown;
+}

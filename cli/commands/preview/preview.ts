@@ -1,0 +1,144 @@
+/** `npm run preview`: runs the program offline, records and judges its resources, prints a summary and writes files. */
+import { relative } from "node:path";
+import { RULES } from "../../../policy/catalogue";
+import { proofOf } from "../../../policy/reachability/proof";
+import { judge, stackOf } from "../../evaluate/judge";
+import { acceptedFindings, environmentLevels } from "../../evaluate/policy-settings";
+import { recordedConfigs, recordProgram } from "../../evaluate/program";
+import type { Verdict } from "../../evaluate/verdict";
+import { type Cost, costOf } from "../../lib/cost/cost";
+import { type EnvironmentSelection, type LoadedEnvironment, loadEnvironment } from "../../lib/environment";
+import { ExitCode } from "../../lib/exit";
+import { writeOutputFiles } from "../../lib/output-files";
+import { renderCost } from "../../lib/render/cost";
+import { renderHardening } from "../../lib/render/hardening";
+import { renderNetwork, renderNodes } from "../../lib/render/network";
+import { renderPorts } from "../../lib/render/ports";
+import { renderProof } from "../../lib/render/reachability";
+import { renderTree } from "../../lib/render/tree";
+import { renderVerdict, verdictLine } from "../../lib/render/verdict";
+import { PROJECT_FOLDER } from "../../lib/root";
+import { interruptible } from "../../lib/run-command";
+import { heading, progress, progressDone } from "../../lib/terminal";
+import type { RecordedStack } from "../../offline/recorder";
+import type { ThrowAwayKeys } from "../../offline/throw-away-keys";
+import { reachableFlows } from "../reach/flows";
+import { renderFirstScreen } from "./first-screen";
+
+/** Milliseconds for each phase. `start` is the time before the command begins. */
+type Timings = Readonly<Record<"start" | "plan" | "record" | "judge", number>>;
+
+interface Preview extends LoadedEnvironment {
+  /** Name of the stack file. */
+  readonly source: string;
+  readonly recorded: RecordedStack;
+  readonly verdict: Verdict;
+  readonly cost: Cost;
+  readonly timings: Timings;
+}
+
+/** `keys`: for the simulated tls provider. The caller starts to make them before it loads this module. */
+export async function preview(
+  selection: EnvironmentSelection & {
+    readonly json: boolean;
+    readonly full?: boolean;
+    readonly keys: ThrowAwayKeys;
+  },
+): Promise<number> {
+  const result = await run(selection).finally(progressDone);
+  const summary = summaryOf(result);
+  const folder = writeOutputFiles(PROJECT_FOLDER, result.plan.environment, {
+    "state.json": result.recorded.deployment,
+    "plan.json": result.plan,
+    "preview.json": summary,
+    machine: recordedConfigs(result.recorded.judged),
+  });
+  const render = selection.full === true ? renderFull : renderShort;
+  process.stdout.write(
+    selection.json ? `${JSON.stringify(summary, null, 2)}\n` : render(result, relative(PROJECT_FOLDER, folder)),
+  );
+  return result.verdict.passed ? ExitCode.passed : ExitCode.failed;
+}
+
+async function run(selection: EnvironmentSelection & { readonly keys: ThrowAwayKeys }): Promise<Preview> {
+  const start = performance.now();
+  progress("planning ...");
+  const loaded = timed(() => loadEnvironment(selection));
+  const levels = environmentLevels(loaded.value.plan.environment);
+  progress("recording the program's resources ...");
+  const recordStart = performance.now();
+  const recorded = await recordProgram(loaded.value.stackFile, "recorded", selection.keys);
+  const recordTime = performance.now() - recordStart;
+  progress(`evaluating ${recorded.registrations} resources ...`);
+  const verdict = timed(() => interruptible(() => judge(recorded.judged, RULES, acceptedFindings(), levels)));
+  return {
+    ...loaded.value,
+    source: selection.file ?? `Pulumi.${selection.environment}.yaml`,
+    recorded,
+    verdict: verdict.value,
+    cost: costOf(recorded.deployment.deployment.resources, loaded.value.plan.account.region),
+    timings: {
+      start: Math.round(start),
+      plan: Math.round(loaded.milliseconds),
+      record: Math.round(recordTime),
+      judge: Math.round(verdict.milliseconds),
+    },
+  };
+}
+
+function timed<T>(work: () => T): { readonly value: T; readonly milliseconds: number } {
+  const start = performance.now();
+  const value = work();
+  return { value, milliseconds: performance.now() - start };
+}
+
+function summaryOf({ plan, source, recorded, verdict, cost, timings }: Preview) {
+  return {
+    environment: plan.environment,
+    stackFile: source,
+    disposable: plan.facts.disposable,
+    passed: verdict.passed,
+    resources: recorded.registrations,
+    counts: verdict.counts,
+    rules: verdict.rules,
+    findings: verdict.findings,
+    notEvaluated: verdict.notEvaluated,
+    assumptions: verdict.assumptions,
+    warnings: verdict.warnings,
+    cost,
+    timings,
+    peakMemoryMiB: Math.round(process.resourceUsage().maxRSS / 1024),
+  };
+}
+
+function renderShort({ recorded, ...result }: Preview, folder: string): string {
+  const stack = stackOf(recorded.judged);
+  return renderFirstScreen({ ...result, folder, flows: reachableFlows(stack), proof: proofOf(stack) });
+}
+
+function renderFull({ plan, source, recorded, verdict, cost, timings }: Preview, folder: string): string {
+  const total = timings.start + timings.plan + timings.record + timings.judge;
+  return `${[
+    `${plan.environment} (${source})${plan.facts.disposable ? ": DISPOSABLE, nothing is protected from deletion" : ""}`,
+    `${plan.account.region}, account ${plan.account.id}, Talos ${plan.versions.talos}, Kubernetes ${plan.versions.kubernetes}`,
+    heading(`Resources (${recorded.registrations})`),
+    renderTree(recorded.deployment.deployment.resources),
+    heading(`Network ${[plan.network.vpcId ?? [], plan.network.vpcCidr].flat().join(" ")} (${plan.network.mode})`),
+    renderNetwork(plan),
+    "",
+    renderNodes(plan),
+    renderPorts(plan.flows, plan.machines.cluster.kubeSpan),
+    renderProof(proofOf(stackOf(recorded.judged))),
+    heading(`Hardening of the nodes (Talos ${plan.machines.cluster.contract})`),
+    renderHardening(plan.machines),
+    renderCost(cost, plan.account.region),
+    heading("Policies"),
+    renderVerdict(verdict, "all"),
+    "",
+    `Files in ${folder}:`,
+    "  state.json, plan.json, preview.json, machine/*.yaml",
+    `Time: ${total} ms (start ${timings.start}, plan ${timings.plan}, record ${timings.record}, policies ${timings.judge})`,
+    "",
+    verdictLine(plan.environment, verdict, plan.facts.disposable),
+  ].join("\n")}\n`;
+}

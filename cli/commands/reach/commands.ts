@@ -1,0 +1,64 @@
+/** `npm run reach`: arguments, options and help. */
+import type { Command } from "commander";
+import { defined } from "../../../model/defined";
+import { ExpectedError } from "../../lib/exit";
+import { CONFIG, DEFAULT_ENVIRONMENT, type SourceOptions, STATE, sourceOf } from "../../lib/options";
+import { PROJECT_FOLDER } from "../../lib/root";
+
+export function reachCommand(program: Command): void {
+  program
+    .command("reach")
+    .description("trace a connection through the network")
+    .usage("[options] [environment] [from] [to] [port]")
+    .argument("[words...]", `environment (default: "${DEFAULT_ENVIRONMENT}"; none with --state), from, to, port`)
+    .option(...STATE)
+    .option(...CONFIG)
+    .option("--json", "print JSON")
+    .addHelpText(
+      "after",
+      `
+Without from and to, it prints every connection that is possible. from and to
+are roles, names of resources, networks such as admin-network, or internet. For
+an unknown name it lists the known ones. A port is 50000, 2379-2380, 8472/udp or
+icmp. Without a port it tries all, and traces the lowest that is open. It reads
+the planned security groups, network ACLs and routes, and does not call AWS.
+
+Examples:
+  npm run reach -- prod
+  npm run reach -- prod worker control-plane
+  npm run reach -- staging internet control-plane 50000
+  npm run reach -- prod vpn-clients worker 50000 --json
+  npm run reach -- --state exported.json internet web 443
+
+Exit codes:
+  0  reachable, also with assumed steps, or everything was printed
+  1  not reachable: the last step says what blocks it
+  2  no answer: it depends on unknown values, or the name or usage is wrong`,
+    )
+    .action(async (words: readonly string[], options: SourceOptions & { readonly json?: true }) => {
+      const [environment, from, to, port, ...more] = options.state === undefined ? words : [undefined, ...words];
+      if (options.state === undefined && options.config === undefined && words.length > 1) refuseMissing(words);
+      if (more.length > 0 || (from !== undefined && to === undefined)) {
+        throw new ExpectedError(
+          "reach: needs both from and to, and takes one port after them; see --help for examples",
+        );
+      }
+      const source = sourceOf(environment, options);
+      const { reach } = require("./reach") as typeof import("./reach");
+      const question = from === undefined || to === undefined ? undefined : { from, to, port };
+      process.exitCode = await reach({ source, json: options.json === true, ...defined({ question }) });
+    });
+}
+
+/** If the environment is left out, the first word is `from`. Throws ExpectedError with the right command. */
+function refuseMissing(words: readonly string[]): void {
+  const [environment = ""] = words;
+  const { environmentsIn } =
+    require("../../../config/read/stack-file") as typeof import("../../../config/read/stack-file");
+  const known = environmentsIn(PROJECT_FOLDER);
+  const [first] = known.includes(DEFAULT_ENVIRONMENT) ? [DEFAULT_ENVIRONMENT] : known;
+  if (known.includes(environment) || first === undefined) return;
+  throw new ExpectedError(
+    `reach: the first word must be an environment, and there is no stack file for ${JSON.stringify(environment)}; write: npm run reach -- ${[first, ...words].join(" ")}`,
+  );
+}

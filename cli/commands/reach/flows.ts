@@ -1,0 +1,147 @@
+/** Lists the possible connections in a stack's network, for tables and for comparing two stacks. */
+import { blockContains } from "../../../policy/network/block";
+import type { Addresses, Kind } from "../../../policy/reachability/addresses";
+import type { Network, Outsider } from "../../../policy/reachability/network";
+import { proofOf } from "../../../policy/reachability/proof";
+import { nameOf, type Pair, pathsBetween } from "../../../policy/reachability/survey";
+import {
+  difference,
+  isEmpty,
+  NONE,
+  type Path,
+  rangesOf,
+  type Traffic,
+  union,
+} from "../../../policy/reachability/traffic";
+import type { StackView } from "../../../policy/stack/stack";
+
+export interface ReachableFlow {
+  /** A role, the name of a security group or resource, "internet", "vpn-clients", the name of a network, or "other-networks". */
+  readonly from: string;
+  readonly to: string;
+  /** "tcp", "udp", "icmp", "protocol 50", "other protocols". */
+  readonly protocol: string;
+  /** "6443", "2379-2380" or "0-65535". Empty for a protocol without ports. */
+  readonly ports: string;
+  /** What it passes through besides the VPC, sorted: "NAT gateway", "load balancer api". */
+  readonly via: readonly string[];
+  /** The outside addresses, such as "10.200.10.0/24". "not 10.200.10.8/32" excludes a part of a wider block. Empty if both ends are inside. */
+  readonly addresses: readonly string[];
+  /** False if it depends on a value that is not known yet. */
+  readonly certain: boolean;
+  /** It depends on routes or network ACLs that others manage, and that count as open. */
+  readonly assumed?: true;
+}
+
+interface Ends extends Pick<ReachableFlow, "from" | "to" | "via" | "assumed"> {
+  readonly outsider: Outsider | undefined;
+}
+
+/** All possible connections, sorted, so that the same stack always gives the same list. */
+export function reachableFlows(stack: StackView): readonly ReachableFlow[] {
+  const { network, pairs } = proofOf(stack);
+  return flowsOf(network, pairs);
+}
+
+function flowsOf(network: Network, pairs: readonly Pair[]): readonly ReachableFlow[] {
+  const found = new Map<string, Ends & { sure: Traffic; maybe: Traffic }>();
+  for (const pair of pairs) {
+    const { sure, maybe } = pair.outcome.can;
+    if (isEmpty(maybe)) continue;
+    const outsider = outsiderOf(pair);
+    const paths = listPaths(network, pair);
+    const [from, to] = [nameOf(pair.from), nameOf(pair.to)];
+    const via = [...new Set(paths.flatMap((path) => path.via))].sort();
+    const key = JSON.stringify([from, to, via, outsider?.address]);
+    const before = found.get(key);
+    found.set(key, {
+      ...((before?.assumed || paths.some(isAssumed)) && { assumed: true }),
+      from,
+      to,
+      via,
+      outsider,
+      sure: union(before?.sure ?? NONE, sure),
+      maybe: union(before?.maybe ?? NONE, maybe),
+    });
+  }
+  const alike = new Map<string, ReturnType<typeof listed>>();
+  for (const { sure, maybe, ...ends } of found.values()) {
+    for (const one of [...listed(ends, sure, true), ...listed(ends, difference(maybe, sure), false)]) {
+      const key = sortKey(one.flow);
+      alike.set(key, [...(alike.get(key) ?? []), one]);
+    }
+  }
+  return [...alike]
+    .sort(([a], [b]) => compare(a, b))
+    .flatMap(([, same]) => {
+      const shown = same.find(({ flow }) => flow.assumed) ?? same[0];
+      return shown === undefined ? [] : { ...shown.flow, addresses: addressesOf(network, same) };
+    });
+}
+
+/** The end outside the VPC, if its addresses are known. Those of AWS services aren't. */
+function outsiderOf({ from, to }: Pair): Outsider | undefined {
+  const end = "place" in from ? to : from;
+  return "place" in end || end.far.service !== undefined ? undefined : end;
+}
+
+function addressesOf({ outside, addresses }: Network, flows: readonly Pick<Ends, "outsider">[]): readonly string[] {
+  const name = flows[0]?.outsider?.name;
+  const all = outside.filter((end) => end.name === name && end.far.service === undefined).map(({ address }) => address);
+  return blocksOf(
+    addresses,
+    new Set(flows.flatMap(({ outsider }) => outsider?.address ?? [])),
+    all.toSorted((a, b) => a - b),
+  );
+}
+
+function listPaths(network: Network, { from, to, forwarded }: Pair): readonly Path[] {
+  return [...pathsBetween(network, from, forwarded?.balancer ?? to), ...(forwarded?.paths ?? [])];
+}
+
+function isAssumed({ requests, answers }: Path): boolean {
+  return [...requests, ...answers].some((gate) => gate.isAssumed);
+}
+
+function listed({ from, to, via, assumed, outsider }: Ends, traffic: Traffic, certain: boolean) {
+  return rangesOf(traffic).map(({ protocol, from: first, to: last }) => ({
+    flow: { from, to, protocol, ports: portsText(first, last), via, certain, ...(assumed && { assumed }) },
+    outsider,
+  }));
+}
+
+function portsText(first: number | undefined, last: number | undefined): string {
+  if (first === undefined) return "";
+  return first === last ? String(first) : `${first}-${last}`;
+}
+
+/** Sorts ports as numbers, so that 443 comes before 6443. */
+function sortKey({ from, to, protocol, ports, via, certain }: Omit<ReachableFlow, "addresses">): string {
+  const first = (ports.split("-")[0] ?? "").padStart(5, "0");
+  return [from, to, protocol, first, ports, via.join(), certain].join("\n");
+}
+
+function compare(a: string, b: string): number {
+  return a < b ? -1 : a > b ? 1 : 0;
+}
+
+/**
+ * Describes `some` of the blocks in `all` with as few blocks as possible, as in "0.0.0.0/0", "not 203.0.113.0/24". For each address the narrowest block that
+ * contains it decides. `all` must be in ascending order.
+ */
+export function blocksOf(addresses: Addresses, some: ReadonlySet<Kind>, all: readonly Kind[]): readonly string[] {
+  // The blocks that contain the current one, with the narrowest last.
+  const open: Kind[] = [];
+  return all.flatMap((kind) => {
+    const block = addresses.blockOf(kind);
+    const contains = (outer: Kind) => {
+      const around = addresses.blockOf(outer);
+      return around !== undefined && block !== undefined && blockContains(around, block);
+    };
+    while (open.length > 0 && !contains(open.at(-1) ?? 0)) open.pop();
+    const around = open.at(-1);
+    open.push(kind);
+    const expected = around !== undefined && some.has(around);
+    return some.has(kind) === expected || block === undefined ? [] : [`${expected ? "not " : ""}${block.text}`];
+  });
+}

@@ -1,0 +1,109 @@
+/** Finds out whether one part of the network reaches another, and why. */
+
+import { listTraffic, type Proof, Wanted } from "../../../policy/reachability/proof";
+import {
+  destinations,
+  type End,
+  nameOf,
+  type Pair,
+  pairsOf,
+  type Step,
+  sources,
+  stepsBetween,
+} from "../../../policy/reachability/survey";
+import { covers, EVERY_TCP, intersection, isEmpty, NONE, type Traffic } from "../../../policy/reachability/traffic";
+
+export interface Answer {
+  /** "assumed": reachable if routes and network ACLs that others manage allow it. */
+  readonly state: "reachable" | "assumed" | "blocked" | "undecided";
+  /** The part of the requested traffic that is possible, or may be. */
+  readonly traffic: Traffic;
+  /** The steps of one connection that shows the answer. Empty if there is no route at all. */
+  readonly steps: readonly Step[];
+  /** The traffic that the steps are about, if other ports take other steps. */
+  readonly packet?: Traffic;
+  readonly pair: Pair | undefined;
+}
+
+/** Users can name an end by its destination in the stack file, its name, its role, or one of its resources. */
+function matchEnds({ network, matrix }: Proof, name: string): (end: End) => boolean {
+  const peer = matrix?.destinations?.find((destination) => destination.name === name)?.peer;
+  if (peer === "internet") return (end) => nameOf(end) === peer;
+  const wanted = matrix && new Wanted(network, matrix);
+  return (end) =>
+    nameOf(end) === name ||
+    (peer !== undefined && wanted?.isPeer(end, peer) === true) ||
+    ("place" in end && (end.place.role === name || end.place.resources.some((one) => one.name === name)));
+}
+
+/** The ports of a destination of the stack file; undefined for any other name. */
+export function findDeclaredTraffic({ matrix }: Proof, name: string): Traffic | undefined {
+  const destination = matrix?.destinations?.find((candidate) => candidate.name === name);
+  return destination && listTraffic(destination);
+}
+
+const ENDS = { from: sources, to: destinations } as const;
+
+/** The names of all sources and destinations, sorted. */
+export function endNames({ network, matrix }: Proof): {
+  readonly from: readonly string[];
+  readonly to: readonly string[];
+} {
+  const names = (ends: readonly End[], more: readonly string[] = []) =>
+    [...new Set([...ends.map(nameOf), ...more])].sort();
+  const declared = matrix?.destinations?.map(({ name }) => name);
+  return { from: names(sources(network)), to: names(destinations(network), declared) };
+}
+
+export function isKnown(proof: Proof, side: "from" | "to", name: string): boolean {
+  return ENDS[side](proof.network).some(matchEnds(proof, name));
+}
+
+/** The answer is "reachable" if any of the traffic gets from any end with the first name to any with the second. */
+export function answer(proof: Proof, from: string, to: string, traffic: Traffic): Answer {
+  const { network, pairs } = proof;
+  const [isCaller, isCalled] = [matchEnds(proof, from), matchEnds(proof, to)];
+  const way = (pair: Pair, ports: Traffic) => ({ pair, steps: stepsBetween(network, pair, ports) });
+  const open = pairs.filter((pair) => isCaller(pair.from) && isCalled(pair.to));
+  for (const [state, which] of [
+    ["reachable", "sure"],
+    ["undecided", "maybe"],
+  ] as const) {
+    const pair = open.find(({ outcome }) => !isEmpty(intersection(outcome.can[which], traffic)));
+    if (pair === undefined) continue;
+    const flows = intersection(pair.outcome.can[which], traffic);
+    const packet = firstOf(flows);
+    const shown = way(pair, packet);
+    const isAssumed = state === "reachable" && shown.steps.some((step) => step.state === "assumed");
+    return {
+      state: isAssumed ? "assumed" : state,
+      traffic: flows,
+      ...shown,
+      ...(covers(packet, flows) ? {} : { packet }),
+    };
+  }
+  // The connection that gets furthest explains best what blocks it. Connections through a load balancer are only a last choice, because they say nothing about
+  // ports that it doesn't forward.
+  const callers = sources(network).filter(isCaller);
+  const called = destinations(network).filter(isCalled);
+  const asked = pairsOf(network, callers, called, () => true);
+  const direct = asked.filter(({ forwarded }) => forwarded === undefined);
+  const ways = (direct.length > 0 ? direct : asked).map((pair) => way(pair, traffic));
+  const [best] = ways.toSorted((a, b) => b.steps.length - a.steps.length);
+  const stopped = best?.steps.at(-1)?.traffic;
+  const blocked = { state: "blocked", traffic: NONE } as const;
+  if (best === undefined) return { ...blocked, steps: [], pair: undefined };
+  // If the last step blocks all of the traffic, no example is needed.
+  if (stopped === undefined || covers(stopped, traffic)) return { ...blocked, ...best };
+  const packet = firstOf(stopped);
+  return { ...blocked, ...way(best.pair, packet), packet };
+}
+
+/** A single port as an example: the lowest one, but not 0 if there is another, because nothing listens on port 0. */
+function firstOf(traffic: Traffic): Traffic {
+  const [first, end] = traffic;
+  if (first === undefined || end === undefined) return NONE;
+  // EVERY_TCP begins with port 0 of TCP, and ends with port 0 of UDP.
+  const port = EVERY_TCP.includes(first) && end > first + 1 ? first + 1 : first;
+  return [port, port + 1];
+}

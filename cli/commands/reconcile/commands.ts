@@ -1,0 +1,80 @@
+/** `npm run reconcile`: arguments, options and help. */
+import { type Command, InvalidArgumentError, Option } from "commander";
+import { MAX_PAUSE_MINUTES } from "../../../operations/reconcile/healing-pause";
+import { ExitCode } from "../../lib/exit";
+import { CONFIG, type ConfigOption, ENVIRONMENT, selectionOf } from "../../lib/options";
+
+const LONGEST_SECONDS = 3600;
+
+interface Options extends ConfigOption {
+  readonly look?: true;
+  readonly seconds: number;
+  readonly json?: true;
+  /** In minutes. */
+  readonly pause?: number;
+  readonly resume?: true;
+}
+
+export function reconcileCommand(program: Command): void {
+  program
+    .command("reconcile")
+    .description("join control plane nodes to the cluster now")
+    .argument(...ENVIRONMENT)
+    .option("--look", "change nothing, only show the cluster's status")
+    .option("--seconds <number>", "give up after this time", wholeSeconds, 300)
+    .addOption(
+      new Option("--pause <duration>", "pause automatic healing, such as 30m; 24h at most")
+        .argParser(parseMinutes)
+        .conflicts(["look", "seconds", "json", "resume"]),
+    )
+    .addOption(new Option("--resume", "end every pause of automatic healing").conflicts(["look", "seconds", "json"]))
+    .option(...CONFIG)
+    .option("--json", "print JSON")
+    .addHelpText(
+      "after",
+      `
+Calls the Lambda function. If that fails, it runs the same code on this machine,
+which cannot configure new nodes.
+See docs/design/architecture.md.
+
+Examples:
+  npm run reconcile -- staging --look
+  npm run reconcile -- staging
+  npm run reconcile -- staging --pause 2h
+
+Exit codes:
+  0  every control plane node is a voting member, and the API is ready;
+     or healing is paused or resumed
+  1  not yet: the last lines say what is missing and what to do
+  2  could not be checked: no permission, no connection, wrong usage`,
+    )
+    .action(async (environment: string, { look, seconds, json, pause, resume, ...options }: Options) => {
+      if (pause !== undefined || resume === true) {
+        const { requestPause } = require("./pause") as typeof import("./pause");
+        await requestPause(selectionOf(environment, options), pause ?? 0);
+        process.exitCode = ExitCode.passed;
+        return;
+      }
+      const { reconcileFromHere } = require("./reconcile") as typeof import("./reconcile");
+      process.exitCode = await reconcileFromHere({
+        ...selectionOf(environment, options),
+        seconds: look === true ? undefined : seconds,
+        json: json === true,
+      });
+    });
+}
+
+function wholeSeconds(text: string): number {
+  const seconds = /^\d{1,4}$/.test(text) ? Number(text) : 0;
+  if (seconds >= 1 && seconds <= LONGEST_SECONDS) return seconds;
+  throw new InvalidArgumentError(`Must be a whole number from 1 to ${LONGEST_SECONDS}.`);
+}
+
+function parseMinutes(text: string): number {
+  const [, count, unit] = /^(\d+)([mh])$/.exec(text) ?? [];
+  const minutes = Number(count) * (unit === "h" ? 60 : 1);
+  if (minutes >= 1 && minutes <= MAX_PAUSE_MINUTES) return minutes;
+  throw new InvalidArgumentError(
+    `Must be whole minutes or hours from 1m to ${MAX_PAUSE_MINUTES / 60}h, such as 90m. To end a pause, use --resume. To turn healing off, set controlPlane.autoHeal: false.`,
+  );
+}

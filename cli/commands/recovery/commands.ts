@@ -1,0 +1,55 @@
+/** `npm run recover`: arguments, options and help. */
+import type { Command } from "commander";
+import { defined } from "../../../model/defined";
+import { collected, ENVIRONMENT, nonEmpty } from "../../lib/options";
+
+export function recoverCommand(program: Command): void {
+  program
+    .command("recover")
+    .description("show how to repair the state after an interrupted run")
+    .argument(...ENVIRONMENT)
+    .option("--state <file>", "read this exported state instead of the backend; - for standard input", nonEmpty)
+    .option("--json", "print JSON")
+    .option("-o, --output <file>", "write the repaired state to this new file", nonEmpty)
+    .option("--found <name=id>", "a pending resource that exists, with its id; may be repeated", collected)
+    .option("--absent <name>", "a pending resource that does not exist; may be repeated", collected)
+    .addHelpText(
+      "after",
+      `
+Examples:
+  npm run recover -- prod
+  pulumi stack export -s prod | npm run recover -- prod --state -
+  npm run recover -- prod --state ../before.json -o ../repaired.json \\
+    --found aws:ec2/vpc:Vpc::network=vpc-0123456789abcdef0 \\
+    --absent aws:ec2/eip:Eip::network-nat-a
+
+This changes neither the stack nor the cloud. It prints the commands to run.
+
+Exit codes:
+  0  nothing is pending, or with -o the repaired state was written
+  1  something is pending
+  2  the state could not be read, or an answer is missing`,
+    )
+    .action(
+      async (
+        environment: string,
+        options: {
+          state?: string;
+          json?: true;
+          output?: string;
+          found?: readonly string[];
+          absent?: readonly string[];
+        },
+      ) => {
+        const { recover } = require("./recover") as typeof import("./recover");
+        const { state, output, found = [], absent = [] } = options;
+        process.exitCode = recover({
+          environment,
+          json: options.json === true,
+          found,
+          absent,
+          ...defined({ state, output }),
+        });
+      },
+    );
+}

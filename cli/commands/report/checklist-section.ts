@@ -1,0 +1,96 @@
+/** The section with every item of the checklist, its rules, and their findings. */
+
+import { grouped } from "../../../model/grouped";
+import { describeAssumptions } from "../../../policy/assumptions";
+import { cisNumbers, cisReference, LATEST_CIS_BENCHMARK } from "../../../policy/checklist/cis-controls";
+import { resourceName } from "../../lib/exported-state";
+import type { ReportedFinding } from "../gate/report";
+import type { ReportedGroup, ReportedItem, ReportedRule } from "./items";
+import { type Content, html, type Markup } from "./markup";
+import { evidenceText } from "./proof-section";
+import { badge, counted, type Section, table } from "./section";
+
+/** How many findings of a rule are shown. The others are only counted. */
+const SHOWN = 20;
+
+export function checklistSection(groups: readonly ReportedGroup[]): Section {
+  return {
+    id: "checklist",
+    title: "Checklist",
+    content: groups.map(
+      ({ id, title, items }) => html`<div class="group" id="${id}">
+${table("checklist", title, ["Item", "What must hold, and what was looked at", "Result"], [["", items.map(row)]])}
+</div>
+`,
+    ),
+  };
+}
+
+function row(item: ReportedItem): readonly Content[] {
+  return [item.id, html`<p class="statement">${item.statement}</p>${said(item)}`, badge(item.result)];
+}
+
+function said({ rules, evidence }: ReportedItem): Content {
+  return [
+    ...rules.map((rule) => ruleText(rule, rules.length > 1 || evidence !== undefined)),
+    ...(evidence === undefined
+      ? []
+      : [html`<p class="rule">${evidenceText(evidence)}, at most ${counted(evidence.longestDays, "day")} old</p>`]),
+  ];
+}
+
+/** `apart`: shows the rule's own result, because the item has other rules or evidence too. */
+function ruleText(
+  { policy, checked, result, findings, references, assumptions }: ReportedRule,
+  apart: boolean,
+): Markup {
+  const looked = checked === 0 ? "nothing to check" : `${counted(checked, "resource")} checked`;
+  return html`<p class="rule"><code>${policy}</code> ${looked}${apart && result !== "passed" ? html`: ${badge(result)}` : ""}${referenceText(references)}</p>${result === "advice" ? adviceText(findings) : findingList(findings)}${describeAssumptions(assumptions).map((text) => html`<p class="remedy">Assumed: ${text}.</p>`)}`;
+}
+
+/** "CIS 1.12 1.2.6, 1.2.7; AWS FSBP EC2.9, EC2.15". CIS controls have their numbers in the latest benchmark. */
+function referenceText(references: readonly string[]): Content {
+  const controls = references.flatMap((reference): readonly (readonly [string, string])[] => {
+    const named = cisReference(reference);
+    if (named !== undefined) {
+      return cisNumbers(named, LATEST_CIS_BENCHMARK).map((number) => [`CIS ${LATEST_CIS_BENCHMARK}`, number]);
+    }
+    const [, catalogue = reference, control = ""] = /^(.+?):? ([A-Za-z0-9]+\.\d+)$/.exec(reference) ?? [];
+    return [[catalogue, control]];
+  });
+  const texts = [...grouped(controls, ([catalogue]) => catalogue)].map(([catalogue, own]) =>
+    `${catalogue} ${[...new Set(own.map(([, control]) => control))].join(", ")}`.trim(),
+  );
+  return texts.length === 0 ? [] : html` <span class="references">${texts.join("; ")}</span>`;
+}
+
+/** Shows a rule's advice once for all its resources. */
+function adviceText(findings: readonly ReportedFinding[]): Markup {
+  const names = [...new Set(findings.map(({ urn }) => resourceName(urn)))];
+  return html`<p class="remedy">${findings[0]?.remediation ?? ""} This applies to ${names.slice(0, SHOWN).join(", ")}${names.length > SHOWN ? ` and ${names.length - SHOWN} more` : ""}.</p>`;
+}
+
+function findingList(findings: readonly ReportedFinding[]): Content {
+  if (findings.length === 0) return [];
+  const shown = findings.slice(0, SHOWN);
+  const remedies = [...new Set(findings.map(({ remediation }) => remediation))];
+  return html`<ul class="findings">${[...grouped(shown, saidOf)].map(
+    ([, same]) =>
+      html`<li>${same.map(({ urn }, place) => html`${place === 0 ? "" : ", "}<b>${resourceName(urn)}</b>`)}: ${messageOf(same[0])}</li>`,
+  )}${findings.length > SHOWN ? html`<li>and ${findings.length - SHOWN} more</li>` : []}</ul><p class="remedy">${remedies.join(" ")}</p>`;
+}
+
+/** Identifies findings that are shown together, with all their resources. */
+function saidOf({ outcome, message, suppression }: ReportedFinding): string {
+  return JSON.stringify([outcome, message, suppression]);
+}
+
+function messageOf(finding: ReportedFinding | undefined): Content {
+  if (finding === undefined) return "";
+  const { outcome, message, suppression } = finding;
+  const text = outcome === "fail" ? message : `could not be decided: ${message}`;
+  if (suppression === undefined) return text;
+  const { expires, owner, reason } = suppression;
+  if (expires === undefined) return html`${text}. Declared public by ${owner}: ${reason}`;
+  return html`${text}. Suppressed by ${owner} until <time datetime="${expires}">${expires}</time>: ${reason}`;
+}

@@ -1,0 +1,52 @@
+/** `npm run report`: arguments, options and help. */
+import { type Command, Option } from "commander";
+import { CONFIG, ENVIRONMENT_OR_STATE, nonEmpty, type SourceOptions, STATE, sourceOf } from "../../lib/options";
+
+/** The file for each format if the user names none. */
+const FILES = { html: "palisade-report.html", oscal: "palisade-report.json" } as const;
+export type ReportFormat = keyof typeof FILES;
+
+interface ReportOptions extends SourceOptions {
+  readonly format: ReportFormat;
+  readonly out?: string;
+}
+
+export function reportCommand(program: Command): void {
+  program
+    .command("report")
+    .description("write a compliance report in HTML or OSCAL")
+    .argument(...ENVIRONMENT_OR_STATE)
+    .option(...STATE)
+    .option(...CONFIG)
+    .addOption(
+      new Option("--format <format>", "a web page, or OSCAL 1.1 assessment results in JSON")
+        .choices(Object.keys(FILES))
+        .default("html"),
+    )
+    .option("--out <file>", `file to write (default: ${Object.values(FILES).join(" or ")})`, nonEmpty)
+    .addHelpText(
+      "after",
+      `
+The page is a single file that works offline. It shows each item of the
+checklist with its policies, the network, the port matrix, the node hardening,
+and the evidence that you must collect yourself. An exported state has no plan,
+so its page only has the checklist.
+
+Examples:
+  npm run report -- prod
+  npm run report -- prod --out prod.html
+  npm run report -- prod --format oscal --out prod-results.json
+  pulumi stack export -s prod --show-secrets | npm run report -- --state -
+
+Exit codes:
+  0  written; every mandatory policy passed
+  1  written; a mandatory policy failed or is undecided
+  2  nothing written (bad configuration, bad file, wrong usage)`,
+    )
+    .action(async (environment: string | undefined, options: ReportOptions) => {
+      const source = sourceOf(environment, options);
+      const { report } = require("./report") as typeof import("./report");
+      const { format, out = FILES[format] } = options;
+      process.exitCode = await report({ source, format, out });
+    });
+}

@@ -1,0 +1,129 @@
+/** The rows of the network's picture, and the contents of each zone. */
+
+import { grouped } from "../../../model/grouped";
+import { hasCentralEgress } from "../../../model/network/central-egress";
+import type { SegmentName } from "../../../model/network/network";
+import { ROLE_SEGMENTS } from "../../../model/network/peers";
+import type { Role } from "../../../model/network/ports";
+import type { Plan } from "../../../model/plan";
+import type { Peer } from "./lanes";
+
+export interface PictureRow {
+  /** A peer of the port matrix, "people", or a segment without a role. */
+  readonly key: Peer | "people" | SegmentName;
+  readonly title: string;
+  readonly note: string;
+  /** Missing for rows outside the VPC. */
+  readonly segment?: SegmentName;
+}
+
+const NOTES: Readonly<Record<Role, string>> = {
+  admin: "users inside the VPC",
+  "api-load-balancer": "internal",
+  "api-public-load-balancer": "internet-facing",
+  "web-load-balancer": "applications, internal",
+  "web-public-load-balancer": "applications, internet-facing",
+  "control-plane": "",
+  worker: "",
+  "management-function": "backups, certificates",
+  endpoint: "AWS services",
+};
+
+/** First the clients outside the VPC, then the VPC by segment, then the destinations outside. */
+export function rowsOf(plan: Plan): readonly PictureRow[] {
+  const { flows, facts, access, network } = plan;
+  const gateway = hasCentralEgress(network) ? "transit gateway" : "NAT";
+  const has = (peer: Peer) => flows.some(({ from, to }) => from === peer || to === peer);
+  const outside = (key: PictureRow["key"], note: string): readonly PictureRow[] =>
+    key === "people" || has(key as Peer) ? [{ key, title: key === "people" ? "users" : key, note }] : [];
+  const ways = [...(access.bastion ? ["Session Manager"] : []), ...(access.clientVpn ? ["VPN"] : [])];
+  return [
+    ...(ways.length === 0 ? [] : outside("people", `by ${ways.join(" and ")}`)),
+    ...outside("admin-network", listed(facts.adminCidrs)),
+    ...outside("api-client", listed(facts.apiAllowListCidrs)),
+    ...outside("web-client", "applications only"),
+    ...SEGMENT_ORDER.flatMap((segment) => [...segmentRows(plan, segment, has), ...listDestinationRows(plan, segment)]),
+    ...listDestinationRows(plan, "database"),
+    ...outside("s3", "gateway endpoint"),
+    ...outside("existing-endpoint", listed(facts.networks["existing-endpoint"] ?? [])),
+    ...outside("internet", `egress only, by ${network.vpcId === undefined ? gateway : "the VPC's routes"}`),
+    ...outside("siem", "log collector"),
+    ...outside("registry-mirror", "images"),
+    ...listDestinationRows(plan, undefined),
+  ];
+}
+
+/** The declared destinations in a segment, or outside the VPC. Hosts are in the row of the internet. */
+function listDestinationRows({ flows }: Plan, segment: SegmentName | undefined): readonly PictureRow[] {
+  return [...new Map(flows.map(({ to, destination }) => [to, destination]))].flatMap(([key, destination]) =>
+    destination === undefined || key === "internet" || destination.segment !== segment
+      ? []
+      : { key, title: destination.name, note: listed(destination.cidrs), ...(segment && { segment }) },
+  );
+}
+
+const SEGMENT_ORDER: readonly SegmentName[] = [
+  "transit",
+  "management",
+  "endpoints",
+  "control-plane",
+  "worker",
+  "public",
+];
+
+function segmentRows(
+  { network, controlPlane, workers }: Plan,
+  segment: SegmentName,
+  has: (peer: Peer) => boolean,
+): readonly PictureRow[] {
+  if (!network.segments.some(({ name }) => name === segment)) return [];
+  const notes: Readonly<Record<string, string>> = {
+    ...NOTES,
+    "control-plane": `${controlPlane.nodes.length} nodes`,
+    worker: `${workers.reduce((sum, { size }) => sum + size, 0)} nodes`,
+  };
+  const roles = Object.entries(ROLE_SEGMENTS)
+    .filter(([role, own]) => own === segment && has(role as Role))
+    .map(([role]) => ({ key: role as Role, title: role, note: notes[role] ?? "", segment }));
+  if (roles.length > 0) return roles;
+  return [{ key: segment, title: segment, note: segment === "public" ? "no node" : "gateway's interfaces", segment }];
+}
+
+/** Lists what is in a subnet, one line for each thing. */
+export function contentsOf(plan: Plan, segment: SegmentName, zoneKey: string): readonly string[] {
+  const { network, controlPlane, workers, access, endpoints, apiLoadBalancers } = plan;
+  switch (segment) {
+    case "public":
+      return network.natZoneKeys.includes(zoneKey) ? ["NAT gateway"] : [];
+    case "management":
+      return [
+        ...([access.bastion?.zoneKey, access.bastion?.standbyZoneKey].includes(zoneKey) ? ["bastion"] : []),
+        ...(access.clientVpn?.zoneKeys.includes(zoneKey) ? ["VPN"] : []),
+      ];
+    case "endpoints":
+      return [
+        ...apiLoadBalancers.filter((balancer) => balancer.segment === segment).map(() => "API NLB"),
+        ...(network.vpcId === undefined ? [`${endpoints.interfaces.length} endpoints`] : []),
+      ];
+    case "control-plane":
+      return controlPlane.nodes
+        .filter((node) => node.zoneKey === zoneKey)
+        .map(({ identity, address }) => `${identity}  ${address}`);
+    case "worker":
+      return [
+        ...grouped(
+          workers.filter((group) => group.zoneKey === zoneKey),
+          ({ pool }) => pool,
+        ),
+      ].map(([pool, groups]) => `${pool}  ${groups.reduce((sum, { size }) => sum + size, 0)}`);
+    case "transit":
+      return ["attachment"];
+    case "database":
+      return [];
+  }
+}
+
+function listed(cidrs: readonly string[]): string {
+  const [first = "", ...more] = cidrs;
+  return more.length === 0 ? first : `${first} and ${more.length} more`;
+}

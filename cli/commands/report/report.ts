@@ -1,0 +1,47 @@
+/** `npm run report`: writes the verdict on an environment or an exported state, as a web page for people or as OSCAL for their tools. */
+import { visible } from "../../../config/read/visible-text";
+import { defined } from "../../../model/defined";
+import { RULES } from "../../../policy/catalogue";
+import { judge } from "../../evaluate/judge";
+import { acceptedFindings } from "../../evaluate/policy-settings";
+import { ExitCode } from "../../lib/exit";
+import type { StackSource } from "../../lib/options";
+import { writeOutputFile } from "../../lib/output-files";
+import { palisadeVersion } from "../../lib/project";
+import { verdictLine } from "../../lib/render/verdict";
+import { interruptible } from "../../lib/run-command";
+import { progressDone } from "../../lib/terminal";
+import { withEmptiness } from "../gate/empty-stack";
+import { subjectOf } from "../gate/gate";
+import { gateReport } from "../gate/report";
+import type { ReportFormat } from "./commands";
+
+export interface ReportArgs {
+  readonly source: StackSource;
+  readonly format: ReportFormat;
+  readonly out: string;
+}
+
+/** Returns the exit code: 0 passed, 1 failed. The report is written in both cases. Throws ExpectedError or ConfigError if the stack can't be judged. */
+export async function report({ source, format, out }: ReportArgs, made: Date = new Date()): Promise<number> {
+  const { stack, from, state, reported, levels, disposable, plan } = await subjectOf(source).finally(progressDone);
+  const found = interruptible(() => judge(state, RULES, acceptedFindings(made), levels));
+  const verdict = withEmptiness(found, stack, state.deployment.resources);
+  const subject = {
+    report: gateReport(stack, from, reported, verdict),
+    made,
+    ...defined({ plan }),
+  };
+  writeOutputFile("--out", out, textOf());
+  process.stdout.write(`${verdictLine(stack, verdict, disposable)}\nReport: ${visible(out)}\n`);
+  return verdict.passed ? ExitCode.passed : ExitCode.failed;
+
+  function textOf(): string {
+    if (format === "oscal") {
+      const { assessmentResults } = require("./oscal") as typeof import("./oscal");
+      return `${JSON.stringify(assessmentResults(subject, palisadeVersion()), null, 2)}\n`;
+    }
+    const { reportPage } = require("./page") as typeof import("./page");
+    return reportPage(subject);
+  }
+}

@@ -1,0 +1,109 @@
+/** Reads secrets bundles from files, plain or encrypted with age, for every command that needs one. */
+import { formatProblem, type Problem } from "../../../config/error";
+import { AgeError, decryptWith, isAgeFile, lineOfAge } from "../../../pki/age";
+import type { SecretsBundle } from "../../../pki/bundle";
+import { readBundle } from "../../../pki/bundle-yaml";
+import { ExpectedError } from "../../lib/exit";
+import { inputName, STANDARD_INPUT } from "../../lib/input-text";
+import { openModeWarning, type PrivateInput, readPrivateInput, refusal } from "./private-input";
+
+export interface BundleText {
+  readonly text: string;
+  readonly encrypted: boolean;
+  /** Lines for standard error, such as a warning that other users can read the file. */
+  readonly warnings: readonly string[];
+}
+
+/** Reads the text of a bundle without checking it. Throws ExpectedError if it can't be read. */
+export async function readBundleText(file: string, identityFile?: string): Promise<BundleText> {
+  if (file === STANDARD_INPUT && identityFile === STANDARD_INPUT) {
+    throw new ExpectedError(
+      "--identity: is - like the bundle; name a file for one of them, because there is only one standard input",
+    );
+  }
+  const read = await readPrivateInput(file);
+  if (!isAgeFile(read.bytes)) {
+    refuseTextBefore(file, read);
+    const unused =
+      identityFile === undefined ? [] : [`${inputName(file)}: is not encrypted; --identity was not needed`];
+    return plainText(file, read, unused);
+  }
+  if (identityFile === undefined) {
+    throw refusal(file, "is encrypted", "name the file with the identity that decrypts it (--identity FILE)");
+  }
+  const { identities, warnings } = await readIdentities(identityFile);
+  const text = await decryptWith(read.bytes, identities).catch((error: unknown) => {
+    if (!(error instanceof AgeError)) throw error;
+    throw refusal(error.about === "identity" ? identityFile : file, error.message, error.fix);
+  });
+  return { text, encrypted: true, warnings };
+}
+
+/** The same, but refuses an encrypted bundle. */
+export async function readPlainBundleText(file: string): Promise<BundleText> {
+  const read = await readPrivateInput(file);
+  if (isAgeFile(read.bytes)) throw refusal(file, "is already encrypted", "name a plain file");
+  refuseTextBefore(file, read);
+  return plainText(file, read);
+}
+
+export async function readIdentities(
+  file: string,
+): Promise<{ readonly identities: string; readonly warnings: readonly string[] }> {
+  const read = pipedIdentities.get(file) ?? (await readPrivateInput(file));
+  if (file === STANDARD_INPUT || /^\/(?:dev|proc)\//.test(file)) pipedIdentities.set(file, read);
+  // An encrypted identity isn't UTF-8 text. It is passed on so that the error says what it is.
+  const identities = isAgeFile(read.bytes) ? read.bytes.toString("latin1") : decoded(file, read.bytes);
+  return { identities, warnings: openModeWarning(file, read) };
+}
+
+/** A pipe can be read only once, and a command may open several snapshots. */
+const pipedIdentities = new Map<string, PrivateInput>();
+
+/** Refuses text before the encrypted part. npm prints such lines if its output is redirected to a file. */
+function refuseTextBefore(file: string, { bytes }: PrivateInput): void {
+  const line = lineOfAge(bytes);
+  if (line === undefined) return;
+  throw refusal(
+    file,
+    `has text before line ${line}, where the encrypted part begins, such as npm's own output`,
+    "delete that text, or write the file again with -o FILE or npm run --silent",
+  );
+}
+
+function plainText(file: string, read: PrivateInput, warnings: readonly string[] = []): BundleText {
+  return {
+    text: decoded(file, read.bytes),
+    encrypted: false,
+    warnings: [...openModeWarning(file, read), ...warnings],
+  };
+}
+
+/**
+ * Reads and checks a bundle. Returns warnings for standard error too, one a line. Paths are relative to the user's folder.
+ * Throws ExpectedError with every problem.
+ */
+export async function readBundleFile(
+  file: string,
+  identityFile: string | undefined,
+  now: Date,
+): Promise<{ readonly bundle: SecretsBundle; readonly warnings: readonly string[] }> {
+  const { text, warnings } = await readBundleText(file, identityFile);
+  const reading = readBundle(text, now);
+  if ("problems" in reading) throw new ExpectedError(problemList(file, reading.problems));
+  return { bundle: reading.bundle, warnings: [...warnings, ...reading.warnings.map(formatProblem)] };
+}
+
+/** "secrets.yaml has 2 problems:", followed by one line for each problem. */
+export function problemList(file: string, problems: readonly Problem[]): string {
+  const count = problems.length === 1 ? "1 problem" : `${problems.length} problems`;
+  return [`${inputName(file)} has ${count}:`, ...problems.map((problem) => `  ${formatProblem(problem)}`)].join("\n");
+}
+
+function decoded(file: string, bytes: Buffer): string {
+  try {
+    return new TextDecoder("utf-8", { fatal: true }).decode(bytes);
+  } catch {
+    throw refusal(file, "is not UTF-8 text", "name a secrets bundle or an identity file");
+  }
+}

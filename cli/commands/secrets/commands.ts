@@ -1,0 +1,76 @@
+/** `npm run secrets -- new|check|encrypt`: arguments, options and help. */
+import type { Command } from "commander";
+import { defined } from "../../../model/defined";
+import { collected, nonEmpty } from "../../lib/options";
+
+export function secretsCommands(program: Command): void {
+  const secrets = program.command("secrets").description("create, check or encrypt a Talos secrets bundle");
+
+  secrets
+    .command("new")
+    .description("create a bundle, encrypted with age")
+    .option("--recipient <recipient>", "age recipient who can decrypt it (age1...); may be repeated", collected)
+    .option("-o, --output <file>", "write to this new file; - or no file means standard output", nonEmpty)
+    .option("--plain-text", "write it unencrypted, mode 0600; needs -o")
+    .addHelpText(
+      "after",
+      `
+Examples:
+  npm run secrets -- new --recipient age1... -o ../secrets.yaml.age
+  npm run --silent secrets -- new --recipient age1... | ssh vault 'cat > it'
+
+Without --silent, npm adds its own lines to the output.`,
+    )
+    .action(async (options: { recipient?: readonly string[]; output?: string; plainText?: true }) => {
+      const { secretsNew } = require("./secrets") as typeof import("./secrets");
+      process.exitCode = await secretsNew({
+        recipients: options.recipient ?? [],
+        plainText: options.plainText === true,
+        ...defined({ output: options.output }),
+      });
+    });
+
+  secrets
+    .command("check")
+    .description("check a plain or encrypted bundle, and print its public details")
+    .argument("<file>", "secrets bundle in talosctl's format; - for standard input", nonEmpty)
+    .option("--identity <file>", "age identity that decrypts the bundle; - for standard input", nonEmpty)
+    .option("--json", "print JSON")
+    .addHelpText(
+      "after",
+      `
+Examples:
+  npm run secrets -- check secrets.yaml
+  npm run secrets -- check secrets.yaml.age --identity key.txt --json
+  age -d key.txt.age | npm run secrets -- check secrets.yaml.age --identity -`,
+    )
+    .action(async (file: string, options: { identity?: string; json?: true }) => {
+      const { secretsCheck } = require("./secrets") as typeof import("./secrets");
+      process.exitCode = await secretsCheck({
+        file,
+        json: options.json === true,
+        ...defined({ identity: options.identity }),
+      });
+    });
+
+  secrets
+    .command("encrypt")
+    .description("check a plain bundle and write it encrypted with age beside it")
+    .argument("<file>", "plain secrets bundle; - for standard input", nonEmpty)
+    .option("--recipient <recipient>", "age recipient who can decrypt it (age1...); may be repeated", collected)
+    .option("-o, --output <file>", "write to this new file instead of <file>.age", nonEmpty)
+    .addHelpText(
+      "after",
+      `
+Example:
+  npm run secrets -- encrypt secrets.yaml --recipient age1...`,
+    )
+    .action(async (file: string, options: { recipient?: readonly string[]; output?: string }) => {
+      const { secretsEncrypt } = require("./secrets") as typeof import("./secrets");
+      process.exitCode = await secretsEncrypt({
+        file,
+        recipients: options.recipient ?? [],
+        ...defined({ output: options.output }),
+      });
+    });
+}

@@ -1,0 +1,178 @@
+/** `npm run secrets -- new|check|encrypt`: creates, checks and encrypts the keys of a cluster. */
+import { formatProblem } from "../../../config/error";
+import { visible } from "../../../config/read/visible-text";
+import { AgeError, checkRecipients, encryptFor } from "../../../pki/age";
+import type { KeyFacts } from "../../../pki/bundle-authority";
+import { type BadBundle, type GoodBundle, readBundle, renderBundle } from "../../../pki/bundle-yaml";
+import { newBundle } from "../../../pki/new-bundle";
+import { ExitCode, ExpectedError } from "../../lib/exit";
+import { inputName, STANDARD_INPUT } from "../../lib/input-text";
+import { rememberOnlyCopy } from "../../lib/run-command";
+import { broken, paint, progress, progressDone, table } from "../../lib/terminal";
+import { type BundleText, problemList, readBundleText, readPlainBundleText } from "./bundle-file";
+import { refuseExisting, writeNewFile } from "./private-file";
+
+const STANDARD_OUTPUT = "-";
+
+/** Creates a bundle. It is written encrypted, unless the user asks for a plain file by name. */
+export async function secretsNew(options: {
+  readonly recipients: readonly string[];
+  /** A new file. "-" or undefined means standard output. */
+  readonly output?: string;
+  readonly plainText: boolean;
+}): Promise<number> {
+  const { recipients, output = STANDARD_OUTPUT, plainText } = options;
+  if (plainText && recipients.length > 0) {
+    throw new ExpectedError("--plain-text: contradicts --recipient; leave one of them out");
+  }
+  if (plainText && output === STANDARD_OUTPUT) {
+    throw new ExpectedError("--plain-text: needs a file; add -o FILE, because printed text stays in logs");
+  }
+  if (!plainText) telling(() => checkRecipients(recipients));
+  if (output !== STANDARD_OUTPUT) refuseExisting(output);
+  progress("making keys ...");
+  const text = renderBundle(await newBundle(new Date()).finally(progressDone));
+  put(output, plainText ? text : await encryptFor(text, recipients), recipients);
+  if (plainText) {
+    warn(
+      `${visible(output)}: holds every key of the cluster in plain text; encrypt it (npm run secrets -- encrypt), and remove it`,
+    );
+  }
+  return ExitCode.passed;
+}
+
+/** Checks a bundle and prints its public details. */
+export async function secretsCheck(options: {
+  readonly file: string;
+  /** age identity file, for an encrypted bundle. */
+  readonly identity?: string;
+  readonly json: boolean;
+}): Promise<number> {
+  const { file, identity, json } = options;
+  const read = await readBundleText(file, identity);
+  for (const warning of read.warnings) warn(warning);
+  const reading = readBundle(read.text, new Date());
+  if ("problems" in reading && !reading.isBundle) throw new ExpectedError(problemList(file, reading.problems));
+  process.stdout.write(json ? `${JSON.stringify(summary(file, read, reading), null, 2)}\n` : verdict(file, reading));
+  return "problems" in reading ? ExitCode.failed : ExitCode.passed;
+}
+
+/** Encrypts a plain bundle if it is valid. */
+export async function secretsEncrypt(options: {
+  readonly file: string;
+  readonly recipients: readonly string[];
+  /** A new file, by default FILE.age. "-" means standard output. Required if the bundle comes from standard input. */
+  readonly output?: string;
+}): Promise<number> {
+  const { file, recipients, output = `${file}.age` } = options;
+  if (file === STANDARD_INPUT && options.output === undefined) {
+    throw new ExpectedError(
+      "-o: is missing; name a file, or use - for standard output, because standard input has no name",
+    );
+  }
+  telling(() => checkRecipients(recipients));
+  if (output !== STANDARD_OUTPUT) refuseExisting(output);
+  const { text, warnings } = await readPlainBundleText(file);
+  for (const warning of warnings) warn(warning);
+  const reading = readBundle(text, new Date());
+  if ("problems" in reading) {
+    if (!reading.isBundle) throw new ExpectedError(problemList(file, reading.problems));
+    warn(`${problemList(file, reading.problems)}\nnothing was encrypted`);
+    return ExitCode.failed;
+  }
+  for (const warning of reading.warnings) warn(formatProblem(warning));
+  put(output, await encryptFor(text, recipients), recipients);
+  if (file !== STANDARD_INPUT) {
+    warn(
+      `${visible(file)}: still exists in plain text; delete it and every copy, once you have checked that the encrypted file can be decrypted`,
+    );
+  }
+  return ExitCode.passed;
+}
+
+type Reading = GoodBundle | BadBundle;
+
+function summary(file: string, { encrypted }: BundleText, reading: Reading) {
+  return {
+    file,
+    encrypted,
+    passed: !("problems" in reading),
+    keys: reading.keys,
+    problems: "problems" in reading ? reading.problems : [],
+    warnings: reading.warnings,
+  };
+}
+
+function verdict(file: string, reading: Reading): string {
+  const { keys, warnings } = reading;
+  const problems = "problems" in reading ? reading.problems : [];
+  const lines = [
+    ...(keys.length === 0 ? [] : [keyTable(keys), "", fingerprintTable(keys), ""]),
+    ...warnings.map((warning) => `${paint.yellow("warning")} ${formatProblem(warning)}`),
+    ...problems.map((problem) => `${paint.red("problem")} ${formatProblem(problem)}`),
+    ...(warnings.length + problems.length === 0 ? [] : [""]),
+    problems.length === 0
+      ? `${paint.green("PASSED")} ${inputName(file)}: all keys of a cluster, each with its certificate`
+      : `${paint.red("FAILED")} ${inputName(file)}: ${problems.length === 1 ? "1 problem" : `${problems.length} problems`}`,
+  ];
+  return `${lines.join("\n")}\n`;
+}
+
+function put(output: string, content: string, recipients: readonly string[]): void {
+  if (output === STANDARD_OUTPUT) {
+    rememberOnlyCopy();
+    process.stdout.write(content);
+    return;
+  }
+  writeNewFile(output, content, { encrypted: recipients.length > 0 });
+  const count = new Set(recipients).size;
+  const readers = count === 0 ? "plain text" : `encrypted to ${count === 1 ? "1 recipient" : `${count} recipients`}`;
+  process.stdout.write(`written: ${visible(output)} (${readers})\n`);
+}
+
+/** Here age can only refuse a recipient. */
+function telling(work: () => void): void {
+  try {
+    work();
+  } catch (error) {
+    throw error instanceof AgeError ? new ExpectedError(`--recipient: ${error.message}; ${error.fix}`) : error;
+  }
+}
+
+function warn(line: string): void {
+  process.stderr.write(`${line}\n`);
+}
+
+const SUBJECT_WIDTH = 24;
+
+function keyTable(keys: readonly KeyFacts[]): string {
+  return table(
+    [
+      { title: "PART", width: 24 },
+      { title: "ALGORITHM", width: 12 },
+      { title: "SUBJECT", width: SUBJECT_WIDTH },
+      { title: "EXPIRES", width: 11 },
+      { title: "DAYS", width: 6 },
+    ],
+    keys.map(({ place, algorithm, certificate }) => [
+      place,
+      algorithm,
+      certificate === undefined ? "-" : broken(visible(certificate.subject || "empty"), SUBJECT_WIDTH - 1),
+      certificate?.notAfter.toISOString().slice(0, 10) ?? "-",
+      certificate === undefined ? "-" : String(certificate.daysLeft),
+    ]),
+  );
+}
+
+/** Fingerprints as `openssl x509 -fingerprint -sha256` prints them, but without the colons, which would make them wider than a terminal. */
+function fingerprintTable(keys: readonly KeyFacts[]): string {
+  return table(
+    [
+      { title: "PART", width: 15 },
+      { title: "SHA-256 OF THE CERTIFICATE", width: 65 },
+    ],
+    keys.flatMap(({ place, certificate }) =>
+      certificate === undefined ? [] : [[place.replace(/^certs\./, ""), certificate.fingerprint]],
+    ),
+  );
+}

@@ -1,0 +1,30 @@
+/** `npm run status`: arguments, options and help. */
+import type { Command } from "commander";
+import { CONFIG, ENVIRONMENT } from "../../lib/options";
+import type { StatusOptions } from "./status";
+
+export function addStatusCommand(program: Command): void {
+  program
+    .command("status")
+    .description("show nodes, versions, etcd, backups, rollouts and alarms")
+    .argument(...ENVIRONMENT)
+    .option(...CONFIG)
+    .option("--json", "print JSON")
+    .addHelpText(
+      "after",
+      `
+Runs the health check, which also admits waiting nodes, but repairs no node.
+Needs the deploy role, but no connection to the cluster.
+
+Example:
+  npm run status -- prod
+
+Exit codes:
+  0  every check is ok
+  1  one failed
+  2  none failed, but one is unknown; or wrong usage or credentials`,
+    )
+    .action(async (environment: string, options: StatusOptions) => {
+      process.exitCode = await (require("./status") as typeof import("./status")).showStatus(environment, options);
+    });
+}

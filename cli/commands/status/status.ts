@@ -1,0 +1,48 @@
+/** `npm run status`. It asks the reconcile function, so it needs no connection to the VPC. */
+import { visible } from "../../../config/read/visible-text";
+import { requireCaller } from "../../../operations/aws-identity";
+import { openCatalog, storeOf } from "../../../operations/backup/source";
+import { isAccepted, reviewBackups } from "../../../operations/backup/trust";
+import type { Health } from "../../../operations/reconcile/health";
+import { listAlarms, listRefreshes, readStatus } from "../../../operations/status";
+import { loadEnvironment } from "../../lib/environment";
+import { ExitCode } from "../../lib/exit";
+import { type ConfigOption, selectionOf } from "../../lib/options";
+import { table, withProgress } from "../../lib/terminal";
+import { invoke } from "../access/deployed";
+
+export interface StatusOptions extends ConfigOption {
+  readonly json?: true;
+}
+
+const COLUMNS = [
+  { title: "CHECK", width: 15 },
+  { title: "STATE", width: 9 },
+  { title: "DETAIL", width: 56, grows: true },
+] as const;
+
+export async function showStatus(environment: string, options: StatusOptions): Promise<number> {
+  const { config, plan } = loadEnvironment(selectionOf(environment, options));
+  // Another account may have a healthy environment of the same name.
+  await withProgress(requireCaller(plan.account));
+  const checks = await withProgress(
+    readStatus(plan, {
+      health: async () => (await invoke(plan, plan.reconcile.name, { request: "health" })) as Partial<Health>,
+      backups: async () => {
+        const { store, all, trust } = await openCatalog(config, {});
+        return (await reviewBackups(store, all, trust, 4)).filter(isAccepted);
+      },
+      restoreTest: () => storeOf(config, {}).readTestRecord(),
+      alarms: () => listAlarms(plan),
+      refreshes: () => listRefreshes(plan),
+    }),
+  );
+  const state = (["failed", "unknown"] as const).find((one) => checks.some((row) => row.state === one)) ?? "ok";
+  const rows = checks.map((row) => [row.name, row.state, visible(row.detail)]);
+  process.stdout.write(
+    options.json
+      ? `${JSON.stringify({ environment: plan.environment, state, checks }, null, 2)}\n`
+      : `${plan.environment}: ${state}\n\n${table(COLUMNS, rows)}\n`,
+  );
+  return { ok: ExitCode.passed, failed: ExitCode.failed, unknown: ExitCode.notJudged }[state];
+}

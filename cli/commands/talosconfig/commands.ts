@@ -1,0 +1,56 @@
+/** `npm run talosconfig`: arguments, options and help. */
+import { type Command, Option } from "commander";
+import { TALOS_ROLE_NAMES, TALOS_ROLES } from "../../../model/talos-roles";
+import { CONFIG, nonEmpty, OPTIONAL_ENVIRONMENT } from "../../lib/options";
+import type { TalosconfigOptions } from "./talosconfig";
+
+export function talosconfigCommand(program: Command): void {
+  const lifetimes = Object.entries(TALOS_ROLES).map(
+    ([name, { hours, mostHours, needsMfa }]) =>
+      `  os:${name.padEnd(10)}${hours} by default, ${mostHours} at most${needsMfa ? "; needs MFA" : ""}`,
+  );
+  program
+    .command("talosconfig")
+    .description("issue short-lived credentials for talosctl")
+    .argument(...OPTIONAL_ENVIRONMENT)
+    .addOption(
+      new Option("--role <role>", "role in the Talos API")
+        .choices(TALOS_ROLE_NAMES.map((name) => `os:${name}`))
+        .default("os:reader"),
+    )
+    .option("--hours <number>", "how long they are valid")
+    .option("--node <node>", "a control plane node's letter, or a node's address", "a")
+    .addOption(
+      new Option("--exec <command>", "run this in sh, and write nothing to the disk")
+        .argParser(nonEmpty)
+        .conflicts("output"),
+    )
+    .option("-o, --output <file>", "write to this new file", nonEmpty)
+    .option("--mfa-device <arn>", "for an IAM user whose session has no MFA yet", nonEmpty)
+    .option("--mfa-code <code>", "the device's current code", nonEmpty)
+    .option("--secrets <file>", "break glass: sign with this bundle, without AWS", nonEmpty)
+    .option("--identity <file>", "age identity that decrypts the bundle", nonEmpty)
+    .option(...CONFIG)
+    .addHelpText(
+      "after",
+      `
+Hours:
+${lifetimes.join("\n")}
+
+Examples:
+  npm run talosconfig -- prod --exec 'talosctl etcd status'
+  npm run talosconfig -- prod --role os:operator --node b
+
+Files: .palisade/cluster-access/<environment>.talosconfig, mode 0600
+
+Exit codes:
+  0  written; with --exec, the exit code is the command's
+  2  denied, no connection, wrong usage`,
+    )
+    .action(async (environment: string, options: TalosconfigOptions) => {
+      process.exitCode = await (require("./talosconfig") as typeof import("./talosconfig")).talosconfig(
+        environment,
+        options,
+      );
+    });
+}

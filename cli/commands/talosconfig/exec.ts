@@ -1,0 +1,47 @@
+/** Runs a shell command in which talosctl has credentials that are in no file and no variable of the environment. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import type { Writable } from "node:stream";
+import { openReach } from "../../../operations/access/reach";
+import { TALOS_PORT } from "../../../operations/talos/client";
+import { renderTalosconfig, type TalosContext } from "../../../pki/talosconfig";
+import type { LoadedEnvironment } from "../../lib/environment";
+import { ExitCode } from "../../lib/exit";
+import { callersPath } from "../../lib/root";
+import { cleanUpOnSignal } from "../../lib/run-command";
+
+/** The shell keeps the text, and gives each call of talosctl a pipe with it beside its standard input. */
+const SHELL = `palisade_talosconfig=$(cat <&3)
+exec 3<&-
+talosctl() {
+  { printf %s "$palisade_talosconfig" | TALOSCONFIG=/dev/fd/3 command talosctl "$@" 3<&0 <&4; } 4<&0
+}
+eval "$1"`;
+
+/** Returns the command's exit code. */
+export async function runWithTalosctl(
+  loaded: LoadedEnvironment,
+  context: TalosContext,
+  command: string,
+  env: NodeJS.ProcessEnv,
+): Promise<number> {
+  const way = openReach(loaded);
+  cleanUpOnSignal(way.close);
+  try {
+    const { host, port } = await way.reach(context.address, TALOS_PORT);
+    const child = spawn("sh", ["-c", SHELL, "palisade", command], {
+      cwd: callersPath("."),
+      env,
+      stdio: ["inherit", "inherit", "inherit", "pipe"],
+    });
+    cleanUpOnSignal(async () => void child.kill());
+    // A node's certificate has the loopback address, but not its name.
+    (child.stdio[3] as Writable).end(
+      renderTalosconfig({ ...context, endpoint: `${host === "localhost" ? "127.0.0.1" : host}:${port}` }),
+    );
+    const [code] = (await once(child, "exit")) as [number | null];
+    return code ?? ExitCode.notJudged;
+  } finally {
+    await way.close();
+  }
+}

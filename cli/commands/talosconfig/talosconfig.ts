@@ -1,0 +1,136 @@
+/** `npm run talosconfig`: makes a key here, and has the environment's function sign it. */
+import { isIPv4 } from "node:net";
+import { STS } from "@aws-sdk/client-sts";
+import { roleArnOf } from "../../../model/arns";
+import { sessionPrefix } from "../../../model/talos-access";
+import { TALOS_ROLES, type TalosRole } from "../../../model/talos-roles";
+import { LIMITS, nameOf } from "../../../operations/aws-call";
+import { AwsError } from "../../../operations/aws-error";
+import { requireCaller } from "../../../operations/aws-identity";
+import { proofOf } from "../../../operations/certificates/identity-proof";
+import { type IssueRequest, purposeOf } from "../../../operations/certificates/issue";
+import type { Issued } from "../../../operations/lambda/certificates";
+import { clientCertificate, newClientKey } from "../../../pki/client-certificate";
+import { renderTalosconfig, type TalosContext } from "../../../pki/talosconfig";
+import { type LoadedEnvironment, loadEnvironment } from "../../lib/environment";
+import { ExitCode, ExpectedError } from "../../lib/exit";
+import { type ConfigOption, selectionOf } from "../../lib/options";
+import { callersPath } from "../../lib/root";
+import { shellWord, tell, withProgress } from "../../lib/terminal";
+import { invoke } from "../access/deployed";
+import { readBundleFile } from "../secrets/bundle-file";
+import { refuseExisting, writeNewFile } from "../secrets/private-file";
+import { runWithTalosctl } from "./exec";
+import { keepTalosconfig } from "./file";
+
+export interface TalosconfigOptions extends ConfigOption {
+  readonly role: `os:${TalosRole}`;
+  readonly hours?: string;
+  readonly node: string;
+  readonly exec?: string;
+  readonly output?: string;
+  readonly mfaDevice?: string;
+  readonly mfaCode?: string;
+  readonly secrets?: string;
+  readonly identity?: string;
+}
+
+interface Wish {
+  readonly role: TalosRole;
+  readonly hours: number;
+  readonly address: string;
+}
+
+type Credentials = Pick<TalosContext, "authority" | "client">;
+
+export async function talosconfig(environment: string, options: TalosconfigOptions): Promise<number> {
+  const loaded = loadEnvironment(selectionOf(environment, options));
+  const wish = wishOf(loaded, options);
+  const { exec, output, secrets } = options;
+  if (output !== undefined) refuseExisting(output);
+  const variables = { ...process.env };
+  const credentials =
+    secrets === undefined
+      ? await withProgress(issued(loaded, wish, options))
+      : await fromBundle(secrets, wish, options);
+  const context = { ...credentials, name: loaded.plan.machines.cluster.name, address: wish.address };
+  if (exec !== undefined) return await runWithTalosctl(loaded, context, exec, variables);
+  const text = renderTalosconfig(context);
+  if (output !== undefined) writeNewFile(output, text, { encrypted: false });
+  const file = output === undefined ? keepTalosconfig(environment, text) : callersPath(output);
+  tell(`${options.role} on ${environment} for ${wish.hours} h. To use it:`);
+  process.stdout.write(`export TALOSCONFIG=${shellWord(file)}\n`);
+  return ExitCode.passed;
+}
+
+function wishOf({ plan }: LoadedEnvironment, options: TalosconfigOptions): Wish {
+  const role = options.role.slice("os:".length) as TalosRole;
+  const { mostHours } = TALOS_ROLES[role];
+  const hours = Number(options.hours ?? TALOS_ROLES[role].hours);
+  const { nodes } = plan.controlPlane;
+  const address = nodes.find(({ identity }) => identity === options.node)?.address ?? options.node;
+  const problems = [
+    !(hours > 0 && hours <= mostHours) &&
+      `--hours: must be above 0 and at most ${mostHours} for ${options.role}, got ${JSON.stringify(options.hours)}; request new credentials when they expire`,
+    !isIPv4(address) &&
+      `--node: is not a node, got ${JSON.stringify(address)}; use ${nodes.map(({ identity }) => identity).join(", ")} or an address`,
+    (options.mfaDevice === undefined) !== (options.mfaCode === undefined) &&
+      "--mfa-device, --mfa-code: only one is given; give both",
+    options.identity !== undefined &&
+      options.secrets === undefined &&
+      "--identity: has nothing to decrypt; add --secrets",
+  ].filter((problem) => problem !== false);
+  if (problems.length > 0) throw new ExpectedError(problems.join("\n"));
+  return { role, hours, address };
+}
+
+/** Afterwards this process, and the tunnels that it opens, have the role's credentials. */
+async function issued(
+  { config, plan }: LoadedEnvironment,
+  { role, hours }: Wish,
+  options: TalosconfigOptions,
+): Promise<Credentials> {
+  const { publicKey, key } = newClientKey();
+  const purpose = purposeOf(sessionPrefix(config), publicKey);
+  const settings = { ...LIMITS, region: config.account.region };
+  const sts = new STS(settings);
+  const { arn: Arn } = await requireCaller(config.account);
+  const person = await proofOf(sts, purpose);
+  const RoleArn = roleArnOf(config, `talos-${role}`);
+  const { Credentials } = await sts
+    .assumeRole({
+      RoleArn,
+      RoleSessionName: Arn.split(/[/:]/).at(-1)?.padEnd(2, "_"),
+      SerialNumber: options.mfaDevice,
+      TokenCode: options.mfaCode,
+    })
+    .catch((error: unknown) => {
+      if (nameOf(error) !== "AccessDenied") throw new AwsError("sts:AssumeRole", error);
+      const mfa = TALOS_ROLES[role].needsMfa ? "use your own sign-in with MFA, not a role assumed from it, and " : "";
+      throw new ExpectedError(
+        `${Arn} may not assume ${RoleArn}; ${mfa}ask to be listed in access.talos.${role} (docs/guides/access.md)`,
+      );
+    });
+  // The SDK would prefer a profile.
+  delete process.env["AWS_PROFILE"];
+  Object.assign(process.env, {
+    AWS_ACCESS_KEY_ID: Credentials?.AccessKeyId,
+    AWS_SECRET_ACCESS_KEY: Credentials?.SecretAccessKey,
+    AWS_SESSION_TOKEN: Credentials?.SessionToken,
+  });
+  const request: IssueRequest = { role, hours, publicKey, person, session: await proofOf(new STS(settings), purpose) };
+  const { crt, authority } = (await invoke(plan, plan.talosAccess.name, request)) as Issued;
+  return { authority, client: { crt, key } };
+}
+
+async function fromBundle(file: string, { hours }: Wish, { identity, role }: TalosconfigOptions): Promise<Credentials> {
+  const now = new Date();
+  const { bundle, warnings } = await readBundleFile(file, identity, now);
+  for (const warning of [...warnings, "Signed with the bundle. Nothing records this: note who used it, and why."])
+    tell(warning);
+  const authority = bundle.certs.os;
+  return {
+    authority: authority.crt,
+    client: await clientCertificate({ authority, commonName: "break-glass", organizations: [role], now, hours }),
+  };
+}

@@ -1,0 +1,85 @@
+/**
+ * Gives Pulumi credentials that outlast a session. If they expired during an update, Pulumi could not even save its
+ * state. Every AWS SDK and the AWS CLI fetch and renew credentials from such an endpoint, as they do in a container.
+ */
+import { randomBytes, timingSafeEqual } from "node:crypto";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { devNull } from "node:os";
+import { messageOf } from "../../../operations/step-error";
+import { tell } from "../../lib/terminal";
+import type { RoleSession } from "./role-session";
+
+/** Early, so that the user has time to sign in again if a renewal fails. */
+const RENEW_MILLISECONDS = 30 * 60_000;
+
+/** SDKs prefer all of these to the endpoint. */
+const OTHER_SOURCES = [
+  ...["PROFILE", "DEFAULT_PROFILE", "ACCESS_KEY_ID", "ACCESS_KEY", "SECRET_ACCESS_KEY", "SECRET_KEY", "SESSION_TOKEN"],
+  ...[
+    "ROLE_ARN",
+    "WEB_IDENTITY_TOKEN_FILE",
+    "CONTAINER_CREDENTIALS_RELATIVE_URI",
+    "CONTAINER_AUTHORIZATION_TOKEN_FILE",
+  ],
+];
+
+export interface CredentialServer {
+  /** For a child process. Undefined removes a variable. */
+  readonly variables: NodeJS.ProcessEnv;
+  close(): void;
+}
+
+export async function serveCredentials({ first, renew }: Omit<RoleSession, "role">): Promise<CredentialServer> {
+  let current = first;
+  let warned: unknown;
+  const renewIfDue = async (margin: number) => {
+    if (current.expiration.getTime() - Date.now() > margin) return;
+    try {
+      current = await renew();
+    } catch (error) {
+      if (warned === current) return;
+      warned = current;
+      tell(
+        `The deploy role's session ends at ${current.expiration.toISOString()} and cannot be renewed: ${messageOf(error)}. If this run needs longer, press Ctrl-C once before then, so that Pulumi saves its state.`,
+      );
+    }
+  };
+  // Other users of this machine can connect to the port.
+  const token = randomBytes(32).toString("hex");
+  const server = createServer(({ headers }, response) => {
+    const given = Buffer.from(headers.authorization ?? "");
+    if (given.length !== token.length || !timingSafeEqual(given, Buffer.from(token))) {
+      response.writeHead(403).end();
+      return;
+    }
+    // Clients wait a second or two, so the timer renews ahead of them. This is for a machine that has slept.
+    void renewIfDue(60_000).then(() => {
+      const { accessKeyId, secretAccessKey, sessionToken, expiration } = current;
+      const body = {
+        AccessKeyId: accessKeyId,
+        SecretAccessKey: secretAccessKey,
+        Token: sessionToken,
+        Expiration: expiration,
+      };
+      response.writeHead(200, { "content-type": "application/json" }).end(JSON.stringify(body));
+    });
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const timer = setInterval(() => void renewIfDue(RENEW_MILLISECONDS), 60_000);
+  return {
+    variables: {
+      ...Object.fromEntries(OTHER_SOURCES.map((name) => [`AWS_${name}`, undefined])),
+      // A default profile would win too.
+      AWS_CONFIG_FILE: devNull,
+      AWS_SHARED_CREDENTIALS_FILE: devNull,
+      AWS_CONTAINER_CREDENTIALS_FULL_URI: `http://127.0.0.1:${(server.address() as AddressInfo).port}/`,
+      AWS_CONTAINER_AUTHORIZATION_TOKEN: token,
+    },
+    close() {
+      clearInterval(timer);
+      server.close().closeAllConnections();
+    },
+  };
+}

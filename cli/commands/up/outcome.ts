@@ -1,0 +1,49 @@
+/** What `up` does after Pulumi has ended: it diagnoses a failure, or checks the add-ons. */
+import { awaitAddOns } from "../../../operations/diagnose/diagnose";
+import { findFirstProblem } from "../../../operations/diagnose/finding";
+import { SETTLING_SECONDS } from "../../../operations/kubernetes/add-ons";
+import type { LoadedEnvironment } from "../../lib/environment";
+import { cleanUpOnSignal } from "../../lib/run-command";
+import { tell, withProgress } from "../../lib/terminal";
+import { runDiagnosis } from "../diagnose/diagnose";
+import { type RunEvents, saveFailedRun } from "../diagnose/last-run";
+import { renderDiagnosis, renderProblem, sanitize } from "../diagnose/render";
+import { adoptCredentials, type RoleSession } from "./role-session";
+
+const ADD_ON_SECONDS = SETTLING_SECONDS + 30;
+
+/** Prints on standard error, because Pulumi's --json has standard output. */
+export async function reportOutcome(
+  loaded: LoadedEnvironment,
+  session: RoleSession | undefined,
+  code: number,
+  { errors, isCancelled, violatesPolicy, isPreview }: RunEvents,
+): Promise<void> {
+  const { environment } = loaded.config;
+  // A declined prompt has no error. Pulumi's own output explains a violation and what stopped it before the preview.
+  const hasFailed = code !== 0 && errors.length > 0 && !violatesPolicy;
+  if (isCancelled || (code === 0 ? isPreview : !hasFailed)) return;
+  const run = hasFailed ? { ended: new Date().toISOString(), errors } : undefined;
+  saveFailedRun(environment, run && isPreview ? { ...run, isHarmless: true } : run);
+  if (session !== undefined) adoptCredentials(await session.renew().catch(() => session.first));
+  if (run === undefined) return await reportAddOns(loaded);
+  process.stderr.write(`${renderDiagnosis(await runDiagnosis(loaded, run))}\n`);
+  tell(`For a bug report: npx palisade diagnose ${environment} --out diagnosis.json`);
+}
+
+async function reportAddOns(loaded: LoadedEnvironment): Promise<void> {
+  const { environment } = loaded.config;
+  tell(`Checking the add-ons, for at most ${ADD_ON_SECONDS} s`);
+  const results = (await withProgress(awaitAddOns({ ...loaded, cleanUpOnSignal }, ADD_ON_SECONDS))).map(sanitize);
+  const problem = findFirstProblem(results) ?? results.find(({ status }) => status !== "pass");
+  if (problem === undefined) {
+    tell("The add-ons are ready.");
+    tell(`npx palisade shell ${environment} (for kubectl, verify and pulumi)`, "Next: ");
+    return;
+  }
+  const title = problem.status === "unknown" ? "The add-ons were not checked" : "An add-on is not ready";
+  // Shows in the run's summary, although the job succeeds.
+  if (process.env["GITHUB_ACTIONS"] === "true") process.stderr.write(`::warning::${title} in ${environment}\n`);
+  process.stderr.write(`\n${renderProblem("Warning", { ...problem, summary: `${title}: ${problem.summary}` })}\n\n`);
+  tell(`Pulumi has succeeded. To check again: npx palisade diagnose ${environment}`);
+}

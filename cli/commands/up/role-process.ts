@@ -1,0 +1,67 @@
+/** Runs a program as the deploy role, and renews its session until the program ends. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { constants } from "node:os";
+import { delimiter, dirname } from "node:path";
+import { render } from "../../../config/read/secret-text";
+import { ExpectedError } from "../../lib/exit";
+import { codeOf } from "../../lib/system";
+import { serveCredentials } from "./credential-server";
+import type { RoleSession } from "./role-session";
+
+const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
+
+export interface RoleProcess {
+  readonly command: readonly [string, ...string[]];
+  /** Undefined if the caller's own credentials are the deploy role's. */
+  readonly session: RoleSession | undefined;
+  /** Unless a variable names one: the program doesn't see the profile's region. */
+  readonly region: string;
+  readonly variables: NodeJS.ProcessEnv;
+  readonly cwd?: string;
+  readonly stopSignal?: NodeJS.Signals;
+  readonly onSignal?: () => void;
+}
+
+/**
+ * Returns the exit code. Pulumi finishes its operations and saves the state after one signal, and abandons them after
+ * a second. So it must get each signal exactly once, and this process must outlive it.
+ */
+export async function runAsRole(options: RoleProcess): Promise<number> {
+  const { command, session, region, variables, cwd, stopSignal = "SIGINT", onSignal } = options;
+  const hasTerminal = process.stdin.isTTY === true;
+  // Pulumi runs the Node on PATH. If this one isn't there, cli/start.mjs has found that one too old.
+  const folders = (process.env["PATH"] ?? "").split(delimiter);
+  const own = dirname(process.execPath);
+  const PATH = (folders.includes(own) ? folders : [own, ...folders]).join(delimiter);
+  const AWS_REGION = process.env["AWS_REGION"] || process.env["AWS_DEFAULT_REGION"] || region;
+  const server = session === undefined ? undefined : await serveCredentials(session);
+  const env = { ...process.env, ...(server && { ...server.variables, AWS_REGION }), ...variables, PATH };
+  const former = SIGNALS.map((signal) => [signal, process.listeners(signal)] as const);
+  let isSignalled = false;
+  try {
+    const child = spawn(command[0], command.slice(1), { cwd, env, stdio: "inherit", detached: !hasTerminal });
+    let last = 0;
+    for (const signal of SIGNALS) {
+      process.removeAllListeners(signal).on(signal, () => {
+        isSignalled = true;
+        onSignal?.();
+        // A terminal sends Ctrl-C to the program itself. npm and cli/start.mjs each repeat a signal to the process group.
+        if ((hasTerminal && signal === "SIGINT") || Date.now() - last < 2000) return;
+        last = Date.now();
+        child.kill(stopSignal);
+      });
+    }
+    const [code, signal] = (await once(child, "exit")) as [number | null, NodeJS.Signals];
+    return code ?? 128 + constants.signals[signal];
+  } catch (error) {
+    throw new ExpectedError(`cannot run ${render(command[0])} (${codeOf(error)}); install it, or check PATH`);
+  } finally {
+    server?.close();
+    // A signal ends what the caller does next. The late repetition of one must not replace the program's exit code.
+    for (const [signal, listeners] of isSignalled ? [] : former) {
+      process.removeAllListeners(signal);
+      for (const listener of listeners) process.on(signal, listener);
+    }
+  }
+}

@@ -1,0 +1,126 @@
+/** `palisade up`: assumes the deploy role, selects backend and stack, and runs `pulumi up` with the policy pack. */
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, relative, resolve } from "node:path";
+import { render } from "../../../config/read/secret-text";
+import { listDownloads } from "../../../model/downloads";
+import { isFailure, retryUntilVisible } from "../../../operations/aws-error";
+import { requireCaller } from "../../../operations/aws-identity";
+import { messageOf } from "../../../operations/step-error";
+import { levelsFile } from "../../evaluate/policy-settings";
+import { loadEnvironment } from "../../lib/environment";
+import { ExpectedError } from "../../lib/exit";
+import { PROJECT_FOLDER } from "../../lib/root";
+import { shellLine, tell, withProgress } from "../../lib/terminal";
+import { Backend, describeUnfinished } from "../bootstrap/backend";
+import { StackText } from "../bootstrap/stack-text";
+import { readEventLog } from "../diagnose/last-run";
+import { preparePolicyPack } from "../policy/policy-pack";
+import { requireCurrentRole } from "./current-role";
+import { prepareExpiredSuppressions } from "./expired-suppressions";
+import { keepDownloads, restoreDownloads } from "./kept-downloads";
+import { reportOutcome } from "./outcome";
+import { buildPulumiVariables, requirePulumi } from "./pulumi";
+import { runAsRole } from "./role-process";
+import { assumeDeployRole, isDeployRole, type MfaOptions, PROPAGATION_SECONDS } from "./role-session";
+
+export interface UpOptions extends MfaOptions {
+  readonly yes?: true;
+}
+
+/** With these, Pulumi would deploy something else than role, backend and levels were chosen for. */
+const SELECTORS = /^(?:-[dejQy]*[sC]|--(?:stack|cwd|config-file)(?:=|$))/;
+
+/** Also among other short options, as in -yf. */
+const SKIPS_PREVIEW = /^(?:--skip-preview(?!=false$)|-[dejQy]*f)/;
+
+/** The CLI takes any option that the command line lacks from PULUMI_OPTION_<NAME>. */
+const OPTION_VARIABLES = ["PULUMI_OPTION_CONFIG_FILE", "PULUMI_OPTION_CWD", "PULUMI_OPTION_SKIP_PREVIEW"];
+
+export async function up(environment: string, more: readonly string[], options: UpOptions): Promise<number> {
+  const selector = more.find((arg) => SELECTORS.test(arg));
+  if (selector !== undefined) {
+    throw new ExpectedError(`up: selects the stack itself, got ${render(selector)}; leave it out`);
+  }
+  const skip = more.find((arg) => SKIPS_PREVIEW.test(arg));
+  if (skip !== undefined) {
+    throw new ExpectedError(
+      `up: needs the preview, or stack policies run only after the change, got ${render(skip)}; leave it out`,
+    );
+  }
+  const variables = OPTION_VARIABLES.filter((name) => !/^(?:|0|false)$/i.test(process.env[name] ?? ""));
+  if (variables.length > 0) {
+    throw new ExpectedError(`up: selects the stack file itself and needs the preview; unset ${variables.join(", ")}`);
+  }
+  const loaded = loadEnvironment({ environment });
+  const { config } = loaded;
+  const levels = levelsFile(environment);
+  const caller = await withProgress(requireCaller(config.account));
+  const problem = new StackText(environment).findProblem();
+  if (problem !== undefined) throw new ExpectedError(problem);
+  await requirePulumi();
+  const session = isDeployRole(config, caller) ? undefined : await assumeDeployRole(config, caller, options);
+  const backend = new Backend(config, session?.first);
+  const state = await withProgress(
+    retryUntilVisible(
+      () => backend.findState(),
+      (error) => isFailure(error, "denied"),
+      PROPAGATION_SECONDS,
+    ),
+  ).catch((error: unknown) => {
+    if (!isFailure(error, "denied")) throw error;
+    throw new ExpectedError(describeUnfinished(environment, `the deploy role may not read ${backend.bucket.Bucket}`));
+  });
+  if (state === undefined) {
+    throw new ExpectedError(describeUnfinished(environment, `${backend.bucket.Bucket} has no stack ${environment}`));
+  }
+  await withProgress(requireCurrentRole(loaded.plan, session?.first, PROPAGATION_SECONDS));
+  preparePolicyPack({ silent: true, allowsExpired: true });
+  const args = [
+    ...["up", "--stack", environment, "--policy-pack", "policy"],
+    ...(levels === undefined ? [] : ["--policy-pack-config", relative(PROJECT_FOLDER, levels)]),
+    ...(options.yes ? ["--yes"] : []),
+  ];
+  tell(session?.role ?? `${caller.arn}, whose session must outlast this run`, "Role:    ");
+  tell(backend.url, "Backend: ");
+  // Only its owner can read the folder. The log has the inputs of all resources.
+  const folder = mkdtempSync(join(tmpdir(), "palisade-up-"));
+  const removeFolder = (): void => rmSync(folder, { recursive: true, force: true });
+  process.once("exit", removeFolder);
+  const notKept = await withProgress(restoreDownloads(backend, listDownloads(loaded.plan)));
+  const env = { AWS_REGION: config.account.region, ...(await buildPulumiVariables(backend)) };
+  const ofPolicies = await prepareExpiredSuppressions({ environment, env, folder });
+  // Without the user's options, which may hold a secret.
+  tell(shellLine(["pulumi", ...args]), "Running: ");
+  const ownLog = findEventLog(more);
+  const eventLog = resolve(ownLog ?? join(folder, "events.json"));
+  let isInterrupted = false;
+  const code = await runAsRole({
+    command: ["pulumi", ...args, ...(ownLog === undefined ? ["--event-log", eventLog] : []), ...more],
+    session,
+    region: config.account.region,
+    // Pulumi has --event-log only with this variable.
+    variables: { ...backend.variables, ...ofPolicies, PULUMI_DEBUG_COMMANDS: "true" },
+    onSignal: () => {
+      isInterrupted = true;
+    },
+  });
+  if (isInterrupted) return code;
+  if (notKept.length > 0) {
+    // The program has downloaded them by now. The first session may have ended.
+    const credentials = await session?.renew().catch(() => session.first);
+    await withProgress(keepDownloads(new Backend(config, credentials), notKept));
+  }
+  try {
+    await reportOutcome(loaded, session, code, await readEventLog(eventLog));
+  } catch (error) {
+    tell(`The environment was not checked: ${messageOf(error)}. Run npx palisade diagnose ${environment}.`);
+  }
+  return code;
+}
+
+/** Pulumi writes only one. */
+function findEventLog(args: readonly string[]): string | undefined {
+  const index = args.findLastIndex((arg) => /^--event-log(?:=|$)/.test(arg));
+  return index < 0 ? undefined : (/=(.*)/s.exec(args[index] ?? "")?.[1] ?? args[index + 1]);
+}

@@ -1,0 +1,40 @@
+/** `palisade upgrade`: arguments, options and help. */
+import type { Command } from "commander";
+import { collected, ENVIRONMENT, nonEmpty } from "../../lib/options";
+import type { UpgradeOptions } from "./options";
+
+export function addUpgradeCommand(program: Command): void {
+  program
+    .command("upgrade")
+    .description("write the next Talos or Kubernetes version to the stack file")
+    .argument(...ENVIRONMENT)
+    .option("--dry-run", "show the versions and the step, but write nothing")
+    .option("--talos <version>", "go to this release, or to the newest of a minor version", nonEmpty)
+    .option("--kubernetes <version>", "the same for Kubernetes", nonEmpty)
+    .option("--image <[pool=]ami>", "new custom AMI for talos.image or a pool; repeatable", collected)
+    .option("--offline", "do not call AWS")
+    .option("--config <file>", "edit this stack file instead of Pulumi.<environment>.yaml", nonEmpty)
+    .addHelpText(
+      "after",
+      `
+Shows the running and the available versions with their end of support, and
+writes one step: a minor version of Talos with its AMIs, else one of Kubernetes,
+else patch releases. It deploys nothing, and writes nothing until the cluster
+runs the stack file's versions. Needs the deploy role to see the cluster;
+without credentials it starts from the stack file.
+
+Examples:
+  npm run upgrade -- prod --dry-run
+  npm run upgrade -- prod
+  npm run upgrade -- prod --kubernetes 1.36.2
+  npm run upgrade -- prod --talos 1.14 --image gpu=ami-0123456789abcdef0
+
+Exit codes:
+  0  the step is written or shown, or nothing is newer
+  1  the step is not possible now, and nothing was written
+  2  bad configuration, wrong usage, or a call to AWS failed`,
+    )
+    .action(async (environment: string, options: UpgradeOptions) => {
+      process.exitCode = await (require("./upgrade") as typeof import("./upgrade")).upgrade(environment, options);
+    });
+}

@@ -1,0 +1,115 @@
+/** Finds the AMIs of another Talos release: those of the same owner whose names differ only in the release. */
+import type { Image as Ami, EC2 } from "@aws-sdk/client-ec2";
+import { TALOS_IMAGE_OWNER } from "../../../config/schema/contracts";
+import { readContents } from "../../../config/schema/image-contents";
+import type { Image, StackConfig } from "../../../config/schema/schema";
+import { findImage, listImages } from "../../lib/aws/catalog";
+import { decodeContents } from "../ami/tags";
+import type { Edit } from "./stack-edits";
+
+export interface ImageUse {
+  /** "talos.image" or "workers[gpu].image". */
+  readonly key: string;
+  readonly path: Edit["path"];
+  readonly pool?: string;
+  readonly image: Image;
+  readonly architecture: string;
+}
+
+export interface ImageFamily extends ImageUse {
+  /** Missing if the AMI is unknown, or if its name has no release. */
+  readonly naming?: { readonly owner: string; readonly prefix: string; readonly suffix: string };
+  /** By release, such as "v1.14.1". */
+  readonly amis: ReadonlyMap<string, Ami>;
+}
+
+export function listImageUses({ talos, workers }: StackConfig): readonly ImageUse[] {
+  return [
+    { key: "talos.image", path: ["talos", "image"], image: talos.image, architecture: talos.architecture },
+    ...workers.flatMap(({ name, image, architecture = talos.architecture }, index): readonly ImageUse[] =>
+      image === undefined
+        ? []
+        : [{ key: `workers[${name}].image`, path: ["workers", index, "image"], pool: name, image, architecture }],
+    ),
+  ];
+}
+
+/** Without `ec2`, a family has only what the stack file shows. */
+export async function findFamily(ec2: EC2 | undefined, use: ImageUse, release: string): Promise<ImageFamily> {
+  const ami = ec2 !== undefined && "id" in use.image ? await findImage(ec2, use.image) : undefined;
+  const { owner, name = "" } = "id" in use.image ? { owner: ami?.OwnerId, name: ami?.Name } : use.image;
+  // A name may have other versions too, such as a driver's. An AMI that was left behind has another release.
+  const match =
+    new RegExp(`^(.*(?<!\\d))${release.slice(1).replaceAll(".", "\\.")}(?!\\d)(.*)$`).exec(name) ??
+    /^(.*talos-v?)1\.\d+\.\d+(.*)$/i.exec(name);
+  if (owner === undefined || match === null) return { ...use, amis: new Map() };
+  const [, prefix = "", suffix = ""] = match;
+  const found = ec2 === undefined ? [] : await listImages(ec2, { owner, name: `${prefix}1.*${suffix}` });
+  const amis = found.toReversed().flatMap((one) => {
+    const version = one.Name?.slice(prefix.length, one.Name.length - suffix.length) ?? "";
+    return /^1\.\d+\.\d+$/.test(version) ? [[`v${version}`, one] as const] : [];
+  });
+  return { ...use, naming: { owner, prefix, suffix }, amis: new Map(amis) };
+}
+
+/** The releases for which every family has an AMI. */
+export function listCommonReleases(families: readonly ImageFamily[]): readonly string[] {
+  const known = families.filter(({ naming }) => naming !== undefined);
+  return [...(known[0]?.amis.keys() ?? [])].filter((release) => known.every(({ amis }) => amis.has(release)));
+}
+
+/** Returns the edits, or what is wrong. `given`: the ID or name from --image. */
+export async function chooseImage(
+  ec2: EC2 | undefined,
+  family: ImageFamily,
+  release: string,
+  { account, encryption, environment }: StackConfig,
+  given?: string,
+): Promise<readonly Edit[] | string> {
+  const { key, path, pool, image, naming, amis } = family;
+  const field = "id" in image ? "id" : "name";
+  const option = `--image ${pool === undefined ? "" : `${pool}=`}${field.toUpperCase()}`;
+  const name = naming && `${naming.prefix}${release.slice(1)}${naming.suffix}`;
+  const isOfficial = naming?.owner === TALOS_IMAGE_OWNER;
+  const pinned = readContents(image);
+  const create = `npx palisade ami ${environment} --talos ${release}${pool === undefined ? "" : ` --pool ${pool}`}`;
+  if (ec2 === undefined) {
+    if (pinned !== undefined) return `${key}: the contents of its next AMI cannot be read without AWS; sign in`;
+    const value = given ?? (isOfficial ? name : undefined);
+    if (value !== undefined) return [{ path: [...path, field], value }];
+    return `${key}: its AMI for Talos ${release} cannot be looked up without AWS; sign in, or name it with ${option}`;
+  }
+  const ami =
+    given === undefined
+      ? amis.get(release)
+      : await findImage(ec2, "id" in image ? { id: given } : { ...image, name: given });
+  if (ami === undefined) {
+    if (given !== undefined)
+      return `${key}: ${account.region} has no AMI ${given} that this account can use; correct --image`;
+    if (naming === undefined) {
+      return `${key}: ${"id" in image ? image.id : image.name} is gone or has no Talos release in its name, so its successor is unknown; create one with ${create}, and name it with ${option}`;
+    }
+    const fix = isOfficial
+      ? "choose another release with --talos"
+      : `create it with ${create}${pinned?.schematic === undefined ? ", and name it" : ", or name another"} with ${option}`;
+    return `${key}: ${account.region} has no AMI ${name} of owner ${naming.owner}; ${fix}`;
+  }
+  const architecture = family.architecture === "arm64" ? "arm64" : "x86_64";
+  const labeled = /talos-v?(1\.\d+\.\d+)/i.exec(ami.Name ?? "")?.[1];
+  const contents = decodeContents(ami);
+  const wrong = [
+    ...((contents?.version ?? release) === release ? [] : [`has Talos ${contents?.version} instead of ${release}`]),
+    ...(ami.Architecture === architecture ? [] : [`is for ${ami.Architecture} instead of ${architecture}`]),
+    ...(contents !== undefined || labeled === undefined || `v${labeled}` === release
+      ? []
+      : [`is named for Talos v${labeled} instead of ${release}`]),
+    ...(encryption.diskKey !== "tpm" || ami.TpmSupport === "v2.0" ? [] : ["has no NitroTPM for encryption.diskKey"]),
+  ];
+  if (wrong.length > 0) return `${key}: ${ami.ImageId} ${wrong.join(", and ")}; name another AMI with ${option}`;
+  if (field === "name") return [{ path: [...path, field], value: String(ami.Name) }];
+  // The old record goes with the old AMI, also if the new one has none.
+  return [
+    { path: [...path, field], value: String(ami.ImageId) },
+    ...((contents ?? pinned) === undefined ? [] : [{ path: [...path, "contents"] as const, value: contents }]),
+  ];
+}

@@ -1,0 +1,58 @@
+/** Validates the options of `upgrade`, before any call to AWS. */
+
+import { render } from "../../../config/read/secret-text";
+import { findSeries, type Product, RELEASES } from "../../../config/schema/releases";
+import { ExpectedError } from "../../lib/exit";
+import type { ConfigOption } from "../../lib/options";
+import type { ImageUse } from "./images";
+
+export interface UpgradeOptions extends ConfigOption {
+  readonly dryRun?: true;
+  readonly offline?: true;
+  readonly talos?: string;
+  readonly kubernetes?: string;
+  readonly image?: readonly string[];
+}
+
+export interface Request {
+  /** Without "v": a release such as "1.14.1", or a minor version such as "1.14". */
+  readonly versions: Readonly<Partial<Record<Product, string>>>;
+  /** The ID or name of an AMI, by the key of its use. */
+  readonly images: ReadonlyMap<string, string>;
+}
+
+/** Throws ExpectedError with every problem. */
+export function readRequest(options: UpgradeOptions, uses: readonly ImageUse[]): Request {
+  const problems: string[] = [];
+  const versions: Partial<Record<Product, string>> = {};
+  for (const product of ["talos", "kubernetes"] as const) {
+    const given = options[product];
+    if (given === undefined) continue;
+    versions[product] = given.replace(/^v/, "");
+    if (/^v?1\.\d+(?:\.(?:0|[1-9]\d{0,3}))?$/.test(given) && findSeries(product, given) !== undefined) continue;
+    const minors = RELEASES[product].map(({ minor }) => `1.${minor}`).join(", ");
+    problems.push(
+      `--${product}: is not a version that Palisade supports, got ${render(given)}; use one of ${minors}, or a release such as ${RELEASES[product].at(-1)?.release}`,
+    );
+  }
+  const images = new Map<string, string>();
+  for (const given of options.image ?? []) {
+    const [, pool, ami = ""] = /^(?:([^=]*)=)?(.*)$/s.exec(given) ?? [];
+    const use = uses.find((one) => one.pool === pool);
+    const reject = (wrong: string, fix: string): void =>
+      void problems.push(`--image: ${wrong}, got ${render(given)}; ${fix}`);
+    if (use === undefined) {
+      const pools = uses.flatMap((one) => one.pool ?? []);
+      reject(
+        "names no pool with its own image",
+        `give only the AMI for talos.image${pools.map((name) => `, or ${name}=AMI`).join("")}`,
+      );
+    } else if (images.has(use.key)) reject(`is given twice for ${use.key}`, "keep one");
+    else if ("id" in use.image ? !/^ami-[0-9a-f]+$/.test(ami) : !/^(?!ami-)[\w ()[\]./'@-]+$/.test(ami)) {
+      const form = "id" in use.image ? "ID" : "name";
+      reject(`must be the ${form} of an AMI, because ${use.key} has one`, `give the ${form}`);
+    } else images.set(use.key, ami);
+  }
+  if (problems.length > 0) throw new ExpectedError(problems.join("\n"));
+  return { versions, images };
+}

@@ -1,0 +1,51 @@
+/** The output of `upgrade`. */
+
+import { visible } from "../../../config/read/visible-text";
+import { describeSupport, PRODUCT_NAMES } from "../../../config/schema/releases";
+import type { SettingChange } from "../../../model/change/effect";
+import { type Available, readRunning, type Versions } from "../../../model/change/next-step";
+import { byRelease, type ClusterStatus } from "../../../model/control-plane/cluster-target";
+import { heading, table, WIDTH, wrapped } from "../../lib/terminal";
+
+const COLUMNS = [
+  { title: "COMPONENT", width: 12 },
+  { title: "VERSION", width: 10 },
+  { title: "STATE", width: 21 },
+  { title: "SUPPORT", width: 37, grows: true },
+] as const;
+
+export function renderVersions(planned: Versions, available: Available, status: ClusterStatus | undefined): string {
+  const rows = (["talos", "kubernetes"] as const).flatMap((product) => {
+    const running = status && readRunning(status)[product];
+    const newer = available[product].filter((version) => byRelease(version, planned[product]) > 0);
+    const versions = new Set([running ?? [], planned[product], newer].flat().toSorted(byRelease));
+    return [...versions].map((version, index) => [
+      index === 0 ? PRODUCT_NAMES[product] : "",
+      visible(version),
+      [version === running && "running", version === planned[product] && "stack file"].filter(Boolean).join(", ") ||
+        "available",
+      describeSupport(product, version, new Date())?.text ?? "unknown",
+    ]);
+  });
+  return table(COLUMNS, rows);
+}
+
+export function renderParagraph(text: string): string {
+  return `\n${wrapped(visible(text), WIDTH).join("\n")}`;
+}
+
+/** Empty without items. */
+export function renderList(title: string, items: readonly string[]): readonly string[] {
+  const lines = items.flatMap((item) =>
+    wrapped(visible(item), WIDTH - 4).map((line, index) => `${index === 0 ? "  - " : "    "}${line}`),
+  );
+  return lines.length === 0 ? [] : [heading(title), ...lines];
+}
+
+export function describeChange({ key, before, after }: SettingChange): string {
+  // The owner of an AMI stays the same.
+  const [from, to] = [before, after].map((value) =>
+    typeof value === "string" ? value.replace(/ of \d{12}$/, "") : JSON.stringify(value),
+  );
+  return `${key}: ${from} → ${to}`;
+}

@@ -1,0 +1,177 @@
+/** Sets values in the text of a stack file. Every other byte stays as it is. */
+import { isAlias, isMap, isScalar, isSeq, type ParsedNode, parseDocument, stringify, type YAMLMap } from "yaml";
+import { NAMESPACE } from "../../../config/read/namespace";
+import { qualifyKey } from "../../../config/read/project-file";
+import { isObject, partOf } from "../../../config/read/schema-walk";
+import { renderBelow } from "../../../config/read/secret-text";
+import type { StackFile } from "../../../config/read/stack-file";
+
+type Path = readonly [section: string, ...below: (string | number)[]];
+
+export interface Edit {
+  /** Such as ["workers", 0, "image", "id"]. */
+  readonly path: Path;
+  /** Undefined removes the key. */
+  readonly value: string | object | undefined;
+}
+
+export interface Edited {
+  readonly text: string;
+  /** The settings of Pulumi.yaml that the stack file now overrides. */
+  readonly overridden: readonly string[];
+}
+
+/**
+ * An alias is edited at its anchor. A value from Pulumi.yaml is first copied into the stack file, because every
+ * environment shares that file. A value in another form, such as JSON in a string, stays: read the result to find out.
+ */
+export function applyEdits(given: string, edits: readonly Edit[], stackFile: StackFile, project: string): Edited {
+  const bom = given.startsWith("\uFEFF") ? "\uFEFF" : "";
+  const overridden = new Set<string>();
+  let text = given.slice(bom.length);
+  for (const { path, value } of edits) {
+    const [section, ...below] = path;
+    const key = `${NAMESPACE}:${section}`;
+    const steps = [key, ...below];
+    const names = steps.map((_, index) => renderBelow(key, below.slice(0, index)));
+    const length = names.findIndex((name) => stackFile.inherited?.includes(name)) + 1;
+    const { node, depth } = descend(text, steps, project);
+    if (depth < length && isMap(node)) {
+      const inherited = readValue(stackFile, [section, ...below.slice(0, length - 1)]);
+      const entry = steps.slice(depth, length).reduceRight<unknown>((child, step) => ({ [step]: child }), inherited);
+      text = appendEntry(text, node, entry);
+      overridden.add(names[length - 1] ?? key);
+    }
+    text = setValue(text, steps, value, project);
+  }
+  return { text: bom + text, overridden: [...overridden] };
+}
+
+/** Adds or replaces a key of a section. Undefined if the stack file doesn't have the section as a map. */
+export function setEntry(
+  given: string,
+  [section, name]: readonly [section: string, name: string],
+  value: unknown,
+  project: string,
+): string | undefined {
+  const bom = given.startsWith("\uFEFF") ? "\uFEFF" : "";
+  const text = given.slice(bom.length);
+  const { node, depth } = descend(text, [`${NAMESPACE}:${section}`], project);
+  if (depth === 0 || !isMap<ParsedNode, ParsedNode | null>(node)) return undefined;
+  const pair = node.items.find(({ key }) => String(key) === name);
+  if (pair === undefined) return bom + appendEntry(text, node, { [name]: value });
+  const end = text.slice(0, findEnd(pair.value ?? pair.key)).trimEnd().length;
+  const entry = node.flow
+    ? JSON.stringify({ [name]: value }).slice(1, -1)
+    : formatEntry(text, node, { [name]: value }).trimStart();
+  return bom + text.slice(0, pair.key.range[0]) + entry + text.slice(end);
+}
+
+function setValue(text: string, steps: readonly (string | number)[], value: Edit["value"], project: string): string {
+  const { node, depth } = descend(text, steps, project);
+  if (depth < steps.length) {
+    if (value === undefined || !isMap(node)) return text;
+    const entry = steps.slice(depth).reduceRight<unknown>((child, step) => ({ [step]: child }), value);
+    return appendEntry(text, node, entry);
+  }
+  if (typeof value === "string") return replaceScalar(text, node, value);
+  const rest = removeEntry(text, descend(text, steps.slice(0, -1), project).node, String(steps.at(-1)));
+  return rest === text ? text : setValue(rest, steps, value, project);
+}
+
+/** Comments on its lines stay, each on a line of its own. The only entry of a map is not removed. */
+function removeEntry(text: string, map: unknown, key: string): string {
+  if (!isMap<ParsedNode, ParsedNode | null>(map) || map.items.length < 2) return text;
+  const index = map.items.findIndex((item) => String(item.key) === key);
+  const pair = map.items[index];
+  if (pair === undefined) return text;
+  const [start, end] = [pair.key.range[0], findEnd(pair.value ?? pair.key)];
+  if (map.flow) {
+    const [before, after] = [text.slice(0, start), text.slice(end)];
+    return index === 0 ? before + after.replace(/^\s*, */, "") : before.replace(/,[ ]*$/, "") + after;
+  }
+  const from = Math.max(text.lastIndexOf("\n", start), text.lastIndexOf("\r", start)) + 1;
+  const newline = /\r\n|\r|\n/.exec(text)?.[0] ?? "\n";
+  const last = text.slice(0, end).trimEnd().length;
+  const to = last + (/^.*(?:\r\n|\r|\n|$)/.exec(text.slice(last))?.[0].length ?? 0);
+  const comments = text.slice(start, to).match(/(?<=\s)#.*/g) ?? [];
+  const indent = " ".repeat(start - from);
+  return text.slice(0, from) + comments.map((comment) => indent + comment + newline).join("") + text.slice(to);
+}
+
+/** With the settings of Pulumi.yaml, and without defaults. */
+export function readValue({ values }: StackFile, [section, ...below]: Path): unknown {
+  return below.reduce<unknown>(
+    (value, step) => partOf(value, step),
+    JSON.parse(values[`${NAMESPACE}:${section}`] ?? "null"),
+  );
+}
+
+/** For plain data, in any order of keys. */
+export function isSameValue(one: unknown, other: unknown): boolean {
+  const sort = (_: string, value: unknown): unknown =>
+    isObject(value) ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => a.localeCompare(b))) : value;
+  return JSON.stringify(one, sort) === JSON.stringify(other, sort);
+}
+
+/** The last node on the path that the file has, and the number of steps to it. */
+function descend(
+  text: string,
+  steps: readonly (string | number)[],
+  project: string,
+): { readonly node: unknown; readonly depth: number } {
+  // The library doesn't take a lone CR for a line end. Offsets stay the same.
+  const document = parseDocument(text.replace(/\r(?!\n)/g, "\n"));
+  let node = document.get("config", true);
+  for (const [depth, step] of steps.entries()) {
+    const matches = (name: string): boolean => (depth === 0 ? qualifyKey(name, project) : name) === step;
+    const child: unknown = isMap(node)
+      ? node.items.find(({ key }) => matches(String(key)))?.value
+      : isSeq(node)
+        ? node.items[Number(step)]
+        : undefined;
+    if (child === undefined) return { node, depth };
+    node = isAlias(child) ? child.resolve(document) : child;
+  }
+  return { node, depth: steps.length };
+}
+
+function replaceScalar(text: string, node: unknown, value: string): string {
+  if (!isScalar(node) || !node.range) return text;
+  const [start, end] = node.range;
+  const old = String(node.value);
+  const offset = text.slice(start, end).lastIndexOf(old);
+  // Such a value means the same in every style of quoting.
+  if (offset >= 0 && /^\w(?:[\w ./@()-]*\w)?$/.test(value)) {
+    return text.slice(0, start + offset) + value + text.slice(start + offset + old.length);
+  }
+  return text.slice(0, start) + JSON.stringify(value) + text.slice(start + text.slice(start, end).trimEnd().length);
+}
+
+/** `entry`: an object with one key. */
+function appendEntry(text: string, map: YAMLMap, entry: unknown): string {
+  const start = map.range?.[0] ?? 0;
+  if (map.flow) {
+    const pair = JSON.stringify(entry).slice(1, -1) + (map.items.length === 0 ? "" : ", ");
+    return text.slice(0, start + 1) + pair + text.slice(start + 1);
+  }
+  const last = text.slice(0, findEnd(map as ParsedNode)).trimEnd().length;
+  const end = last + text.slice(last).search(/[\r\n]|$/);
+  return text.slice(0, end) + formatEntry(text, map, entry) + text.slice(end);
+}
+
+/** Lines for a block map, each after a line break. */
+function formatEntry(text: string, map: YAMLMap, entry: unknown): string {
+  const start = map.range?.[0] ?? 0;
+  const newline = /\r\n|\r|\n/.exec(text)?.[0] ?? "\n";
+  const indent = " ".repeat(start - Math.max(text.lastIndexOf("\n", start), text.lastIndexOf("\r", start)) - 1);
+  // The Pulumi CLI reads YAML 1.1, in which more words need quotes.
+  const lines = stringify(entry, { compat: "yaml-1.1", lineWidth: 0 }).trimEnd().split("\n");
+  return lines.map((line) => newline + indent + line.replace(/: \[ (.*) \]$/, ": [$1]")).join("");
+}
+
+/** The end of the last value. A collection's own range may include the comments above the next key. */
+function findEnd(node: ParsedNode): number {
+  const last = isMap(node) && !node.flow ? node.items.at(-1)?.value : isSeq(node) && !node.flow && node.items.at(-1);
+  return last ? findEnd(last as ParsedNode) : node.range[1];
+}

@@ -1,0 +1,37 @@
+/** `npm run verify`: arguments, options and help. */
+import { type Command, InvalidArgumentError } from "commander";
+import { CONFIG, nonEmpty, OPTIONAL_ENVIRONMENT } from "../../lib/options";
+import type { VerifyOptions } from "./verify";
+
+export function verifyCommand(program: Command): void {
+  program
+    .command("verify")
+    .description("test the security controls of a running cluster")
+    .argument(...OPTIONAL_ENVIRONMENT)
+    .option("--image <image>", "another image with /bin/busybox, for the network tests", nonEmpty)
+    .option("--seconds <number>", "how long to wait for a pod or a log line", wholeSeconds, 120)
+    .option(...CONFIG)
+    .option("--json", "print JSON")
+    .addHelpText(
+      "after",
+      `
+Creates a temporary namespace, and deletes it. Needs the deploy role.
+
+Example:
+  npm run verify -- prod
+
+Exit codes:
+  0  every check passed
+  1  one failed
+  2  none failed, but one could not run`,
+    )
+    .action(async (environment: string, options: VerifyOptions) => {
+      process.exitCode = await (require("./verify") as typeof import("./verify")).verify(environment, options);
+    });
+}
+
+/** Its certificates last a quarter of an hour, and it waits twice. */
+function wholeSeconds(text: string): number {
+  if (/^[1-9]\d*$/.test(text) && Number(text) <= 400) return Number(text);
+  throw new InvalidArgumentError("Must be a whole number from 1 to 400.");
+}

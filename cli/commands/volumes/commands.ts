@@ -1,0 +1,82 @@
+/** `volumes` and `restore-volume`: arguments, options and help. */
+import { type Command, InvalidArgumentError } from "commander";
+import { ExitCode } from "../../lib/exit";
+import { CONFIG, ENVIRONMENT, nonEmpty } from "../../lib/options";
+import type { ListOptions, RestoreOptions } from "./volumes";
+
+const NAME = "[a-z0-9][a-z0-9.-]{0,252}";
+
+function match(pattern: string, example: string): (value: string) => string {
+  return (value) => {
+    if (new RegExp(`^${pattern}$`).test(value)) return value;
+    throw new InvalidArgumentError(`Give a value such as ${example}.`);
+  };
+}
+
+function addPlace(command: Command): Command {
+  return command
+    .argument(...ENVIRONMENT)
+    .option("--from <environment>", "use the snapshots of this other environment", match(NAME, "prod"))
+    .option("--region <region>", "use the copies in this region", match("[a-z]{2}(-[a-z]+)+-\\d", "eu-west-1"))
+    .option("--profile <name>", "AWS profile that may read and copy them", nonEmpty)
+    .option(...CONFIG);
+}
+
+export function addVolumeCommands(program: Command): void {
+  addPlace(program.command("volumes"))
+    .description("list the EBS volumes and snapshots of PVCs")
+    .option("--json", "print JSON")
+    .addHelpText(
+      "after",
+      `
+Changes nothing, and needs no connection to the cluster.
+
+Examples:
+  npm run volumes -- prod
+  npm run volumes -- prod2 --from prod
+
+Exit codes:
+  0  listed
+  2  wrong usage or credentials`,
+    )
+    .action(async (environment: string, options: ListOptions) => {
+      await (require("./volumes") as typeof import("./volumes")).listVolumes(environment, options);
+      process.exitCode = ExitCode.passed;
+    });
+
+  addPlace(program.command("restore-volume"))
+    .description("create a PVC from its retained EBS volume or a snapshot")
+    .argument("<pvc>", "namespace and name, as in shop/data", match(`${NAME}/${NAME}`, "shop/data"))
+    .option(
+      "--source <id>",
+      "this volume or snapshot; with --profile, of any cluster",
+      match("(vol|snap)-[0-9a-f]+", "snap-0123456789abcdef0"),
+    )
+    .option("--as <name>", "give the new PVC another name", match(NAME, "data-restored"))
+    .option("--storage-class <name>", "if the PVC's was not the default", match(NAME, "encrypted"))
+    .option("--block", "if the PVC had volumeMode: Block")
+    .option("--yes", "do not ask")
+    .addHelpText(
+      "after",
+      `
+Uses the retained volume, or else the newest snapshot. Never overwrites a PVC.
+Shows what it will do, and asks once. After an interruption, run it again.
+
+Examples:
+  npm run restore-volume -- prod shop/data
+  npm run restore-volume -- prod2 shop/data --from prod --profile admin
+  npm run restore-volume -- prod2 shop/data --source vol-0123 --profile admin
+
+Exit codes:
+  0  done
+  1  started, but not finished: the last lines say why
+  2  nothing was changed`,
+    )
+    .action(async (environment: string, pvc: string, options: RestoreOptions) => {
+      process.exitCode = await (require("./volumes") as typeof import("./volumes")).restoreVolume(
+        environment,
+        pvc,
+        options,
+      );
+    });
+}

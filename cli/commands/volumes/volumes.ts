@@ -1,0 +1,49 @@
+/** Connects operations/volumes to stack files and the terminal. */
+import { visible } from "../../../config/read/visible-text";
+import { grouped } from "../../../model/grouped";
+import { requireCaller } from "../../../operations/aws-identity";
+import { planVolumeRestore, type RestoreVolumeOptions } from "../../../operations/volumes/restore";
+import { listVolumeSources, type VolumePlace, type VolumeSource } from "../../../operations/volumes/sources";
+import { loadEnvironment } from "../../lib/environment";
+import { type ConfigOption, selectionOf } from "../../lib/options";
+import { groupedTable, tell, withProgress } from "../../lib/terminal";
+import { type IncidentOptions, runProcedure } from "../incidents/procedure";
+
+export type ListOptions = ConfigOption & VolumePlace & { readonly json?: true };
+export type RestoreOptions = IncidentOptions & RestoreVolumeOptions;
+
+const COLUMNS = [
+  { title: "ID", width: 24 },
+  { title: "CREATED (UTC)", width: 18 },
+  { title: "GiB", width: 7 },
+  { title: "STATE", width: 11 },
+  { title: "ZONE", width: 20 },
+] as const;
+
+export async function listVolumes(environment: string, options: ListOptions): Promise<void> {
+  const { config } = loadEnvironment(selectionOf(environment, options));
+  const { from = config.environment, region = config.account.region, profile } = options;
+  await withProgress(requireCaller({ id: config.account.id, region, profile }));
+  const sources = await withProgress(listVolumeSources(config, options));
+  if (options.json) process.stdout.write(`${JSON.stringify(sources, null, 2)}\n`);
+  else if (sources.length === 0) tell(`${from} has no volumes or snapshots of PVCs in ${region}.`);
+  else {
+    const groups = grouped(sources, ({ pvc, persistentVolume }) =>
+      pvc === undefined ? "PVC unknown" : visible(`${pvc} (${persistentVolume})`),
+    );
+    process.stdout.write(
+      `${groupedTable(
+        COLUMNS,
+        [...groups].map(([title, rows]) => [title, rows.map(formatRow)]),
+      )}\n`,
+    );
+  }
+}
+
+function formatRow({ id, created, sizeGiB, state, zone = "" }: VolumeSource): readonly string[] {
+  return [id, created.toISOString().slice(0, 16).replace("T", " "), String(sizeGiB), state, zone];
+}
+
+export function restoreVolume(environment: string, pvc: string, options: RestoreOptions): Promise<number> {
+  return runProcedure("restore-volume", environment, options, (deployed) => planVolumeRestore(deployed, pvc, options));
+}

@@ -1,0 +1,173 @@
+/** The request for the network team: plain text of 80 columns without colors, to paste into a ticket. */
+import { parseCidr } from "../../../config/schema/cidr";
+import type { StackConfig } from "../../../config/schema/schema";
+import { SHAREABLE_TIERS, TIER_NAMES, TIERS } from "../../../config/schema/vpc-schema";
+import { getNodeDomain } from "../../../model/names";
+import { hasInterfaceEndpoints, listEndpointServices } from "../../../model/network/endpoints";
+import { ANY_CIDR, type RoutePlan, type SegmentName } from "../../../model/network/network";
+import { NETWORK_ACL_ENTRIES, type NetworkAclEntry, PATH_MTU_RULE } from "../../../model/network/network-acl";
+import { MOST_ENTRIES, planRequestedAcls } from "../../../model/network/requested-acls";
+import type { Plan } from "../../../model/plan";
+import { NARROW, wrapped } from "../../lib/terminal";
+import { TIER_TAG } from "../init/tier-tag";
+
+type Lines = readonly string[];
+
+/** `isProposal`: the subnets don't exist yet. */
+export function renderRequest(config: StackConfig, plan: Plan, isProposal: boolean): string {
+  const { account, network } = config;
+  const sections: readonly (readonly [string, Lines])[] = [
+    ["Subnets", describeSubnets(config, isProposal)],
+    ["Routes", describeRoutes(config, plan)],
+    ["VPC endpoints", describeEndpoints(config, plan)],
+    ["DNS", describeDns(config, plan)],
+    ["Network ACLs", describeAcls(config, plan)],
+    ...(isProposal ? [["Please send back", describeReply(config)] as const] : []),
+  ];
+  const lines = [
+    `Network request for the Kubernetes cluster ${plan.prefix}`,
+    "",
+    ...wrap(
+      `The cluster runs in account ${account.id}, in ${account.region}. It needs subnets in ${isProposal ? `one VPC, for example from ${network.vpcCidr}` : `${network.vpcId} (${network.vpcCidr})`}. If another account owns the VPC, please share them with ours through AWS RAM. We create security groups, network interfaces and load balancers in them, and change nothing else. Flow logs are yours to turn on.`,
+    ),
+    "",
+    ...wrap(
+      `Pods (${network.podCidr}) and services (${network.serviceCidr}) are an overlay, and need no routes. Please tell us if the cluster must reach hosts in these ranges.`,
+    ),
+    ...sections.flatMap(([title, body], index) => ["", `${index + 1}. ${title}`, "", ...body]),
+  ];
+  return `${lines.join("\n")}\n`;
+}
+
+function wrap(text: string, indent = ""): Lines {
+  return wrapped(text, NARROW - indent.length).map((line) => indent + line);
+}
+
+function align(rows: readonly Lines[], indent = "  "): Lines {
+  const measure = (column: number): number => Math.max(...rows.map((row) => row[column]?.length ?? 0));
+  return rows.map((row) => `${indent}${row.map((cell, column) => cell.padEnd(measure(column))).join("  ")}`.trimEnd());
+}
+
+function describeSubnets({ account, network: { subnets = [] } }: StackConfig, isProposal: boolean): Lines {
+  const tiers = TIER_NAMES.filter((tier) => subnets.some((subnet) => subnet.tier === tier));
+  const rows = tiers
+    .flatMap((tier) => subnets.filter((subnet) => subnet.tier === tier))
+    .map(({ tier, zone, cidr, id }) => [tier, zone, cidr, ...(isProposal ? [] : [id])]);
+  return [
+    ...align([["Tier", "Zone", "Range", ...(isProposal ? [] : ["ID"])], ...rows]),
+    "",
+    ...tiers.flatMap((tier) => wrap(`${tier} (/${TIERS[tier].smallest} or larger): ${TIERS[tier].purpose}`, "  ")),
+    "",
+    ...wrap(
+      [
+        "Nothing else may be in the control-plane and provisioning subnets: the nodes' firewalls trust their addresses.",
+        `Only ${SHAREABLE_TIERS.join(" and ")} may be the same subnet.`,
+        `All subnets${tiers.includes("public") ? " but the public ones" : ""} are private: no route to an internet gateway, and no auto-assigned public addresses.`,
+        `Zone names are those of account ${account.id}; in another account they may mean other zones.`,
+        ...(isProposal ? [`Please tag each subnet ${TIER_TAG}=<tier>.`] : []),
+      ].join(" "),
+    ),
+  ];
+}
+
+/** The provisioning subnets need what the management subnets need. */
+function nameTiers(segments: readonly SegmentName[]): string {
+  return [...new Set(segments)].flatMap((name) => (name === "management" ? [name, "provisioning"] : name)).join(", ");
+}
+
+function describeTarget({ cidr, target }: RoutePlan): string {
+  if (target.kind === "internet-gateway") return "an internet gateway";
+  return cidr === ANY_CIDR
+    ? "your way to the internet: NAT or transit gateway"
+    : "your gateway to it, and a route back";
+}
+
+function describeRoutes(config: StackConfig, { network }: Plan): Lines {
+  const groups = network.segments.flatMap(({ name }) => {
+    const { routes = [], s3Gateway } = network.routeTables.find(({ segment }) => segment === name) ?? {};
+    const rows = [
+      ...routes.map((route) => [route.cidr, describeTarget(route)]),
+      ...(s3Gateway ? [["S3", `the gateway endpoint${hasInterfaceEndpoints(config) ? "" : " (optional)"}`]] : []),
+    ];
+    return [`  ${nameTiers([name])}:`, ...(rows.length === 0 ? ["    only the local route"] : align(rows, "    "))];
+  });
+  const isIsolated = config.network.mode === "isolated";
+  return [
+    ...groups,
+    "",
+    ...wrap(
+      `A wider route that leads to the same place will do. ${isIsolated ? "The cluster needs no way to the internet." : `Nodes can't use an HTTP proxy. For a firewall that filters by name, "npx palisade images ${config.environment}" lists the hosts.`}`,
+    ),
+  ];
+}
+
+function describeEndpoints(config: StackConfig, { endpoints }: Plan): Lines {
+  const { endpointCidrs } = config.network;
+  const services = listEndpointServices(config).map(({ service }) => service);
+  const buckets = endpoints.s3.policy.Statement.flatMap(({ Resource = [] }) => Resource).map(
+    (arn) => /:::([^/]+)/.exec(arn)?.[1] ?? arn,
+  );
+  return [
+    ...(services.length === 0
+      ? wrap("No interface endpoints: calls to AWS take the default route.")
+      : [
+          ...wrap(
+            `Interface endpoints with private DNS, in ${endpointCidrs?.join(", ") ?? "the endpoints subnets"}. Their security groups must allow TCP 443 from the control-plane, provisioning, worker and management subnets.${endpointCidrs === undefined ? " If you have them in a central VPC, send us their ranges instead." : ""}`,
+          ),
+          ...services.map((service) => `  com.amazonaws.${config.account.region}.${service}`),
+        ]),
+    "",
+    ...wrap(
+      `${services.length === 0 ? "Optionally, a" : "A"} gateway endpoint for ${endpoints.s3.serviceName}. If it has a policy, that must allow these buckets:`,
+    ),
+    ...[...new Set(buckets)].map((bucket) => `  ${bucket}`),
+  ];
+}
+
+function describeDns({ account }: StackConfig, { dns }: Plan): Lines {
+  return wrap(
+    [
+      "Turn on enableDnsSupport and enableDnsHostnames.",
+      `The VPC must resolve ${dns.apiName} from`,
+      dns.hostedZoneId === undefined
+        ? `our private hosted zone ${dns.zone}. If account ${account.id} owns the VPC, we associate the zone ourselves. Otherwise we send you its ID, for you to associate it.`
+        : `our hosted zone ${dns.hostedZoneId}: please associate it with the VPC.`,
+      `Keep AWS' defaults in the DHCP options (AmazonProvidedDNS, domain name ${getNodeDomain(account.region)}) and`,
+      "in the subnets (hostname type ip-name). Forward other domains with Resolver rules.",
+    ].join(" "),
+  );
+}
+
+function describeEntries(title: string, peer: string, entries: readonly NetworkAclEntry[]): Lines {
+  const locate = ({ cidr }: NetworkAclEntry): number => parseCidr(cidr)?.first ?? 0;
+  const rows = entries
+    .toSorted((a, b) => locate(a) - locate(b) || a.protocol.localeCompare(b.protocol) || a.fromPort - b.fromPort)
+    .map(({ protocol, fromPort, toPort, cidr }) => [protocol, [...new Set([fromPort, toPort])].join("-"), cidr]);
+  const { protocol, icmpType, icmpCode, cidrBlock } = PATH_MTU_RULE;
+  const all = [...rows, [protocol, `${icmpType}/${icmpCode}`, cidrBlock]];
+  return [
+    ...align([[title, "Protocol", "Ports", peer], ...all.map((row, index) => [`${100 + 10 * index}`, ...row])], "    "),
+    ...(entries.length > MOST_ENTRIES ? [`    These exceed the default quota of ${NETWORK_ACL_ENTRIES} entries.`] : []),
+  ];
+}
+
+function describeAcls(config: StackConfig, { network, flows }: Plan): Lines {
+  return [
+    ...wrap(
+      "ACLs that allow everything will do: security groups and host firewalls filter. Stricter ones must allow these entries. Ports are the destination's. ICMP type 3, code 4 is for Path MTU Discovery. The subnets of your gateways and central endpoints must pass this traffic too.",
+    ),
+    ...planRequestedAcls(config, network, flows).flatMap(({ tiers, ingress, egress }) => [
+      "",
+      `  ${tiers.join(", ")}:`,
+      ...describeEntries("Inbound ", "Source", ingress),
+      ...describeEntries("Outbound", "Destination", egress),
+    ]),
+  ];
+}
+
+function describeReply({ environment }: StackConfig): Lines {
+  return [
+    ...wrap("The ID of the VPC, and the subnet IDs of each tier: AWS RAM doesn't share tags. We then run:"),
+    `  npx palisade init ${environment} --vpc <id> --subnets <tier>=<id>,<id> ...`,
+  ];
+}

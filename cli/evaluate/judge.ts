@@ -1,0 +1,253 @@
+/** Judges a recorded or exported stack with the rules of the policy pack, without Pulumi's engine, providers or network. */
+import { visible } from "../../config/read/visible-text";
+import { listAssumptions } from "../../policy/assumptions";
+import { RULES } from "../../policy/catalogue";
+import { updateDigests, warnOfEarlierDigests } from "../../policy/kubernetes/earlier-digests";
+import { isLowered, type Level, type Levels, levelOf, OWN_LEVELS } from "../../policy/levels";
+import { type Change, changesOf, type Given } from "../../policy/remediation";
+import { guarded, type Judgement, type Rule } from "../../policy/rule";
+import { viewStack } from "../../policy/stack/existing-vpc";
+import type { ResourceView, StackView } from "../../policy/stack/stack";
+import { isObject, type Properties, type Value } from "../../policy/stack/value";
+import { findStackFileAdvice } from "../../policy/stack-file-advice";
+import { NO_SUPPRESSIONS, type Suppressions, suppressionOf, suppressionRule } from "../../policy/suppressions";
+import type { PricedResource } from "../lib/cost/cost";
+import { findNotEvaluated } from "./not-evaluated";
+import { inputsView, outputsView, type StateResource } from "./state-view";
+import { type Finding, isAdvice, type RuleResult, type Verdict } from "./verdict";
+import { collectWarnings } from "./warnings";
+
+/** The part of `pulumi stack export` and state.json that rules read. */
+export interface State {
+  readonly deployment: { readonly resources: readonly StateResource[] };
+}
+
+/**
+ * `suppressions`: the accepted findings. Their file is judged too. `levels`: how strict each rule is in the environment.
+ */
+export function judge(
+  state: State,
+  rules: readonly Rule[] = RULES,
+  suppressions: Suppressions = NO_SUPPRESSIONS,
+  levels: Levels = OWN_LEVELS,
+): Verdict {
+  const correcting = rules.filter((rule) => levelOf(levels, rule) === "remediate");
+  const { corrected, inputs, stack } =
+    correcting.length === 0 ? viewsOf(state) : correctedViews(state, correcting, suppressions);
+  const current = updateDigests(suppressions, stack);
+  const assumptions = listAssumptions(stack);
+  const judgedBy = (rule: Rule) => {
+    const level = levelOf(levels, rule);
+    const judgements = level === "disabled" ? [] : judgementsOf(rule, inputs, stack);
+    const findings = findingsOf(rule, level, judgements, current, stack);
+    const remedied = correcting.includes(rule)
+      ? corrected.filter(isCorrectedBy(rule)).map(({ resource }) => resource.urn)
+      : [];
+    const isAssumed = assumptions.some(({ policies }) => policies.includes(rule.name));
+    const result = resultOf(rule, level, judgements, findings, isAssumed);
+    const needsNoSubject = rule.needsNoSubject === true;
+    return { needsNoSubject, findings, result: remedied.length === 0 ? result : { ...result, remedied } };
+  };
+  const judged = rules.map(judgedBy);
+  const found = judged.flatMap(({ findings }) => findings);
+  return verdictOf(
+    suppressions === NO_SUPPRESSIONS ? judged : [...judged, judgedBy(suppressionRule(suppressions))],
+    findNotEvaluated(stack, state.deployment.resources as readonly PricedResource[]),
+    assumptions,
+    [...collectWarnings(stack, current, found), ...warnOfEarlierDigests(suppressions, stack).map(visible)],
+  );
+}
+
+interface Views {
+  readonly corrected: readonly Corrected[];
+  readonly inputs: readonly ResourceView[];
+  readonly stack: StackView;
+}
+
+const views = new WeakMap<State, Views>();
+
+function viewsOf(state: State): Views {
+  const known = views.get(state) ?? correctedViews(state, [], NO_SUPPRESSIONS);
+  views.set(state, known);
+  return known;
+}
+
+/** The stack as rules see it. It is built once, because rules store results in it that others use. */
+export function stackOf(state: State): StackView {
+  return viewsOf(state).stack;
+}
+
+function correctedViews(
+  { deployment: { resources } }: State,
+  correcting: readonly Rule[],
+  suppressions: Suppressions,
+): Views {
+  const corrected = resources.map((resource) => remediated(inputsView(resource), correcting, suppressions));
+  const stack = viewStack(
+    resources.map((resource, index) => {
+      const view = outputsView(resource);
+      const changes = (corrected[index]?.remedies ?? []).flatMap((remedy) => remedy.changes);
+      return changes.length === 0 ? view : { ...view, props: withChanges(view.props, changes) };
+    }),
+  );
+  return { corrected, inputs: corrected.map(({ resource }) => resource), stack };
+}
+
+interface Corrected {
+  readonly resource: ResourceView;
+  readonly remedies: readonly { readonly policy: string; readonly changes: readonly Change[] }[];
+}
+
+const isCorrectedBy =
+  ({ name }: Rule) =>
+  ({ remedies }: Corrected) =>
+    remedies.some(({ policy }) => policy === name);
+
+/** Corrects a resource as the engine does before it judges: each rule gets the result of the rule before. */
+function remediated(resource: ResourceView, rules: readonly Rule[], suppressions: Suppressions): Corrected {
+  let corrected: Corrected = { resource, remedies: [] };
+  for (const rule of rules) {
+    const changes = changesOf(rule, corrected.resource, suppressions);
+    if (changes.length === 0) continue;
+    corrected = {
+      resource: { ...corrected.resource, props: withChanges(corrected.resource.props, changes) },
+      remedies: [...corrected.remedies, { policy: rule.name, changes }],
+    };
+  }
+  return corrected;
+}
+
+interface Judged {
+  readonly needsNoSubject: boolean;
+  readonly findings: readonly Finding[];
+  readonly result: RuleResult;
+}
+
+function verdictOf(
+  judged: readonly Judged[],
+  notEvaluated: Verdict["notEvaluated"],
+  assumptions: Verdict["assumptions"],
+  warnings: Verdict["warnings"],
+): Verdict {
+  const results = judged.map(({ result }) => result);
+  const holding = results.filter(({ lowered }) => lowered !== true);
+  const advice = holding.filter(isAdvice);
+  const count = (outcome: RuleResult["outcome"]) =>
+    holding.filter((result) => result.outcome === outcome && !advice.includes(result)).length;
+  return {
+    passed:
+      judged.some(({ needsNoSubject, result }) => !needsNoSubject && result.lowered !== true && result.checked > 0) &&
+      results.every(
+        ({ level, outcome }) => level !== "mandatory" || (outcome !== "fail" && outcome !== "inconclusive"),
+      ),
+    counts: {
+      rules: results.length,
+      pass: count("pass"),
+      fail: count("fail"),
+      inconclusive: count("inconclusive"),
+      advice: advice.length,
+      assumed: count("assumed"),
+      suppressed: count("suppressed"),
+      "not-applicable": count("not-applicable"),
+      disabled: count("disabled"),
+      lowered: results.length - holding.length,
+    },
+    rules: results,
+    findings: judged.flatMap(({ findings }) => findings),
+    notEvaluated,
+    assumptions,
+    warnings,
+  };
+}
+
+function judgementsOf(rule: Rule, inputs: readonly ResourceView[], stack: StackView): readonly Judgement[] {
+  if (rule.scope === "stack") return guarded(stack.resources[0]?.urn ?? "", () => rule.judge(stack));
+  return inputs
+    .filter(({ type }) => rule.types === undefined || rule.types.includes(type))
+    .flatMap((resource) => guarded(resource.urn, () => rule.judge(resource)));
+}
+
+const WORSE = { pass: 0, suppressed: 1, inconclusive: 2, fail: 3 } as const;
+
+function resultOf(
+  rule: Rule,
+  level: Level,
+  judgements: readonly Judgement[],
+  findings: readonly Finding[],
+  isAssumed: boolean,
+): RuleResult {
+  // A resource counts as the worst of its findings that nobody has accepted.
+  const byUrn = new Map<string, keyof typeof WORSE>(judgements.map(({ urn }) => [urn, "pass"]));
+  for (const { urn, outcome, suppression } of findings) {
+    const told = suppression === undefined ? outcome : "suppressed";
+    if (WORSE[told] > WORSE[byUrn.get(urn) ?? "pass"]) byUrn.set(urn, told);
+  }
+  const outcomes = [...byUrn.values()];
+  const count = (outcome: keyof typeof WORSE) => outcomes.filter((candidate) => candidate === outcome).length;
+  const worst = outcomes.toSorted((a, b) => WORSE[b] - WORSE[a])[0];
+  const found = isAssumed && (worst ?? "pass") === "pass" ? "assumed" : (worst ?? "not-applicable");
+  return {
+    id: rule.id,
+    policy: rule.name,
+    statement: rule.statement,
+    level: stopping(level),
+    outcome: level === "disabled" ? level : found,
+    ...(level === "advisory" && isLowered(rule, level) ? { lowered: true } : {}),
+    checked: outcomes.length,
+    passed: isAssumed ? 0 : count("pass"),
+    failed: count("fail"),
+    inconclusive: count("inconclusive"),
+    suppressed: count("suppressed"),
+  };
+}
+
+/** What a failure means for a deployment. At the level "remediate" it stops the deployment too, if the resource can't be corrected. */
+function stopping(level: Level): RuleResult["level"] {
+  return level === "mandatory" || level === "remediate" ? "mandatory" : "advisory";
+}
+
+function findingsOf(
+  { id, name: policy, severity, remediation: general }: Rule,
+  level: Level,
+  judgements: readonly Judgement[],
+  suppressions: Suppressions,
+  stack: StackView,
+): readonly Finding[] {
+  return judgements.flatMap(({ urn, outcome, message, digest }) => {
+    if (outcome === "pass") return [];
+    const accepted = suppressionOf(suppressions, { id, policy, urn, digest, severity }, stack);
+    const remediation = findStackFileAdvice(policy, urn) ?? general;
+    const finding = {
+      id,
+      policy,
+      severity,
+      level: stopping(level),
+      outcome,
+      urn,
+      message,
+      remediation,
+      ...(digest && { digest }),
+    };
+    if (accepted === undefined) return [finding];
+    const { reason, owner, expires } = accepted;
+    return [{ ...finding, suppression: { reason, owner, ...(expires && { expires }) } }];
+  });
+}
+
+/** Applies changes to a resource's properties. */
+function withChanges(props: Properties, changes: readonly Change[]): Properties {
+  return changes.reduce((corrected, { path, value }) => asObject(changed(corrected, path, value)), props);
+}
+
+function changed(here: Value | undefined, [key, ...rest]: readonly (string | number)[], value: Given): Value {
+  if (key === undefined) return value;
+  if (Array.isArray(here)) {
+    return (here as readonly Value[]).map((item, index) => (index === key ? changed(item, rest, value) : item));
+  }
+  const object = asObject(here);
+  return Object.fromEntries<Value>([...Object.entries(object), [String(key), changed(object[key], rest, value)]]);
+}
+
+function asObject(value: Value | undefined): Properties {
+  return isObject(value) ? value : {};
+}

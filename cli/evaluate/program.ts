@@ -1,0 +1,93 @@
+/** Records the resources of the program that `pulumi up` runs, and reads its machine configurations. */
+import { gunzipSync } from "node:zlib";
+import { parseAllDocuments } from "yaml";
+import { SECRET_PLACEHOLDER } from "../../config/read/secret-values";
+import type { StackFile } from "../../config/read/stack-file";
+import { defined } from "../../model/defined";
+import { renderDocuments } from "../../model/user-data";
+import { renderBundle } from "../../pki/bundle-yaml";
+import { newBundle } from "../../pki/new-bundle";
+import { programFile, projectName } from "../lib/project";
+import type { Deployment, PropertyMap, PropertyValue } from "../offline/deployment";
+import type { RecordedStack, RecordOptions } from "../offline/recorder";
+import { inClear } from "../offline/secret-marks";
+import type { ThrowAwayKeys } from "../offline/throw-away-keys";
+
+const BUNDLE = "palisade:secretsBundle";
+const TALOS_AUTHORITY = "palisade:talosAuthority";
+const BUNDLE_IDENTITY = "palisade:secretsBundleIdentity";
+
+/** Works only once in a process, because Node runs a module only when it is first loaded. */
+export async function recordProgram(
+  stackFile: StackFile,
+  ids: RecordOptions["ids"] = "recorded",
+  keys?: ThrowAwayKeys,
+  sources?: string,
+): Promise<RecordedStack> {
+  // Pulumi's SDK takes longer to load than the policies take to run, and a command that reads a state doesn't need it.
+  const { record } = require("../offline/recorder") as typeof import("../offline/recorder");
+  const program = programFile();
+  const { values, secretKeys } = await withReadableBundle(stackFile);
+  return await record(
+    {
+      project: projectName(),
+      stack: stackFile.environment,
+      config: values,
+      secretKeys,
+      ids,
+      ...defined({ keys, sources }),
+    },
+    () => require(program),
+  );
+}
+
+const withoutIds = new WeakMap<StackFile, Promise<RecordedStack>>();
+
+/** One recording for all parts of a command that need no ids. It creates no keys. */
+export function recordWithoutIds(stackFile: StackFile): Promise<RecordedStack> {
+  const recording = withoutIds.get(stackFile) ?? recordProgram(stackFile, "unknown");
+  withoutIds.set(stackFile, recording);
+  return recording;
+}
+
+/** An imported secrets bundle can't be decrypted here. This puts a new, plain one in its place, which needs no identity and no other CA. */
+export async function withReadableBundle(stackFile: StackFile): Promise<Pick<StackFile, "values" | "secretKeys">> {
+  const isImported = stackFile.values[BUNDLE] === SECRET_PLACEHOLDER;
+  const isKept = (key: string) => key !== TALOS_AUTHORITY && !(isImported && key === BUNDLE_IDENTITY);
+  const values = Object.fromEntries(Object.entries(stackFile.values).filter(([key]) => isKept(key)));
+  return {
+    values: isImported ? { ...values, [BUNDLE]: renderBundle(await newBundle(new Date())) } : values,
+    secretKeys: stackFile.secretKeys.filter(isKept),
+  };
+}
+
+const SECRET_VERSION = "aws:secretsmanager/secretVersion:SecretVersion";
+const LAUNCH_TEMPLATE = "aws:ec2/launchTemplate:LaunchTemplate";
+
+const NOTICE = "# From a preview, with throw-away secrets: only for reading. Never apply it to a node.\n";
+
+/** The machine configurations that the program puts into Secrets Manager and into user data, as YAML by name. Their secrets were made for this run. */
+export function recordedConfigs({ deployment }: Deployment): Readonly<Record<string, string>> {
+  const configs: Record<string, string> = {};
+  for (const { type, urn, inputs } of deployment.resources) {
+    const identity = type === SECRET_VERSION ? /-machine-config-([a-z])$/.exec(urn)?.[1] : undefined;
+    if (identity !== undefined) configs[`control-plane-${identity}`] = textOf(inputs["secretString"]);
+    const pool = type === LAUNCH_TEMPLATE ? (inputs["tags"] as PropertyMap)["palisade:pool"] : undefined;
+    if (typeof pool === "string") {
+      configs[`worker-${pool}`] ??= formatUserData(textOf(inputs["userData"]));
+    }
+  }
+  return Object.fromEntries(Object.entries(configs).map(([name, text]) => [name, NOTICE + text]));
+}
+
+/** User data is compact JSON. */
+function formatUserData(userData: string): string {
+  const documents = parseAllDocuments(gunzipSync(Buffer.from(userData, "base64")).toString("utf8"));
+  return renderDocuments(documents.map((document) => document.toJS() as object));
+}
+
+function textOf(value: PropertyValue | undefined): string {
+  const text = inClear(value ?? null);
+  if (typeof text !== "string") throw new Error("a machine configuration in the recorded program is not text");
+  return text;
+}

@@ -1,0 +1,68 @@
+/** The result of judging a stack. */
+import type { Assumption } from "../../policy/assumptions";
+import type { Outcome, RuleFacts } from "../../policy/rule";
+import type { NotEvaluated } from "./not-evaluated";
+
+export interface Finding {
+  readonly id: RuleFacts["id"];
+  /** Name of the policy. */
+  readonly policy: string;
+  readonly severity: RuleFacts["severity"];
+  readonly level: RuleFacts["level"];
+  readonly outcome: Exclude<Outcome, "pass">;
+  readonly urn: string;
+  readonly message: string;
+  readonly remediation: string;
+  /** What a suppression of this finding must name. */
+  readonly digest?: string;
+  /** Somebody has accepted the finding for some time. Until then it is open, and fails nothing. */
+  readonly suppression?: FindingSuppression;
+}
+
+export interface FindingSuppression {
+  readonly reason: string;
+  readonly owner: string;
+  /** The last day, "YYYY-MM-DD" in UTC. Missing if the resource is declared public, which does not expire. */
+  readonly expires?: string;
+}
+
+export interface RuleResult {
+  readonly id: RuleFacts["id"];
+  readonly policy: string;
+  readonly statement: string;
+  /** The rule's level in this environment. "advisory" for a disabled rule. */
+  readonly level: RuleFacts["level"];
+  /**
+   * `suppressed`: the rule didn't pass, but all its findings are accepted. `not-applicable`: the stack has nothing that the rule applies to. `disabled`: the rule
+   * is switched off in this environment, and checked nothing. `assumed`: it found nothing, but depends on a network that others manage.
+   */
+  readonly outcome: Outcome | "assumed" | "suppressed" | "not-applicable" | "disabled";
+  /** The rule would be mandatory, but is only advice in this environment. It then counts as lowered, whatever its outcome. */
+  readonly lowered?: true;
+  /** How many resources the rule checked, and how many had each result. */
+  readonly checked: number;
+  readonly passed: number;
+  readonly failed: number;
+  readonly inconclusive: number;
+  readonly suppressed: number;
+  /** URNs of resources that a deployment would correct before it creates them (level `remediate`). They are judged as corrected. */
+  readonly remedied?: readonly string[];
+}
+
+export interface Verdict {
+  /** True if no mandatory rule failed or was inconclusive, except for accepted findings, and at least one rule found resources to check. */
+  readonly passed: boolean;
+  /** How many rules had each result. `rules` is their sum. `fail` and `inconclusive` only count rules that fail the stack; the others count as `advice`. */
+  readonly counts: Readonly<Record<RuleResult["outcome"] | "advice" | "lowered" | "rules", number>>;
+  readonly rules: readonly RuleResult[];
+  readonly findings: readonly Finding[];
+  readonly notEvaluated: NotEvaluated;
+  readonly assumptions: readonly Assumption[];
+  /** About the stack file, the program and the suppressions, as plain text. They fail nothing. */
+  readonly warnings: readonly string[];
+}
+
+/** Whether a rule has findings that are only advice. */
+export function isAdvice({ level, outcome }: RuleResult): boolean {
+  return level === "advisory" && (outcome === "fail" || outcome === "inconclusive");
+}

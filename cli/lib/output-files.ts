@@ -1,0 +1,166 @@
+/** Writes the files of a preview to `.palisade/<environment>/`, which git ignores, and files that an option names. */
+import {
+  chmodSync,
+  closeSync,
+  constants,
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
+import { dirname, join } from "node:path";
+import { visible } from "../../config/read/visible-text";
+import { ExpectedError } from "./exit";
+import { callersPath } from "./root";
+import { rememberWritten } from "./run-command";
+import { codeOf, isRunning, PRIVATE_FILE, PRIVATE_FOLDER, WRITE_FIXES } from "./system";
+
+const FOLDER = ".palisade";
+
+export interface OutputFiles {
+  readonly "state.json": unknown;
+  readonly "plan.json": unknown;
+  readonly "preview.json": unknown;
+  /** YAML for `machine/`, by name. It has throw-away secrets, so only its owner can read it. */
+  readonly machine: Readonly<Record<string, string>>;
+}
+
+/**
+ * Writes all files or none. They are written to a folder beside the target, which replaces the target at the end, without an await, so that no signal can end
+ * the process in between. Also cleans up after killed processes. Returns the folder. Throws ExpectedError if the system refuses.
+ */
+export function writeOutputFiles(root: string, environment: string, files: OutputFiles): string {
+  const parent = join(root, FOLDER);
+  const target = join(parent, environment);
+  const fresh = join(parent, `.${environment}.${process.pid}.new`);
+  try {
+    mkdirSync(parent, { recursive: true });
+    clearLeftovers(parent, environment, target);
+    mkdirSync(fresh);
+    const { machine, ...json } = files;
+    for (const [name, content] of Object.entries(json)) {
+      writeFileSync(join(fresh, name), `${JSON.stringify(content, null, 2)}\n`);
+    }
+    mkdirSync(join(fresh, "machine"), { mode: PRIVATE_FOLDER });
+    for (const [name, text] of Object.entries(machine)) {
+      writeFileSync(join(fresh, "machine", `${name}.yaml`), text, { mode: PRIVATE_FILE });
+    }
+    replace(target, fresh, join(parent, `.${environment}.${process.pid}.old`));
+  } catch (error) {
+    discard(fresh);
+    throw refused(`${FOLDER}/${environment}:`, error, "check the folder");
+  }
+  rememberWritten(target);
+  return target;
+}
+
+/**
+ * Writes a file completely or not at all, and replaces an existing one. `option`: the option that names it. Creates missing folders and follows links. Throws
+ * ExpectedError if the system refuses.
+ */
+export function writeOutputFile(option: string, file: string, text: string): void {
+  const named = callersPath(file);
+  let fresh: string | undefined;
+  try {
+    const former = statSync(named, { throwIfNoEntry: false });
+    if (former?.isFile() ?? !isLink(named)) {
+      const target = former === undefined ? named : realpathSync(named);
+      makeFolders(dirname(target));
+      fresh = `${target}.${process.pid}.new`;
+      writeFileSync(fresh, text);
+      if (former !== undefined) ignoring(["EPERM", "ENOTSUP"], () => chmodSync(`${fresh}`, former.mode));
+      renameSync(fresh, target);
+    } else writeInto(named, text, former?.isFIFO() === true);
+  } catch (error) {
+    if (fresh !== undefined) discard(fresh);
+    throw refused(`${option}: ${visible(file)}`, error, "name a file in a folder that you can write to");
+  }
+  rememberWritten(file);
+}
+
+function isLink(path: string): boolean {
+  return lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() === true;
+}
+
+/** For pipes, devices, and links to a missing file, which a rename would replace. */
+function writeInto(path: string, text: string, isPipe: boolean): void {
+  // Opening a pipe without a reader would block, and no signal could end that. With O_NONBLOCK the system refuses instead.
+  const reader = isPipe ? openSync(path, constants.O_WRONLY | constants.O_NONBLOCK) : undefined;
+  try {
+    writeFileSync(path, text);
+  } finally {
+    if (reader !== undefined) closeSync(reader);
+  }
+}
+
+/** Creates one folder at a time. With `recursive`, Node would loop forever if an existing folder can't have subfolders, as in /proc. */
+function makeFolders(folder: string): void {
+  if (existsSync(folder)) return;
+  makeFolders(dirname(folder));
+  ignoring(["EEXIST"], () => mkdirSync(folder));
+}
+
+/** Removes what a failure left behind. If that fails too, the first error is still the one to report. */
+function discard(path: string): void {
+  try {
+    rmSync(path, { recursive: true, force: true });
+  } catch (error) {
+    if (codeOf(error) === undefined) throw error;
+  }
+}
+
+function refused(name: string, error: unknown, otherwise: string): unknown {
+  const code = codeOf(error);
+  if (code === undefined) return error;
+  return new ExpectedError(
+    `${name} cannot be written (${code}); ${FIXES[code] ?? otherwise}, and run the command again`,
+  );
+}
+
+const FIXES: Readonly<Record<string, string>> = {
+  ...WRITE_FIXES,
+  EEXIST: "remove the file that is in the folder's place",
+  ENOTDIR: "remove the file that is in the folder's place",
+  ENXIO: "first start the program that reads the pipe",
+};
+
+/** Another preview of the same environment may put its own folder there in the meantime. Then this one replaces it. */
+function replace(target: string, fresh: string, former: string): void {
+  const ATTEMPTS = 100;
+  for (let attempt = 1; ; attempt++) {
+    ignoring(["ENOENT"], () => renameSync(target, former));
+    try {
+      renameSync(fresh, target);
+      return;
+    } catch (error) {
+      if (attempt === ATTEMPTS || !["ENOTEMPTY", "EEXIST"].includes(codeOf(error) ?? "")) throw error;
+    } finally {
+      rmSync(former, { recursive: true, force: true });
+    }
+  }
+}
+
+/** Removes the folders of processes that have ended. If they left no preview in place, the previous one is restored. */
+function clearLeftovers(parent: string, environment: string, target: string): void {
+  for (const name of readdirSync(parent)) {
+    const [, pid, kind] = new RegExp(`^\\.${environment}\\.(\\d+)\\.(new|old)$`).exec(name) ?? [];
+    if (pid === undefined || isRunning(Number(pid))) continue;
+    const leftover = join(parent, name);
+    if (kind === "old" && !existsSync(target)) ignoring(["ENOTEMPTY", "EEXIST"], () => renameSync(leftover, target));
+    rmSync(leftover, { recursive: true, force: true });
+  }
+}
+
+function ignoring(codes: readonly string[], work: () => void): void {
+  try {
+    work();
+  } catch (error) {
+    if (!codes.includes(codeOf(error) ?? "")) throw error;
+  }
+}

@@ -1,0 +1,99 @@
+/** Prints the network as tables: segments with their subnets and their way out, and the nodes. */
+
+import { grouped } from "../../../model/grouped";
+import { mergeCidrs } from "../../../model/network/cidr";
+import type { NetworkPlan, RouteTarget, SegmentPlan } from "../../../model/network/network";
+import type { WorkerGroupPlan } from "../../../model/nodes";
+import type { Plan } from "../../../model/plan";
+import { table } from "../terminal";
+
+type Tier = Pick<SegmentPlan, "cidrs" | "subnets"> & { readonly name: string };
+
+/** In an existing VPC the provisioning subnets are a tier of their own, and a tier has no block beyond its subnets. */
+export function listTiers({ vpcId, segments, provisioning }: NetworkPlan): readonly Tier[] {
+  if (vpcId === undefined) return segments;
+  return [...segments, { name: "provisioning", ...provisioning }].map(({ name, subnets }) => ({
+    name,
+    subnets,
+    cidrs: mergeCidrs(subnets.map(({ cidr }) => cidr)),
+  }));
+}
+
+export function renderNetwork(plan: Plan): string {
+  const { network } = plan;
+  const isExisting = network.vpcId !== undefined;
+  const rows = listTiers(network).flatMap((segment) =>
+    segment.subnets.map((subnet, index) => [
+      index === 0 ? segment.name : "",
+      subnet.id ?? (index === 0 ? segment.cidrs.join(", ") : ""),
+      isExisting ? subnet.zoneKey : subnet.zone,
+      subnet.cidr,
+      wayOut(network, subnet.segment, subnet.zoneKey),
+    ]),
+  );
+  return table(
+    [
+      { title: "SEGMENT", width: 15 },
+      isExisting ? { title: "ID", width: 26 } : { title: "BLOCK", width: 19 },
+      { title: "ZONE", width: isExisting ? 6 : 17 },
+      { title: "SUBNET", width: 19 },
+      { title: "WAY OUT", width: isExisting ? 14 : 10 },
+    ],
+    rows,
+  );
+}
+
+export function renderNodes(plan: Plan): string {
+  const controlPlanes = plan.controlPlane.nodes.map((node) => [
+    `control-plane ${node.identity}`,
+    node.zone,
+    plan.controlPlane.instanceType,
+    node.address,
+  ]);
+  return table(
+    [
+      { title: "NODES", width: 28 },
+      { title: "ZONE", width: 16 },
+      { title: "TYPE", width: 19 },
+      { title: "ADDRESS OR SIZE", width: 17 },
+    ],
+    [...controlPlanes, ...pools(plan.workers)],
+  );
+}
+
+/** One row for each pool, which has a group in each zone. */
+function pools(groups: readonly WorkerGroupPlan[]): readonly (readonly string[])[] {
+  return [...grouped(groups, ({ pool }) => pool)].map(([pool, own]) => {
+    const total = (key: "min" | "size" | "max") => own.reduce((sum, group) => sum + group[key], 0);
+    return [
+      `worker ${pool}`,
+      own.map(({ zoneKey }) => zoneKey).join(", "),
+      own[0]?.instanceType ?? "",
+      `${total("size")} (${total("min")} to ${total("max")})`,
+    ];
+  });
+}
+
+/** The default route of a subnet: "internet", "NAT a", "transit" or "none". */
+export function wayOut({ routeTables, vpcId }: NetworkPlan, segment: string, zoneKey: string): string {
+  const routed = routeTables.find((candidate) => candidate.segment === segment && candidate.zoneKeys.includes(zoneKey));
+  const byDefault = routed?.routes.find((route) => route.cidr === "0.0.0.0/0");
+  if (byDefault !== undefined) return targetName(byDefault.target);
+  // The owner of an existing VPC may have one anyway.
+  return vpcId === undefined ? "none" : "none needed";
+}
+
+function targetName(target: RouteTarget): string {
+  switch (target.kind) {
+    case "internet-gateway":
+      return "internet";
+    case "nat-gateway":
+      return `NAT ${target.zoneKey}`;
+    case "transit-gateway":
+      return "transit";
+    case "existing":
+      return "the VPC's own";
+    case "peering":
+      return "peering";
+  }
+}

@@ -1,0 +1,75 @@
+/** Prints possible connections, and the path of a packet through the network. */
+
+import { grouped } from "../../../model/grouped";
+import { listAssumptions } from "../../../policy/assumptions";
+import type { Proof } from "../../../policy/reachability/proof";
+import { type Step, stepText } from "../../../policy/reachability/survey";
+import { trafficText } from "../../../policy/reachability/traffic";
+import type { ReachableFlow } from "../../commands/reach/flows";
+import { groupedTable, heading, paint, WIDTH, wrapped } from "../terminal";
+
+/** For a preview: whether the network matches the port matrix, and each difference. */
+export function renderProof({ network, matrix, differences, pairs }: Proof): string {
+  const asked = `${pairs.length} pairs checked, using only the resources`;
+  if (matrix === undefined)
+    return `${heading("Reachability")}\nnot compared with a port matrix, because the stack has none`;
+  const verdict =
+    differences.length === 0
+      ? listAssumptions(network.stack).length === 0
+        ? paint.green("exactly as in the port matrix")
+        : paint.yellow("assumed to match the port matrix")
+      : paint.red(`${differences.length} differences from the port matrix`);
+  return [
+    heading("Reachability"),
+    `${verdict} (${asked})`,
+    ...differences.flatMap(({ kind, certain, from, to, traffic }) =>
+      indented(`${certain ? kind : `perhaps ${kind}`}: ${from} to ${to}, ${trafficText(traffic)}`),
+    ),
+  ].join("\n");
+}
+
+function indented(text: string, by = 2): readonly string[] {
+  return wrapped(text, WIDTH - by).map((line) => `${" ".repeat(by)}${line}`);
+}
+
+/** The possible connections by destination, with a row for each port and path. */
+export function renderFlows(flows: readonly ReachableFlow[]): string {
+  const portOf = ({ protocol, ports, certain, assumed }: ReachableFlow) =>
+    `  ${ports === "" ? protocol : `${ports}/${protocol}`}${certain ? "" : " ?"}${assumed ? " *" : ""}`;
+  const rows = (own: readonly ReachableFlow[]) =>
+    [...grouped(own, (flow) => `${portOf(flow)}\n${flow.via.join(", ")}`)].map(([key, same]) => {
+      const [port = "", via = ""] = key.split("\n");
+      return [port, same.map(({ from }) => from).join(", "), via];
+    });
+  return groupedTable(
+    [
+      { title: "  PORT", width: 19 },
+      { title: "FROM", width: 31, grows: true },
+      { title: "BY", width: 30, grows: true },
+    ],
+    [...grouped(flows, ({ to }) => to)]
+      .toSorted(([a], [b]) => (a < b ? -1 : 1))
+      .map(([to, own]) => [`to ${to}`, rows(own)]),
+  );
+}
+
+const STATES: Readonly<Record<Step["state"], (text: string) => string>> = {
+  open: paint.green,
+  assumed: paint.yellow,
+  closed: paint.red,
+  undecided: paint.yellow,
+};
+
+/** The steps of a path, each with the resource that decides it. */
+export function renderSteps(steps: readonly Step[]): string {
+  return steps
+    .map((step) => {
+      const [first = "", ...more] = wrapped(stepText(step), WIDTH - 11);
+      const lines = [
+        `${STATES[step.state](step.state.padEnd(9))}  ${first}`,
+        ...more.map((line) => `${" ".repeat(11)}${line}`),
+      ];
+      return lines.join("\n");
+    })
+    .join("\n");
+}

@@ -1,0 +1,144 @@
+/** Prints the verdict: a table of the rules, and the findings below it. */
+import { visible } from "../../../config/read/visible-text";
+import { grouped } from "../../../model/grouped";
+import { describeAssumptions } from "../../../policy/assumptions";
+import { failing, tallyOf, tallyText } from "../../commands/gate/report";
+import { describeNotEvaluated } from "../../evaluate/not-evaluated";
+import { type Finding, isAdvice, type RuleResult, type Verdict } from "../../evaluate/verdict";
+import { resourceName, typeOf } from "../exported-state";
+import { paint, table, WIDTH, wrapped } from "../terminal";
+import { type AlikeFindings, alikeFindings, firstNames, worstFirst } from "./findings";
+
+const OUTCOMES: Readonly<Record<RuleResult["outcome"], string>> = {
+  pass: "passed",
+  fail: "FAILED",
+  inconclusive: "UNDECIDED",
+  assumed: "assumed",
+  suppressed: "suppressed",
+  "not-applicable": "n/a",
+  disabled: "disabled",
+};
+
+const QUIET: ReadonlySet<RuleResult["outcome"]> = new Set(["pass", "not-applicable", "disabled"]);
+
+/** The gate leaves out the rules that passed or had nothing to judge; their number stands in the last line. */
+export function renderVerdict(verdict: Verdict, rules: "all" | "with-findings"): string {
+  const shown = rules === "all" ? verdict.rules : verdict.rules.filter((rule) => !QUIET.has(rule.outcome));
+  const rows = shown.map((rule) => [
+    rule.id,
+    rule.statement,
+    String(rule.checked),
+    rule.lowered === true ? "lowered" : isAdvice(rule) ? "advice" : OUTCOMES[rule.outcome],
+  ]);
+  const results = table(
+    [
+      { title: "ITEM", width: 8 },
+      { title: "POLICY", width: 51, grows: true },
+      { title: "CHECKED", width: 9 },
+      { title: "RESULT", width: 12 },
+    ],
+    rows,
+  );
+  const findings = alikeFindings(worstFirst(failing(verdict))).map(renderFindings);
+  const open = renderOpen(verdict.findings.filter(({ suppression }) => suppression !== undefined));
+  const advice = verdict.rules.filter(isAdvice).map((rule) => renderAdvice(rule, verdict.findings));
+  const remedied = verdict.rules.flatMap((rule) => (rule.remedied === undefined ? [] : [renderRemedied(rule)]));
+  const details = [
+    ...renderAssumptions(verdict.assumptions),
+    ...renderNotEvaluated(verdict),
+    ...verdict.warnings.map(renderWarning),
+    ...advice,
+    ...remedied,
+    ...open,
+    ...findings,
+  ];
+  return [...(shown.length === 0 ? [] : [results]), ...details].join("\n\n");
+}
+
+function renderWarning(warning: string): string {
+  return [paint.yellow("warning"), ...indented(warning.split(" "))].join("\n");
+}
+
+function renderAssumptions(assumptions: Verdict["assumptions"]): readonly string[] {
+  const lines = describeAssumptions(assumptions).flatMap((text) =>
+    wrapped(visible(text), WIDTH - 4).map((line, index) => `${index === 0 ? "  - " : "    "}${line}`),
+  );
+  return lines.length === 0 ? [] : [[paint.yellow("Assumed, not checked"), ...lines].join("\n")];
+}
+
+function renderNotEvaluated({ notEvaluated }: Verdict): readonly string[] {
+  const lines = describeNotEvaluated(notEvaluated).flatMap((text) => indented(visible(text).split(" ")));
+  return lines.length === 0 ? [] : [[paint.bold("Not evaluated"), ...lines].join("\n")];
+}
+
+/** Prints a rule's advice once for all its resources. preview.json has each finding. */
+function renderAdvice({ id, policy }: RuleResult, findings: readonly Finding[]): string {
+  const about = findings.filter((finding) => finding.policy === policy);
+  return [
+    `${paint.bold(id)} ${policy}: ${paint.yellow("advice")}`,
+    ...namesIn(about.map(({ urn }) => urn)),
+    ...indented((about[0]?.remediation ?? "").split(" ")).map((line) => paint.dim(line)),
+  ].join("\n");
+}
+
+function renderRemedied({ id, policy, remedied = [] }: RuleResult): string {
+  const what = paint.yellow("corrected before it is created");
+  return [`${paint.bold(id)} ${policy}: ${what}`, ...namesIn(remedied)].join("\n");
+}
+
+/** The names of the resources, each once, with commas between them. */
+function namesIn(urns: readonly string[]): readonly string[] {
+  const names = [...new Set(urns.map(resourceName))];
+  return indented(names.map((name, index) => (index < names.length - 1 ? `${name},` : name)));
+}
+
+/** Wraps words to the terminal's width, indented by two columns. */
+function indented(words: readonly string[]): readonly string[] {
+  const lines: string[] = [];
+  for (const word of words) {
+    const last = lines.at(-1);
+    if (last !== undefined && last.length + 1 + word.length <= WIDTH) lines[lines.length - 1] = `${last} ${word}`;
+    else lines.push(`  ${word}`);
+  }
+  return lines;
+}
+
+/** Prints a finding once for all its resources. The JSON formats have each of them. */
+function renderFindings({ first, findings, what, names }: AlikeFindings): string {
+  const { id, policy, outcome, urn, message, remediation } = first;
+  const verb = outcome === "fail" ? paint.red("failed") : paint.yellow("could not be decided");
+  const about =
+    findings.length === 1
+      ? [`${resourceName(urn)} (${typeOf(urn)})`, message]
+      : [`${names.length} resources: ${firstNames(names)}`, what];
+  return [
+    `${paint.bold(id)} ${policy}: ${verb}`,
+    ...about.flatMap((text) => indented(text.split(" "))),
+    ...indented(remediation.split(" ")).map((line) => paint.dim(line)),
+  ].join("\n");
+}
+
+/** Prints the accepted findings, grouped by reason. They have not passed. */
+function renderOpen(findings: readonly Finding[]): readonly string[] {
+  const byReason = grouped(findings, ({ suppression }) => JSON.stringify(suppression));
+  return [...byReason.values()].map((same) => {
+    const { reason = "", owner = "", expires } = same[0]?.suppression ?? {};
+    const ids = [...new Set(same.map(({ id }) => id))].join(", ");
+    return [
+      `${paint.yellow("suppressed")} ${expires === undefined ? "permanently" : `until ${expires}`} by ${owner}: ${same.length} ${same.length === 1 ? "finding" : "findings"}`,
+      ...indented(`${ids}:`.split(" ")).map((line) => paint.bold(line)),
+      ...indented(reason.split(/\s+/)).map((line) => paint.dim(line)),
+    ].join("\n");
+  });
+}
+
+/** The last line: whether the stack passed, and how many rules had each result. */
+export function verdictLine(environment: string, { passed, counts }: Verdict, disposable: boolean): string {
+  const counted = [...tallyText(tallyOf({ counts })), ...(disposable ? ["disposable: nothing is protected"] : [])].join(
+    ", ",
+  );
+  const line = `${passed ? "PASSED" : "FAILED"} ${environment}: ${counted}`;
+  // Colours are added after wrapping, because their characters have no width.
+  const [first = "", ...more] = indented(line.split(" ")).map((text, index) => (index === 0 ? text.trim() : text));
+  return [first.replace(/^[A-Z]+/, passed ? paint.green : paint.red), ...more].join("\n");
+}

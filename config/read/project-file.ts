@@ -1,0 +1,142 @@
+/** Reads `Pulumi.yaml` as the Pulumi CLI does (`LoadProject` in its Go SDK), for commands that run without the CLI. */
+import { existsSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { parse, YAMLError } from "yaml";
+import { ConfigError, type Problem } from "../error";
+import { readFileText } from "./file-text";
+import { NAMESPACE } from "./namespace";
+import { isObject } from "./schema-walk";
+import { render, renderName } from "./secret-text";
+import { normalizeLineEnds, readStackYaml, syntaxProblems } from "./stack-yaml";
+
+export const PROJECT_FILE = "Pulumi.yaml";
+
+export interface Project {
+  /** Part of every URN, and the namespace of keys that have none. */
+  readonly name: string;
+  readonly main: string;
+  /** Where the CLI looks for stack files, relative to the project's folder. */
+  readonly stackConfigDir: string;
+  /** In the order in which the CLI applies them. */
+  readonly settings: readonly ProjectSetting[];
+}
+
+/** A value for all stacks. */
+export interface ProjectSetting {
+  /** With its namespace. It may be a path, as in `palisade:encryption.wireGuard`. */
+  readonly key: string;
+  readonly value: unknown;
+  /** Parts of the value that the CLI may read differently. They count only in a stack that gets it. */
+  readonly problems: readonly Problem[];
+}
+
+export const DEFAULT_PROJECT: Project = { name: NAMESPACE, main: ".", stackConfigDir: ".", settings: [] };
+
+const ATTRIBUTES = ["value", "default", "type", "items", "description", "secret"];
+/** The runtimes that run `main` as JavaScript or TypeScript. */
+const RUNTIMES: readonly unknown[] = ["nodejs", "bun"];
+
+/** Keys without a namespace belong to the project. Pulumi also accepts `aws:config:region` for `aws:region`. */
+export function qualifyKey(name: string, project: string): string {
+  return name.includes(":") ? name.replace(/^([^:]+):config:/, "$1:") : `${project}:${name}`;
+}
+
+/** Throws ConfigError if the file is invalid, or if the CLI would read another. */
+export function readProjectFile(directory: string): Project {
+  const file = join(directory, PROJECT_FILE);
+  // The CLI takes the first of .json, .yaml and .yml, and then reads only stack files with the same ending.
+  const other = ["Pulumi.json", PROJECT_FILE, "Pulumi.yml"].find((name) => existsSync(join(directory, name)));
+  if (other === undefined) return DEFAULT_PROJECT;
+  if (other !== PROJECT_FILE) {
+    const message = `makes Pulumi read ${other.replace(".", ".<environment>.")}, but Palisade reads .yaml files`;
+    const fix = existsSync(file) ? "delete it" : "give it and the stack files the ending .yaml";
+    throw new ConfigError("the project", [{ path: other, message, fix }]);
+  }
+  const read = readFileText(file);
+  if ("text" in read) return parseProjectFile(read.text);
+  throw new ConfigError("the project", [{ path: PROJECT_FILE, message: read.fault.wrong, fix: read.fault.fix }]);
+}
+
+/** Throws ConfigError with every problem. */
+export function parseProjectFile(text: string): Project {
+  const { name, main, runtime, stackConfigDir, config } = parseRoot(text);
+  const project = typeof name === "string" ? name : NAMESPACE;
+  const entries = Object.entries(isObject(config) ? config : {}).toSorted(([a], [b]) => (a < b ? -1 : 1));
+  const problems = [
+    ...checkRuntime(isObject(runtime) ? runtime["name"] : runtime),
+    ...entries.flatMap(([key, entry]) => checkEntry(key, entry, project)),
+  ];
+  if (problems.length > 0) throw new ConfigError(PROJECT_FILE, problems);
+  // A text below `config` is the older spelling of stackConfigDir.
+  const folder = [stackConfigDir, config].find((value) => typeof value === "string");
+  return {
+    name: project,
+    main: typeof main === "string" ? main : ".",
+    stackConfigDir: folder ?? ".",
+    settings: entries.flatMap(([written, entry]) => {
+      const key = qualifyKey(written, project);
+      const value = isObject(entry) ? (entry["default"] ?? entry["value"]) : entry;
+      if (value === undefined || value === null) return [];
+      return { key, value, problems: key.startsWith(`${NAMESPACE}:`) ? findAmbiguities(text, written) : [] };
+    }),
+  };
+}
+
+/** Throws ConfigError if the CLI would read another stack file than the one beside Pulumi.yaml. */
+export function checkStackConfigDir(directory: string, { stackConfigDir }: Project, environment: string): void {
+  const name = `Pulumi.${environment}.yaml`;
+  if (resolve(directory, stackConfigDir) === resolve(directory)) return;
+  const [own, theirs] = [directory, join(directory, stackConfigDir)].map((folder) => readFileText(join(folder, name)));
+  // A link, or a copy that is up to date.
+  if (own && theirs && "text" in own && "text" in theirs && own.text === theirs.text) return;
+  throw new ConfigError(PROJECT_FILE, [
+    {
+      path: `${PROJECT_FILE}: stackConfigDir`,
+      message: `makes Pulumi read another ${renderName(name)} than Palisade does`,
+      got: render(stackConfigDir),
+      fix: `remove it (or a text below config, its older spelling), and keep the stack files beside ${PROJECT_FILE}`,
+    },
+  ]);
+}
+
+/** More lenient than the reader of stack files: most of this file is only the CLI's business. */
+function parseRoot(given: string): Readonly<Record<string, unknown>> {
+  const text = normalizeLineEnds(given);
+  try {
+    const root: unknown = parse(text, { merge: true, logLevel: "error", prettyErrors: false });
+    return isObject(root) ? root : {};
+  } catch (error) {
+    const position = (offset: number): string => `${PROJECT_FILE}:${text.slice(0, offset).split("\n").length}`;
+    throw new ConfigError(
+      PROJECT_FILE,
+      error instanceof YAMLError
+        ? syntaxProblems([error], { position })
+        : [{ path: PROJECT_FILE, message: "has YAML aliases that cannot be followed", fix: "write the values out" }],
+    );
+  }
+}
+
+function findAmbiguities(text: string, key: string): readonly Problem[] {
+  const place = `${PROJECT_FILE}: ${renderName(key)}`;
+  const locate = ([first, second]: readonly PropertyKey[]) => (first === "config" && second === key ? place : "");
+  return readStackYaml(PROJECT_FILE, text, locate).problems.filter(({ path }) => path === place);
+}
+
+function checkRuntime(runtime: unknown): readonly Problem[] {
+  if (runtime === undefined || RUNTIMES.includes(runtime)) return [];
+  const message = "makes Pulumi run another program than Palisade evaluates";
+  return [{ path: `${PROJECT_FILE}: runtime`, message, got: render(runtime), fix: "use nodejs" }];
+}
+
+/** The forms with which the CLI loads no project, and which would otherwise be guessed at here. */
+function checkEntry(key: string, entry: unknown, project: string): readonly Problem[] {
+  if (!isObject(entry)) return [];
+  const path = `${PROJECT_FILE}: ${renderName(key)}`;
+  if (Object.keys(entry).some((name) => !ATTRIBUTES.includes(name))) {
+    return [{ path, message: "is a map, which Pulumi accepts only below value", fix: "indent it below value:" }];
+  }
+  if ((entry["default"] ?? null) === null) return [];
+  if ((entry["value"] ?? null) !== null) return [{ path, message: "has both value and default", fix: "keep value" }];
+  if (qualifyKey(key, project).startsWith(`${project}:`)) return [];
+  return [{ path, message: "has a default, which only the project's own keys may have", fix: "write value instead" }];
+}

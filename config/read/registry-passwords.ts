@@ -1,0 +1,47 @@
+/** The secret `registryPasswords`: a map from each entry of `registryLogins` to its password. Messages quote no part of it. */
+import type { Problem } from "../error";
+import { isObject } from "./schema-walk";
+
+/** Workers' user data holds 16 KiB in all. */
+const LONGEST_PASSWORD = 2048;
+
+function suggestCommand(registry: string): string {
+  return `run pulumi config set --secret --path 'palisade:registryPasswords["${registry}"]'`;
+}
+
+/** Undefined if the text is no map of passwords. */
+export function parsePasswords(text: string): Readonly<Record<string, string>> | undefined {
+  try {
+    const value: unknown = JSON.parse(text);
+    const isMap = isObject(value) && Object.values(value).every((password) => typeof password === "string");
+    return isMap ? (value as Readonly<Record<string, string>>) : undefined;
+  } catch {
+    // The parser's message would quote the text.
+    return undefined;
+  }
+}
+
+/** `text` is the secret's value, if it is set. */
+export function findPasswordProblems(
+  logins: readonly ({ readonly registry?: string | undefined } | undefined)[],
+  text: string | undefined,
+): readonly Problem[] {
+  const path = "palisade:registryPasswords";
+  const registries = logins.flatMap((login) => login?.registry ?? []);
+  const passwords = parsePasswords(text ?? "{}");
+  if (passwords === undefined) {
+    const fix = `remove it, and ${suggestCommand(registries[0] ?? "REGISTRY")}`;
+    return [{ path, message: "must be a map from registries to passwords", fix }];
+  }
+  const problems = registries.flatMap((registry): readonly Problem[] => {
+    const password = Object.hasOwn(passwords, registry) ? passwords[registry] : undefined;
+    const fix = suggestCommand(registry);
+    if (!password) return [{ path, message: `has no password for ${registry}`, fix }];
+    const message = `must have one line of at most ${LONGEST_PASSWORD} characters for ${registry}`;
+    return password.length > LONGEST_PASSWORD || /\p{Cc}/u.test(password) ? [{ path, message, fix }] : [];
+  });
+  const hasUnused =
+    registries.length === logins.length && Object.keys(passwords).some((name) => !registries.includes(name));
+  const fix = "add its registry there, or remove it with pulumi config rm --path";
+  return hasUnused ? [...problems, { path, message: "has an entry that registryLogins does not name", fix }] : problems;
+}

@@ -1,0 +1,271 @@
+/** Reads `Pulumi.<environment>.yaml`, for previews without the Pulumi CLI. */
+import { createHash } from "node:crypto";
+import { existsSync, readdirSync } from "node:fs";
+import { join } from "node:path";
+import { ConfigError, type Problem } from "../error";
+import { configSchema, SECRET_KEYS } from "../schema/schema";
+import { environmentProblems, NAMESPACE } from "./check";
+import { readFileText } from "./file-text";
+import {
+  checkStackConfigDir,
+  DEFAULT_PROJECT,
+  PROJECT_FILE,
+  type Project,
+  type ProjectSetting,
+  qualifyKey,
+  readProjectFile,
+} from "./project-file";
+import { mergeProjectSettings } from "./project-settings";
+import { isObject, shapeOf } from "./schema-walk";
+import { holdsKnownSecret, isCiphertext } from "./secret-form";
+import { render, renderBelow, renderName, secretPaths } from "./secret-text";
+import { SECRET_PLACEHOLDER } from "./secret-values";
+import { readStackYaml } from "./stack-yaml";
+import { unknownNameFix } from "./suggestion";
+
+export interface StackFile {
+  readonly environment: string;
+  /** As `pulumi.runtime.allConfig()` returns them: with full keys, and with maps and lists as JSON. Secrets are SECRET_PLACEHOLDER. */
+  readonly values: Readonly<Record<string, string>>;
+  /** Full keys whose value is or contains a secret. */
+  readonly secretKeys: readonly string[];
+  /** Digests of their encrypted values, and of `secretsprovider` and `encryptedkey` by those names. */
+  readonly digests?: Readonly<Record<string, string>>;
+  /** Paths whose values are from Pulumi.yaml. */
+  readonly inherited?: readonly string[];
+}
+
+/** The top-level keys of a stack file. The Pulumi CLI writes all but `config`, and they don't affect the plan. */
+const FILE_KEYS = ["config", "encryptedkey", "encryptionsalt", "secretsprovider"] as const;
+
+/** The environments with a stack file in the folder, sorted. */
+export function environmentsIn(directory: string): readonly string[] {
+  return readdirSync(directory, { withFileTypes: true })
+    .filter((entry) => !entry.isDirectory())
+    .map((entry) => /^Pulumi\.(.+)\.yaml$/.exec(entry.name)?.[1])
+    .filter((name) => name !== undefined && environmentProblems(name).length === 0)
+    .map(String)
+    .sort();
+}
+
+function isSecure(value: unknown): value is { readonly secure: string } {
+  return isObject(value) && Object.keys(value).length === 1 && typeof value["secure"] === "string";
+}
+
+/** What `pulumi config set --secret --path` writes: the registries' names are readable, and each password is encrypted. */
+function isPasswordMap(key: string, value: unknown): value is Readonly<Record<string, unknown>> {
+  return key === `${NAMESPACE}:registryPasswords` && isObject(value) && Object.values(value).every(isSecure);
+}
+
+function maskSecrets(key: string, value: unknown): string {
+  if (isPasswordMap(key, value))
+    return JSON.stringify(Object.fromEntries(Object.keys(value).map((name) => [name, SECRET_PLACEHOLDER])));
+  return holdsSecure(value) ? SECRET_PLACEHOLDER : valueText(value);
+}
+
+function holdsSecure(value: unknown): boolean {
+  if (isSecure(value)) return true;
+  return typeof value === "object" && value !== null && Object.values(value).some(holdsSecure);
+}
+
+function valueText(value: unknown): string {
+  if (value === null || value === undefined) return "";
+  return typeof value === "object" ? JSON.stringify(value) : String(value);
+}
+
+function problem(path: string, message: string, fix: string, got?: unknown): Problem {
+  return { path, message, ...(got === undefined ? {} : { got: render(got) }), fix };
+}
+
+/** Throws ConfigError if the file is missing or isn't a valid stack file. */
+export function readStackFile(directory: string, environment: string): StackFile {
+  const wrongName = environmentProblems(environment);
+  if (wrongName.length > 0) throw new ConfigError(`stack ${render(environment)}`, wrongName);
+  const project = readProjectFile(directory);
+  checkStackConfigDir(directory, project, environment);
+  const name = `Pulumi.${environment}.yaml`;
+  const file = join(directory, name);
+  if (!existsSync(file)) {
+    const others = environmentsIn(directory);
+    const near = readdirSync(directory).find((other) => isNearly(other, name));
+    const fix =
+      near !== undefined
+        ? `rename ${renderName(near)}`
+        : others.length === 0
+          ? `create ${name}`
+          : `use one of ${others.join(", ")}, or create ${name}`;
+    throw new ConfigError(`stack ${render(environment)}`, [problem(name, "there is no such stack file", fix)]);
+  }
+  const read = readFileText(file);
+  if ("text" in read) return parseStackFile(name, environment, read.text, project);
+  throw new ConfigError(`stack ${render(environment)}`, [problem(name, read.fault.wrong, read.fault.fix)]);
+}
+
+/** Whether a file was probably meant to have this name, which the Pulumi CLI looks for. People and editors use other endings and capitals. */
+function isNearly(file: string, name: string): boolean {
+  return file.toLowerCase().replace(/\.(?:yml|yaml\.txt|yml\.txt)$/, ".yaml") === name.toLowerCase();
+}
+
+/** Parses the text of a stack file, and adds the project's settings. `file` is its name in messages. */
+export function parseStackFile(
+  file: string,
+  environment: string,
+  text: string,
+  project: Project = DEFAULT_PROJECT,
+): StackFile {
+  const name = renderName(file);
+  const fullKey = (key: string): string => qualifyKey(key, project.name);
+  const pathOf = ([first, second, ...rest]: readonly PropertyKey[]): string => {
+    if (first === undefined) return name;
+    if (first !== "config" || second === undefined)
+      return `${name}: ${renderBelow(String(first), second === undefined ? [] : [second, ...rest])}`;
+    return renderBelow(fullKey(String(second)), rest);
+  };
+  const { value: root, problems: yamlProblems } = readStackYaml(name, text, pathOf);
+  if (!isObject(root))
+    throw new ConfigError(name, [
+      ...yamlProblems,
+      problem(name, "must be a map with the key config", "write the settings below config:"),
+    ]);
+  const settings = root["config"];
+  const problems = [...yamlProblems, ...fileKeyProblems(name, root)];
+  if (!isObject(settings) && !hasSettingsAtTop(root))
+    problems.push(problem(`${name}: config`, "must be a map of settings", "write the settings below config:"));
+  const names = Object.keys(isObject(settings) ? settings : {});
+  const entries = Object.entries(isObject(settings) ? settings : {}).map(
+    ([key, value]) => [fullKey(key), value] as const,
+  );
+  const {
+    values,
+    inherited,
+    problems: mergeProblems,
+  } = mergeProjectSettings(new Map(entries), project.settings.map(rejectSecure));
+  problems.push(
+    ...spellingProblems(names, project.name),
+    ...entries.flatMap(([key, value]) => secureProblems(key, value)),
+    ...mergeProblems,
+  );
+  if (problems.length > 0) throw new ConfigError(name, problems);
+  const encrypted = [
+    ...[...values].filter(([, value]) => holdsSecure(value)),
+    ...Object.entries(root).filter(([key]) => key === "secretsprovider" || key === "encryptedkey"),
+  ].map(([key, value]) => [key, createHash("sha256").update(valueText(value)).digest("hex").slice(0, 8)]);
+  return {
+    environment,
+    values: Object.fromEntries([...values].map(([key, value]) => [key, maskSecrets(key, value)])),
+    secretKeys: [...values]
+      .filter(([key, value]) => isPasswordMap(key, value) || (isSecretKey(key) ? isSecure : holdsSecure)(value))
+      .map(([key]) => key),
+    ...(inherited.length === 0 ? {} : { inherited }),
+    ...(encrypted.length === 0 ? {} : { digests: Object.fromEntries(encrypted) }),
+  };
+}
+
+/** The CLI decrypts such a value with each stack's own key, and then doesn't tell the program that it is a secret. */
+function rejectSecure(setting: ProjectSetting): ProjectSetting {
+  const { key, value, problems } = setting;
+  if (!key.startsWith(`${NAMESPACE}:`) || !holdsSecure(value)) return setting;
+  const fix = "remove it, and set secrets for each stack with pulumi config set --secret";
+  return { ...setting, problems: [...problems, problem(`${PROJECT_FILE}: ${renderName(key)}`, "is encrypted", fix)] };
+}
+
+/** The whole value of these keys must be a secret. A secret in one part isn't enough. */
+function isSecretKey(key: string): boolean {
+  return SECRET_KEYS.some((name) => key === `${NAMESPACE}:${name}`);
+}
+
+const SECTIONS = shapeOf(configSchema);
+
+/** Whether a key belongs below config. */
+function isSetting(key: string): boolean {
+  return key.includes(":") || SECTIONS.has(key);
+}
+
+function hasSettingsAtTop(root: Readonly<Record<string, unknown>>): boolean {
+  return !Object.hasOwn(root, "config") && Object.keys(root).some(isSetting);
+}
+
+function fileKeyProblems(name: string, root: Readonly<Record<string, unknown>>): readonly Problem[] {
+  const atTop = hasSettingsAtTop(root)
+    ? [problem(name, "has its settings at the top", "put config: above them, and indent them below it")]
+    : [];
+  const others = Object.entries(root).flatMap(([key, value]) => {
+    const path = `${name}: ${renderName(key)}`;
+    if (key === "config") return [];
+    if (isSetting(key))
+      return atTop.length > 0
+        ? []
+        : [problem(path, "is beside config, not below it", "indent it like the other settings")];
+    if (key === "environment")
+      return [
+        problem(
+          path,
+          "imports Pulumi ESC environments, which cannot be read offline",
+          "write the settings below config:",
+        ),
+      ];
+    if (!FILE_KEYS.some((known) => known === key))
+      return [problem(path, "is not a key of a stack file", unknownNameFix(key, FILE_KEYS))];
+    // Salts and encrypted keys can be any base64, so this only looks for text that must be a secret.
+    if (typeof value === "string" && !holdsKnownSecret(value)) return [];
+    return typeof value === "string"
+      ? [problem(path, "is a secret in plain text", `${EXPOSED}: anyone who can read the stack file knows it`)]
+      : [problem(path, "must be a text", "restore what the Pulumi CLI wrote there")];
+  });
+  return [...atTop, ...others];
+}
+
+const EXPOSED = "remove it, and replace the secret";
+
+/** Finds keys in two spellings. Pulumi would silently use one of them. */
+function spellingProblems(names: readonly string[], project: string): readonly Problem[] {
+  const first = new Map<string, string>();
+  return names.flatMap((name) => {
+    const key = qualifyKey(name, project);
+    const other = first.get(key);
+    first.set(key, other ?? name);
+    return other === undefined
+      ? []
+      : [
+          problem(
+            renderBelow(key, []),
+            "is given twice, in two spellings",
+            `keep one of ${renderName(other)} and ${renderName(name)}`,
+          ),
+        ];
+  });
+}
+
+/** Finds values below `secure` that Pulumi did not encrypt, and plain secrets beside encrypted ones. */
+function secureProblems(key: string, value: unknown): readonly Problem[] {
+  const own = key.startsWith(`${NAMESPACE}:`) && !isSecretKey(key);
+  const clear = securePaths(value).map((path) =>
+    problem(
+      renderBelow(key, path),
+      "has a text below secure that is not encrypted",
+      `${own ? "remove it" : `run pulumi config set --secret ${renderBelow(key, [])}`}, and replace the secret if the file was shared`,
+    ),
+  );
+  if (!holdsSecure(value) || isSecure(value)) return clear;
+  const beside = secretPaths(withoutSecure(value)).map((path) =>
+    problem(
+      renderBelow(key, path),
+      "is a secret in plain text",
+      `${EXPOSED}: anyone who can read the stack file knows it`,
+    ),
+  );
+  return [...clear, ...beside];
+}
+
+function securePaths(value: unknown, path: readonly PropertyKey[] = []): readonly (readonly PropertyKey[])[] {
+  if (isSecure(value)) return isCiphertext(value.secure) ? [] : [path];
+  if (Array.isArray(value)) return value.flatMap((child, index) => securePaths(child, [...path, index]));
+  return isObject(value) ? Object.entries(value).flatMap(([name, child]) => securePaths(child, [...path, name])) : [];
+}
+
+function withoutSecure(value: unknown): unknown {
+  if (isSecure(value)) return null;
+  if (Array.isArray(value)) return value.map(withoutSecure);
+  if (!isObject(value)) return value;
+  return Object.fromEntries(Object.entries(value).map(([name, child]) => [name, withoutSecure(child)]));
+}

@@ -1,0 +1,191 @@
+/** Where the environment lives: account, region, zones, and the regions for copies of backups. */
+import { z } from "zod";
+import { nearest } from "../read/suggestion";
+import { checked, key, repeated } from "./key";
+import { bucketName } from "./network-schema";
+import { isOfUnsupportedPartition, REGIONS } from "./regions";
+import { ACCOUNT_ID, arn, text } from "./text-schema";
+
+const region = checked(z.string(), (value) => {
+  if (REGIONS.includes(value)) return undefined;
+  if (isOfUnsupportedPartition(value))
+    return {
+      wrong: "is in an AWS partition that Palisade does not support",
+      fix: "use a region of the commercial partition or of GovCloud: the others lack services and endpoints that Palisade needs",
+    };
+  const near = nearest(value, REGIONS);
+  return {
+    wrong: "is not an AWS region that Palisade knows",
+    fix: near === undefined ? `use one of ${REGIONS.join(", ")}` : `did you mean "${near}"?`,
+  };
+});
+
+const zone = text(
+  /^[a-z]{2}(?:-[a-z]+)+-\d[a-h]$/,
+  "must be an availability zone name",
+  'write the region and a letter from a to h, for example "eu-central-1a"',
+);
+
+const boundaryArn = arn("iam:", "\\d{12}:policy/[\\w+=,.@/-]{1,128}", "a managed IAM policy of the account");
+
+function requireEntries(entry: z.ZodString): z.ZodArray<z.ZodString> {
+  return checked(z.array(entry), (entries) =>
+    entries.length === 0 ? { wrong: "must not be empty", fix: "add an entry" } : repeated(entries),
+  );
+}
+
+const conditionValues = z.union([z.string(), z.array(z.string())]);
+
+/** IAM rejects a policy with an unknown operator, but only when `bootstrap` writes it. */
+const OPERATOR =
+  /^(?:For(?:AllValues|AnyValue):)?(?:String(?:Not)?(?:Equals(?:IgnoreCase)?|Like)|(?:Numeric|Date)(?:(?:Not)?Equals|(?:Less|Greater)Than(?:Equals)?)|Bool|BinaryEquals|(?:Not)?IpAddress|Arn(?:Not)?(?:Equals|Like))(?:IfExists)?$|^Null$/;
+
+const condition = checked(z.record(z.string(), z.record(z.string(), conditionValues)), (block) =>
+  Object.keys(block)
+    .filter((operator) => !OPERATOR.test(operator))
+    .map((operator) => ({
+      wrong: "is not a condition operator of IAM",
+      fix: 'use one such as "StringEquals", "ArnLike" or "Bool"',
+      at: [operator],
+    })),
+);
+
+const permission = z.strictObject({
+  actions: key(
+    requireEntries(
+      text(
+        /^[a-z0-9-]+:[A-Za-z0-9*?-]+$/,
+        "must be an IAM action",
+        'write service and action, for example "s3:PutObject"',
+      ),
+    ),
+    { meaning: "IAM actions.", limits: "at least one; wildcards only after the colon", example: ["s3:PutObject"] },
+  ),
+  resources: key(
+    requireEntries(
+      text(
+        /^(?:\*|arn:(?:[a-z0-9*?-]*:){4}[ -~]+)$/,
+        'must be an ARN or "*"',
+        'write a full ARN in ASCII, for example "arn:aws:s3:::example-uploads/*"',
+      ),
+    ),
+    {
+      meaning: "Resources that the actions are allowed on.",
+      limits: "at least one ARN, or `*`",
+      example: ["arn:aws:s3:::example-uploads/*"],
+    },
+  ),
+  condition: key(condition.optional(), {
+    meaning: "The statement's `Condition`, as IAM writes it.",
+    limits: "values are text, or lists of text",
+    absent: "no condition",
+    example: { StringEquals: { "aws:RequestedRegion": "eu-central-1" } },
+  }),
+});
+
+export const accountSchema = z.strictObject({
+  id: key(text(ACCOUNT_ID, "must be an account id of 12 digits", "write 12 digits in quotes"), {
+    meaning:
+      "AWS account of the environment. The provider rejects credentials of any other account, and every ARN in the plan contains it.",
+    limits: "12 digits, in quotes",
+    example: "111122223333",
+  }),
+  region: key(region, {
+    meaning: "Home region. If `aws:region` is set too, it must be the same.",
+    limits: "a region that Palisade knows",
+    example: "eu-central-1",
+  }),
+  zones: key(
+    checked(z.array(zone), (zones) => {
+      if (zones.length < 1 || zones.length > 8)
+        return { wrong: "must name 1 to 8 zones", fix: "use 2 or 3 zones of the region" };
+      const faults = repeated(zones);
+      if (faults.length > 0) return faults;
+      const sorted = [...zones].sort();
+      return sorted.every((name, index) => name === zones[index])
+        ? undefined
+        : {
+            wrong: "must be in alphabetical order",
+            fix: `write ${JSON.stringify(sorted)}: control plane nodes are placed in this order`,
+          };
+    }),
+    {
+      meaning:
+        "Availability zones that get subnets. Addresses depend on the zone's letter, so adding a zone later doesn't change the others.",
+      limits: "1 to 8, in alphabetical order, all in `account.region`; at least 2 unless `protection.disposable`",
+      example: ["eu-central-1a", "eu-central-1b", "eu-central-1c"],
+    },
+  ),
+  deployRoleArns: key(
+    checked(z.array(arn("iam:", "\\d{12}:role/[\\w+=,.@/-]{1,512}", "an IAM role")).optional(), (roles) => {
+      if (roles === undefined) return undefined;
+      if (roles.length < 1 || roles.length > 5)
+        return { wrong: "must name 1 to 5 roles", fix: "name the roles that run Pulumi, or remove the key" };
+      return repeated(roles);
+    }),
+    {
+      meaning:
+        "IAM roles that run Pulumi. Only they and the Lambda functions `reconcile` and `etcd-backup` may read the cluster's secrets. Pulumi needs that because its AWS provider reads back what it writes.",
+      limits: "1 to 5, each once, of `account.id`",
+      absent: "the role `palisade-<environment>-deploy`",
+      example: ["arn:aws:iam::111122223333:role/palisade-staging-deploy"],
+    },
+  ),
+  deployPermissions: key(z.array(permission).optional(), {
+    meaning:
+      "More IAM permissions of the deploy role, for [your own AWS resources](../guides/iam.md#your-own-aws-resources). After a change, an administrator runs `bootstrap`.",
+    limits: "at most 10,240 characters as an IAM policy",
+    absent: "the role can create only what Palisade needs",
+    example: [{ actions: ["sqs:*"], resources: ["arn:aws:sqs:eu-central-1:111122223333:shop-*"] }],
+  }),
+  deployBoundaryArn: key(boundaryArn.optional(), {
+    meaning:
+      "[Your organization's permissions boundary](../guides/iam.md#your-organizations-boundary) for the deploy role. `bootstrap` sets it, and never removes one.",
+    limits: "an existing policy of `account.id`, with at most 128 characters after `policy/`; none of Palisade's own",
+    absent: "a new deploy role has no boundary",
+    example: "arn:aws:iam::111122223333:policy/org/PipelineBoundary",
+  }),
+  permissionsBoundaryArn: key(boundaryArn.optional(), {
+    meaning:
+      "Permissions boundary for every role that Palisade creates. The deploy role may then only create and change roles with this boundary. `npx palisade deploy-role` prints its document. Set it before the first run, or in a separate change.",
+    limits: "an existing policy of `account.id`, with at most 128 characters after `policy/`",
+    absent: "none: anyone who can use the deploy role can give the environment's roles any permission in the account",
+    example: "arn:aws:iam::111122223333:policy/palisade-staging-boundary",
+  }),
+  podBoundaryArn: key(boundaryArn.optional(), {
+    meaning:
+      "Permissions boundary for the roles of applications (`PodRole`). Its document allows `account.podPermissions`.",
+    limits: "like `account.permissionsBoundaryArn`, which must be set to another policy",
+    absent: "they get `account.permissionsBoundaryArn`, which allows only what Palisade's own roles need",
+    example: "arn:aws:iam::111122223333:policy/palisade-staging-pod-boundary",
+  }),
+  podPermissions: key(z.array(permission).optional(), {
+    meaning:
+      "The most that a `PodRole` can be allowed. It grants nothing. After a change, an administrator runs `bootstrap`.",
+    limits: "needs `account.podBoundaryArn`; at most 6,144 characters as an IAM policy",
+    absent: "the pod boundary allows nothing",
+    example: [{ actions: ["s3:PutObject"], resources: ["arn:aws:s3:::example-uploads/*"] }],
+  }),
+  unavailableZone: key(zone.optional(), {
+    meaning: "A zone with an outage. Workers and NAT move to the others: see [a lost zone](../runbooks/lost-zone.md).",
+    limits: "one of `account.zones`, but not the only one",
+    absent: "all zones are used",
+    example: "eu-central-1a",
+  }),
+  stateBucket: key(bucketName.optional(), {
+    meaning: "Bucket of Pulumi's state, for `bootstrap`, `doctor` and `up`. Changing it moves no state.",
+    limits: "a bucket of `account.id` in `account.region`",
+    absent: "`palisade-state-<environment>-<account>`",
+    example: "example-pulumi-state",
+  }),
+  backupRegions: key(
+    checked(z.array(region), (regions) =>
+      regions.length > 4 ? { wrong: "must name at most 4 regions", fix: "remove some" } : repeated(regions),
+    ).default([]),
+    {
+      meaning: "Regions for replicas of the backups. Each gets its own bucket and key.",
+      limits: "at most 4, each once, not the home region, in the same AWS partition",
+      example: ["eu-west-1"],
+    },
+  ),
+});

@@ -1,0 +1,208 @@
+/** A namespace's `allow`, as the stack file and `ApplicationNamespace` take it: its forms, and their checks. */
+
+import { isObject } from "../read/schema-walk";
+import { nearest, unknownNameFix } from "../read/suggestion";
+import type { Fault } from "./key";
+import { DNS_LABEL } from "./text-schema";
+
+type Labels = Readonly<Record<string, string>>;
+
+/**
+ * Selects pods by their labels: those of `namespace`, or else of this one. Labels can also be written directly, and then
+ * the key `namespace` is no label.
+ */
+export type Pods = Labels | { readonly namespace?: string; readonly podLabels: Labels };
+
+export function readPods(pods: Pods): { readonly namespace: string | undefined; readonly labels: Labels } {
+  const { namespace, ...rest } = pods;
+  return { namespace, labels: (hasPodLabels(pods) ? pods.podLabels : rest) as Labels };
+}
+
+/** A label's value is a string, so no map of labels has this form. */
+export function hasPodLabels(side: unknown): side is { readonly podLabels: Entry } {
+  return isObject(side) && isObject(side["podLabels"]);
+}
+
+/** One kind of traffic. Without `from` or `to`, that side is every pod of the namespace. */
+export type Allowed =
+  /** Pods call pods. `ports` are TCP ports of the containers, not of a Service. Within a namespace, `[]` is every port. */
+  | { readonly from?: Pods; readonly to: Pods; readonly ports: readonly number[] }
+  /** Pods, or the API server for a webhook, call pods of this namespace. */
+  | { readonly from: Pods | "kubernetes-api"; readonly to?: Pods; readonly ports: readonly number[] }
+  /** Pods call an entry of `network.destinations`; without `ports`, on all of its ports. */
+  | { readonly from?: Pods; readonly to: { readonly destination: string }; readonly ports?: readonly number[] }
+  /** Pods call AWS services by HTTPS; or those and the internet; or the Kubernetes API; or the cluster's DNS. */
+  | { readonly from?: Pods; readonly to: "aws" | "internet" | "kubernetes-api" | "dns" };
+
+export interface AllowContext {
+  readonly namespace: string | undefined;
+  /** Undefined if the list has mistakes of its own. */
+  readonly destinations: readonly { readonly name: string; readonly ports: readonly number[] }[] | undefined;
+}
+
+type Entry = Readonly<Record<string, unknown>>;
+
+const KEYS = ["from", "to", "ports"];
+/** Clients call the API's Service on 443, which leads to 6443. */
+const FIXED_PORTS: ReadonlyMap<string, readonly number[]> = new Map([
+  ["aws", [443]],
+  ["internet", [443]],
+  ["kubernetes-api", [443, 6443]],
+  ["dns", [53]],
+]);
+const NAMES = { from: ["kubernetes-api"], to: [...FIXED_PORTS.keys()] };
+const EXAMPLE = '{ from: { app: "web" }, to: { app: "api" }, ports: [8080] }';
+const DECLARE = 'declare it in palisade:network.destinations, and write to: { destination: "NAME" }';
+const SECURITY_GROUP = "is blocked by the egress rules of the workers' security group";
+
+/** The syntax of Kubernetes' object names and labels (k8s.io/apimachinery, pkg/api/validate/content). */
+const SUBDOMAIN = /^(?=.{1,253}$)[a-z0-9](?:[a-z0-9-]*[a-z0-9])?(?:\.[a-z0-9](?:[a-z0-9-]*[a-z0-9])?)*$/;
+const LABEL_TEXT = /^[A-Za-z0-9](?:[\w.-]{0,61}[A-Za-z0-9])?$/;
+const LABEL_FIX = 'use up to 63 letters, digits, "-", "_" and ".", with a letter or digit at each end';
+/** Keys that Kubernetes would take as pod labels, although no pod has them. */
+const NAMESPACE_KEY = /^(?:kubernetes\.io\/metadata\.name|(?:k8s:)?io\.kubernetes\.pod\.namespace|namespaceSelector)$/;
+const ADDRESS_KEY = /^(?:cidrs?|ips?|ipBlock|hosts?|fqdns?)$/;
+
+/** Every problem, with paths that begin at `allow`. The value may be anything: programs run without a type check. */
+export function checkAllow(allow: unknown, context: AllowContext): readonly Fault[] {
+  if (allow === undefined) return [];
+  if (!isObject(allow)) return [{ at: ["allow"], wrong: "must be a map", fix: `write { api: ${EXAMPLE} }` }];
+  return Object.entries(allow).flatMap(([name, entry]) =>
+    placeBelow(["allow", name], [...checkName(name, allow, context), ...checkEntry(entry, context)]),
+  );
+}
+
+function placeBelow(path: readonly PropertyKey[], faults: readonly Fault[]): readonly Fault[] {
+  return faults.map((fault) => ({ ...fault, at: [...path, ...(fault.at ?? [])] }));
+}
+
+function checkName(name: string, allow: Entry, { namespace }: AllowContext): readonly Fault[] {
+  if (!SUBDOMAIN.test(`allow-${name}-out`) || !SUBDOMAIN.test(`allow-${name}`)) {
+    return [{ wrong: "has a name that no network policy can have", fix: "use lower-case letters, digits and dashes" }];
+  }
+  // Traffic within the namespace takes two policies, and the second has this suffix.
+  const other = name.endsWith("-out") ? allow[name.slice(0, -"-out".length)] : undefined;
+  return isObject(other) && isLocal(other["from"], namespace) && isLocal(other["to"], namespace)
+    ? [{ wrong: 'has the name of a policy of the entry without "-out"', fix: "use another name" }]
+    : [];
+}
+
+function isLocal(side: unknown, namespace: string | undefined): boolean {
+  return side === undefined || (isObject(side) && !("destination" in side) && !isElsewhere(side, namespace));
+}
+
+function isElsewhere(side: unknown, namespace: string | undefined): boolean {
+  return isObject(side) && (side["namespace"] ?? namespace) !== namespace;
+}
+
+export function checkEntry(entry: unknown, context: AllowContext): readonly Fault[] {
+  if (!isObject(entry)) return [{ wrong: "must be a map", fix: `write for example ${EXAMPLE}` }];
+  const unknown = Object.keys(entry).filter((name) => !KEYS.includes(name));
+  return [
+    ...unknown.map((name) => ({ at: [name], wrong: "is not a known key", fix: unknownNameFix(name, KEYS) })),
+    ...placeBelow(["from"], checkSide("from", entry["from"], context)),
+    ...placeBelow(["to"], checkSide("to", entry["to"], context)),
+    ...checkSides(entry, context),
+    ...placeBelow(["ports"], checkPorts(entry, context)),
+  ];
+}
+
+function checkSides({ from, to }: Entry, { namespace }: AllowContext): readonly Fault[] {
+  if (from === undefined && to === undefined) {
+    return [{ wrong: "has neither from nor to", fix: `write for example ${EXAMPLE}` }];
+  }
+  const isForeign = (side: unknown): boolean =>
+    typeof side === "string" || isElsewhere(side, namespace) || (isObject(side) && "destination" in side);
+  return isForeign(from) && isForeign(to)
+    ? [{ wrong: "must have pods of this namespace on one side", fix: "move it to the namespace whose pods it is for" }]
+    : [];
+}
+
+function checkSide(side: "from" | "to", value: unknown, { destinations }: AllowContext): readonly Fault[] {
+  if (value === undefined || NAMES[side].includes(value as string)) return [];
+  if (!isObject(value)) {
+    const names = NAMES[side].map((name) => `"${name}"`).join(", ");
+    return [{ wrong: `must be a map of pod labels, or ${names}`, fix: suggestSide(side, value) }];
+  }
+  if (!("destination" in value)) return checkPods(value);
+  if (side === "from") return [{ wrong: "cannot be a destination", fix: "use it as to: pods open the connection" }];
+  const names = destinations?.map(({ name }) => name);
+  const { destination, ...labels } = value;
+  const near = nearest(String(destination), names ?? []);
+  const fix = near === undefined ? "add it to palisade:network.destinations" : `did you mean "${near}"?`;
+  return [
+    ...Object.keys(labels).map((key) => ({ at: [key], wrong: "has no effect on a destination", fix: "remove it" })),
+    ...(names === undefined || names.includes(destination as string)
+      ? []
+      : [{ at: ["destination"], wrong: `is not declared, so it ${SECURITY_GROUP}`, fix }]),
+  ];
+}
+
+function suggestSide(side: "from" | "to", value: unknown): string {
+  const near = nearest(String(value), NAMES[side]);
+  if (near !== undefined) return `did you mean "${near}"?`;
+  return side === "to"
+    ? 'write { app: "api" }, { namespace: "stock", podLabels: {} } or { destination: "orders-db" }'
+    : 'write { app: "web" } or { namespace: "shop", podLabels: {} }; for requests from outside the cluster, set reachable';
+}
+
+function checkPods(pods: Entry): readonly Fault[] {
+  return Object.entries(pods).flatMap(([key, value]): readonly Fault[] => {
+    const report = (wrong: string, fix: string): readonly Fault[] => [{ at: [key], wrong, fix }];
+    if (key === "namespace" && typeof value === "string") {
+      return DNS_LABEL.test(value) ? [] : report("must be a DNS label", "use the name of one namespace");
+    }
+    if (key === "podLabels" && isObject(value)) {
+      const faults = Object.entries(value).flatMap(([name, text]) => checkLabel(name, text));
+      return placeBelow([key], faults);
+    }
+    if (key !== "namespace" && hasPodLabels(pods))
+      return report("cannot be beside podLabels", "move it into podLabels");
+    const isAddress = ADDRESS_KEY.test(key) && (typeof value !== "string" || value.includes("."));
+    return isAddress ? report("is an address, not a pod label", DECLARE) : checkLabel(key, value);
+  });
+}
+
+function checkLabel(key: string, value: unknown): readonly Fault[] {
+  const report = (wrong: string, fix: string): readonly Fault[] => [{ at: [key], wrong, fix }];
+  if (NAMESPACE_KEY.test(key)) return report("is not a pod label", 'write { namespace: "NAME", podLabels: {} }');
+  if (typeof value !== "string") {
+    return report("must be a string", 'write pod labels directly and in quotes, for example { app: "web" }');
+  }
+  const slash = key.indexOf("/");
+  if (!LABEL_TEXT.test(key.slice(slash + 1)) || (slash >= 0 && !SUBDOMAIN.test(key.slice(0, slash)))) {
+    return report("is not a valid label key", `${LABEL_FIX}, after an optional prefix such as "example.com/"`);
+  }
+  return value === "" || LABEL_TEXT.test(value) ? [] : report("is not a valid label value", LABEL_FIX);
+}
+
+function checkPorts({ from, to, ports }: Entry, { namespace, destinations = [] }: AllowContext): readonly Fault[] {
+  const name = isObject(to) ? to["destination"] : undefined;
+  if (ports === undefined) {
+    const isImplied = typeof to === "string" || name !== undefined;
+    return isImplied ? [] : [{ wrong: "is missing", fix: "list the container ports, for example [8080]" }];
+  }
+  // A NetworkPolicy reads an empty list as every port, and Cilium's own policies read it as none.
+  const mayBeEmpty = typeof to === "string" || (isLocal(from, namespace) && isLocal(to, namespace));
+  if (!Array.isArray(ports) || (ports.length === 0 && !mayBeEmpty)) {
+    return [{ wrong: "must be a list of at least one port", fix: "write for example [8080]" }];
+  }
+  const fixed = FIXED_PORTS.get(to as string);
+  const open = destinations.find((destination) => destination.name === name)?.ports;
+  return ports.flatMap((port: number, index): readonly Fault[] => {
+    const report = (wrong: string, fix: string): readonly Fault[] => [{ at: [index], wrong, fix }];
+    if (!Number.isInteger(port) || port < 1 || port > 65535) {
+      return report("must be a number from 1 to 65535", "write for example 8080, without quotes");
+    }
+    if (fixed?.includes(port) === false) {
+      const fix = to === "internet" ? `for a host with another port, ${DECLARE}` : "remove ports";
+      return report(`has no effect: "${String(to)}" opens only port ${fixed[0]}`, fix);
+    }
+    return open?.includes(port) === false
+      ? report(
+          SECURITY_GROUP,
+          `use ${open.join(" or ")}, or add it to ${String(name)} in palisade:network.destinations`,
+        )
+      : [];
+  });
+}

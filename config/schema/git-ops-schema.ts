@@ -1,0 +1,243 @@
+/** Git and OCI repositories of application teams, which Flux applies. */
+import { z } from "zod";
+import { objectNameFault } from "../read/object-name";
+import type { Allowed } from "./allow";
+import { checkHostnames } from "./hostnames";
+import { checked, type Fault, key, repeated } from "./key";
+import { quotaSchema } from "./quota-schema";
+import { DNS_LABEL, flag, text } from "./text-schema";
+
+/** Namespaces of Kubernetes and of the add-ons. */
+const TAKEN = /^(?:cert-manager|cilium-secrets|default|flux-system|gateway|kube-.*)$/;
+
+const HTTPS_URL = /https:\/\/[a-z0-9.-]+(?::443)?\/[\w./~-]+/;
+const OCI_URL = /oci:\/\/[a-z0-9.-]+(?::443)?(?:\/[a-z0-9][a-z0-9._-]*)+/;
+const GIT_REF = /^(?![-/])(?!.*(?:\.\.|\/\/))[\w./-]{1,200}(?<![./])$/;
+/** A Git tag may have the build part of a semantic version. */
+const GIT_TAG = /^(?![-/])(?!.*(?:\.\.|\/\/))[\w./+-]{1,200}(?<![./])$/;
+/** From the OCI distribution specification. */
+const OCI_TAG = /^\w[\w.-]{0,127}$/;
+/** One comparison of Masterminds/semver, which Flux uses. */
+const COMPARISON = /^(?:[!<>]?=|=[<>]|[<>^]|~>?)?v?(?:\d+|[xX*])(?:\.(?:\d+|[xX*])){0,2}(?:-[\w.-]+)?(?:\+[\w.-]+)?$/;
+/** As in fluxcd/pkg/kustomize. */
+const VARIABLE = /^[A-Za-z_]\w*$/;
+
+/** The keys that select a revision. Flux has them below `ref`. */
+export const REF_KEYS = ["branch", "tag", "semver", "commit", "digest"] as const;
+
+export function isOciUrl(url: string): boolean {
+  return url.startsWith("oci://");
+}
+
+function checkRange(range: string): Fault | undefined {
+  const comparisons = range.replace(/(?<=[=<>^~]) +/g, "").split(/ *\|\| *| +- +| *, *| +/);
+  return comparisons.every((one) => COMPARISON.test(one))
+    ? undefined
+    : { wrong: "must be a range of semantic versions", fix: 'write for example ">=1.0.0 <2.0.0" or "1.x"' };
+}
+
+function checkVariables(variables: Readonly<Record<string, string>>): readonly Fault[] {
+  return Object.entries(variables).flatMap(([name, value]) => {
+    const faults = [
+      VARIABLE.test(name)
+        ? objectNameFault(name)
+        : { wrong: "must be a variable name", fix: "use letters, digits and underscores, and no digit first" },
+      value.includes("\n") ? { wrong: "must be one line", fix: "remove the line breaks: Flux drops them" } : undefined,
+    ];
+    return faults.flatMap((fault) => (fault === undefined ? [] : { ...fault, at: [name] }));
+  });
+}
+
+function describeName(meaning: string, example: string) {
+  const fix = "use up to 63 lower-case letters, digits and dashes; the object must be in the repository's namespace";
+  return key(text(DNS_LABEL, "must be the name of an object", fix), {
+    meaning,
+    limits: "DNS label, 1 to 63 characters",
+    example,
+  });
+}
+
+const decryptionSchema = z.strictObject({
+  provider: key(z.enum(["sops"]).default("sops"), { meaning: "Flux has no other.", example: "sops" }),
+  secretRef: key(
+    z.strictObject({
+      name: describeName("Secret with the age key, in an entry whose name ends with `.agekey`.", "sops-age"),
+    }),
+    { meaning: "Create it with kubectl once the namespace exists." },
+  ),
+});
+
+const variableSourceSchema = z.strictObject({
+  kind: key(z.enum(["ConfigMap", "Secret"]), { meaning: "Kind of the object.", example: "ConfigMap" }),
+  name: describeName("Name of the object.", "settings"),
+  optional: flag(false, { meaning: "Whether the object may be missing.", example: true }),
+});
+
+const postBuildSchema = z.strictObject({
+  substitute: key(checked(z.record(z.string(), z.string()), checkVariables).optional(), {
+    meaning: "Variables by name. They override those of `substituteFrom`.",
+    limits: "strings of one line; no secrets",
+    absent: "none",
+    example: { stage: "prod" },
+  }),
+  substituteFrom: key(z.array(variableSourceSchema).optional(), {
+    meaning: "Objects in the namespace whose entries are variables. A later one overrides an earlier one.",
+    absent: "none",
+  }),
+});
+
+const repositorySchema = z.strictObject({
+  namespace: key(
+    checked(text(DNS_LABEL, "must be a DNS label", "use up to 63 lower-case letters, digits and dashes"), (name) =>
+      TAKEN.test(name)
+        ? { wrong: "is a namespace of the cluster itself", fix: "use the name of the team or the application" }
+        : undefined,
+    ),
+    {
+      meaning: "Namespace that the stack creates for the repository. Nothing outside it can be changed from there.",
+      limits: "DNS label, 1 to 63 characters, each once; no namespace of the cluster itself",
+      example: "shop",
+    },
+  ),
+  url: key(
+    text(
+      new RegExp(`^(?:${HTTPS_URL.source}|${OCI_URL.source})$`),
+      "must be an https or oci address without a user name or a tag",
+      'write for example "https://github.com/example/shop" or "oci://ghcr.io/example/shop"; credentials belong in `signIn`',
+    ),
+    {
+      meaning: "Address of a Git repository (`https://`) or of an OCI artifact (`oci://`), on the internet.",
+      limits: "port 443, without a user name or a password",
+      example: "https://github.com/example/shop",
+    },
+  ),
+  branch: key(text(GIT_REF, "must be the name of a branch", 'write for example "main"').optional(), {
+    meaning: "Git branch that is applied. Set at most one of `branch`, `tag`, `semver`, `commit` and `digest`.",
+    limits: "a branch, 1 to 200 characters",
+    absent: "`main`, or for OCI the tag `latest`",
+    example: "main",
+  }),
+  tag: key(text(GIT_TAG, "must be the name of a tag", 'write for example "v1.2.0"').optional(), {
+    meaning: "Git or OCI tag that is applied.",
+    example: "v1.2.0",
+  }),
+  semver: key(checked(z.string(), checkRange).optional(), {
+    meaning: "Range of versions. The highest tag in it is applied.",
+    example: "1.x",
+  }),
+  commit: key(text(/^[0-9a-f]{40}$/, "must be a full commit ID", "write all 40 hexadecimal digits").optional(), {
+    meaning: "Git commit that is applied.",
+    limits: "40 hexadecimal digits",
+    example: "0a1b2c3d".repeat(5),
+  }),
+  digest: key(
+    text(/^sha256:[0-9a-f]{64}$/, "must be a digest", 'write "sha256:" and 64 hexadecimal digits').optional(),
+    {
+      meaning: "Digest of the OCI artifact that is applied.",
+      limits: '"sha256:" and 64 hexadecimal digits',
+      example: `sha256:${"0a1b2c3d".repeat(8)}`,
+    },
+  ),
+  path: key(
+    text(
+      /^\.(?:\/(?!\.\.?(?:\/|$))[\w.-]+)*\/?$/,
+      "must be a folder of the repository",
+      'begin with "./", for example "./deploy"',
+    ).default("./"),
+    {
+      meaning: "Folder with the manifests, or with a kustomization.yaml.",
+      limits: 'begins with "./"; no ".."',
+      example: "./deploy",
+    },
+  ),
+  signIn: key(
+    text(DNS_LABEL, "must be the name of a Secret", "use up to 63 lower-case letters, digits and dashes").optional(),
+    {
+      meaning:
+        "Secret in the namespace for a private repository: `username` and `password` for Git, or an image pull Secret for OCI. Create it with kubectl once the namespace exists.",
+      limits: "DNS label, 1 to 63 characters",
+      absent: "a public repository",
+      example: "git",
+    },
+  ),
+  decryption: key(decryptionSchema.optional(), {
+    meaning: "Decrypts files that SOPS encrypted.",
+    absent: "an encrypted Secret fails the Kustomization",
+  }),
+  postBuild: key(postBuildSchema.optional(), {
+    meaning: "Replaces variables in the manifests.",
+    absent: "nothing is replaced",
+  }),
+  reachable: flag(false, {
+    meaning: "Whether routes of the namespace may use the gateway, so that clients outside the cluster reach it.",
+    example: true,
+  }),
+  hostnames: key(z.array(z.string()).optional(), {
+    meaning:
+      "The only host names that routes of the namespace may use. No other namespace may use them, unless it lists them too.",
+    limits:
+      "at least one; no wildcards; directly below `applications.domain`, which a name without a dot is; needs `reachable`",
+    absent: "the namespace's own name is reserved, and routes may use any name that no other namespace has",
+    example: ["shop", "www"],
+  }),
+  // The entries are checked in config/rules/applications.ts, together with the destinations that they name.
+  allow: key(z.record(z.string(), z.custom<Allowed>()).optional(), {
+    meaning: "Traffic that the namespace's default deny lets through, by a name for each entry.",
+    limits: "each entry has `from`, `to` and `ports`, as in docs/guides/applications.md",
+    absent: "only DNS, and what the repository's own NetworkPolicies allow",
+    example: { api: { from: { app: "web" }, to: "kubernetes-api" } },
+  }),
+  quota: key(quotaSchema.optional(), {
+    meaning: "Limits for all pods of the namespace together.",
+    absent: "the defaults of its keys",
+  }),
+  wait: flag(true, {
+    meaning: "Whether the Kustomization is Ready only when everything that it applied is healthy.",
+    example: false,
+  }),
+});
+
+export type Repository = z.infer<typeof repositorySchema>;
+
+/** Flux would silently prefer one of two keys. */
+function checkRef(repository: Repository): readonly Fault[] {
+  const isOci = isOciUrl(repository.url);
+  const known = REF_KEYS.filter((name) => (isOci ? name !== "branch" && name !== "commit" : name !== "digest"));
+  const given = REF_KEYS.filter((name) => repository[name] !== undefined);
+  const first = given.find((name) => known.includes(name));
+  return given.flatMap((name) => {
+    const at = [name];
+    if (!known.includes(name)) {
+      return {
+        at,
+        wrong: `cannot be used with ${isOci ? "an OCI" : "a Git"} url`,
+        fix: `use one of ${known.join(", ")}`,
+      };
+    }
+    if (name !== first) return { at, wrong: `cannot be used with ${first}`, fix: "remove one of them" };
+    if (name !== "tag" || !isOci || OCI_TAG.test(repository.tag ?? "")) return [];
+    return { at, wrong: "must be an OCI tag", fix: "use up to 128 letters, digits, dots, dashes and underscores" };
+  });
+}
+
+const repository = checked(repositorySchema, (one) => [...checkRef(one), ...checkHostnames(one)]);
+
+const repositories = checked(z.array(repository), (list) =>
+  repeated(
+    list.map(({ namespace }) => namespace),
+    (index) => [index, "namespace"],
+  ),
+);
+
+export const gitOpsSchema = z.strictObject({
+  repositories: key(repositories.default([]), {
+    meaning: "Repositories that Flux applies, each to a namespace of its own. Flux is only installed if there is one.",
+    limits: "not when isolated, because Git hosts cannot be reached",
+  }),
+  helmController: key(z.boolean().optional(), {
+    meaning: "Installs Flux's Helm controller, and lets each repository have HelmReleases and their sources.",
+    limits: "needs `repositories`",
+    absent: "`false`",
+    example: true,
+  }),
+});

@@ -1,0 +1,60 @@
+/** Checks the arguments of `ApplicationNamespace`. Pulumi runs a program without checking its types. */
+import { z } from "zod";
+import type { Problem } from "../error";
+import { IssueReader } from "../read/issue";
+import { placeAt } from "../read/schema-walk";
+import { render, renderPath } from "../read/secret-text";
+import { type AllowContext, checkAllow } from "./allow";
+import {
+  checkHostnameDomains,
+  checkHostnames,
+  findNestedHostnames,
+  rejectUnservedHostnames,
+  type ServedDomain,
+} from "./hostnames";
+import type { Fault } from "./key";
+import { quotaSchema } from "./quota-schema";
+import { DNS_LABEL, text } from "./text-schema";
+
+const routing = { reachable: z.boolean().default(false), hostnames: z.array(z.string()).optional() };
+const routingSchema = z.object(routing);
+const argsSchema = z.strictObject({
+  name: text(DNS_LABEL, "must be a DNS label", "use up to 63 lower-case letters, digits and dashes"),
+  allow: z.unknown().optional(),
+  quota: quotaSchema.optional(),
+  podSecurity: z.enum(["restricted", "privileged"]).optional(),
+  ...routing,
+});
+
+export function checkNamespaceArgs(
+  args: { readonly name: string; readonly allow?: unknown },
+  destinations: AllowContext["destinations"],
+  served: ServedDomain = {},
+): readonly Problem[] {
+  const { hostnames = [] } = routingSchema.safeParse(args).data ?? {};
+  const faults = [
+    ...checkAllow(args.allow, { namespace: args.name, destinations }),
+    ...checkHostnames(routingSchema.safeParse(args).data ?? {}),
+    ...rejectUnservedHostnames(hostnames, served),
+  ];
+  return [
+    ...new IssueReader(argsSchema, args).problems(argsSchema.safeParse(args).error?.issues ?? []),
+    ...faults.map((fault) => describeFault(args, fault)),
+  ].map(removePrefix);
+}
+
+/** For arguments without problems. */
+export function warnOfHostnames(hostnames: readonly string[], served: ServedDomain): readonly Problem[] {
+  const unserved = checkHostnameDomains(hostnames, served).map((fault) => describeFault({ hostnames }, fault));
+  return [...unserved.map(removePrefix), ...findNestedHostnames(hostnames, served)];
+}
+
+function describeFault(args: object, { at = [], wrong, fix }: Fault): Problem {
+  const { value } = placeAt(argsSchema, args, at);
+  return { path: renderPath(at), message: wrong, ...(value === undefined ? {} : { got: render(value) }), fix };
+}
+
+/** These are arguments, not keys of the stack file. */
+function removePrefix(problem: Problem): Problem {
+  return { ...problem, path: problem.path.replace(/^palisade:/, "") };
+}

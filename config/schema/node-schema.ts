@@ -1,0 +1,269 @@
+/** Control planes and worker pools. */
+import { z } from "zod";
+import { objectNameFault } from "../read/object-name";
+import { createPatchesKey } from "../talos/patch-schema";
+import { isTiny } from "./instance-type";
+import { checked, type Fault, key, repeated } from "./key";
+import { DNS_LABEL, imageSchema, instanceTypeSchema, text, whole } from "./text-schema";
+
+/** The largest cluster that Kubernetes supports. */
+export const MAX_NODES = 5000;
+export const MAX_POOL_SIZE = 500;
+
+const QUALIFIED_NAME =
+  /^(?:(?=[^/]{1,253}\/)[a-z0-9](?:[a-z0-9-]*[a-z0-9])?(?:\.[a-z0-9](?:[a-z0-9-]*[a-z0-9])?)*\/)?[A-Za-z0-9](?:[\w.-]{0,61}[A-Za-z0-9])?$/;
+const LABEL_VALUE = /^(?:[A-Za-z0-9](?:[\w.-]{0,61}[A-Za-z0-9])?)?$/;
+
+function domainOf(name: string): string {
+  return name.includes("/") ? (name.split("/")[0] ?? "") : "";
+}
+
+function within(domain: string, parent: string): boolean {
+  return domain === parent || domain.endsWith(`.${parent}`);
+}
+
+/** The admission plugin NodeRestriction doesn't let a kubelet use Kubernetes' own domains, except those in `open`. */
+function reservedFault(name: string, open: readonly string[]): Fault | undefined {
+  const domain = domainOf(name);
+  const reserved = ["kubernetes.io", "k8s.io"].some((parent) => within(domain, parent));
+  if (!reserved || open.some((parent) => within(domain, parent))) return undefined;
+  return {
+    wrong: `is in the reserved domain ${domain}`,
+    fix: "use your own domain: NodeRestriction does not let a kubelet use this one",
+  };
+}
+
+function nameFault(name: string): Fault | undefined {
+  return QUALIFIED_NAME.test(name)
+    ? undefined
+    : {
+        wrong: "must be a Kubernetes name",
+        fix: "use up to 63 letters and digits, with -_. between them, after an optional DNS domain and a slash",
+      };
+}
+
+const LABEL_VALUE_FAULT: Fault = {
+  wrong: "must be a Kubernetes label value",
+  fix: "use up to 63 letters and digits, with -_. between them",
+};
+
+export const volumeSchema = checked(
+  z.strictObject({
+    sizeGiB: key(whole(20, 16384, "GiB"), { meaning: "Size in GiB.", limits: "20 to 16384", example: 100 }),
+    iops: key(whole(3000, 16000, "IOPS"), {
+      meaning: "Provisioned IOPS of the gp3 volume.",
+      limits: "3000 to 16000, at most 500 per GiB",
+      example: 4000,
+    }),
+    throughputMiBps: key(whole(125, 1000, "MiB/s"), {
+      meaning: "Provisioned throughput of the gp3 volume in MiB/s.",
+      limits: "125 to 1000, at most a quarter of `iops`",
+      example: 250,
+    }),
+  }),
+  ({ sizeGiB, iops, throughputMiBps }) => [
+    ...(iops > sizeGiB * 500
+      ? [
+          {
+            wrong: `must be at most 500 per GiB, and the volume has ${sizeGiB} GiB`,
+            fix: `use at most ${sizeGiB * 500}, or a larger volume`,
+            at: ["iops"],
+          },
+        ]
+      : []),
+    ...(throughputMiBps > iops / 4
+      ? [
+          {
+            wrong: `must be at most a quarter of ${iops} IOPS`,
+            fix: `use at most ${Math.floor(iops / 4)}, or at least ${throughputMiBps * 4} IOPS`,
+            at: ["throughputMiBps"],
+          },
+        ]
+      : []),
+  ],
+);
+
+const nodeTypeSchema = checked(instanceTypeSchema, (value) =>
+  isTiny(value)
+    ? {
+        wrong: "is too small for a node",
+        fix: "use at least 4 GiB of memory for a control plane node, such as t3.medium, and 2 GiB for a worker",
+      }
+    : undefined,
+);
+const NODE_TYPE_LIMITS =
+  "an EC2 instance type with the architecture of the image, from a family that Palisade knows; not nano or micro";
+
+/** The restore test needs a snapshot twice on Lambda's disk of 10 GiB. */
+const etcdQuotaSchema = checked(z.number(), (gib) => {
+  if ([2, 3, 4].includes(gib)) return undefined;
+  return gib > 4
+    ? { wrong: "is more than a backup and its restore test can handle", fix: "use 2, 3 or 4 (GiB)" }
+    : { wrong: "must be a whole number of GiB, and at least etcd's default", fix: "use 2, 3 or 4" };
+});
+
+export const controlPlaneSchema = z.strictObject({
+  count: key(z.literal([1, 3, 5]).default(3), {
+    meaning: "Control plane nodes, each an etcd member. 3 survive the loss of one, 5 of two.",
+    limits: "3 or 5; 1 only with `protection.disposable`",
+    example: 3,
+  }),
+  instanceType: key(nodeTypeSchema, {
+    meaning:
+      "EC2 instance type of the control plane nodes. AWS throttles T families under load, and then etcd loses its leader.",
+    limits: `${NODE_TYPE_LIMITS}; no T family unless \`protection.disposable\``,
+    example: "m7i.large",
+  }),
+  volume: key(volumeSchema.default({ sizeGiB: 100, iops: 4000, throughputMiBps: 250 }), {
+    meaning: "System volume (gp3, encrypted). etcd stores its data there, and waits for every write.",
+  }),
+  autoHeal: key(z.boolean().optional(), {
+    meaning:
+      "Start or reboot a failed control plane node while etcd has a quorum, and defragment etcd. See docs/guides/monitoring.md.",
+    absent: "on",
+    example: false,
+  }),
+  etcdQuotaGiB: key(etcdQuotaSchema.optional(), {
+    meaning:
+      "Database size in GiB at which etcd rejects writes. An alarm fires at 70%. A change replaces the control plane nodes. Never lower it below the database's size.",
+    limits: "2, 3 or 4: the restore test cannot handle a larger backup",
+    absent: "etcd's default of 2 GiB",
+    example: 4,
+  }),
+  placement: key(z.array(z.string()).optional(), {
+    meaning:
+      "Zone of each control plane, in the order of their identities a, b, c. Set it to keep them in their zones when you add a zone.",
+    limits:
+      "one of `account.zones` for each control plane; with 3 or more zones, none may have the majority; with 2, none may have all of them unless `protection.disposable`",
+    absent: "round robin over `account.zones`",
+    example: ["eu-central-1a", "eu-central-1b", "eu-central-1c"],
+  }),
+  patches: createPatchesKey("Talos configuration patches for the control plane nodes, applied last."),
+});
+
+export const taintSchema = z.strictObject({
+  key: key(
+    checked(z.string(), (name) => nameFault(name) ?? reservedFault(name, [])),
+    {
+      meaning: "Taint key.",
+      limits: "Kubernetes name with an optional domain, but not kubernetes.io or k8s.io",
+      example: "example.com/dedicated",
+    },
+  ),
+  value: key(checked(z.string(), (value) => (LABEL_VALUE.test(value) ? undefined : LABEL_VALUE_FAULT)).default(""), {
+    meaning: "Taint value.",
+    limits: "up to 63 letters and digits, with -_. between them, or empty",
+    example: "ingress",
+  }),
+  effect: key(z.enum(["NoSchedule", "PreferNoSchedule", "NoExecute"]), {
+    meaning: "What happens to pods that do not tolerate the taint.",
+    limits: "`NoSchedule`, `PreferNoSchedule`, `NoExecute`",
+    example: "NoSchedule",
+  }),
+});
+
+const labels = checked(z.record(z.string(), z.string()), (entries) =>
+  Object.entries(entries).flatMap(([name, value]) => {
+    const fault =
+      objectNameFault(name) ??
+      nameFault(name) ??
+      reservedFault(name, ["node.kubernetes.io", "kubelet.kubernetes.io"]) ??
+      (LABEL_VALUE.test(value) ? undefined : LABEL_VALUE_FAULT);
+    return fault === undefined ? [] : [{ ...fault, at: [name] }];
+  }),
+);
+
+const taintList = checked(z.array(taintSchema), (taints) =>
+  taints.length > 50 ? { wrong: "must name at most 50 taints", fix: `remove ${taints.length - 50}` } : undefined,
+);
+
+export const workerPoolSchema = checked(
+  z.strictObject({
+    name: key(
+      text(
+        new RegExp(`^(?=.{1,20}$)${DNS_LABEL.source.slice(1)}`),
+        "must be a DNS label of at most 20 characters",
+        "use lower-case letters and digits, with dashes between them",
+      ),
+      {
+        meaning: "Name of the pool. It is part of resource names, so a renamed pool is a new pool.",
+        limits: "DNS label, 1 to 20 characters, each once",
+        example: "general",
+      },
+    ),
+    instanceType: key(nodeTypeSchema, {
+      meaning: "EC2 instance type of the pool.",
+      limits: NODE_TYPE_LIMITS,
+      example: "m7i.xlarge",
+    }),
+    additionalInstanceTypes: key(
+      checked(z.array(nodeTypeSchema), ({ length }) =>
+        length > 19 ? { wrong: "must name at most 19 types", fix: `remove ${length - 19}` } : undefined,
+      ).optional(),
+      {
+        meaning:
+          "Further types with the vCPUs and memory of `instanceType`. Spot Instances come from all of them; On-Demand Instances use them in this order when `instanceType` has no capacity.",
+        limits: "at most 19, with the architecture and size of `instanceType`",
+        absent: "only `instanceType`",
+        example: ["m6i.xlarge", "m6a.xlarge"],
+      },
+    ),
+    architecture: key(z.enum(["amd64", "arm64"]).optional(), {
+      meaning: "Architecture of the pool's nodes. Images of applications must have it, too.",
+      limits: "`amd64`, `arm64`; another one than `talos.architecture` needs an `image`",
+      absent: "`talos.architecture`",
+      example: "arm64",
+    }),
+    image: key(imageSchema.optional(), {
+      meaning: "AMI of the pool's nodes, with the release `talos.version`.",
+      limits: "either `id`, or `owner` and `name`",
+      absent: "`talos.image`",
+    }),
+    spot: key(whole(0, 100, "percent").default(0), {
+      meaning:
+        "Share of the pool's nodes that are spot instances, in percent. It counts in each zone, and AWS rounds it down. AWS may take these nodes back at any time; they are then drained within two minutes.",
+      limits: "0 to 100",
+      example: 50,
+    }),
+    size: key(whole(0, MAX_POOL_SIZE, "nodes"), {
+      meaning: "Number of nodes at the start, in all zones together.",
+      limits: "`min` to `max`",
+      example: 3,
+    }),
+    min: key(whole(0, MAX_POOL_SIZE, "nodes"), {
+      meaning: "Smallest number of nodes, in all zones together.",
+      limits: `0 to ${MAX_POOL_SIZE}, at most \`size\``,
+      example: 3,
+    }),
+    max: key(whole(1, MAX_POOL_SIZE, "nodes"), {
+      meaning:
+        "Largest number of nodes, in all zones together. The networks must have enough pod and subnet addresses for it.",
+      limits: `1 to ${MAX_POOL_SIZE}, at least \`size\`; all pools and control plane nodes together at most ${MAX_NODES}`,
+      example: 9,
+    }),
+    volume: key(volumeSchema.default({ sizeGiB: 100, iops: 3000, throughputMiBps: 125 }), {
+      meaning: "System volume (gp3, encrypted).",
+    }),
+    labels: key(labels.default({}), {
+      meaning: "Kubernetes labels of the pool's nodes.",
+      limits:
+        "Kubernetes label syntax; from kubernetes.io and k8s.io only node.kubernetes.io and kubelet.kubernetes.io",
+      example: { "example.com/tier": "general" },
+    }),
+    taints: key(taintList.default([]), {
+      meaning: "Kubernetes taints of the pool's nodes.",
+      limits:
+        "at most 50; each pair of key and effect once; at least one pool with a `size` above 0 must have no `NoSchedule` or `NoExecute` taint",
+    }),
+    patches: createPatchesKey("Talos configuration patches for the pool's nodes, applied last."),
+  }),
+  ({ size, min, max, taints }) => [
+    ...(size < min ? [{ wrong: `must be at least min (${min})`, fix: "raise size or lower min", at: ["size"] }] : []),
+    ...(size > max ? [{ wrong: `must be at most max (${max})`, fix: "lower size or raise max", at: ["size"] }] : []),
+    ...(min > max ? [{ wrong: `must be at most max (${max})`, fix: "lower min or raise max", at: ["min"] }] : []),
+    ...repeated(
+      taints.map((taint) => `${taint.key}:${taint.effect}`),
+      (index) => ["taints", index],
+    ),
+  ],
+);

@@ -1,0 +1,179 @@
+/** The schema of `Pulumi.<environment>.yaml`. Every object is strict, so an unknown key is an error. */
+
+import { z } from "zod";
+import type { AwsSettings } from "../read/aws-settings";
+import type { NodePatches } from "../talos/patches";
+import { accessSchema } from "./access-schema";
+import { accountSchema } from "./account-schema";
+import { addOnsSchema } from "./add-ons-schema";
+import { applicationsSchema } from "./applications-schema";
+import { backupsSchema } from "./backups-schema";
+import { gitOpsSchema } from "./git-ops-schema";
+import { checked, key, repeated } from "./key";
+import { logsSchema } from "./logs-schema";
+import { networkSchema } from "./network-schema";
+import { controlPlaneSchema, type volumeSchema, workerPoolSchema } from "./node-schema";
+import { loginsSchema, mirrorsSchema } from "./registry-schema";
+import { tagsSchema } from "./tag-schema";
+import { flag, type imageSchema } from "./text-schema";
+import { kubernetesSchema, talosSchema } from "./version-schema";
+
+export { accessSchema, apiAccessSchema, bastionSchema, clientVpnSchema } from "./access-schema";
+export { accountSchema } from "./account-schema";
+export { applicationsSchema } from "./applications-schema";
+export { gitOpsSchema } from "./git-ops-schema";
+export { logsSchema, siemSchema } from "./logs-schema";
+export { networkSchema } from "./network-schema";
+export { controlPlaneSchema, taintSchema, volumeSchema, workerPoolSchema } from "./node-schema";
+export { mirrorSchema, REQUIRED_MIRRORS } from "./registry-schema";
+export { imageSchema } from "./text-schema";
+export { talosSchema } from "./version-schema";
+
+export const encryptionSchema = z.strictObject({
+  kubeSpan: flag(false, {
+    meaning:
+      "KubeSpan: WireGuard between nodes, managed by Talos (51820/udp). It is for clusters whose nodes are on several networks; on one network use `wireGuard`. With KubeSpan the port matrix no longer holds between nodes: Talos accepts everything that arrives through KubeSpan's interface before it applies the host firewall, and security groups only see 51820/udp. Every worker can then connect to etcd, the kubelets and the Talos API of control plane nodes, and only certificates protect these.",
+    limits: "not together with `wireGuard`: traffic would be encrypted twice, and each layer reduces the MTU",
+    example: true,
+  }),
+  wireGuard: flag(false, {
+    meaning: "Transparent encryption of pod traffic between nodes by Cilium (WireGuard, 51871/udp).",
+    limits: "not together with `kubeSpan`",
+    example: true,
+  }),
+  diskKey: key(z.enum(["node-id", "tpm"]).default("node-id"), {
+    meaning:
+      "Key of the encrypted STATE and EPHEMERAL volumes. They are on an EBS volume that KMS encrypts as well. `node-id`: derived from the machine's id, which only protects a lost disk. `tpm`: sealed by the machine's NitroTPM. That needs an AMI with NitroTPM and Secure Boot, which the official ones lack.",
+    limits: "`node-id`, `tpm`",
+    example: "node-id",
+  }),
+});
+
+export const protectionSchema = z.strictObject({
+  deletionProtection: flag(true, {
+    meaning:
+      "Termination protection of control plane nodes and deletion protection of load balancers. Upgrades work with it. Turn it off in a separate deployment before a destroy.",
+    example: false,
+  }),
+  disposable: flag(false, {
+    meaning:
+      "For an environment that may be lost. It allows one control plane node, one zone and T families for control plane nodes, and removes Pulumi's protection from keys, buckets, log groups and the service-linked role. Deleting a PVC then deletes its EBS volume, and volumes that outlived their PVCs are deleted too.",
+    example: true,
+  }),
+  acceptedChanges: key(z.record(z.string().min(1).max(200), z.string().min(1).max(200)).optional(), {
+    meaning:
+      "Lets [a change that cannot be deployed](../guides/pull-requests.md#a-change-that-cannot-be-deployed) pass the gate, for example if the environment was never deployed. Maps its key, or `*`, to the reason. An entry counts only in the pull request that adds it, and never for `up`.",
+    limits: "reasons of 1 to 200 characters",
+    example: { "network.vpcCidr": "never deployed" },
+  }),
+});
+
+const workersSchema = checked(z.array(workerPoolSchema), (pools) =>
+  pools.length < 1
+    ? { wrong: "must have at least one pool", fix: "add a pool: control plane nodes run no workloads" }
+    : repeated(
+        pools.map((pool) => pool.name),
+        (index) => [index, "name"],
+      ),
+);
+
+export const configSchema = z.strictObject({
+  account: key(accountSchema, { meaning: "Where the environment lives." }),
+  network: key(networkSchema, {
+    meaning:
+      "Addresses, and access to the internet and AWS. The networks must not overlap each other, `access.adminCidrs` or the Client VPN.",
+  }),
+  access: key(accessSchema, { meaning: "Access methods for users, and who may reach the Kubernetes API." }),
+  talos: key(talosSchema, { meaning: "Talos release and image." }),
+  kubernetes: key(kubernetesSchema, { meaning: "Kubernetes release." }),
+  controlPlane: key(controlPlaneSchema, { meaning: "Control plane nodes: one instance for each fixed identity." }),
+  workers: key(workersSchema, {
+    meaning: "Worker pools: an auto-scaling group for each pool and zone.",
+    limits: "at least one",
+  }),
+  applications: key(applicationsSchema.default({ exposure: "none", cidrs: [], images: [] }), {
+    meaning: "Who may reach applications in the cluster, and where their images come from.",
+  }),
+  gitOps: key(gitOpsSchema.default({ repositories: [] }), {
+    meaning: "Git and OCI repositories of application teams.",
+  }),
+  addOns: key(addOnsSchema.optional(), {
+    meaning: "Helm values of the [add-ons](../guides/add-ons.md), and switches for the optional ones.",
+  }),
+  registryMirrors: key(mirrorsSchema.default([]), {
+    meaning: "Mirrors that nodes pull images from.",
+    limits:
+      "at most 50; an isolated environment needs at least docker.io, ghcr.io, registry.k8s.io, factory.talos.dev and quay.io; not ECR, whose logins Talos cannot renew",
+  }),
+  registryLogins: key(loginsSchema.optional(), {
+    meaning: "Logins of all nodes for [private registries and mirrors](../guides/images.md#registry-logins).",
+    limits: "at most 10",
+    absent: "nodes pull anonymously, except from ECR",
+  }),
+  logs: key(
+    logsSchema.default({ retentionDays: 365, trail: { mode: "own" }, threatDetection: "existing", alarmEmails: [] }),
+    {
+      meaning: "Logs, alarms and CloudTrail.",
+    },
+  ),
+  backups: key(backupsSchema.optional(), {
+    meaning: "Encrypted backups of etcd and the secrets bundle, their monthly test, and daily snapshots of volumes.",
+    absent: "nothing is saved, which the policies report",
+  }),
+  encryption: key(encryptionSchema.default({ kubeSpan: false, wireGuard: false, diskKey: "node-id" }), {
+    meaning: "Encryption between nodes, and of their disks.",
+  }),
+  protection: key(protectionSchema.default({ deletionProtection: true, disposable: false }), {
+    meaning: "Protection from deletion.",
+  }),
+  tags: key(tagsSchema.default({}), {
+    meaning: [
+      "Tags in addition to Palisade's own, for the AWS resources that Pulumi creates, for workers with their volumes and network interfaces, and for the volumes of PVCs and their snapshots. A policy (CMP-03) requires `owner`, `data-class` and `cost-center`. A change replaces no node. These resources don't get the tags, or get them later:",
+      "",
+      "- Workers and the volumes of PVCs keep the tags that they were created with. A volume of a PVC gets at most 30.",
+      "- The root volumes and network interfaces of an existing pool get a changed tag with the pool's next AMI or instance type, because any change of a launch template replaces its workers.",
+      "- What AWS creates for another resource, such as the network interfaces of load balancers, NAT gateways, endpoints and Lambda functions.",
+      "- The two files of the OIDC issuer, because an S3 object can have only 10 tags, and backups and logs in S3. Their buckets have the tags.",
+    ].join("\n"),
+    limits:
+      "at most 40; names have 1 to 128 and values up to 256 letters, digits, spaces and _.:/=+-@; no name may be `Name` or begin with `aws:` or `palisade:`",
+    example: { owner: "platform" },
+  }),
+});
+
+/** Config keys whose values must be Pulumi secrets (`pulumi config set --secret`); they never enter the plan. */
+export const SECRET_KEYS = [
+  "alarmWebhook",
+  "registryPasswords",
+  "secretsBundle",
+  "secretsBundleIdentity",
+  "talosAuthority",
+] as const;
+export type SecretKey = (typeof SECRET_KEYS)[number];
+
+/** What each secret key is for. */
+export const SECRET_KEY_MEANINGS: Readonly<Record<SecretKey, string>> = {
+  alarmWebhook:
+    "https URL that alarms are posted to. It is a secret, because anyone who knows it can post there. Optional.",
+  registryPasswords:
+    "Map from each registry of `registryLogins` to its password or token, set with `--path`. It becomes part of workers' user data, so use one that can only pull.",
+  secretsBundle:
+    "Talos secrets of an existing cluster, for a migration or a rebuild. In talosctl's format (secrets.yaml), plain or encrypted with age. Optional: without it Pulumi creates new secrets. Never remove it later, because that would replace every key of the cluster.",
+  secretsBundleIdentity: "age identity that decrypts `secretsBundle`. Only for an encrypted bundle.",
+  talosAuthority:
+    "CA of the Talos API and join tokens that replace those in the bundle. Set it after the command `revoke`, as that says, and never remove it.",
+};
+
+export type Image = z.infer<typeof imageSchema>;
+export type WorkerPool = z.infer<typeof workerPoolSchema>;
+export type Volume = z.infer<typeof volumeSchema>;
+/** Sections of the stack file, with defaults. */
+export type ConfigSections = z.infer<typeof configSchema>;
+/** The checked configuration of one environment; `environment` is the Pulumi stack's name. */
+export type StackConfig = ConfigSections & {
+  readonly environment: string;
+  /** The contents of the keys `patches` and `workerPatches`. Undefined without any. */
+  readonly patches?: NodePatches;
+  /** Undefined without `aws:` keys besides the region. */
+  readonly aws?: AwsSettings;
+};

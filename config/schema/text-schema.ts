@@ -1,0 +1,280 @@
+/** Schemas for texts that several sections use: CIDR blocks, ARNs, images, instance types and DNS names. */
+import { z } from "zod";
+import { nearest } from "../read/suggestion";
+import { type Cidr, formatAddress, holdsPrivate, isPrivate, isPublic, isSpecial, parseCidr } from "./cidr";
+import { AMAZON_LINUX_OWNER } from "./contracts";
+import {
+  familyOf,
+  isBurstable,
+  isInstanceType,
+  isKnownFamily,
+  isMac,
+  isNitro,
+  KNOWN_FAMILIES,
+  sizeOf,
+} from "./instance-type";
+import { checked, type Fault, type KeyDoc, key, keyDoc } from "./key";
+
+/** A text that must match an expression. */
+export function text(form: RegExp, wrong: string, fix: string) {
+  return checked(z.string(), (value) => (form.test(value) ? undefined : { wrong, fix }));
+}
+
+export interface CidrLimits {
+  /** Prefix of the widest allowed block: 16 refuses /15 and everything wider. */
+  readonly widest: number;
+  /** Prefix of the smallest block; default 32. */
+  readonly narrowest?: number;
+  readonly addresses: "private" | "public" | "any";
+  /** Why the size is limited. The message about a wrong size ends with it. */
+  readonly reason: string;
+}
+
+function sizeFault({ prefix }: Cidr, { widest, narrowest = 32, reason }: CidrLimits): Fault | undefined {
+  const fix = `use a prefix from /${widest} to /${narrowest}: ${reason}`;
+  if (prefix < widest) return { wrong: `is wider than /${widest}`, fix };
+  return prefix > narrowest ? { wrong: `is smaller than /${narrowest}`, fix } : undefined;
+}
+
+function addressFault(block: Cidr, { addresses, widest }: CidrLimits): Fault | undefined {
+  // A block that is too wide may have private and public addresses. A smaller part of it may be right.
+  const fits = block.prefix < widest ? holdsPrivate(block) : isPrivate(block);
+  if (addresses === "private" && !fits) {
+    return {
+      wrong: "must be private",
+      fix: "use a block of 10.0.0.0/8, 172.16.0.0/12, 192.168.0.0/16 or 100.64.0.0/10",
+    };
+  }
+  if (block.prefix < widest) return undefined;
+  if (addresses === "public" && !isPublic(block)) {
+    return {
+      wrong: "must be public",
+      fix: "remove it, or use adminCidrs: private and special addresses cannot reach an internet-facing load balancer",
+    };
+  }
+  if (addresses === "any" && isSpecial(block)) {
+    return {
+      wrong: "contains special addresses",
+      fix: "use the host's own networks: loopback, link-local (IMDS), multicast and reserved addresses don't lead to it",
+    };
+  }
+  return undefined;
+}
+
+function formFault(value: string, { widest, narrowest = 32, addresses }: CidrLimits): Fault {
+  const address = parseCidr(`${value}/32`);
+  if (address === undefined) {
+    const example = addresses === "public" ? "203.0.113.0/24" : "10.0.0.0/16";
+    return { wrong: "must be an IPv4 CIDR block", fix: `write address and prefix, for example "${example}"` };
+  }
+  const wrong = "is an address without a prefix";
+  if (narrowest === 32) return { wrong, fix: `write "${value}/32" for this one address` };
+  const size = 2 ** (32 - widest);
+  return {
+    wrong,
+    fix: `write for example "${formatAddress(address.first - (address.first % size))}/${widest}"`,
+  };
+}
+
+function cidrFaults(value: string, limits: CidrLimits): readonly Fault[] {
+  const block = parseCidr(value);
+  if (block === undefined) return [formFault(value, limits)];
+  const size = sizeFault(block, limits);
+  const bits = {
+    wrong: "has bits set beyond its prefix",
+    fix: `write it as "${formatAddress(block.first)}/${block.prefix}"`,
+  };
+  // Which bits are beyond the prefix is only known once the prefix is right.
+  return [size ?? (block.canonical ? undefined : bits), addressFault(block, limits)].filter(
+    (fault) => fault !== undefined,
+  );
+}
+
+export const hostedZoneId = text(
+  /^Z[0-9A-Z]{1,31}$/,
+  "must be the id of a Route 53 hosted zone",
+  'write only the id, without "/hostedzone/", for example "Z0123456789ABCDEFGHIJ"',
+);
+
+export function cidr(limits: CidrLimits) {
+  return checked(z.string(), (value) => cidrFaults(value, limits));
+}
+
+/** Limits of a CIDR block as documentation. */
+export function cidrLimits(limits: CidrLimits): string {
+  const addresses = limits.addresses === "any" ? "" : `${limits.addresses} `;
+  return `${addresses}IPv4 block, /${limits.widest} to /${limits.narrowest ?? 32}, no bits beyond the prefix`;
+}
+
+export const ACCOUNT_ID = /^\d{12}$/;
+const LABEL = "[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?";
+export const DNS_LABEL = new RegExp(`^${LABEL}$`);
+/** At least two labels in lower case, without a dot at the end. If the last one were a number, the name would be read as an address. */
+export const DNS_NAME = new RegExp(`^(?=.{3,200}$)(?!.*\\.\\d+$)${LABEL}(?:\\.${LABEL})+$`);
+
+export function arn(service: string, resource: string, example: string) {
+  const form = new RegExp(`^arn:aws(?:-cn|-us-gov)?:${service}:${resource}$`);
+  return text(form, `must be the ARN of ${example}`, "copy it from the console or from the stack that created it");
+}
+
+function unknownFamily(instanceType: string): Fault {
+  const family = familyOf(instanceType);
+  // A single letter is similar to too many names.
+  const near = family.length < 2 ? undefined : nearest(family, KNOWN_FAMILIES);
+  return {
+    wrong: `has an unknown family (${family})`,
+    fix:
+      near === undefined
+        ? 'use a current one, for example "m7i.large"'
+        : `did you mean "${near}.${sizeOf(instanceType)}"?`,
+  };
+}
+
+export const instanceTypeSchema = checked(z.string(), (value) => {
+  if (!isInstanceType(value))
+    return { wrong: "must be an EC2 instance type", fix: 'write family and size, for example "m7i.large"' };
+  if (!isNitro(value))
+    return {
+      wrong: "must be of a Nitro family",
+      fix: 'use a newer one, for example "m7i.large": with older ones, a node\'s console output comes too late to verify the node',
+    };
+  if (isMac(value))
+    return {
+      wrong: "is a Mac host",
+      fix: 'use another family, for example "m7i.large": Talos does not run on Macs',
+    };
+  if (!isKnownFamily(value)) return unknownFamily(value);
+  return ["nano", "micro", "small"].includes(sizeOf(value)) && !isBurstable(value)
+    ? {
+        wrong: "has a size that only T families have",
+        fix: 'use a larger size, or a T family, for example "t3.small"',
+      }
+    : undefined;
+});
+
+const imageId = key(
+  text(
+    /^ami-[0-9a-f]{8}(?:[0-9a-f]{9})?$/,
+    "must be an AMI id",
+    'write "ami-" and 8 or 17 hexadecimal digits, or use owner and name',
+  ),
+  {
+    meaning: "The AMI by its id in the home region.",
+    limits: '"ami-" and 8 or 17 hexadecimal digits',
+    example: "ami-0f1e2d3c4b5a69788",
+  },
+);
+const imageOwner = key(
+  text(
+    ACCOUNT_ID,
+    "must be an account id of 12 digits",
+    'aliases such as "amazon" are not allowed; Talos publishes its images as "540036508848"',
+  ),
+  {
+    meaning:
+      "Account that owns the AMI. Official Talos images belong to 540036508848, and Amazon Linux to 137112412989.",
+    limits: "12 digits in quotes",
+    example: "540036508848",
+  },
+);
+const imageName = key(
+  checked(
+    text(
+      /^[A-Za-z0-9()[\]. ./'@_*?-]{3,128}$/,
+      "must be an AMI name",
+      "use 3 to 128 letters, digits and ()[]./'@_- or spaces",
+    ),
+    (value) =>
+      /[*?]/.test(value)
+        ? {
+            wrong: "must be the exact name of one AMI",
+            fix: "remove the wildcard: a pattern could select a newer image without a review",
+          }
+        : undefined,
+  ),
+  {
+    meaning:
+      "Exact name of the AMI. The name of an official Talos image must contain the Talos version, `account.region` and the architecture.",
+    limits: "3 to 128 characters, no wildcard",
+    example: "talos-v1.14.1-eu-central-1-amd64",
+  },
+);
+
+export const SCHEMATIC_ID = /^[0-9a-f]{64}$/;
+export const EXTENSION_NAME = /^(?=.{1,128}$)[a-z0-9][\w.-]*(?:\/[a-z0-9][\w.-]*)+$/;
+
+/** What `palisade ami` records, so that a stack file can be checked against its AMI without AWS. */
+export const imageContentsSchema = z.strictObject({
+  version: key(text(/^v\d+\.\d+\.\d+$/, "must be an exact Talos release", 'write "v" and three numbers'), {
+    meaning: "Talos release in the AMI.",
+    limits: "`talos.version`",
+    example: "v1.14.1",
+  }),
+  architecture: key(z.enum(["amd64", "arm64"]), {
+    meaning: "Architecture of the AMI.",
+    limits: "`amd64`, `arm64`: that of its nodes",
+    example: "amd64",
+  }),
+  schematic: key(text(SCHEMATIC_ID, "must be an Image Factory schematic id", "write its 64 digits").optional(), {
+    meaning: "Image Factory schematic, which `ami` uses again for the next release.",
+    limits: "64 hexadecimal digits",
+    absent: "unknown",
+    example: "376567988ad370138ad8b2698212367b8edcb69b5fd68c80be1f2ec7d603b4ba",
+  }),
+  extensions: key(
+    z.array(text(EXTENSION_NAME, "must be the name of an extension", "write it as siderolabs/gvisor")).optional(),
+    { meaning: "System extensions in the AMI.", absent: "unknown", example: ["siderolabs/ecr-credential-provider"] },
+  ),
+  secureBoot: key(z.boolean().optional(), { meaning: "Whether it has Secure Boot.", absent: "no", example: true }),
+  tpm: key(z.boolean().optional(), { meaning: "Whether it has NitroTPM.", absent: "no", example: true }),
+});
+
+/** A pinned AMI: an id, or an owner account and an exact name. It is never the most recent AMI that matches a pattern. */
+export const imageSchema = z.union([
+  z.strictObject({
+    id: imageId,
+    contents: key(imageContentsSchema.optional(), {
+      meaning: "What is in the AMI, as [`palisade ami`](../guides/nodes.md#custom-amis) writes it. It changes no node.",
+      absent: "not checked",
+    }),
+  }),
+  z.strictObject({ owner: imageOwner, name: imageName }),
+]);
+
+/** The same with other examples, which error messages suggest. */
+export const bastionImageSchema = z.union([
+  z.strictObject({ id: imageId }),
+  z.strictObject({
+    owner: key(imageOwner, {
+      ...keyDoc(imageOwner),
+      meaning: "Account that owns the AMI.",
+      example: AMAZON_LINUX_OWNER,
+    }),
+    name: key(imageName, {
+      ...keyDoc(imageName),
+      meaning: "Exact name of the AMI.",
+      example: "al2023-ami-2023.12.20260914.0-kernel-6.18-x86_64",
+    }),
+  }),
+]);
+
+export function imageKey<S extends z.ZodType>(meaning: string, schema: S): S {
+  return key(schema, { meaning, limits: "either `id`, or `owner` and `name`" });
+}
+
+/** A switch with a default. */
+export function flag(value: boolean, doc: KeyDoc) {
+  return key(z.boolean().default(value), doc);
+}
+
+/** A whole number between two limits, both included. */
+export function whole(lowest: number, highest: number, unit: string) {
+  return checked(z.int(), (value) =>
+    value < lowest || value > highest
+      ? {
+          wrong: `must be from ${lowest} to ${highest} ${unit}`.trimEnd(),
+          fix: value < lowest ? `use at least ${lowest}` : `use at most ${highest}`,
+        }
+      : undefined,
+  );
+}

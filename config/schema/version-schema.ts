@@ -1,0 +1,94 @@
+/** Talos and Kubernetes versions, and the machine image. */
+import { z } from "zod";
+import { createPatchesKey } from "../talos/patch-schema";
+import { CONTRACTS, contractOf, TALOS_IMAGE_SCHEMATIC } from "./contracts";
+import { checked, key } from "./key";
+import { flag, imageKey, imageSchema, SCHEMATIC_ID, text } from "./text-schema";
+import { imageVerificationSchema, trustedRootsSchema } from "./trust-schema";
+
+const supported = CONTRACTS.map(({ talos }) => `${talos}.x`)
+  .toReversed()
+  .join(" or ");
+
+/** The three numbers of a release, without leading zeros and with at most four digits. */
+const RELEASE = "(?:0|[1-9]\\d{0,3})(?:\\.(?:0|[1-9]\\d{0,3})){2}";
+const TALOS_RELEASE = new RegExp(`^v${RELEASE}$`);
+const KUBERNETES_RELEASE = new RegExp(`^${RELEASE}$`);
+
+const talosVersion = checked(z.string(), (value) => {
+  if (!TALOS_RELEASE.test(value))
+    return {
+      wrong: "must be an exact Talos release",
+      fix: 'write "v" and three numbers, for example "v1.14.1"; pre-releases are not supported',
+    };
+  return contractOf(value) === undefined
+    ? { wrong: "is not a supported Talos version", fix: `use ${supported}` }
+    : undefined;
+});
+
+export const talosSchema = z.strictObject({
+  version: key(talosVersion, {
+    meaning:
+      "Talos release of every node. Its minor version (the contract) decides the form of the machine configuration.",
+    limits: `an exact release: ${supported}`,
+    example: "v1.14.1",
+  }),
+  image: imageKey("AMI of every node.", imageSchema),
+  architecture: key(z.enum(["amd64", "arm64"]).default("amd64"), {
+    meaning: "Architecture of the image. Every node's instance type must have the same one.",
+    limits: "`amd64`, `arm64`",
+    example: "amd64",
+  }),
+  schematic: key(
+    text(
+      SCHEMATIC_ID,
+      "must be an Image Factory schematic id",
+      "write its 64 hexadecimal digits in lower case",
+    ).default(TALOS_IMAGE_SCHEMATIC),
+    {
+      meaning:
+        "Image Factory schematic that `talos.image` was built from, by default that of the official AMIs. `talos.image.contents` overrides it. It only names the installer in the list of images, and changes no node: system extensions need a [custom AMI](../guides/nodes.md#custom-amis).",
+      limits: "64 hexadecimal digits",
+      example: "376567988ad370138ad8b2698212367b8edcb69b5fd68c80be1f2ec7d603b4ba",
+    },
+  ),
+  discovery: key(z.enum(["service", "off"]).optional(), {
+    meaning:
+      "Cluster discovery. `service`: nodes find each other through discovery.talos.dev, which only sees encrypted data; KubeSpan needs this. `off`: nodes send nothing there, and until workers have joined they only know the cluster endpoint.",
+    limits: "`service`, `off`; `off` when isolated",
+    absent: "`service`, or `off` when isolated",
+    example: "off",
+  }),
+  hostDns: flag(false, {
+    meaning:
+      "Talos' caching resolver on each node. Without it, nodes and the cluster's DNS ask the VPC's resolver directly.",
+    example: true,
+  }),
+  trustedRoots: key(trustedRootsSchema.default([]), {
+    meaning: "Certificate authorities that nodes trust in addition to Talos' own.",
+    limits: "at most 10",
+  }),
+  imageVerification: key(imageVerificationSchema.default([]), {
+    meaning: "Signatures that images need before a node uses them. Without rules, nodes use every image.",
+    limits: 'at most 50, each image once, the last for "*"',
+  }),
+  patches: createPatchesKey("Talos configuration patches for every node, applied first."),
+  workerPatches: createPatchesKey("Talos configuration patches for every worker, applied after `talos.patches`."),
+});
+
+export const kubernetesSchema = z.strictObject({
+  version: key(
+    text(
+      KUBERNETES_RELEASE,
+      "must be an exact Kubernetes release",
+      'write three numbers without "v", in quotes, for example "1.36.2"',
+    ),
+    {
+      meaning: "Kubernetes release of the control plane and of every kubelet.",
+      limits: CONTRACTS.map(
+        ({ talos, kubernetes }) => `Talos ${talos}: 1.${kubernetes.lowest} to 1.${kubernetes.highest}`,
+      ).join("; "),
+      example: "1.36.2",
+    },
+  ),
+});

@@ -1,0 +1,303 @@
+/**
+ * Builds the real programs that judge and run what Palisade writes: `node dev/tools/build.mjs judge-1.13 judge-1.14 talosctl pulumi engine-judge`.
+ * `lab` stands for all that the lab of Talos nodes runs.
+ * Each is pinned, checksums included, by the go.mod and go.sum beside this file, and lands in .palisade/tools/ (ignored by git).
+ * What is built already is left alone. Exit code 0, or 2 with the reason on standard error.
+ */
+import { spawnSync } from "node:child_process";
+import { createHash } from "node:crypto";
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { dirname, join, relative } from "node:path";
+import { fileURLToPath } from "node:url";
+
+const TOOLS = dirname(fileURLToPath(import.meta.url));
+const ROOT = dirname(dirname(TOOLS));
+const OUTPUT = join(ROOT, ".palisade", "tools");
+
+const TALOS_TAGS = "tcell_minimal,grpcnotrace";
+
+/** Programs of Kubernetes ask each other for their versions. */
+const KUBERNETES_VERSION = {
+  module: "k8s.io/kubernetes",
+  variables: (version) => {
+    const [, major, minor] = /^v(\d+)\.(\d+)\./.exec(version);
+    const names = { gitVersion: version, gitMajor: major, gitMinor: minor };
+    return Object.entries(names).map(([name, value]) => [`k8s.io/component-base/version.${name}`, value]);
+  },
+};
+
+function kubernetes(name, folder = "kubernetes") {
+  return {
+    sources: [folder],
+    package: `k8s.io/kubernetes/cmd/${name}`,
+    time: "14 minutes for all of Kubernetes",
+    version: KUBERNETES_VERSION,
+  };
+}
+
+/** Our own, and small: what the lab needs around Talos. */
+function ofLab(name) {
+  return { sources: ["lab", `lab/${name}`], package: `./${name}`, time: "1 minute" };
+}
+
+function containerd(name) {
+  return { sources: ["lab"], package: `github.com/containerd/containerd/v2/cmd/${name}`, time: "2 minutes" };
+}
+
+/** All that the lab of Talos nodes runs. */
+const LAB = {
+  machined: {
+    sources: ["lab"],
+    package: "github.com/siderolabs/talos/internal/app/machined",
+    time: "12 minutes",
+    tags: TALOS_TAGS,
+  },
+  etcd: { sources: ["lab"], package: "go.etcd.io/etcd/server/v3", time: "1 minute" },
+  etcdutl: { sources: ["lab"], package: "go.etcd.io/etcd/etcdutl/v3", time: "1 minute" },
+  age: { sources: ["age"], package: "filippo.io/age/cmd/age", time: "1 minute" },
+  containerd: containerd("containerd"),
+  "containerd-shim-runc-v2": containerd("containerd-shim-runc-v2"),
+  ctr: containerd("ctr"),
+  "lab-vpc": ofLab("vpc"),
+  "lab-node": ofLab("node"),
+  "lab-runc": ofLab("runc"),
+  "lab-pause": ofLab("pause"),
+  "kube-apiserver": kubernetes("kube-apiserver"),
+  kubelet: kubernetes("kubelet"),
+  "kube-controller-manager": kubernetes("kube-controller-manager"),
+  "kube-scheduler": kubernetes("kube-scheduler"),
+  kubectl: kubernetes("kubectl"),
+};
+
+/** The minor versions before the lab's, from which the drill `version-upgrade` starts. */
+const PREVIOUS = {
+  ...Object.fromEntries(
+    ["kube-apiserver", "kubelet", "kube-controller-manager", "kube-scheduler"].map((name) => [
+      `${name}-1.35`,
+      kubernetes(name, "kubernetes-1.35"),
+    ]),
+  ),
+  "machined-1.13": { ...LAB.machined, sources: ["lab-1.13"] },
+  "etcd-3.6": { ...LAB.etcd, sources: ["lab-1.13"] },
+};
+
+function buildFromCilium(path, time) {
+  const module = "github.com/cilium/cilium";
+  const variables = (version) => [[`${module}/pkg/version.ciliumVersion`, version.slice(1)]];
+  return { sources: ["cilium"], package: `${module}/${path}`, time, version: { module, variables } };
+}
+
+/** What the lab also runs with real add-ons. They share one module, so their libraries are compiled once. */
+const ADD_ONS = {
+  "cilium-agent": buildFromCilium("daemon", "10 minutes"),
+  "cilium-operator-generic": { ...buildFromCilium("operator", "2 minutes"), tags: "ipam_provider_operator" },
+  "cilium-cni": buildFromCilium("plugins/cilium-cni", "1 minute"),
+  "cilium-dbg": buildFromCilium("cilium-dbg", "1 minute"),
+  "cilium-health-responder": buildFromCilium("cilium-health/responder", "1 minute"),
+  hubble: buildFromCilium("hubble", "1 minute"),
+  coredns: { sources: ["cilium", "cilium/coredns"], package: "./coredns", time: "1 minute" },
+  "aws-cloud-controller-manager": {
+    sources: ["cilium"],
+    package: "k8s.io/cloud-provider-aws/cmd/aws-cloud-controller-manager",
+    time: "3 minutes",
+  },
+  "lab-guard": ofLab("guard"),
+  "lab-probe": ofLab("probe"),
+  "lab-usage": ofLab("usage"),
+};
+
+function buildFrom(folder, path, time = "1 minute") {
+  return { sources: [folder], package: path, time };
+}
+
+const CSI = "github.com/kubernetes-csi";
+
+/** The other add-ons that run in `first-up`, Pebble and SOPS. A module's first program compiles its libraries. */
+const WORKLOADS = {
+  "aws-ebs-csi-driver": buildFrom("add-ons", "github.com/kubernetes-sigs/aws-ebs-csi-driver/cmd", "4 minutes"),
+  "csi-snapshotter": buildFrom("add-ons", `${CSI}/external-snapshotter/v8/cmd/csi-snapshotter`),
+  "snapshot-controller": buildFrom("add-ons", `${CSI}/external-snapshotter/v8/cmd/snapshot-controller`),
+  "cert-manager": { sources: ["add-ons", "add-ons/cert-manager"], package: "./cert-manager", time: "2 minutes" },
+  "source-controller": buildFrom("add-ons", "github.com/fluxcd/source-controller", "4 minutes"),
+  "kustomize-controller": buildFrom("add-ons", "github.com/fluxcd/kustomize-controller", "2 minutes"),
+  sops: buildFrom("sops", "github.com/getsops/sops/v3/cmd/sops"),
+  "kube-bench": buildFrom("add-ons", "github.com/aquasecurity/kube-bench"),
+  "ecr-credential-provider": buildFrom("add-ons", "k8s.io/cloud-provider-aws/cmd/ecr-credential-provider"),
+  pebble: buildFrom("add-ons", "github.com/letsencrypt/pebble/v2/cmd/pebble"),
+  "csi-provisioner": buildFrom("csi", `${CSI}/external-provisioner/v6/cmd/csi-provisioner`, "3 minutes"),
+  "csi-attacher": buildFrom("csi", `${CSI}/external-attacher/v4/cmd/csi-attacher`),
+  "csi-resizer": buildFrom("csi", `${CSI}/external-resizer/v2/cmd/csi-resizer`),
+  livenessprobe: buildFrom("csi", `${CSI}/livenessprobe/cmd/livenessprobe`),
+  "csi-node-driver-registrar": buildFrom("csi", `${CSI}/node-driver-registrar/cmd/csi-node-driver-registrar`),
+  "metrics-server": buildFrom("metrics-server", "sigs.k8s.io/metrics-server/cmd/metrics-server", "3 minutes"),
+};
+
+/** Folders beside this file whose Go sources a program is made of; the first has its go.mod. Times are of two cores. */
+const PROGRAMS = {
+  "judge-1.13": { sources: ["talos-1.13", "judge"], package: ".", time: "2 minutes" },
+  "judge-1.14": { sources: ["talos-1.14", "judge"], package: ".", time: "2 minutes" },
+  // Nothing of ours is in it: the judge may change without another build of this one.
+  talosctl: { sources: ["talos-1.13"], package: "github.com/siderolabs/talos/cmd/talosctl", time: "5 minutes" },
+  pulumi: {
+    sources: ["pulumi"],
+    package: "github.com/pulumi/pulumi/pkg/v3/cmd/pulumi",
+    time: "5 minutes",
+    // Without a version the Automation API takes the program for one that is too old.
+    version: {
+      module: "github.com/pulumi/pulumi/pkg/v3",
+      variables: (version) => [["github.com/pulumi/pulumi/sdk/v3/go/common/version.Version", version]],
+    },
+  },
+  "cilium-policy": { sources: ["cilium"], package: ".", time: "5 minutes" },
+  "kubelet-config": {
+    sources: ["kubernetes", "kubernetes/kubelet-config"],
+    package: "./kubelet-config",
+    time: "8 minutes",
+  },
+  // The version that the Kubernetes provider is built with.
+  helm: { sources: ["kubernetes-provider"], package: "helm.sh/helm/v3/cmd/helm", time: "5 minutes" },
+  "pulumi-resource-kubernetes": { sources: ["kubernetes-provider"], package: ".", time: "6 minutes" },
+  "engine-judge": { sources: ["pulumi", "pulumi/engine-judge"], package: "./engine-judge", time: "3 minutes" },
+  bridge: { sources: ["bridge"], package: ".", time: "5 minutes" },
+  ...LAB,
+  ...PREVIOUS,
+  ...ADD_ONS,
+  ...WORKLOADS,
+};
+
+/** Names for several programs at once. */
+const GROUPS = {
+  lab: Object.keys(LAB),
+  previous: Object.keys(PREVIOUS),
+  "add-ons": Object.keys({ ...ADD_ONS, ...WORKLOADS }),
+};
+
+/** Test programs are compiled for longer than they run: no debug information, and inlining only in the standard library. */
+const FLAGS = ["-trimpath", "-buildvcs=false", "-mod=readonly", "-gcflags=all=-l -dwarf=false", "-gcflags=std="];
+
+class BuildError extends Error {}
+
+function go(directory, args) {
+  // A workspace file somewhere above would change the versions, and C would tie the program to this machine.
+  const env = { GOGC: "400", ...process.env, CGO_ENABLED: "0", GOWORK: "off" };
+  const run = spawnSync("go", args, { cwd: join(TOOLS, directory), env, encoding: "utf8", maxBuffer: 2 ** 28 });
+  if (run.error) throw run.error;
+  return run;
+}
+
+function wantedGo(directory) {
+  const [, version] = /^go (\d+\.\d+(?:\.\d+)?)$/m.exec(readFileSync(join(TOOLS, directory, "go.mod"), "utf8")) ?? [];
+  if (version === undefined) throw new BuildError(`dev/tools/${directory}/go.mod: names no version of Go`);
+  return version;
+}
+
+function isOlder(version, than) {
+  const [a, b] = [version, than].map((text) => text.split(".").map(Number));
+  const at = b.findIndex((part, index) => part !== (a[index] ?? 0));
+  return at >= 0 && (a[at] ?? 0) < b[at];
+}
+
+/** Version and platform of the Go that builds the module. */
+function toolchain(directory) {
+  const wanted = wantedGo(directory);
+  const advice = `install Go ${wanted} or newer (go.dev/dl)`;
+  let run;
+  try {
+    run = go(directory, ["env", "GOVERSION", "GOOS", "GOARCH"]);
+  } catch (error) {
+    if (error.code === "ENOENT") throw new BuildError(`dev/tools/${directory}: go is not on PATH; ${advice}`);
+    throw error;
+  }
+  const [version = "", system, processor] = run.stdout.trim().split(/\s+/);
+  const [, number] = /^go(\d+\.\d+(?:\.\d+)?)/.exec(version) ?? [];
+  if (run.status !== 0 || number === undefined) {
+    throw new BuildError(`dev/tools/${directory}: go env says nothing that is a version\n${run.stderr.trim()}`);
+  }
+  if (isOlder(number, wanted)) throw new BuildError(`dev/tools/${directory}: go is too old, got ${number}; ${advice}`);
+  return [version, system, processor].join(" ");
+}
+
+function stampOf(program, toolchainText) {
+  const hash = createHash("sha256").update(JSON.stringify([toolchainText, program.package, flagsOf(program)]));
+  for (const directory of program.sources) {
+    const ours = program.package.startsWith(".") ? /^go\.(mod|sum)$|\.go$/ : /^go\.(mod|sum)$/;
+    for (const name of readdirSync(join(TOOLS, directory)).sort()) {
+      if (!ours.test(name)) continue;
+      hash.update(`\n${directory}/${name}\n`).update(readFileSync(join(TOOLS, directory, name)));
+    }
+  }
+  return hash.digest("hex");
+}
+
+function flagsOf(program) {
+  return [...FLAGS, ...(program.tags === undefined ? [] : ["-tags", program.tags]), linkerFlags(program)];
+}
+
+/** What the linker leaves out, and the version that it writes in: the one that go.mod pins. */
+function linkerFlags({ sources: [directory], version }) {
+  if (version === undefined) return "-ldflags=-s -w";
+  const pinned = readFileSync(join(TOOLS, directory, "go.mod"), "utf8")
+    .split("\n")
+    .map((line) =>
+      line
+        .trim()
+        .replace(/^require /, "")
+        .split(" "),
+    )
+    .find(([module]) => module === version.module);
+  if (pinned === undefined) throw new BuildError(`dev/tools/${directory}/go.mod: requires no ${version.module}`);
+  const settings = version.variables(pinned[1]).map(([variable, value]) => `-X ${variable}=${value}`);
+  return `-ldflags=-s -w ${settings.join(" ")}`;
+}
+
+/** The stamp names the program's own digest, too: one that was cut short or changed is built again. */
+function isBuilt(file, stamp) {
+  if (!existsSync(file) || !existsSync(`${file}.stamp`)) return false;
+  const [, digest] = readFileSync(`${file}.stamp`, "utf8").split(" ");
+  return readFileSync(`${file}.stamp`, "utf8") === `${stamp} ${digest}` && digest === digestOf(file);
+}
+
+function digestOf(file) {
+  return createHash("sha256").update(readFileSync(file)).digest("hex");
+}
+
+function build(name) {
+  const program = PROGRAMS[name];
+  if (program === undefined) {
+    throw new BuildError(`tools: there is no program ${name}; use one of ${Object.keys(PROGRAMS).join(", ")}`);
+  }
+  const [directory] = program.sources;
+  const built = toolchain(directory);
+  const file = join(OUTPUT, name);
+  const stamp = stampOf(program, built);
+  if (isBuilt(file, stamp)) return;
+
+  process.stderr.write(`tools: building ${name}, up to ${program.time} the first time\n`);
+  mkdirSync(OUTPUT, { recursive: true });
+  // Beside its place, because only there a rename is at once; named by process, because two may build at a time.
+  const beside = `${file}.${process.pid}`;
+  try {
+    const run = go(directory, ["build", ...flagsOf(program), "-o", beside, program.package]);
+    if (run.status !== 0) {
+      throw new BuildError(`dev/tools/${directory}: ${name} does not build\n${run.stderr.trim()}`);
+    }
+    const digest = digestOf(beside);
+    renameSync(beside, file);
+    writeFileSync(`${beside}.stamp`, `${stamp} ${digest}`);
+    renameSync(`${beside}.stamp`, `${file}.stamp`);
+  } finally {
+    rmSync(beside, { force: true });
+  }
+}
+
+const names = process.argv.slice(2);
+try {
+  if (names.length === 0) {
+    const self = relative(process.cwd(), fileURLToPath(import.meta.url));
+    throw new BuildError(`usage: node ${self} <program>..., of ${Object.keys(PROGRAMS).join(", ")}`);
+  }
+  for (const name of names.flatMap((given) => GROUPS[given] ?? [given])) build(name);
+} catch (error) {
+  process.stderr.write(`${error instanceof BuildError ? error.message : error.stack}\n`);
+  process.exitCode = 2;
+}

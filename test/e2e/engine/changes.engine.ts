@@ -1,0 +1,76 @@
+/** The engine does what the change model predicts. PALISADE_PAIRS selects the pairs of stack files. */
+import { compareConfigurations } from "../../../model/change/compare";
+import type { DeployedResource } from "../../../model/change/deployed";
+import type { Effect } from "../../../model/change/effect";
+import { BASES } from "../../support/model/change/bases";
+import { describeEdited, type Edits } from "../../support/model/change/sides";
+import { removeStacks } from "./engine-run";
+import { KeptStacks } from "./kept-stacks";
+import { selectPairs } from "./pairs";
+import { listDisagreements, listRejectedKeys } from "./prediction";
+
+/** Every so many pairs are updates although a preview would do. */
+const SAMPLE = 25;
+/** Only the function knows the running versions and the Talos CA, and a preview doesn't call it. */
+const KNOWN_BY_CLUSTER = /\.version$|^talosAuthority$|^account\.stateBucket$/;
+
+let stacks: KeptStacks;
+const ran = { preview: 0, up: 0 };
+
+beforeAll(async () => {
+  stacks = await KeptStacks.create();
+});
+afterAll(() => {
+  stacks.resident.stop();
+  removeStacks();
+  process.stderr.write(`Compared ${ran.preview} previews and ${ran.up} updates with their predictions.\n`);
+});
+
+function predict(before: Edits, after: Edits, types: readonly (readonly string[])[] = []): readonly Effect[] {
+  const [old, now] = [describeEdited(before, types[0]), describeEdited(after, types[1])];
+  return compareConfigurations(old.configuration, now.configuration);
+}
+
+/** A preview holds no node back, and doesn't change the only node in place. */
+function needsUpdate(effects: readonly Effect[]): boolean {
+  const rejected = listRejectedKeys(effects);
+  if (rejected.length > 0) return rejected.every((key) => KNOWN_BY_CLUSTER.test(key));
+  return effects.some(
+    ({ causes, text }) =>
+      text.includes("the only control plane node") ||
+      causes.some(({ key }) => key === "controlPlane.count" || key === "account.unavailableZone"),
+  );
+}
+
+/** From the current state. Returns the disagreements, and whether `after` is now deployed. */
+async function compare(before: Edits, after: Edits, isSample = false) {
+  const expected = predict(before, after);
+  const rejected = listRejectedKeys(expected);
+  const operation = isSample || needsUpdate(expected) ? "up" : "preview";
+  const state = (stacks.stack.exported().deployment.resources ?? []) as readonly (DeployedResource & {
+    type: string;
+  })[];
+  await stacks.configure(after);
+  // The other bucket has no state.
+  if (rejected.includes("account.stateBucket")) await stacks.restore("empty", ["backend"]);
+  const run = await (rejected.length > 0 ? stacks.runAlone(operation) : stacks.run(operation));
+  ran[operation]++;
+  // The deploy role's permissions depend on the types of the resources.
+  const types = [state, run.log.asked].map((resources) => resources.map(({ type }) => type));
+  const effects = run.succeeded ? predict(before, after, types) : expected;
+  const disagreements = listDisagreements(effects, run, state, operation === "up");
+  // A node that is held still runs `before`.
+  const isPartial = effects.some(({ steps = [] }) => steps.some(({ action }) => action === "deferred"));
+  return { disagreements, isDeployed: operation === "up" && run.succeeded && !isPartial };
+}
+
+it.each(selectPairs(process.env["PALISADE_PAIRS"]).map((pair) => [`${pair.index} ${pair.base} ${pair.keys}`, pair]))(
+  "%s",
+  async (_, { index, base, change }) => {
+    const [before, after] = [BASES[base], { ...BASES[base], ...change }];
+    await stacks.restore(base);
+    const forward = await compare(before, after, index % SAMPLE === SAMPLE - 1);
+    expect(forward.disagreements).toEqual([]);
+    if (forward.isDeployed) expect((await compare(after, before)).disagreements).toEqual([]);
+  },
+);

@@ -1,0 +1,142 @@
+/** What a program learns from the Pulumi CLI: its configuration, and whether a policy pack runs. */
+import { spawnSync } from "node:child_process";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { ROOT } from "../../../cli/lib/root";
+import { readStackFile } from "../../../config/read/stack-file";
+import { engineVariables, forgetUsersSettings } from "../../rigs/engine/engine-variables";
+import { findPulumi } from "../../rigs/engine/pulumi-command";
+import { writeStandIns } from "../../rigs/engine/stand-ins";
+
+const locate = (path: string): string => JSON.stringify(join(ROOT, path));
+const PROGRAM = `
+  require(${locate("cli/loader.cjs")});
+  const pulumi = require("@pulumi/pulumi");
+  pulumi.log.info("config=" + JSON.stringify(pulumi.runtime.allConfig()));
+  module.exports = () => require(${locate("program/policy-pack-warning.ts")}).warnWithoutPolicyPack("dev");`;
+const PACK = `new (require("@pulumi/policy").PolicyPack)("empty", {
+  policies: [{ name: "nothing", description: "Passes", validateResource() {} }] });`;
+const RUNTIME = "runtime: {name: nodejs, options: {typescript: false}}\n";
+
+let cli: string;
+let folder: string;
+
+beforeAll(async () => {
+  forgetUsersSettings();
+  cli = (await findPulumi("tools")).command.command;
+});
+afterEach(() => rmSync(folder, { recursive: true, force: true }));
+
+/** Returns the project's folder. */
+function createProject(files: Readonly<Record<string, string>>): string {
+  folder = mkdtempSync(join(tmpdir(), "palisade-configuration-"));
+  writeStandIns(join(folder, "bin"), cli);
+  writeFileSync(join(folder, "passphrase"), "test");
+  for (const name of ["backend", "project"]) mkdirSync(join(folder, name));
+  for (const [name, text] of Object.entries({ "index.js": PROGRAM, ...files })) {
+    mkdirSync(dirname(join(folder, "project", name)), { recursive: true });
+    writeFileSync(join(folder, "project", name), text);
+  }
+  runPulumi("stack init dev");
+  return join(folder, "project");
+}
+
+function runPulumi(command: string, variables: NodeJS.ProcessEnv = {}): string {
+  const own = { PULUMI_HOME: join(folder, "home"), NODE_PATH: join(ROOT, "node_modules") };
+  const { status, stdout, stderr } = spawnSync(cli, [...command.split(" "), "--non-interactive"], {
+    cwd: join(folder, "project"),
+    env: { ...process.env, ...engineVariables(folder), ...own, ...variables },
+    encoding: "utf8",
+  });
+  if (status !== 0) throw new Error(`pulumi ${command} failed:\n${stdout}${stderr}`);
+  return stdout;
+}
+
+/** Go writes the keys of a map in another order. */
+function parseValues(values: Readonly<Record<string, string>>): unknown {
+  return Object.fromEntries(
+    Object.entries(values).map(([key, text]) => [key, /^[[{]/.test(text) ? JSON.parse(text) : text]),
+  );
+}
+
+function readProgramsConfig(): unknown {
+  return parseValues(JSON.parse(/^\s*config=(.*)$/m.exec(runPulumi("preview -s dev"))?.[1] ?? "{}"));
+}
+
+const STACK = `config:
+  palisade:logs: {retentionDays: 30, alarmEmails: [a@example.com]}
+  palisade:workers: [{name: general, max: 6}]
+  palisade:text: plain
+  palisade:empty: ""
+  own: stack
+`;
+
+const SETTINGS = `config:
+  palisade:encryption: {value: {wireGuard: true}}
+  palisade:logs: {value: {retentionDays: 400, threatDetection: own}}
+  palisade:logs.retentionDays: 1
+  palisade:logs.trail.mode: existing
+  palisade:logs.alarmEmails[1]: b@example.com
+  palisade:workers[0].max: 9
+  palisade:workers[0].min: "2"
+  palisade:text.below: "true"
+  palisade:empty: filled
+  palisade:tags: {value: {owner: platform}}
+  palisade:tags["a.b"]: "007"
+  palisade:config:old: spelling
+  palisade:new.list[1]: {value: {a: -1}}
+  aws:region: eu-central-1
+  aws:ignoreTags: {value: {keyPrefixes: ["org:"]}}
+  own: project
+  list: [1, two]
+  flag: false
+  count: {type: integer, default: 0}
+  ratio: {value: 0.5}
+  base: {default: &base {a: 1}}
+  merged: {value: {<<: *base, b: 2}}
+`;
+
+it.each(["palisade", "shop"])("the offline commands read the configuration that the project %s gets", (name) => {
+  // The strict reader of Palisade's own keys rejects a merge key.
+  const settings = name === "palisade" ? SETTINGS.replace(/^ {2}merged.*\n/m, "") : SETTINGS;
+  const project = createProject({ "Pulumi.yaml": `name: ${name}\n${RUNTIME}${settings}`, "Pulumi.dev.yaml": STACK });
+  const { values, secretKeys } = readStackFile(project, "dev");
+  expect(readProgramsConfig()).toEqual(parseValues(values));
+  expect(values["palisade:encryption"]).toBe('{"wireGuard":true}');
+  expect(secretKeys).toEqual([]);
+});
+
+const HEAD = `name: palisade\n${RUNTIME}`;
+const OTHER = '{"config": {"palisade:from": "other"}}';
+const JSON_PROJECT = '{"name": "palisade", "runtime": {"name": "nodejs", "options": {"typescript": false}}}';
+
+it.each([
+  ["stackConfigDir", { "Pulumi.yaml": `${HEAD}stackConfigDir: stacks\n`, "stacks/Pulumi.dev.yaml": OTHER }],
+  ["stackConfigDir", { "Pulumi.yaml": `${HEAD}config: stacks\n`, "stacks/Pulumi.dev.yaml": OTHER }],
+  ["Pulumi.yml", { "Pulumi.yml": HEAD, "Pulumi.dev.yml": OTHER }],
+  ["Pulumi.json", { "Pulumi.yaml": HEAD, "Pulumi.json": JSON_PROJECT, "Pulumi.dev.json": OTHER }],
+])("%s makes Pulumi read another stack file, and is rejected by name", (name, files) => {
+  const project = createProject({ "Pulumi.dev.yaml": STACK, ...files });
+  expect(readProgramsConfig()).toEqual({ "palisade:from": "other" });
+  expect(() => readStackFile(project, "dev")).toThrow(`${name}: makes Pulumi read`);
+});
+
+it("warns of a deployment without a policy pack, and of no other run", () => {
+  createProject({
+    "Pulumi.yaml": HEAD,
+    "pack/PulumiPolicy.yaml": RUNTIME,
+    "pack/package.json": '{"name": "empty", "version": "1.0.0"}',
+    "pack/index.js": PACK,
+  });
+  const warning = /warning: No policy is evaluated.*npx palisade up dev/;
+  expect(runPulumi("up --yes", { PULUMI_STACK: "dev" })).toMatch(warning);
+  for (const printed of [
+    runPulumi("up --stack dev --policy-pack pack --yes"),
+    runPulumi("up -s dev --yes", { PULUMI_OPTION_POLICY_PACK: "pack" }),
+  ]) {
+    expect(printed).toContain("empty@v1.0.0");
+    expect(printed).not.toMatch(warning);
+  }
+  expect(runPulumi("preview -s dev")).not.toMatch(warning);
+});

@@ -1,0 +1,60 @@
+/** A stack on the real engine for a file of tests: in a folder of its own, gone afterwards. */
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { checkedEnvironment, type LoadedEnvironment } from "../../../cli/lib/environment";
+import type { StackFile } from "../../../config/read/stack-file";
+import { type EngineRun, EngineStack } from "../../rigs/engine/engine-stack";
+import { findPulumi } from "../../rigs/engine/pulumi-command";
+import type { ProviderChoice } from "../../rigs/providers/plugins";
+import { ownStackFile } from "../../support/stack/own-environments";
+import type { EnvironmentName } from "../../support/stack/recorded-environment";
+
+export interface OnEngine {
+  readonly stack: EngineStack;
+  readonly loaded: LoadedEnvironment;
+}
+
+const made: EngineStack[] = [];
+
+export async function onEngine(
+  environment: EnvironmentName | StackFile,
+  providers?: ProviderChoice,
+): Promise<OnEngine> {
+  const stackFile = typeof environment === "string" ? ownStackFile(environment) : environment;
+  const stack = await EngineStack.create(
+    mkdtempSync(join(tmpdir(), `palisade-${stackFile.environment}-`)),
+    await findPulumi("tools"),
+    stackFile,
+    providers,
+  );
+  made.push(stack);
+  // The CLI's own log takes half of the engine's time, and no test reads it. Without its folder, the CLI writes none.
+  rmSync(join(stack.folder, "home", "logs"), { recursive: true, force: true });
+  writeFileSync(join(stack.folder, "home", "logs"), "");
+  return { stack, loaded: checkedEnvironment(stackFile) };
+}
+
+export function removeStacks(): void {
+  for (const stack of made.splice(0)) stack.remove();
+}
+
+/** Fails with what the engine said. */
+export function succeeded(run: EngineRun): EngineRun {
+  if (!run.succeeded) throw new Error(`the engine failed:\n${run.log.errors.join("\n")}\n${run.printed.slice(-4000)}`);
+  return run;
+}
+
+/** The run has named exactly these keys, and has changed nothing. */
+export function expectRejection({ log, succeeded }: EngineRun, keys: readonly string[]): void {
+  const errors = log.errors.join("\n");
+  expect(errors).toContain("nothing was changed:");
+  const named = [...errors.matchAll(/palisade:([\w.]+): /g)].map(([, key]) => key);
+  // The AWS provider is needed to ask the cluster. Its settings exist only in the state.
+  const changes = log.changes.filter(({ type }) => type !== "pulumi:providers:aws");
+  expect({ succeeded, named: new Set(named), changes }).toEqual({
+    succeeded: false,
+    named: new Set(keys),
+    changes: [],
+  });
+}

@@ -1,0 +1,52 @@
+/** The engine with the compiled pack says of every small stack in the tests of the rules what the offline judge says of it. */
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import type { State } from "../../../cli/evaluate/judge";
+import type { told } from "../../support/policy/fixture";
+import { engineOfGroup } from "./engine-judge";
+import { withOrigins } from "./exported-state";
+import { compare } from "./parity";
+
+interface Case {
+  readonly test: string | undefined;
+  readonly state: State;
+}
+
+const mockCases: Case[] = [];
+
+// What the tests below judge is kept: whoever judges a stack in a test of a rule calls this function.
+jest.mock("../../support/policy/fixture", () => {
+  const actual = jest.requireActual<typeof import("../../support/policy/fixture")>("../../support/policy/fixture");
+  const keeping: typeof told = (rule, ...resources) => {
+    mockCases.push({ test: expect.getState().currentTestName, state: actual.stateOf(...resources) });
+    return actual.told(rule, ...resources);
+  };
+  return { ...actual, told: keeping };
+});
+
+const TESTS = join(__dirname, "../../policy");
+for (const file of readdirSync(TESTS, { recursive: true, encoding: "utf8" })) {
+  // In a folder of a subject: its tests become tests of this file.
+  if (/\/.*\.test\.ts$/.test(file) && readFileSync(join(TESTS, file), "utf8").includes("told("))
+    require(join(TESTS, file));
+}
+
+describe("in the engine", () => {
+  const engine = engineOfGroup();
+
+  test("at least 1000 stacks are judged as offline", async () => {
+    const differences = [];
+    for (const { test: name, state } of mockCases) {
+      // The rig registers every resource as one that is created, so it cannot show the engine one that is only read.
+      if (state.deployment.resources.some(({ external }) => external === true)) continue;
+      const { engine: said, offline } = await compare(engine(), withOrigins(state));
+      if (!isSame(said, offline)) differences.push({ name, said, offline });
+    }
+    expect(differences).toEqual([]);
+    expect(mockCases.length).toBeGreaterThanOrEqual(1000);
+  });
+});
+
+function isSame(one: unknown, other: unknown): boolean {
+  return JSON.stringify(one) === JSON.stringify(other);
+}

@@ -1,0 +1,172 @@
+/**
+ * Data that outlives its PVC or its node, on one real node with Palisade's admission policies. moto has the volumes and
+ * snapshots. Neither the EBS driver nor the snapshot controller runs, so a PVC from a snapshot stays Pending.
+ */
+import { execFileSync } from "node:child_process";
+import { rmSync, statSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { EC2, type Tag } from "@aws-sdk/client-ec2";
+import { ROOT } from "../../../cli/lib/root";
+import { isRelease } from "../../../model/add-ons/plan";
+import { tagOf } from "../../../operations/aws-call";
+import { filters } from "../../../operations/incidents/machines";
+import { type CommandResult, Site } from "../../rigs/drills/site";
+import { moduleSources } from "../../rigs/lab/programs";
+import { until } from "../../rigs/lab/until";
+
+const DONE = { code: 0, said: expect.stringContaining("Done.") };
+const NODE = "control-plane-a";
+let site: Site;
+let volume: string;
+let snapshot: string;
+
+async function kubectl(line: string, ...objects: readonly object[]): Promise<string> {
+  const input = objects.map((object) => JSON.stringify(object)).join("\n");
+  const { code, stdout, stderr } = await site.cluster.kubectl(line.split(" "), { input });
+  if (code !== 0) throw new Error(`kubectl ${line}: ${stderr}`);
+  return stdout;
+}
+
+const read = (object: string, path: string): Promise<string> => kubectl(`get -n shop ${object} -o jsonpath={${path}}`);
+const restore = (...words: string[]): Promise<CommandResult> =>
+  site.command(["restore-volume", "shop/data", "--yes", ...words]);
+const rejection = (text: string): object => ({ code: 2, said: expect.stringContaining(text) });
+
+async function readHandle(pvc: string): Promise<string> {
+  const content = await read(
+    `volumesnapshot/${await read(`pvc/${pvc}`, ".spec.dataSource.name")}`,
+    ".spec.source.volumeSnapshotContentName",
+  );
+  return await read(`volumesnapshotcontent/${content}`, ".spec.source.snapshotHandle");
+}
+
+/** A volume as the driver tags it, and its daily snapshot. */
+async function createData(ec2: EC2, environment: string): Promise<[string, string]> {
+  const Tags: Tag[] = Object.entries({
+    [`kubernetes.io/cluster/palisade-${environment}`]: "owned",
+    "ebs.csi.aws.com/cluster": "true",
+    "kubernetes.io/created-for/pvc/namespace": "shop",
+    "kubernetes.io/created-for/pvc/name": "data",
+    "kubernetes.io/created-for/pv/name": "pvc-1",
+  }).map(([Key, Value]) => ({ Key, Value }));
+  const { VolumeId = "" } = await ec2.createVolume({ AvailabilityZone: `${await ec2.config.region()}a`, Size: 7 });
+  const { SnapshotId = "" } = await ec2.createSnapshot({ VolumeId });
+  await ec2.createTags({ Resources: [VolumeId, SnapshotId], Tags });
+  return [VolumeId, SnapshotId];
+}
+
+beforeAll(async () => {
+  site = await Site.start("volumes", {
+    "controlPlane.count": 1,
+    protection: { disposable: true, deletionProtection: false },
+  });
+  await site.launch(NODE);
+  site.cluster.startAddOns();
+  await site.reconcile();
+  const crds = join(moduleSources("kinds", "github.com/kubernetes-csi/external-snapshotter/client/v8"), "config/crd");
+  await kubectl(`apply --server-side -k ${crds}`);
+  await until(() => kubectl("wait --for=condition=Established crd --all").then(Boolean, () => false), 60, 1);
+  const objects = site.plan.addOns.parts.flatMap((part) => (isRelease(part) ? [] : part.objects));
+  await kubectl(
+    "apply --server-side -f -",
+    ...objects.filter(({ apiVersion }) => /admissionregistration|storage/.test(apiVersion)),
+  );
+  [volume, snapshot] = await createData(site.account.ec2, "drill");
+});
+afterAll(() => site?.stop());
+
+test("the deletion policy of the VolumeSnapshotClass changes in place", async () => {
+  expect(await kubectl('patch volumesnapshotclass encrypted --type=merge -p {"deletionPolicy":"Retain"}')).toContain(
+    "patched",
+  );
+});
+
+test("lists volumes and snapshots by PVC", async () => {
+  const { code, stdout, said } = await site.command(["volumes"]);
+  expect(code).toBe(0);
+  for (const text of ["shop/data (pvc-1)", volume, snapshot]) expect(stdout + said).toContain(text);
+});
+
+test("binds a volume that etcd doesn't know, once its namespace exists", async () => {
+  expect(await restore()).toMatchObject(rejection('namespaces "shop" not found'));
+  await kubectl("create namespace shop");
+  expect(await restore()).toMatchObject(DONE);
+  expect(await read("pv", ".items[*].spec.csi.volumeHandle")).toBe(volume);
+});
+
+test("binds the released volume of a deleted namespace again", async () => {
+  const name = await read("pvc/data", ".spec.volumeName");
+  // As the driver creates it.
+  await kubectl(`annotate pv ${name} pv.kubernetes.io/provisioned-by=ebs.csi.aws.com`);
+  await kubectl(`patch pv ${name} -p {"spec":{"persistentVolumeReclaimPolicy":"Delete"}}`);
+  await kubectl("delete namespace shop");
+  await kubectl(`wait pv/${name} --for=jsonpath={.status.phase}=Released`);
+  await kubectl("create namespace shop");
+  expect(await restore()).toMatchObject(DONE);
+  expect([await read("pvc/data", ".spec.volumeName"), await read("pvc/data", ".status.phase")]).toEqual([
+    name,
+    "Bound",
+  ]);
+});
+
+test("never overwrites a PVC, but restores a snapshot beside it", async () => {
+  const before = await read("pvc/data", ".metadata.resourceVersion");
+  expect(await restore()).toMatchObject({ code: 0, said: expect.stringContaining("already restored") });
+  expect(await restore("--source", snapshot)).toMatchObject(rejection("never overwritten"));
+  expect(await restore("--as", "old")).toMatchObject(DONE);
+  expect([await readHandle("old"), await read("pvc/old", ".spec.resources.requests.storage")]).toEqual([
+    snapshot,
+    "7Gi",
+  ]);
+  expect(await read("pvc/data", ".metadata.resourceVersion")).toBe(before);
+});
+
+test("restores the copy of a lost environment from another region, and copies it only once", async () => {
+  const { ec2 } = site.account;
+  const { credentials, requestHandler, endpoint } = ec2.config;
+  if (endpoint === undefined) throw new Error("the client is not moto's");
+  const far = new EC2({ credentials, requestHandler, endpoint, region: "eu-north-1" });
+  const [, lost] = await createData(far, "lost");
+  const words = ["--as", "far", "--from", "lost", "--region", "eu-north-1"];
+  expect(await restore(...words)).toMatchObject(rejection("administrator"));
+  writeFileSync(site.file("credentials"), "[admin]\naws_access_key_id=test\naws_secret_access_key=test\n");
+  // The second run finds all but the PVC, as it would after an interruption.
+  for (let run = 0; run < 2; run += 1) {
+    await kubectl("delete -n shop pvc far --ignore-not-found");
+    expect(await restore(...words, "--profile", "admin")).toMatchObject(DONE);
+  }
+  expect((await ec2.describeSnapshots(filters({ "tag:palisade:copy-of": lost }))).Snapshots).toMatchObject([
+    { SnapshotId: await readHandle("far"), KmsKeyId: "alias/palisade-drill-volumes" },
+  ]);
+});
+
+test("isolate tags the evidence with the machine's UUID", async () => {
+  // The lab would cut the node's power, but on AWS its Talos API stays open.
+  site.fault = ({ action }) => (action === "ec2:ModifyInstanceAttribute" ? { text: "<Response/>" } : undefined);
+  const uuid = await read("nodes", ".items[0].status.nodeInfo.systemUUID");
+  expect(await site.command(["isolate", "a", "--lose-quorum", "--yes"])).toMatchObject(DONE);
+  const { Snapshots = [] } = await site.account.ec2.describeSnapshots(filters({ "tag:palisade:role": "evidence" }));
+  expect(Snapshots.map((one) => tagOf(one, "palisade:machine-uuid"))).toEqual([uuid]);
+});
+
+test("with a TPM key, isolate copies files, and --end keeps a node whose files it lacks", async () => {
+  await site.configure({ "encryption.diskKey": "tpm" });
+  const folder = join(ROOT, ".palisade", "evidence", site.instances.get(NODE) ?? "none");
+  // Talos can't archive a socket.
+  const cwd = join(site.cluster.lab.folder, "nodes", NODE, "disk/var/lib/etcd");
+  execFileSync("python3", ["-c", "import socket; socket.socket(socket.AF_UNIX).bind('socket')"], { cwd });
+  try {
+    expect(await site.command(["isolate", "a", "--lose-quorum", "--yes"])).toMatchObject(DONE);
+    const file = join(folder, "var-lib-etcd.tar.gz");
+    expect(String(execFileSync("tar", ["-tzf", file]))).toContain("member/snap/db");
+    expect(statSync(file).mode & 0o777).toBe(0o600);
+    expect(statSync(`${file}.skipped`).size).toBeGreaterThan(0);
+    rmSync(file);
+    await site.cluster.lab.kill(NODE);
+    const { code, said } = await site.command(["isolate", "a", "--end", "--yes"]);
+    expect([code, said.includes("--discard-disk"), said.includes("] Terminate")]).toEqual([1, true, false]);
+    expect(await site.command(["isolate", "a", "--end", "--discard-disk", "--yes"])).toMatchObject(DONE);
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+});

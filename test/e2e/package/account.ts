@@ -1,0 +1,178 @@
+/** An empty AWS account on moto, an administrator who is signed in with Identity Center, and a folder for a project. */
+import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { delimiter, dirname, join } from "node:path";
+import { IAM } from "@aws-sdk/client-iam";
+import { STS } from "@aws-sdk/client-sts";
+import { ROOT } from "../../../cli/lib/root";
+import { AMAZON_LINUX_OWNER, TALOS_IMAGE_OWNER } from "../../../config/schema/contracts";
+import { awsVariables } from "../../rigs/aws-api/aws-api";
+import { type AwsCall, type Interceptor, type Moto, type Reply, startMoto } from "../../rigs/drills/moto";
+
+export const ID = "123456789012";
+export const REGION = "eu-west-1";
+export const PULUMI = join(ROOT, ".palisade", "tools", "pulumi");
+export const NEWEST_BASTION = "al2023-ami-2023.12.20261201.0-kernel-6.18-x86_64";
+
+/** Test data, oldest first. The last two must never be chosen. */
+const IMAGES = [
+  ...[REGION, "ap-northeast-1"].map((region) => [TALOS_IMAGE_OWNER, `talos-v1.14.1-${region}-amd64`]),
+  [AMAZON_LINUX_OWNER, "al2023-ami-2023.12.20260914.0-kernel-6.18-x86_64"],
+  [AMAZON_LINUX_OWNER, NEWEST_BASTION],
+  [AMAZON_LINUX_OWNER, "al2023-ami-minimal-2023.12.20261202.0-kernel-6.18-x86_64"],
+  ["999988887777", "al2023-ami-2023.12.20261203.0-kernel-6.18-x86_64"],
+].map(([owner_id, name], index) => ({
+  ami_id: `ami-0000000${index}`,
+  owner_id,
+  name,
+  public: true,
+  architecture: "x86_64",
+  creation_date: `2026-12-0${index + 1}T00:00:00.000Z`,
+}));
+
+export interface Ended {
+  readonly code: number | null;
+  readonly stdout: string;
+  /** Both streams, as a terminal shows them. */
+  readonly output: string;
+  /** The same without line breaks. */
+  readonly text: string;
+}
+
+export class Account {
+  readonly folder = realpathSync(mkdtempSync(join(tmpdir(), "palisade-account-")));
+  readonly project = join(this.folder, "project");
+  readonly bin = join(this.folder, "bin");
+  /** Those of the last command. */
+  calls: AwsCall[] = [];
+  intercept: Interceptor | undefined;
+  /** moto has only the VPC quotas. */
+  readonly quotas: Record<string, number> = { "L-1216C47A": 32, "L-0263D0A3": 5 };
+  moto!: Moto;
+  variables: NodeJS.ProcessEnv = {};
+  readonly #bucketPolicies = new Map<string, string>();
+  #child: ChildProcess | undefined;
+
+  async start(): Promise<void> {
+    for (const folder of [this.project, this.bin]) mkdirSync(folder);
+    symlinkSync(PULUMI, join(this.bin, "pulumi"));
+    for (const tool of ["aws", "session-manager-plugin"])
+      writeFileSync(join(this.bin, tool), "#!/bin/sh\nexit 1\n", { mode: 0o700 });
+    const images = join(this.folder, "images.json");
+    writeFileSync(images, JSON.stringify(IMAGES));
+    this.moto = await startMoto({ id: ID, region: REGION, images }, undefined, async (call) => {
+      this.calls.push(call);
+      return (await this.intercept?.(call)) ?? this.#answerQuota(call) ?? this.#keepBucketPolicy(call);
+    });
+    const { Role } = await new IAM(this.moto.settings).createRole({
+      RoleName: "AWSReservedSSO_Admin_0123456789abcdef",
+      Path: "/aws-reserved/sso.amazonaws.com/",
+      AssumeRolePolicyDocument: "{}",
+    });
+    const inherited = Object.entries(process.env).filter(
+      ([name]) => !/^(?:npm_|INIT_CWD$|NODE_PATH$|FORCE_COLOR$|PULUMI_|AWS_)/i.test(name),
+    );
+    this.variables = {
+      ...Object.fromEntries(inherited),
+      ...awsVariables(this.moto.address),
+      ...(await this.signIn(Role?.Arn)),
+      AWS_ENDPOINT_URL_S3_CONTROL: this.moto.address.replace("127.0.0.1", "localhost"),
+      NODE_OPTIONS: `--require ${JSON.stringify(join(__dirname, "account-host.cjs"))}`,
+      PATH: [this.bin, dirname(process.execPath), process.env["PATH"]].join(delimiter),
+      PULUMI_HOME: join(this.folder, "home"),
+      PULUMI_SKIP_UPDATE_CHECK: "true",
+      PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION: "true",
+    };
+  }
+
+  stop(): void {
+    this.moto.stop();
+    rmSync(this.folder, { recursive: true, force: true });
+  }
+
+  async signIn(RoleArn: string | undefined): Promise<NodeJS.ProcessEnv> {
+    const { Credentials } = await new STS(this.moto.settings).assumeRole({ RoleArn, RoleSessionName: "alice" });
+    return {
+      AWS_ACCESS_KEY_ID: Credentials?.AccessKeyId,
+      AWS_SECRET_ACCESS_KEY: Credentials?.SecretAccessKey,
+      AWS_SESSION_TOKEN: Credentials?.SessionToken,
+    };
+  }
+
+  /** `watch` gets the output so far. */
+  async run(
+    [command = "", ...args]: readonly string[],
+    variables: NodeJS.ProcessEnv = {},
+    watch?: (output: string) => void,
+  ): Promise<Ended> {
+    this.calls = [];
+    const child = spawn(command, args, {
+      cwd: this.project,
+      env: { ...this.variables, ...variables },
+      stdio: ["ignore", "pipe", "pipe"],
+      detached: true,
+    });
+    this.#child = child;
+    let [stdout, output] = ["", ""];
+    for (const stream of [child.stdout, child.stderr]) {
+      stream.setEncoding("utf8").on("data", (part: string) => {
+        if (stream === child.stdout) stdout += part;
+        output += part;
+        watch?.(output);
+      });
+    }
+    const [code] = (await once(child, "close")) as [number | null];
+    return { code, stdout, output, text: output.replaceAll(/\s+/g, " ") };
+  }
+
+  /** To the running command's process group, as a terminal sends it. */
+  signal(signal: NodeJS.Signals): void {
+    if (this.#child?.pid !== undefined) process.kill(-this.#child.pid, signal);
+  }
+
+  /** Calls of the last command that could change something. */
+  listWrites(): readonly string[] {
+    return this.calls.map(({ action }) => action).filter((action) => !/:(?:GET|HEAD|Get|List|Describe)/.test(action));
+  }
+
+  read(file: string): string {
+    return readFileSync(join(this.project, file), "utf8");
+  }
+
+  edit(file: string, change: (text: string) => string): void {
+    writeFileSync(join(this.project, file), change(this.read(file)));
+  }
+
+  /** moto would apply the policy, which denies the plain HTTP of these tests. */
+  #keepBucketPolicy({ action, url, body }: AwsCall): Reply | undefined {
+    if (!/\?policy=?$/.test(url)) return undefined;
+    if (action === "s3:PUT") this.#bucketPolicies.set(url, String(body));
+    const text = action === "s3:PUT" ? "" : this.#bucketPolicies.get(url);
+    return text === undefined ? undefined : { text };
+  }
+
+  #answerQuota({ action, url, body }: AwsCall): Reply | undefined {
+    if (url.includes("/account-settings"))
+      return { text: JSON.stringify({ AccountLimit: { ConcurrentExecutions: 1000 } }) };
+    if (action !== "servicequotas:GetServiceQuota") return undefined;
+    const Value = this.quotas[(JSON.parse(String(body)) as { readonly QuotaCode: string }).QuotaCode];
+    return Value === undefined ? undefined : { text: JSON.stringify({ Quota: { Value } }) };
+  }
+}
+
+/** An error in the protocol of the call's service. */
+export function reject({ action }: AwsCall, code: string, status = 403): Reply {
+  const error = `<Error><Code>${code}</Code><Message>rejected</Message></Error>`;
+  if (action.startsWith("s3:")) return { status, text: error };
+  if (action.startsWith("ec2:")) return { status, text: `<Response><Errors>${error}</Errors></Response>` };
+  if (/^(?:sts|iam|autoscaling|route53):/.test(action))
+    return { status, text: `<ErrorResponse>${error}</ErrorResponse>` };
+  return { status, text: JSON.stringify({ __type: code, message: "rejected" }) };
+}
+
+export function expectEnd({ code, text }: Ended, expected: number | null, ...parts: readonly string[]): void {
+  if (code !== expected) throw new Error(`exit code ${code} instead of ${expected}: ${text.slice(-3000)}`);
+  for (const part of parts) expect(text).toContain(part);
+}

@@ -1,0 +1,256 @@
+/** `doctor` and `bootstrap` with what a company provides: on moto, from the sources. */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { ACM } from "@aws-sdk/client-acm";
+import { CloudTrail } from "@aws-sdk/client-cloudtrail";
+import { EC2 } from "@aws-sdk/client-ec2";
+import { ECR } from "@aws-sdk/client-ecr";
+import { IAM } from "@aws-sdk/client-iam";
+import { KMS } from "@aws-sdk/client-kms";
+import { Route53 } from "@aws-sdk/client-route-53";
+import { S3 } from "@aws-sdk/client-s3";
+import { toDocument } from "../../../cli/commands/bootstrap/documents";
+import { checkReferences } from "../../../cli/commands/doctor/references";
+import { ROOT } from "../../../cli/lib/root";
+import type { StackConfig } from "../../../config/schema/schema";
+import { awsVariables } from "../../rigs/aws-api/aws-api";
+import { type Edit, edited } from "../../support/config/sample";
+import { Account, type Ended, expectEnd, ID, REGION, reject } from "./account";
+
+const account = new Account();
+const IAM_ARN = `arn:aws:iam::${ID}`;
+const SSO_ROLE = "AWSReservedSSO_Admin_0123456789abcdef";
+const UUID = "0f1e2d3c-4b5a-4978-8765-43210fedcba9";
+const variables = { ...process.env };
+let ec2: EC2;
+let iam: IAM;
+
+beforeAll(async () => {
+  await account.start();
+  [ec2, iam] = [new EC2(account.moto.settings), new IAM(account.moto.settings)];
+  Object.assign(process.env, awsVariables(account.moto.address));
+});
+afterEach(() => {
+  account.intercept = undefined;
+});
+afterAll(() => {
+  process.env = variables;
+  account.stop();
+});
+
+async function createBucket(Bucket: string, region: "eu-west-1" | "eu-north-1" = REGION): Promise<void> {
+  const s3 = new S3({ ...account.moto.settings, region });
+  await s3.createBucket({ Bucket, CreateBucketConfiguration: { LocationConstraint: region } });
+}
+
+async function createVpc(CidrBlock: string): Promise<string> {
+  return (await ec2.createVpc({ CidrBlock })).Vpc?.VpcId ?? "";
+}
+
+describe("references", () => {
+  /** The results for the first edit's section. `managed`: the ids in the stack's state. */
+  async function check(edits: readonly Edit[], managed: readonly string[] = []): Promise<string> {
+    const home: readonly Edit[] = [
+      ["account", { id: ID, region: REGION }],
+      ["environment", "dev"],
+      ["network.vpcCidr", undefined],
+      ["registryMirrors", []],
+    ];
+    const config = edited([...home, ...edits]) as unknown as StackConfig;
+    const results = await checkReferences({ config, getManaged: async () => new Set(managed) });
+    return results.map(({ status, message }) => `${status} ${message}`).join("\n");
+  }
+
+  const MISSING: readonly (readonly [...Edit, expected: string])[] = [
+    ["access.transitGatewayId", "tgw-0a1b2c3d4e5f60718", "fail access.transitGatewayId: the account has no tgw-"],
+    ["network.destinations", [{}, { peeringConnectionId: "pcx-0a1b2c3d" }], "fail network.destinations[1].peering"],
+    ["applications.hostedZoneId", "Z0123456789", "fail applications.hostedZoneId: the account has no hosted zone"],
+    ["logs.trail.arn", `arn:aws:cloudtrail:${REGION}:${ID}:trail/none`, "fail logs.trail.arn: "],
+    ["access.clientVpn.serverCertificateArn", `arn:aws:acm:${REGION}:${ID}:certificate/${UUID}`, "fail access."],
+    ["access.clientVpn.clientCaCertificateArn", `arn:aws:acm:${REGION}:${ID}:certificate/${UUID}`, "fail access."],
+    ["access.clientVpn.samlProviderArn", `${IAM_ARN}:saml-provider/none`, "fail access.clientVpn.samlProviderArn: "],
+    ["backups.secondAccount.keyArn", `arn:aws:kms:eu-north-1:444455556666:key/${UUID}`, "fail backups.secondAccount"],
+    ["access.talos.admin", [`${IAM_ARN}:user/none`], "warn access.talos.admin[0]: "],
+    ["access.talos.operator", [`${IAM_ARN}:role/none-*`], "warn access.talos.operator[0]: "],
+    ["network.workloadBuckets", ["example-none"], "warn network.workloadBuckets[0]: example-none does not exist"],
+    [
+      "applications.images",
+      ["ghcr.io/a/", `${ID}.dkr.ecr.${REGION}.amazonaws.com/none/`],
+      "warn applications.images[1]",
+    ],
+    ["network.workloadAccounts", ["444455556666"], "warn network.workloadAccounts[0]: not checked"],
+  ];
+
+  it.each(MISSING)("reports a missing %s", async (key, value, expected) => {
+    expect((await check([[key, value]])).slice(0, expected.length)).toBe(expected);
+  });
+
+  it("says of each that it is not checked, if AWS denies the lookup", async () => {
+    account.intercept = (call) => reject(call, "AccessDenied");
+    const lines = (await check(MISSING.map(([key, value]) => [key, value]))).split("\n");
+    expect(lines).toEqual(MISSING.map(() => expect.stringMatching(/^(?:unknown|warn) \S+ not checked.* AWS d/)));
+  });
+
+  it("tells another VPC in the same range from the stack's own", async () => {
+    const vpc = await createVpc("10.40.128.0/20");
+    const range: Edit = ["network.vpcCidr", "10.40.0.0/16"];
+    expect(await check([range])).toContain(`warn network.vpcCidr: 10.40.0.0/16 overlaps ${vpc} (10.40.128.0/20)`);
+    expect(await check([range], [vpc])).toMatch(/^pass/);
+    expect(await check([range, ["network.vpcId", vpc]])).toBe("");
+  });
+
+  it("reads a transit gateway's options, until the VPC is attached", async () => {
+    const Options = { DefaultRouteTableAssociation: "disable" } as const;
+    const [usual, manual] = await Promise.all([{}, { Options }].map((input) => ec2.createTransitGateway(input)));
+    const TransitGatewayId = manual?.TransitGateway?.TransitGatewayId;
+    const edit: Edit = ["access.transitGatewayId", TransitGatewayId];
+    expect(await check([["access.transitGatewayId", usual?.TransitGateway?.TransitGatewayId]])).toMatch(/^pass/);
+    expect(await check([edit])).toMatch(/^warn .* adds no routes[^\n]*$/);
+    expect(await check([edit, ["account.id", "444455556666"]])).toContain("does not accept attachments automatically");
+    const VpcId = await createVpc("10.41.0.0/16");
+    const { Subnet } = await ec2.createSubnet({ VpcId, CidrBlock: "10.41.0.0/24" });
+    await ec2.createTransitGatewayVpcAttachment({ TransitGatewayId, VpcId, SubnetIds: [Subnet?.SubnetId ?? ""] });
+    expect(await check([edit], [VpcId])).toMatch(/^pass .* is attached/);
+  });
+
+  it("needs an active peering connection from this VPC to the destination", async () => {
+    const [VpcId, PeerVpcId] = [await createVpc("10.42.0.0/16"), await createVpc("10.50.0.0/16")];
+    const created = await ec2.createVpcPeeringConnection({ VpcId, PeerVpcId });
+    const peeringConnectionId = created.VpcPeeringConnection?.VpcPeeringConnectionId;
+    const lead = (cidr: string): Edit[] => [["network.destinations", [{ peeringConnectionId, cidrs: [cidr] }]]];
+    expect(await check(lead("10.50.0.0/24"), [VpcId])).toMatch(/^fail .* pending-acceptance/);
+    await ec2.acceptVpcPeeringConnection({ VpcPeeringConnectionId: peeringConnectionId });
+    expect(await check(lead("10.50.0.0/24"), [VpcId])).toMatch(/^pass/);
+    expect(await check(lead("10.51.0.0/24"), [VpcId])).toMatch(/^warn .* 10.51.0.0\/24 is not within/);
+    expect(await check(lead("10.50.0.0/24"))).toMatch(/^fail .* not this environment's VPC/);
+  });
+
+  it("needs a public zone that contains the domain, and a private one that the VPC resolves", async () => {
+    const VPCId = await createVpc("10.43.0.0/16");
+    const createZone = async (Name: string, more = {}): Promise<string> => {
+      const zone = await new Route53(account.moto.settings).createHostedZone({ Name, CallerReference: Name, ...more });
+      return zone.HostedZone?.Id?.split("/").at(-1) ?? "";
+    };
+    const open = await createZone("example.com");
+    const closed = await createZone("corp.internal", {
+      VPC: { VPCId, VPCRegion: REGION },
+      HostedZoneConfig: { PrivateZone: true },
+    });
+    const serve = (hostedZoneId: string, domain: string) => check([["applications", { hostedZoneId, domain }]]);
+    expect(await serve(open, "apps.example.com")).toMatch(/^pass/);
+    expect(await serve(open, "myexample.com")).toMatch(/^fail .* is the zone of example.com; /);
+    expect(await serve(closed, "apps.example.com")).toMatch(/^fail .* zone of corp.internal; .*\nfail .* is private/);
+    const resolve = (vpcId: string) =>
+      check([["network", { vpcId, hostedZoneId: closed, dnsZone: "k8s.corp.internal" }]]);
+    expect(await resolve(VPCId)).toMatch(/^pass/);
+    expect(await resolve("vpc-0a1b2c3d")).toMatch(/^warn .* is not associated with vpc-0a1b2c3d/);
+  });
+
+  it("needs a trail that is logging in this region", async () => {
+    await createBucket("example-trail");
+    const cloudTrail = new CloudTrail({ ...account.moto.settings, region: "us-east-1" });
+    const create = async (Name: string, IsMultiRegionTrail: boolean): Promise<Edit> => [
+      "logs.trail.arn",
+      (await cloudTrail.createTrail({ Name, S3BucketName: "example-trail", IsMultiRegionTrail })).TrailARN,
+    ];
+    const [everywhere, elsewhere] = [await create("everywhere", true), await create("elsewhere", false)];
+    expect(await check([elsewhere])).toMatch(/^fail .* does not record the account in eu-west-1; use .*everywhere$/);
+    expect(await check([everywhere])).toMatch(/^warn .* stopped/);
+    await cloudTrail.startLogging({ Name: "everywhere" });
+    expect(await check([everywhere])).toMatch(/^pass/);
+  });
+
+  it("needs a valid certificate", async () => {
+    const { CertificateArn } = await new ACM(account.moto.settings).requestCertificate({
+      DomainName: "vpn.example.com",
+    });
+    const edits: Edit[] = [["access.clientVpn.serverCertificateArn", CertificateArn]];
+    expect(await check(edits)).toMatch(/^fail .* PENDING_VALIDATION/);
+    for (const [days, DomainName, expected] of [
+      [90, "vpn", /^pass/],
+      [10, "vpn", /^warn .* renew it/],
+      [-1, "vpn", /^fail .* EXPIRED/],
+      [90, "", /^fail .* no domain name/],
+    ] as const) {
+      const Certificate = { Status: "ISSUED", DomainName, NotAfter: Date.now() / 1000 + days * 86_400 };
+      account.intercept = () => ({ text: JSON.stringify({ Certificate }) });
+      expect(await check(edits)).toMatch(expected);
+    }
+  });
+
+  it("finds roles, buckets, repositories and keys, and names a role's path", async () => {
+    await Promise.all([createBucket("example-here"), createBucket("example-there", "eu-north-1")]);
+    await createBucket(`palisade-dev-copy-${ID}-eu-north-1`, "eu-north-1");
+    await new ECR(account.moto.settings).createRepository({ repositoryName: "shop/web" });
+    const { KeyMetadata } = await new KMS({ ...account.moto.settings, region: "eu-north-1" }).createKey();
+    const saml = await iam.createSAMLProvider({ Name: "vpn", SAMLMetadataDocument: "x".repeat(1000) });
+    const found = await check([
+      ["network.workloadBuckets", ["example-here", "example-there"]],
+      ["access.clientVpn.samlProviderArn", saml.SAMLProviderArn],
+      ["access.talos.reader", [`${IAM_ARN}:role/aws-reserved/*_Admin_*`, `${IAM_ARN}:role/${SSO_ROLE}`]],
+      ["applications.images", [`${ID}.dkr.ecr.${REGION}.amazonaws.com/shop/`]],
+      ["backups.secondAccount.keyArn", KeyMetadata?.Arn],
+    ]);
+    expect(
+      found
+        .split("\n")
+        .map((line) => line.slice(0, 4))
+        .join(),
+    ).toBe("pass,warn,pass,pass,warn,pass,pass");
+    expect(found).toContain("example-there is in eu-north-1");
+    expect(found).toContain(`did you mean ${IAM_ARN}:role/aws-reserved/sso.amazonaws.com/${SSO_ROLE}?`);
+  });
+});
+
+describe("an organization's boundary", () => {
+  const BOUNDARY = `${IAM_ARN}:policy/org/Workloads`;
+  const RoleName = "palisade-dev-deploy";
+  const allow = (...Action: string[]) => JSON.stringify(toDocument([{ Effect: "Allow", Action, Resource: "*" }]));
+  const readBoundary = async () => (await iam.getRole({ RoleName })).Role?.PermissionsBoundary?.PermissionsBoundaryArn;
+
+  function palisade(line: string): Promise<Ended> {
+    const start = [process.execPath, "--require", join(ROOT, "cli", "loader.cjs"), join(ROOT, "cli", "main.ts")];
+    return account.run([...start, ...line.split(" ")], { NODE_COMPILE_CACHE: join(account.folder, "cache") });
+  }
+
+  beforeAll(async () => {
+    writeFileSync(join(account.project, "package.json"), "{}");
+    expectEnd(await palisade(`init dev --region ${REGION}`), 0);
+    account.edit("index.ts", (text) => text.replace('"palisade"', JSON.stringify(join(ROOT, "program", "deploy"))));
+    account.edit("Pulumi.dev.yaml", (text) =>
+      text.replace(
+        /permissionsBoundaryArn: .*/,
+        `permissionsBoundaryArn: ${BOUNDARY}\n    deployBoundaryArn: ${BOUNDARY}`,
+      ),
+    );
+    await iam.createPolicy({ PolicyName: "Workloads", Path: "/org/", PolicyDocument: allow("s3:*", "logs:*") });
+  });
+
+  it("is put on a new and on an existing deploy role", async () => {
+    expectEnd(await palisade("bootstrap dev --yes"), 0, `with the boundary ${BOUNDARY}`);
+    expect(await readBoundary()).toBe(BOUNDARY);
+    await iam.deleteRolePermissionsBoundary({ RoleName });
+    expectEnd(await palisade("bootstrap dev --yes"), 0, `Set the boundary of ${RoleName}`);
+    expect([account.listWrites(), await readBoundary()]).toEqual([["iam:PutRolePermissionsBoundary"], BOUNDARY]);
+  });
+
+  it("fails doctor, also if only the role names it, until it allows what bootstrap prints", async () => {
+    const printed = await palisade("bootstrap dev --print");
+    const { foreignBoundaries } = JSON.parse(printed.stdout) as { foreignBoundaries: { mustAllow: string[] }[] };
+    account.edit("Pulumi.dev.yaml", (text) => text.replace(/ +deployBoundaryArn: .*\n/, ""));
+    expectEnd(
+      await palisade("doctor dev"),
+      1,
+      "Workloads denies palisade-dev-pod-volumes: ec2:AttachVolume",
+      `the deploy role's boundary: Workloads denies ${RoleName}: autoscaling:`,
+    );
+    expect(account.listWrites()).toEqual([]);
+    const services = foreignBoundaries.flatMap(({ mustAllow }) => mustAllow.map((one) => one.replace(/:.*/, ":*")));
+    await iam.createPolicyVersion({
+      PolicyArn: BOUNDARY,
+      PolicyDocument: allow(...new Set(services)),
+      SetAsDefault: true,
+    });
+    expectEnd(await palisade("doctor dev"), 0, "Workloads allows all that its roles need", "pass references");
+  });
+});

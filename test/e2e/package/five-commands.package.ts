@@ -1,0 +1,157 @@
+/**
+ * From an empty account to a deployed stack, with the installed package and the Pulumi CLI. Identity, lookups, state and
+ * keys are on moto; the resource providers are mocks. The transcript goes to .palisade/five-commands.txt.
+ */
+import { execFileSync } from "node:child_process";
+import { appendFileSync, mkdirSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { IAM } from "@aws-sdk/client-iam";
+import { KMS } from "@aws-sdk/client-kms";
+import { STS } from "@aws-sdk/client-sts";
+import type { ManagedPolicy } from "../../../cli/commands/bootstrap/documents";
+import { checkedEnvironment } from "../../../cli/lib/environment";
+import { ROOT } from "../../../cli/lib/root";
+import { readStackFile } from "../../../config/read/stack-file";
+import { CHARTS } from "../../../model/add-ons/pins";
+import { chartFiles } from "../../../model/add-ons/release";
+import { boundaryPolicy } from "../../../model/deploy-role/boundary";
+import type { DeployPolicy } from "../../../model/deploy-role/policies";
+import { Audit } from "../../iam/audit";
+import { standInForEtcd } from "../../rigs/engine/project";
+import { writeStandIns } from "../../rigs/engine/stand-ins";
+import { CLOUD_FOLDER } from "../../rigs/mock-cloud/cloud";
+import type { Document } from "../../support/model/iam-evaluator";
+import { Account, type Ended, expectEnd, NEWEST_BASTION, PULUMI, REGION, reject } from "./account";
+
+const TRANSCRIPT = join(ROOT, ".palisade", "five-commands.txt");
+const account = new Account();
+
+beforeAll(async () => {
+  await account.start();
+  writeFileSync(TRANSCRIPT, "");
+  writeStandIns(account.bin, PULUMI);
+  const cloud = join(account.folder, "cloud");
+  mkdirSync(cloud);
+  // moto would keep a thousand versions of the state in memory.
+  Object.assign(account.variables, { [CLOUD_FOLDER]: cloud, PULUMI_SKIP_CHECKPOINTS: "true" });
+  for (const file of CHARTS.flatMap(chartFiles)) {
+    mkdirSync(dirname(join(account.project, file)), { recursive: true });
+    writeFileSync(join(account.project, file), "");
+  }
+  standInForEtcd(account.project);
+});
+afterAll(() => account.stop());
+
+async function enter(line: string, watch?: (output: string) => void): Promise<Ended> {
+  const start = Date.now();
+  const ended = await account.run(line.split(" "), {}, watch);
+  const seconds = Math.round((Date.now() - start) / 1000);
+  appendFileSync(TRANSCRIPT, `$ ${line}\n${ended.output}(exit ${ended.code ?? "by signal"}, ${seconds} s)\n\n`);
+  return ended;
+}
+
+it("installs", async () => {
+  const packed = execFileSync("npm", ["pack", "--silent", "--pack-destination", account.folder], {
+    cwd: ROOT,
+    env: account.variables,
+  });
+  expectEnd(await enter(`npm install --prefix . --no-audit ../${String(packed).trim()}`), 0);
+});
+
+it("init pins what the account offers", async () => {
+  expectEnd(await enter(`npx palisade init dev --region ${REGION}`), 0, "quota of 6 vCPUs");
+  expect(account.read("Pulumi.dev.yaml")).toContain(`name: ${NEWEST_BASTION}\n`);
+  expect(account.read("Pulumi.dev.yaml")).not.toContain("unverified");
+});
+
+it("bootstrap continues after it was killed, and then has nothing to do", async () => {
+  account.intercept = (call) => {
+    if (call.action !== "iam:AttachRolePolicy") return undefined;
+    account.signal("SIGKILL");
+    return reject(call, "ServiceFailure", 500);
+  };
+  expectEnd(await enter("npx palisade bootstrap dev --yes"), null);
+  account.intercept = undefined;
+  expectEnd(await enter("npx palisade bootstrap dev --yes"), 0, "[1/1] Attach");
+  expectEnd(await enter("npx palisade bootstrap dev"), 0, "Nothing to change", "npx palisade doctor dev");
+  expect(account.listWrites()).toEqual([]);
+});
+
+it("doctor only reads, and finds the account ready", async () => {
+  expectEnd(await enter("npx palisade doctor dev"), 0, "Ready");
+  expect(account.listWrites()).toEqual([]);
+});
+
+it("up saves its state after Ctrl-C, and the next run finishes as the deploy role", async () => {
+  let isSent = false;
+  const interrupted = await enter("npx palisade up dev --yes", (output) => {
+    if (isSent || !/aws:kms:Key .* created/.test(output)) return;
+    isSent = true;
+    account.signal("SIGINT");
+  });
+  expect(interrupted.text).toContain("cancelling");
+  expect(interrupted.text).not.toContain("received; terminating");
+  // An expired suppression only warns in up.
+  const [file, current] = [join(account.project, "policy/suppressions.yaml"), account.read("policy/suppressions.yaml")];
+  const entry = { id: "INF-24", urn: "urn:pulumi:dev::*::images", reason: "moves to an encrypted one", owner: "shop" };
+  writeFileSync(file, JSON.stringify({ suppressions: [{ ...entry, created: "2025-01-01", expires: "2025-01-31" }] }));
+  const finished = await enter("npx palisade up dev --yes");
+  writeFileSync(file, current);
+  expectEnd(finished, 0, "Warning: The suppression of INF-24", "the suppression of INF-24 expired on 2025-01-31");
+  expect(finished.text).not.toMatch(/accept nothing|cannot be listed/);
+  expectEnd(finished, 0, "--policy-pack-config policy/config/dev.json", "palisade@v1.0.0", "unchanged", "apiEndpoint");
+  expect(finished.text).not.toContain("pending operations");
+  const stateCalls = account.calls.filter(({ action }) => /^(?:s3|kms):/.test(action));
+  const keys = [...new Set(stateCalls.map(({ headers }) => /Credential=(\w+)/.exec(headers.authorization ?? "")?.[1]))];
+  expect(keys).toHaveLength(1);
+  const credentials = { accessKeyId: keys[0] ?? "", secretAccessKey: "unchecked" };
+  const { Arn } = await new STS({ ...account.moto.settings, credentials }).getCallerIdentity();
+  expect(Arn).toMatch(/assumed-role\/palisade-dev-deploy\/alice$/);
+});
+
+it("the role's policies and the key policy allow what the Pulumi CLI has sent", async () => {
+  const sent = account.calls;
+  const printed = await account.run(["npx", "palisade", "bootstrap", "dev", "--print"]);
+  const all = (JSON.parse(printed.stdout) as { readonly policies: readonly (DeployPolicy & ManagedPolicy)[] }).policies;
+  const { plan, config } = checkedEnvironment(readStackFile(account.project, "dev"));
+  const policies = all.filter(({ isBoundary }) => !isBoundary);
+  const audit = new Audit({
+    plan,
+    documents: { policies, boundary: boundaryPolicy(config), podBoundary: boundaryPolicy(config) },
+  });
+  // A copy needs s3:PutObject on its target. Its source is the state, which Pulumi reads anyway.
+  const toBucket = sent
+    .filter(({ action }) => action.startsWith("s3:"))
+    .map((call) => ({ ...call, url: call.url.replace("x-id=CopyObject", "x-id=PutObject") }));
+  const { operations, problems } = audit.review(
+    "deploy",
+    toBucket.map((call) => [call, { status: 200, body: Buffer.alloc(0) }]),
+  );
+  expect(problems).toEqual([]);
+  expect([...operations]).toContain("s3:PutObject");
+
+  const kms = new KMS(account.moto.settings);
+  const resource = (await kms.describeKey({ KeyId: "alias/palisade-dev-config" })).KeyMetadata?.Arn ?? "";
+  const { Policy = "" } = await kms.getKeyPolicy({ KeyId: resource, PolicyName: "default" });
+  audit.state.get(resource).policy = JSON.parse(Policy) as Document;
+  const decisions = sent
+    .filter(({ action }) => action.startsWith("kms:"))
+    .map(({ action, body }) => {
+      const { EncryptionContext } = JSON.parse(String(body)) as {
+        readonly EncryptionContext: { readonly stack: string };
+      };
+      return audit.decide("deploy", {
+        action,
+        resource,
+        context: { "kms:EncryptionContext:stack": EncryptionContext.stack },
+      });
+    });
+  expect([...new Set(decisions)]).toEqual(["allowed"]);
+});
+
+it("doctor doesn't take a resource of the stack for a collision", async () => {
+  // The mock provider has created it in the state only.
+  await new IAM(account.moto.settings).createRole({ RoleName: "palisade-dev-worker", AssumeRolePolicyDocument: "{}" });
+  expectEnd(await enter("npx palisade doctor dev"), 0, "no collision");
+  expect(account.calls.some(({ url }) => url.includes("/.pulumi/stacks/palisade/dev.json.gz"))).toBe(true);
+});

@@ -1,0 +1,185 @@
+/** The package as a team has it: packed, installed in an empty folder from a tarball and from git, and used there by its own commands and by the Pulumi CLI. */
+
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { ROOT } from "../../../cli/lib/root";
+import { CHARTS } from "../../../model/add-ons/pins";
+import { chartFiles } from "../../../model/add-ons/release";
+import { engineVariables } from "../../rigs/engine/engine-variables";
+import { standInForEtcd } from "../../rigs/engine/project";
+import { writeStandIns } from "../../rigs/engine/stand-ins";
+import { done, run } from "./team";
+
+const CLI = join(ROOT, ".palisade", "tools", "pulumi");
+const folder = realpathSync(mkdtempSync(join(tmpdir(), "palisade-package-")));
+afterAll(() => rmSync(folder, { recursive: true, force: true }));
+
+function emptyFolder(name: string): string {
+  const made = join(folder, name);
+  mkdirSync(made);
+  return made;
+}
+
+const INIT = [
+  "npx",
+  "palisade",
+  "init",
+  "dev",
+  "--account",
+  "123456789012",
+  "--region",
+  "eu-west-1",
+  "--yes",
+  "--offline",
+];
+
+describe("from a tarball", () => {
+  const team = emptyFolder("team");
+
+  it("holds what runs and nothing else", () => {
+    const [packed] = JSON.parse(done(run(ROOT, ["npm", "pack", "--json", "--pack-destination", folder]))) as [
+      { readonly filename: string; readonly files: readonly { readonly path: string }[] },
+    ];
+    const paths = packed.files.map(({ path }) => path);
+    expect(paths).toEqual(expect.arrayContaining(["dist/cli/start.mjs", "dist/program/deploy.d.ts"]));
+    const shipped =
+      /^(?:LICENSE|[A-Z]+\.md|package\.json|(?:docs|examples)\/.*|dist\/.*\.(?:js|cjs|mjs|d\.ts|css|ya?ml))$/;
+    expect(paths.filter((path) => !shipped.test(path))).toEqual([]);
+    done(run(team, ["npm", "install", join(folder, packed.filename)]));
+  });
+
+  it("makes a project that passes", () => {
+    done(run(team, INIT));
+    expect(done(run(team, ["npx", "palisade", "preview", "dev"]))).toContain("PASSED dev");
+    expect(done(run(team, ["npx", "palisade", "gate"]))).toContain("PASSED dev");
+    expect(done(run(team, ["npx", "palisade", "policy"]))).toContain("policy/ is ready");
+  });
+
+  it("compares the project with an earlier commit", () => {
+    const project = emptyFolder("repository");
+    cpSync(team, project, { recursive: true, filter: (path) => !path.endsWith("node_modules") });
+    symlinkSync(join(team, "node_modules"), join(project, "node_modules"));
+    const against = () => run(project, ["npx", "palisade", "preview", "dev", "--against", "HEAD"]);
+    expect(against()).toMatchObject({ code: 2, stderr: expect.stringContaining("no Git repository") });
+    const git = ["git", "-c", "user.name=test", "-c", "user.email=test@example.com"];
+    for (const words of [["init"], ["add", ".", ":!node_modules"], ["commit", "-m", "Add dev"]]) {
+      done(run(project, [...git, ...words]));
+    }
+    const file = join(project, "Pulumi.dev.yaml");
+    writeFileSync(file, readFileSync(file, "utf8").replace(/vpcCidr: \S+/, "vpcCidr: 10.77.0.0/16"));
+    const { code, stdout } = against();
+    expect(code).toBe(1);
+    expect(stdout).toMatch(
+      /^FAILED dev against HEAD.*\n\nCannot be deployed\n- network\.vpcCidr \S+ → 10\.77\.0\.0\/16: /,
+    );
+  });
+
+  it("exports the component classes, with their types", () => {
+    const source = [
+      'import { KubernetesAccess, type Plan } from "palisade/components";',
+      "// @ts-expect-error: a string, not any",
+      "export const count = (plan: Plan): number => plan.environment;",
+      "console.log(KubernetesAccess.name);",
+    ];
+    writeFileSync(join(team, "classes.ts"), source.join("\n"));
+    done(run(team, ["npx", "tsc", "--strict", "--skipLibCheck", "--module", "nodenext", "classes.ts"]));
+    expect(done(run(team, ["node", "classes.js"]))).toContain("KubernetesAccess");
+  });
+
+  it("overwrites nothing, and reports all that is in the way", () => {
+    const before = readFileSync(join(team, "Pulumi.dev.yaml"), "utf8");
+    const { code, stderr } = run(team, INIT);
+    expect(code).toBe(2);
+    expect(stderr).toContain("  Pulumi.dev.yaml\n  policy/config/dev.json\n");
+    expect(readFileSync(join(team, "Pulumi.dev.yaml"), "utf8")).toBe(before);
+  });
+
+  it("is previewed by the Pulumi CLI with the project's own pack, beside resources of the team", () => {
+    const project = join(team, "Pulumi.yaml");
+    writeFileSync(project, readFileSync(project, "utf8").replace("name: palisade", "name: shop"));
+    writeFileSync(join(team, "index.ts"), PROGRAM);
+    const stack = join(team, "Pulumi.dev.yaml");
+    const permissions =
+      'podPermissions: [{ actions: ["s3:PutObject"], resources: ["arn:aws:s3:::example-receipts/*"] }]';
+    const text = readFileSync(stack, "utf8")
+      .replace("    region:", `    ${permissions}\n$&`)
+      .replace("    vpcCidr:", "    workloadBuckets: [example-receipts]\n$&");
+    writeFileSync(stack, text);
+    // Stand-ins of the providers read no chart, and there may be no internet.
+    for (const file of CHARTS.flatMap(chartFiles)) {
+      mkdirSync(dirname(join(team, file)), { recursive: true });
+      writeFileSync(join(team, file), "");
+    }
+    standInForEtcd(team);
+    const engine = emptyFolder("engine");
+    for (const name of ["home", "backend", "cloud"]) mkdirSync(join(engine, name));
+    writeFileSync(join(engine, "passphrase"), "package-test");
+    writeStandIns(join(engine, "bin"), CLI);
+    const variables = { ...engineVariables(engine), PULUMI_HOME: join(engine, "home") };
+    done(run(team, [CLI, "stack", "init", "dev"], variables));
+    const said = done(
+      run(team, [CLI, "preview", "--stack", "dev", "--policy-pack", "policy", "--non-interactive"], variables),
+    );
+    expect(said).toMatch(/palisade-policy|palisade@v1\.0\.0/);
+    expect(said).toContain("kubernetes:core/v1:ConfigMap");
+    expect(said).toContain("palisade:kubernetes:PodRole");
+    // The offline preview runs the same program.
+    expect(done(run(team, ["npx", "palisade", "preview", "dev", "--json"]))).toContain('"passed": true');
+    expect(readFileSync(join(team, ".palisade", "dev", "state.json"), "utf8")).toContain(
+      "urn:pulumi:dev::shop::kubernetes:core/v1:ConfigMap::shop",
+    );
+  });
+});
+
+const PROGRAM = `import * as k8s from "@pulumi/kubernetes";
+import { ApplicationNamespace, deploy, PodRole } from "palisade";
+
+export = async () => {
+  const cluster = await deploy();
+  const payments = new ApplicationNamespace("payments", {
+    cluster,
+    reachable: true,
+    allow: { bank: { from: { app: "web" }, to: "internet" } },
+  });
+  const policy = {
+    Version: "2012-10-17",
+    Statement: [{ Effect: "Allow", Action: "s3:PutObject", Resource: "arn:aws:s3:::example-receipts/*" }],
+  };
+  new PodRole("receipts", { cluster, namespace: "payments", serviceAccount: "web", policy }, { dependsOn: [payments] });
+  const metadata = { name: "shop", namespace: "kube-system" };
+  new k8s.core.v1.ConfigMap("shop", { metadata, data: { colour: "green" } }, cluster.kubernetes);
+  return { ...cluster.outputs, subnets: cluster.network.subnetIds };
+};
+`;
+
+it("is the same from git, which builds it", () => {
+  const team = emptyFolder("from-git");
+  done(run(team, ["npm", "install", `git+file://${ROOT}`]));
+  expect(existsSync(join(team, "node_modules", "palisade", "dist", "operations", "functions.bundle.js"))).toBe(true);
+  const installed = readdirSync(join(team, "node_modules", "palisade")).sort();
+  expect(installed).toEqual([
+    "CHANGELOG.md",
+    "CONTRIBUTING.md",
+    "LICENSE",
+    "README.md",
+    "SECURITY.md",
+    "dist",
+    "docs",
+    "examples",
+    "package.json",
+  ]);
+  done(run(team, INIT));
+  expect(done(run(team, ["npx", "palisade", "preview", "dev"]))).toContain("PASSED dev");
+});

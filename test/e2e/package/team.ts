@@ -1,0 +1,37 @@
+/** Runs commands as a team does, and installs the package from its tarball. */
+import { spawnSync } from "node:child_process";
+import { delimiter, dirname, join } from "node:path";
+import { ROOT } from "../../../cli/lib/root";
+
+export interface Ran {
+  readonly code: number | null;
+  readonly stdout: string;
+  readonly stderr: string;
+}
+
+/** As in a shell of the team's: nothing of the npm that runs the tests. */
+export function run(where: string, words: readonly string[], variables: Readonly<Record<string, string>> = {}): Ran {
+  const own = Object.entries(process.env).filter(
+    ([name]) => !/^(?:npm_|INIT_CWD$|NODE_(?:OPTIONS|PATH)$|PULUMI_|AWS_)/i.test(name),
+  );
+  const [command = "", ...args] = words;
+  const env = { ...Object.fromEntries(own), PATH: `${dirname(process.execPath)}${delimiter}${process.env["PATH"]}` };
+  const { status, stdout, stderr } = spawnSync(command, args, {
+    cwd: where,
+    env: { ...env, ...variables },
+    encoding: "utf8",
+  });
+  return { code: status, stdout, stderr };
+}
+
+/** The last lines where it did not end well. */
+export function done({ code, stdout, stderr }: Ran): string {
+  if (code !== 0) throw new Error(`exit code ${code}:\n${`${stdout}\n${stderr}`.slice(-3000)}`);
+  return stdout;
+}
+
+/** Returns the path of the tarball. */
+export function pack(destination: string): string {
+  const packed = done(run(ROOT, ["npm", "pack", "--json", "--pack-destination", destination]));
+  return join(destination, (JSON.parse(packed) as [{ readonly filename: string }])[0].filename);
+}

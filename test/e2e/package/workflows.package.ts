@@ -1,0 +1,190 @@
+/** Runs the steps of the workflows that `init` writes, in a team's project. GitHub, AWS and the Pulumi CLI are mocks. */
+import { execFile } from "node:child_process";
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { delimiter, dirname, join } from "node:path";
+import type { Log } from "sarif";
+import { readWorkflows } from "../../repo/workflows/steps";
+import { done, pack, type Ran, run } from "./team";
+
+const workspace = realpathSync(mkdtempSync(join(tmpdir(), "palisade-workflows-")));
+const at = (...names: readonly string[]) => join(workspace, ...names);
+const read = (...names: readonly string[]) => readFileSync(at(...names), "utf8");
+/** Not the repository's root, which is the simpler case. */
+const PROJECT = "infra";
+const project = at("head", PROJECT);
+const ACCOUNT = "123456789012";
+
+/** Answers as AWS does for the deploy role, after `bootstrap`. */
+const aws = createServer((request, response) => {
+  const role = `arn:aws:sts::${ACCOUNT}:assumed-role/palisade-dev-deploy/GitHubActions`;
+  const identity = `<GetCallerIdentityResult><Arn>${role}</Arn><Account>${ACCOUNT}</Account></GetCallerIdentityResult>`;
+  response.end(
+    request.method === "POST"
+      ? `<GetCallerIdentityResponse>${identity}</GetCallerIdentityResponse>`
+      : "<ListBucketResult><Contents><Key>.pulumi/stacks/palisade/dev.json</Key></Contents></ListBucketResult>",
+  );
+});
+
+function init(environment: string): void {
+  const answers = ["--account", ACCOUNT, "--region", "eu-west-1", "--alarm-email", "ops@example.com"];
+  done(run(project, ["npx", "palisade", "init", environment, ...answers, "--yes", "--offline"]));
+}
+
+function edit(file: string, from: string | RegExp, to: string): void {
+  const text = read("head", PROJECT, file);
+  expect(text).toMatch(from);
+  writeFileSync(join(project, file), text.replace(from, to));
+}
+
+const OWN_RESOURCES = `import * as aws from "@pulumi/aws";
+import { deploy } from "palisade";
+
+export = async () => {
+  const cluster = await deploy();
+  new aws.sqs.Queue("orders", { name: "orders", sqsManagedSseEnabled: true }, { provider: cluster.aws });
+  return cluster.outputs;
+};
+`;
+
+beforeAll(async () => {
+  await new Promise<void>((resolve) => aws.listen(0, "127.0.0.1", resolve));
+  for (const folder of [project, at("head", ".git"), at("bin")]) mkdirSync(folder, { recursive: true });
+  done(run(project, ["npm", "install", "--prefix", ".", pack(project)]));
+  init("dev");
+  renameSync(join(project, ".github"), at("head", ".github"));
+  init("prod");
+  writeFileSync(join(project, "index.ts"), OWN_RESOURCES);
+  cpSync(at("head"), at("base"), { recursive: true, filter: (path) => !path.endsWith("node_modules") });
+  const answers = `case "$1 $2" in "version ") echo v3.259.0;; "issue list" | "api --paginate") echo "$OPEN";; esac`;
+  for (const name of ["pulumi", "gh"]) {
+    const log = `echo "${name} $* $PULUMI_STACK $PULUMI_BACKEND_URL" >> '${at("calls")}'`;
+    writeFileSync(at("bin", name), `#!/bin/sh\n${log}\n${answers}\n`, { mode: 0o755 });
+  }
+});
+afterAll(() => {
+  aws.close();
+  rmSync(workspace, { recursive: true, force: true });
+});
+
+interface Job extends Ran {
+  readonly calls: readonly string[];
+}
+
+/** Runs a job's commands in order, in GitHub's default shell, until one fails. */
+async function runJob(name: string, id: string, cwd: string, variables: NodeJS.ProcessEnv = {}): Promise<Job> {
+  const { workflow } = readWorkflows(at("head/.github/workflows")).find(({ file }) => file.includes(name)) ?? {};
+  const env = {
+    ...Object.fromEntries(Object.entries(process.env).filter(([key]) => !/^(?:npm_|INIT_CWD|PULUMI_|AWS_)/i.test(key))),
+    ...workflow?.env,
+    PATH: [at("bin"), dirname(process.execPath), process.env["PATH"]].join(delimiter),
+    GITHUB_WORKSPACE: workspace,
+    GITHUB_STEP_SUMMARY: at("summary.md"),
+    AWS_ACCESS_KEY_ID: "test",
+    AWS_SECRET_ACCESS_KEY: "test",
+    AWS_EC2_METADATA_DISABLED: "true",
+    AWS_ENDPOINT_URL: `http://127.0.0.1:${(aws.address() as AddressInfo).port}`,
+    ...variables,
+  };
+  for (const file of ["calls", "summary.md"]) writeFileSync(at(file), "");
+  let last: Ran = { code: null, stdout: "", stderr: "the job has no command" };
+  for (const { run: command, "continue-on-error": mayFail } of workflow?.jobs[id]?.steps ?? []) {
+    if (command === undefined) continue;
+    last = await new Promise<Ran>((resolve) => {
+      const child = execFile("bash", ["-e", "-c", command], { cwd, env }, (_, stdout, stderr) =>
+        resolve({ code: child.exitCode, stdout, stderr }),
+      );
+    });
+    if (last.code !== 0 && mayFail !== true) break;
+  }
+  return { ...last, calls: read("calls").trim().split(/ *\n/) };
+}
+
+/** Later jobs keep the dependencies that the first one installed, which saves minutes. */
+function skipInstalls(): void {
+  writeFileSync(at("bin", "npm"), '#!/bin/sh\n[ "$*" = ci ]\n', { mode: 0o755 });
+}
+
+function runGate(): Promise<Job> {
+  for (const folder of ["reports", "baselines"]) rmSync(at(folder), { recursive: true, force: true });
+  return runJob("gate", "gate", workspace, { PALISADE_COMMIT: "0123456789abcdef" });
+}
+
+it("an unchanged project shows no change in any environment, also one that was added later", async () => {
+  done(await runGate());
+  skipInstalls();
+  for (const environment of ["dev", "prod"]) {
+    const comment = read("reports", `${environment}.md`);
+    expect(comment).toContain(
+      `### Palisade: ${environment} passed (commit 0123456)\n\nNo node is replaced, no data is deleted, and no port`,
+    );
+    expect(comment).toContain("Resources: 0 added, 0 changed, 0 removed<");
+    expect(read("summary.md")).toContain(comment);
+  }
+});
+
+it("a change fails for its new finding, and the comment and SARIF say what happens and where", async () => {
+  edit("Pulumi.prod.yaml", '"1.36.2"', '"1.36.3"');
+  edit("Pulumi.prod.yaml", "retentionDays: 400", "retentionDays: 30");
+  edit("index.ts", 'name: "orders", sqsManagedSseEnabled: true', 'name: "sales", sqsManagedSseEnabled: false');
+  edit("Pulumi.dev.yaml", "nat: single", "nat: unknown");
+  expect((await runGate()).code).toBe(1);
+  const report = async (OPEN: string) =>
+    (await runJob("gate", "report", workspace, { OPEN, NUMBER: "12", GH_REPO: "a/b" })).calls.at(-1);
+  expect(await report("")).toBe("gh pr comment 12 --body-file comment.md");
+  expect(await report("7")).toBe("gh api --method PATCH repos/a/b/issues/comments/7 -F body=@comment.md --silent");
+  const comment = read("comment.md");
+  expect(comment).toMatch(
+    /^### Palisade: dev \*\*could not be evaluated\*\* \(commit 0123456\)\n\n.*\n.*network\.nat: /,
+  );
+  expect(comment).toContain("\n\n### Palisade: prod **failed** (commit 0123456)\n\n**Findings**\n");
+  expect(comment).toContain("- Kubernetes 1.36.2 → 1.36.3: replaces all 3 control plane nodes");
+  expect(comment).toContain("- sqs.Queue `orders` (`name`): replaced, without the data");
+  const lines = (JSON.parse(read("reports", "prod.sarif")) as Log).runs[0]?.results?.map(({ locations }) => {
+    const { artifactLocation, region } = locations?.[0]?.physicalLocation ?? {};
+    expect(artifactLocation?.uri).toMatch(/^infra\/(?:Pulumi\.prod\.yaml|index\.ts)$/);
+    return read("head", artifactLocation?.uri ?? "").split("\n")[(region?.startLine ?? 0) - 1];
+  });
+  expect(lines).toEqual(expect.arrayContaining(["    retentionDays: 30", expect.stringContaining("aws.sqs.Queue")]));
+  edit("Pulumi.dev.yaml", "nat: unknown", "nat: single");
+});
+
+it("a deleted stack file is the first line of the comment", async () => {
+  renameSync(join(project, "Pulumi.prod.yaml"), at("prod.yaml"));
+  await runGate();
+  renameSync(at("prod.yaml"), join(project, "Pulumi.prod.yaml"));
+  expect(read("summary.md")).toMatch(/^### Palisade: prod \*\*has its stack file deleted\*\*.*\n### Palisade: dev /);
+});
+
+it("the pull request that adds the project is evaluated alone, so its findings count", async () => {
+  rmSync(at("base", PROJECT), { recursive: true });
+  expect((await runGate()).code).toBe(1);
+  expect(read("summary.md")).toContain("### Palisade: prod **failed**, not compared with a baseline: ");
+});
+
+const BACKEND = `s3://palisade-state-dev-${ACCOUNT}?region=eu-west-1`;
+
+it("deploy runs pulumi up in the environment's backend, with the policy pack and its levels", async () => {
+  // As bootstrap leaves it.
+  edit("Pulumi.dev.yaml", / # unverified/g, "");
+  edit("Pulumi.dev.yaml", /^config:/m, "secretsprovider: awskms://alias/dev?region=eu-west-1&context_stack=dev\n$&");
+  const job = await runJob("deploy", "deploy", project, { ENVIRONMENT: "dev" });
+  done(job);
+  const policies = "--policy-pack policy --policy-pack-config policy/config/dev.json";
+  expect(job.calls.at(-1)?.replace(/ --event-log \S+/, "")).toBe(
+    `pulumi up --stack dev ${policies} --yes --non-interactive  ${BACKEND}`,
+  );
+  expect(job.stderr).toContain("The add-ons were not checked");
+});
+
+it("drift changes nothing, and reports in one issue", async () => {
+  const job = await runJob("drift", "refresh", project, { ENVIRONMENT: "dev" });
+  done(job);
+  expect(job.calls).toEqual([`pulumi refresh --non-interactive --preview-only --expect-no-changes dev ${BACKEND}`]);
+  const report = async (OPEN: string) =>
+    (await runJob("drift", "issue", workspace, { OPEN, RUN: "https://example.com/run" })).calls.at(-1);
+  expect(await report("")).toMatch(/^gh issue create --title Drift .*https:\/\/example.com\/run$/);
+  expect(await report("7")).toMatch(/^gh issue comment 7 --body .*\/run$/);
+});

@@ -1,0 +1,105 @@
+/** Calls the real AWS provider directly, as the engine does. Every request of the provider goes to the emulator. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import type { ResourceProviderClient } from "@pulumi/pulumi/proto/provider_grpc_pb";
+import * as proto from "@pulumi/pulumi/proto/provider_pb";
+import type { PropertyMap } from "../../../cli/offline/deployment";
+import { startAwsEmulator } from "../../rigs/providers/aws-emulator";
+import { preparePlugin, writeRealPlugins } from "../../rigs/providers/plugins";
+import { asked, connected, mapOf, struct } from "../../rigs/tests/mock-cloud/provider-connection";
+
+/** By top-level input. */
+export interface Plan {
+  readonly changed: readonly string[];
+  readonly replacing: readonly string[];
+}
+
+export interface Created {
+  readonly type: string;
+  readonly id: string;
+  readonly inputs: PropertyMap;
+  readonly outputs: PropertyMap;
+}
+
+const ACCOUNT = { id: "111122223333", region: "us-east-1" };
+
+const createUrn = (type: string): string => `urn:pulumi:test::test::${type}::test`;
+
+export class AwsPlugin {
+  private readonly client: ResourceProviderClient;
+  private readonly actions: string[];
+  readonly stop: () => void;
+
+  private constructor(client: ResourceProviderClient, actions: string[], stop: () => void) {
+    this.client = client;
+    this.actions = actions;
+    this.stop = stop;
+  }
+
+  static async start(): Promise<AwsPlugin> {
+    preparePlugin("aws");
+    const actions: string[] = [];
+    const moto = await startAwsEmulator(ACCOUNT, ({ action }) => actions.push(action));
+    const folder = mkdtempSync(join(tmpdir(), "palisade-plugin-"));
+    writeRealPlugins(folder, { real: ["aws"], awsEndpoint: moto.address });
+    const child = spawn(join(folder, "pulumi-resource-aws"), {
+      env: { PATH: process.env["PATH"], HOME: folder, AWS_EC2_METADATA_DISABLED: "true" },
+      stdio: ["ignore", "pipe", "inherit"],
+    });
+    let client: ResourceProviderClient | undefined;
+    const stop = (): void => {
+      client?.close();
+      child.kill();
+      moto.stop();
+      rmSync(folder, { recursive: true, force: true });
+    };
+    try {
+      const lines = createInterface({ input: child.stdout });
+      const [port] = await Promise.race([once(lines, "line"), once(lines, "close")]);
+      if (port === undefined) throw new Error("the AWS provider did not start; see the error above");
+      const started = connected(Number(port));
+      client = started;
+      const settings = struct({ region: ACCOUNT.region, accessKey: "test", secretKey: "test" });
+      await asked((one, back) => started.configure(one, back), new proto.ConfigureRequest().setArgs(settings));
+      return new AwsPlugin(started, actions, stop);
+    } catch (error) {
+      stop();
+      throw error;
+    }
+  }
+
+  /** The state has only the old inputs. */
+  async plan(type: string, olds: PropertyMap, news: PropertyMap): Promise<Plan> {
+    const request = new proto.DiffRequest().setUrn(createUrn(type)).setId("test").setNews(struct(news));
+    request.setOlds(struct({ id: "test", region: ACCOUNT.region, ...olds })).setOldInputs(struct(olds));
+    const diff: proto.DiffResponse = await asked((one, back) => this.client.diff(one, back), request);
+    return { changed: diff.getDiffsList(), replacing: diff.getReplacesList() };
+  }
+
+  async create(type: string, inputs: PropertyMap): Promise<Created> {
+    const request = new proto.CreateRequest().setUrn(createUrn(type)).setProperties(struct(inputs));
+    const created: proto.CreateResponse = await asked((one, back) => this.client.create(one, back), request);
+    return { type, id: created.getId(), inputs, outputs: mapOf(created.getProperties()) };
+  }
+
+  /** Returns the IAM actions of the provider's requests. */
+  async update({ type, id, inputs, outputs }: Created, changes: PropertyMap): Promise<readonly string[]> {
+    const request = new proto.UpdateRequest().setUrn(createUrn(type)).setId(id).setOlds(struct(outputs));
+    request.setOldInputs(struct(inputs)).setNews(struct({ ...inputs, ...changes }));
+    this.actions.length = 0;
+    await asked((one, back) => this.client.update(one, back), request);
+    return this.actions.splice(0);
+  }
+
+  /** Returns the IAM actions of the provider's requests. */
+  async delete({ type, id, outputs }: Created): Promise<readonly string[]> {
+    const request = new proto.DeleteRequest().setUrn(createUrn(type)).setId(id).setProperties(struct(outputs));
+    this.actions.length = 0;
+    await asked((one, back) => this.client.delete(one, back), request);
+    return this.actions.splice(0);
+  }
+}

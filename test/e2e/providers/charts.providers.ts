@@ -1,0 +1,42 @@
+/** A team's chart on the real engine, with the real Kubernetes provider and Helm. */
+import { execFileSync } from "node:child_process";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { ROOT } from "../../../cli/lib/root";
+import { podSpec } from "../../support/policy/kubernetes-fixture";
+import { onEngine, removeStacks } from "../engine/engine-run";
+
+/** No helm.v4.Chart: the provider that dev/tools/ builds has no components. */
+const PROGRAM = `import * as k8s from "@pulumi/kubernetes";
+import * as pulumi from "@pulumi/pulumi";
+const args = { chart: "./chart", namespace: "shop", valueYamlFiles: [new pulumi.asset.FileAsset("values.yaml")] };
+const unreachable = new k8s.Provider("unreachable", { kubeconfig: "{}" });
+new k8s.helm.v3.Release("release", args, { provider: unreachable });
+`;
+
+afterAll(removeStacks);
+
+test("the pack renders a Release from the project's folder, with its values files", async () => {
+  execFileSync(process.execPath, [join(ROOT, "dev", "tools", "build.mjs"), "helm"]);
+  const helm = join(ROOT, ".palisade", "tools", "helm");
+  const { stack } = await onEngine("staging", { real: ["kubernetes"] });
+  const project = join(stack.folder, "project");
+  const pod = { apiVersion: "v1", kind: "Pod", metadata: { name: "agent" }, spec: podSpec({ hostPID: true }) };
+  const files = {
+    "index.ts": PROGRAM,
+    "values.yaml": "agent: true\n",
+    "chart/Chart.yaml": "apiVersion: v2\nname: shop\nversion: 1.0.0\n",
+    "chart/templates/pod.yaml": `{{ if .Values.agent }}\n${JSON.stringify(pod)}\n{{ end }}`,
+    "policy/PulumiPolicy.yaml": "runtime:\n  name: nodejs\n  options:\n    typescript: false\n",
+    "policy/package.json": '{"name":"policy","version":"1.0.0","main":"index.js"}',
+    "policy/index.js": `require(${JSON.stringify(join(ROOT, "policy", "dist", "start.js"))}).startPolicyPack(__dirname);`,
+  };
+  for (const [name, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(project, name)), { recursive: true });
+    writeFileSync(join(project, name), text);
+  }
+  const { log, printed } = await stack.preview({ policiesOf: project, variables: { PALISADE_HELM: helm } });
+
+  expect(printed).toContain("Pod/agent.spec.hostPID must be false");
+  expect(log.violations.filter(({ level }) => level === "mandatory")).toHaveLength(1);
+});

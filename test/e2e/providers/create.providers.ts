@@ -1,0 +1,71 @@
+/** `pulumi up --policy-pack policy` with the real AWS, TLS and random providers, on moto. Then the rest of its lifecycle. */
+
+import { computedOutputs } from "../../../cli/offline/aws-resource-model";
+import { describeRequests, type Lifecycle } from "../../iam/lifecycle";
+import type { Observer } from "../../rigs/drills/moto";
+import type { EngineRun } from "../../rigs/engine/engine-stack";
+import { removeStacks, succeeded } from "../engine/engine-run";
+import { createMotoStack, type MotoStack } from "./moto-stack";
+import { compareWithRecording } from "./provider-behavior";
+import { reviseStackFile } from "./second-revision";
+
+let created: MotoStack | undefined;
+let run: EngineRun;
+let lifecycle: Lifecycle;
+const observed: Parameters<Observer>[] = [];
+
+beforeAll(async () => {
+  created = await createMotoStack((...exchange) => {
+    observed.push(exchange);
+  });
+  run = await created.stack.up();
+});
+
+afterAll(() => {
+  created?.moto.stop();
+  removeStacks();
+});
+
+test("the pack passes on the outputs of the created resources", () => {
+  expect(run.log.violations.filter(({ level }) => level === "mandatory")).toEqual([]);
+  expect(succeeded(run).log.policyPacks).toEqual(["palisade"]);
+});
+
+test("the providers behave as recorded", () => {
+  expect(compareWithRecording("create", succeeded(run).log.returned)).toEqual([]);
+});
+
+test("every output of the AWS mock exists in the real provider, with the same type", () => {
+  const resources = run.log.returned.filter(({ type }) => type.startsWith("aws:"));
+  const wrong = resources.flatMap(({ type, urn, id, inputs, outputs }) =>
+    Object.entries(computedOutputs(type, urn, inputs).outputs)
+      .filter(([name, value]) => typeof value !== typeof (name === "id" ? id : outputs[name]))
+      .map(([name]) => `${type} ${name}`),
+  );
+  expect(resources.length).toBeGreaterThan(400);
+  expect(new Set(wrong)).toEqual(new Set());
+});
+
+test("the stack can be updated, refreshed and destroyed", async () => {
+  if (created === undefined) throw new Error("the stack was not created");
+  const { stack, loaded } = created;
+  const second = reviseStackFile(loaded.stackFile);
+  const runs: EngineRun[] = [];
+  const record = async (operation: "up" | "refresh" | "destroy"): Promise<typeof observed> => {
+    // The pack rejects a disposable production environment.
+    runs.push(await stack[operation]({ policies: false }));
+    return observed.splice(0);
+  };
+  await stack.configure(second);
+  const exchanges = {
+    create: observed.splice(0),
+    update: await record("up"),
+    refresh: await record("refresh"),
+    destroy: await record("destroy"),
+  };
+  lifecycle = { first: loaded.stackFile, second, exchanges };
+  runs.forEach(succeeded);
+  expect(stack.exported().deployment.resources ?? []).toEqual([]);
+});
+
+describeRequests(() => lifecycle);

@@ -1,0 +1,41 @@
+/** Released stacks hold the token issuer's files as `BucketObject`. Without them no pod gets credentials for AWS. */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { S3 } from "@aws-sdk/client-s3";
+import type { AwsCall } from "../../rigs/drills/moto";
+import { startAwsEmulator } from "../../rigs/providers/aws-emulator";
+import { onEngine, removeStacks, succeeded } from "../engine/engine-run";
+
+const PROGRAM = `import { Provider } from "@pulumi/aws/provider";
+import { PrivateKey } from "@pulumi/tls";
+import { TokenIssuer } from "./components/token-issuer";
+const signingKey = new PrivateKey("key", { algorithm: "RSA" }).privateKeyPem;
+const providers = [new Provider("aws", { region: "us-east-1" })];
+new TokenIssuer("issuer", { issuer: "https://example.com", bucket: "issuer", signingKey, tags: {} }, { providers });`;
+
+afterAll(removeStacks);
+
+test("the real provider takes them over as BucketObjectv2, and deletes neither", async () => {
+  const calls: AwsCall[] = [];
+  const moto = await startAwsEmulator({ id: "111122223333", region: "us-east-1" }, (call) => calls.push(call));
+  try {
+    const s3 = new S3(moto.settings);
+    await s3.createBucket({ Bucket: "issuer" });
+    const { stack } = await onEngine("staging", { real: ["aws"], awsEndpoint: moto.address });
+    writeFileSync(join(stack.folder, "project", "index.ts"), PROGRAM);
+    const [file, former, current] = ["components/token-issuer.ts", "s3.BucketObject(", "s3.BucketObjectv2("];
+    stack.edit({ file, find: current, replace: former });
+    succeeded(await stack.up({ policies: false }));
+    expect(calls.splice(0).filter(({ headers }) => headers["x-amz-acl"] === "private")).toHaveLength(2);
+
+    stack.edit({ file, find: former, replace: current });
+    succeeded(await stack.up({ policies: false }));
+    expect(stack.exported().deployment.resources?.filter(({ type }) => type.endsWith(":BucketObjectv2"))).toHaveLength(
+      2,
+    );
+    expect(calls.map(({ action }) => action).filter((action) => /^s3:(?:PUT|POST|DELETE)/.test(action))).toEqual([]);
+    expect((await s3.listObjectsV2({ Bucket: "issuer" })).KeyCount).toBe(2);
+  } finally {
+    moto.stop();
+  }
+});

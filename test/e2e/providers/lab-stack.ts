@@ -1,0 +1,120 @@
+/** A stack with the real TLS, random and Kubernetes providers, whose instances are Talos nodes in the lab. AWS is a mock. */
+import { once } from "node:events";
+import { cpSync, symlinkSync, writeFileSync } from "node:fs";
+import { type AddressInfo, connect, createServer, type NetConnectOpts } from "node:net";
+import { join } from "node:path";
+import { ROOT } from "../../../cli/lib/root";
+import type { StackFile } from "../../../config/read/stack-file";
+import { CERT_MANAGER, FLUX, METRICS_SERVER, SNAPSHOT_CONTROLLER, VOLUME_DRIVER } from "../../../model/add-ons/pins";
+import { tellEnd } from "../../../operations/access/relay";
+import { awsVariables } from "../../rigs/aws-api/aws-api";
+import { AWS_PORT } from "../../rigs/drills/site";
+import { startStackSite } from "../../rigs/drills/stack-site";
+import { writeCharts, writeCommands } from "../../rigs/engine/lab-project";
+import { addBusyBox } from "../../rigs/lab/add-on-images";
+import { findAuthority } from "../../rigs/lab/authority";
+import { builtProgram } from "../../rigs/lab/programs";
+import { findPinnedCharts, prepareCharts, startAwsMock } from "../../rigs/lab/real-add-ons";
+import { build } from "../../rigs/lab/run";
+import { onEngine, removeStacks, succeeded } from "../engine/engine-run";
+import { startServices } from "./services/services";
+
+/** Commands expect the load balancer on port 6443, so it gets a loopback address of its own. */
+const BALANCER = "127.64.43.1";
+const BALANCER_INTERFACES = `<DescribeNetworkInterfacesResponse><networkInterfaceSet>
+  <item><privateIpAddress>${BALANCER}</privateIpAddress></item>
+</networkInterfaceSet></DescribeNetworkInterfacesResponse>`;
+
+export async function startLabStack(stackFile: StackFile) {
+  const charts = await findPinnedCharts(
+    [METRICS_SERVER, VOLUME_DRIVER, SNAPSHOT_CONTROLLER, CERT_MANAGER, FLUX].map(({ chart }) => chart),
+  );
+  for (const programs of ["lab", "add-ons", "helm"]) build(programs);
+  const { stack, loaded } = await onEngine(stackFile, { real: ["tls", "random", "kubernetes"] });
+  const { plan } = loaded;
+  const { site, fleet } = await startStackSite("first-up", stack, plan, { realAddOns: true });
+  const { cluster } = site;
+  const { lab } = cluster;
+  writeProgram(stack.folder);
+  writeCharts(join(stack.folder, "project"), plan, { ...prepareCharts(lab), ...charts });
+  await startAwsMock(lab, plan);
+  const services = await startServices(lab, stack, plan);
+  const webImage = await services.registry.push({
+    name: `${plan.account.id}.dkr.ecr.${plan.account.region}.amazonaws.com/shop/web`,
+    namespace: "k8s.io",
+    files: { "usr/bin/probe": { from: builtProgram("lab-probe") } },
+    complete: addBusyBox,
+  });
+  // The engine and its commands run outside the lab's network.
+  const { api } = cluster.planned.network;
+  const balancer = await forward(BALANCER, api.port, await lab.reach(api.address, api.port));
+  const aws = await forward("127.0.0.1", 0, { path: site.file("aws") });
+  const awsUrl = `http://127.0.0.1:${(aws.address() as AddressInfo).port}`;
+  site.fault = ({ action }) => (action === "ec2:DescribeNetworkInterfaces" ? { text: BALANCER_INTERFACES } : undefined);
+  let isApproving = false;
+
+  return {
+    stack,
+    lab,
+    loaded,
+    services,
+    webImage,
+    /** The instance ID that the group's node has in the lab. */
+    findWorker: (group: string) => lab.nodes[fleet.workers.get(group) ?? ""]?.instance,
+    async run(operation: "preview" | "up" | "refresh" | "destroy", onStep?: (urn: string) => void) {
+      const run = await stack[operation]({
+        variables: { ...awsVariables(awsUrl), ...fleet.variables, SHOP_IMAGE: webImage },
+        onStep(urn) {
+          onStep?.(urn);
+          if (operation !== "up" || !urn.endsWith("Deployment::kubelet-csr-approver") || isApproving) return;
+          isApproving = true;
+          cluster.startAddOns();
+        },
+      });
+      return succeeded(run);
+    },
+    kubectl: (...args: string[]) => cluster.kubectl(args, { timeout: 300_000 }),
+    apply: (object: object, ...args: string[]) =>
+      cluster.kubectl(["apply", "--filename=-", ...args], { input: JSON.stringify(object), timeout: 300_000 }),
+    helm: (...args: string[]) =>
+      lab.run(builtProgram("helm"), [...cluster.credentials("kubectl"), ...args], { timeout: 300_000 }),
+    /** Runs one of Palisade's commands in the VPC. Its EC2 requests go to the moto that has the volumes. */
+    command(name: string, ...words: string[]) {
+      const variables = Object.entries({
+        ...awsVariables(`http://127.0.0.1:${AWS_PORT}`),
+        AWS_ENDPOINT_URL_EC2: `https://ec2.${plan.account.region}.amazonaws.com`,
+        NODE_EXTRA_CA_CERTS: findAuthority().certificate,
+      }).map((pair) => pair.join("="));
+      const file = join(stack.folder, "project", `Pulumi.${plan.environment}.yaml`);
+      const line = [process.execPath, join(ROOT, "cli/start.mjs"), name, plan.environment, "--config", file, ...words];
+      return lab.run("env", [...variables, ...line], { timeout: 300_000 });
+    },
+    async stop() {
+      const ends = [stack.stop(), site.stop(), tellEnd(plan.access.kubernetes.localPort)];
+      await Promise.all(ends).finally(services.stop);
+      for (const server of [balancer, aws]) server.close();
+      removeStacks();
+    },
+  };
+}
+
+async function forward(host: string, port: number, target: NetConnectOpts) {
+  const server = createServer((client) => {
+    const inner = connect(target).on("error", () => client.destroy());
+    client
+      .on("error", () => inner.destroy())
+      .pipe(inner)
+      .pipe(client);
+  });
+  await once(server.listen(port, host), "listening");
+  return server;
+}
+
+/** The provider authenticates through Palisade's own credential command and relay. */
+function writeProgram(folder: string) {
+  const project = join(folder, "project");
+  cpSync(join(__dirname, "shop-program.ts"), join(project, "test/e2e/providers/shop-program.ts"));
+  writeFileSync(join(project, "index.ts"), 'export = require("./test/e2e/providers/shop-program").deployShop;\n');
+  writeCommands(project);
+  symlinkSync(process.execPath, join(folder, "bin/node"));
+}

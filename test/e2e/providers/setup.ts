@@ -1,0 +1,11 @@
+/** Runs once before all files, so that two workers never install the same program. */
+import { compilePolicyPack } from "../../../cli/commands/policy/policy-pack";
+import { installMoto } from "../../rigs/drills/moto";
+import { PROVIDERS } from "../../rigs/engine/stand-ins";
+import { preparePlugin } from "../../rigs/providers/plugins";
+
+export default function prepare(): void {
+  compilePolicyPack({ silent: true });
+  installMoto();
+  for (const name of PROVIDERS) preparePlugin(name);
+}

@@ -1,0 +1,77 @@
+/** A team's program: the namespace and role of docs/guides/applications.md, a server with a PVC on a worker, and clients on another node. */
+import { Deployment } from "@pulumi/kubernetes/apps/v1/deployment";
+import { PersistentVolumeClaim } from "@pulumi/kubernetes/core/v1/persistentVolumeClaim";
+import { Service } from "@pulumi/kubernetes/core/v1/service";
+import * as pulumi from "@pulumi/pulumi";
+import { KUBE_BENCH_IMAGE } from "../../../model/add-ons/pins";
+import {
+  ON_CONTROL_PLANES,
+  RESTRICTED_CONTAINER,
+  RESTRICTED_POD,
+  TOLERATES_CONTROL_PLANES,
+} from "../../../model/add-ons/placement";
+import { ApplicationNamespace, deploy, PodRole } from "../../../program/deploy";
+
+/** The policies require a digest, and the lab has its HTTP probe under this pin. */
+const IMAGE = KUBE_BENCH_IMAGE;
+/** The API server gets these objects, but the lab has no image for their pods. */
+const NOT_RUNNABLE = ["kubelet-csr-approver", "log-forwarder"];
+
+export async function deployShop() {
+  pulumi.runtime.registerStackTransformation(({ type, props, opts }) => {
+    // The chart's only hook runs the flux command, whose Go module lacks the manifests that it embeds.
+    if (type.endsWith(":Release") && props["name"] === "flux")
+      return { props: { ...props, disableWebhooks: true }, opts };
+    if (!type.startsWith("kubernetes:apps/") || !NOT_RUNNABLE.includes(props["metadata"]?.name)) return undefined;
+    const metadata = { ...props["metadata"], annotations: { "pulumi.com/skipAwait": "true" } };
+    return { props: { ...props, metadata }, opts };
+  });
+  const cluster = await deploy();
+  const shop = new ApplicationNamespace("shop", {
+    cluster,
+    reachable: true,
+    allow: { web: { from: { app: "client" }, to: { app: "web" }, ports: [8080] } },
+  });
+  const statement = { Effect: "Allow", Action: "s3:PutObject", Resource: "arn:aws:s3:::shop-uploads/*" };
+  const role = new PodRole(
+    "uploads",
+    { cluster, namespace: "shop", serviceAccount: "web", policy: { Version: "2012-10-17", Statement: [statement] } },
+    { dependsOn: [shop] },
+  );
+  const options = { ...cluster.kubernetes, dependsOn: [shop, role] };
+  const elsewhere = { nodeSelector: ON_CONTROL_PLANES, tolerations: [...TOLERATES_CONTROL_PLANES] };
+  const size = { cpu: "50m", memory: "32Mi" };
+  new PersistentVolumeClaim(
+    "data",
+    {
+      metadata: { name: "data", namespace: "shop" },
+      spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } },
+    },
+    // The test expands it.
+    { ...options, ignoreChanges: ["spec.resources"] },
+  );
+  const volumes = [{ name: "data", persistentVolumeClaim: { claimName: "data" } }];
+  const server = { image: process.env["SHOP_IMAGE"] ?? "", volumeMounts: [{ name: "data", mountPath: "/data" }] };
+  for (const app of ["web", "client", "stranger"]) {
+    const container = {
+      name: app,
+      image: IMAGE,
+      args: ["serve", "8080"],
+      securityContext: { ...RESTRICTED_CONTAINER, capabilities: { drop: ["ALL"] } },
+      resources: { requests: size, limits: size },
+      ...(app === "web" && server),
+    };
+    const spec = {
+      ...(app === "web" ? { serviceAccountName: "web", volumes } : elsewhere),
+      automountServiceAccountToken: false,
+      securityContext: { ...RESTRICTED_POD, fsGroup: RESTRICTED_POD.runAsUser },
+      containers: [container],
+    };
+    const template = { metadata: { labels: { app } }, spec };
+    const metadata = { name: app, namespace: "shop" };
+    new Deployment(app, { metadata, spec: { selector: { matchLabels: { app } }, template } }, options);
+  }
+  const spec = { selector: { app: "web" }, ports: [{ port: 8080 }] };
+  new Service("web", { metadata: { name: "web", namespace: "shop" }, spec }, options);
+  return cluster.outputs;
+}

@@ -1,0 +1,183 @@
+/** Released programs and stack files on the current code. test/e2e/engine/released.engine.ts updates their state. */
+import { formOf } from "../../../cli/commands/gate/forms";
+import { gateReport } from "../../../cli/commands/gate/report";
+import { judge } from "../../../cli/evaluate/judge";
+import type { Verdict } from "../../../cli/evaluate/verdict";
+import type { Deployment, PropertyMap } from "../../../cli/offline/deployment";
+import { RULES } from "../../../policy/catalogue";
+import { readSuppressions } from "../../../policy/suppressions";
+import { changed } from "../../support/stack/changed-settings";
+import { addBackups, readReleasedProgram, readReleasedStack } from "./projects";
+import { evaluate, listFailures, runProgram } from "./run";
+
+function findInputs({ deployment }: Deployment, urnEnd: string): PropertyMap | undefined {
+  return deployment.resources.find(({ urn }) => urn.endsWith(urnEnd))?.inputs;
+}
+
+const OUTPUTS = [
+  "alarmTopicArn",
+  "apiEndpoint",
+  "apiLoadBalancers",
+  "controlPlaneAddresses",
+  "machineConfigs",
+  "vpcId",
+  "waysIn",
+];
+
+const STALE = /^policy\/suppressions.yaml:\d+: \S+ finds nothing/;
+
+// K8S-20: that sample's Talos release has known bugs. The other projects of 7b8e0db are in the engine's suite.
+test.each([
+  ["27aa7bf", "staging", [], [STALE]],
+  ["27aa7bf", "prod", ["K8S-20"], [STALE]],
+  ["27369fb", "staging", [], []],
+  ["27369fb", "prod", [], []],
+  ["27369fb-init", "dev", [], []],
+  ["7b8e0db-init", "dev", [], []],
+] as const)("%s runs %s unchanged, and fails only %j", async (project, environment, failures, warnings) => {
+  const state = await runProgram(readReleasedProgram(project), readReleasedStack(project, environment));
+  const { resources } = state.deployment;
+  expect(resources.filter(({ urn }) => urn.endsWith("aws:lambda/function:Function::reconcile"))).toHaveLength(1);
+  const verdict = evaluate(project, state);
+  expect(listFailures(verdict)).toEqual(failures);
+  expect(new Set(verdict.warnings.map((one) => (STALE.test(one) ? STALE : one)))).toEqual(new Set(warnings));
+  const outputs = resources.find(({ type }) => type === "pulumi:pulumi:Stack")?.outputs ?? {};
+  expect(Object.keys(outputs)).toEqual(expect.arrayContaining(OUTPUTS));
+});
+
+describe("the applications of 27369fb", () => {
+  const project = "27369fb-applications";
+  const WEB = { podSelector: { matchLabels: { app: "web" } } };
+  let state: Deployment;
+  let verdict: Verdict;
+  const findPolicy = (name: string): unknown => findInputs(state, `:NetworkPolicy::shop-allow-${name}`)?.["spec"];
+  beforeAll(async () => {
+    state = await runProgram(readReleasedProgram(project), readReleasedStack(project, "dev"));
+    verdict = evaluate(project, state);
+  });
+
+  it("pass, and the pull request comment has a warning for each doubtful input", () => {
+    expect(listFailures(verdict)).toEqual([]);
+    const report = gateReport("dev", "Pulumi.dev.yaml", state, verdict);
+    const { passed } = verdict;
+    const comment = formOf("markdown", { report, verdict, difference: undefined, passed, disposable: true });
+    expect(comment).toMatch(/^### Palisade: dev passed.*\n\n\*\*Warnings\*\*\n/);
+    const lines = comment.split("\n\n")[1]?.replaceAll("\\", "").split("\n").slice(1);
+    expect(lines).toEqual(
+      [
+        /shop: allow.db.to selects pods in the namespace orders.*{"podLabels":{"namespace":"orders","app":"db"}}/,
+        /shop: allow.export is read as pod labels.*"to":{"podLabels":{"destination":"warehouse"}}/,
+        /applications.images: names ECR.* applications.ecrCredentialProvider to true .* or to false/,
+        /workers\[0\].min: lets the gateway's pool/,
+        /kubernetes.version: is older than the add-ons/,
+        /access.talos.admin: exceeds IAM's default quota/,
+        /PodRole reader: .* only for a bucket outside eu-west-1/,
+        /HTTPRoute web: blog.apps.example.com is reserved for the namespace blog/,
+        /suppressions.yaml:2: accepts Helm charts without a digest/,
+        /suppressions.yaml:9: ACC-12 finds nothing/,
+      ].map((pattern) => expect.stringMatching(pattern)),
+    );
+  });
+
+  it("read the key namespace as 7b8e0db does", () => {
+    const peer = {
+      namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": "orders" } },
+      podSelector: { matchLabels: { app: "db" } },
+    };
+    expect(findPolicy("db")).toMatchObject({ ...WEB, egress: [{ to: [peer], ports: [{ port: 5432 }] }] });
+  });
+
+  it("keep the label destination, and all ports for an empty list", () => {
+    const warehouse = { podSelector: { matchLabels: { destination: "warehouse" } } };
+    const ports = [{ port: 8080, protocol: "TCP" }];
+    expect(findPolicy("export")).toEqual({ ...warehouse, policyTypes: ["Ingress"], ingress: [{ from: [WEB], ports }] });
+    expect(findPolicy("export-out")).toEqual({ ...WEB, policyTypes: ["Egress"], egress: [{ to: [warehouse], ports }] });
+    const brokers = [{ podSelector: { matchLabels: { app: "broker" } } }];
+    expect(findPolicy("brokers")).toMatchObject({ ingress: [{ from: brokers, ports: [] }] });
+    expect(findPolicy("brokers-out")).toMatchObject({ egress: [{ to: brokers, ports: [] }] });
+  });
+
+  it("give the S3 object only its own tags, and the bucket the environment's too", () => {
+    expect(findInputs(state, "BucketObjectv2::settings")?.["overrideProvider"]).toEqual({ defaultTags: { tags: {} } });
+    expect(findInputs(state, "Bucket::uploads")).not.toHaveProperty("overrideProvider");
+  });
+
+  it("suppress only the Helm release", () => {
+    const suppressed = verdict.findings.filter(({ suppression }) => suppression !== undefined);
+    expect(suppressed.map(({ urn }) => urn.split("::").at(-1))).toEqual(["podinfo"]);
+  });
+});
+
+test("a subnet of 27369fb in the provisioning block passes with the key that its finding names", async () => {
+  const project = "27369fb-subnet";
+  const [program, stackFile] = [readReleasedProgram(project), readReleasedStack(project, "dev")];
+  const { findings } = evaluate(project, await runProgram(program, stackFile));
+  expect(findings.filter(({ level }) => level === "mandatory")).toMatchObject([
+    { id: "INF-03", remediation: expect.stringContaining("network.provisioningCidr") },
+  ]);
+  const state = await runProgram(program, changed(stackFile, "network", { provisioningCidr: "10.20.40.0/24" }));
+  expect(listFailures(evaluate(project, state))).toEqual([]);
+  expect(findInputs(state, "provisioning-a")).toMatchObject({ cidrBlock: "10.20.40.0/28" });
+});
+
+test("the shop of 7b8e0db keeps its traffic between namespaces and to its database", async () => {
+  const project = "7b8e0db-shop";
+  const state = await runProgram(readReleasedProgram(project), readReleasedStack(project, "staging"));
+  const verdict = evaluate(project, state);
+  expect(listFailures(verdict)).toEqual([]);
+  expect(verdict.warnings).toEqual([
+    expect.stringContaining('write {"namespace":"stock","podLabels":{"app":"api"}} for the namespace'),
+    expect.stringContaining('write {"namespace":"shop","podLabels":{"app":"web"}} for the namespace'),
+  ]);
+  const select = (name: string): object => ({
+    namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": name } },
+  });
+  expect(findInputs(state, "::shop-allow-stock")).toMatchObject({ spec: { egress: [{ to: [select("stock")] }] } });
+  expect(findInputs(state, "::stock-allow-shop")).toMatchObject({ spec: { ingress: [{ from: [select("shop")] }] } });
+  expect(findInputs(state, "::shop-allow-orders")).toMatchObject({
+    spec: { egress: [{ to: [{ ipBlock: expect.anything() }], ports: [{ port: 5432 }] }] },
+  });
+});
+
+describe("production of 27aa7bf after the steps of the changelog", () => {
+  const stackFile = addBackups(readReleasedStack("27aa7bf", "prod"));
+  let state: Deployment;
+  beforeAll(async () => {
+    const output = "export const caFingerprints = environment.caFingerprints;";
+    state = await runProgram(readReleasedProgram("27aa7bf") + output, stackFile);
+  });
+
+  it("passes", () => {
+    const entry = {
+      id: "K8S-20",
+      policy: "talos-release-must-not-have-known-bugs",
+      urn: "urn:pulumi:*::palisade::palisade:index:Environment::environment",
+      reason: "Talos is upgraded in the next maintenance window",
+      owner: "platform",
+      created: "2027-01-01",
+      expires: "2027-02-01",
+    };
+    const suppressions = readSuppressions(JSON.stringify({ suppressions: [entry] }), RULES, entry.created);
+    expect(listFailures(judge(state, RULES, suppressions))).toEqual([]);
+  });
+
+  it("has the resources that deploy() creates, with the same dependencies of the destroy guard", async () => {
+    const summarize = ({ deployment: { resources } }: Deployment) => ({
+      urns: resources.flatMap(({ custom, urn }) => (custom ? [urn] : [])).sort(),
+      guarded: resources
+        .filter(({ type }) => type.endsWith(":DestroyGuard"))
+        .flatMap(({ dependencies }) => dependencies)
+        .sort(),
+    });
+    expect(summarize(state).guarded).toContainEqual(expect.stringMatching(/Instance::control-plane-a$/));
+    expect(summarize(state)).toEqual(summarize(await runProgram(readReleasedProgram("27369fb"), stackFile)));
+  });
+});
+
+test("the package exports the component classes of 27aa7bf", () => {
+  const released =
+    `Alarms ApiLoadBalancer BackupReplica Bastion Bucket ClientVpn Component ControlPlane DestroyGuard Dns
+    Environment InterfaceEndpoints Keys KubernetesAccess LogGroups MachineConfigs Machines Network NetworkAcls
+    NodeSecrets Roles SecurityGroups Storage TalosSecrets Trail Workers`.split(/\s+/);
+  expect(Object.keys(require("../../../program/components"))).toEqual(expect.arrayContaining(released));
+});

@@ -1,0 +1,39 @@
+/** Projects as users have them: the samples and examples of each release, what its `init` wrote, and inputs that a later release once broke. Never edit these files. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { readStackFile, type StackFile } from "../../../config/read/stack-file";
+import { changed } from "../../support/stack/changed-settings";
+
+export const STACKS_OF_7B8E0DB = [
+  ["7b8e0db", "staging"],
+  ["7b8e0db", "prod"],
+  ["7b8e0db-init", "dev"],
+  ["7b8e0db-init", "prod"],
+  ["7b8e0db-air-gapped", "prod"],
+  ["7b8e0db-minimal", "dev"],
+  ["7b8e0db-production", "prod"],
+  ["7b8e0db-shop", "staging"],
+] as const;
+
+export type ReleasedProject =
+  | "27aa7bf"
+  | "27369fb"
+  | `27369fb-${"init" | "applications" | "ecr" | "subnet"}`
+  | (typeof STACKS_OF_7B8E0DB)[number][0];
+
+export function readReleasedStack(project: ReleasedProject, environment: string): StackFile {
+  return readStackFile(join(__dirname, project), environment);
+}
+
+/** The source of index.ts, to be run from the root of a checkout. */
+export function readReleasedProgram(project: ReleasedProject): string {
+  return readFileSync(join(__dirname, project, "index.ts.txt"), "utf8")
+    .replace('from "palisade"', 'from "./program/deploy"')
+    .replace("__dirname", JSON.stringify(join(__dirname, project)));
+}
+
+/** The one edit of a stack file that CHANGELOG.md asks of users of 27aa7bf. */
+export function addBackups(stackFile: StackFile): StackFile {
+  const backups = readReleasedStack("27369fb", "staging").values["palisade:backups"] ?? "";
+  return changed(stackFile, "backups", JSON.parse(backups));
+}

@@ -1,0 +1,307 @@
+/**
+ * Renders each chart with the planned values, and holds what its objects do not meet to the table of reviewed charts. PALISADE_CHARTS=<folder> takes unpacked charts,
+ * each in a folder of its name, in place of the pinned archives.
+ */
+
+import { execFileSync } from "node:child_process";
+import { join } from "node:path";
+import { parse, parseAllDocuments } from "yaml";
+import { getCharts } from "../../../cli/commands/charts/charts";
+import { judge } from "../../../cli/evaluate/judge";
+import { ROOT } from "../../../cli/lib/root";
+import { stampValues } from "../../../components/add-ons/add-ons";
+import type { StackConfig } from "../../../config/schema/schema";
+import { logForwarder } from "../../../model/add-ons/log-forwarder";
+import { CONTROL_PLANE } from "../../../model/add-ons/placement";
+import { planAddOns, releasesOf } from "../../../model/add-ons/plan";
+import { chartFile, type ReleasePlan } from "../../../model/add-ons/release";
+import { addChartResources, listResourcePaths, readValue, validateValues } from "../../../model/add-ons/release-values";
+import { addUp, listPlannedPods, parseRequests } from "../../../model/add-ons/requests";
+import { applyOverrides, findValueProblems, mergeValues } from "../../../model/add-ons/values";
+import { ADD_ON_WORKLOADS } from "../../../model/add-ons/workloads";
+import { planNetwork } from "../../../model/network/network";
+import { TUNING_VALUES } from "../../../policy/kubernetes/add-on-values";
+import { ESCALATING_ROLES, isInChart } from "../../../policy/kubernetes/chart-objects";
+import type { Value } from "../../../policy/stack/value";
+import { everyAddOn, stackConfig } from "../../support/model/stack-config";
+import { type Inputs, resource, stateOf } from "../../support/policy/fixture";
+import { typeOf } from "../../support/policy/kubernetes-fixture";
+import { type Grants, listGrants } from "./grants";
+
+/** The pack has the roles that fail it, in ESCALATING_ROLES. */
+const ROLES_POLICY = "kubernetes-roles-must-not-lead-to-more-rights";
+
+/** Objects of each chart that do not meet a policy, by its name. */
+const ACCEPTED: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = {
+  cilium: {
+    // They are the network: programs in the kernel, routes and devices of the host.
+    "workloads-must-meet-the-restricted-standard": [
+      "DaemonSet cilium",
+      "DaemonSet cilium-envoy",
+      "Deployment cilium-operator",
+    ],
+    "root-file-systems-must-be-read-only": ["DaemonSet cilium", "DaemonSet cilium-envoy", "Deployment cilium-operator"],
+    // No limit of memory: a node whose agent was killed for it has no network.
+    "containers-must-have-requests-and-limits": ["DaemonSet cilium", "DaemonSet cilium-envoy"],
+    // Holds secrets for policies, and no pod.
+    "namespaces-must-deny-traffic-by-default": ["Namespace cilium-secrets"],
+    "namespaces-must-have-a-quota": ["Namespace cilium-secrets"],
+  },
+  "aws-cloud-controller-manager": {
+    // The host network: the instance's metadata answers nobody who is a hop away.
+    "workloads-must-meet-the-restricted-standard": ["DaemonSet aws-cloud-controller-manager"],
+  },
+  "aws-ebs-csi-driver": {
+    // It formats and mounts volumes on the node, for the kubelet.
+    "workloads-must-meet-the-restricted-standard": ["DaemonSet ebs-csi-node"],
+    // Optional: there is no such secret, since the driver has a role.
+    "secrets-must-not-be-in-the-environment": ["Deployment ebs-csi-controller"],
+    // The driver's release notes give no digest.
+    "images-must-be-pinned-and-from-listed-registries": ["DaemonSet ebs-csi-node", "Deployment ebs-csi-controller"],
+  },
+  falco: {
+    // It loads programs into the kernel, and reads the node's /proc and the socket of its container runtime.
+    "workloads-must-meet-the-restricted-standard": ["DaemonSet falco"],
+  },
+  flux: {
+    // Flux' release notes give no digest.
+    "images-must-be-pinned-and-from-listed-registries": [
+      "Deployment helm-controller",
+      "Deployment kustomize-controller",
+      "Deployment source-controller",
+      "Job flux-flux-check",
+    ],
+  },
+};
+
+/** What the RBAC objects of each chart grant beyond its own pods on control plane nodes. Other charts grant nothing. */
+const GRANTED: Readonly<Record<string, Partial<Grants>>> = {
+  cilium: {
+    onWorkers: [
+      // Each agent publishes its node and its pods, and allocates their identities.
+      "cilium: write ciliumbgpnodeconfigs/status",
+      "cilium: write ciliumendpoints",
+      "cilium: write ciliumendpoints/status",
+      "cilium: write ciliumidentities",
+      "cilium: write ciliuml2announcementpolicies/status",
+      "cilium: write ciliumnodes",
+      "cilium: write ciliumnodes/status",
+      // The gateway's key, for Envoy.
+      "cilium: read secrets in cilium-secrets",
+    ],
+    // Only with a gateway: it copies the key from there. The chart can't limit this to a namespace.
+    allSecrets: ["cilium-operator"],
+  },
+  // `kubectl top pods`.
+  "metrics-server": { aggregated: ["view: read nodes", "view: read pods"] },
+  "cert-manager": {
+    // For teams' own Issuers. An admission policy reserves the gateway's ClusterIssuer.
+    aggregated: [
+      ...["certificaterequests", "certificates", "certificates/status", "challenges", "issuers", "orders"].map(
+        (resource) => `edit: write ${resource}`,
+      ),
+      ...["certificaterequests", "certificates", "challenges", "issuers", "orders"].map((one) => `view: read ${one}`),
+    ],
+    // One writes the keys of all Certificates, and the other copies CAs into webhook configurations.
+    allSecrets: ["cert-manager", "cert-manager-cainjector"],
+  },
+  // The credentials of repositories are in teams' namespaces. The chart has one role for all controllers.
+  flux: { allSecrets: ["helm-controller", "kustomize-controller", "source-controller"] },
+};
+
+const HELM = process.env["PALISADE_HELM"] ?? join(ROOT, ".palisade", "tools", "helm");
+const FOLDER = process.env["PALISADE_CHARTS"];
+
+const config = everyAddOn(stackConfig({ wireGuard: true }));
+const releases = releasesOf(planAddOns(config, planNetwork(config)));
+
+/** Helm puts all other objects into the release's namespace. */
+const WITHOUT_NAMESPACE =
+  /^(?:APIService|CSIDriver|Cluster|CustomResource|GatewayClass|Mutating|Namespace|Storage|Validating)/;
+
+interface KubernetesObject extends Inputs {
+  readonly apiVersion: string;
+  readonly kind: string;
+  readonly metadata: { readonly name: string; readonly namespace?: string };
+}
+
+function findArchive({ chart }: ReleasePlan): string {
+  return FOLDER === undefined ? join(ROOT, chartFile(chart)) : join(FOLDER, chart.name);
+}
+
+function rendered(release: ReleasePlan): readonly KubernetesObject[] {
+  const { name, namespace, chart, values } = release;
+  const archive = findArchive(release);
+  const wanted = ["--namespace", namespace, "--kube-version", config.kubernetes.version, "--values", "-"];
+  const text = execFileSync(HELM, ["template", name, archive, ...wanted], {
+    input: JSON.stringify(stampValues({ chart, values })),
+    encoding: "utf8",
+    maxBuffer: 2 ** 26,
+  });
+  return parseAllDocuments(text)
+    .map((document) => document.toJS() as KubernetesObject | null)
+    .filter((object) => object !== null)
+    .map((object) =>
+      WITHOUT_NAMESPACE.test(object.kind) ? object : { ...object, metadata: { namespace, ...object.metadata } },
+    );
+}
+
+/** "DaemonSet cilium", by the policy that it does not meet. */
+function unmet(objects: readonly KubernetesObject[]): Readonly<Record<string, readonly string[]>> {
+  // Falco needs the forwarder beside it, whose own objects every preview judges.
+  const resources = [...objects, ...(logForwarder(config).objects as readonly KubernetesObject[])].map((object) =>
+    resource(typeOf(object.apiVersion, object.kind), `${object.kind} ${object.metadata.name}`, object),
+  );
+  const found: Record<string, Set<string>> = {};
+  for (const { policy, urn } of judge(stateOf(...resources)).findings) {
+    if (urn.endsWith(" log-forwarder")) continue;
+    found[policy] ??= new Set();
+    const name = urn.slice(urn.lastIndexOf("::") + 2);
+    found[policy].add(policy === ROLES_POLICY ? name.replace(/^\w+ /, "") : name);
+  }
+  return Object.fromEntries(Object.entries(found).map(([policy, names]) => [policy, [...names].sort()]));
+}
+
+interface Workload {
+  readonly kind: string;
+  readonly metadata: { readonly name: string; readonly namespace: string };
+  readonly spec: {
+    readonly replicas?: number;
+    readonly template: {
+      readonly spec: {
+        readonly nodeSelector?: Readonly<Record<string, string>>;
+        readonly containers: readonly { readonly resources?: { readonly requests?: object } }[];
+      };
+    };
+  };
+}
+
+/** The preview's check of node sizes and the health check rely on the table of workloads. */
+function expectPlannedPods(from: StackConfig, addOn: string, objects: readonly object[]): void {
+  const found = (objects as readonly Workload[])
+    .filter(({ kind }) => /^(?:DaemonSet|Deployment|StatefulSet)$/.test(kind))
+    .map(({ kind, metadata: { name, namespace }, spec: { replicas = 1, template } }) => {
+      const nodes = template.spec.nodeSelector?.[CONTROL_PLANE] === undefined ? "all" : "control-plane";
+      const requests = addUp(template.spec.containers.map(({ resources }) => parseRequests(resources?.requests)));
+      return [`${namespace}/${name}`, { addOn, kind, name, nodes, replicas, requests }];
+    });
+  const planned = listPlannedPods(planAddOns(from, planNetwork(from)))
+    .filter((pods) => pods.addOn === addOn)
+    .map((pods) => [`${ADD_ON_WORKLOADS.find(({ name }) => name === pods.name)?.namespace}/${pods.name}`, pods]);
+  expect(Object.fromEntries(planned)).toEqual(Object.fromEntries(found));
+}
+
+beforeAll(async () => {
+  if (FOLDER === undefined) await getCharts();
+});
+
+describe.each(releases.map((release) => [release.name, release] as const))("%s", (name, release) => {
+  const roles = ESCALATING_ROLES[release.chart.name];
+  const accepted = { ...ACCEPTED[name], ...(roles && { [ROLES_POLICY]: roles.toSorted() }) };
+  let objects: readonly KubernetesObject[];
+  beforeAll(() => {
+    objects = rendered(release);
+  });
+
+  it("runs the planned images, and no other", () => {
+    const images = [...JSON.stringify(objects).matchAll(/"image":"([^"]+)"/g)].map(([, image]) => image);
+    expect([...new Set(images)].sort()).toEqual([...release.images].sort());
+  });
+
+  it("installs what was reviewed", () => {
+    expect(unmet(objects)).toEqual(accepted);
+  });
+
+  it("installs only objects that the policies protect from patches", () => {
+    const unlisted = objects.filter(({ kind, metadata: { name, namespace } }) => {
+      const props = { namespace: release.namespace, values: release.values as Value };
+      return kind !== "Job" && !isInChart(release.chart.name, { props }, { kind, name, namespace });
+    });
+    expect(unlisted.map(({ kind, metadata }) => `${kind} ${metadata.name}`)).toEqual([]);
+  });
+
+  it("has the planned workloads, replicas and requests", () => {
+    expectPlannedPods(config, name, objects);
+  });
+
+  it("has the recorded defaults for requests and limits", () => {
+    const text = execFileSync(HELM, ["show", "values", findArchive(release)], { encoding: "utf8" });
+    const actual = mergeValues(parse(text) ?? {}, release.values);
+    const listAmounts = (values: object): readonly unknown[] =>
+      listResourcePaths(release).map((path) =>
+        ["requests", "limits"].map((side) => readValue(values, [...path, side]) ?? {}),
+      );
+    expect(listAmounts(addChartResources(release))).toEqual(listAmounts(actual));
+  });
+
+  it("grants what was reviewed", () => {
+    const { aggregated = [], onWorkers = [], allSecrets = [] } = GRANTED[name] ?? {};
+    expect(listGrants(objects)).toEqual({
+      aggregated: aggregated.toSorted(),
+      onWorkers: onWorkers.toSorted(),
+      allSecrets: allSecrets.toSorted(),
+    });
+  });
+
+  for (const path of TUNING_VALUES[release.chart.name] ?? [])
+    it(`reads the tuning value ${path}, which adds no finding`, () => {
+      // The budget's size counts only where it is enabled.
+      const values = { ...nest(path, chooseValue(path)) };
+      if (path === "podDisruptionBudget.maxUnavailable")
+        values["podDisruptionBudget"] = { enabled: true, maxUnavailable: 7 };
+      const tuned = { ...config, addOns: { [name]: { values } } };
+      expect(findValueProblems(tuned, release)).toEqual([]);
+      expect(validateValues(tuned, release).filter(({ isWarning }) => !isWarning)).toEqual([]);
+      const changed = rendered(applyOverrides(tuned, release));
+      expect(changed).not.toEqual(objects);
+      expect(unmet(changed)).toEqual(accepted);
+      expectPlannedPods(tuned, name, changed);
+    });
+});
+
+function nest(path: string, value: NonNullable<unknown>): Record<string, NonNullable<unknown>> {
+  const [first = "", ...rest] = path.split(".");
+  return { [first]: rest.length === 0 ? value : nest(rest.join("."), value) };
+}
+
+function chooseValue(path: string): NonNullable<unknown> {
+  if (path.endsWith("resources")) return { requests: { cpu: "123m" } };
+  if (path.endsWith("enabled")) return true;
+  if (/balance-/.test(path)) return false;
+  if (/skip-nodes-/.test(path)) return true;
+  if (/-(?:time|add|interval)$/.test(path)) return "7m";
+  if (path.endsWith("expander")) return "most-pods";
+  return /^logLevel$|log_level$/.test(path) ? "debug" : 7;
+}
+
+test("Falco finds containerd's socket in a mounted folder, which outlives a restart of containerd", () => {
+  const objects = releases.filter(({ name }) => name === "falco").flatMap(rendered);
+  const pods = JSON.stringify(objects.filter(({ kind }) => kind === "DaemonSet"));
+  expect(pods).toContain('"mountPath":"/host/run/containerd"');
+  expect(pods).not.toContain("containerd.sock");
+  expect(JSON.stringify(objects)).toContain("- /run/containerd/containerd.sock");
+});
+
+test("the EBS driver's image is the one that its chart was released with", () => {
+  const objects = JSON.stringify(releases.filter(({ name }) => name === "aws-ebs-csi-driver").flatMap(rendered));
+  const [, version] = /"app.kubernetes.io\/version":"([\d.]+)"/.exec(objects) ?? [];
+  expect(objects).toContain(`/aws-ebs-csi-driver:v${version}"`);
+});
+
+test.each([
+  // Helm waits for the replicas minus this number.
+  ["aws-ebs-csi-driver", "ebs-csi-controller", 0],
+  ["cilium", "cilium-envoy", 1],
+])("with one control plane node, %s lets %s lose %d pods in a rollout", (name, workload, maxUnavailable) => {
+  const single = { ...config, controlPlane: { ...config.controlPlane, count: 1 as const } };
+  const found = releasesOf(planAddOns(single, planNetwork(single)))
+    .filter((release) => release.name === name)
+    .flatMap(rendered)
+    .find(({ kind, metadata }) => /^(?:DaemonSet|Deployment)$/.test(kind) && metadata.name === workload);
+  expect(JSON.stringify(found)).toContain(`"rollingUpdate":{"maxUnavailable":${maxUnavailable}}`);
+});
+
+test("Falco remembers idle threads for 30 days", () => {
+  const objects = releases.filter(({ name }) => name === "falco").flatMap(rendered);
+  expect(JSON.stringify(objects)).toContain("thread_table_auto_purging_thread_timeout_s: 2592000");
+});

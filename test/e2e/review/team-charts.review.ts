@@ -1,0 +1,121 @@
+/** A team's chart, rendered by the real Helm and checked by the pack. */
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { ROOT } from "../../../cli/lib/root";
+import { CILIUM } from "../../../model/add-ons/pins";
+import { chartFile } from "../../../model/add-ons/release";
+import { namespaceObjects } from "../../../model/kubernetes/namespace";
+import { HELM_CHART, HELM_RELEASE } from "../../../policy/kubernetes/helm-render";
+import { environment, type Inputs, resource } from "../../support/policy/fixture";
+import { createRelease, listOpenFindings } from "../../support/policy/kubernetes/helm-fixture";
+import { container, ofAddOns, podSpec, typeOf } from "../../support/policy/kubernetes-fixture";
+
+process.env["PALISADE_HELM"] ??= join(ROOT, ".palisade", "tools", "helm");
+
+const project = mkdtempSync(join(tmpdir(), "palisade-project-"));
+const chart = join(project, "chart");
+
+function formatPod(name: string, spec: Inputs, annotations: Inputs = {}): string {
+  return JSON.stringify({ apiVersion: "v1", kind: "Pod", metadata: { name, annotations }, spec: podSpec(spec) });
+}
+
+beforeAll(() => {
+  mkdirSync(join(chart, "templates"), { recursive: true });
+  mkdirSync(join(chart, "crds"));
+  const when = (value: string, text: string): string => `{{ if .Values.${value} }}\n${text}\n{{ end }}`;
+  const files = {
+    "Chart.yaml": "apiVersion: v2\nname: shop\nversion: 1.0.0\n",
+    "values.yaml": `image: ${String(container()["image"])}\n`,
+    "templates/web.yaml": formatPod("web", { containers: [container({ image: "{{ .Values.image }}" })] }),
+    "templates/agents.yaml": when(
+      "agents",
+      ["one", "two"].map((name) => formatPod(name, { hostPID: true })).join("\n---\n"),
+    ),
+    "templates/hook.yaml": when("hook", formatPod("hook", { hostPID: true }, { "helm.sh/hook": "pre-install" })),
+    "templates/test.yaml": formatPod("test", { hostPID: true }, { "helm.sh/hook": "test" }),
+    "templates/fail.yaml": when("password", '{{ fail (printf "weak password %s" .Values.password) }}'),
+    "templates/version.yaml": when("version", "{{ fail .Capabilities.KubeVersion.Version }}"),
+  };
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(chart, name), text);
+});
+afterAll(() => rmSync(project, { recursive: true }));
+
+function listMessages(inputs: Inputs, type?: string): readonly string[] {
+  return listOpenFindings([createRelease({ chart, ...inputs }, type)]).map(({ message }) => message);
+}
+
+describe.each([HELM_RELEASE, HELM_CHART])("%s", (type) => {
+  it("passes if its objects do", () => {
+    expect(listMessages({}, type)).toEqual([]);
+  });
+
+  it("has a finding for each object, and a suppression covers one", () => {
+    const release = createRelease({ chart, values: { agents: true } }, type);
+    const urns = ["one", "two"].map((name) =>
+      release.urn.replace(/::shop$/, `$kubernetes:core/v1:Pod::shop:shop/${name}`),
+    );
+    expect(listOpenFindings([release]).map(({ urn }) => urn)).toEqual(urns);
+    expect(listOpenFindings([release], { urn: urns[0] }, { urn: release.urn })).toMatchObject([{ urn: urns[1] }]);
+  });
+
+  it("reads valueYamlFiles, below values", () => {
+    const valueYamlFiles = [{ path: join(project, "values.yaml") }];
+    writeFileSync(join(project, "values.yaml"), "\uFEFFagents: true\r\n");
+    expect(listMessages({ valueYamlFiles }, type)).toHaveLength(2);
+    expect(listMessages({ valueYamlFiles, values: { agents: false } }, type)).toEqual([]);
+  });
+});
+
+test("hooks count for a Release, which runs them, and not for a Chart", () => {
+  expect(listMessages({ values: { hook: true } })).toEqual([expect.stringMatching(/^Pod\/hook\.spec\.hostPID must/)]);
+  expect(listMessages({ values: { hook: true } }, HELM_CHART)).toEqual([]);
+});
+
+test("an unknown value makes its field unknown", () => {
+  const values = { image: "04da6b54-80e4-46f7-96ec-b56ff0331ba9" };
+  expect(listMessages({ values })).toEqual([expect.stringMatching(/containers\.0\.image is not known/)]);
+});
+
+test("a privileged namespace passes for a chart that needs the host, once its pods are accepted", () => {
+  const objects = namespaceObjects({ name: "shop", podSecurity: "privileged" }, {});
+  const namespace = objects.map((one) => resource(typeOf(one.apiVersion, one.kind), one.metadata.name, { ...one }));
+  const agents = createRelease({ chart, values: { agents: true } });
+  const accepted = listOpenFindings([agents]).map(({ urn }) => ({ urn }));
+  expect(listOpenFindings([...namespace, agents], ...accepted)).toEqual([]);
+  expect(listOpenFindings([...namespace, createRelease({ chart })])).toMatchObject([{ id: "K8S-09" }]);
+});
+
+test("a namespace that Helm creates is checked", () => {
+  expect(listMessages({ createNamespace: true })).toContainEqual(
+    expect.stringContaining("must have Pod Security labels"),
+  );
+});
+
+test("Helm's error is shown without the values", () => {
+  expect(listMessages({ values: { password: "open-sesame" } })).toEqual([
+    expect.stringMatching(/helm template failed: .*weak password \[value\] \(digest/),
+  ]);
+});
+
+test("the chart is rendered for the cluster's Kubernetes version", () => {
+  const resources = [environment({ kubernetesVersion: "1.35.4" }), createRelease({ chart, values: { version: true } })];
+  expect(listOpenFindings(resources).map(({ message }) => message)).toContainEqual(expect.stringContaining("v1.35.4"));
+});
+
+test("a pod among the CRDs is checked, because Helm installs whatever is there", () => {
+  writeFileSync(join(chart, "crds", "pod.yaml"), formatPod("hidden", { hostPID: true }));
+  expect(listMessages({})).toEqual([expect.stringMatching(/^Pod\/hidden/)]);
+});
+
+test("a chart must not declare an object of an add-on again", () => {
+  const config = { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "cilium-config" } };
+  writeFileSync(join(chart, "templates", "config.yaml"), JSON.stringify(config));
+  const namespace = "kube-system";
+  const cilium = ofAddOns(
+    resource(HELM_RELEASE, "cilium", { name: "cilium", namespace, chart: chartFile(CILIUM.chart) }),
+  );
+  expect(listOpenFindings([cilium, createRelease({ chart, namespace })]).map(({ message }) => message)).toContainEqual(
+    expect.stringContaining("must not change ConfigMap kube-system/cilium-config"),
+  );
+});

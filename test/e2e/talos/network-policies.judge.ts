@@ -1,0 +1,218 @@
+/** Who reaches whom with the planned network policies, by the code with which Cilium itself decides that. */
+import { spawnSync } from "node:child_process";
+import { join } from "node:path";
+import { ROOT } from "../../../cli/lib/root";
+import { SCRAPED_COMPONENTS } from "../../../config/schema/applications-schema";
+import type { StackConfig } from "../../../config/schema/schema";
+import { isRelease, planAddOns, surroundingsOf } from "../../../model/add-ons/plan";
+import { namespaceObjects } from "../../../model/kubernetes/namespace";
+import { planNetwork } from "../../../model/network/network";
+import { everyAddOn, stackConfig } from "../../support/model/stack-config";
+
+const base = everyAddOn(stackConfig());
+const destination = { protocol: "tcp", reason: "A test" } as const;
+const config: StackConfig = {
+  ...base,
+  applications: {
+    ...base.applications,
+    scraper: { namespace: "monitoring", serviceAccount: "prometheus", components: [...SCRAPED_COMPONENTS] },
+  },
+  network: {
+    ...base.network,
+    destinations: [
+      { ...destination, name: "erp", cidrs: ["10.50.0.0/24"], ports: [1521, 1522] },
+      { ...destination, name: "statsd", cidrs: ["10.50.0.0/24"], ports: [8125], protocol: "udp" },
+      { ...destination, name: "mail", hosts: ["smtp.example.com", "*.example.org"], ports: [587] },
+    ],
+  },
+};
+const network = planNetwork(config);
+const shop = namespaceObjects(
+  {
+    name: "team",
+    reachable: true,
+    allow: {
+      database: { from: { app: "web" }, to: { app: "database" }, ports: [5432] },
+      payments: { from: { app: "web" }, to: "internet" },
+      hook: { from: "kubernetes-api", to: { app: "hook" }, ports: [9443] },
+      erp: { from: { app: "web" }, to: { destination: "erp" }, ports: [1521] },
+      statsd: { to: { destination: "statsd" } },
+      mail: { from: { app: "hook" }, to: { destination: "mail" } },
+      aws: { from: { app: "hook" }, to: "aws" },
+      stock: { from: { app: "web" }, to: { namespace: "stock", app: "api" }, ports: [8080, 8081] },
+    },
+  },
+  surroundingsOf(config, network),
+);
+const others = [
+  ...namespaceObjects({ name: "stock", allow: { team: { from: { namespace: "team" }, ports: [8080, 8082] } } }, {}),
+  ...namespaceObjects({ name: "monitoring" }, {}),
+];
+const planned = planAddOns(config, network).parts.flatMap((part) => (isRelease(part) ? [] : part.objects));
+const policies = [...planned, ...shop, ...others].filter(({ kind }) => kind.endsWith("NetworkPolicy"));
+
+const pod = (namespace: string, name: string, value: string, account = "default") => [
+  `k8s:io.cilium.k8s.policy.serviceaccount=${account}`,
+  `k8s:${name}=${value}`,
+  "k8s:io.cilium.k8s.policy.cluster=default",
+  `k8s:io.kubernetes.pod.namespace=${namespace}`,
+  `k8s:io.cilium.k8s.namespace.labels.kubernetes.io/metadata.name=${namespace}`,
+];
+/** Endpoints by Cilium's labels. An address stands for itself. */
+const ENDPOINTS = {
+  web: pod("team", "app", "web"),
+  database: pod("team", "app", "database"),
+  hook: pod("team", "app", "hook"),
+  stock: pod("stock", "app", "api"),
+  cache: pod("stock", "app", "cache"),
+  scraper: pod("monitoring", "app", "prometheus", "prometheus"),
+  neighbor: pod("monitoring", "app", "prometheus", "grafana"),
+  namesake: pod("loose", "app", "prometheus", "prometheus"),
+  // Nobody wrote a policy for these two.
+  stranger: pod("loose", "app", "any"),
+  driver: pod("kube-system", "app", "ebs-csi-controller"),
+  metrics: pod("kube-system", "app.kubernetes.io/name", "metrics-server"),
+  dns: pod("kube-system", "k8s-app", "kube-dns"),
+  "cert-manager": pod("cert-manager", "app.kubernetes.io/name", "cert-manager"),
+  host: ["reserved:host"],
+  node: ["reserved:remote-node"],
+  api: ["reserved:kube-apiserver", "reserved:remote-node"],
+  gateway: ["reserved:ingress"],
+  metadata: ["cidr:169.254.169.254/32"],
+  internet: ["cidr:203.0.113.10/32"],
+  erp: ["cidr:10.50.0.7/32"],
+  // Cilium labels an address with the selectors that match its name in a DNS answer.
+  smtp: ["cidr:203.0.113.11/32", "fqdn:smtp.example.com"],
+  wildcard: ["cidr:203.0.113.12/32", "fqdn:*.example.org"],
+  s3: ["cidr:203.0.113.13/32", "fqdn:**.amazonaws.com"],
+  rebound: ["cidr:169.254.169.254/32", "fqdn:smtp.example.com"],
+  vpc: ["cidr:10.40.1.10/32"],
+};
+type Name = keyof typeof ENDPOINTS;
+type Flow = readonly [from: Name, to: Name, port: number];
+
+function verdicts(flows: readonly Flow[]): readonly boolean[] {
+  const input = JSON.stringify({
+    policies,
+    endpoints: ENDPOINTS,
+    flows: flows.map(([from, to, port]) => ({ from, to, port, protocol: [53, 8125].includes(port) ? "UDP" : "TCP" })),
+  });
+  const { status, stdout, stderr } = spawnSync(join(ROOT, ".palisade", "tools", "cilium-policy"), {
+    input,
+    encoding: "utf8",
+  });
+  if (status !== 0) throw new Error(stderr);
+  return JSON.parse(stdout) as readonly boolean[];
+}
+
+const expectAll = (flows: readonly Flow[], allowed: boolean) => {
+  const wrong = verdicts(flows).flatMap((verdict, index) => (verdict === allowed ? [] : [flows[index]?.join(" ")]));
+  expect(wrong).toEqual([]);
+};
+
+/** Talos API, trustd, etcd, and the gateway. */
+const SERVICES = [50000, 50001, 2379, 2380, 2383, 8443];
+const PODS = [
+  "web",
+  "database",
+  "stranger",
+  "driver",
+  "metrics",
+  "dns",
+  "cert-manager",
+  "scraper",
+  "neighbor",
+  "namesake",
+] as const;
+
+test("no pod reaches the services of a node, not even where no other policy is", () => {
+  const flows = PODS.flatMap((from) => [
+    ...(["host", "node", "api"] as const).flatMap((to) => SERVICES.map((port): Flow => [from, to, port])),
+    [from, "metadata", 80] as const,
+  ]);
+  expectAll(flows, false);
+});
+
+test.each<readonly [number, readonly Name[]]>([
+  [10250, ["metrics", "scraper"]],
+  ...[9100, 2381, 10257, 10259, 9962, 9963].map((port) => [port, ["scraper"]] as const),
+])("port %i of nodes is open only to %j", (port, readers) => {
+  const callNodes = (from: Name): readonly Flow[] => (["host", "node", "api"] as const).map((to) => [from, to, port]);
+  expectAll(PODS.filter((from) => !readers.includes(from)).flatMap(callNodes), false);
+  expectAll(readers.flatMap(callNodes), true);
+});
+
+test("the gateway doesn't reach etcd's metrics, whatever a route's backend is", () => {
+  expectAll(
+    (["host", "node", "api"] as const).map((to): Flow => ["gateway", to, 2381]),
+    false,
+  );
+});
+
+test("a namespace lets through what it names", () => {
+  expectAll(
+    [
+      ["web", "dns", 53],
+      ["web", "database", 5432],
+      ["web", "internet", 443],
+      ["web", "erp", 1521],
+      ["database", "erp", 8125],
+      ["hook", "smtp", 587],
+      ["hook", "wildcard", 587],
+      ["hook", "s3", 443],
+      ["hook", "dns", 53],
+      ["web", "stock", 8080],
+      ["scraper", "api", 6443],
+      ["gateway", "web", 8080],
+      ["api", "hook", 9443],
+      ["cert-manager", "api", 6443],
+      ["cert-manager", "internet", 443],
+    ],
+    true,
+  );
+});
+
+test("and nothing else", () => {
+  expectAll(
+    [
+      ["web", "erp", 1522],
+      ["database", "erp", 1521],
+      ["web", "vpc", 1521],
+      ["web", "smtp", 587],
+      ["hook", "smtp", 443],
+      ["hook", "internet", 587],
+      ["hook", "internet", 443],
+      ["hook", "rebound", 587],
+      ["web", "stock", 8081],
+      ["web", "stock", 8082],
+      ["web", "cache", 8080],
+      ["database", "stock", 8080],
+      ["stranger", "stock", 8080],
+      ["stock", "web", 8080],
+      ["scraper", "web", 8080],
+      ["neighbor", "api", 6443],
+      ["web", "database", 22],
+      ["database", "web", 5432],
+      ["database", "internet", 443],
+      ["web", "internet", 80],
+      ["web", "vpc", 443],
+      ["web", "api", 6443],
+      ["web", "stranger", 80],
+      ["stranger", "web", 8080],
+      ["internet", "web", 8080],
+      ["api", "web", 9443],
+    ],
+    false,
+  );
+});
+
+test("pods without a policy of their own keep the rest of their traffic", () => {
+  expectAll(
+    [
+      ["stranger", "internet", 443],
+      ["driver", "internet", 443],
+      ["driver", "api", 6443],
+    ],
+    true,
+  );
+});

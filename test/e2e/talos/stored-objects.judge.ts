@@ -1,0 +1,37 @@
+/** k8s.io/api ships each kind as protobuf and as JSON, with every field set. */
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { ROOT } from "../../../cli/lib/root";
+import { FIELDS_FILE, renderFields } from "../../../dev/kubernetes-fields";
+import { convertToJson, isConvertible } from "../../../operations/etcd/object-json";
+import { decodeStoredObject } from "../../../operations/etcd/stored-object";
+import { moduleSources } from "../../rigs/lab/programs";
+
+test("the table of fields is that of the pinned k8s.io/api", () => {
+  if (process.env["UPDATE_GOLDEN"] === "1") writeFileSync(join(ROOT, FIELDS_FILE), renderFields());
+  expect(readFileSync(join(ROOT, FIELDS_FILE), "utf8")).toBe(renderFields());
+});
+
+/** Kubernetes has removed `workloadRef`, a field of 1.35, so it is reported as unknown. */
+const DROPPED = ["status", "workloadRef"];
+const TESTDATA = join(moduleSources("lab", "k8s.io/api"), "testdata");
+
+test.each(readdirSync(TESTDATA).filter((name) => /^(?:HEAD|v1\.)/.test(name)))(
+  "objects of %s become the JSON that Kubernetes writes",
+  (release) => {
+    const read = (name: string): Buffer => readFileSync(join(TESTDATA, release, name));
+    const samples = readdirSync(join(TESTDATA, release))
+      .filter((name) => /^[^_]*\.json$/.test(name))
+      .map((name) => ({
+        name,
+        json: JSON.parse(String(read(name)), (key, value) => (DROPPED.includes(key) ? undefined : value)),
+      }))
+      .filter(({ json }) => isConvertible(json));
+    expect(samples.length).toBeGreaterThan(20);
+    for (const { name, json } of samples) {
+      const stored = decodeStoredObject(name, read(name.replace(/json$/, "pb")), "");
+      const unknownFields = read(name).includes('"workloadRef"') ? ["core.v1.PodSpec field 42"] : [];
+      expect(convertToJson(stored)).toEqual({ json, unknownFields });
+    }
+  },
+);

@@ -1,0 +1,229 @@
+/** Imports point one way, and the folders keep their promises (docs/design/architecture.md, "Layout"). */
+import { readdirSync, readFileSync } from "node:fs";
+import { dirname, join, relative, resolve } from "node:path";
+import ts from "typescript";
+
+const ROOT = resolve(__dirname, "../../..");
+const FOLDERS = [
+  "pki",
+  "config",
+  "model",
+  "components",
+  "operations",
+  "program",
+  "policy",
+  "cli/offline",
+  "cli",
+  "test/rigs",
+  "dev",
+] as const;
+type Folder = (typeof FOLDERS)[number];
+
+/** What each folder may import of ours besides itself. "types" means `import type` only. */
+const ALLOWED: Readonly<Record<Folder, Readonly<Partial<Record<Folder, "all" | "types">>>>> = {
+  // Keys and certificates know nothing of the project.
+  pki: {},
+  config: { pki: "all" },
+  model: { config: "all", pki: "types" },
+  // What the program registers for the policies has one type, which is theirs.
+  components: { model: "all", config: "types", pki: "all", policy: "types" },
+  // It has no terminal and reads no stack file, so that commands and Lambda handlers can share it.
+  operations: { config: "types", model: "all", pki: "all" },
+  // What Pulumi programs call.
+  program: { config: "all", model: "all", components: "all", operations: "all" },
+  // It judges the result, so it must not share the plan that made it.
+  policy: {},
+  // What the program and its function say to each other, which a stand-in has to speak.
+  "cli/offline": { model: "types" },
+  cli: { pki: "all", config: "all", model: "all", operations: "all", policy: "all", "cli/offline": "all" },
+  // Both stay in the checkout: nothing that users install imports them.
+  "test/rigs": {
+    pki: "all",
+    config: "all",
+    model: "all",
+    operations: "all",
+    policy: "all",
+    "cli/offline": "all",
+    cli: "all",
+  },
+  dev: {
+    pki: "all",
+    operations: "all",
+    config: "all",
+    model: "all",
+    policy: "all",
+    "cli/offline": "all",
+    cli: "all",
+    "test/rigs": "all",
+  },
+};
+
+/** The only files of these folders that may reach outside the program: Pulumi's configuration, and stack files on disk. */
+const CONFIG_READERS = new Set([
+  "config/load.ts",
+  "config/read/project-file.ts",
+  "config/read/stack-file.ts",
+  "config/read/file-text.ts",
+]);
+
+interface Import {
+  readonly from: string;
+  readonly specifier: string;
+  readonly typeOnly: boolean;
+}
+
+function sources(folder: string): readonly string[] {
+  return readdirSync(join(ROOT, folder), { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile() && entry.name.endsWith(".ts") && !entry.parentPath.includes("node_modules"))
+    .map((entry) => relative(ROOT, join(entry.parentPath, entry.name)));
+}
+
+/** Parsed, not matched: a comment or a string that looks like an import is none. */
+function importsOf(file: string): readonly Import[] {
+  const source = ts.createSourceFile(file, readFileSync(join(ROOT, file), "utf8"), ts.ScriptTarget.ES2024, true);
+  const found: Import[] = [];
+  const visit = (node: ts.Node): void => {
+    if ((ts.isImportDeclaration(node) || ts.isExportDeclaration(node)) && node.moduleSpecifier) {
+      const clause = ts.isImportDeclaration(node) ? node.importClause : undefined;
+      const named = clause?.namedBindings;
+      const elements = named && ts.isNamedImports(named) ? named.elements : undefined;
+      const everyElementIsType =
+        elements?.every((element) => element.isTypeOnly) === true && clause?.name === undefined;
+      const typeOnly = ts.isExportDeclaration(node)
+        ? node.isTypeOnly
+        : clause?.phaseModifier === ts.SyntaxKind.TypeKeyword || everyElementIsType;
+      found.push({ from: file, specifier: (node.moduleSpecifier as ts.StringLiteral).text, typeOnly });
+    }
+    const argument = ts.isCallExpression(node) ? node.arguments[0] : undefined;
+    if (ts.isCallExpression(node) && argument && ts.isStringLiteral(argument)) {
+      const callee = node.expression;
+      const isRequire = ts.isIdentifier(callee) && callee.text === "require";
+      if (isRequire || callee.kind === ts.SyntaxKind.ImportKeyword) {
+        found.push({ from: file, specifier: argument.text, typeOnly: false });
+      }
+    }
+    ts.forEachChild(node, visit);
+  };
+  visit(source);
+  return found;
+}
+
+function folderOf(item: Import): Folder | undefined {
+  if (!item.specifier.startsWith(".")) return undefined;
+  const target = relative(ROOT, resolve(ROOT, dirname(item.from), item.specifier));
+  return FOLDERS.find((folder) => target.startsWith(`${folder}/`));
+}
+
+const product = [...new Set(FOLDERS.flatMap(sources))].filter(
+  (file) => !/^test\/rigs\/(tests|drills\/program)\//.test(file),
+);
+const imports = product.flatMap(importsOf);
+const say = (item: Import) => `${item.from} imports ${item.specifier}`;
+
+describe("imports", () => {
+  it("are found", () => {
+    expect(imports.length).toBeGreaterThan(100);
+  });
+
+  it("point one way between folders", () => {
+    const wrong = imports.filter((item) => {
+      const own = FOLDERS.find((folder) => item.from.startsWith(`${folder}/`)) as Folder;
+      const target = folderOf(item);
+      if (target === undefined || target === own) return false;
+      // Released programs import Environment from this file, and pass nothing of what deploy() prepares.
+      if (say(item) === "components/environment.ts imports ../program/preparation") return false;
+      const allowed = ALLOWED[own][target];
+      return allowed === undefined || (allowed === "types" && !item.typeOnly);
+    });
+    expect(wrong.map(say)).toEqual([]);
+  });
+
+  it("of Pulumi are in neither model nor config, except its loader", () => {
+    const wrong = imports.filter(
+      (item) =>
+        item.specifier.startsWith("@pulumi/") &&
+        (/^(pki|model)\//.test(item.from) || (item.from.startsWith("config/") && !CONFIG_READERS.has(item.from))),
+    );
+    expect(wrong.map(say)).toEqual([]);
+  });
+
+  it("of Node's I/O are in neither model, components nor config, except its readers", () => {
+    const wrong = imports.filter(
+      (item) =>
+        item.specifier.startsWith("node:") &&
+        // Digests and certificates are computed: nothing is read or written for them.
+        !["node:crypto", "node:buffer", "node:util"].includes(item.specifier) &&
+        /^(pki|model|components|config)\//.test(item.from) &&
+        !CONFIG_READERS.has(item.from),
+    );
+    expect(wrong.map(say)).toEqual([]);
+  });
+
+  it("of AWS name one service each: the whole provider would load 250 more modules in every preview", () => {
+    const whole = [...imports, ...importsOf("index.ts")].filter(
+      (item) => item.specifier === "@pulumi/aws" && !item.typeOnly,
+    );
+    expect(whole.map(say)).toEqual([]);
+  });
+
+  it("of Kubernetes name one API version each, and of Helm only the release: the rest would load a hundred more modules", () => {
+    const whole = [...imports, ...importsOf("index.ts")].filter(
+      (item) => /^@pulumi\/kubernetes(?:\/helm(?:\/v[34])?)?$/.test(item.specifier) && !item.typeOnly,
+    );
+    expect(whole.map(say)).toEqual([]);
+  });
+
+  it("construct a PolicyPack in policy/start.ts only, because that starts a server", () => {
+    const constructors = sources("policy").filter((file) =>
+      /new PolicyPack\(/.test(readFileSync(join(ROOT, file), "utf8")),
+    );
+    expect(constructors).toEqual(["policy/start.ts"]);
+    expect(
+      imports.filter((item) => /(^|\/)policy\/(index|start)$|^\.\.\/policy$/.test(item.specifier)).map(say),
+    ).toEqual([]);
+  });
+});
+
+describe("keys and certificates", () => {
+  it("are judged by a given time, and read no environment variables", () => {
+    const impure = sources("pki").filter((file) =>
+      /Date\.now|new Date\(\)|process\.env/.test(readFileSync(join(ROOT, file), "utf8")),
+    );
+    expect(impure).toEqual([]);
+  });
+});
+
+describe("the model", () => {
+  it("reads no clock, random numbers or environment variables", () => {
+    const impure = sources("model").filter((file) =>
+      /Date\.now|new Date\(|Math\.random|randomBytes|randomUUID|process\.env/.test(
+        readFileSync(join(ROOT, file), "utf8"),
+      ),
+    );
+    expect(impure).toEqual([]);
+  });
+});
+
+describe("components", () => {
+  it("read neither configuration nor environment variables", () => {
+    const wrong = sources("components").filter((file) =>
+      /new pulumi\.Config|process\.env|getStack\(\)/.test(readFileSync(join(ROOT, file), "utf8")),
+    );
+    expect(wrong).toEqual([]);
+  });
+});
+
+describe("files", () => {
+  const everything = [...product, ...sources("test"), "index.ts"];
+
+  it("are nouns in kebab-case, and none is a catch-all such as utils", () => {
+    const wrong = everything.filter((file) => {
+      const base = file.split("/").at(-1) ?? "";
+      return (
+        !/^[a-z0-9]+(-[a-z0-9]+)*(\.[a-z-]+){0,2}\.ts$/.test(base) ||
+        /^(utils?|helpers?|common|manager|misc)\b/.test(base)
+      );
+    });
+    expect(wrong).toEqual([]);
+  });
+});

@@ -1,0 +1,23 @@
+import { globSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { ROOT } from "../../../cli/lib/root";
+
+const SCRIPTS = {
+  command: "commands",
+  engine: "engine",
+  environment: "environments",
+  judge: "judge",
+  lab: "lab-test",
+  package: "package-test",
+  providers: "providers",
+  review: "review",
+};
+const ci = ["run", "long"].map((name) => readFileSync(join(ROOT, ".ci", name), "utf8")).join("\n");
+
+it.each(Object.entries(SCRIPTS))("runs every *.%s.ts in .ci/run or .ci/long", (suffix, script) => {
+  const calls = [...ci.matchAll(new RegExp(`npm run ${script} --silent(?: -- ([\\w ./-]*\\w))?`, "g"))];
+  const patterns = calls.flatMap(([, words = ""]) => words.split(" "));
+  const files = globSync(`test/**/*.${suffix}.ts`, { cwd: ROOT });
+  expect(files).not.toEqual([]);
+  expect(files.filter((file) => !patterns.some((pattern) => file.includes(pattern)))).toEqual([]);
+});

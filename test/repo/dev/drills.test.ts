@@ -1,0 +1,20 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { ROOT } from "../../../cli/lib/root";
+import { DRILLS } from "../../rigs/drills/commands";
+import { findCommand } from "../../rigs/drills/runbook";
+
+const read = (path: string) => readFileSync(join(ROOT, path), "utf8");
+
+it.each(DRILLS)("%s runs in CI, is documented, and finds its runbook's commands", (name) => {
+  expect(read(".ci/long")).toContain(`drill --silent -- ${name}`);
+  expect(read("docs/runbooks/README.md")).toContain(`| \`${name}\``);
+  const calls = read(`test/rigs/drills/scenarios/${name}.ts`).matchAll(/follow\("([^"]+)", \[?"([^"]+)"/g);
+  for (const [, runbook = "", text = ""] of calls) expect(() => findCommand(runbook, text)).not.toThrow();
+});
+
+it("joins continued lines, and renames the environments", () => {
+  expect(findCommand("lost-region", "--secrets")).toMatch(/restore drill .* \| npx palisade shell drill2 /);
+  expect(findCommand("lost-region", "palisade rebuild")).toMatch(/--profile drill --identity/);
+  expect(() => findCommand("lost-region", "reboot")).toThrow("lost-region.md has no command");
+});

@@ -1,0 +1,49 @@
+/** The workflows of this repository and those that `init` writes, as data. */
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { parse } from "yaml";
+import { z } from "zod";
+import { TEMPLATES } from "../../../cli/commands/init/workflows";
+import { ROOT } from "../../../cli/lib/root";
+
+export const FOLDERS = [join(ROOT, ".github", "workflows"), TEMPLATES];
+
+const step = z.looseObject({
+  name: z.string().optional(),
+  uses: z.string().optional(),
+  run: z.string().optional(),
+  "continue-on-error": z.boolean().optional(),
+  with: z.record(z.string(), z.unknown()).optional(),
+});
+const job = z.looseObject({
+  if: z.string().optional(),
+  needs: z.string().optional(),
+  "timeout-minutes": z.number().optional(),
+  permissions: z.record(z.string(), z.string()).optional(),
+  concurrency: z.object({ group: z.string(), "cancel-in-progress": z.boolean() }).optional(),
+  steps: z.array(step),
+});
+const workflow = z.looseObject({
+  on: z.unknown(),
+  env: z.record(z.string(), z.string()).optional(),
+  permissions: z.unknown(),
+  jobs: z.record(z.string(), job),
+});
+
+export type Workflow = z.infer<typeof workflow>;
+export type Step = z.infer<typeof step>;
+
+export interface WorkflowFile {
+  readonly file: string;
+  readonly text: string;
+  readonly workflow: Workflow;
+}
+
+export function readWorkflows(folder: string): readonly WorkflowFile[] {
+  return readdirSync(folder).map((file) => {
+    const text = readFileSync(join(folder, file), "utf8");
+    return { file, text, workflow: workflow.parse(parse(text)) };
+  });
+}
+
+export const WORKFLOWS = FOLDERS.flatMap(readWorkflows);

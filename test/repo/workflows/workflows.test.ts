@@ -1,0 +1,84 @@
+/** The workflows: pinned, with the least rights. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { ROOT } from "../../../cli/lib/root";
+import { WORKFLOWS } from "./steps";
+
+const jobs = WORKFLOWS.flatMap(({ file, text, workflow }) =>
+  Object.entries(workflow.jobs).map(([name, job]) => ({ place: `${file} ${name}`, file, text, job })),
+);
+
+describe("every job", () => {
+  test.each(jobs)("$place has a timeout, declares its permissions, and pins actions by digest", ({ text, job }) => {
+    // A job with AWS credentials may run for as long as they are valid.
+    const session = job.steps.map((step) => step.with?.["role-duration-seconds"]).find(Boolean) ?? 3600;
+    expect(job["timeout-minutes"]).toBeLessThanOrEqual(Number(session) / 60);
+    expect(Object.keys(job.permissions ?? {})).not.toEqual([]);
+    for (const { uses, with: inputs } of job.steps) {
+      if (uses === undefined) continue;
+      expect(uses).toMatch(/^[\w./-]+@[0-9a-f]{40}$/);
+      expect(text).toMatch(new RegExp(`uses: ${uses} # v\\d+\\.\\d+\\.\\d+\\n`));
+      if (uses.startsWith("actions/checkout@")) expect(inputs).toMatchObject({ "persist-credentials": false });
+    }
+  });
+
+  test("has no permission that its workflow gives to all jobs", () => {
+    for (const { workflow } of WORKFLOWS) expect(workflow.permissions).toEqual({});
+  });
+
+  test("puts no text by others into a command", () => {
+    for (const { job } of jobs) for (const { run } of job.steps) expect(run ?? "").not.toContain("${{");
+  });
+});
+
+test.each(["palisade-gate.yml", "ci.yml"])(
+  "%s gives a pull request's code no write permission, secret or role",
+  (name) => {
+    const pullRequest = WORKFLOWS.find(({ file }) => file === name);
+    expect(pullRequest?.text).toMatch(/\bpull_request:?\n/);
+    expect(pullRequest?.text).not.toMatch(/secrets\.|id-token|pull_request_target/);
+    for (const job of Object.values(pullRequest?.workflow.jobs ?? {})) {
+      const runsIt = job.steps.some(({ uses, run }) => uses?.startsWith("actions/checkout@") || run?.includes("npm"));
+      if (runsIt) expect(job.permissions).toEqual({ contents: "read" });
+    }
+  },
+);
+
+test("a job that needs AWS runs only after a repository variable has turned it on", () => {
+  const withRole = jobs.filter(({ job }) => job.permissions?.["id-token"] !== undefined);
+  expect(withRole).toHaveLength(2);
+  for (const { job } of withRole) expect(job.if).toMatch(/^\$\{\{ vars\.[A-Z_]+ != '' \}\}$/);
+});
+
+test("npx downloads no package if Palisade is not installed", () => {
+  const withNpx = WORKFLOWS.filter(({ text }) => text.includes("npx palisade"));
+  expect(withNpx.map(({ workflow }) => workflow.env?.["npm_config_yes"])).toEqual(["false", "false", "false"]);
+});
+
+test("this repository's workflow runs tests, types and lint with scripts that exist", () => {
+  const { scripts } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8")) as { readonly scripts: object };
+  const { job } = jobs.find(({ file }) => file === "ci.yml") ?? {};
+  const { script } =
+    (job?.["strategy"] as { readonly matrix: { readonly script: string[] } } | undefined)?.matrix ?? {};
+  expect(script).toEqual(expect.arrayContaining(["test", "check"]));
+  expect(Object.keys(scripts)).toEqual(expect.arrayContaining(script ?? []));
+});
+
+test("deployments of an environment run one at a time, and none is cancelled", () => {
+  const ups = jobs.filter(({ job }) => job.steps.some(({ run }) => run?.includes("palisade up")));
+  expect(ups).toHaveLength(1);
+  expect(ups[0]?.job.concurrency).toEqual({
+    group: expect.stringMatching(/^deploy-\$\{\{ matrix\.environment \}\}$/) as unknown,
+    "cancel-in-progress": false,
+  });
+});
+
+test("the Pulumi CLI is the one that the program is tested on", () => {
+  const [, version] =
+    /pulumi\/pkg\/v3 v(\S+)/.exec(readFileSync(join(ROOT, "dev", "tools", "pulumi", "go.mod"), "utf8")) ?? [];
+  const installed = jobs.flatMap(({ job }) =>
+    job.steps.filter(({ uses }) => uses?.startsWith("pulumi/actions@")).map(({ with: inputs }) => inputs),
+  );
+  expect(installed.length).toBeGreaterThan(0);
+  for (const inputs of installed) expect(inputs).toEqual({ "pulumi-version": version });
+});

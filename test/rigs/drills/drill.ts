@@ -1,0 +1,245 @@
+/** Runs a drill: a client writes while a scenario breaks the cluster and follows a runbook. */
+import { writeFileSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
+import { ExitCode } from "../../../cli/lib/exit";
+import { cleanUpOnSignal } from "../../../cli/lib/run-command";
+import { WIDTH, wrapped } from "../../../cli/lib/terminal";
+import { type LogEntry, lineOf } from "../../../operations/log";
+import { messageOf } from "../../../operations/step-error";
+import { renderBundle } from "../../../pki/bundle-yaml";
+import { dayOf, SUPPRESSIONS_FILE } from "../../../policy/suppressions";
+import { LabError } from "../lab/programs";
+import { build, buildLab } from "../lab/run";
+import { until } from "../lab/until";
+import { ApiClient } from "../lifecycle/nodes/api-client";
+import { Writer } from "../lifecycle/nodes/writer";
+import { Project } from "./project";
+import { findCommand } from "./runbook";
+import { planOf, type Settings, Site } from "./site";
+import { adoptGeneratedSecrets } from "./stack-site";
+
+/** The exports of a file in drills/. */
+export interface Scenario {
+  readonly settings?: Settings;
+  /** If set, `pulumi up` builds the cluster, with these extra settings, and runbooks can run it again. */
+  readonly pulumi?: Settings;
+  /** Runs before any node starts. */
+  prepare?(site: Site): Promise<void>;
+  run(drill: Drill): Promise<void>;
+}
+
+export interface FollowOptions {
+  /** The exit code that the runbook predicts. Default: 0. */
+  readonly code?: number;
+  /** Values that the runbook tells its reader to fill in, such as `{ "--node a": "--node b" }`. */
+  readonly fill?: Readonly<Record<string, string>>;
+  /** Output lines to show in the timeline. */
+  readonly show?: RegExp;
+}
+
+/** The lab starts a node for each group whose minimum is above zero. */
+const ONE_WORKER = { workers: [{ name: "general", instanceType: "m7i.large", size: 1, min: 1, max: 4 }] };
+const ERROR_CHARACTERS = 10_000;
+/** Pulumi prints advisory results after the mandatory ones, which they would push out of the excerpt. */
+const ADVICE = /^( +)- \[advisory\].*\n(?:\1 .*\n)*/gm;
+
+/** Deploys as users do: with a preview, and with the policy pack. */
+export const UP = "npx palisade up drill";
+
+/** The lab builds its images at run time, so the application's has no digest and no registry. */
+const SUPPRESSION = {
+  id: "K8S-11",
+  policy: "images-must-be-pinned-and-from-listed-registries",
+  urn: "urn:pulumi:drill::palisade::kubernetes:helm.sh/v3:Release$kubernetes:apps/v1:DaemonSet::agent:kube-system/agent",
+  reason: "The image is the lab's own.",
+  owner: "drill",
+  created: dayOf(new Date()),
+  expires: dayOf(new Date(Date.now() + 86_400_000)),
+};
+
+export async function runDrill(name: string, scenario: Scenario): Promise<number> {
+  buildLab(planOf({ ...scenario.settings }).versions);
+  process.stderr.write("Starting the cluster, which takes two to three minutes ...\n");
+  const site = await Site.start(`drill-${name}`, { ...ONE_WORKER, ...scenario.settings });
+  let drill: Drill | undefined;
+  const stop = () => (drill?.site ?? site).stop();
+  cleanUpOnSignal(stop);
+  try {
+    await scenario.prepare?.(site);
+    const project = await Project.create(site);
+    await (scenario.pulumi === undefined ? site.form() : deploy(site, project, scenario.pulumi));
+    await waitForNodes(site);
+    drill = new Drill(site, project, await connect(site));
+    return await drill.run(scenario);
+  } finally {
+    await stop();
+  }
+}
+
+async function deploy(site: Site, project: Project, settings: Settings): Promise<void> {
+  await project.installPulumi();
+  project.configure(settings);
+  if ("application:version" in settings) {
+    build("helm");
+    writeFileSync(project.file(SUPPRESSIONS_FILE), JSON.stringify({ suppressions: [SUPPRESSION] }));
+  }
+  writeFileSync(project.file("bundle.yaml"), renderBundle(site.secrets), { mode: 0o600 });
+  const commands = [
+    "npx palisade bootstrap drill",
+    "pulumi config set -s drill --secret palisade:secretsBundle < bundle.yaml",
+    UP,
+  ];
+  const { code, output } = await project.run(commands.join("\n"));
+  if (code !== 0)
+    throw new LabError(`the first deployment failed:\n${output.replaceAll(ADVICE, "").slice(-ERROR_CHARACTERS)}`);
+}
+
+function connect({ secrets, cluster }: Site): Promise<ApiClient> {
+  return ApiClient.signedBy(secrets.certs.k8s, cluster.lab, cluster.planned.network);
+}
+
+/** A node's condition comes back with a backup, so only a lease that is renewed shows a living kubelet. */
+async function waitForNodes({ cluster, instances }: Site): Promise<void> {
+  const since = Date.now();
+  const list = async (kind: string, path: string) =>
+    (
+      await cluster.kubectl(["get", kind, "--namespace=kube-node-lease", `--output=jsonpath={.items[*].${path}}`])
+    ).stdout.split(" ");
+  const areReady = async () =>
+    (await list("leases", "spec.renewTime")).filter((time) => Date.parse(time) > since).length === instances.size &&
+    (await list("nodes", 'status.conditions[?(@.type=="Ready")].status')).filter((one) => one === "True").length >=
+      instances.size;
+  if (!(await until(areReady, 300, 2))) throw new Error("not every node became Ready");
+}
+
+export class Drill {
+  site: Site;
+  project: Project;
+  readonly writer: Writer;
+  /** Two readings of `writer.count`. The runbook says that the writes between them may be lost. */
+  mayLose: readonly [from: number, to: number] = [0, 0];
+  readonly #start = Date.now();
+  #steps = 0;
+
+  constructor(site: Site, project: Project, api: ApiClient) {
+    this.site = site;
+    this.project = project;
+    this.#watchFleet();
+    this.writer = new Writer(api, (text) => this.say("client", text));
+  }
+
+  async run(scenario: Scenario): Promise<number> {
+    this.say("client", "writes to the Kubernetes API, up to five times a second");
+    try {
+      await this.pause();
+      await scenario.run(this);
+      await waitForNodes(this.site);
+      this.say("cluster", "every running node is Ready");
+      const { count } = this.writer;
+      if (!(await until(async () => this.writer.count > count, 60))) throw new Error("the final write failed");
+      this.say("client", "the final write succeeded");
+    } catch (error) {
+      this.say("FAILED", messageOf(error));
+      return ExitCode.failed;
+    } finally {
+      await this.writer.stop();
+    }
+    return await this.#report();
+  }
+
+  /** Runs the runbook's first command that contains `text`, and returns its output. Several share one shell. */
+  async follow(runbook: string, text: string | readonly string[], options: FollowOptions = {}): Promise<string> {
+    const commands = [text]
+      .flat()
+      .map((one) =>
+        Object.entries(options.fill ?? {}).reduce(
+          (command, [from, to]) => command.replaceAll(from, to),
+          findCommand(runbook, one),
+        ),
+      );
+    for (const command of commands) this.step(command);
+    return await this.execute(commands.join("\n"), options);
+  }
+
+  /** Runs commands that are not a runbook's, such as checks. */
+  async execute(commands: string, options: Omit<FollowOptions, "fill"> = {}): Promise<string> {
+    const { code, output } = await this.project.run(commands, (line) => {
+      if (options.show?.test(line)) this.say("output", line.trim());
+    });
+    if (code === (options.code ?? 0)) return output;
+    process.stderr.write(output.replaceAll(ADVICE, "").slice(-ERROR_CHARACTERS));
+    throw new Error(`the command exited with ${code}`);
+  }
+
+  /** Invokes the backup function, as its schedule does. */
+  async backUp(): Promise<void> {
+    const { error } = await this.site.call("etcd-backup");
+    if (error !== undefined) throw new Error(error.message);
+    this.say("function", "the scheduled backup is written");
+  }
+
+  /**
+   * Continues in an empty network and account. The client keeps its CA, but nodes and functions get what the program
+   * stores. With `newSecrets`, the client's CA is the one that the program generates. The caller stops the old Site.
+   */
+  async moveTo(environment: string, settings: Settings, { newSecrets = false } = {}): Promise<void> {
+    const { secrets } = this.site;
+    this.site = await Site.start(environment, { ...ONE_WORKER, ...settings }, { environment, secrets });
+    this.project = await Project.create(this.site);
+    if (newSecrets) adoptGeneratedSecrets(this.site, this.project.fleet);
+    await this.project.installPulumi();
+    this.#watchFleet();
+  }
+
+  /** Points the client at the current Site. */
+  async reconnect(): Promise<void> {
+    this.writer.api = await connect(this.site);
+  }
+
+  #watchFleet(): void {
+    this.project.fleet.onEvent = (text) => this.say("aws", text);
+    this.project.fleet.onLog = this.log;
+  }
+
+  /** Invokes reconcile, as its schedule does, until every etcd member votes. */
+  async waitForEtcd(): Promise<void> {
+    await this.site.reconcile(undefined, this.log);
+    this.say("cluster", "every etcd member votes");
+  }
+
+  /** Lets the client write. */
+  async pause(seconds = 5): Promise<void> {
+    await sleep(seconds * 1000);
+  }
+
+  /** Adds the completed steps in a function's log to the timeline. */
+  readonly log = (line: string): void => {
+    const entry = JSON.parse(line) as LogEntry;
+    if (entry.what === "done") this.say("function", lineOf(entry));
+  };
+
+  /** Records a manual step. */
+  step(text: string): void {
+    this.#steps++;
+    this.say("operator", text);
+  }
+
+  say(who: string, text: string): void {
+    const lead = `${String(Math.round((Date.now() - this.#start) / 1000)).padStart(4)} s  ${who.padEnd(10)}`;
+    process.stdout.write(`${lead}${wrapped(text, WIDTH - lead.length).join(`\n${" ".repeat(lead.length)}`)}\n`);
+  }
+
+  async #report(): Promise<number> {
+    const { writer } = this;
+    const [from, to] = this.mayLose;
+    const lost = [...(await writer.findings(0, from)), ...(await writer.findings(to))];
+    const rows = {
+      "Acknowledged writes": writer.count,
+      Lost: (await writer.findings()).length,
+      "Longest wait of the client": `${(writer.longestGap / 1000).toFixed(1)} s`,
+      "Manual steps": this.#steps,
+    };
+    process.stdout.write(`\n${[...Object.entries(rows).map((row) => row.join(": ")), ...lost].join("\n")}\n`);
+    return lost.length === 0 ? ExitCode.passed : ExitCode.failed;
+  }
+}

@@ -1,0 +1,116 @@
+/** The project folder and the shell of the person in a drill, inside the network of a Site. */
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { IAM } from "@aws-sdk/client-iam";
+import { STS } from "@aws-sdk/client-sts";
+import { parseDocument } from "yaml";
+import { ROOT } from "../../../cli/lib/root";
+import { awsVariables } from "../aws-api/aws-api";
+import { writeCharts, writeCommands } from "../engine/lab-project";
+import { copyProgram, linkPolicyPack } from "../engine/project";
+import { findPulumi } from "../engine/pulumi-command";
+import { writeStandIns } from "../engine/stand-ins";
+import { builtProgram } from "../lab/programs";
+import { writeRealPlugins } from "../providers/plugins";
+import { Fleet } from "./fleet";
+import { AWS_PORT, type Settings, type Site } from "./site";
+import { quote, runInTerminal, type ShellResult } from "./terminal";
+
+const PROGRAM = "test/rigs/drills/program";
+
+export class Project {
+  readonly fleet: Fleet;
+  readonly stackFile: string;
+  readonly #site: Site;
+
+  private constructor(site: Site) {
+    this.#site = site;
+    this.fleet = new Fleet(site, site.file("cloud"));
+    this.stackFile = this.file(`Pulumi.${site.plan.environment}.yaml`);
+  }
+
+  /** The person is signed in as an administrator. The folder is deleted with the Site. */
+  static async create(site: Site): Promise<Project> {
+    const project = new Project(site);
+    copyProgram(project.file());
+    writeCommands(project.file());
+    cpSync(site.file("stack.yaml"), project.stackFile);
+    for (const name of ["snapshots.txt", "secrets.txt"]) cpSync(site.file(name), project.file(name));
+    mkdirSync(site.file("bin"));
+    const [node, start] = [quote(process.execPath), quote(project.file("cli/start.mjs"))];
+    const scripts = {
+      npx: `shift\nexec ${node} ${start} "$@"`,
+      // A kubeconfig names the checkout's start file, which would read the checkout's stack files.
+      node: `[ "$1" = ${quote(join(ROOT, "cli/start.mjs"))} ] && exec npx "$@"\nexec ${node} "$@"`,
+    };
+    for (const [name, text] of Object.entries(scripts))
+      writeFileSync(site.file(`bin/${name}`), `#!/bin/sh\n${text}\n`, { mode: 0o700 });
+    const { settings } = site.account;
+    const { Role } = await new IAM(settings).createRole({ RoleName: "admin", AssumeRolePolicyDocument: "{}" });
+    const { Credentials } = await new STS(settings).assumeRole({ RoleArn: Role?.Arn, RoleSessionName: "drill" });
+    const profile = [
+      "[default]",
+      `aws_access_key_id = ${Credentials?.AccessKeyId}`,
+      `aws_secret_access_key = ${Credentials?.SecretAccessKey}`,
+      `aws_session_token = ${Credentials?.SessionToken}`,
+    ];
+    writeFileSync(project.file("aws-config"), `${profile.join("\n")}\n`, { mode: 0o600 });
+    return project;
+  }
+
+  file(name = ""): string {
+    return this.#site.file(join("project", name));
+  }
+
+  /** Adds the real engine, program, policy pack and Kubernetes provider. The other providers are mocks. */
+  async installPulumi(): Promise<void> {
+    const site = this.#site;
+    writeStandIns(site.file("bin"), (await findPulumi("tools")).command.command);
+    writeRealPlugins(site.file("bin"), { real: ["kubernetes"] });
+    writeCharts(this.file(), site.plan);
+    linkPolicyPack(this.file());
+    cpSync(join(ROOT, PROGRAM), this.file(PROGRAM), { recursive: true });
+    writeFileSync(this.file("index.ts"), `module.exports = require("./${PROGRAM}/index").deployDrill;\n`);
+    this.fleet.listen();
+    site.cluster.startAddOns();
+  }
+
+  /** Edits the stack file. A path without a namespace is Palisade's, and `undefined` removes it. */
+  configure(changes: Settings): void {
+    const file = parseDocument(readFileSync(this.stackFile, "utf8"));
+    for (const [path, value] of Object.entries(changes)) {
+      const keys = ["config", ...(path.includes(":") ? path : `palisade:${path}`).split(".")];
+      if (value === undefined) file.deleteIn(keys);
+      else file.setIn(keys, value);
+    }
+    writeFileSync(this.stackFile, String(file));
+  }
+
+  run(commands: string, onLine?: (line: string) => void): Promise<ShellResult> {
+    const site = this.#site;
+    const { environment, account } = site.plan;
+    this.fleet.dropTerminated();
+    const script = `cd ${quote(this.file())}\n${commands.replaceAll(/npm run (?:--silent )?(\S+) --/g, "npx palisade $1")}`;
+    const variables = {
+      HOME: site.cluster.lab.folder,
+      PATH: [site.file("bin"), dirname(process.execPath), dirname(builtProgram("kubectl")), process.env["PATH"]].join(
+        ":",
+      ),
+      KUBECONFIG: site.file("kubeconfig"),
+      // Trades memory for CPU time, which the engine takes from the nodes.
+      GOGC: "400",
+      NODE_COMPILE_CACHE: process.env["NODE_COMPILE_CACHE"],
+      ...awsVariables(`http://127.0.0.1:${AWS_PORT}`),
+      AWS_ACCESS_KEY_ID: undefined,
+      AWS_SECRET_ACCESS_KEY: undefined,
+      AWS_CONFIG_FILE: this.file("aws-config"),
+      PULUMI_BACKEND_URL: `s3://palisade-state-${environment}-${account.id}?region=${account.region}`,
+      PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION: "true",
+      PULUMI_SKIP_CHECKPOINTS: "true",
+      PULUMI_SKIP_CONFIRMATIONS: "true",
+      PULUMI_SKIP_UPDATE_CHECK: "true",
+      ...this.fleet.variables,
+    };
+    return runInTerminal(site.cluster.lab, script, variables, onLine);
+  }
+}

@@ -1,0 +1,23 @@
+/** Reads the commands of a runbook, so that a drill fails when the page is wrong. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { ROOT } from "../../../cli/lib/root";
+
+const EXAMPLE = /\bprod(?=\d?\b)/g;
+
+/** The code blocks of docs/runbooks/RUNBOOK.md, with the drill's environment in place of `prod`. */
+export function readBlocks(runbook: string, language: string): readonly string[] {
+  const page = readFileSync(join(ROOT, "docs", "runbooks", `${runbook}.md`), "utf8");
+  return [...page.matchAll(/^ *```(\w*)\n(.*?)^ *```/gms)]
+    .filter(([, found]) => found === language)
+    .map(([, , block = ""]) => block.replaceAll(EXAMPLE, "drill"));
+}
+
+/** The first command that contains `text`. A line that ends with `\`, `|` or `&&` continues on the next. */
+export function findCommand(runbook: string, text: string): string {
+  const found = readBlocks(runbook, "sh")
+    .flatMap((block) => block.replaceAll(/(?: *\\|(\||&&))\n\s*/g, "$1 ").split("\n"))
+    .find((command) => command.includes(text.replaceAll(EXAMPLE, "drill")));
+  if (found === undefined) throw new Error(`docs/runbooks/${runbook}.md has no command that contains "${text}"`);
+  return found.trim();
+}

@@ -1,0 +1,64 @@
+/** `npm run preview -- <environment> --engine pulumi`: a preview by the real engine, with the policy pack and simulated providers. */
+
+import { compilePolicyPack } from "../../../cli/commands/policy/policy-pack";
+import { environmentLevels } from "../../../cli/evaluate/policy-settings";
+import { type EnvironmentSelection, loadEnvironment } from "../../../cli/lib/environment";
+import { ExitCode, ExpectedError } from "../../../cli/lib/exit";
+import { cleanUpOnSignal } from "../../../cli/lib/run-command";
+import { progress, progressDone } from "../../../cli/lib/terminal";
+import { RULES } from "../../../policy/catalogue";
+import { isLowered, levelOf } from "../../../policy/levels";
+import { EngineStack, engineFailure } from "./engine-stack";
+import { netChanges } from "./operations";
+import { type EnginePreview, renderEnginePreview } from "./preview-table";
+import { findPulumi } from "./pulumi-command";
+import { previewFolder } from "./stack-folder";
+
+export async function enginePreview(
+  selection: EnvironmentSelection & { readonly json: boolean; readonly download: boolean },
+): Promise<number> {
+  const { plan, stackFile } = loadEnvironment(selection);
+  const levels = environmentLevels(plan.environment);
+  const pulumi = await findPulumi("PATH", selection.download).finally(progressDone);
+  progress("compiling the policy pack ...");
+  compilePolicyPack({ silent: true });
+  const stack = await EngineStack.create(previewFolder(plan.environment), pulumi, stackFile);
+  const takeBack = cleanUpOnSignal(async () => {
+    progressDone();
+    await stack.stop();
+    stack.remove();
+  });
+  try {
+    let operations = 0;
+    const run = await stack
+      .preview({
+        onStep: () => {
+          operations++;
+          progress(`previewing on Pulumi ${pulumi.version}: ${operations} resources ...`);
+        },
+      })
+      .finally(progressDone);
+    const violations = run.log.violations;
+    const refused = violations.some(({ level }) => level === "mandatory");
+    // If a preview fails for another reason than a policy, it says nothing about the environment.
+    if (!run.succeeded && !refused) throw engineFailure(run);
+    if (!run.log.policyPacks.includes("palisade")) throw new ExpectedError("the engine did not run the policy pack");
+    const result: EnginePreview = {
+      environment: plan.environment,
+      engine: "pulumi",
+      version: pulumi.version,
+      passed: run.succeeded && !refused,
+      resources: netChanges(run.log.changes).length,
+      rules: RULES.length,
+      lowered: RULES.filter((rule) => isLowered(rule, levelOf(levels, rule))).map(({ name }) => name),
+      violations,
+      milliseconds: Math.round(run.milliseconds),
+    };
+    process.stdout.write(selection.json ? `${JSON.stringify(result, null, 2)}\n` : renderEnginePreview(result, pulumi));
+    for (const notice of run.printed.match(/Not evaluated by Palisade: .*/) ?? []) process.stderr.write(`${notice}\n`);
+    return result.passed ? ExitCode.passed : ExitCode.failed;
+  } finally {
+    takeBack();
+    stack.remove();
+  }
+}

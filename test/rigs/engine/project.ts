@@ -1,0 +1,84 @@
+/** A copy of the program as a Pulumi project of its own, which can be edited and run without touching the working tree. */
+
+import { cpSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { gzipSync } from "node:zlib";
+import { parse, stringify } from "yaml";
+import { compilePolicyPack } from "../../../cli/commands/policy/policy-pack";
+import { ROOT } from "../../../cli/lib/root";
+import { chartFile } from "../../../model/add-ons/release";
+import { ETCD_RELEASE } from "../../../model/backups/backups";
+
+/** The files that `pulumi up` reads. */
+const PROGRAM = [
+  "package.json",
+  "tsconfig.json",
+  "cli/loader.cjs",
+  "index.ts",
+  "program",
+  "pki",
+  "config",
+  "model",
+  "components",
+  "operations",
+] as const;
+
+/**
+ * A rehearsal runs the program dozens of times. Our loader compiles a file once, and Pulumi's own compiler at every run.
+ * The SDK takes a stack trace for each promise, which is half of the program's time. PALISADE_DEBUG=1 keeps them.
+ */
+const TRACES = process.env["PALISADE_DEBUG"] === "1" ? "" : "--stack-trace-limit=0 ";
+const RUNTIME = {
+  name: "nodejs",
+  options: { typescript: false, nodeargs: `${TRACES}--require ./cli/loader.cjs` },
+};
+
+/** Replaces the commands that the program runs. There is no Kubernetes API to reach, and the simulated Kubernetes provider needs none. */
+const COMMANDS = 'if (!["cluster-access", "charts"].includes(process.argv[2])) process.exit(2);\n';
+
+/** A change of one source file. `find` must occur exactly once. */
+export interface SourceEdit {
+  readonly file: string;
+  readonly find: string;
+  readonly replace: string;
+}
+
+export function copyProgram(folder: string): void {
+  mkdirSync(folder, { recursive: true });
+  for (const name of PROGRAM) cpSync(join(ROOT, name), join(folder, name), { recursive: true });
+  // Where the manual puts the files of Talos patches.
+  if (existsSync(join(ROOT, "patches"))) cpSync(join(ROOT, "patches"), join(folder, "patches"), { recursive: true });
+  const project = parse(readFileSync(join(ROOT, "Pulumi.yaml"), "utf8")) as object;
+  writeFileSync(join(folder, "Pulumi.yaml"), stringify({ ...project, runtime: RUNTIME }));
+  writeFileSync(join(folder, "cli", "start.mjs"), COMMANDS);
+  symlinkSync(join(ROOT, "node_modules"), join(folder, "node_modules"), "dir");
+  standInForEtcd(folder);
+}
+
+/** Gives the project a folder of its own for suppressions and levels, which starts the checkout's pack. */
+export function linkPolicyPack(project: string): void {
+  compilePolicyPack({ silent: true });
+  mkdirSync(join(project, "policy/dist"), { recursive: true });
+  for (const name of ["policy/PulumiPolicy.yaml", "policy/package.json"]) cpSync(join(ROOT, name), join(project, name));
+  const [pack, folder] = [join(ROOT, "policy/dist/start"), join(project, "policy")].map((path) => JSON.stringify(path));
+  writeFileSync(join(project, "policy/dist/index.js"), `require(${pack}).startPolicyPack(${folder});\n`);
+}
+
+/** The engine reads every archive, to notice changes. An empty one stands in for etcd's release. */
+export function standInForEtcd(project: string): void {
+  const file = join(project, chartFile(ETCD_RELEASE));
+  mkdirSync(dirname(file), { recursive: true });
+  writeFileSync(file, gzipSync(Buffer.alloc(1024)));
+}
+
+/** Throws an Error if the text doesn't occur exactly once, because the edit then no longer fits the program. */
+export function editSource(folder: string, { file, find, replace }: SourceEdit): void {
+  const path = join(folder, file);
+  const parts = readFileSync(path, "utf8").split(find);
+  if (parts.length !== 2) {
+    throw new Error(
+      `${file}: contains "${find}" ${parts.length - 1} times, must contain it once; adapt the rehearsal's edit`,
+    );
+  }
+  writeFileSync(path, parts.join(replace));
+}

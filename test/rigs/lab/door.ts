@@ -1,0 +1,23 @@
+/** Opens a port on this machine that leads into a lab. */
+import { type AddressInfo, connect, createServer } from "node:net";
+
+export interface Door {
+  readonly port: number;
+  close(): void;
+}
+
+/** `socket` is the lab's own (dev/tools/lab/vpc). A connection to it starts with a line that names the target. */
+export async function openDoor(socket: string, target: string): Promise<Door> {
+  const server = createServer((client) => {
+    const inner = connect(socket);
+    inner.write(`${target}\n`);
+    client.pipe(inner).pipe(client);
+    client.on("error", () => inner.destroy());
+    inner.on("error", () => client.destroy());
+  });
+  await new Promise<void>((resolve) => {
+    server.listen(0, "127.0.0.1", resolve);
+  });
+  server.unref();
+  return { port: (server.address() as AddressInfo).port, close: () => server.close() };
+}

@@ -1,0 +1,66 @@
+/** Changes a machine configuration so that it works on a lab node. Everything else stays as Palisade writes it. */
+import { gunzipSync, gzipSync } from "node:zlib";
+import { Document, parseAllDocuments } from "yaml";
+import { PREVIOUS_MINOR } from "./programs";
+
+/** Address of the lab's own discovery service: dev/tools/lab/vpc. */
+const DISCOVERY = "http://169.254.169.253:3000/";
+
+/** A node has no real disk to encrypt, mount or trim, and the lab's images have no signatures. */
+const REMOVED: readonly unknown[] = ["VolumeConfig", "FilesystemTrimConfig", "ImageVerificationConfig"];
+
+/** A container shares the machine's kernel. Limits need controllers that the machine may not have, and root on a node isn't root on the machine. */
+const KUBELET = {
+  cgroupsPerQOS: false,
+  enforceNodeAllocatable: ["none"],
+  oomScoreAdj: 0,
+  // The node's disk is the machine's, however full that is, and a deleted image can't be pulled again.
+  imageGCHighThresholdPercent: 100,
+  evictionHard: { "imagefs.available": "0%", "nodefs.available": "0%" },
+  featureGates: { KubeletInUserNamespace: true },
+};
+
+const RESOLVER = { apiVersion: "v1alpha1", kind: "ResolverConfig" } as const;
+
+/** Talos requires both fields in a container. */
+const HOST_DNS = { enabled: true, forwardKubeDNSToHost: true } as const;
+
+/** May be applied twice: a changed text stays as it is. Only a boot firewall needs `talos`. */
+export function labConfig(text: string, talos?: string): string {
+  const documents = parseAllDocuments(text) as Document[];
+  const kept = documents.filter((document) => !REMOVED.includes(document.get("kind")));
+  // Up to Talos 1.13, one document has all these settings.
+  const main = kept.find((document) => document.hasIn(["machine", "kubelet", "image"]));
+  if (main !== undefined) {
+    for (const [name, value] of Object.entries(KUBELET)) main.setIn(["machine", "kubelet", "extraConfig", name], value);
+    main.setIn(["machine", "features", "hostDNS"], HOST_DNS);
+    main.setIn(["cluster", "discovery", "registries", "service", "endpoint"], DISCOVERY);
+  }
+  if (main !== undefined || talos === PREVIOUS_MINOR.talos) return joinDocuments(kept);
+  for (const document of kept) {
+    switch (document.get("kind")) {
+      case "DiscoveryServiceConfig":
+        // Nodes can't reach the public one.
+        document.set("endpoint", DISCOVERY);
+        break;
+      case "KubeletConfig":
+        for (const [name, value] of Object.entries(KUBELET)) document.setIn(["config", name], value);
+        break;
+    }
+  }
+  const resolver = kept.find((document) => document.get("kind") === "ResolverConfig") ?? new Document(RESOLVER);
+  resolver.set("hostDNS", HOST_DNS);
+  return joinDocuments([...kept.filter((document) => document !== resolver), resolver]);
+}
+
+function joinDocuments(documents: readonly Document[]): string {
+  return documents.map((document) => document.toString({ lineWidth: 0, directives: false })).join("---\n");
+}
+
+/** The same for user data in EC2's form: base64 of the text or of its gzip. */
+export function labUserData(userData: string, talos?: string): string {
+  const bytes = Buffer.from(userData, "base64");
+  const isPacked = bytes[0] === 0x1f && bytes[1] === 0x8b;
+  const text = labConfig((isPacked ? gunzipSync(bytes) : bytes).toString(), talos);
+  return gzipSync(text).toString("base64");
+}

@@ -1,0 +1,108 @@
+/** Images of the add-ons that need a pod network, under the names of their pins. dev/tools/ has the versions that run. */
+import { copyFileSync, cpSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import {
+  CERT_MANAGER,
+  FLUX,
+  KUBE_BENCH_IMAGE,
+  METRICS_SERVER,
+  SNAPSHOT_CONTROLLER,
+  VOLUME_DRIVER,
+} from "../../../model/add-ons/pins";
+import { AWS_MOCK, addBusyBox, addLinkedPrograms, findLibraries, nameByPin } from "./add-on-images";
+import { findAuthority } from "./authority";
+import type { Image } from "./images";
+import { builtProgram, moduleSources, unpackPackages } from "./programs";
+
+/** What the driver calls to format, check, mount and grow an ext4 file system. Every Debian system has them. */
+const DISK_PROGRAMS = [
+  ...["/bin/mount", "/bin/umount", "/bin/lsblk"],
+  ...["blkid", "blockdev", "dumpe2fs", "fsck", "fsck.ext4", "mkfs.ext4", "resize2fs"].map((name) => `/sbin/${name}`),
+];
+/** The users of the published images. */
+const USERS = { certManager: "1000", flux: "65534" } as const;
+const FLUX_HEALTH_PORT = 9440;
+const KUBE_BENCH_FOLDER = "/opt/kube-bench";
+
+export function listWorkloadImages(): readonly Image[] {
+  const roots = { "etc/ssl/certs/ca-certificates.crt": { from: findAuthority().certificate } };
+  const describe = (name: string, program: string, file = program): Omit<Image, "namespace"> => ({
+    name,
+    files: { [`usr/bin/${file}`]: { from: builtProgram(program) }, ...roots },
+    // Pods can't reach IMDS on AWS either.
+    env: ["AWS_EC2_METADATA_DISABLED=true"],
+  });
+  const certManager = {
+    controller: CERT_MANAGER.controller,
+    webhook: CERT_MANAGER.webhook,
+    cainjector: CERT_MANAGER.injector,
+    startupapicheck: CERT_MANAGER.startCheck,
+  };
+  return [
+    {
+      name: METRICS_SERVER.image,
+      files: {
+        start: { text: '#!/bin/sh\nexec lab-usage /usr/bin/metrics-server "$@"\n' },
+        "usr/bin/lab-usage": { from: builtProgram("lab-usage") },
+        "usr/bin/metrics-server": { from: builtProgram("metrics-server") },
+      },
+      complete: addBusyBox,
+    },
+    describe(SNAPSHOT_CONTROLLER.image, "snapshot-controller"),
+    { ...describe(VOLUME_DRIVER.driver, "aws-ebs-csi-driver"), complete: addDiskPrograms },
+    describe(VOLUME_DRIVER.provisioner, "csi-provisioner"),
+    describe(VOLUME_DRIVER.attacher, "csi-attacher"),
+    describe(VOLUME_DRIVER.resizer, "csi-resizer"),
+    describe(VOLUME_DRIVER.snapshotter, "csi-snapshotter"),
+    describe(VOLUME_DRIVER.livenessProbe, "livenessprobe"),
+    describe(VOLUME_DRIVER.nodeDriverRegistrar, "csi-node-driver-registrar"),
+    ...Object.entries(certManager).map(([file, name]) => ({
+      ...describe(name, "cert-manager", file),
+      user: USERS.certManager,
+    })),
+    { ...describe(FLUX.source, "source-controller"), user: USERS.flux },
+    { ...describe(FLUX.kustomize, "kustomize-controller"), user: USERS.flux },
+    // Its Go module was not available. This placeholder answers the kubelet's probes, and tests its network policies.
+    {
+      name: FLUX.helm,
+      files: {
+        start: { text: `#!/bin/sh\nexec probe serve ${FLUX_HEALTH_PORT}\n` },
+        "usr/bin/probe": { from: builtProgram("lab-probe") },
+      },
+      complete: addBusyBox,
+    },
+    {
+      name: KUBE_BENCH_IMAGE,
+      // Test pods need an image with a digest, and use this one's probe. `verify` uses its BusyBox.
+      files: {
+        "usr/bin/probe": { from: builtProgram("lab-probe") },
+        "usr/bin/kube-bench": { from: builtProgram("kube-bench") },
+      },
+      workingDirectory: KUBE_BENCH_FOLDER,
+      complete: addBenchmarks,
+    },
+  ].map(nameByPin);
+}
+
+/** Writes the kubelet's credential provider for ECR. It gets the node's credentials from the mock of IMDS. */
+export function addCredentialProvider(path: string): void {
+  copyFileSync(builtProgram("ecr-credential-provider"), `${path}.real`);
+  copyFileSync(findAuthority().certificate, `${path}.crt`);
+  const imds = `AWS_EC2_METADATA_SERVICE_ENDPOINT=http://${AWS_MOCK.address}:${AWS_MOCK.port}`;
+  writeFileSync(path, `#!/bin/sh\n${imds} SSL_CERT_FILE="$0.crt" exec "$0.real" "$@"\n`, { mode: 0o755 });
+}
+
+function addDiskPrograms(tree: string): void {
+  addLinkedPrograms(tree, DISK_PROGRAMS, findLibraries(DISK_PROGRAMS, "/"));
+  addBusyBox(tree);
+}
+
+/** kube-bench needs options of ps that BusyBox lacks. */
+function addBenchmarks(tree: string): void {
+  const packages = unpackPackages(["procps", "libproc2-0"]);
+  const programs = [join(packages, "bin/ps")];
+  addLinkedPrograms(tree, programs, findLibraries(programs, packages));
+  addBusyBox(tree);
+  const sources = moduleSources("add-ons", "github.com/aquasecurity/kube-bench");
+  cpSync(join(sources, "cfg"), join(tree, KUBE_BENCH_FOLDER, "cfg"), { recursive: true });
+}

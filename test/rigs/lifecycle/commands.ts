@@ -1,0 +1,65 @@
+/** `npm run rehearse`: arguments, options and help. */
+import type { Command } from "commander";
+import { CONFIG, type ConfigOption, OPTIONAL_ENVIRONMENT, selectionOf } from "../../../cli/lib/options";
+
+interface Options extends ConfigOption {
+  readonly nodes?: true;
+  readonly keep?: true;
+  readonly json?: true;
+  readonly download?: true;
+}
+
+export function rehearseCommand(program: Command): void {
+  program
+    .command("rehearse")
+    .description("take an environment through its life on the real Pulumi engine, without a cloud account")
+    .argument(...OPTIONAL_ENVIRONMENT)
+    .option(...CONFIG)
+    .option("--nodes", "use real Talos nodes on this machine, until the API answers")
+    .option("--keep", "keep state, cloud and project afterwards")
+    .option("--json", "print the steps as JSON")
+    .option("--download", "run Pulumi's installer if PATH has no Pulumi CLI")
+    .addHelpText(
+      "after",
+      `
+Runs the program with the policy pack on the Pulumi engine. The steps: up, no
+change, refresh, drift by hand, and changes that may touch exactly the resources
+that they should (an AMI, a zone, a pool, an admin CIDR, a flow, a sysctl, log
+retention, and most of these undone again). Then the engine is killed while it
+replaces a control plane, the protection refuses a destroy, and a destroy
+succeeds. The providers are simulated: no real resource is touched, and no login
+or credential is used.
+
+With --nodes the environment's instances are real Talos nodes on this machine,
+and the program's function really runs: up until the API answers, no change, a
+new AMI while a client writes, destroy. Needs root, Linux, Go, and Python for
+moto, which emulates AWS (CONTRIBUTING.md).
+
+The Pulumi CLI is the one on PATH, or one that is built from its pinned Go
+module (5 minutes, once; needs Go). With --download it is the same version from
+get.pulumi.com, which nothing here can check.
+
+Examples:
+  npm run rehearse
+  npm run rehearse -- prod --keep
+  npm run rehearse -- staging --nodes
+  npm run rehearse -- staging --config /path/to/changed.yaml
+
+Files: with --keep, .palisade/rehearsals/<environment>/
+
+Exit codes:
+  0  every step had the expected result
+  1  a step did not, and the rehearsal stopped there
+  2  could not be rehearsed (bad configuration, no CLI, a tool's error)`,
+    )
+    .action(async (environment: string, options: Options) => {
+      const { rehearse } = require("./rehearse") as typeof import("./rehearse");
+      process.exitCode = await rehearse({
+        ...selectionOf(environment, options),
+        nodes: options.nodes === true,
+        keep: options.keep === true,
+        json: options.json === true,
+        download: options.download === true,
+      });
+    });
+}

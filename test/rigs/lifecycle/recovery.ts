@@ -1,0 +1,63 @@
+/** What an operator does with `npm run recover` after the engine was killed: remove the lock, look for interrupted creations, and repair the state. */
+
+import { LOOKUPS } from "../../../cli/commands/recovery/lookups";
+import { identityText, type PendingOperation, pendingOperations } from "../../../cli/commands/recovery/pending";
+import { repaired } from "../../../cli/commands/recovery/repair";
+import type { ExportedState } from "../../../cli/lib/exported-state";
+import type { EngineStack } from "../engine/engine-stack";
+import type { Cloud, CloudResource } from "../mock-cloud/cloud";
+
+export interface Recovered {
+  /** The engine's message about the lock in the next run. */
+  readonly lock: string;
+  /** Interrupted operations, as "creating <urn>". */
+  readonly pending: readonly string[];
+  /** Interrupted creations that had taken place. */
+  readonly found: number;
+}
+
+/** Throws an Error if the killed run left no lock, because then it wasn't killed. */
+export async function recover(stack: EngineStack): Promise<Recovered> {
+  const refused = await stack.up({ policies: false });
+  const lock = refused.printed.split("\n").find((line) => line.includes("locked"));
+  if (refused.succeeded || lock === undefined) throw new Error(`the killed run left no lock: ${refused.printed}`);
+  await stack.cancel();
+  const state = stack.exported();
+  const pending = pendingOperations(state);
+  const unknown = pending.filter(({ meaning }) => meaning === "unknown");
+  const found = leftovers(state, unknown, stack.cloud());
+  if (pending.length > 0) {
+    const absent = unknown.map(({ label }) => label).filter((label) => !found.has(label));
+    await stack.import(repaired(state, pending, { found, absent }, (_, id) => id).state);
+    const refreshed = await stack.refresh();
+    if (!refreshed.succeeded) throw new Error(`the refresh failed: ${refreshed.log.errors.join("; ")}`);
+  }
+  return {
+    lock: lock.trim(),
+    pending: pending.map(({ operation, urn }) => `${operation} ${urn}`),
+    found: found.size,
+  };
+}
+
+/** Ids of the creations that took place, by their labels. Found by the same attributes that the AWS commands search for, never by URN. */
+function leftovers(
+  state: ExportedState,
+  pending: readonly PendingOperation[],
+  cloud: Cloud,
+): ReadonlyMap<string, string> {
+  const inputsOf = new Map(
+    (state.deployment.pending_operations ?? []).map(({ resource }) => [resource.urn, resource.inputs ?? {}] as const),
+  );
+  const found = new Map<string, string>();
+  for (const { urn, type, label, known } of pending) {
+    const identity = LOOKUPS[type]?.identity;
+    if (identity === undefined) throw new Error(`no lookup for ${type}`);
+    const wanted = identityText(inputsOf.get(urn) ?? {}, identity);
+    const same = (resource: CloudResource) =>
+      resource.type === type && !known.includes(resource.id) && identityText(resource.inputs, identity) === wanted;
+    const [made, ...others] = cloud.resources.filter(same);
+    if (others.length > 0) throw new Error(`${label}: ${others.length + 1} resources of the cloud match`);
+    if (made !== undefined) found.set(label, made.id);
+  }
+  return found;
+}

@@ -1,0 +1,177 @@
+/** Stands in for the AWS provider, on a rehearsal's cloud. Ids and outputs are those of the offline preview. */
+
+import { computedOutputs, invokeAnswer, NOWHERE, type Place, placeOf } from "../../../cli/offline/aws-resource-model";
+import { type PropertyMap, UNKNOWN } from "../../../cli/offline/deployment";
+import { deletesBeforeReplace, outputsSetAnew, replacingInputs } from "./aws-changes";
+import { refusedCreation, refusedDeletion } from "./aws-constraints";
+import { changedPaths } from "./changes";
+import type { Cloud } from "./cloud";
+import type { ProviderModel, ResourceAsked, ResourceKnown } from "./provider-model";
+
+/** Runs the functions that the program calls, in place of Lambda. */
+export interface FunctionRunner {
+  /** `variables` are the function's environment. Payload and answer are JSON. An error counts as the function's own failure. */
+  run(variables: Readonly<Record<string, string>>, payload: string): Promise<string> | string;
+}
+
+const LAUNCH_TEMPLATE = "aws:ec2/launchTemplate:LaunchTemplate";
+const INSTANCE = "aws:ec2/instance:Instance";
+const FUNCTION = "aws:lambda/function:Function";
+const INSTANCES = "aws:ec2/getInstances:getInstances";
+const INVOCATION = "aws:lambda/getInvocation:getInvocation";
+
+export class AwsModel implements ProviderModel {
+  readonly version: string;
+  private readonly cloud: Cloud;
+  private readonly functions: FunctionRunner | undefined;
+  private place: Place = NOWHERE;
+
+  /** `functions` runs the functions that the program calls. */
+  constructor(version: string, cloud: Cloud, functions?: FunctionRunner) {
+    this.version = version;
+    this.cloud = cloud;
+    this.functions = functions;
+  }
+
+  configure(settings: PropertyMap): void {
+    this.place = placeOf(settings);
+  }
+
+  difference(before: ResourceKnown, inputs: PropertyMap) {
+    const changed = changedPaths(before.inputs, inputs);
+    return {
+      changed,
+      // A refresh also compares types that only earlier releases created, which the tables lack.
+      replacing:
+        changed.length === 0 ? [] : replacingInputs(before.type, changed, { olds: before.inputs, news: inputs }),
+      deleteBeforeReplace: deletesBeforeReplace(before.type, inputs),
+    };
+  }
+
+  previewCreate({ inputs }: Pick<ResourceAsked, "inputs">): PropertyMap {
+    return inputs;
+  }
+
+  /** `givenId`: of a resource that exists elsewhere too, such as an instance in moto. */
+  create({ urn, type, inputs }: ResourceAsked, givenId?: string) {
+    const start = Date.now();
+    const generation = this.cloud.nextGeneration(urn);
+    const seed = generation === 0 ? urn : `${urn}#${generation}`;
+    const { id: ownId, outputs: computed } = computedOutputs(type, seed, inputs, this.place);
+    const id = givenId ?? ownId;
+    const region = this.regionOf(inputs);
+    refuse(type, refusedCreation(this.cloud, { type, region, id, inputs }));
+    const outputs = { ...inputs, ...computed };
+    this.cloud.put({ type, region, id, urn, inputs, outputs });
+    this.cloud.note("create", { urn, type, id }, start);
+    return { id, outputs };
+  }
+
+  previewUpdate({ type, inputs: before, outputs }: ResourceKnown, inputs: PropertyMap): PropertyMap {
+    const anew = outputsSetAnew(type, changedPaths(before, inputs));
+    return { ...givenOut(before, outputs), ...inputs, ...Object.fromEntries(anew.map((name) => [name, UNKNOWN])) };
+  }
+
+  update(before: ResourceKnown, inputs: PropertyMap): PropertyMap {
+    const start = Date.now();
+    const found = this.cloud.find(this.placed(before));
+    refuse(before.type, found === undefined ? `NotFound: ${before.id} does not exist` : undefined);
+    const outputs = { ...givenOut(before.inputs, before.outputs), ...inputs, ...nextVersions(before, inputs) };
+    this.cloud.put({ ...this.placed(before), urn: before.urn, inputs, outputs });
+    this.cloud.note("update", before, start);
+    return outputs;
+  }
+
+  read(known: ResourceKnown) {
+    return this.cloud.find(this.placed(known));
+  }
+
+  delete(known: ResourceKnown): void {
+    const start = Date.now();
+    const found = this.cloud.find(this.placed(known));
+    // AWS reports that it doesn't exist, which is the wanted result.
+    if (found !== undefined) {
+      refuse(known.type, refusedDeletion(this.cloud, found));
+      this.cloud.remove(found);
+      // AWS deletes a group's lifecycle hooks with it.
+      if (found.type === "aws:autoscaling/group:Group") {
+        for (const hook of this.cloud.resources)
+          if (hook.inputs["autoscalingGroupName"] === found.id) this.cloud.remove(hook);
+      }
+      // An invocation is no resource in AWS, so one that Pulumi drops without a call leaves nothing behind.
+      if (found.type === "aws:lambda/function:Function") {
+        for (const one of this.cloud.resources)
+          if (one.type === "aws:lambda/invocation:Invocation" && one.inputs["functionName"] === found.inputs["name"])
+            this.cloud.remove(one);
+      }
+    }
+    this.cloud.note("delete", known, start);
+  }
+
+  invoke(token: string, args: PropertyMap): Promise<PropertyMap> | PropertyMap {
+    if (token === INVOCATION) return this.call(args);
+    if (token === INSTANCES) return { ids: this.instances(args) };
+    if (token === "aws:ec2/getInstance:getInstance") return this.describeInstance(args);
+    const answer = invokeAnswer(token, args);
+    if (answer === undefined) {
+      throw new Error(`no recorded answer for the function ${token}; add one to cli/offline/aws-resource-model.ts`);
+    }
+    return answer;
+  }
+
+  private describeInstance({ instanceId }: PropertyMap): PropertyMap {
+    const find = (wanted: unknown): PropertyMap => this.cloud.resources.find(({ id }) => id === wanted)?.inputs ?? {};
+    const { ami, instanceType = "", rootBlockDevice = {}, primaryNetworkInterface } = find(instanceId);
+    if (ami === undefined) throw new Error("no matching EC2 Instance found");
+    const { privateIps } = find((primaryNetworkInterface as PropertyMap)["networkInterfaceId"]);
+    const [privateIp = ""] = privateIps as readonly string[];
+    return { ami, instanceType, privateIp, rootBlockDevices: [rootBlockDevice] };
+  }
+
+  /** Ids of the instances that match every filter. The program filters only by tags and their names. */
+  private instances({ filters }: PropertyMap): readonly string[] {
+    const passes = (tags: Readonly<Record<string, string>>) =>
+      (filters as readonly { readonly name: string; readonly values: readonly string[] }[]).every(({ name, values }) =>
+        name === "tag-key"
+          ? values.some((value) => value in tags)
+          : values.includes(tags[name.replace("tag:", "")] ?? ""),
+      );
+    return this.cloud.resources
+      .filter(({ type, inputs }) => type === INSTANCE && passes((inputs["tags"] ?? {}) as Record<string, string>))
+      .map(({ id }) => id);
+  }
+
+  private async call(args: PropertyMap): Promise<PropertyMap> {
+    const id = String(args["functionName"]);
+    const found = this.cloud.find({ type: FUNCTION, region: this.regionOf(args), id });
+    if (this.functions === undefined || found === undefined)
+      throw new Error(`invoking Lambda Function (${id}): ResourceNotFoundException: not found`);
+    const { variables } = found.inputs["environment"] as { readonly variables: Readonly<Record<string, string>> };
+    return { ...args, id, result: await this.functions.run(variables, String(args["input"])) };
+  }
+
+  private placed({ type, id, inputs }: ResourceKnown) {
+    return { type, id, region: this.regionOf(inputs) };
+  }
+
+  private regionOf({ region }: PropertyMap): string {
+    return typeof region === "string" ? region : this.place.region;
+  }
+}
+
+/** Outputs that AWS computes. An input that is no longer set isn't one of them. */
+function givenOut(inputs: PropertyMap, outputs: PropertyMap): PropertyMap {
+  return Object.fromEntries(Object.entries(outputs).filter(([name]) => !(name in inputs)));
+}
+
+/** A launch template's version goes up with each change except that of tags, even if the preview doesn't know that. */
+function nextVersions({ type, inputs: before, outputs }: ResourceKnown, inputs: PropertyMap): PropertyMap {
+  const changed = changedPaths(before, inputs).filter((path) => !/^tags(?:\.|$)/.test(path));
+  if (type !== LAUNCH_TEMPLATE || outputsSetAnew(type, changed).length === 0) return {};
+  const next = Number(outputs["latestVersion"]) + 1;
+  return { latestVersion: next, ...(inputs["updateDefaultVersion"] === true ? { defaultVersion: next } : {}) };
+}
+
+function refuse(type: string, reason: string | undefined): void {
+  if (reason !== undefined) throw new Error(`${type}: ${reason}`);
+}

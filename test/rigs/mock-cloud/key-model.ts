@@ -1,0 +1,67 @@
+/** Stands in for the tls and random providers. Keys, certificates and random values are real, and only the engine's state keeps them. */
+import { createHash, X509Certificate } from "node:crypto";
+import type { PropertyMap } from "../../../cli/offline/deployment";
+import { keyOutputs } from "../../../cli/offline/key-resource-model";
+import { ThrowAwayKeys } from "../../../cli/offline/throw-away-keys";
+import { changedPaths } from "./changes";
+import type { Made, ProviderModel, ResourceAsked, ResourceKnown } from "./provider-model";
+
+export class KeyModel implements ProviderModel {
+  readonly version: string;
+
+  constructor(version: string) {
+    this.version = version;
+  }
+
+  configure(): void {}
+
+  /** These resources never change: other inputs need another key. */
+  difference(before: ResourceKnown, inputs: PropertyMap) {
+    const changed = changedPaths(before.inputs, inputs);
+    return { changed, replacing: changed, deleteBeforeReplace: false };
+  }
+
+  previewCreate({ inputs }: ResourceAsked): PropertyMap {
+    return inputs;
+  }
+
+  async create({ urn, type, inputs }: ResourceAsked): Promise<Made> {
+    // New keys for each call, because a replacement has the same URN and needs another key.
+    const computed = await keyOutputs(type, urn, inputs, new ThrowAwayKeys());
+    if (computed === undefined) throw new Error(`no model of ${type}; add one to cli/offline/key-resource-model.ts`);
+    return { id: idOf(computed), outputs: { ...inputs, ...computed } };
+  }
+
+  previewUpdate({ outputs }: ResourceKnown, inputs: PropertyMap): PropertyMap {
+    return { ...outputs, ...inputs };
+  }
+
+  update(): never {
+    throw new Error("keys, certificates and random values are replaced, never updated");
+  }
+
+  read({ inputs, outputs }: ResourceKnown) {
+    return { inputs, outputs };
+  }
+
+  delete(): void {}
+
+  invoke(token: string): never {
+    throw new Error(`no recorded answer for the function ${token}`);
+  }
+}
+
+/**
+ * Ids have the form of the real providers': the SHA-1 of the DER for public keys and requests, the serial number for certificates, "none" for random
+ * values. An id is in plain text in every state and output, so nothing secret goes into it.
+ */
+function idOf(computed: PropertyMap): string {
+  const { certPem, publicKeyPem, certRequestPem } = computed;
+  if (typeof certPem === "string") return BigInt(`0x${new X509Certificate(certPem).serialNumber}`).toString();
+  const pem = publicKeyPem ?? certRequestPem;
+  return typeof pem === "string" ? createHash("sha1").update(derOf(pem)).digest("hex") : "none";
+}
+
+function derOf(pem: string): Buffer {
+  return Buffer.from(pem.replaceAll(/-----[^-]+-----/g, ""), "base64");
+}

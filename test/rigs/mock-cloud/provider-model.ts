@@ -1,0 +1,44 @@
+/** The operations of a simulated provider. `provider-service.ts` connects them to the engine's protocol. */
+import type { PropertyMap } from "../../../cli/offline/deployment";
+
+export interface ResourceAsked {
+  readonly urn: string;
+  readonly type: string;
+  /** Secrets are in plain text, as providers of the Terraform kind get them. Unknown values are marked strings. */
+  readonly inputs: PropertyMap;
+}
+
+export interface ResourceKnown extends ResourceAsked {
+  readonly id: string;
+  readonly outputs: PropertyMap;
+}
+
+export interface Made {
+  readonly id: string;
+  readonly outputs: PropertyMap;
+}
+
+export interface Difference {
+  /** Paths of the changed inputs. */
+  readonly changed: readonly string[];
+  /** The changed inputs that need a replacement. */
+  readonly replacing: readonly string[];
+  /** The old resource must be deleted before the new one is created. */
+  readonly deleteBeforeReplace: boolean;
+}
+
+/** Any error becomes the failure of the engine's operation, with its message. */
+export interface ProviderModel {
+  readonly version: string;
+  configure(settings: PropertyMap): void;
+  difference(before: ResourceKnown, inputs: PropertyMap): Difference;
+  create(asked: ResourceAsked): Promise<Made> | Made;
+  /** Outputs that are known in the preview of a creation. Ids and the like are unknown. */
+  previewCreate(asked: ResourceAsked): PropertyMap;
+  update(before: ResourceKnown, inputs: PropertyMap): Promise<PropertyMap> | PropertyMap;
+  previewUpdate(before: ResourceKnown, inputs: PropertyMap): PropertyMap;
+  /** The current resource; undefined if it doesn't exist. */
+  read(known: ResourceKnown): { readonly inputs: PropertyMap; readonly outputs: PropertyMap } | undefined;
+  delete(known: ResourceKnown): Promise<void> | void;
+  invoke(token: string, args: PropertyMap): Promise<PropertyMap> | PropertyMap;
+}

@@ -1,0 +1,260 @@
+/** What the simulated AWS refuses: each rule by itself, and then that none of them stands in the way of the program. */
+import fc from "fast-check";
+import { placeOf } from "../../../../cli/offline/aws-resource-model";
+import type { DeploymentResource, PropertyMap } from "../../../../cli/offline/deployment";
+import { inClear } from "../../../../cli/offline/secret-marks";
+import { ENVIRONMENTS, judgedResources } from "../../../support/stack/recorded-environment";
+import { HELD_BY, LOCKS, refusedCreation, refusedDeletion, UNIQUE } from "../../mock-cloud/aws-constraints";
+import type { Cloud, CloudResource } from "../../mock-cloud/cloud";
+import { made, ownCloud } from "./cloud-folder";
+
+const openedCloud = ownCloud();
+let cloud: Cloud;
+beforeEach(() => {
+  cloud = openedCloud();
+});
+
+const holders = Object.entries(HELD_BY).flatMap(([type, { code, by }]) =>
+  by.map((holder) => [type, holder, code] as const),
+);
+
+describe("a deletion", () => {
+  it.each(holders)("of %s waits for %s", (type, by, code) => {
+    const held = made({ type, id: "held-1", outputs: { id: "held-1", arn: "arn:aws:x:::held/1", name: "held" } });
+    const stranger = made({ type: by, id: "stranger", inputs: { list: [{ of: "held-2" }] } });
+    const elsewhere = made({ type: "aws:x/y:Z", id: "elsewhere", inputs: { held: "held-1" } });
+    for (const one of [held, stranger, elsewhere]) cloud.put(one);
+    expect(refusedDeletion(cloud, held)).toBeUndefined();
+    for (const name of ["held-1", "arn:aws:x:::held/1", "held"]) {
+      const holder = made({ type: by, id: "holder", inputs: { list: [{ of: name }] } });
+      cloud.put(holder);
+      expect(refusedDeletion(cloud, held)).toBe(`${code}: held-1 is used by ${by} holder`);
+      cloud.remove(holder);
+      expect(refusedDeletion(cloud, held)).toBeUndefined();
+    }
+  });
+
+  it("waits only for resources of its own region, unless the service has no regions", () => {
+    const rule = made({ type: "aws:cloudwatch/eventRule:EventRule", id: "alarm" });
+    const target = { type: "aws:cloudwatch/eventTarget:EventTarget", id: "alarm-a", inputs: { rule: "alarm" } };
+    cloud.put(made({ ...target, region: "us-east-1" }));
+    expect(refusedDeletion(cloud, rule)).toBeUndefined();
+    cloud.put(made(target));
+    expect(refusedDeletion(cloud, rule)).toContain("ValidationException");
+    const role = made({ type: "aws:iam/role:Role", id: "node" });
+    const policy = { type: "aws:iam/rolePolicy:RolePolicy", id: "node:p", inputs: { role: "node" } };
+    cloud.put(made({ ...policy, region: "us-east-1" }));
+    expect(refusedDeletion(cloud, role)).toContain("DeleteConflict");
+  });
+
+  it.each(Object.entries(LOCKS))("of %s needs %s switched off", (type, lock) => {
+    const locked = (value: boolean) => made({ type, id: "i-1", inputs: { [lock]: value } });
+    expect(refusedDeletion(cloud, locked(true))).toBe(`OperationNotPermitted: ${lock} is set on i-1`);
+    expect(refusedDeletion(cloud, locked(false))).toBeUndefined();
+    expect(refusedDeletion(cloud, made({ type, id: "i-1" }))).toBeUndefined();
+  });
+});
+
+const inputsOf = (names: readonly string[]): PropertyMap =>
+  Object.fromEntries(names.map((name) => [name, `the ${name}`]));
+
+describe("a creation", () => {
+  describe.each(Object.entries(UNIQUE))("of %s", (type, { of, and = [] }) => {
+    const wanted = made({ type, id: "new", inputs: { ...inputsOf([...of, ...and]), other: "x" } });
+
+    it("is refused if another resource has the same identity", () => {
+      const twin = made({ type, id: "old", inputs: { ...wanted.inputs, other: "y" } });
+      cloud.put(twin);
+      expect(refusedCreation(cloud, wanted)).toBe("AlreadyExists: old has the same name or place");
+      expect(refusedCreation(cloud, { ...wanted, region: "us-east-1" })).toBeUndefined();
+      cloud.remove(twin);
+      expect(refusedCreation(cloud, wanted)).toBeUndefined();
+    });
+
+    it.each([...of, ...and])("is allowed with another %s", (property) => {
+      cloud.put(made({ type, id: "old", inputs: { ...wanted.inputs, [property]: "another" } }));
+      expect(refusedCreation(cloud, wanted)).toBeUndefined();
+    });
+
+    it.each(of)("is allowed if AWS chooses %s", (property) => {
+      const { [property]: _, ...inputs } = wanted.inputs;
+      cloud.put(made({ type, id: "old", inputs }));
+      expect(refusedCreation(cloud, { ...wanted, inputs })).toBeUndefined();
+    });
+  });
+
+  it.each([
+    ["aws:ec2/networkAclRule:NetworkAclRule", "networkAclId", 20, "NetworkAclEntryLimitExceeded"],
+    [
+      "aws:vpc/securityGroupIngressRule:SecurityGroupIngressRule",
+      "securityGroupId",
+      60,
+      "RulesPerSecurityGroupLimitExceeded",
+    ],
+    [
+      "aws:vpc/securityGroupEgressRule:SecurityGroupEgressRule",
+      "securityGroupId",
+      60,
+      "RulesPerSecurityGroupLimitExceeded",
+    ],
+  ] as const)("of %s keeps within AWS' quota for one %s: %i", (type, owner, most, code) => {
+    const rule = (place: number, others: PropertyMap = {}) =>
+      made({ type, id: `rule-${place}`, inputs: { [owner]: "first", ruleNumber: place, fromPort: place, ...others } });
+    for (let place = 0; place < most - 1; place++) cloud.put(rule(place));
+    expect(refusedCreation(cloud, rule(most))).toBeUndefined();
+    cloud.put(rule(most - 1));
+    expect(refusedCreation(cloud, rule(most))).toBe(`${code}: there are ${most} already`);
+    expect(refusedCreation(cloud, rule(most, { [owner]: "second" }))).toBeUndefined();
+    if (owner === "networkAclId") expect(refusedCreation(cloud, rule(most, { egress: true }))).toBeUndefined();
+    cloud.remove(rule(0));
+    expect(refusedCreation(cloud, rule(most))).toBeUndefined();
+  });
+
+  it("needs an id that is unique in its type and region", () => {
+    const bucket = made({ type: "aws:s3/bucket:Bucket", id: "logs" });
+    cloud.put(bucket);
+    expect(refusedCreation(cloud, bucket)).toBe("AlreadyExists: logs has the same name or place");
+    cloud.remove(bucket);
+    expect(refusedCreation(cloud, bucket)).toBeUndefined();
+  });
+
+  it.each(["vpc", "subnet", "sg", "eni", "igw", "rtb", "acl", "eipalloc", "nat", "lt", "vpce", "i"])(
+    "needs each %s that it refers to",
+    (prefix) => {
+      const id = `${prefix}-0123456789abcdef0`;
+      const wanted = made({ type: "aws:x/y:Z", id: "new", inputs: { deep: [{ down: id }] } });
+      expect(refusedCreation(cloud, wanted)).toBe(`NotFound: ${id} does not exist`);
+      const source = made({ type: "aws:a/b:C", id: "c", outputs: { default: id } });
+      cloud.put(source);
+      expect(refusedCreation(cloud, wanted)).toBeUndefined();
+      cloud.remove(source);
+      cloud.put(made({ type: "aws:a/b:C", id }));
+      expect(refusedCreation(cloud, wanted)).toBeUndefined();
+    },
+  );
+
+  it("does not count a reference in another resource as the resource itself", () => {
+    const id = "eni-0123456789abcdef0";
+    const instance = made({ type: "aws:ec2/instance:Instance", id: "i-1", inputs: { networkInterfaceId: id } });
+    cloud.put(instance);
+    expect(refusedCreation(cloud, { ...instance, id: "i-2" })).toBe(`NotFound: ${id} does not exist`);
+  });
+
+  it("treats anything that does not look like a reference as a value", () => {
+    const inputs = { ami: "ami-0123456789abcdef0", tag: "vpc-1", text: "a vpc-0123456789abcdef0" };
+    expect(refusedCreation(cloud, made({ type: "aws:x/y:Z", id: "new", inputs }))).toBeUndefined();
+  });
+});
+
+/** Types in both environments that other resources depend on. */
+const REFUSED = [
+  "aws:cloudwatch/eventRule:EventRule",
+  "aws:ec2/eip:Eip",
+  "aws:ec2/launchTemplate:LaunchTemplate",
+  "aws:ec2/networkInterface:NetworkInterface",
+  "aws:ec2/routeTable:RouteTable",
+  "aws:ec2/securityGroup:SecurityGroup",
+  "aws:ec2/subnet:Subnet",
+  "aws:ec2/vpc:Vpc",
+  "aws:iam/role:Role",
+  "aws:iam/serviceLinkedRole:ServiceLinkedRole",
+  "aws:lb/targetGroup:TargetGroup",
+  "aws:route53/zone:Zone",
+];
+
+describe.each(ENVIRONMENTS)("the program of %s", (environment) => {
+  let recorded: readonly DeploymentResource[];
+  let resources: ReadonlyMap<string, CloudResource>;
+
+  beforeAll(async () => {
+    recorded = await judgedResources(environment);
+    const regions = new Map(recorded.map(({ urn, inputs }) => [urn, placeOf(inputs).region]));
+    resources = new Map(
+      recorded
+        .filter(({ type, custom }) => custom && type.startsWith("aws:"))
+        .map(({ urn, type, id = "", inputs, outputs, provider = "" }) => {
+          const own = inputs["region"] ?? regions.get(provider.slice(0, provider.lastIndexOf("::")));
+          const unlocked = {
+            ...(inClear(inputs) as PropertyMap),
+            ...(type in LOCKS ? { [LOCKS[type] ?? ""]: false } : {}),
+          };
+          return [
+            urn,
+            { urn, type, id, region: String(own), inputs: unlocked, outputs: inClear(outputs) as PropertyMap },
+          ];
+        }),
+    );
+    expect(resources.size).toBeGreaterThan(200);
+  });
+
+  /** Orders in which everything is made after what it depends on: at each step the random numbers choose one of those that can be made. */
+  function orderBy(numbers: readonly number[]): readonly string[] {
+    const known = new Set(recorded.map(({ urn }) => urn));
+    const open = new Map(
+      recorded.map(({ urn, dependencies, parent = "", provider = "" }) => {
+        const all = [...dependencies, parent, provider.slice(0, provider.lastIndexOf("::"))];
+        return [urn, new Set(all.filter((needed) => known.has(needed)))] as const;
+      }),
+    );
+    const order: string[] = [];
+    const ready = [...known].filter((urn) => open.get(urn)?.size === 0);
+    while (ready.length > 0) {
+      const [urn = ""] = ready.splice((numbers[order.length % numbers.length] ?? 0) % ready.length, 1);
+      order.push(urn);
+      for (const [other, needs] of open) if (needs.delete(urn) && needs.size === 0) ready.push(other);
+    }
+    return order;
+  }
+
+  const inOrder = (order: readonly string[]) => order.flatMap((urn) => resources.get(urn) ?? []);
+
+  function creationsRefused(order: readonly CloudResource[]): readonly string[] {
+    return order.flatMap((resource) => {
+      const refused = refusedCreation(cloud, resource);
+      cloud.put(resource);
+      return refused === undefined ? [] : [`${resource.urn}: ${refused}`];
+    });
+  }
+
+  function deletionsRefused(order: readonly CloudResource[]): readonly string[] {
+    return order.flatMap((resource) => {
+      const refused = refusedDeletion(cloud, resource);
+      cloud.remove(resource);
+      return refused === undefined ? [] : [`${resource.type}: ${refused}`];
+    });
+  }
+
+  it("is made in the recorder's order, and goes the other way, without a refusal", () => {
+    const order = [...resources.values()];
+    expect(creationsRefused(order)).toEqual([]);
+    expect(deletionsRefused(order.toReversed())).toEqual([]);
+    expect(cloud.resources).toEqual([]);
+  });
+
+  it("cannot go in the order in which it was made", () => {
+    const order = [...resources.values()];
+    creationsRefused(order);
+    const refused = deletionsRefused(order);
+    const types = new Set(refused.map((text) => text.slice(0, text.indexOf(": "))));
+    // By hand: a row that is lost from the table is missed here.
+    expect([...types].sort()).toEqual(
+      [...REFUSED, ...(environment === "prod" ? ["aws:ec2clientvpn/endpoint:Endpoint"] : [])].sort(),
+    );
+  });
+
+  it("cannot be made in the order in which it goes", () => {
+    expect(creationsRefused([...resources.values()].toReversed()).length).toBeGreaterThan(50);
+  });
+
+  it("is made and goes in any order that its dependencies leave", () => {
+    fc.assert(
+      fc.property(fc.array(fc.nat(), { minLength: 20, maxLength: 60 }), (numbers) => {
+        const order = inOrder(orderBy(numbers));
+        expect(order).toHaveLength(resources.size);
+        expect(creationsRefused(order)).toEqual([]);
+        expect(deletionsRefused(order.toReversed())).toEqual([]);
+      }),
+      { numRuns: 2, endOnFailure: true },
+    );
+  });
+});

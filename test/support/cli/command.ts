@@ -1,0 +1,58 @@
+/** The commands as people run them, with their output and exit code. */
+import { spawnSync } from "node:child_process";
+import { join } from "node:path";
+import { ROOT } from "../../../cli/lib/root";
+import { KeptKeys } from "../stack/kept-keys";
+
+export interface Ended {
+  readonly code: number | null;
+  readonly stdout: string;
+  readonly stderr: string;
+}
+
+/**
+ * In this process: a process of its own takes most of a second. cli/finish.ts, which gives a command's process its exit code, has tests of its own, and `started`
+ * is for what only a process shows.
+ */
+export async function run(...args: readonly string[]): Promise<Ended> {
+  // A program makes its resources when it is loaded, and so once for each registry of modules.
+  if (join(ROOT, "index.ts") in require.cache) jest.resetModules();
+  jest.doMock("../../../cli/offline/throw-away-keys", () => ({ ThrowAwayKeys: KeptKeys }));
+  const { allCommands } = require("../../../dev/commands") as typeof import("../../../dev/commands");
+  const { ExpectedError } = require("../../../cli/lib/exit") as typeof import("../../../cli/lib/exit");
+  const { ConfigError } = require("../../../config/error") as typeof import("../../../config/error");
+  const { CommanderError } = require("commander") as typeof import("commander");
+  const printed = { stdout: "", stderr: "" };
+  const spies = (["stdout", "stderr"] as const).map((stream) =>
+    jest.spyOn(process[stream], "write").mockImplementation((chunk) => {
+      printed[stream] += String(chunk);
+      return true;
+    }),
+  );
+  const before = process.exitCode;
+  process.exitCode = undefined;
+  try {
+    await allCommands().parseAsync(args, { from: "user" });
+    return { code: Number(process.exitCode ?? 2), ...printed };
+  } catch (error) {
+    if (error instanceof CommanderError) return { code: error.exitCode === 0 ? 0 : 2, ...printed };
+    // Anything else is a defect.
+    if (!(error instanceof ExpectedError || error instanceof ConfigError)) throw error;
+    const subject = error instanceof ConfigError ? "palisade: " : "";
+    return { code: 2, stdout: printed.stdout, stderr: `${printed.stderr}${subject}${error.message}\n` };
+  } finally {
+    process.exitCode = before;
+    for (const spy of spies) spy.mockRestore();
+  }
+}
+
+/** In a process of its own, as npm starts it. */
+export function started(args: readonly string[], folder = ROOT): Ended {
+  const { FORCE_COLOR: _, ...env } = process.env;
+  const { status, stdout, stderr } = spawnSync(process.execPath, [join(ROOT, "cli", "start.mjs"), ...args], {
+    cwd: folder,
+    env,
+    encoding: "utf8",
+  });
+  return { code: status, stdout, stderr };
+}

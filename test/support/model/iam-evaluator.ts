@@ -1,0 +1,92 @@
+/** Passes requests and policies to @cloud-copilot/iam-simulate. */
+import { createValidatedPolicy } from "@cloud-copilot/iam-policy";
+import { anonymousPrincipal, runUnsafeSimulation } from "@cloud-copilot/iam-simulate";
+import type { Statement } from "../../../model/iam/iam-document";
+
+export interface Request {
+  /** A principal ARN, a service principal, or "*" for an anonymous caller. */
+  readonly principal?: string;
+  readonly action: string;
+  /** By default, whatever the document is attached to. */
+  readonly resource?: string;
+  readonly context?: Readonly<Record<string, string | readonly string[]>>;
+}
+
+export interface Document {
+  readonly Statement: readonly (Partial<Statement> & Pick<Statement, "Action">)[];
+}
+
+const DECISIONS = { Allowed: "allowed", ExplicitlyDenied: "denied", ImplicitlyDenied: "not allowed" } as const;
+/** "denied" is an explicit deny, which no other policy can override. */
+export type Decision = (typeof DECISIONS)[keyof typeof DECISIONS];
+
+const ALLOW_ALL = { Statement: [{ Effect: "Allow", Action: "*", Resource: "*" }] } as const;
+
+/** What a single document says. */
+export function decide(document: Document, request: Request): Decision {
+  const { principal = "arn:aws:iam::111122223333:role/caller", action, resource, context = {} } = request;
+  const isResourcePolicy = document.Statement.some(({ Principal }) => Principal !== undefined);
+  const policy =
+    resource === undefined ? { Statement: document.Statement.map((one) => ({ ...one, Resource: "*" })) } : document;
+  // Across accounts both sides must allow a request, so for a caller who may do everything the resource policy decides.
+  const accountId = isResourcePolicy ? "000000000000" : (principal.split(":")[4] ?? "");
+  // The simulator's KMS rules would ask for a key policy besides the identity policy.
+  const keyPolicy = { Statement: [{ ...ALLOW_ALL.Statement[0], Principal: { AWS: accountId } }] };
+  const attached = isResourcePolicy ? policy : action.startsWith("kms:") ? keyPolicy : undefined;
+  return simulate(
+    {
+      principal,
+      action,
+      context,
+      accountId,
+      resource: resource ?? `arn:aws:${action.split(":")[0]}::${accountId}:key/any`,
+    },
+    { identity: isResourcePolicy ? ALLOW_ALL : policy, resource: attached },
+  );
+}
+
+export interface Policies {
+  readonly identity: Document;
+  readonly boundary?: Document | undefined;
+  readonly resource?: Document | undefined;
+}
+
+/** `accountId` owns the resource. */
+export function simulate(
+  { principal, action, resource, accountId, context }: Required<Request> & { readonly accountId: string },
+  policies: Policies,
+): Decision {
+  const prepare = (document: Document) => ({ Version: "2012-10-17", Statement: selectStatements(document, action) });
+  // "Unsafe" only skips the validation of the request. It is synchronous, and keeps encryption contexts.
+  const result = runUnsafeSimulation(
+    {
+      request: {
+        principal: principal === "*" ? anonymousPrincipal : principal,
+        action,
+        // It would read "*" as "some resource", but an action without resources matches only `Resource: "*"`.
+        resource: { resource: resource === "*" ? "arn:aws:none:::none" : resource, accountId },
+        contextVariables: context as Record<string, string | string[]>,
+      },
+      identityPolicies: principal.startsWith("arn:") ? [{ name: "identity", policy: prepare(policies.identity) }] : [],
+      ...(policies.boundary && {
+        permissionBoundaryPolicies: [{ name: "boundary", policy: prepare(policies.boundary) }],
+      }),
+      // It fails on a resource policy without a name.
+      resourcePolicy:
+        policies.resource && createValidatedPolicy(prepare(policies.resource), () => [], { name: "resource" }),
+      serviceControlPolicies: [],
+      resourceControlPolicies: [],
+    },
+    {},
+  );
+  return DECISIONS[result];
+}
+
+/** Leaves out statements that list only other actions, because the simulator analyzes each one in full. */
+function selectStatements({ Statement }: Document, action: string): Document["Statement"] {
+  const wanted = action.toLowerCase();
+  return Statement.flatMap((statement) => {
+    const Action = [statement.Action].flat().filter((one) => one.toLowerCase() === wanted || /[*?]/.test(one));
+    return Action.length === 0 ? [] : [{ ...statement, Action }];
+  });
+}

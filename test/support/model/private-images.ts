@@ -1,0 +1,13 @@
+/** A configuration with an ECR source and a registry login. */
+import type { StackConfig } from "../../../config/schema/schema";
+import { everyAddOn, stackConfig } from "./stack-config";
+
+export function createPrivateImagesConfig(version = "v1.14.1", revision = 1): StackConfig {
+  const base = everyAddOn(stackConfig());
+  return {
+    ...base,
+    talos: { ...base.talos, version },
+    applications: { ...base.applications, images: ["111122223333.dkr.ecr.eu-central-1.amazonaws.com/shop/"] },
+    registryLogins: [{ registry: "docker.io", username: "example", revision }],
+  };
+}

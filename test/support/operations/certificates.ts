@@ -1,0 +1,39 @@
+/** Server certificates for tests: signed by a cluster's CA, or self-signed. */
+import { KeyObject, webcrypto } from "node:crypto";
+import type { CertificateAndKey } from "../../../pki/bundle";
+import { certificateAuthority } from "../../../pki/certificate-authority";
+import { pemOf, readPem } from "../../../pki/pem";
+import { loadX509 } from "../../../pki/x509-library";
+
+const ED25519 = { name: "Ed25519" };
+
+/** For an address or a name, signed by the given Ed25519 CA. Without one, a throwaway CA signs it, as Talos does while it waits for its configuration. */
+export async function serverCertificate(subject: string, authority?: CertificateAndKey): Promise<CertificateAndKey> {
+  const x509 = loadX509();
+  const issuer = authority ?? (await certificateAuthority({ algorithm: "Ed25519", now: new Date() }));
+  const block = readPem(issuer.key);
+  if ("fault" in block) throw new Error(block.fault.message);
+  const signingKey = await webcrypto.subtle.importKey("pkcs8", block.der, ED25519, false, ["sign"]);
+  const keys = (await webcrypto.subtle.generateKey(ED25519, true, ["sign", "verify"])) as webcrypto.CryptoKeyPair;
+  const isAddress = /^[\d.]+$/.test(subject);
+  const certificate = await x509.X509CertificateGenerator.create(
+    {
+      subject: [{ CN: [subject] }],
+      issuer: new x509.X509Certificate(issuer.crt).subjectName,
+      notBefore: new Date(Date.now() - 60_000),
+      notAfter: new Date(Date.now() + 3_600_000),
+      publicKey: keys.publicKey,
+      signingKey,
+      signingAlgorithm: ED25519,
+      extensions: [
+        new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth]),
+        new x509.SubjectAlternativeNameExtension([{ type: isAddress ? "ip" : "dns", value: subject }]),
+      ],
+    },
+    webcrypto,
+  );
+  return {
+    crt: pemOf("CERTIFICATE", Buffer.from(certificate.rawData)),
+    key: pemOf("PRIVATE KEY", KeyObject.from(keys.privateKey).export({ type: "pkcs8", format: "der" })),
+  };
+}

@@ -1,0 +1,87 @@
+/**
+ * Where every test file runs: nothing that a test prints, fails with or is called holds a secret. What does is replaced, so that Jest does not
+ * print it either, and the test fails. What is printed between tests and after the last fails its file.
+ */
+import { format, inspect } from "node:util";
+import { type Context, runInContext } from "node:vm";
+import type { EnvironmentContext, JestEnvironmentConfig } from "@jest/environment";
+import type { Circus } from "@jest/types";
+import NodeEnvironment from "jest-environment-node";
+import { secretIn } from "./secret-text";
+
+/** For test/support/setup/once-a-worker.ts: this module stays loaded while the worker runs one file of tests after the other. */
+const KEPT_TEXTS = new Map<string, string>();
+
+/**
+ * Jest's global object is a proxy, so each use of a global is a slow call. Constants that shadow the globals avoid it.
+ * Date and the timers are omitted, because fake timers must be able to replace them.
+ */
+const BUILT_INS =
+  "Array, BigInt, Boolean, Error, JSON, Map, Math, Number, Object, Promise, Proxy, Reflect, RegExp, Set, String, Uint8Array, WeakMap, WeakSet";
+
+const METHODS = ["debug", "error", "info", "log", "warn"] as const;
+const STREAMS = [process.stdout, process.stderr] as const;
+
+export default class SecretScanEnvironment extends NodeEnvironment {
+  private printed: string[] = [];
+  private readonly restore: (() => void)[] = [];
+
+  constructor(config: JestEnvironmentConfig, context: EnvironmentContext) {
+    super(config, context);
+    this.global["keptTexts"] = KEPT_TEXTS;
+    runInContext(`const { ${BUILT_INS} } = this;`, this.getVmContext() as Context);
+    for (const method of METHODS) {
+      const print = context.console[method].bind(context.console);
+      context.console[method] = (...args: unknown[]) => {
+        this.printed.push(format(...args));
+        print(...args);
+      };
+    }
+    for (const stream of STREAMS) {
+      const write = stream.write;
+      stream.write = ((chunk: string | Uint8Array, ...rest: []) => {
+        this.printed.push(typeof chunk === "string" ? chunk : Buffer.from(chunk).toString("latin1"));
+        return write.call(stream, chunk, ...rest);
+      }) as typeof stream.write;
+      this.restore.push(() => {
+        stream.write = write;
+      });
+    }
+  }
+
+  readonly handleTestEvent = (event: Circus.Event): void => {
+    if (event.name === "start_describe_definition") this.named(event.blockName);
+    if (event.name === "add_test") this.named(event.testName);
+    if (event.name !== "test_done") return;
+    const { test } = event;
+    const printed = this.takePrinted();
+    const held = test.errors.map((error) => secretIn(textOf(error))).find((kind) => kind !== undefined);
+    if (held !== undefined)
+      test.errors = [new Error(`the test failed with a message that holds ${held}: it is not shown`)];
+    if (printed !== undefined) test.errors.push(new Error(`the test printed ${printed}`));
+  };
+
+  override async teardown(): Promise<void> {
+    for (const restore of this.restore) restore();
+    const printed = this.takePrinted();
+    await super.teardown();
+    if (printed !== undefined) throw new Error(`between its tests or after them, the file printed ${printed}`);
+  }
+
+  private takePrinted(): string | undefined {
+    const texts = this.printed;
+    this.printed = [];
+    return texts.map(secretIn).find((kind) => kind !== undefined);
+  }
+
+  /** Before the test is there at all, so that no reporter gets to know the name. */
+  private named(name: string): void {
+    const kind = secretIn(name);
+    if (kind !== undefined) throw new Error(`a test or a group of them has ${kind} in its name`);
+  }
+}
+
+/** All that a reporter may show of what was thrown: jest-circus keeps it in several shapes, causes included. */
+function textOf(error: unknown): string {
+  return inspect(error, { depth: 6, maxStringLength: null, maxArrayLength: null });
+}
