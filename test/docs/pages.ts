@@ -8,7 +8,14 @@ export const DOCS: readonly string[] = readdirSync(join(ROOT, "docs"), { recursi
   .map((name) => `docs/${name}`)
   .sort();
 
-export const PAGES: readonly string[] = ["README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", ...DOCS];
+export const PAGES: readonly string[] = [
+  "README.md",
+  "CHANGELOG.md",
+  "CONTRIBUTING.md",
+  "SECURITY.md",
+  "dev/bench/README.md",
+  ...DOCS,
+];
 
 const BLOCK = /^( *)```(\w*)\n(.*?)^ *```/gms;
 
