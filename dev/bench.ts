@@ -155,7 +155,7 @@ function report(runs: number, measured: readonly (readonly [Subject, readonly Ru
 }
 
 function machineConfigReport(times: MachineConfigTimes | undefined): string {
-  if (times === undefined) return "\nMachine configurations: talosctl is not built; npm run judge builds it.\n";
+  if (times === undefined) return "\nMachine configurations: talosctl is not built; npm run test:talos builds it.\n";
   const rows = Object.entries(times).map(([who, values]) => {
     const { min, median, max } = spreadOf(values);
     return [who === "ours" ? "one configuration" : "one talosctl gen config process", ...[min, median, max].map(short)];

@@ -15,17 +15,43 @@ const RUN_IN_PULUMI = ["cluster-access", "charts"];
 /** Commands that run tests: Jest's configuration, and the real programs that dev/tools/build.mjs must build first. */
 const SUITES = {
   test: { programs: [], config: "jest.config.js" },
-  commands: { programs: [], config: "test/support/jest/commands.config.js" },
-  environments: { programs: [], config: "test/support/jest/environments.config.js" },
-  judge: {
+  "test:commands": {
+    alias: "commands",
+    programs: [],
+    config: "test/support/jest/commands.config.js",
+  },
+  "test:environments": {
+    alias: "environments",
+    programs: [],
+    config: "test/support/jest/environments.config.js",
+  },
+  "test:talos": {
+    alias: "judge",
     programs: ["judge-1.13", "judge-1.14", "talosctl", "cilium-policy", "kubelet-config"],
     config: "test/support/jest/talos.config.js",
   },
-  engine: { programs: ["pulumi", "engine-judge"], config: "test/support/jest/engine.config.js" },
-  providers: { programs: ["pulumi"], config: "test/support/jest/providers.config.js" },
-  review: { programs: ["helm"], config: "test/support/jest/review.config.js" },
-  "package-test": { programs: ["pulumi"], config: "test/support/jest/package.config.js" },
-  "lab-test": {
+  "test:engine": {
+    alias: "engine",
+    programs: ["pulumi", "engine-judge"],
+    config: "test/support/jest/engine.config.js",
+  },
+  "test:providers": {
+    alias: "providers",
+    programs: ["pulumi"],
+    config: "test/support/jest/providers.config.js",
+  },
+  "test:charts": {
+    alias: "review",
+    programs: ["helm"],
+    config: "test/support/jest/review.config.js",
+  },
+  "test:package": {
+    alias: "package-test",
+    programs: ["pulumi"],
+    config: "test/support/jest/package.config.js",
+  },
+  "test:lab": {
+    alias: "lab-test",
     programs: ["lab", "talosctl", ...(process.env.PALISADE_LAB_PRIVILEGED === "1" ? ["add-ons", "helm"] : [])],
     config: "test/support/jest/lab.config.js",
   },
@@ -60,7 +86,7 @@ function lockfile() {
 /** Node's arguments for each process of a suite. They run in turn until one fails. Undefined for other commands, and for --help. */
 export function suite(name, rest) {
   if (rest.includes("--help") || rest.includes("-h")) return undefined;
-  const { programs, config } = SUITES[name] ?? {};
+  const { programs, config } = SUITES[name] ?? Object.values(SUITES).find(({ alias }) => alias === name) ?? {};
   if (config === undefined) return undefined;
   const jest = join(ROOT, "node_modules", "jest", "bin", "jest.js");
   return [

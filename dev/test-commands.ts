@@ -34,7 +34,8 @@ Exit codes:
     );
 
   program
-    .command("environments")
+    .command("test:environments")
+    .alias("environments")
     .description("test policies on whole environments: every change that a policy must reject")
     .argument("[pattern...]", "part of a suite's path")
     .addHelpText(
@@ -44,13 +45,14 @@ Records the program for both environments and for generated configurations.
 Takes minutes, and needs no other program.
 
 Examples:
-  npm run environments
-  npm run environments -- mutations -t "etcd"
+  npm run test:environments
+  npm run test:environments -- mutations -t "etcd"
 ${SUITE_HELP}`,
     );
 
   program
-    .command("commands")
+    .command("test:commands")
+    .alias("commands")
     .description("test what only a command's own process shows: signals, pipes, full disks")
     .argument("[pattern...]", "part of a suite's path")
     .addHelpText(
@@ -59,13 +61,14 @@ ${SUITE_HELP}`,
 Starts each command as npm does. Takes minutes, and needs no other program.
 
 Examples:
-  npm run commands
-  npm run commands -- preview
+  npm run test:commands
+  npm run test:commands -- preview
 ${SUITE_HELP}`,
     );
 
   program
-    .command("judge")
+    .command("test:talos")
+    .alias("judge")
     .description("check Palisade's machine configurations with Talos' own programs")
     .argument("[pattern...]", "part of a suite's path under test/e2e/talos")
     .addHelpText(
@@ -75,9 +78,9 @@ Builds Talos' loader, validator and talosctl from the modules in dev/tools/
 into .palisade/tools/. That needs Go, and takes minutes the first time.
 
 Examples:
-  npm run judge
-  npm run judge -- guide
-  npm run judge -- bundles operations -t "1.14"
+  npm run test:talos
+  npm run test:talos -- guide
+  npm run test:talos -- bundles operations -t "1.14"
 
 Other options are Jest's: node_modules/.bin/jest --help
 
@@ -88,7 +91,8 @@ Exit codes:
     );
 
   program
-    .command("engine")
+    .command("test:engine")
+    .alias("engine")
     .description("compare the program and the policies on the real Pulumi engine with the offline preview")
     .argument("[pattern...]", "part of a suite's path under test/e2e/engine")
     .addHelpText(
@@ -99,9 +103,9 @@ in dev/tools/. That needs Go, and takes 5 minutes the first
 time. The providers are simulated: no account, login or network is needed.
 
 Examples:
-  npm run engine
-  npm run engine -- parity
-  npm run engine -- interruption order
+  npm run test:engine
+  npm run test:engine -- parity
+  npm run test:engine -- interruption order
 
 Other options are Jest's: node_modules/.bin/jest --help
 
@@ -112,7 +116,8 @@ Exit codes:
     );
 
   program
-    .command("providers")
+    .command("test:providers")
+    .alias("providers")
     .description("run the program and the policies with real providers")
     .argument("[pattern...]", "part of a suite's path under test/e2e/providers")
     .addHelpText(
@@ -124,8 +129,8 @@ dev/tools/ and conda-forge, which needs micromamba. It needs Go, and Python
 first-up runs Cilium, and needs root and an opt-in: see CONTRIBUTING.md.
 
 Examples:
-  npm run providers
-  npm run providers -- preview tls
+  npm run test:providers
+  npm run test:providers -- preview tls
 
 Other options are Jest's: node_modules/.bin/jest --help
 
@@ -136,7 +141,8 @@ Exit codes:
     );
 
   program
-    .command("review")
+    .command("test:charts")
+    .alias("review")
     .description("show what the add-ons' charts install, and compare it with the reviewed table")
     .addHelpText(
       "after",
@@ -146,8 +152,8 @@ pinned module in dev/tools/. That needs Go, and takes minutes
 the first time. Gets the charts that are missing (npm run charts).
 
 Examples:
-  npm run review
-  PALISADE_CHARTS=../charts npm run review    unpacked charts, each by its name
+  npm run test:charts
+  PALISADE_CHARTS=../charts npm run test:charts    unpacked charts, by name
 
 Exit codes:
   0  they install what was reviewed
@@ -156,7 +162,8 @@ Exit codes:
     );
 
   program
-    .command("package-test")
+    .command("test:package")
+    .alias("package-test")
     .description("install the package in empty folders and use it there")
     .argument("[pattern...]", "part of a suite's path under test/e2e/package")
     .addHelpText(
@@ -164,12 +171,12 @@ Exit codes:
       `
 Packs this working tree, installs it from the tarball and from git (the last
 commit), and runs init, preview, gate, policy and pulumi preview there. Builds
-the Pulumi CLI as npm run engine does; needs the npm registry. Also runs
+the Pulumi CLI as npm run test:engine does; needs the npm registry. Also runs
 bootstrap, doctor and up on moto, which needs Python 3.11.
 
 Examples:
-  npm run package-test
-  npm run package-test -- -t tarball
+  npm run test:package
+  npm run test:package -- -t tarball
 
 Other options are Jest's: node_modules/.bin/jest --help
 
@@ -180,7 +187,8 @@ Exit codes:
     );
 
   program
-    .command("lab-test")
+    .command("test:lab")
+    .alias("lab-test")
     .description("test configurations and the function reconcile with real Talos nodes")
     .argument("[pattern...]", "part of a suite's path under test/e2e/lab")
     .addHelpText(
@@ -193,9 +201,9 @@ The suite add-ons runs real Cilium, on nodes whose root is root on this machine.
 It runs only with PALISADE_LAB_PRIVILEGED=1; use a disposable machine.
 
 Examples:
-  npm run lab-test
-  npm run lab-test -- api-server
-  npm run lab-test -- reconcile
+  npm run test:lab
+  npm run test:lab -- api-server
+  npm run test:lab -- reconcile
 
 Other options are Jest's: node_modules/.bin/jest --help
 

@@ -30,7 +30,7 @@ export interface EngineTimes {
   readonly rehearsal: readonly number[];
 }
 
-/** Undefined if the CLI isn't built (npm run engine builds it). */
+/** Undefined if the CLI isn't built (npm run test:engine builds it). */
 export async function engineTimes(runs: number): Promise<EngineTimes | undefined> {
   if (!existsSync(join(ROOT, ".palisade", "tools", "pulumi"))) return undefined;
   const pulumi = await findPulumi("tools");
@@ -82,7 +82,7 @@ function usageOf(line: string): { readonly own: number; readonly processor: numb
 }
 
 export function engineReport(times: EngineTimes | undefined): string {
-  if (times === undefined) return "\nEngine: the Pulumi CLI is not built; npm run engine builds it.\n";
+  if (times === undefined) return "\nEngine: the Pulumi CLI is not built; npm run test:engine builds it.\n";
   const rows = times.previews.flatMap(({ environment, offline, engine, own, processor }) => [
     [`${environment}, offline, whole process`, offline] as const,
     [`${environment}, the engine's preview`, engine] as const,

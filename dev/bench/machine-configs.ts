@@ -21,7 +21,7 @@ export interface MachineConfigTimes {
   readonly talosctl: readonly number[];
 }
 
-/** Undefined if talosctl isn't built (npm run judge builds it). */
+/** Undefined if talosctl isn't built (npm run test:talos builds it). */
 export async function machineConfigTimes(runs: number): Promise<MachineConfigTimes | undefined> {
   if (!existsSync(TALOSCTL)) return undefined;
   const bundle = await newBundle(new Date());
@@ -66,6 +66,6 @@ async function talosctlRun(secrets: string): Promise<number> {
     child.on("error", reject);
     child.on("close", resolve);
   });
-  if (code !== 0) throw new ExpectedError(`talosctl gen config: must exit with 0, got ${code}; run npm run judge`);
+  if (code !== 0) throw new ExpectedError(`talosctl gen config: must exit with 0, got ${code}; run npm run test:talos`);
   return performance.now() - start;
 }

@@ -18,7 +18,7 @@ interface Traffic {
 
 export async function reportStateTraffic(): Promise<string> {
   if (!existsSync(join(ROOT, ".palisade", "tools", "pulumi"))) {
-    return "\nState: the Pulumi CLI is not built; npm run engine builds it.\n";
+    return "\nState: the Pulumi CLI is not built; npm run test:engine builds it.\n";
   }
   progress("the first up of the minimal example, with and without gzip ...");
   const [plain, packed] = await Promise.all([measure({ PULUMI_DIY_BACKEND_GZIP: "false" }), measure({})]);

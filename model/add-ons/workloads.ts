@@ -1,6 +1,6 @@
 /**
  * The Deployments and DaemonSets of the add-ons. Most exist only inside charts, which a preview doesn't render:
- * `npm run review` compares this table with them.
+ * `npm run test:charts` compares this table with them.
  */
 
 export interface Requests {

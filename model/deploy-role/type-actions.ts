@@ -1,6 +1,6 @@
 /**
  * IAM actions for each resource type: what the AWS provider calls to create, read, change and delete one, and what AWS
- * requires of the caller besides. `npm run providers` evaluates the provider's real requests. The actions in
+ * requires of the caller besides. `npm run test:providers` evaluates the provider's real requests. The actions in
  * test/golden/unrecorded-actions.txt come only from its source and AWS' documentation.
  */
 import { RESOURCE_TYPES, type TypeRow } from "./resource-types";

@@ -1,5 +1,5 @@
 /**
- * Generated from k8s.io/api by `UPDATE_GOLDEN=1 npm run judge -- stored-objects`. Below each message are its fields:
+ * Generated from k8s.io/api by `UPDATE_GOLDEN=1 npm run test:talos -- stored-objects`. Below each message are its fields:
  * number, name in JSON (- if inlined), shape and type. JSON omits the zero value of a plain field, but not of a kept one.
  */
 export const FIELDS: string = `apps.v1.DaemonSet

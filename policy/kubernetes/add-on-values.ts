@@ -7,7 +7,7 @@ import { findReviewedChart } from "./reviewed-charts";
 
 type Path = readonly string[];
 
-/** Keys that change nothing that a policy checks. `npm run review` renders each of them, and compares the findings. */
+/** Keys that change nothing that a policy checks. `npm run test:charts` renders each of them, and compares the findings. */
 export const TUNING_VALUES: Readonly<Record<string, readonly string[]>> = {
   cilium: ["resources", "envoy.resources", "operator.resources", "operator.replicas", "debug.enabled"],
   "aws-cloud-controller-manager": ["resources"],

@@ -1,4 +1,4 @@
-/** What the add-ons' charts install, which is not in the stack. `npm run review` compares these tables with the charts. */
+/** What the add-ons' charts install, which is not in the stack. `npm run test:charts` compares these tables with the charts. */
 
 import type { ResourceView } from "../stack/stack";
 import { at } from "../stack/value";

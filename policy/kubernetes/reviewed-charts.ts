@@ -1,7 +1,7 @@
 import type { ResourceView } from "../stack/stack";
 
 /**
- * SHA-256 of the archives of Palisade's own charts, by name. Their objects are not in the stack: `npm run review` renders them with the values of the add-ons and
+ * SHA-256 of the archives of Palisade's own charts, by name. Their objects are not in the stack: `npm run test:charts` renders them with the values of the add-ons and
  * judges what comes out.
  */
 export const REVIEWED_CHARTS: Readonly<Record<string, string>> = {

@@ -16,7 +16,8 @@ type Options = Readonly<Record<string, readonly string[]>>;
 const PRINT_OPTIONS = `
   const list = (command, above = []) => command.commands.flatMap((below) => {
     const name = [...above, below.name()];
-    return [[name.join(" "), below.options.flatMap(({ short, long }) => [short, long])], ...list(below, name)];
+    const options = below.options.flatMap(({ short, long }) => [short, long]);
+    return [...[name.join(" "), ...below.aliases()].map((one) => [one, options]), ...list(below, name)];
   });
   const programs = [require("./cli/commands").commands(), require("./dev/commands").allCommands()];
   require("./cli/commands/init/commands").initCommands(programs[0]);
@@ -35,7 +36,7 @@ const { scripts, version } = JSON.parse(readPage("package.json")) as {
 };
 
 const PASSED_TO_PULUMI = ["up --refresh", "up --replace", "up --diff", "up --target"];
-const PASSES_OPTIONS_TO_JEST = ["test", "judge", "engine"];
+const PASSES_OPTIONS_TO_JEST = /^(?:test(?!:lifecycle|:drill)|judge|engine)/;
 const KEYS = keyRows(configSchema).map(({ path }) => path.replaceAll("[]", ""));
 
 /** The commands and options in `calls` that don't exist. Each call has a command's name and its arguments. */
@@ -44,7 +45,7 @@ function findUnknown(calls: Iterable<RegExpExecArray>, known: Options): readonly
     const words = rest.split(/\s+/).map((word) => word.replace(/=.*|[,.:]$/, ""));
     const command = [`${name} ${words.find((word) => /^\w/.test(word))}`, name].find((one) => one in known);
     if (command === undefined) return [name];
-    if (PASSES_OPTIONS_TO_JEST.includes(command)) return [];
+    if (PASSES_OPTIONS_TO_JEST.test(command)) return [];
     return words
       .filter((word) => /^--?[a-z]/.test(word) && word !== "--help" && known[command]?.includes(word) !== true)
       .map((option) => `${command} ${option}`)
@@ -77,7 +78,7 @@ describe.each(PAGES)("%s", (page) => {
   });
 
   it("names npm scripts and options that exist", () => {
-    const calls = [...text.matchAll(/npm run (?:--silent )?([a-z][a-z-]*)(.*?)(?= \| | #|[`;&)]|$)/gm)];
+    const calls = [...text.matchAll(/npm run (?:--silent )?([a-z][a-z-]*(?::[a-z]+)?)(.*?)(?= \| | #|[`;&)]|$)/gm)];
     expect(calls.map(([, name = ""]) => name).filter((name) => !(name in scripts))).toEqual([]);
     expect(findUnknown(calls, CHECKOUT)).toEqual([]);
   });

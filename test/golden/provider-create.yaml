@@ -1,4 +1,4 @@
-# Written by UPDATE_GOLDEN=1 npm run providers -- create
+# Written by UPDATE_GOLDEN=1 npm run test:providers -- create
 aws:autoscaling/group:Group:
   availabilityZoneDistribution: {}
   capacityRebalance: false

@@ -1,4 +1,4 @@
-# Written by UPDATE_GOLDEN=1 npm run providers -- preview
+# Written by UPDATE_GOLDEN=1 npm run test:providers -- preview
 aws:autoscaling/group:Group:
   arn: (unknown)
   availabilityZoneDistribution: (unknown)

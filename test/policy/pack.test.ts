@@ -62,7 +62,7 @@ function told(state: State, rules: readonly Rule[] = RULES): readonly string[] {
 const MANDATORY = new Set([proto.EnforcementLevel.MANDATORY]);
 const of = (level: Rule["level"]) => RULES.filter((rule) => rule.level === level);
 
-// npm run engine compares both environments, and every change that a rule refuses, with the real engine.
+// npm run test:engine compares both environments, and every change that a rule refuses, with the real engine.
 describe("staging", () => {
   let state: State;
   beforeAll(async () => {

@@ -1,6 +1,6 @@
 /**
  * URNs of both environments as files. A URN that is gone is a resource that Pulumi deletes, and one of another name makes again: no refactoring may do that to a
- * running environment by accident. `UPDATE_GOLDEN=1 npm run environments -- urns` adds new ones; one that is gone needs an alias, or a line with its reason in gone.txt.
+ * running environment by accident. `UPDATE_GOLDEN=1 npm run test:environments -- urns` adds new ones; one that is gone needs an alias, or a line with its reason in gone.txt.
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -41,7 +41,7 @@ describe.each(ENVIRONMENTS)("the URNs of %s", (environment: EnvironmentName) => 
     writeFileSync(join(FOLDER, file), `${[...all].sort().join("\n")}\n`);
   });
 
-  it("are all in the list (UPDATE_GOLDEN=1 npm run environments -- urns adds them)", () => {
+  it("are all in the list (UPDATE_GOLDEN=1 npm run test:environments -- urns adds them)", () => {
     const listed = new Set(linesOf(file));
     expect(listed.size).toBeGreaterThan(300);
     expect(resources.map(({ urn }) => urn).filter((urn) => !listed.has(urn))).toEqual([]);

@@ -1,7 +1,7 @@
 /**
  * The AWS resource types that hold data, and the inputs whose change can delete it. `region` replaces each of them.
  *
- * `npm run providers -- change-tables` plans a change of every input outside `atRisk` with the real provider. `atRisk`
+ * `npm run test:providers -- change-tables` plans a change of every input outside `atRisk` with the real provider. `atRisk`
  * has the inputs for which that provider replaces the resource only for some values (its calls of `ForceNew` in
  * `CustomizeDiff`), those that it doesn't plan yet, and those that delete data in place. The gate evaluates retention
  * periods and deletion protection by their names.

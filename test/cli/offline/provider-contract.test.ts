@@ -1,4 +1,4 @@
-/** The mocks echo inputs. These tests hold them to what real providers returned in `npm run providers`. */
+/** The mocks echo inputs. These tests hold them to what real providers returned in `npm run test:providers`. */
 import { judge } from "../../../cli/evaluate/judge";
 import { RULES } from "../../../policy/catalogue";
 import { COMPUTED, readBehavior, replayBehavior } from "../../e2e/providers/provider-behavior";

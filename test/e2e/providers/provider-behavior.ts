@@ -36,7 +36,7 @@ export function readBehavior(phase: Phase): Behavior {
 export function compareWithRecording(phase: Phase, resources: readonly Resource[]): readonly string[] {
   const observed = observeBehavior(phase, resources);
   if (process.env["UPDATE_GOLDEN"] === "1" && process.env["CI"] === undefined) {
-    const header = `# Written by UPDATE_GOLDEN=1 npm run providers -- ${phase}\n`;
+    const header = `# Written by UPDATE_GOLDEN=1 npm run test:providers -- ${phase}\n`;
     writeFileSync(locate(phase), header + stringify(observed, { sortMapEntries: true, aliasDuplicateObjects: false }));
   }
   const recorded = readBehavior(phase);

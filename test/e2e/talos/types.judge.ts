@@ -1,4 +1,4 @@
-/** The tables in config/talos are Talos' own Go types. `UPDATE_GOLDEN=1 npm run judge -- types` writes them. */
+/** The tables in config/talos are Talos' own Go types. `UPDATE_GOLDEN=1 npm run test:talos -- types` writes them. */
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { ask, CONTRACTS, type Contract } from "./judge";

@@ -3,14 +3,14 @@ import { join } from "node:path";
 import { ROOT } from "../../../cli/lib/root";
 
 const SCRIPTS = {
-  command: "commands",
-  engine: "engine",
-  environment: "environments",
-  judge: "judge",
-  lab: "lab-test",
-  package: "package-test",
-  providers: "providers",
-  review: "review",
+  command: "test:commands",
+  engine: "test:engine",
+  environment: "test:environments",
+  judge: "test:talos",
+  lab: "test:lab",
+  package: "test:package",
+  providers: "test:providers",
+  review: "test:charts",
 };
 const ci = ["run", "long"].map((name) => readFileSync(join(ROOT, ".ci", name), "utf8")).join("\n");
 

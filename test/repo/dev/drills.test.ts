@@ -7,7 +7,7 @@ import { findCommand } from "../../rigs/drills/runbook";
 const read = (path: string) => readFileSync(join(ROOT, path), "utf8");
 
 it.each(DRILLS)("%s runs in CI, is documented, and finds its runbook's commands", (name) => {
-  expect(read(".ci/long")).toContain(`drill --silent -- ${name}`);
+  expect(read(".ci/long")).toContain(`test:drill --silent -- ${name}`);
   expect(read("docs/runbooks/README.md")).toContain(`| \`${name}\``);
   const calls = read(`test/rigs/drills/scenarios/${name}.ts`).matchAll(/follow\("([^"]+)", \[?"([^"]+)"/g);
   for (const [, runbook = "", text = ""] of calls) expect(() => findCommand(runbook, text)).not.toThrow();

@@ -1,4 +1,4 @@
-/** `npm run judge` without the means to build its programs. */
+/** `npm run test:talos` without the means to build its programs. */
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { ROOT } from "../../../cli/lib/root";

@@ -1,4 +1,4 @@
-/** `npm run drill`: arguments and help. */
+/** `npm run test:drill`: arguments and help. */
 import { readdirSync } from "node:fs";
 import { basename, join } from "node:path";
 import { Argument, type Command } from "commander";
@@ -9,7 +9,8 @@ export const DRILLS = readdirSync(FOLDER).map((file) => basename(file, ".ts"));
 
 export function drillCommand(program: Command): void {
   program
-    .command("drill")
+    .command("test:drill")
+    .alias("drill")
     .description("practice an incident on real Talos nodes, while a client writes")
     .addArgument(new Argument("<drill>", "what happens").choices(DRILLS))
     .addHelpText(
@@ -20,8 +21,8 @@ Needs what the lab needs (npm run lab -- --help), and Python for moto, which
 emulates AWS.
 
 Examples:
-  npm run drill -- lost-node
-  npm run drill -- lost-quorum
+  npm run test:drill -- lost-node
+  npm run test:drill -- lost-quorum
 
 Exit codes:
   0  the cluster is back, with every write that it must have

@@ -1,4 +1,4 @@
-/** `npm run rehearse`: arguments, options and help. */
+/** `npm run test:lifecycle`: arguments, options and help. */
 import type { Command } from "commander";
 import { CONFIG, type ConfigOption, OPTIONAL_ENVIRONMENT, selectionOf } from "../../../cli/lib/options";
 
@@ -11,7 +11,8 @@ interface Options extends ConfigOption {
 
 export function rehearseCommand(program: Command): void {
   program
-    .command("rehearse")
+    .command("test:lifecycle")
+    .alias("rehearse")
     .description("take an environment through its life on the real Pulumi engine, without a cloud account")
     .argument(...OPTIONAL_ENVIRONMENT)
     .option(...CONFIG)
@@ -40,10 +41,10 @@ module (5 minutes, once; needs Go). With --download it is the same version from
 get.pulumi.com, which nothing here can check.
 
 Examples:
-  npm run rehearse
-  npm run rehearse -- prod --keep
-  npm run rehearse -- staging --nodes
-  npm run rehearse -- staging --config /path/to/changed.yaml
+  npm run test:lifecycle
+  npm run test:lifecycle -- prod --keep
+  npm run test:lifecycle -- staging --nodes
+  npm run test:lifecycle -- staging --config /path/to/changed.yaml
 
 Files: with --keep, .palisade/rehearsals/<environment>/
 

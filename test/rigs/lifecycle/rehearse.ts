@@ -1,4 +1,4 @@
-/** `npm run rehearse`: an environment on the real engine, step by step. */
+/** `npm run test:lifecycle`: an environment on the real engine, step by step. */
 import { relative } from "node:path";
 import { compilePolicyPack } from "../../../cli/commands/policy/policy-pack";
 import { type EnvironmentSelection, loadEnvironment } from "../../../cli/lib/environment";

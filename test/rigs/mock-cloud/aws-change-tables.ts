@@ -2,7 +2,7 @@
  * Says for each input of an AWS resource whether a change replaces the resource or updates it in place. Where that
  * depends on the value, `SOMETIMES` in `aws-changes.ts` decides.
  *
- * `npm run providers -- change-tables` compares these tables with the plans of the real provider.
+ * `npm run test:providers -- change-tables` compares these tables with the plans of the real provider.
  */
 
 /** Inputs whose change replaces the resource. A dot leads into an object, or into each item of a list. An entry covers everything below it. */

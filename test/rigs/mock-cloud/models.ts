@@ -27,6 +27,6 @@ export function readPackageVersion(name: string): string {
 export function cloudFolder(): string {
   const folder = process.env[CLOUD_FOLDER] ?? "";
   if (folder === "")
-    throw new Error(`${CLOUD_FOLDER} is not set to a folder; start the stand-ins with npm run rehearse`);
+    throw new Error(`${CLOUD_FOLDER} is not set to a folder; start the stand-ins with npm run test:lifecycle`);
   return folder;
 }

@@ -1,4 +1,4 @@
-/** `npm run lab`: what it refuses before it starts anything. npm run lab-test checks the lab itself. */
+/** `npm run lab`: what it refuses before it starts anything. npm run test:lab checks the lab itself. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

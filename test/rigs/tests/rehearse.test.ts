@@ -1,4 +1,4 @@
-/** `npm run rehearse`: its help, and what it refuses before it looks for an engine. Run npm run rehearse for the rehearsal itself. */
+/** `npm run test:lifecycle`: its help, and what it refuses before it looks for an engine. Run npm run test:lifecycle for the rehearsal itself. */
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

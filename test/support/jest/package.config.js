@@ -1,4 +1,4 @@
-/** What a team has that installs the package: `*.package.ts`. `npm run package-test` builds the Pulumi CLI first (dev/tools/build.mjs). */
+/** What a team has that installs the package: `*.package.ts`. `npm run test:package` builds the Pulumi CLI first (dev/tools/build.mjs). */
 const base = require("../../../jest.config.js");
 
 module.exports = {

@@ -1,4 +1,4 @@
-/** What the real programs of Talos and Kubernetes say: `*.judge.ts`. `npm run judge` builds them first (dev/tools/build.mjs). */
+/** What the real programs of Talos and Kubernetes say: `*.judge.ts`. `npm run test:talos` builds them first (dev/tools/build.mjs). */
 const base = require("../../../jest.config.js");
 
 module.exports = {

@@ -60,7 +60,7 @@ describe("a provider", () => {
 
   it("does not start without a cloud folder", async () => {
     await expect(start("pulumi-resource-aws", { [CLOUD_FOLDER]: "" })).rejects.toThrow(
-      "is not set to a folder; start the stand-ins with npm run rehearse",
+      "is not set to a folder; start the stand-ins with npm run test:lifecycle",
     );
   });
 });

@@ -1,4 +1,4 @@
-/** Patches for a control plane node with their results. `npm test` checks the results, and `npm run judge` that Talos agrees. */
+/** Patches for a control plane node with their results. `npm test` checks the results, and `npm run test:talos` that Talos agrees. */
 import type { Contract } from "./clusters";
 
 export type MergeCase = {
