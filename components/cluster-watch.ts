@@ -33,6 +33,7 @@ import {
   selectAddOns,
 } from "../model/control-plane/run-start";
 import type { Plan } from "../model/plan";
+import { spellCommand, spellDocs } from "../policy/spelling";
 import type { Turn } from "./control-plane";
 import { refusal } from "./imported-secrets";
 import type { SingleNode } from "./single-node";
@@ -162,7 +163,7 @@ export class ClusterWatch {
         return reconcile;
       },
       (error: Error) => {
-        throw refusal(`${UNCHANGED}: ${error.message} (docs/guides/upgrades.md#if-the-function-fails)`);
+        throw refusal(`${UNCHANGED}: ${error.message} (${spellDocs("docs/guides/upgrades.md#if-the-function-fails")})`);
       },
     );
     return [checked];
@@ -199,7 +200,7 @@ export class ClusterWatch {
     const status = await this.observe(await Promise.all([...controlPlanes, reconcile]));
     if (!isAhead(kubernetes, status)) return reconcile;
     throw refusal(
-      `workers not changed: the API servers run Kubernetes ${status.kubernetes}, and kubelets of v${kubernetes} would be newer. Replace the control plane nodes first, so that they run the new release; see docs/guides/upgrades.md`,
+      `workers not changed: the API servers run Kubernetes ${status.kubernetes}, and kubelets of v${kubernetes} would be newer. Replace the control plane nodes first, so that they run the new release; see ${spellDocs("docs/guides/upgrades.md")}`,
     );
   }
 
@@ -211,7 +212,7 @@ export class ClusterWatch {
     if (pulumi.runtime.isDryRun()) return undefined;
     const isReady = (status: ClusterStatus): boolean => {
       if (this.isUnknown && status.cluster === "none" && status.controlPlanes.every(({ state }) => state === "waiting"))
-        throw refusal(`${NOT_FORMED}: run npx palisade up ${this.plan.environment} again to start one`);
+        throw refusal(`${NOT_FORMED}: run ${spellCommand("up", this.plan.environment)} again to start one`);
       return isRollOver(this.first ?? this.rechecked, status);
     };
     const last = await this.until(isReady, "the cluster", instances.length, [...instances, reconcile]);
@@ -272,7 +273,7 @@ export class ClusterWatch {
       }
       if (now - start >= controlPlanes * LIMIT_MINUTES * MINUTE) {
         throw refusal(
-          `waited ${controlPlanes * LIMIT_MINUTES} minutes for ${what}: ${progressOf(answer)}; run npx palisade up ${this.plan.environment} again to continue from here`,
+          `waited ${controlPlanes * LIMIT_MINUTES} minutes for ${what}: ${progressOf(answer)}; run ${spellCommand("up", this.plan.environment)} again to continue from here`,
         );
       }
       await pulumi.log.info(
@@ -343,7 +344,10 @@ const NOT_FORMED =
 
 function troubleIn(answer: Answer, environment: string): Omit<Trouble, "since"> | undefined {
   if (answer === "no-function")
-    return { about: "function", text: `the function does not exist; run npx palisade up ${environment} --refresh` };
+    return {
+      about: "function",
+      text: `the function does not exist; run ${spellCommand("up", environment, "--refresh")}`,
+    };
   if (!isStatus(answer)) return { about: "function", text: `the function does not answer: ${answer.failure}` };
   const { problem } = answer;
   return problem && { about: `${problem.node} ${problem.step}`, text: problemText(problem) };

@@ -7,6 +7,7 @@ import type { BundleProblem } from "../pki/bundle-problem";
 import { readBundle } from "../pki/bundle-yaml";
 import { parseJoinTokens } from "../pki/join-tokens";
 import { type KeyDigests, listChangedKeys } from "../pki/key-digests";
+import { spellDocs } from "../policy/spelling";
 
 export interface ImportedBundle {
   /** talosctl's secrets.yaml, as plain text or encrypted with age. */
@@ -51,7 +52,7 @@ export function withTalosAuthority(
       const os = readAuthority(given) ?? secrets.certs.os;
       if (running !== undefined && new X509Certificate(os.crt).fingerprint256 !== running) {
         throw refusal(
-          "palisade:talosAuthority: the cluster has another Talos CA than this stack, so no node was changed; after the command revoke, set what revoke --print-authority prints (docs/runbooks/leaked-talosconfig.md)",
+          `palisade:talosAuthority: the cluster has another Talos CA than this stack, so no node was changed; after the command revoke, set what revoke --print-authority prints (${spellDocs("docs/runbooks/leaked-talosconfig.md")})`,
         );
       }
       if (changed.length > 0) {

@@ -13,6 +13,7 @@ import { problemText } from "../model/control-plane/roll";
 import { type NodeReport, nodeReportSchema } from "../model/control-plane/single-node";
 import { defined } from "../model/defined";
 import type { Plan } from "../model/plan";
+import { spellDocs } from "../policy/spelling";
 import { refusal } from "./imported-secrets";
 import { findImage } from "./instance";
 import { configurationDigests } from "./machine-configs";
@@ -100,7 +101,7 @@ export class SingleNode {
     await this.repeat("apply", "the machine configuration was not applied", PATIENCE_MINUTES);
     await this.repeat(
       "inspect",
-      "the control plane node did not come back (docs/guides/upgrades.md#a-single-node)",
+      `the control plane node did not come back (${spellDocs("docs/guides/upgrades.md#a-single-node")})`,
       REBOOT_MINUTES,
       describeWait,
     );

@@ -2,7 +2,7 @@
  * Creates dist/ for the npm package: compiled JavaScript, type declarations for what programs import, and the few files that are read at run time. npm runs this
  * script (`prepare`) before it packs a checkout or a clone from git. npm also runs it when it installs in a checkout, which doesn't need dist/.
  */
-import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -27,6 +27,8 @@ const COPIED = [
   "cli/loader.cjs",
   "policy/suppressions.yaml",
 ];
+/** Tells policy/spelling.ts that it runs in a team's project. */
+const DEFINED = { PALISADE_IS_PACKAGE: "true" };
 
 // npm sets npm_package_resolved when it makes a package. An install runs this script too, but doesn't need dist/.
 if (process.env.npm_lifecycle_event !== "prepare" || process.env.npm_package_resolved !== undefined) makePackage();
@@ -42,17 +44,15 @@ function makePackage() {
     platform: "node",
     format: "cjs",
     target: "node22",
+    define: DEFINED,
     write: false,
   });
-  for (const { path, text } of outputFiles) write(path, asInstalled(text));
+  for (const { path, text } of outputFiles) write(path, text);
   writeDeclarations();
-  for (const path of COPIED) {
-    cpSync(join(ROOT, path), join(DIST, path), { recursive: true });
-    if (path.endsWith(".yaml")) write(join(DIST, path), asInstalled(readFileSync(join(ROOT, path), "utf8")));
-  }
+  for (const path of COPIED) cpSync(join(ROOT, path), join(DIST, path), { recursive: true });
   require("../cli/loader.cjs");
-  const bundle = require("../operations/bundle.ts").functionsBundle();
-  write(join(DIST, "operations", "functions.bundle.js"), asInstalled(bundle));
+  const bundle = require("../operations/bundle.ts").functionsBundle(DEFINED);
+  write(join(DIST, "operations", "functions.bundle.js"), bundle);
 }
 
 function sourcesIn(folder) {
@@ -64,13 +64,6 @@ function sourcesIn(folder) {
 function write(file, text) {
   mkdirSync(dirname(file), { recursive: true });
   writeFileSync(file, text);
-}
-
-/** Help and messages have the commands and paths of a checkout. This changes them to those of a team's project. */
-function asInstalled(code) {
-  return code
-    .replaceAll(/npm run (?:--silent )?([a-z][a-z-]*)(?: --(?= ))?/g, "npx palisade $1")
-    .replaceAll(/(?<![\w/])docs\/(?=guides|runbooks|reference|design)/g, "node_modules/palisade/docs/");
 }
 
 /** For the entry points and what they import. Checking the types too would slow down each install from git. */

@@ -4,6 +4,7 @@ import type { Problem } from "../config/error";
 import type { IgnoreTags } from "../config/read/aws-settings";
 import { render, renderName } from "../config/read/secret-text";
 import type { StackConfig } from "../config/schema/schema";
+import { spellCommand } from "../policy/spelling";
 
 /** Palisade's IAM policies, the cloud controller and the autoscaler find resources by these tags. */
 const OWN_PREFIXES = ["palisade:", "kubernetes.io/cluster/", "kubernetes.io/role/", "k8s.io/cluster-autoscaler/"];
@@ -63,7 +64,7 @@ export function warnOfAwsSettings(config: StackConfig): readonly Problem[] {
       path: `aws:${name}`,
       message:
         "does NOT choose the credentials of the cluster or of cluster.aws, only those of Pulumi's default provider",
-      fix: `remove it, sign in with AWS_PROFILE, and deploy with npx palisade up ${config.environment}, which assumes the role in palisade:account.deployRoleArns`,
+      fix: `remove it, sign in with AWS_PROFILE, and deploy with ${spellCommand("up", config.environment)}, which assumes the role in palisade:account.deployRoleArns`,
     }));
   const others = unused
     .filter((name) => !CREDENTIAL_KEYS.includes(name))

@@ -5,6 +5,7 @@ import { TALOS_IMAGE_OWNER, TALOS_IMAGE_SCHEMATIC } from "../config/schema/contr
 import { listEcrSources } from "../config/schema/ecr";
 import { readContents } from "../config/schema/image-contents";
 import type { StackConfig } from "../config/schema/schema";
+import { spellDocs } from "../policy/spelling";
 import { partitionOf } from "./names";
 
 /** As in AWS' managed policy AmazonEC2ContainerRegistryPullOnly, without its action for pull-through caches. */
@@ -37,7 +38,7 @@ export function warnOfCustomAmis(config: StackConfig): readonly Problem[] {
     {
       path: "palisade:applications.images",
       message: `names ECR, so the AMI of the pool ${pools.map(({ name }) => name).join(", ")} must have the extension siderolabs/ecr-credential-provider, or its kubelet does not start`,
-      fix: "set applications.ecrCredentialProvider to true if it has, or to false to pull with imagePullSecrets (docs/guides/images.md)",
+      fix: `set applications.ecrCredentialProvider to true if it has, or to false to pull with imagePullSecrets (${spellDocs("docs/guides/images.md")})`,
     },
   ];
 }

@@ -4,6 +4,7 @@ import { formatProblem, type Problem } from "../config/error";
 import { OLDEST_KUBERNETES } from "../config/schema/add-ons-schema";
 import { warnOfHostnames } from "../config/schema/namespace-args";
 import type { StackConfig } from "../config/schema/schema";
+import { spellDocs } from "../policy/spelling";
 import { warnOfAddOnValues } from "./add-ons/plan";
 import { warnOfVolumeTags } from "./add-ons/volumes";
 import { warnOfAwsSettings } from "./aws-provider";
@@ -66,7 +67,7 @@ function warnOfOldKubernetes({ kubernetes: { version } }: StackConfig): readonly
       path: "palisade:kubernetes.version",
       message: `is older than the add-ons, which are released for 1.${OLDEST_KUBERNETES} and later`,
       got: JSON.stringify(version),
-      fix: "upgrade by one minor version at a time (docs/guides/upgrades.md)",
+      fix: `upgrade by one minor version at a time (${spellDocs("docs/guides/upgrades.md")})`,
     },
   ];
 }

@@ -1,4 +1,5 @@
 /** Why a call to AWS failed, and what to do next. Every command and Lambda function reports it in these words. */
+import { spellDocs } from "../policy/spelling";
 
 export interface AwsFailure {
   readonly kind: "credentials" | "denied" | "throttled" | "unreachable" | "missing" | "other";
@@ -50,7 +51,7 @@ export function diagnose(action: string, error: unknown): AwsFailure {
   if (DENIED.test(name)) {
     const next = /(?:service|resource) control policy/.test(message)
       ? "a policy of the AWS organization forbids it, so ask the organization's administrators"
-      : "give the caller this permission, or use a role that has it (docs/guides/iam.md)";
+      : `give the caller this permission, or use a role that has it (${spellDocs("docs/guides/iam.md")})`;
     return { kind: "denied", cause: `AWS denied ${action} (${name})`, next };
   }
   if (THROTTLED.test(name)) {

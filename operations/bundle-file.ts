@@ -11,6 +11,7 @@ const PREBUILT = join(__dirname, "functions.bundle.js");
 const CACHE = join(ROOT, "node_modules", ".cache", "palisade-functions");
 /** Everything that a bundle can be made of: our sources, and the installed packages. */
 const SOURCES = ["operations", "model", "pki"] as const;
+const SPELLING = join("policy", "spelling.ts");
 /** Where npm records what it has installed. */
 const INSTALLED = join("node_modules", ".package-lock.json");
 
@@ -41,7 +42,7 @@ function sources(): readonly string[] {
       .sort()
       .map((name) => join(folder, name)),
   );
-  return [...files, ...(existsSync(join(ROOT, INSTALLED)) ? [INSTALLED] : [])].flatMap((file) => [
+  return [...files, SPELLING, ...(existsSync(join(ROOT, INSTALLED)) ? [INSTALLED] : [])].flatMap((file) => [
     file,
     readFileSync(join(ROOT, file), "utf8"),
   ]);

@@ -4,8 +4,8 @@ import { buildSync } from "esbuild";
 
 const ROOT = dirname(__dirname);
 
-/** `index.js` of every function. The same sources give the same bytes on every machine. */
-export function functionsBundle(): string {
+/** `index.js` of every function. The same sources give the same bytes on every machine. `define`: as in esbuild. */
+export function functionsBundle(define: Readonly<Record<string, string>> = {}): string {
   const { outputFiles } = buildSync({
     absWorkingDir: ROOT,
     entryPoints: ["operations/lambda/index.ts"],
@@ -14,6 +14,7 @@ export function functionsBundle(): string {
     target: "node24",
     format: "cjs",
     minify: true,
+    define,
     // Prefer ES modules, whose unused parts can be left out.
     mainFields: ["module", "main"],
     legalComments: "none",

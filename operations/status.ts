@@ -6,6 +6,7 @@ import { listAlarmNames } from "../model/monitoring/alarm-names";
 import { HEALTH_ALARMS, type HealthMetric, REFRESH_RUNBOOK } from "../model/monitoring/health";
 import { listSupportEnds } from "../model/monitoring/support";
 import type { Plan } from "../model/plan";
+import { spellCommand, spellDocs } from "../policy/spelling";
 import { LIMITS } from "./aws-call";
 import { ageOf } from "./backup/source";
 import type { Backup, TestRecord } from "./backup/store";
@@ -65,7 +66,7 @@ export async function listAlarms(plan: Plan): Promise<readonly MetricAlarm[]> {
 }
 
 /** The function of an earlier release rejects the request, and its answer has none of these fields. */
-const OUTDATED = ["the reconcile function has no health check; run npx palisade up"];
+const OUTDATED = [`the reconcile function has no health check; run ${spellCommand("up")}`];
 
 export function describeHealth(health: Partial<Health>, now = new Date()): readonly StatusRow[] {
   const { status, nodes, addOnOutages, metrics = {}, errors = OUTDATED } = health;
@@ -81,7 +82,8 @@ export function describeHealth(health: Partial<Health>, now = new Date()): reado
     ...(status?.extraMembers ?? []).map((name) => `${name} not planned`),
   ];
   const readings = health.readings ?? deriveReadings(nodes, addOnOutages, metrics.EtcdQuotaPercent);
-  const unread = status !== undefined && health.readings === undefined ? "run npx palisade up to add this check" : "";
+  const unread =
+    status !== undefined && health.readings === undefined ? `run ${spellCommand("up")} to add this check` : "";
   const results = {
     "control plane": status && evaluate(voters.length === states.length, states.join(", "), lostNode),
     api:
@@ -124,7 +126,10 @@ async function describeBackups({ backups }: Plan, sources: StatusSources): Promi
   const newest = backups && (await sources.backups()).find(({ isWhole }) => isWhole);
   const limit = (backups?.backup.alarm.overdueHours ?? 0) * 3_600_000;
   const isFresh = newest !== undefined && Date.now() - newest.taken.getTime() < limit;
-  return { name: "backup", ...evaluate(isFresh, newest ? `${ageOf(newest)} old` : "none", "docs/guides/backups.md") };
+  return {
+    name: "backup",
+    ...evaluate(isFresh, newest ? `${ageOf(newest)} old` : "none", spellDocs("docs/guides/backups.md")),
+  };
 }
 
 function describeVersions(
@@ -149,7 +154,10 @@ function describeRestoreTest(record: TestRecord | undefined): StatusRow {
   if (record.state === "started" && minutes < LAMBDA_TIMEOUT_MINUTES) return markUnknown(name, "running");
   const days = Math.floor(minutes / (24 * 60));
   const detail = `${record.state === "started" ? "timed out" : record.state} ${days} d ago`;
-  return { name, ...evaluate(record.state === "passed" && days < RESTORE_TEST_DAYS, detail, "docs/guides/backups.md") };
+  return {
+    name,
+    ...evaluate(record.state === "passed" && days < RESTORE_TEST_DAYS, detail, spellDocs("docs/guides/backups.md")),
+  };
 }
 
 function describeAlarms(plan: Plan, alarms: readonly MetricAlarm[]): StatusRow {
@@ -166,7 +174,7 @@ function describeAlarms(plan: Plan, alarms: readonly MetricAlarm[]): StatusRow {
   }
   if (failed.length === 0 && withoutData.length > 0) return markUnknown("alarms", `no data: ${abridge(withoutData)}`);
   const detail = abridge(failed) || "none firing";
-  return { name: "alarms", ...evaluate(failed.length === 0, detail, "docs/guides/monitoring.md") };
+  return { name: "alarms", ...evaluate(failed.length === 0, detail, spellDocs("docs/guides/monitoring.md")) };
 }
 
 function describeRefreshes(refreshes: readonly Refresh[]): StatusRow {

@@ -63,7 +63,7 @@ export function readParts(text: string): ReadParts | { readonly noBundle: readon
         noBundle: [
           at("the text", {
             message: "has none of the parts of a secrets bundle (cluster, secrets, trustdinfo, certs)",
-            fix: "use what npm run secrets -- new or talosctl gen secrets wrote",
+            fix: "use what Palisade's command secrets new or talosctl gen secrets wrote",
           }),
         ],
       };

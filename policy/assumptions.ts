@@ -2,6 +2,8 @@
  * What policies can't see of a network that others manage. Such a policy still fails for what the stack shows, but it
  * never counts as passed.
  */
+
+import { spellCommand } from "./spelling";
 import { type PolicyFacts, policyFactsOf } from "./stack/environment";
 import type { StackView } from "./stack/stack";
 
@@ -76,6 +78,7 @@ function listForExistingVpc({ id, subnets }: NonNullable<PolicyFacts["existingVp
 /** One sentence for each, without a full stop, with the way to check it. */
 export function describeAssumptions(assumptions: readonly Assumption[]): readonly string[] {
   return assumptions.map(
-    ({ text, checkedBy }) => `${text} (${checkedBy === "doctor" ? "run npx palisade doctor" : "ask the network team"})`,
+    ({ text, checkedBy }) =>
+      `${text} (${checkedBy === "doctor" ? `run ${spellCommand("doctor")}` : "ask the network team"})`,
   );
 }

@@ -5,6 +5,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Rule, RuleFacts } from "./rule";
+import { spellDocs } from "./spelling";
 import { isObject, type Value } from "./stack/value";
 import { NO_SUPPRESSIONS, suppressionRule } from "./suppressions";
 
@@ -77,7 +78,9 @@ export function readLevels(text: string, rules: readonly Rule[]): LevelsOrProble
     const level = LEVELS.find((one) => one === stated);
     const rule = known.get(name);
     if (rule === undefined && name !== "all")
-      problems.push(`${JSON.stringify(name)}: is no policy of the pack; docs/guides/policies.md lists their names`);
+      problems.push(
+        `${JSON.stringify(name)}: is no policy of the pack; ${spellDocs("docs/guides/policies.md")} lists their names`,
+      );
     else if (level === undefined)
       problems.push(`${name}: must be a level, got ${JSON.stringify(given)}; use ${LEVELS.join(", ")}`);
     else policies.set(name, level);

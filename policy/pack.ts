@@ -12,6 +12,7 @@ import { updateDigests, warnOfEarlierDigests } from "./kubernetes/earlier-digest
 import { warnOfReservedHostnames } from "./kubernetes/reserved-hostnames";
 import { changesOf, writeChanges } from "./remediation";
 import { guarded, type Judgement, type Rule, type RuleFacts } from "./rule";
+import { spellCommand } from "./spelling";
 import { viewStack } from "./stack/existing-vpc";
 import { commonType, type ResourceView, type StackView } from "./stack/stack";
 import { mergeStated } from "./stack/stated-values";
@@ -25,7 +26,7 @@ import { NO_SUPPRESSIONS, type Suppressions, suppressionOf, suppressionRule } fr
  */
 type SeenInputs = Map<string, ResourceValidationArgs["props"]>;
 
-const NO_COSTS = "No costs: npx palisade preview estimates them";
+const NO_COSTS = `No costs: ${spellCommand("preview")} estimates them`;
 
 /**
  * `suppressions`: what somebody has accepted is no violation; the file that says so is a policy of its own. `notify` gets

@@ -3,15 +3,15 @@
  * that a valid stack file can fail has a second one here, which names the key.
  */
 import { RULES } from "./catalogue";
+import { spellCommand, spellDocs } from "./spelling";
 import { isFromStackFile } from "./stack/origin";
 
 const SUBSCRIBE = "Set logs.alarmEmails or the secret palisade:alarmWebhook.";
-const BACK_UP = "Set backups.recipients and backups.secretsRecipients (docs/guides/backups.md).";
+const BACK_UP = `Set backups.recipients and backups.secretsRecipients (${spellDocs("docs/guides/backups.md")}).`;
 const VPN = "Set access.clientVpn.samlProviderArn and access.clientVpn.accessGroupId.";
-const NEW_CA = "Replace that CA in palisade:secretsBundle (docs/guides/nodes.md).";
+const NEW_CA = `Replace that CA in palisade:secretsBundle (${spellDocs("docs/guides/nodes.md")}).`;
 
-const PATCH =
-  "Correct the patch in talos.patches, talos.workerPatches, controlPlane.patches or workers[].patches (docs/guides/nodes.md).";
+const PATCH = `Correct the patch in talos.patches, talos.workerPatches, controlPlane.patches or workers[].patches (${spellDocs("docs/guides/nodes.md")}).`;
 
 /** Only a patch makes Palisade's machine configurations fail these. */
 const PATCHED_RULES = `admission-must-keep-its-guards anonymous-requests-must-be-refused audit-log-must-be-kept
@@ -28,8 +28,7 @@ export const STACK_FILE_ADVICE: Readonly<Record<string, string>> = {
   "backups-must-be-copied-to-another-region": "Set account.backupRegions.",
   "certificate-authority-must-have-a-strong-key": NEW_CA,
   "certificates-must-be-watched-daily": SUBSCRIBE,
-  "credentials-must-not-be-in-plain-text":
-    "Keep passwords out of palisade:addOns and patches. For palisade:registryLogins, use a token that can only pull, and add a suppression (docs/guides/images.md).",
+  "credentials-must-not-be-in-plain-text": `Keep passwords out of palisade:addOns and patches. For palisade:registryLogins, use a token that can only pull, and add a suppression (${spellDocs("docs/guides/images.md")}).`,
   "etcd-must-be-saved-on-a-schedule": BACK_UP,
   "host-firewall-must-not-be-passed-by-an-overlay":
     "Set encryption.wireGuard instead of encryption.kubeSpan, with which a worker reaches etcd, kubelets and the Talos API.",
@@ -37,15 +36,14 @@ export const STACK_FILE_ADVICE: Readonly<Record<string, string>> = {
   "load-balancer-must-be-protected": "List two or more zones in account.zones.",
   "log-groups-must-be-kept-long-enough": "Set logs.retentionDays to 365 or more.",
   "reads-of-the-authority-by-others-must-raise-an-alarm": SUBSCRIBE,
-  "releases-must-be-supported":
-    "Raise kubernetes.version by one minor release at a time, and talos.version first if it needs that (docs/guides/upgrades.md).",
+  "releases-must-be-supported": `Raise kubernetes.version by one minor release at a time, and talos.version first if it needs that (${spellDocs("docs/guides/upgrades.md")}).`,
   "resources-must-have-required-tags": "Set the tag in palisade:tags.",
   "restores-must-be-tested-on-a-schedule": "Set both palisade:backups and logs.alarmEmails.",
   "runtime-sensor-must-be-on-every-node": "Remove addOns.falco.enabled, or install Falco or Tetragon yourself.",
   "secrets-bundle-must-be-copied-to-another-region": "Set both palisade:backups and account.backupRegions.",
   "security-events-must-raise-an-alarm": SUBSCRIBE,
   "stateful-resources-must-be-protected-from-deletion": "Remove protection.disposable, which production may not have.",
-  "volume-keys-must-not-follow-from-the-node": "Set encryption.diskKey to tpm, and run npx palisade ami with --pin.",
+  "volume-keys-must-not-follow-from-the-node": `Set encryption.diskKey to tpm, and run ${spellCommand("ami")} with --pin.`,
   "way-in-must-ask-who-comes": VPN,
   "way-in-must-be-narrow": VPN,
 };

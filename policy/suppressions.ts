@@ -9,6 +9,7 @@ import { z } from "zod";
 import { findDeclarationObstacle, findDeclarationProblems } from "./exposure/declared-public";
 import { findEarlierFinding } from "./kubernetes/earlier-chart-findings";
 import { fail, judged, type RuleFacts, type StackRule, stackRule } from "./rule";
+import { spellDocs } from "./spelling";
 import type { StackView } from "./stack/stack";
 import { matchesStars } from "./stack/wildcard";
 
@@ -316,7 +317,7 @@ export function warnOfSuppressions(
   return suppressions.entries.flatMap((entry) => {
     const place = `${SUPPRESSIONS_FILE}:${entry.line}`;
     if (ofCharts.has(entry)) {
-      return `${place}: accepts Helm charts without a digest, so also every later change to them; remove it, and suppress the findings that appear (docs/guides/add-ons.md#accept-by-digest)`;
+      return `${place}: accepts Helm charts without a digest, so also every later change to them; remove it, and suppress the findings that appear (${spellDocs("docs/guides/add-ons.md#accept-by-digest")})`;
     }
     const [obstacle] = findings
       .filter((finding) => listEntries(suppressions, finding).includes(entry))

@@ -8,6 +8,7 @@ import { type Configuration, describePlan, resolveImage } from "../model/change/
 import { type Deployed, type DeployedResource, readDeployed } from "../model/change/deployed";
 import { SKIP_BACKUP } from "../model/change/instance-effects";
 import type { Plan } from "../model/plan";
+import { spellDocs } from "../policy/spelling";
 
 /** Keys for which the state is wrong about the account, as after a repair by hand. Separated by commas. */
 export const ACCEPT_CHANGES = "PALISADE_ACCEPT_CHANGES";
@@ -69,7 +70,7 @@ export async function warnOfOutages({ configuration }: Deployed, plan: Plan): Pr
 export function rejectEmptyState(): readonly string[] {
   if (readAccepted().includes("account.stateBucket")) return [];
   return [
-    "palisade:account.stateBucket: the environment's cluster exists, but the stack's state is empty; restore the value, or copy the state with pulumi stack export and import. If it is lost, see docs/runbooks/lost-region.md",
+    `palisade:account.stateBucket: the environment's cluster exists, but the stack's state is empty; restore the value, or copy the state with pulumi stack export and import. If it is lost, see ${spellDocs("docs/runbooks/lost-region.md")}`,
   ];
 }
 

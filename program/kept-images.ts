@@ -3,6 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { findImage } from "../components/instance";
 import { describeKeptImages, type NodeImages } from "../model/change/kept-images";
 import type { Plan } from "../model/plan";
+import { spellDocs } from "../policy/spelling";
 
 export async function warnOfKeptImages(deployed: NodeImages, plan: Plan, opts: pulumi.InvokeOptions): Promise<void> {
   const { talos } = plan.versions;
@@ -17,6 +18,6 @@ export async function warnOfKeptImages(deployed: NodeImages, plan: Plan, opts: p
   const text = describeKeptImages(deployed, { talos, nodes });
   if (text === undefined) return;
   await pulumi.log.warn(
-    `palisade:talos.version: the change from ${deployed.talos} to ${talos} ${text}; set an AMI of ${talos}, unless it is one (docs/guides/upgrades.md#upgrade-talos-or-kubernetes)`,
+    `palisade:talos.version: the change from ${deployed.talos} to ${talos} ${text}; set an AMI of ${talos}, unless it is one (${spellDocs("docs/guides/upgrades.md#upgrade-talos-or-kubernetes")})`,
   );
 }

@@ -5,6 +5,7 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import * as pulumi from "@pulumi/pulumi";
+import { spellCommand } from "../policy/spelling";
 
 /** Between the CLI and the program are the language host, and perhaps a version manager's wrappers of Node. */
 const MOST_ANCESTORS = 4;
@@ -20,7 +21,7 @@ export async function warnWithoutPolicyPack(environment: string): Promise<void> 
   const commandLine = await findCommandLine();
   if (commandLine === undefined || !deploysWithoutPack(commandLine, process.env)) return;
   await pulumi.log.warn(
-    `No policy is evaluated, because Pulumi was started without --policy-pack. Deploy with npx palisade up ${environment}`,
+    `No policy is evaluated, because Pulumi was started without --policy-pack. Deploy with ${spellCommand("up", environment)}`,
   );
 }
 

@@ -2,6 +2,7 @@
 
 import { Command } from "commander";
 import { defined } from "../../model/defined";
+import { spellCommand, spellDocs, spellPipedCommand } from "../../policy/spelling";
 import { CONFIG, type ConfigOption, ENVIRONMENT, nonEmpty, OPTIONAL_ENVIRONMENT, selectionOf } from "../lib/options";
 import { palisadeVersion } from "../lib/project";
 import { NARROW } from "../lib/terminal";
@@ -53,11 +54,11 @@ export function commands({ engine, addInit }: Extras = {}): Command {
       "after",
       `
 Examples:
-  npm run preview -- prod
-  npm run up -- prod
-  npm run gate -- --help
+  ${spellCommand("preview prod")}
+  ${spellCommand("up prod")}
+  ${spellCommand("gate --help")}
 
-Documentation: docs/guides/getting-started.md
+Documentation: ${spellDocs("docs/guides/getting-started.md")}
 
 Exit codes:
   0  done, or passed
@@ -116,7 +117,7 @@ function imagesCommand(program: Command): void {
     .argument(...OPTIONAL_ENVIRONMENT)
     .option(...CONFIG)
     .option("--json", "print JSON for a mirroring script")
-    .addHelpText("after", "\nExamples:\n  npm run images\n  npm run images -- prod --json")
+    .addHelpText("after", `\nExamples:\n  ${spellCommand("images")}\n  ${spellCommand("images prod --json")}`)
     .action((environment: string, options: ConfigOption & { readonly json?: true }) => {
       const { listImages } = require("./images/images") as typeof import("./images/images");
       process.exitCode = listImages({ ...selectionOf(environment, options), json: options.json === true });
@@ -135,7 +136,7 @@ A deployment downloads missing charts itself. If it has no internet access, run
 this command elsewhere and copy the folder.
 
 Example:
-  npm run charts
+  ${spellCommand("charts")}
 
 Files: .palisade/charts/<name>-<version>-sha256-<digest>.tgz
 
@@ -172,9 +173,9 @@ function machineConfigsCommand(program: Command): void {
       "after",
       `
 Examples:
-  npm run machine-configs -- prod --secrets ../secrets.yaml.age \\
+  ${spellCommand("machine-configs prod --secrets ../secrets.yaml.age")} \\
     --identity ../key.txt --out ../machines
-  npm run machine-configs -- staging --secrets ../secrets.yaml \\
+  ${spellCommand("machine-configs staging --secrets ../secrets.yaml")} \\
     --out /media/usb/staging
 
 Files: <folder>/control-plane-<identity>.yaml and worker-<pool>.yaml, mode 0600.
@@ -216,11 +217,11 @@ function deployRoleCommand(program: Command): void {
       "after",
       `
 Examples:
-  npm run deploy-role -- staging --state-bucket example-pulumi-state \\
+  ${spellCommand("deploy-role staging --state-bucket example-pulumi-state")} \\
     --state-key arn:aws:kms:eu-central-1:111122223333:key/1111... \\
     --config-key arn:aws:kms:eu-central-1:111122223333:key/2222... \\
     --out ../deploy-role
-  npm run --silent deploy-role -- prod ... --json | jq .policies
+  ${spellPipedCommand("deploy-role prod ... --json")} | jq .policies
 
 Files: <folder>/<policy>.json, for aws iam create-policy. If one cannot be
 written, none is.
@@ -247,7 +248,7 @@ function policyCommand(program: Command): void {
   program
     .command("policy")
     .description("prepare the policy pack for pulumi --policy-pack")
-    .addHelpText("after", "\nExample:\n  npm run policy && pulumi preview --policy-pack policy")
+    .addHelpText("after", `\nExample:\n  ${spellCommand("policy")} && pulumi preview --policy-pack policy`)
     .action(() => {
       const { preparePolicyPack } = require("./policy/policy-pack") as typeof import("./policy/policy-pack");
       process.exitCode = preparePolicyPack();

@@ -1,5 +1,6 @@
 /** Turns zod's issues into problems that name the path, what is wrong, the value and a fix. */
 import { z } from "zod";
+import { spellDocs } from "../../policy/spelling";
 import type { Problem } from "../error";
 import type { Fault } from "../schema/key";
 import { optionFor, optionsOf, placeAt, shapeOf, unwrapped } from "./schema-walk";
@@ -75,9 +76,10 @@ export class IssueReader {
       const { doc } = placeAt(this.#root, this.#input, part);
       const limits = doc?.limits === undefined ? "" : ` (${doc.limits.replaceAll("`", "")})`;
       if (doc?.example !== undefined) return `${verb}, for example ${JSON.stringify(doc.example)}${limits}`;
-      if (doc !== undefined) return `${verb}${limits}, docs/reference/configuration.md describes its keys`;
+      if (doc !== undefined)
+        return `${verb}${limits}, ${spellDocs("docs/reference/configuration.md")} describes its keys`;
     }
-    return `${verb}, docs/reference/configuration.md describes it`;
+    return `${verb}, ${spellDocs("docs/reference/configuration.md")} describes it`;
   }
 
   #typeFix(expected: string, value: unknown, path: Path): string {
@@ -133,7 +135,7 @@ export class IssueReader {
       this.#problem(
         path,
         `must be a map with ${forms.join(", or with ")}`,
-        "docs/reference/configuration.md describes both forms",
+        `${spellDocs("docs/reference/configuration.md")} describes both forms`,
       ),
     ];
   }

@@ -1,4 +1,5 @@
 /** Parses a value of the flat configuration map, in which maps and lists are JSON. */
+import { spellDocs } from "../../policy/spelling";
 
 /** Sections have at most six levels. The limit keeps recursive functions from exhausting the stack. */
 export const DEEPEST = 32;
@@ -11,7 +12,7 @@ export interface TextFault {
 
 export const TOO_DEEP = {
   wrong: `is nested deeper than ${DEEPEST} levels`,
-  fix: "docs/reference/configuration.md describes its keys",
+  fix: `${spellDocs("docs/reference/configuration.md")} describes its keys`,
 } as const;
 
 interface Container {

@@ -1,4 +1,6 @@
 /** Checks that machine images are available in the region and fit the nodes. */
+
+import { spellCommand } from "../../policy/spelling";
 import { AMAZON_LINUX_OWNER, TALOS_IMAGE_OWNER } from "../schema/contracts";
 import { listEcrSources } from "../schema/ecr";
 import { ECR_EXTENSION } from "../schema/image-contents";
@@ -97,7 +99,7 @@ export const checkImageContents: Rule = (sections) => {
     const contents = image !== undefined && "contents" in image ? image.contents : undefined;
     if (contents === undefined) return [];
     const pool = place[0] === "workers" ? workers[Number(place[1])] : undefined;
-    const command = `npx palisade ami <environment>${pool === undefined ? "" : ` --pool ${pool.name ?? "<name>"}`} --pin`;
+    const command = `${spellCommand("ami <environment>")}${pool === undefined ? "" : ` --pool ${pool.name ?? "<name>"}`} --pin`;
     const hasWorkers = pool !== undefined || workers.some((one) => one !== undefined && one.image === undefined);
     const differs = (have: string | undefined, need: string | undefined): boolean =>
       have !== undefined && need !== undefined && have !== need;

@@ -1,4 +1,6 @@
 /** Checks that versions match, that instance types have the image's architecture, that control planes survive the loss of a zone, and that pods can run. */
+
+import { spellDocs } from "../../policy/spelling";
 import { OLDEST_KUBERNETES } from "../schema/add-ons-schema";
 import { contractOf } from "../schema/contracts";
 import { architectureOf, isBurstable } from "../schema/instance-type";
@@ -117,7 +119,12 @@ const unavailableZone: Rule = ({ account }) => {
   if (zone === undefined || zones === undefined || zones.includes(undefined)) return [];
   const path = ["account", "unavailableZone"];
   return zones.includes(zone)
-    ? when(zones.length === 1, path, "is the only zone", "remove it, and follow docs/runbooks/lost-region.md")
+    ? when(
+        zones.length === 1,
+        path,
+        "is the only zone",
+        `remove it, and follow ${spellDocs("docs/runbooks/lost-region.md")}`,
+      )
     : when(true, path, "is not in account.zones", `use one of ${zones.join(", ")}`);
 };
 

@@ -1,5 +1,6 @@
 /** Checks the keys of an existing VPC and of central egress, as far as that is possible without AWS. */
 
+import { spellCommand } from "../../policy/spelling";
 import { renderPath } from "../read/secret-text";
 import { type Cidr, contains, overlaps, parseCidr } from "../schema/cidr";
 import { zonesOf } from "../schema/regions";
@@ -158,7 +159,7 @@ const checkTiers: Rule = (sections) => {
   const entries = listEntries(sections);
   if (!hasExistingVpc(sections)) return [];
   if (!("subnets" in network)) {
-    const fix = "list a subnet for each tier and zone; npx palisade init --vpc looks them up";
+    const fix = `list a subnet for each tier and zone; ${spellCommand("init --vpc")} looks them up`;
     return [{ path: LIST, wrong: "is needed with network.vpcId", fix }];
   }
   // An entry that can't be read may be the missing one.

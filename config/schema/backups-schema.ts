@@ -2,6 +2,7 @@
 import { z } from "zod";
 import { AgeError, checkRecipients } from "../../pki/age";
 import { SIGNER } from "../../pki/backup-signature";
+import { spellCommand, spellDocs } from "../../policy/spelling";
 import { checked, type Fault, key } from "./key";
 import { whole } from "./text-schema";
 
@@ -59,14 +60,17 @@ const signers = checked(
         ? undefined
         : {
             wrong: "must be ed25519- and 64 hexadecimal digits",
-            fix: "use the key that npx palisade backups --now prints",
+            fix: `use the key that ${spellCommand("backups --now")} prints`,
           },
     ),
   ),
   ({ length }) =>
     length >= 1 && length <= MOST_SIGNERS
       ? undefined
-      : { wrong: `must name 1 to ${MOST_SIGNERS} keys`, fix: "list the key that npx palisade backups --now prints" },
+      : {
+          wrong: `must name 1 to ${MOST_SIGNERS} keys`,
+          fix: `list the key that ${spellCommand("backups --now")} prints`,
+        },
 );
 
 const SAMPLE_KEY = "arn:aws:kms:eu-north-1:444455556666:key/1234abcd-12ab-34cd-56ef-1234567890ab";
@@ -77,7 +81,7 @@ const secondAccount = z.strictObject({
         ? undefined
         : {
             wrong: "must be the ARN of a KMS key",
-            fix: "use the output KeyArn of the second account's template (docs/guides/backups.md)",
+            fix: `use the output KeyArn of the second account's template (${spellDocs("docs/guides/backups.md")})`,
           },
     ),
     {

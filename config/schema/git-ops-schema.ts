@@ -1,5 +1,6 @@
 /** Git and OCI repositories of application teams, which Flux applies. */
 import { z } from "zod";
+import { spellDocs } from "../../policy/spelling";
 import { objectNameFault } from "../read/object-name";
 import type { Allowed } from "./allow";
 import { checkHostnames } from "./hostnames";
@@ -183,7 +184,7 @@ const repositorySchema = z.strictObject({
   // The entries are checked in config/rules/applications.ts, together with the destinations that they name.
   allow: key(z.record(z.string(), z.custom<Allowed>()).optional(), {
     meaning: "Traffic that the namespace's default deny lets through, by a name for each entry.",
-    limits: "each entry has `from`, `to` and `ports`, as in docs/guides/applications.md",
+    limits: `each entry has \`from\`, \`to\` and \`ports\`, as in ${spellDocs("docs/guides/applications.md")}`,
     absent: "only DNS, and what the repository's own NetworkPolicies allow",
     example: { api: { from: { app: "web" }, to: "kubernetes-api" } },
   }),

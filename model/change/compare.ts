@@ -1,4 +1,6 @@
 /** Compares two configurations of an environment, and returns what deploying the second does to the first. */
+
+import { spellCommand, spellDocs } from "../../policy/spelling";
 import { grouped } from "../grouped";
 import { type Comparison, createComparison } from "./comparison";
 import { type Configuration, GENERATED_KEYS } from "./configuration";
@@ -117,7 +119,7 @@ function compareStores({ before, after, findChange }: Comparison): readonly Effe
     const text = `deletes ${listWords(same.map(({ name }) => name))}`;
     const deletion: Effect = { kind: "data", causes: findChange(key), text, steps };
     if (!same.some(({ isProtected }) => isProtected)) return [deletion];
-    const fix = "first unprotect it in the state (docs/guides/upgrades.md#remove-a-protected-resource)";
+    const fix = `first unprotect it in the state (${spellDocs("docs/guides/upgrades.md#remove-a-protected-resource")})`;
     return [{ kind: "rejected", key, causes: deletion.causes, text: `${text}, which Pulumi protects`, fix }, deletion];
   });
 }
@@ -144,7 +146,7 @@ function compareDeployRole({ before, after, findCauses }: Comparison): readonly 
   if (when === undefined) return [];
   const text =
     when === "first"
-      ? "needs new IAM permissions: an administrator runs npx palisade bootstrap first"
-      : "takes IAM permissions away when an administrator runs npx palisade bootstrap, which belongs after up";
+      ? `needs new IAM permissions: an administrator runs ${spellCommand("bootstrap")} first`
+      : `takes IAM permissions away when an administrator runs ${spellCommand("bootstrap")}, which belongs after up`;
   return [{ kind: "bootstrap", causes: findCauses("permissions"), text }];
 }

@@ -1,4 +1,6 @@
 /** What a change does to control plane nodes and bastions. components/control-plane.ts sets the matching options. */
+
+import { spellDocs } from "../../policy/spelling";
 import { grouped } from "../grouped";
 import type { Comparison } from "./comparison";
 import type { Instance } from "./configuration";
@@ -11,7 +13,7 @@ interface Pair {
 }
 
 const REPLACING = ["place", "image", "configuration", "userData"] as const;
-const SINGLE = "docs/guides/upgrades.md#a-single-node";
+const SINGLE = spellDocs("docs/guides/upgrades.md#a-single-node");
 export const SKIP_BACKUP = "PALISADE_SKIP_BACKUP";
 
 function differs({ old, now }: Pair, field: keyof Instance): boolean {

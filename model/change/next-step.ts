@@ -1,6 +1,7 @@
 /** Chooses the next step of an upgrade, and says until when it can be reverted. */
 import { contractOf } from "../../config/schema/contracts";
 import { findSeries, type Product, RELEASES } from "../../config/schema/releases";
+import { spellCommand } from "../../policy/spelling";
 import { byRelease, type ClusterStatus, minorOf } from "../control-plane/cluster-target";
 
 /** As the stack file writes them: "v1.14.1" and "1.36.2". */
@@ -64,7 +65,7 @@ export function listUnfinished(status: ClusterStatus, planned: Versions, environ
     if (version === undefined || version === wanted) return [];
     const fix =
       byRelease(version, wanted) < 0
-        ? `first deploy it with npx palisade up ${environment}`
+        ? `first deploy it with ${spellCommand("up", environment)}`
         : "update your checkout, or deploy the stack file if it is a revert";
     return [`${product}.version: is ${wanted}, but the control plane runs ${version}; ${fix}`];
   });
@@ -75,7 +76,7 @@ export function listUnfinished(status: ClusterStatus, planned: Versions, environ
   if (isHealthy) return differences;
   return [
     ...differences,
-    `the control plane is not healthy; first repair what npx palisade status ${environment} shows`,
+    `the control plane is not healthy; first repair what ${spellCommand("status", environment)} shows`,
   ];
 }
 

@@ -3,6 +3,7 @@
  * plain data from the plan, without secrets. Every request is answered with the cluster's status.
  */
 import { z } from "zod";
+import { spellCommand } from "../../policy/spelling";
 
 /** Name of the environment variable that holds the target as JSON. */
 export const CLUSTER_TARGET_VARIABLE = "PALISADE_CLUSTER";
@@ -192,7 +193,7 @@ const status = z.strictObject({
 
 /** Reads the target from the environment variable. Throws a ClusterTargetError. */
 export function parseClusterTarget(text: string | undefined): ClusterTarget {
-  return parsed(clusterTarget, text, CLUSTER_TARGET_VARIABLE, "run npx palisade up to write it");
+  return parsed(clusterTarget, text, CLUSTER_TARGET_VARIABLE, `run ${spellCommand("up")} to write it`);
 }
 
 /** Reads an answer of the function. Throws a ClusterTargetError for anything else, such as the report of a crashed function. */

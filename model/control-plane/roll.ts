@@ -5,6 +5,8 @@
  *
  * `planRoll` applies it to the status at the start of a run, `isTurnOver` between two turns.
  */
+
+import { spellCommand, spellDocs } from "../../policy/spelling";
 import { byRelease, type ClusterProblem, type ClusterStatus, type ControlPlaneStatus } from "./cluster-target";
 
 export interface PlannedNode {
@@ -28,7 +30,7 @@ export interface Roll {
   readonly reason?: string;
 }
 
-const AGAIN = "Run npx palisade up again when every node votes and has a ready API server";
+const AGAIN = `Run ${spellCommand("up")} again when every node votes and has a ready API server`;
 
 export function planCreation(planned: readonly PlannedNode[]): Roll {
   const order = planned.map(({ identity }) => identity);
@@ -85,7 +87,7 @@ function findObstacle(status: ClusterStatus, existing: readonly PlannedNode[], a
     return `${describeOutage(status)}. ${AGAIN}`;
   // The function reaches etcd only through planned nodes, so the only one can't be replaced. It changes in place.
   return existing.length === 1 && added + countLeaving(status, existing) > 0
-    ? "controlPlane.count changes to or from 1, which takes a run of its own. Run npx palisade up again for other changes"
+    ? `controlPlane.count changes to or from 1, which takes a run of its own. Run ${spellCommand("up")} again for other changes`
     : undefined;
 }
 
@@ -173,8 +175,14 @@ export function listWarnings(
   const describe = (nodes: readonly PlannedNode[], text: string): readonly string[] =>
     nodes.length === 0 ? [] : [`control plane node ${nodes.map(({ identity }) => identity).join(", ")}: ${text}`];
   return [
-    ...describe(down, "is still down. etcd has a quorum, so the run continues; see docs/runbooks/lost-node.md"),
-    ...describe(outdated, "was not replaced, and still runs an earlier configuration; see docs/guides/upgrades.md"),
+    ...describe(
+      down,
+      `is still down. etcd has a quorum, so the run continues; see ${spellDocs("docs/runbooks/lost-node.md")}`,
+    ),
+    ...describe(
+      outdated,
+      `was not replaced, and still runs an earlier configuration; see ${spellDocs("docs/guides/upgrades.md")}`,
+    ),
   ];
 }
 

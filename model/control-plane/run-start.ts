@@ -1,5 +1,6 @@
 /** What a run of `pulumi up` decides from the plan, the stack's state and the function's first answer. */
 import { architectureOf } from "../../config/schema/instance-type";
+import { spellCommand } from "../../policy/spelling";
 import type { AddOnsPlan } from "../add-ons/plan";
 import type { Deployed } from "../change/deployed";
 import { configurationDigests } from "../machine/digests";
@@ -28,7 +29,7 @@ export function listPlannedNodes({ controlPlane, machines }: Plan): readonly Pla
 
 export function planStart(plan: Plan, answer: Answer, nodes: ExistingNodes): Roll {
   const planned = listPlannedNodes(plan);
-  const again = `Run npx palisade up ${plan.environment} again after this run`;
+  const again = `Run ${spellCommand("up", plan.environment)} again after this run`;
   if (answer === "no-function" && nodes === "none") return planCreation(planned);
   if (answer === "no-function" && nodes === "unmanaged") return holdEverything(planned, `${UNKNOWN}. ${again}`);
   if (answer === "no-function" || "failure" in answer) {

@@ -1,4 +1,6 @@
 /** When a running cluster may change. */
+
+import { spellCommand, spellDocs } from "../../policy/spelling";
 import { listRejections } from "../change/compare";
 import { defined } from "../defined";
 import type { ClusterStatus } from "./cluster-target";
@@ -22,7 +24,7 @@ export function refusalsOf(status: ClusterStatus, planned: Releases): readonly s
       .filter(({ isolated }) => isolated)
       .map(
         ({ identity }) =>
-          `control plane node ${identity}: is isolated, and this run could connect it again; first run npx palisade isolate --end (docs/runbooks/compromised-node.md)`,
+          `control plane node ${identity}: is isolated, and this run could connect it again; first run ${spellCommand("isolate --end")} (${spellDocs("docs/runbooks/compromised-node.md")})`,
       ),
   ];
 }

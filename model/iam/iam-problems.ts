@@ -1,6 +1,7 @@
 /** Configurations whose IAM documents AWS would reject or ignore. */
 import type { Problem } from "../../config/error";
 import type { StackConfig } from "../../config/schema/schema";
+import { spellDocs } from "../../policy/spelling";
 import { buildPodBoundary } from "../deploy-role/pod-boundary";
 import { buildInlinePolicy } from "../deploy-role/team-permissions";
 import { physicalName } from "../names";
@@ -62,14 +63,14 @@ export function findIamProblems(config: StackConfig): readonly Problem[] {
     problems.push({
       path: "palisade:account.podPermissions",
       message: "has no effect without account.podBoundaryArn",
-      fix: "set that key too (docs/guides/iam.md), or remove this one",
+      fix: `set that key too (${spellDocs("docs/guides/iam.md")}), or remove this one`,
     });
   }
   if (podBoundaryArn !== undefined && [undefined, podBoundaryArn].includes(permissionsBoundaryArn)) {
     problems.push({
       path: "palisade:account.podBoundaryArn",
       message: "needs a different policy in account.permissionsBoundaryArn",
-      fix: "set both keys (docs/guides/iam.md), or remove this one",
+      fix: `set both keys (${spellDocs("docs/guides/iam.md")}), or remove this one`,
     });
   }
   if (["boundary", "pod-boundary"].some((own) => deployBoundaryArn?.endsWith(`:policy/${physicalName(config, own)}`))) {

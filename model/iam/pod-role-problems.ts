@@ -1,4 +1,6 @@
 /** Finds what would deny the calls of a `PodRole`. IAM accepts such a policy, so only the running pod would show it. */
+
+import { spellDocs } from "../../policy/spelling";
 import { findUncovered, matches, type PodBoundary, readList } from "../deploy-role/pod-boundary";
 import type { EndpointsPlan } from "../network/endpoints";
 import { IAM_LIMITS, measurePolicy, type Statement } from "./iam-document";
@@ -31,7 +33,7 @@ export function findPodRoleProblems(text: string, isSecret: boolean, limits: Pod
     ...describe(
       `the boundary ${knownBoundary?.name}`,
       knownBoundary === undefined ? [] : findUncovered(policy, knownBoundary),
-      `${knownBoundary?.isShared ? "set account.podBoundaryArn, " : ""}add that to account.podPermissions and run bootstrap (docs/guides/iam.md)`,
+      `${knownBoundary?.isShared ? "set account.podBoundaryArn, " : ""}add that to account.podPermissions and run bootstrap (${spellDocs("docs/guides/iam.md")})`,
     ),
     ...describe(
       "the policy of the VPC's S3 endpoint",

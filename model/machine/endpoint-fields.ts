@@ -5,6 +5,7 @@
 import { isObject, partOf } from "../../config/read/schema-walk";
 import { formatField } from "../../config/talos/patch-reader";
 import { MAIN_KIND } from "../../config/talos/types";
+import { spellDocs } from "../../policy/spelling";
 
 export interface EndpointUse {
   /** Each begins with the kind. `*` stands for any key of a map, and lists are searched. */
@@ -21,13 +22,13 @@ export interface Endpoint {
   readonly text: string;
 }
 
-const OPEN_FOR_WORKERS = "for workers, open the port in palisade:network.destinations (docs/guides/network.md)";
+const OPEN_FOR_WORKERS = `for workers, open the port in palisade:network.destinations (${spellDocs("docs/guides/network.md")})`;
 
 /** Has no fields, because `listProxies` finds the variables anywhere. */
 export const PROXY: EndpointUse = {
   fields: [],
   effect: "requests through the proxy fail",
-  fix: "remove it: Palisade does not support a proxy for nodes; to pull images from your own network, set palisade:registryMirrors; to inspect traffic, route it through a transit gateway (docs/guides/network.md)",
+  fix: `remove it: Palisade does not support a proxy for nodes; to pull images from your own network, set palisade:registryMirrors; to inspect traffic, route it through a transit gateway (${spellDocs("docs/guides/network.md")})`,
 };
 
 export const ENDPOINT_USES: readonly EndpointUse[] = [

@@ -6,6 +6,7 @@ import { renderName } from "../../config/read/secret-text";
 import type { ScrapedComponent } from "../../config/schema/applications-schema";
 import { formatField, type PatchStep } from "../../config/talos/patch-reader";
 import { MAIN_KIND } from "../../config/talos/types";
+import { spellCommand, spellDocs } from "../../policy/spelling";
 import { type ArgumentComponent, isDeniedArgument } from "./arguments";
 import { SYSCTLS } from "./host";
 import type { ClusterPlan, MachineNodePlan } from "./plan";
@@ -73,7 +74,7 @@ const MANAGED: readonly Managed[] = [
   },
   {
     fields: `cluster.network.cni cluster.proxy KubeFlannelCNIConfig KubeProxyConfig`,
-    fix: "Cilium is the CNI and replaces kube-proxy (docs/guides/add-ons.md)",
+    fix: `Cilium is the CNI and replaces kube-proxy (${spellDocs("docs/guides/add-ons.md")})`,
   },
   {
     fields: `cluster.network KubeNetworkConfig ${listArguments("kube-apiserver", "service-cluster-ip-range")}
@@ -120,7 +121,7 @@ const MANAGED: readonly Managed[] = [
   },
   {
     fields: "NetworkDefaultActionConfig NetworkRuleConfig",
-    fix: "the host firewall follows the security groups (docs/reference/port-matrix.md). For metrics of etcd or other components, set palisade:applications.scraper.components",
+    fix: `the host firewall follows the security groups (${spellDocs("docs/reference/port-matrix.md")}). For metrics of etcd or other components, set palisade:applications.scraper.components`,
   },
   { fields: "ImageVerificationConfig", fix: "set palisade:talos.imageVerification" },
   { fields: "KubeSpanConfig.enabled", fix: "set palisade:encryption.kubeSpan" },
@@ -143,16 +144,16 @@ const MANAGED: readonly Managed[] = [
   },
   {
     fields: "machine.install UnattendedInstallConfig",
-    fix: "the AMI has Talos installed already; extensions and kernel arguments need a custom AMI from npx palisade ami (docs/guides/nodes.md)",
+    fix: `the AMI has Talos installed already; extensions and kernel arguments need a custom AMI from ${spellCommand("ami")} (${spellDocs("docs/guides/nodes.md")})`,
   },
   {
     fields: "machine.registries.config.*.auth RegistryAuthConfig",
-    fix: "set palisade:registryLogins (docs/guides/images.md)",
+    fix: `set palisade:registryLogins (${spellDocs("docs/guides/images.md")})`,
   },
   {
     fields: `machine.kubelet.credentialProviderConfig KubeCredentialProviderConfig
       ${listArguments("kubelet", "image-credential-provider-*")}`,
-    fix: "list ECR repositories in palisade:applications.images (docs/guides/images.md)",
+    fix: `list ECR repositories in palisade:applications.images (${spellDocs("docs/guides/images.md")})`,
   },
   {
     fields: `machine.nodeLabels machine.nodeTaints KubeNodeConfig.labels KubeNodeConfig.taints

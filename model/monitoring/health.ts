@@ -1,4 +1,6 @@
 /** The metrics that the reconcile function publishes every minute, with the alarm and the row of `status` for each. */
+
+import { spellCommand, spellDocs } from "../../policy/spelling";
 import type { AccessPlan } from "../access";
 
 export const HEALTH_NAMESPACE = "Palisade";
@@ -44,31 +46,31 @@ export interface HealthAlarm {
 }
 
 export const BLOCKED_DRAIN_MINUTES = 30;
-export const FULL_ETCD_RUNBOOK = "docs/runbooks/full-etcd.md";
-const CERTIFICATES_RUNBOOK = "docs/guides/monitoring.md#certificates";
-export const REFRESH_RUNBOOK = "docs/guides/monitoring.md#a-failed-instance-refresh";
+export const FULL_ETCD_RUNBOOK = spellDocs("docs/runbooks/full-etcd.md");
+const CERTIFICATES_RUNBOOK = spellDocs("docs/guides/monitoring.md#certificates");
+export const REFRESH_RUNBOOK = spellDocs("docs/guides/monitoring.md#a-failed-instance-refresh");
 
 export const HEALTH_ALARMS: readonly HealthAlarm[] = [
   {
     key: "alert-voters",
     metric: "MissingVoters",
     threshold: 1,
-    text: "etcd has fewer voting members than planned. If the node X stays down, replace it: npx palisade up ENV --replace '**aws:ec2/instance:Instance::control-plane-X'",
-    runbook: "docs/runbooks/lost-node.md",
+    text: `etcd has fewer voting members than planned. If the node X stays down, replace it: ${spellCommand("up ENV --replace")} '**aws:ec2/instance:Instance::control-plane-X'`,
+    runbook: spellDocs("docs/runbooks/lost-node.md"),
   },
   {
     key: "alert-api",
     metric: "ApiDown",
     threshold: 1,
     text: "No Kubernetes API server is ready",
-    runbook: "docs/runbooks/lost-quorum.md",
+    runbook: spellDocs("docs/runbooks/lost-quorum.md"),
   },
   {
     key: "alert-api-servers",
     metric: "UnreadyApiServers",
     threshold: 1,
     text: "A control plane node votes in etcd, but its API server is not ready",
-    runbook: "docs/guides/monitoring.md#an-api-server-that-is-not-ready",
+    runbook: spellDocs("docs/guides/monitoring.md#an-api-server-that-is-not-ready"),
   },
   {
     key: "alert-controllers",
@@ -76,7 +78,7 @@ export const HEALTH_ALARMS: readonly HealthAlarm[] = [
     threshold: 1,
     row: "controllers",
     text: "The controller manager or the scheduler has no leader, so pods are not created or not scheduled",
-    runbook: "docs/guides/monitoring.md#a-controller-without-a-leader",
+    runbook: spellDocs("docs/guides/monitoring.md#a-controller-without-a-leader"),
   },
   {
     key: "alert-etcd-quota",
@@ -91,7 +93,7 @@ export const HEALTH_ALARMS: readonly HealthAlarm[] = [
     metric: "EtcdAlarms",
     threshold: 1,
     row: "etcd alarms",
-    text: "etcd is full or corrupt, and rejects all writes. npx palisade status ENV names its alarm",
+    text: `etcd is full or corrupt, and rejects all writes. ${spellCommand("status ENV")} names its alarm`,
     runbook: FULL_ETCD_RUNBOOK,
   },
   {
@@ -101,7 +103,7 @@ export const HEALTH_ALARMS: readonly HealthAlarm[] = [
     threshold: 80,
     row: "disks",
     text: "The volume that holds etcd is 80% full on a control plane node",
-    runbook: "docs/guides/monitoring.md#a-full-disk",
+    runbook: spellDocs("docs/guides/monitoring.md#a-full-disk"),
   },
   {
     key: "alert-node-agents",
@@ -110,7 +112,7 @@ export const HEALTH_ALARMS: readonly HealthAlarm[] = [
     sparesNewCluster: true,
     row: "agents",
     text: "A node has no ready log forwarder or Falco pod",
-    runbook: "docs/guides/monitoring.md#a-node-without-an-agent",
+    runbook: spellDocs("docs/guides/monitoring.md#a-node-without-an-agent"),
   },
   {
     key: "alert-add-ons",
@@ -119,7 +121,7 @@ export const HEALTH_ALARMS: readonly HealthAlarm[] = [
     sparesNewCluster: true,
     row: "add-ons",
     text: "An add-on has no ready pod",
-    runbook: "docs/guides/monitoring.md#a-broken-add-on",
+    runbook: spellDocs("docs/guides/monitoring.md#a-broken-add-on"),
   },
   {
     key: "alert-certificates",
@@ -139,21 +141,21 @@ export const HEALTH_ALARMS: readonly HealthAlarm[] = [
     sparesNewCluster: true,
     row: "csrs",
     text: "A kubelet has waited over 15 minutes for a certificate. Without one, logs, exec and metrics fail",
-    runbook: "docs/guides/monitoring.md#a-kubelet-without-a-certificate",
+    runbook: spellDocs("docs/guides/monitoring.md#a-kubelet-without-a-certificate"),
   },
   {
     key: "alert-drain",
     metric: "BlockedDrains",
     threshold: 1,
     text: "A terminating worker cannot be drained. Worker upgrades have stopped, and AWS holds the node for 48 hours at most",
-    runbook: "docs/guides/upgrades.md#a-blocked-drain",
+    runbook: spellDocs("docs/guides/upgrades.md#a-blocked-drain"),
   },
   {
     key: "alert-reconcile",
     metric: "FailedChecks",
     threshold: 1,
     text: "The reconcile function is silent or cannot check the cluster, so other alarms may not fire",
-    runbook: "docs/guides/monitoring.md#no-health-data",
+    runbook: spellDocs("docs/guides/monitoring.md#no-health-data"),
   },
 ];
 

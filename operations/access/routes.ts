@@ -1,5 +1,6 @@
 /** How this machine reaches the API: directly at its load balancers, or through the bastion. */
 import type { Plan } from "../../model/plan";
+import { spellCommand } from "../../policy/spelling";
 import { ExpectedError } from "../expected-error";
 import type { AwsLookups } from "./aws-lookups";
 import { answerOf } from "./handshake";
@@ -19,7 +20,7 @@ export async function findRoute(plan: Plan, aws: AwsLookups, authority: string):
   const direct = await firstApi(plan, addresses, authority);
   if (direct !== undefined) return { direct };
   if (addresses.length === 0) {
-    throw new ExpectedError(`the Kubernetes API has no load balancer yet; run npx palisade up ${plan.environment}`);
+    throw new ExpectedError(`the Kubernetes API has no load balancer yet; run ${spellCommand("up", plan.environment)}`);
   }
   const missing = missingTools();
   if (bastions.length > 0 && missing.length === 0) {

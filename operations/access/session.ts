@@ -3,6 +3,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { spellDocs } from "../../policy/spelling";
 import { ExpectedError } from "../expected-error";
 import type { Place } from "./relay";
 
@@ -111,7 +112,7 @@ function openedPort(child: ChildProcess, signal: AbortSignal): Promise<number> {
       const said = printed.trim().split("\n").at(-1) ?? "";
       reject(
         new ExpectedError(
-          `aws ssm start-session ${what}${said === "" ? "" : `: ${said}`}; check that the role may open sessions (docs/guides/iam.md), and that the bastion is running`,
+          `aws ssm start-session ${what}${said === "" ? "" : `: ${said}`}; check that the role may open sessions (${spellDocs("docs/guides/iam.md")}), and that the bastion is running`,
         ),
       );
     };

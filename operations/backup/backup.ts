@@ -6,6 +6,7 @@ import { type Bytes, encryptedStream, type KeyService } from "../../pki/age-stre
 import { signManifest } from "../../pki/backup-signature";
 import type { SecretsBundle } from "../../pki/bundle";
 import { renderBundle } from "../../pki/bundle-yaml";
+import { spellCommand } from "../../policy/spelling";
 import type { Log } from "../log";
 import { clusterKey } from "../reconcile/cluster-identity";
 import { StepError } from "../step-error";
@@ -64,7 +65,7 @@ export async function saveBackup(work: BackupWork, now: Date): Promise<SavedBack
       "manifest",
       undefined,
       `${backup.id} is saved, but backups.signers lacks the cluster's key, so a restore would reject it`,
-      `add ${signer}, and run npx palisade up`,
+      `add ${signer}, and run ${spellCommand("up")}`,
     );
   }
   return { ...backup, bytes, signer };
@@ -99,6 +100,6 @@ async function saveSnapshot(work: BackupWork, backup: BackupName): Promise<Omit<
     "snapshot",
     undefined,
     `no control plane node returned a complete snapshot (${reasons.join("; ")})`,
-    "check etcd with npx palisade reconcile --look",
+    `check etcd with ${spellCommand("reconcile --look")}`,
   );
 }

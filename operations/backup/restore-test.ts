@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import type { KeyService } from "../../pki/age-stream";
+import { spellCommand, spellDocs } from "../../policy/spelling";
 import type { Log } from "../log";
 import { messageOf, StepError } from "../step-error";
 import type { BackupStore, TestRecord } from "./store";
@@ -36,7 +37,7 @@ export interface RestoreResult {
 }
 
 const START_SECONDS = 300;
-const NEXT = "create and test a new backup with npx palisade backups --now --test";
+const NEXT = `create and test a new backup with ${spellCommand("backups --now --test")}`;
 
 /** Records the outcome for the command status. Throws a StepError. */
 export async function testRestore(work: RestoreWork): Promise<RestoreResult> {
@@ -142,7 +143,7 @@ async function proveWrite(url: string): Promise<void> {
   if (response.ok) return;
   const { message = "" } = (await response.json()) as { readonly message?: string };
   const next = /space exceeded|corrupt cluster/.test(message)
-    ? `follow docs/runbooks/full-etcd.md, then ${NEXT}`
+    ? `follow ${spellDocs("docs/runbooks/full-etcd.md")}, then ${NEXT}`
     : NEXT;
   throw new StepError(
     "restore",

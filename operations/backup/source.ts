@@ -4,6 +4,7 @@ import { planSecondAccount } from "../../model/backups/second-account";
 import { defined } from "../../model/defined";
 import { bucketName } from "../../model/names";
 import type { Decrypter } from "../../pki/age";
+import { spellCommand, spellDocs } from "../../policy/spelling";
 import { callDeployed } from "../aws-identity";
 import { ExpectedError } from "../expected-error";
 import { messageOf } from "../step-error";
@@ -51,7 +52,7 @@ export function storeOf(config: StackConfig, place: Place): BackupStore {
   const second = place.secondAccount && planSecondAccount(config);
   if (place.secondAccount && second === undefined) {
     throw new ExpectedError(
-      `--second-account: ${config.environment} has no backups.secondAccount; omit the option, or see docs/guides/backups.md`,
+      `--second-account: ${config.environment} has no backups.secondAccount; omit the option, or see ${spellDocs("docs/guides/backups.md")}`,
     );
   }
   const regions: readonly string[] = second
@@ -90,12 +91,12 @@ export async function openCatalog(config: StackConfig, place: Place): Promise<Ca
   const warnings: string[] = [];
   if (all.some(({ files }) => files.manifest !== undefined && files.manifest.version === undefined)) {
     warnings.push(
-      "AWS denied s3:ListBucketVersions, so deleted and overwritten backups stay hidden; run npx palisade bootstrap to update the deploy role.",
+      `AWS denied s3:ListBucketVersions, so deleted and overwritten backups stay hidden; run ${spellCommand("bootstrap")} to update the deploy role.`,
     );
   }
   if (!trust.isPinned && trust.signers.length > 0) {
     warnings.push(
-      `backups.signers is not set (docs/guides/backups.md#signatures), so the bucket's first signer is trusted: ${trust.signers[0]}`,
+      `backups.signers is not set (${spellDocs("docs/guides/backups.md#signatures")}), so the bucket's first signer is trusted: ${trust.signers[0]}`,
     );
   }
   return { store, all, trust, warnings };
@@ -140,7 +141,7 @@ function listCandidates({ store, all }: Catalog, { backup: wanted, since, before
   const which = wanted === undefined ? "" : ` ${JSON.stringify(wanted)}`;
   const when = before === undefined ? "" : ` from before ${before.toISOString()}`;
   throw new NoBackupError(
-    `${store.bucket}: has no complete backup${which}${when}; list them with npx palisade backups`,
+    `${store.bucket}: has no complete backup${which}${when}; list them with ${spellCommand("backups")}`,
   );
 }
 

@@ -1,5 +1,6 @@
 import { certify, newClientKey, type Signer } from "../../pki/client-certificate";
 import { fingerprintsOf } from "../../pki/issuer";
+import { spellCommand, spellDocs } from "../../policy/spelling";
 import type { Log } from "../log";
 import { StepError } from "../step-error";
 import { type Finding, type Inspection, inspect } from "./inspect";
@@ -18,7 +19,7 @@ export async function runDailyCheck({ fingerprints, signer, log, ...work }: Dail
       "target",
       undefined,
       "AUTHORITIES are not those of CA_FINGERPRINTS",
-      "run npx palisade up --refresh",
+      `run ${spellCommand("up --refresh")}`,
     );
   const { publicKey, key } = newClientKey();
   const subject = { commonName: "palisade-monitor", organizations: ["os:reader"], now: new Date(), hours: 0.25 };
@@ -27,6 +28,6 @@ export async function runDailyCheck({ fingerprints, signer, log, ...work }: Dail
   for (const { text, isFine } of findings) log({ step: "inspect", what: text, isFine });
   const problems = findings.filter(({ isFine }) => !isFine).map(({ text }) => text);
   if (problems.length > 0)
-    throw new StepError("inspect", undefined, problems.join("; "), "see docs/guides/monitoring.md");
+    throw new StepError("inspect", undefined, problems.join("; "), `see ${spellDocs("docs/guides/monitoring.md")}`);
   return findings;
 }

@@ -3,6 +3,7 @@ import { X509Certificate } from "node:crypto";
 import { z } from "zod";
 import { TALOS_ROLE_NAMES, TALOS_ROLES } from "../../model/talos-roles";
 import { certify, type Signer } from "../../pki/client-certificate";
+import { spellCommand } from "../../policy/spelling";
 import type { Log } from "../log";
 import { messageOf, StepError } from "../step-error";
 import { type Proof, proofSchema } from "./identity-proof";
@@ -37,7 +38,7 @@ export async function issue(payload: unknown, { rolePrefix, signer, provenBy, lo
   const record: Record<string, unknown> = {};
   try {
     const { data } = requestSchema.safeParse(payload);
-    if (data === undefined) throw refusal("the request cannot be read", "use npx palisade talosconfig");
+    if (data === undefined) throw refusal("the request cannot be read", `use ${spellCommand("talosconfig")}`);
     const { role, hours, publicKey } = data;
     const [person, session] = await Promise.all(
       [data.person, data.session].map((proof) => provenBy(proof, purposeOf(rolePrefix, publicKey))),

@@ -1,5 +1,6 @@
 /** Checks the add-ons, and collects the events and the log of a pod that isn't ready. */
 import { ADD_ON_WORKLOADS } from "../../model/add-ons/workloads";
+import { spellCommand, spellDocs } from "../../policy/spelling";
 import {
   describeUnready,
   findCertificateProblem,
@@ -60,7 +61,7 @@ export async function checkAddOns(subject: Subject, api: KubernetesApi): Promise
   ]);
   const findings = await Promise.all(unready.map((one) => explainWorkload(subject, api, one, absent.length > 0)));
   if (absent.length > 0) {
-    const next = `Run npx palisade up ${subject.plan.environment}.`;
+    const next = `Run ${spellCommand("up", subject.plan.environment)}.`;
     findings.push({ status: "pending", summary: `not installed: ${absent.join(", ")}`, next });
   }
   if (certificate !== undefined) {
@@ -136,7 +137,7 @@ function describePod({ spec }: Pod, container: ContainerStatus | undefined): Pod
   if (/Image/.test(reason)) {
     return {
       what: `cannot pull ${container?.image}`,
-      next: "Check that the registry or mirror has the image, and that nodes reach it. npx palisade images lists what a mirror must contain.",
+      next: `Check that the registry or mirror has the image, and that nodes reach it. ${spellCommand("images")} lists what a mirror must contain.`,
       isBroken: true,
     };
   }
@@ -145,7 +146,9 @@ function describePod({ spec }: Pod, container: ContainerStatus | undefined): Pod
     return {
       what: `restarts: ${container?.name} exited with code ${ended.exitCode} (${ended.reason})`,
       next:
-        ended.reason === "OOMKilled" ? "Raise its memory limit (docs/guides/add-ons.md)." : "Fix what its log names.",
+        ended.reason === "OOMKilled"
+          ? `Raise its memory limit (${spellDocs("docs/guides/add-ons.md")}).`
+          : "Fix what its log names.",
       // A container may fail once or twice while what it needs is starting.
       isBroken: (container?.restartCount ?? 0) > 2,
     };

@@ -1,4 +1,6 @@
 /** Finds the lines of a Talos console that explain why the node doesn't join. */
+
+import { spellCommand, spellDocs } from "../../policy/spelling";
 import { lastFingerprint } from "../talos/peer";
 import type { Evidence } from "./finding";
 
@@ -25,7 +27,7 @@ const PULL_CAUSES: readonly (readonly [RegExp, ConsoleCause])[] = [
     /certificate signed by unknown authority/,
     {
       summary: "it doesn't trust the certificate of the registry or mirror",
-      next: "Put the CA that signed the mirror's certificate into talos.trustedRoots, or correct registryMirrors (docs/guides/images.md#mirrors).",
+      next: `Put the CA that signed the mirror's certificate into talos.trustedRoots, or correct registryMirrors (${spellDocs("docs/guides/images.md#mirrors")}).`,
     },
   ],
   [
@@ -39,7 +41,7 @@ const PULL_CAUSES: readonly (readonly [RegExp, ConsoleCause])[] = [
     /image verification|verify image|signature|Public key PEM/i,
     {
       summary: "an image fails its signature check",
-      next: "Check talos.imageVerification, and that a mirror has the signatures too (docs/guides/images.md#signatures).",
+      next: `Check talos.imageVerification, and that a mirror has the signatures too (${spellDocs("docs/guides/images.md#signatures")}).`,
     },
   ],
   [
@@ -53,7 +55,7 @@ const PULL_CAUSES: readonly (readonly [RegExp, ConsoleCause])[] = [
     /not found/i,
     {
       summary: "the registry or mirror lacks an image",
-      next: "npx palisade images lists what a mirror must contain.",
+      next: `${spellCommand("images")} lists what a mirror must contain.`,
     },
   ],
   [

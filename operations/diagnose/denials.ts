@@ -2,6 +2,7 @@
 import type { StackConfig } from "../../config/schema/schema";
 import { deployRoleArns } from "../../model/arns";
 import { arn } from "../../model/names";
+import { spellCommand, spellDocs } from "../../policy/spelling";
 import type { Finding } from "./finding";
 
 export interface Denial {
@@ -85,18 +86,18 @@ function nameOperation(message: string): string {
 function adviseWithoutAction(message: string): string {
   return message.includes("Encoded authorization failure message")
     ? "As an administrator, pass the encoded message of Pulumi's error to aws sts decode-authorization-message, which names the action and the resource."
-    : "AWS named no action. The call's event in CloudTrail's event history may name it, within 15 minutes. Then add it to account.deployPermissions (docs/guides/iam.md).";
+    : `AWS named no action. The call's event in CloudTrail's event history may name it, within 15 minutes. Then add it to account.deployPermissions (${spellDocs("docs/guides/iam.md")}).`;
 }
 
 /** What to do if an Allow statement of the deploy role would not help. */
 function findObstacle(config: StackConfig, { principal, action, resource, reason }: Denial): string | undefined {
-  const bootstrap = `npx palisade bootstrap ${config.environment}`;
+  const bootstrap = spellCommand("bootstrap", config.environment);
   const isDeployRole = principal === undefined || deployRoleArns(config).some((one) => one.endsWith(`/${principal}`));
   if (/(?:service|resource) control policy/i.test(reason)) {
     return `A policy of your AWS organization denies this, and no stack file entry overrides it. Ask the organization's administrators to allow ${action}.`;
   }
   if (/block public access/i.test(reason)) {
-    return `S3 Block Public Access rejects the policy. npx palisade doctor ${config.environment} shows what to change.`;
+    return `S3 Block Public Access rejects the policy. ${spellCommand("doctor", config.environment)} shows what to change.`;
   }
   if (/resource-based policy|trust policy/.test(reason)) {
     return `The resource's own policy doesn't allow ${principal ?? "the caller"}. If the resource is Palisade's, deploy as the deploy role, or list the role in account.deployRoleArns.`;
@@ -110,7 +111,7 @@ function findObstacle(config: StackConfig, { principal, action, resource, reason
       : `The permissions boundary of ${principal} doesn't allow this. As an administrator, run ${bootstrap}, which updates it. For a PodRole, first add the action to account.podPermissions.`;
   }
   if (!isDeployRole) {
-    return `The caller was ${principal}, to which account.deployPermissions doesn't apply. Deploy with npx palisade up ${config.environment}, which also updates the policies of the environment's roles.`;
+    return `The caller was ${principal}, to which account.deployPermissions doesn't apply. Deploy with ${spellCommand("up", config.environment)}, which also updates the policies of the environment's roles.`;
   }
   if (/explicit deny/.test(reason)) {
     return "A Deny statement applies to the deploy role, and no stack file entry overrides it. Palisade's denials protect the role, its boundaries and the keys of the state: have an administrator make this change.";
@@ -132,7 +133,7 @@ function adviseEntries({ environment }: StackConfig, denials: readonly Denial[])
   );
   return {
     next: [
-      `Merge this into the same section of Pulumi.${environment}.yaml. Then run npx palisade bootstrap ${environment} as an administrator, and up again.`,
+      `Merge this into the same section of Pulumi.${environment}.yaml. Then run ${spellCommand("bootstrap", environment)} as an administrator, and up again.`,
       "After an upgrade of Palisade or with a new resource type, try bootstrap alone first.",
       ...(needsReview ? ["Review the entry: it applies to all resources, or can extend other permissions."] : []),
     ].join(" "),

@@ -1,5 +1,6 @@
 /** Runs the checks of `diagnose` concurrently, and returns their results in the order of a deployment. Only reads. */
 import { setTimeout as sleep } from "node:timers/promises";
+import { spellCommand } from "../../policy/spelling";
 import { isFailure } from "../aws-error";
 import type { KubernetesApi } from "../kubernetes/api";
 import { messageOf } from "../step-error";
@@ -75,7 +76,7 @@ export async function runChecks(
   const explain = (error: unknown): Findings => {
     const [summary = "", ...advice] = messageOf(error).split("; ");
     const next = isFailure(error, "denied")
-      ? `Run diagnose as the deploy role. If you did, an administrator updates the role with npx palisade bootstrap ${environment}.`
+      ? `Run diagnose as the deploy role. If you did, an administrator updates the role with ${spellCommand("bootstrap", environment)}.`
       : advice.join("; ");
     return [{ status: "unknown", summary, ...(next === "" ? {} : { next }) }];
   };

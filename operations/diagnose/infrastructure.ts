@@ -1,12 +1,13 @@
 /** Checks what AWS creates in the background, where a failure may come after Pulumi's call has succeeded. */
 import { AutoScaling } from "@aws-sdk/client-auto-scaling";
+import { spellCommand } from "../../policy/spelling";
 import { type Finding, type Findings, passIfEmpty } from "./finding";
 import { explainLimit } from "./limits";
 import { callAws, type Subject } from "./subject";
 
 export async function checkNetwork({ ec2, filters: Filters, plan, config }: Subject): Promise<Findings> {
   if (plan.network.vpcId !== undefined) {
-    const next = `Run npx palisade doctor ${plan.environment}, which evaluates its routes and network ACLs.`;
+    const next = `Run ${spellCommand("doctor", plan.environment)}, which evaluates its routes and network ACLs.`;
     return [{ status: "unknown", summary: `${plan.network.vpcId} is an existing VPC`, next }];
   }
   const [{ Vpcs = [] }, { NatGateways = [] } = {}, { VpcEndpoints = [] }, attachments] = await Promise.all([
@@ -20,7 +21,7 @@ export async function checkNetwork({ ec2, filters: Filters, plan, config }: Subj
       ? undefined
       : callAws("ec2:DescribeTransitGatewayVpcAttachments", ec2.describeTransitGatewayVpcAttachments({ Filters })),
   ]);
-  const next = `Run npx palisade up ${plan.environment}.`;
+  const next = `Run ${spellCommand("up", plan.environment)}.`;
   if (Vpcs.length === 0) return [{ status: "pending", summary: "the VPC does not exist", next }];
   const compare = (kind: string, planned: number, found: readonly (readonly [string?, string?])[]): Findings => {
     // AWS lists failed and deleted ones for an hour, beside their replacements.
@@ -73,7 +74,7 @@ export async function checkWorkerGroups({ plan, settings }: Subject): Promise<Fi
         return {
           status: "pending",
           summary: `${key} does not exist`,
-          next: `Run npx palisade up ${plan.environment}.`,
+          next: `Run ${spellCommand("up", plan.environment)}.`,
         };
       }
       const [count, desired] = [group.Instances?.length ?? 0, group.DesiredCapacity ?? 0];

@@ -1,10 +1,12 @@
 /** Recognizes the limits of an account in AWS' error messages. */
+
+import { spellCommand } from "../../policy/spelling";
 import type { Finding } from "./finding";
 
 type Explanation = readonly [summary: string, next: string];
 
 function raiseQuota(environment: string): string {
-  return `Run npx palisade doctor ${environment} with your own credentials: it prints the command that requests an increase.`;
+  return `Run ${spellCommand("doctor", environment)} with your own credentials: it prints the command that requests an increase.`;
 }
 
 /** The first match counts. */

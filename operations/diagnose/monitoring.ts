@@ -7,6 +7,7 @@ import { eventRuleName, logGroupName } from "../../model/arns";
 import { ISSUER_FILES } from "../../model/iam/bucket-policies";
 import { HEALTH_ALARMS } from "../../model/monitoring/health";
 import { issuerUrl } from "../../model/storage";
+import { spellCommand } from "../../policy/spelling";
 import { ignoreMissing, isFailure } from "../aws-error";
 import { listAlarms } from "../status";
 import { type Finding, type Findings, passIfEmpty } from "./finding";
@@ -19,7 +20,9 @@ function warn(summary: string, next: string): Findings {
 }
 
 function reportAbsent(what: string, { plan }: Subject): Findings {
-  return [{ status: "pending", summary: `${what} does not exist`, next: `Run npx palisade up ${plan.environment}.` }];
+  return [
+    { status: "pending", summary: `${what} does not exist`, next: `Run ${spellCommand("up", plan.environment)}.` },
+  ];
 }
 
 /** Without a signature, as STS reads it. */
@@ -36,7 +39,7 @@ export async function checkIssuer(subject: Subject): Promise<Findings> {
     if (!isFailure(error, "denied")) return ignoreMissing(error) ?? reportAbsent("the discovery document", subject);
     return warn(
       "the discovery document is missing or not public, so no pod can assume a role",
-      `If up has finished, npx palisade doctor ${plan.environment} checks S3 Block Public Access.`,
+      `If up has finished, ${spellCommand("doctor", plan.environment)} checks S3 Block Public Access.`,
     );
   }
 }
@@ -101,7 +104,7 @@ export async function checkAlarms(subject: Subject): Promise<Findings> {
     others
       .map(({ AlarmName = "", StateValue }) => `${AlarmName.slice(plan.prefix.length + 1)} ${StateValue}`)
       .join(", "),
-    `New alarms need some minutes of data. Then run npx palisade status ${plan.environment}.`,
+    `New alarms need some minutes of data. Then run ${spellCommand("status", plan.environment)}.`,
   );
 }
 

@@ -2,6 +2,7 @@
 import type { Instance } from "@aws-sdk/client-ec2";
 import { logGroupName } from "../../model/arns";
 import { type ClusterStatus, type ControlPlaneStatus, ISOLATED_TAG } from "../../model/control-plane/cluster-target";
+import { spellCommand, spellDocs } from "../../policy/spelling";
 import { tagOf } from "../aws-call";
 import { type KubernetesApi, list } from "../kubernetes/api";
 import { TALOS_PORT } from "../talos/client";
@@ -21,7 +22,7 @@ interface Obstacle {
 export async function checkControlPlane(subject: Subject): Promise<Findings> {
   const { plan, config } = subject;
   const [status, instances] = await Promise.all([subject.look(), subject.listInstances("control-plane")]);
-  const up = `Run npx palisade up ${plan.environment}.`;
+  const up = `Run ${spellCommand("up", plan.environment)}.`;
   if (status === undefined) return [{ status: "pending", summary: "the reconcile function does not exist", next: up }];
   if ("failure" in status) {
     const evidence = [{ title: "Error", lines: [status.failure] }];
@@ -46,7 +47,7 @@ export async function checkControlPlane(subject: Subject): Promise<Findings> {
     (identity): Finding => ({
       status: "pending",
       summary: `control plane node ${identity} is not in the API's load balancer`,
-      next: `Run npx palisade reconcile ${plan.environment}, which registers it or says why it cannot.`,
+      next: `Run ${spellCommand("reconcile", plan.environment)}, which registers it or says why it cannot.`,
     }),
   );
   return passIfEmpty(
@@ -67,7 +68,7 @@ function findObstacle(
   { hasFingerprint, isApiRunning }: ConsoleReading,
 ): Obstacle {
   const talosctl = (command: string) =>
-    `npx palisade talosconfig ${environment} --exec 'talosctl -n ${address} ${command}'`;
+    `${spellCommand("talosconfig", environment, "--exec")} 'talosctl -n ${address} ${command}'`;
   switch (state) {
     case "absent":
     case "booting":
@@ -75,7 +76,7 @@ function findObstacle(
         ? {
             step: "connect",
             what: `Talos runs, but the reconcile function gets no answer from ${address} on port ${TALOS_PORT}`,
-            next: `Something blocks the port. Check the security groups, network ACLs and host firewall: npx palisade up ${environment} --refresh restores the planned rules, but removes none that others added.`,
+            next: `Something blocks the port. Check the security groups, network ACLs and host firewall: ${spellCommand("up", environment, "--refresh")} restores the planned rules, but removes none that others added.`,
           }
         : {
             step: "boot",
@@ -87,7 +88,7 @@ function findObstacle(
         ? {
             step: "configure",
             what: "it is still in maintenance mode",
-            next: `Run npx palisade reconcile ${environment}, which sends the configuration or says why it cannot.`,
+            next: `Run ${spellCommand("reconcile", environment)}, which sends the configuration or says why it cannot.`,
           }
         : {
             step: "read-console",
@@ -98,7 +99,7 @@ function findObstacle(
       return {
         step: "etcd",
         what: "etcd has not started",
-        next: `Run npx palisade reconcile ${environment}, which starts etcd if it has stopped. Then run ${talosctl("service etcd")}.`,
+        next: `Run ${spellCommand("reconcile", environment)}, which starts etcd if it has stopped. Then run ${talosctl("service etcd")}.`,
       };
     case "learning":
       return { step: "etcd", what: "its etcd member does not vote", next: `Run ${talosctl("logs etcd")}.` };
@@ -159,7 +160,11 @@ export async function checkNodes(subject: Subject, api: KubernetesApi): Promise<
     broken.slice(0, MOST_CONSOLES).map(({ instance, isRegistered, message }) =>
       explainNode(subject, `${tagOf(instance, "palisade:role")} ${instance.InstanceId}`, instance, () =>
         isRegistered
-          ? { step: "ready", what: `its node is not Ready (${message})`, next: "See docs/runbooks/lost-node.md." }
+          ? {
+              step: "ready",
+              what: `its node is not Ready (${message})`,
+              next: `See ${spellDocs("docs/runbooks/lost-node.md")}.`,
+            }
           : {
               step: "register",
               what: "its kubelet has not registered",

@@ -1,5 +1,6 @@
 /** Explains the errors of a failed `up`. */
 import type { StackConfig } from "../../config/schema/schema";
+import { spellCommand, spellDocs } from "../../policy/spelling";
 import { explainDenials, isDenied } from "./denials";
 import type { Finding, Findings } from "./finding";
 import { explainLimit } from "./limits";
@@ -42,7 +43,7 @@ export function explainErrors(config: StackConfig, errors: readonly RunError[]):
         status: "fail",
         summary: name === undefined || type === "pulumi:pulumi:Stack" ? "the program failed" : `${type} ${name} failed`,
         evidence: [{ title: "Error", lines: message.split("\n") }],
-        next: `Fix what the error names, and run npx palisade up ${config.environment} again. docs/guides/troubleshooting.md lists known errors.`,
+        next: `Fix what the error names, and run ${spellCommand("up", config.environment)} again. ${spellDocs("docs/guides/troubleshooting.md")} lists known errors.`,
       });
     }
   }

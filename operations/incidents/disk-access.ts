@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Bytes } from "../../pki/age-stream";
+import { spellDocs } from "../../policy/spelling";
 import type { Deployed } from "../deployed";
 import { ExpectedError } from "../expected-error";
 import { nodesAt } from "../kubernetes/api";
@@ -47,7 +48,7 @@ export async function describeKeptDisks(deployed: Deployed, nodes: readonly Node
   const describe = async (node: NodeNames): Promise<string> =>
     `  ${node.id}  ${(await readMachineUuids(deployed, node)).join(" or ") || "UNKNOWN"}`;
   return [
-    "Keep these machine UUIDs, which open the old disks (docs/runbooks/README.md):",
+    `Keep these machine UUIDs, which open the old disks (${spellDocs("docs/runbooks/README.md")}):`,
     ...(await Promise.all(nodes.map(describe))),
   ];
 }

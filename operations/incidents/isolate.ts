@@ -2,6 +2,7 @@
 
 import { join } from "node:path";
 import { ISOLATED_TAG } from "../../model/control-plane/cluster-target";
+import { spellCommand, spellDocs } from "../../policy/spelling";
 import type { Deployed } from "../deployed";
 import { seenFromInside } from "../deployed";
 import { ExpectedError } from "../expected-error";
@@ -53,7 +54,7 @@ export async function planIsolation(
   const keepsQuorum = node.identity === undefined || (await hasQuorumWithout(deployed, node));
   if (!keepsQuorum && !options.loseQuorum) {
     throw new ExpectedError(
-      `${titleOf(node)}: etcd has no quorum without it, so the Kubernetes API would stop; bring the others back first, or add --lose-quorum and run npx palisade rebuild afterwards`,
+      `${titleOf(node)}: etcd has no quorum without it, so the Kubernetes API would stop; bring the others back first, or add --lose-quorum and run ${spellCommand("rebuild")} afterwards`,
     );
   }
   return isolation(deployed, machines, node, keepsQuorum, await planDiskAccess(deployed, machines, node, folder));
@@ -74,7 +75,7 @@ async function planDiskAccess(
   const uuid = recorded || (await readMachineUuids(deployed, node)).join(" or ");
   return {
     uuid,
-    note: `The machine UUID that opens its disk is ${uuid || "UNKNOWN"} (docs/runbooks/README.md#open-a-kept-disk).`,
+    note: `The machine UUID that opens its disk is ${uuid || "UNKNOWN"} (${spellDocs("docs/runbooks/README.md#open-a-kept-disk")}).`,
   };
 }
 
@@ -145,9 +146,9 @@ function isolation(
       `The snapshots have the tag ${ISOLATED_TAG}=${node.id}.`,
       isWorker
         ? "Rotate every secret that its pods had."
-        : "A control plane node has every key of the cluster. If an attacker was on it, continue with docs/runbooks/new-cluster.md.",
+        : `A control plane node has every key of the cluster. If an attacker was on it, continue with ${spellDocs("docs/runbooks/new-cluster.md")}.`,
       "The stack file needs no change. When the investigation is over:",
-      `  npm run isolate -- ${deployed.config.environment} ${node.id} --end`,
+      `  ${spellCommand("isolate", deployed.config.environment, node.id, "--end")}`,
     ],
   };
 }
@@ -155,7 +156,7 @@ function isolation(
 /** The node may have been the leader, and etcd refuses changes for some seconds after an election. */
 async function removeMember(deployed: Deployed, { address }: Machine): Promise<void> {
   const session = await deployed.session();
-  await waitFor("etcd to remove the member; check the others with npx palisade reconcile --look", 1, async () => {
+  await waitFor(`etcd to remove the member; check the others with ${spellCommand("reconcile --look")}`, 1, async () => {
     const { nodes, members = [] } = await observe(session);
     const voter = nodes.find((node) => isVoting(node, members));
     const member = members.find((one) => addressOf(one) === address);
@@ -172,7 +173,7 @@ async function removeMember(deployed: Deployed, { address }: Machine): Promise<v
 /** The load balancer sends requests to a control plane that is cut off until its health checks fail. */
 async function movePods(deployed: Deployed, { address }: Machine): Promise<void> {
   const session = await deployed.session();
-  await waitFor("the Kubernetes API; check it with npx palisade reconcile --look", 2, async () => {
+  await waitFor(`the Kubernetes API; check it with ${spellCommand("reconcile --look")}`, 2, async () => {
     const api = await session.readyKubernetes();
     return (
       api &&
@@ -208,7 +209,7 @@ function ending(machines: Machines, node: NodeNames, disk?: DiskAccess): Procedu
         ? ["The stack file needs no change."]
         : [
             "The stack file needs no change. Replace the control plane node:",
-            `  npx palisade up ${machines.config.environment} --refresh`,
+            `  ${spellCommand("up", machines.config.environment, "--refresh")}`,
           ],
   };
 }

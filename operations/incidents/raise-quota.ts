@@ -4,6 +4,7 @@
  */
 import type { ControlPlaneTarget } from "../../model/control-plane/cluster-target";
 import { FULL_ETCD_RUNBOOK } from "../../model/monitoring/health";
+import { spellCommand, spellDocs } from "../../policy/spelling";
 import type { Deployed } from "../deployed";
 import { ExpectedError } from "../expected-error";
 import { readQuota, setQuota } from "../reconcile/etcd-quota";
@@ -43,9 +44,10 @@ export function checkQuotaRaise(seen: Observation, bytes: number): void {
   const problems = seen.nodes.flatMap((node) => {
     const name = `control plane node ${node.target.identity}`;
     if (!isHealthy(node, seen))
-      return `${name} does not vote, so a reboot could lose the quorum; wait for it, or see docs/runbooks/lost-node.md`;
+      return `${name} does not vote, so a reboot could lose the quorum; wait for it, or see ${spellDocs("docs/runbooks/lost-node.md")}`;
     const other = node.etcd?.errors.find((error) => !error.includes("NOSPACE"));
-    if (other !== undefined) return `etcd on ${name} reports ${other.trim()}; see docs/runbooks/lost-node.md`;
+    if (other !== undefined)
+      return `etcd on ${name} reports ${other.trim()}; see ${spellDocs("docs/runbooks/lost-node.md")}`;
     if (Number(node.etcd?.dbSize) < bytes * 0.99) return [];
     return `etcd on ${name} already fills ${bytes / GIB} GiB; raise controlPlane.etcdQuotaGiB, or see ${FULL_ETCD_RUNBOOK}`;
   });
@@ -80,5 +82,5 @@ async function disarm(deployed: Deployed, bytes: number): Promise<void> {
   const seen = await observe(session);
   checkQuotaRaise(seen, bytes);
   await session.withTalos(seen.nodes[0]?.target.address ?? "", (talos) => talos.disarmEtcd());
-  await waitFor("an API server to be ready; run npx palisade status", 10, () => session.readyKubernetes());
+  await waitFor(`an API server to be ready; run ${spellCommand("status")}`, 10, () => session.readyKubernetes());
 }

@@ -4,6 +4,7 @@ import { releasesOf } from "../../model/add-ons/plan";
 import { functionName } from "../../model/arns";
 import type { ClusterStatus } from "../../model/control-plane/cluster-target";
 import type { Bytes } from "../../pki/age-stream";
+import { spellDocs } from "../../policy/spelling";
 import type { BackupName } from "../backup/store";
 import type { Deployed } from "../deployed";
 import { ExpectedError } from "../expected-error";
@@ -96,7 +97,7 @@ export function mergeViews(seen: Observation, { controlPlanes }: ClusterStatus):
   });
   if (unreached.length === 0) return { ...seen, nodes };
   throw new ExpectedError(
-    `control plane node ${unreached.join(", ")}: does not answer this machine, but may be healthy; check your access method (docs/guides/access.md), and run this again`,
+    `control plane node ${unreached.join(", ")}: does not answer this machine, but may be healthy; check your access method (${spellDocs("docs/guides/access.md")}), and run this again`,
   );
 }
 
@@ -119,7 +120,7 @@ async function upload(deployed: Deployed, snapshot: Snapshot, log: RebuildEffect
     const controlPlanes = deployed.target.controlPlanes.filter((node) => node.identity === identity);
     const session = await Session.open({ ...deployed.target, controlPlanes }, deployed.dependencies);
     const { target } = await waitFor(
-      `control plane node ${identity} to answer this machine; see docs/guides/access.md`,
+      `control plane node ${identity} to answer this machine; see ${spellDocs("docs/guides/access.md")}`,
       10,
       async () => (await observe(session)).nodes.find(({ isReadyForEtcd }) => isReadyForEtcd),
     );

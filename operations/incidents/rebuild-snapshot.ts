@@ -3,6 +3,7 @@ import { status } from "@grpc/grpc-js";
 import type { StackConfig } from "../../config/schema/schema";
 import { minorOf } from "../../model/control-plane/cluster-target";
 import type { Bytes } from "../../pki/age-stream";
+import { spellDocs } from "../../policy/spelling";
 import type { Source } from "../backup/source";
 import { EtcdDatabase, META_BYTES } from "../etcd/database";
 import { ExpectedError } from "../expected-error";
@@ -94,7 +95,7 @@ async function describeDatabase(database: EtcdDatabase, title: string): Promise<
 function rejectUnusable(config: StackConfig, name: string, isOwn: boolean, kubernetes: string): void {
   if (!isOwn) {
     throw new ExpectedError(
-      `${name}: is from a cluster with other secrets, so ${config.environment} could not read it; create the environment with that backup's secrets bundle (docs/runbooks/lost-region.md)`,
+      `${name}: is from a cluster with other secrets, so ${config.environment} could not read it; create the environment with that backup's secrets bundle (${spellDocs("docs/runbooks/lost-region.md")})`,
     );
   }
   if (![0, 1].includes(minorOf(config.kubernetes.version) - minorOf(kubernetes))) {

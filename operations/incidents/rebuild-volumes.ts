@@ -1,4 +1,6 @@
 /** A restore rolls PersistentVolumes back, but not the EBS volumes behind them. */
+
+import { spellDocs } from "../../policy/spelling";
 import type { Deployed } from "../deployed";
 import { list } from "../kubernetes/api";
 import { Machines } from "./machines";
@@ -40,5 +42,5 @@ export async function compareVolumes(deployed: Deployed): Promise<readonly strin
   );
   return lines.length === 0
     ? ["No volume is missing or orphaned."]
-    : [...lines, "To restore them: docs/runbooks/lost-quorum.md#volumes"];
+    : [...lines, `To restore them: ${spellDocs("docs/runbooks/lost-quorum.md#volumes")}`];
 }

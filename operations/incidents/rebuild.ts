@@ -1,4 +1,6 @@
 /** The decisions of `palisade rebuild`, which starts etcd again from a snapshot. It saves what exists first, and resumes an interrupted run. */
+
+import { spellCommand, spellDocs } from "../../policy/spelling";
 import { ageOf } from "../backup/source";
 import { ExpectedError } from "../expected-error";
 import { clusterStatusOf } from "../reconcile/cluster-status";
@@ -198,7 +200,7 @@ async function saveData(effects: RebuildEffects, survivor: Survivor | undefined,
       if (effects.hasBackups) return await effects.takeBackup(survivor?.node);
     } catch (error) {
       effects.log(`no backup could be written, so the data goes to a file: ${messageOf(error)}`);
-      notes.push(`A BACKUP FAILED. Check with: npx palisade backups ${effects.environment} --now`);
+      notes.push(`A BACKUP FAILED. Check with: ${spellCommand("backups", effects.environment, "--now")}`);
     }
     const node = survivor?.node ?? (await effects.observe()).nodes.find(({ etcd }) => hasLeader(etcd));
     if (node === undefined) throw new ExpectedError("etcd has lost its quorum in the meantime");
@@ -225,7 +227,7 @@ function rejectSilent(seen: Observation): void {
   const silent = listUsable(seen).filter(({ talos }) => talos === "silent");
   if (silent.length === 0) return;
   throw new ExpectedError(
-    `${nameNodes(silent)}: may have newer data than any backup, but does not answer; wait if it is booting, or reboot it (docs/runbooks/lost-quorum.md), or add --discard-unsaved`,
+    `${nameNodes(silent)}: may have newer data than any backup, but does not answer; wait if it is booting, or reboot it (${spellDocs("docs/runbooks/lost-quorum.md")}), or add --discard-unsaved`,
   );
 }
 
@@ -233,13 +235,13 @@ function rejectUnfit(environment: string, seen: Observation): void {
   const unplanned = (seen.unplanned ?? []).flatMap(({ id, isIsolated }) => (isIsolated ? [] : id));
   if (unplanned.length > 0) {
     throw new ExpectedError(
-      `${unplanned.join(", ")}: left over from a scale-down, and may have etcd's newest data; set controlPlane.count back and run npx palisade up ${environment}, or terminate them: ${unplanned.map(terminating).join("; ")}`,
+      `${unplanned.join(", ")}: left over from a scale-down, and may have etcd's newest data; set controlPlane.count back and run ${spellCommand("up", environment)}, or terminate them: ${unplanned.map(terminating).join("; ")}`,
     );
   }
   const nodes = listUsable(seen);
   if (nodes.length === 0) {
     throw new ExpectedError(
-      `no control plane node has an instance to restore to; create them in another terminal, and run this again when that run waits for a node:\n  pulumi refresh -s ${environment} --target '**aws:ec2/instance:Instance::control-plane-*'\n  npx palisade up ${environment}`,
+      `no control plane node has an instance to restore to; create them in another terminal, and run this again when that run waits for a node:\n  pulumi refresh -s ${environment} --target '**aws:ec2/instance:Instance::control-plane-*'\n  ${spellCommand("up", environment)}`,
     );
   }
   const stopped = nodes.flatMap(({ instance }) => (instance?.isRunning === false ? instance.id : []));
@@ -295,7 +297,7 @@ function planLastSteps(effects: RebuildEffects, isRestored: boolean, notes: stri
         await effects.compareVolumes().then((lines) => notes.push(...lines), track(miss));
         notes.push(
           "The stack file needs no change. Restore missing control plane nodes and later changes to add-ons:",
-          `  npx palisade up ${effects.environment} --refresh`,
+          `  ${spellCommand("up", effects.environment, "--refresh")}`,
         );
         if (isComplete) await effects.clearProgress();
       },

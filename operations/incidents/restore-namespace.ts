@@ -1,4 +1,6 @@
 /** `palisade restore-namespace`: creates the objects of one namespace that a snapshot has and the cluster lacks. It changes no existing object. */
+
+import { spellCommand } from "../../policy/spelling";
 import type { Deployed } from "../deployed";
 import type { EtcdDatabase } from "../etcd/database";
 import { decodeStoredObject, type StoredObject } from "../etcd/stored-object";
@@ -113,7 +115,7 @@ export async function planNamespaceRestore(
             "Restore the PVCs and run the same command again, or add --without-volumes:",
             ...claims.map(
               ({ metadata }) =>
-                `  npx palisade restore-volume ${deployed.config.environment} ${namespace}/${metadata.name}`,
+                `  ${spellCommand("restore-volume", deployed.config.environment, namespace)}/${metadata.name}`,
             ),
           ],
   };

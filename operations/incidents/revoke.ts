@@ -8,6 +8,7 @@ import { certificateAuthority } from "../../pki/certificate-authority";
 import { clientCertificate } from "../../pki/client-certificate";
 import { deriveJoinTokens, separateTokens, setToken } from "../../pki/join-tokens";
 import { renderTalosconfig } from "../../pki/talosconfig";
+import { spellCommand, spellDocs, spellPipedCommand } from "../../policy/spelling";
 import { asked, LIMITS, nameOf } from "../aws-call";
 import type { Deployed } from "../deployed";
 import { ExpectedError } from "../expected-error";
@@ -58,12 +59,12 @@ export async function planRevocation(
       { text: `Write a talosconfig for one hour to ${file.path}`, run: () => work.end(file) },
     ],
     afterwards: [
-      "Now put the CA and tokens into the stack file, and commit that. Until then NEW WORKERS CANNOT JOIN, and npx palisade talosconfig uses the old CA.",
-      `  npm run --silent revoke -- ${environment} --print-authority |`,
+      `Now put the CA and tokens into the stack file, and commit that. Until then NEW WORKERS CANNOT JOIN, and ${spellCommand("talosconfig")} uses the old CA.`,
+      `  ${spellPipedCommand("revoke", environment, "--print-authority")} |`,
       `    pulumi config set -s ${environment} --secret palisade:talosAuthority`,
-      `  npx palisade up ${environment}`,
-      `  npm run backups -- ${environment} --now`,
-      "os:admin can read every key of the cluster. If somebody used such a talosconfig, continue with docs/runbooks/new-cluster.md.",
+      `  ${spellCommand("up", environment)}`,
+      `  ${spellCommand("backups", environment, "--now")}`,
+      `os:admin can read every key of the cluster. If somebody used such a talosconfig, continue with ${spellDocs("docs/runbooks/new-cluster.md")}.`,
     ],
   };
 }

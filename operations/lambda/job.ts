@@ -2,6 +2,7 @@
 import { GetSecretValueCommand, SecretsManagerClient } from "@aws-sdk/client-secrets-manager";
 import type { SecretsBundle } from "../../pki/bundle";
 import { readBundle } from "../../pki/bundle-yaml";
+import { spellCommand } from "../../policy/spelling";
 import { asked, LIMITS } from "../aws-call";
 import { StepError } from "../step-error";
 
@@ -16,7 +17,8 @@ export async function job<T>(work: () => Promise<T>): Promise<T> {
 
 export function variable(name: string): string {
   const value = process.env[name] ?? "";
-  if (value === "") throw new StepError("target", undefined, `the variable ${name} is empty`, "run npx palisade up");
+  if (value === "")
+    throw new StepError("target", undefined, `the variable ${name} is empty`, `run ${spellCommand("up")}`);
   return value;
 }
 
@@ -27,5 +29,10 @@ export async function bundleAt(arn: string): Promise<SecretsBundle> {
   const read = readBundle(SecretString, new Date());
   if ("bundle" in read) return read.bundle;
   const problems = read.problems.map(({ path, message }) => `${path} ${message}`).join(", ");
-  throw new StepError("read-configuration", undefined, `${arn}: ${problems}`, "run npx palisade up to write it again");
+  throw new StepError(
+    "read-configuration",
+    undefined,
+    `${arn}: ${problems}`,
+    `run ${spellCommand("up")} to write it again`,
+  );
 }

@@ -5,6 +5,7 @@ import {
   ClusterTargetError,
   parseClusterTarget,
 } from "../../model/control-plane/cluster-target";
+import { spellCommand } from "../../policy/spelling";
 import { toStandardOutput } from "../log";
 import { directly } from "../reach";
 import { AwsCloud } from "../reconcile/aws-cloud";
@@ -23,7 +24,7 @@ function targetOfFunction(): ClusterTarget {
     return parseClusterTarget(process.env[CLUSTER_TARGET_VARIABLE]);
   } catch (error) {
     if (error instanceof ClusterTargetError)
-      throw new StepError("target", undefined, error.message, "run npx palisade up");
+      throw new StepError("target", undefined, error.message, `run ${spellCommand("up")}`);
     throw error;
   }
 }

@@ -11,6 +11,7 @@ import { GetSecretValueCommand, SecretsManagerClient } from "@aws-sdk/client-sec
 import type { ClusterTarget } from "../../model/control-plane/cluster-target";
 import { arrivalHookOf, CONFIGURATION_TAG, ISOLATED_TAG } from "../../model/control-plane/cluster-target";
 import { defined } from "../../model/defined";
+import { spellCommand } from "../../policy/spelling";
 import { asked, LIMITS, nameOf, tagOf } from "../aws-call";
 import { retryUntilVisible } from "../aws-error";
 import { isRebuilding, isWiping } from "../incidents/rebuild-progress";
@@ -83,7 +84,7 @@ export class AwsCloud implements Cloud {
     );
     if (FunctionError === undefined) return;
     const { errorMessage } = JSON.parse(Payload?.transformToString() ?? "{}") as { readonly errorMessage?: string };
-    const next = `try again when npx palisade backups ${this.#target.environment} --now succeeds`;
+    const next = `try again when ${spellCommand("backups", this.#target.environment, "--now")} succeeds`;
     throw new StepError("backup", undefined, `${FunctionName} failed (${errorMessage ?? FunctionError})`, next);
   }
 
@@ -166,7 +167,7 @@ export class AwsCloud implements Cloud {
       "read-configuration",
       node,
       `the secret ${arn} contains no text`,
-      "run npx palisade up to write it",
+      `run ${spellCommand("up")} to write it`,
     );
   }
 

@@ -7,6 +7,7 @@ import type { CertificateAndKey } from "../../pki/bundle";
 import { clientCertificate } from "../../pki/client-certificate";
 import { readWorkerToken } from "../../pki/join-tokens";
 import { digestKeys, type KeyDigests } from "../../pki/key-digests";
+import { spellCommand } from "../../policy/spelling";
 import type { BootstrapTokens } from "../kubernetes/credentials";
 import { StepError } from "../step-error";
 
@@ -39,7 +40,7 @@ export function clusterIdentity(text: string, target: ClusterTarget, node: Contr
       "read-configuration",
       node.identity,
       `the machine configuration in ${node.configSecret} ${message}`,
-      `run npx palisade up ${target.environment} to write it again`,
+      `run ${spellCommand("up", target.environment)} to write it again`,
     );
   const documents = documentsOf(text);
   if (documents === undefined) throw refuse("is not YAML");

@@ -4,6 +4,7 @@
  */
 import type { ClusterTarget } from "../../model/control-plane/cluster-target";
 import { BLOCKED_DRAIN_MINUTES } from "../../model/monitoring/health";
+import { spellDocs } from "../../policy/spelling";
 import type { KubernetesApi } from "../kubernetes/api";
 import { beginDrain, cordonAndInspect, drain, type LeavingNode } from "../kubernetes/drain";
 import { messageOf, StepError } from "../step-error";
@@ -135,5 +136,5 @@ function describeLeft({ id, group }: Worker, pods: readonly string[]): string {
 async function connect(target: ClusterTarget, dependencies: Dependencies): Promise<KubernetesApi> {
   const api = await (await Session.open(target, dependencies)).readyKubernetes();
   if (api !== undefined) return api;
-  throw new StepError("api", undefined, "no API server is ready", "see docs/runbooks/lost-quorum.md");
+  throw new StepError("api", undefined, "no API server is ready", `see ${spellDocs("docs/runbooks/lost-quorum.md")}`);
 }

@@ -1,4 +1,6 @@
 /** Decides whether etcd can spare a control plane node's disk right now. Pure. */
+
+import { spellCommand, spellDocs } from "../../policy/spelling";
 import { findEtcdRunbook, listCorruptMembers, listEtcdAlarms } from "../talos/etcd-alarms";
 import { type EtcdMember, hasLeader } from "../talos/machine-service";
 import { addressOf, isChanging, isVoting, type Observation } from "./observation";
@@ -10,17 +12,20 @@ export type RemovalDecision =
   /** `leave`: the member votes, and leaves by itself. `evict`: it doesn't, and the member at `via` removes it. */
   | { readonly do: "leave" | "evict"; readonly member: EtcdMember; readonly via: string };
 
-const WAIT = "check the cluster with npx palisade status, and try again when every member votes";
+const WAIT = `check the cluster with ${spellCommand("status")}, and try again when every member votes`;
 
 export function decideRemoval(observation: Observation, address: string): RemovalDecision {
   const { nodes, extra, members, hadMembers, start } = observation;
   const node = nodes.find(({ target }) => target.address === address);
   const instance = node?.instance ?? observation.unplanned?.find((one) => one.address === address);
   if (instance?.isIsolated === true)
-    return refuse("it is isolated, and its disk is evidence", "first run npx palisade isolate --end");
+    return refuse("it is isolated, and its disk is evidence", `first run ${spellCommand("isolate --end")}`);
   if (members === undefined) {
     if (!hadMembers && start === undefined && nodes.every(({ etcd }) => etcd === undefined)) return { do: "nothing" };
-    return refuse("etcd has no quorum, so its disk may have the newest data", "follow docs/runbooks/lost-quorum.md");
+    return refuse(
+      "etcd has no quorum, so its disk may have the newest data",
+      `follow ${spellDocs("docs/runbooks/lost-quorum.md")}`,
+    );
   }
   const member = members.find((one) => addressOf(one) === address);
   if (member !== undefined && members.length === 1)

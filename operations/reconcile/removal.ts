@@ -1,6 +1,7 @@
 /** Takes a control plane node out of service before its disk is destroyed. Each step may be repeated. */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ClusterTarget } from "../../model/control-plane/cluster-target";
+import { spellCommand } from "../../policy/spelling";
 import { type Step, StepError } from "../step-error";
 import { reasonOf } from "../talos/client";
 import type { TargetGroup } from "./cloud";
@@ -37,7 +38,7 @@ export async function releaseInstance(
         "find-instances",
         identity,
         `EC2 reports no address for ${id}`,
-        `run npx palisade up ${target.environment} again`,
+        `run ${spellCommand("up", target.environment)} again`,
       );
     await pauseHealing({ target, ...dependencies }, `palisade up removes ${id}`);
     await removeMember(await Session.open(target, dependencies), { address, identity });

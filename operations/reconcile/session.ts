@@ -2,6 +2,7 @@
 
 import { X509Certificate } from "node:crypto";
 import type { ClusterTarget, ControlPlaneTarget } from "../../model/control-plane/cluster-target";
+import { spellCommand } from "../../policy/spelling";
 import type { KubernetesApi } from "../kubernetes/api";
 import { readyRelease } from "../kubernetes/api";
 import type { Log } from "../log";
@@ -65,7 +66,7 @@ export class Session {
       "read-configuration",
       node.identity,
       `the machine configuration in ${node.configSecret} has another cluster ID than that of control plane node ${this.target.controlPlanes[0]?.identity}`,
-      `run npx palisade up ${this.target.environment} to write both again`,
+      `run ${spellCommand("up", this.target.environment)} to write both again`,
     );
   }
 
@@ -156,7 +157,7 @@ async function accessOf(
       "read-configuration",
       node,
       `a CA in ${configSecret} cannot sign a certificate`,
-      "check that its key belongs to it, and run npx palisade up to write it again",
+      `check that its key belongs to it, and run ${spellCommand("up")} to write it again`,
     );
   }
 }

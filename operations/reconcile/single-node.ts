@@ -4,6 +4,7 @@ import { status } from "@grpc/grpc-js";
 import { parseAllDocuments } from "yaml";
 import type { ClusterTarget } from "../../model/control-plane/cluster-target";
 import { type NodeReport, readFixedSettings } from "../../model/control-plane/single-node";
+import { spellCommand, spellDocs } from "../../policy/spelling";
 import { StepError } from "../step-error";
 import { codeOf, reasonOf, type TalosClient } from "../talos/client";
 import { createEc2Repairs } from "./healing";
@@ -24,7 +25,7 @@ export async function changeSingleNode(
       "request",
       undefined,
       "the control plane does not have exactly one node",
-      `run npx palisade up ${target.environment}`,
+      `run ${spellCommand("up", target.environment)}`,
     );
   }
   const { address, identity } = node.target;
@@ -38,7 +39,7 @@ export async function changeSingleNode(
     await session.cloud.backUp(target.backupFunction);
   }
   if (step === "apply" && active === undefined) {
-    throw new StepError("connect", identity, "Talos does not answer", "see docs/runbooks/lost-node.md");
+    throw new StepError("connect", identity, "Talos does not answer", `see ${spellDocs("docs/runbooks/lost-node.md")}`);
   }
   if (step === "apply" && !isCurrent) {
     // Talos accepts most changes live, but etcd reads its arguments only at its start and has no restart call. After a

@@ -1,4 +1,6 @@
 /** Finds problems that won't go away by themselves, as far as the function can tell. */
+
+import { spellCommand, spellDocs } from "../../policy/spelling";
 import { StepError } from "../step-error";
 import { adviseOnEtcd } from "../talos/advice";
 import { findEtcdRunbook, listEtcdAlarms } from "../talos/etcd-alarms";
@@ -49,7 +51,7 @@ function stuckCluster(observation: Observation): StepError | undefined {
       "members",
       undefined,
       "no etcd member that votes and has a leader answers: the quorum is lost or unreachable",
-      "start any stopped control plane nodes; if they are lost, restore a backup with npx palisade rebuild: etcd is never restarted empty",
+      `start any stopped control plane nodes; if they are lost, restore a backup with ${spellCommand("rebuild")}: etcd is never restarted empty`,
     );
   }
   if (start === undefined || nodes.some(({ instance }) => instance?.id === start.instance)) return undefined;
@@ -58,7 +60,7 @@ function stuckCluster(observation: Observation): StepError | undefined {
     "bootstrap",
     start.node,
     `etcd should have started on ${start.instance}, which is gone, and no member was ever seen`,
-    "if no cluster of this environment ever had data, delete the record of this start in the backups bucket (docs/design/architecture.md), and call again",
+    `if no cluster of this environment ever had data, delete the record of this start in the backups bucket (${spellDocs("docs/design/architecture.md")}), and call again`,
   );
 }
 
@@ -71,7 +73,7 @@ function stuckNode(node: NodeObservation, { members = [], now }: Observation): S
       "connect",
       identity,
       `${instance.id} is isolated`,
-      "when the investigation is over, run npx palisade isolate --end",
+      `when the investigation is over, run ${spellCommand("isolate --end")}`,
     );
   if (talos === "silent" && isOlder(node, now, EARLY_MINUTES)) {
     return new StepError(

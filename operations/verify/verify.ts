@@ -5,6 +5,7 @@ import { chooseImageName } from "../../model/registries";
 import { WARNING_DAYS } from "../../model/talos-access";
 import { clientCertificate } from "../../pki/client-certificate";
 import { authoritiesOf } from "../../pki/issuer";
+import { spellCommand } from "../../policy/spelling";
 import { AwsLookups } from "../access/aws-lookups";
 import { type Finding, inspect } from "../certificates/inspect";
 import type { Deployed } from "../deployed";
@@ -45,7 +46,7 @@ export async function verifyCluster(
   const session = await deployed.session();
   const api = await session.readyKubernetes();
   if (api === undefined)
-    throw new ExpectedError("the Kubernetes API does not answer; check it with npx palisade reconcile --look");
+    throw new ExpectedError(`the Kubernetes API does not answer; check it with ${spellCommand("reconcile --look")}`);
   const namespace = `palisade-verify-${randomBytes(4).toString("hex")}`;
   const cleanUp = () =>
     remove(api, `/api/v1/namespaces/${namespace}`).catch(() =>

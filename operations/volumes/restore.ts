@@ -2,6 +2,7 @@
 import { createHash, randomUUID } from "node:crypto";
 import type { StackConfig } from "../../config/schema/schema";
 import { EBS_DRIVER, VOLUME_CLASS } from "../../model/kubernetes/volume-classes";
+import { spellCommand, spellDocs } from "../../policy/spelling";
 import type { Deployed } from "../deployed";
 import { ExpectedError } from "../expected-error";
 import { type Procedure, type ProcedureStep, waitFor } from "../incidents/procedure";
@@ -53,7 +54,7 @@ interface StorageObject {
 const RESTORED_FROM = "palisade/restored-from";
 const SNAPSHOT_GROUP = "snapshot.storage.k8s.io";
 const VOLUMES = "/api/v1/persistentvolumes";
-const RUNBOOK = "docs/guides/backups.md#restore-a-pvc";
+const RUNBOOK = spellDocs("docs/guides/backups.md#restore-a-pvc");
 
 /** `pvc` is "<namespace>/<name>", with valid names. */
 export async function planVolumeRestore(
@@ -212,7 +213,7 @@ export function chooseSource(
     if (!["available", "completed"].includes(source.state)) return `has the state ${source.state}`;
     return source.kind === "volume" ? checkVolume(source) : undefined;
   };
-  const listing = "npx palisade volumes lists them";
+  const listing = `${spellCommand("volumes")} lists them`;
   if (wanted !== undefined) {
     const source = sources.find(({ id }) => id === wanted);
     const problem = source === undefined ? "was not found" : check(source);
@@ -324,5 +325,5 @@ async function send<T>(
 async function connect(deployed: Deployed): Promise<KubernetesApi> {
   const api = await (await deployed.session()).readyKubernetes();
   if (api !== undefined) return api;
-  throw new ExpectedError(`no API server is ready; check npx palisade status ${deployed.config.environment}`);
+  throw new ExpectedError(`no API server is ready; check ${spellCommand("status", deployed.config.environment)}`);
 }

@@ -2,6 +2,7 @@
 
 import { mayDo, statementsOfRole } from "../identity/role-permissions";
 import { type Check, fail, inconclusive, type Judgement, judged, must, PASS, stackRule } from "../rule";
+import { spellDocs } from "../spelling";
 import { environmentOf } from "../stack/environment";
 import type { ResourceView, StackView } from "../stack/stack";
 import { isHidden } from "../stack/value";
@@ -13,8 +14,7 @@ export const etcdBackup = stackRule({
   name: "etcd-must-be-saved-on-a-schedule",
   statement: "etcd is backed up at least once a day",
   severity: "high",
-  remediation:
-    "Set palisade:backups (docs/guides/backups.md), or run a Lambda function tagged palisade:purpose etcd-backup daily.",
+  remediation: `Set palisade:backups (${spellDocs("docs/guides/backups.md")}), or run a Lambda function tagged palisade:purpose etcd-backup daily.`,
   judge: (stack) => judgeSchedule(stack, "etcd-backup", 24),
 });
 

@@ -1,4 +1,6 @@
 /** Items of the checklist that a stack can't prove, with the document or command that does, and how old that may be. */
+
+import { spellDocs } from "../spelling";
 import type { ItemId } from "./checklist";
 
 export interface Evidence {
@@ -91,7 +93,7 @@ export const EVIDENCE: readonly Evidence[] = [
   {
     id: "CMP-02",
     kind: "document",
-    what: "latest results of the daily kube-bench jobs, compared with docs/reference/checklist.md#kube-bench",
+    what: `latest results of the daily kube-bench jobs, compared with ${spellDocs("docs/reference/checklist.md#kube-bench")}`,
     longestDays: 30,
   },
   {

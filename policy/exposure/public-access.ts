@@ -6,6 +6,7 @@ import { admitsEverybody, statementsOf } from "../identity/iam";
 import { isKind, type KubernetesObject, kubernetesObjects } from "../kubernetes/kubernetes-objects";
 import { exposedServices, isPublic } from "../kubernetes/kubernetes-traffic";
 import { type Check, fail, inconclusive, type Judgement, judged, must, PASS, stackRule } from "../rule";
+import { spellDocs } from "../spelling";
 import { isBlockedInAccount } from "../stack/account-defaults";
 import { isFromStackFile } from "../stack/origin";
 import type { ResourceView, StackView } from "../stack/stack";
@@ -69,8 +70,7 @@ export const publicAccess = stackRule({
   statement: "No setting, default or resource policy makes an AWS resource or a Kubernetes Service public",
   severity: "high",
   references: ["AWS FSBP RDS.1", "AWS FSBP RDS.2", "AWS FSBP Redshift.1", "AWS FSBP EKS.1", "AWS FSBP ECS.2"],
-  remediation:
-    "Make the resource private. If it is meant to be public, declare that in policy/suppressions.yaml (docs/guides/policies.md#declare-a-resource-public).",
+  remediation: `Make the resource private. If it is meant to be public, declare that in policy/suppressions.yaml (${spellDocs("docs/guides/policies.md#declare-a-resource-public")}).`,
   judge: (stack) => [
     ...judgeServices(stack),
     ...listAwsResources(stack)

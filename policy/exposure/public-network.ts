@@ -5,6 +5,7 @@ import { routesOf } from "../network/routes";
 import { type GroupRule, groupRules, listedBlocks, type Peer } from "../network/security-group-rules";
 import { opens, opensEverything, ports } from "../reachability/traffic";
 import { type Check, fail, inconclusive, judged, must, PASS, stackRule } from "../rule";
+import { spellDocs } from "../spelling";
 import { SUBNET } from "../stack/aws-types";
 import { isFromStackFile } from "../stack/origin";
 import type { Path, ResourceView, StackView } from "../stack/stack";
@@ -69,8 +70,7 @@ export const closedSecurityGroups = stackRule({
   statement: "Only the security groups of the cluster's load balancers allow ingress from the internet",
   severity: "high",
   references: ["AWS FSBP EC2.18", "AWS FSBP EC2.19"],
-  remediation:
-    "Make the source a security group, a private network, or a public network of /24 or smaller. If the port is meant to be public, declare that in policy/suppressions.yaml (docs/guides/policies.md#declare-a-resource-public).",
+  remediation: `Make the source a security group, a private network, or a public network of /24 or smaller. If the port is meant to be public, declare that in policy/suppressions.yaml (${spellDocs("docs/guides/policies.md#declare-a-resource-public")}).`,
   judge: (stack) => {
     // INF-08 compares what these groups admit with the port matrix.
     const inMatrix = new Set(

@@ -1,5 +1,6 @@
 /** The IAM roles of nodes, functions and add-ons have the permissions that the stack file gives them, and no others. */
 import { type Check, eachRule, fail, inconclusive, PASS } from "../rule";
+import { spellDocs } from "../spelling";
 import { ROLE } from "../stack/aws-types";
 import { policyFactsOf } from "../stack/environment";
 import { isAddedByTeam, isFromStackFile } from "../stack/origin";
@@ -23,7 +24,7 @@ export const clusterRoles = eachRule({
   name: "roles-of-the-cluster-must-not-be-widened",
   statement: "No resource of the team's adds permissions to a role of the nodes, functions, add-ons or deployments",
   severity: "high",
-  remediation: "Give pods a PodRole. Add what the deploy role needs to account.deployPermissions (docs/guides/iam.md).",
+  remediation: `Give pods a PodRole. Add what the deploy role needs to account.deployPermissions (${spellDocs("docs/guides/iam.md")}).`,
   types: Object.keys(ROLE_PROPERTIES),
   check: (resource, stack) => (isAddedByTeam(stack, resource) ? checkTarget(stack, resource) : [PASS]),
 });

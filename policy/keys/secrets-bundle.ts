@@ -1,6 +1,7 @@
 /** Where secrets are stored, above all the cluster's secrets bundle (talosctl's secrets.yaml), which gives full control of the cluster. */
 import { backupBuckets, encryptionKeyOf } from "../backups/buckets";
 import { type Check, fail, inconclusive, type Judgement, judged, must, PASS, stackRule } from "../rule";
+import { spellCommand } from "../spelling";
 import { SECRET, SECRET_VERSION } from "../stack/aws-types";
 import { clusterOf } from "../stack/cluster";
 import { oncePerStack, type ResourceView, type StackView, tagOf, valueAt } from "../stack/stack";
@@ -71,8 +72,7 @@ export const secretStorage = stackRule({
   statement: "Secrets and parameters have a customer-managed key, and a bundle in a parameter is encrypted with age",
   severity: "high",
   references: ["AWS FSBP S3.17"],
-  remediation:
-    "Set kmsKeyId (keyId of a parameter) to the environment's secrets key; encrypt the bundle with npm run secrets -- encrypt before it is stored elsewhere.",
+  remediation: `Set kmsKeyId (keyId of a parameter) to the environment's secrets key; encrypt the bundle with ${spellCommand("secrets encrypt")} before it is stored elsewhere.`,
   judge: (stack) => [
     ...stack.ofType(SECRET).flatMap((secret) => {
       const replicas = elements(at(secret.props, "replicas"));

@@ -1,5 +1,6 @@
 /** Palisade's charts are reviewed with Palisade's values. This rule checks the values that a stack file adds. */
 import { type Check, fail, inconclusive, type Judgement, judged, stackRule } from "../rule";
+import { spellDocs } from "../spelling";
 import type { ResourceView } from "../stack/stack";
 import { at, isObject, type Value } from "../stack/value";
 import { computeDigest } from "./helm-digest";
@@ -57,8 +58,7 @@ export const addOnValues = stackRule({
   name: "add-on-values-must-be-reviewed",
   statement: "Helm values that the stack file gives an add-on only tune it, or were reviewed and accepted by digest",
   severity: "high",
-  remediation:
-    "Remove the value from palisade:addOns. Or review what it changes, and suppress the finding with its digest (docs/guides/add-ons.md#helm-values).",
+  remediation: `Remove the value from palisade:addOns. Or review what it changes, and suppress the finding with its digest (${spellDocs("docs/guides/add-ons.md#helm-values")}).`,
   judge: (stack) => stack.ofType("kubernetes:helm.sh/v3:Release").flatMap(judgeRelease),
 });
 

@@ -1,5 +1,6 @@
 /** Helpers for rules about Kubernetes objects. They judge the whole stack, because an object may be in a manifest or a list. */
 import { type Check, fail, type GivenFacts, type Judgement, judged, PASS, type StackRule, stackRule } from "../rule";
+import { spellDocs } from "../spelling";
 import { ENVIRONMENT } from "../stack/environment";
 import { push, type StackView } from "../stack/stack";
 import { type KubernetesObject, kubernetesObjects, type Pod, podOf } from "./kubernetes-objects";
@@ -60,8 +61,7 @@ export const visibleObjects = stackRule({
   name: "kubernetes-objects-must-be-in-the-stack",
   statement: "Everything that the stack installs in the cluster is in the stack, where policies can check it",
   severity: "high",
-  remediation:
-    "Keep a Helm chart in the project, where Helm can render it, and give a ConfigGroup its objects as yaml or objs. Or review the chart yourself, and suppress the finding with its digest, which a remote chart has only with an exact version (docs/guides/add-ons.md#your-own-charts).",
+  remediation: `Keep a Helm chart in the project, where Helm can render it, and give a ConfigGroup its objects as yaml or objs. Or review the chart yourself, and suppress the finding with its digest, which a remote chart has only with an exact version (${spellDocs("docs/guides/add-ons.md#your-own-charts")}).`,
   judge: (stack) => [
     ...kubernetesObjects(stack).sources.flatMap(({ resource, unseen }) => judged(resource.urn, [PASS, ...unseen])),
     ...missingAddOns(stack),

@@ -1,5 +1,6 @@
 /** The other policies evaluate Palisade's objects, and trust the add-ons' charts, as Palisade declares them. */
 import { type Check, fail, inconclusive, PASS, stackRule } from "../rule";
+import { spellDocs } from "../spelling";
 import { push, type StackView } from "../stack/stack";
 import { at, isObject, UNKNOWN } from "../stack/value";
 import { isInChart } from "./chart-objects";
@@ -21,8 +22,7 @@ export const palisadeObjects = stackRule({
   name: "palisade-objects-must-not-be-changed",
   statement: "No other resource patches or redeclares an object of Palisade or of an add-on's chart",
   severity: "high",
-  remediation:
-    "Use the stack file (palisade:addOns for Helm values) or the arguments of ApplicationNamespace, or give your object another name. Or review the change, and suppress the finding (docs/guides/add-ons.md#patches).",
+  remediation: `Use the stack file (palisade:addOns for Helm values) or the arguments of ApplicationNamespace, or give your object another name. Or review the change, and suppress the finding (${spellDocs("docs/guides/add-ons.md#patches")}).`,
   judge: (stack) => {
     const findTarget = indexTargets(stack);
     return judgeFound(stack, (object) => {

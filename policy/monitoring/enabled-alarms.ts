@@ -1,5 +1,6 @@
 /** An environment's own alarms and triggers. A team may disable those that it has added. */
 import { must, property, resourceRule } from "../rule";
+import { spellCommand } from "../spelling";
 import { ENVIRONMENT } from "../stack/environment";
 import { at, flag, UNKNOWN } from "../stack/value";
 import { EVENT_RULE, isOn } from "./security-alarms";
@@ -13,8 +14,7 @@ export const enabledAlarms = resourceRule({
   name: "alarms-and-triggers-must-be-enabled",
   statement: "The environment's alarms, the triggers of the reconcile function, and GuardDuty detectors are enabled",
   severity: "high",
-  remediation:
-    "Remove the setting or transformation that disables it. After a change by hand, run npx palisade up --refresh.",
+  remediation: `Remove the setting or transformation that disables it. After a change by hand, run ${spellCommand("up --refresh")}.`,
   types: ["aws:cloudwatch/metricAlarm:MetricAlarm", EVENT_RULE, DETECTOR],
   check: (resource) => {
     const { urn, type, name, props } = resource;

@@ -1,6 +1,7 @@
 /** A security group that admits the workers is not enough for pods to connect, because the workers' egress is limited too. */
 import { covers, NONE, union } from "../reachability/traffic";
 import { judged, must, stackRule } from "../rule";
+import { spellDocs } from "../spelling";
 import { groupRules, roleOf } from "./security-group-rules";
 
 export const workerEgress = stackRule({
@@ -10,8 +11,7 @@ export const workerEgress = stackRule({
   severity: "low",
   // Nothing is exposed, and programs of earlier releases have such groups.
   level: "advisory",
-  remediation:
-    "Declare the port in network.destinations, and attach cluster.network.destinations[NAME].securityGroupId instead of your own group (docs/guides/network.md).",
+  remediation: `Declare the port in network.destinations, and attach cluster.network.destinations[NAME].securityGroupId instead of your own group (${spellDocs("docs/guides/network.md")}).`,
   judge: (stack) => {
     const rules = groupRules(stack);
     const egress = rules.filter(({ direction, group }) => direction === "egress" && roleOf(group) === "worker");

@@ -1,5 +1,6 @@
 /** The Talos release and the AMIs of nodes. A resource shows only an AMI's ID, so these rules read the program's facts. */
 import { type Check, type GivenFacts, judgedIf, must, type StackRule, stackRule } from "../rule";
+import { spellCommand, spellDocs } from "../spelling";
 import { environmentOf, type PolicyFacts, policyFactsOf } from "./environment";
 
 /** `check` returns undefined if a fact is missing, as in the state of an earlier release. */
@@ -46,8 +47,7 @@ export const imageSchematic = createFactRule(
     statement: "A stack with the official AMI names no other schematic, whose extensions its nodes would lack",
     severity: "low",
     level: "advisory",
-    remediation:
-      "Remove talos.schematic: it changes no node. For system extensions, run npx palisade ami with --schematic and --pin (docs/guides/nodes.md).",
+    remediation: `Remove talos.schematic: it changes no node. For system extensions, run ${spellCommand("ami")} with --schematic and --pin (${spellDocs("docs/guides/nodes.md")}).`,
   },
   ({ nodeImages }) =>
     nodeImages && [
@@ -65,8 +65,7 @@ export const imageTpm = createFactRule(
     name: "image-must-support-the-disk-key",
     statement: "Nodes that seal their disk keys with a TPM do not use the official AMI, which has none",
     severity: "high",
-    remediation:
-      "Set encryption.diskKey to node-id, or run npx palisade ami with --pin for an AMI with NitroTPM and Secure Boot (docs/guides/nodes.md).",
+    remediation: `Set encryption.diskKey to node-id, or run ${spellCommand("ami")} with --pin for an AMI with NitroTPM and Secure Boot (${spellDocs("docs/guides/nodes.md")}).`,
   },
   ({ nodeImages }) =>
     nodeImages?.official.map((key) =>
@@ -81,8 +80,7 @@ export const imageGpu = createFactRule(
     statement: "Pools with a GPU or another accelerator do not use an AMI that has no driver for it",
     severity: "medium",
     level: "advisory",
-    remediation:
-      "Run npx palisade ami with --pool, --pin and the driver's system extensions, and load its kernel modules in workers[].patches (docs/guides/nodes.md).",
+    remediation: `Run ${spellCommand("ami")} with --pool, --pin and the driver's system extensions, and load its kernel modules in workers[].patches (${spellDocs("docs/guides/nodes.md")}).`,
   },
   ({ nodeImages }) =>
     nodeImages?.gpuPools?.map((pool) =>

@@ -46,7 +46,7 @@ describe("a report", () => {
       `npm run recover -- staging --state ../before.json -o ../repaired.json --found ${VPC}=ID`,
       "pulumi stack import -s staging --file ../repaired.json",
       "pulumi refresh -s staging",
-      "npx palisade up staging",
+      "npm run up -- staging",
     ];
     const way = stdout.slice(stdout.indexOf("What to do, in order"));
     const places = commands.map((command) => way.indexOf(`   ${command}`));

@@ -152,7 +152,7 @@ describe("secrets check", () => {
     [
       "an encrypted file with npm's lines before it",
       () => ["redirected", at("key.txt")],
-      "redirected: has text before line 5, where the encrypted part begins, such as npm's own output; delete that text, or write the file again with -o FILE or npm run --silent",
+      "redirected: has text before line 5, where the encrypted part begins, such as npm's own output; delete that text, or write the file again with -o FILE",
     ],
     [
       "bundle and identity that are both standard input",
@@ -162,7 +162,7 @@ describe("secrets check", () => {
     [
       "something else",
       () => [at("key.txt")],
-      "key.txt has 1 problem:\n  the text: has none of the parts of a secrets bundle (cluster, secrets, trustdinfo, certs); use what npm run secrets -- new or talosctl gen secrets wrote",
+      "key.txt has 1 problem:\n  the text: has none of the parts of a secrets bundle (cluster, secrets, trustdinfo, certs); use what Palisade's command secrets new or talosctl gen secrets wrote",
     ],
   ])("cannot judge %s", async (_, args, message) => {
     writeFileSync(join(files().folder, "damaged.age"), readFileSync(at("good.age"), "utf8").slice(0, 500));

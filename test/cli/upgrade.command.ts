@@ -182,7 +182,7 @@ test("a new ID of talos.image needs bootstrap before up", async () => {
   const withId = (number: number) => OLD.replace(/owner: "540036508848"\n.*/, `id: ${ami(number)}`);
   const { text, said } = await upgrade(withId(1), {});
   expect(text).toBe(toTalos14(withId(2)));
-  expect(said).toMatch(/Next .* bootstrap staging # as an administrator npx palisade up staging/);
+  expect(said).toMatch(/Next .* bootstrap -- staging # as an administrator npm run up -- staging/);
 });
 
 test.each<[string, string, Aws, string[], string, RegExp]>([
@@ -249,7 +249,7 @@ test.each<[string, number, string, Aws, string[], RegExp]>([
     addPools(OLD, { gpu: byId(5) }),
     { images: IMAGES.slice(0, 5) },
     [],
-    /gpu-1.14.1.* create it with npx palisade ami staging --talos v1.14.1 --pool gpu/,
+    /gpu-1.14.1.* create it with npm run ami -- staging --talos v1.14.1 --pool gpu/,
   ],
   ["an ID cannot be looked up", 1, addPools(OLD, { arm: byId(3) }), {}, ["--offline"], /without AWS/],
   [

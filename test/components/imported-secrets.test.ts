@@ -112,7 +112,7 @@ describe("a bundle that is bad", () => {
       () => ({ text: "anything" }),
       [
         PROBLEMS,
-        "  the text has none of the parts of a secrets bundle (cluster, secrets, trustdinfo, certs); use what npm run secrets -- new or talosctl gen secrets wrote",
+        "  the text has none of the parts of a secrets bundle (cluster, secrets, trustdinfo, certs); use what Palisade's command secrets new or talosctl gen secrets wrote",
       ],
     ],
     [

@@ -82,7 +82,7 @@ test.each([
 test("a function without its variable says what sets it", async () => {
   expect((await answer({ request: "look" }, "")).problem).toMatchObject({
     step: "target",
-    next: "run npx palisade up",
+    next: "run npm run up",
   });
 });
 

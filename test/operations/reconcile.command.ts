@@ -174,7 +174,7 @@ describe("a control plane gets no configuration", () => {
     expect(clusterStatus.problem).toMatchObject({
       node: "b",
       step: "read-configuration",
-      next: expect.stringContaining("npx palisade up"),
+      next: expect.stringContaining("npm run up"),
     });
     expect(clusterStatus.problem?.message).toContain(message);
     expect(environment.node("b").calls).toEqual([]);

@@ -7,7 +7,7 @@ beforeAll(makeBundle);
 
 const ORIGINAL = "copy it from the original bundle";
 const NO_BUNDLE =
-  "the text: has none of the parts of a secrets bundle (cluster, secrets, trustdinfo, certs); use what npm run secrets -- new or talosctl gen secrets wrote";
+  "the text: has none of the parts of a secrets bundle (cluster, secrets, trustdinfo, certs); use what Palisade's command secrets new or talosctl gen secrets wrote";
 
 function read(text: string, now = NOW): SecretsBundle {
   const reading = readBundle(text, now);

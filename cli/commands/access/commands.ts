@@ -2,6 +2,7 @@
 import { type Command, InvalidArgumentError, Option } from "commander";
 import type { Place } from "../../../operations/access/relay";
 import type { Route } from "../../../operations/access/routes";
+import { spellCommand, spellDocs } from "../../../policy/spelling";
 import { CONFIG, type ConfigOption, ENVIRONMENT, nonEmpty, selectionOf } from "../../lib/options";
 
 export function accessCommands(program: Command): void {
@@ -15,12 +16,12 @@ export function accessCommands(program: Command): void {
       "after",
       `
 Examples:
-  npm run kubeconfig -- staging
-  npm run kubeconfig -- staging --out ~/.kube/staging
+  ${spellCommand("kubeconfig staging")}
+  ${spellCommand("kubeconfig staging --out ~/.kube/staging")}
 
 kubectl then connects to the API by itself, and signs a certificate for each
 call with the shell's AWS credentials.
-See docs/guides/access.md.`,
+See ${spellDocs("docs/guides/access.md")}.`,
     )
     .action(async (environment: string, options: ConfigOption & { readonly out?: string }) => {
       const { writeKubeconfig } = require("./write-kubeconfig") as typeof import("./write-kubeconfig");
@@ -30,7 +31,7 @@ See docs/guides/access.md.`,
   const access = program
     .command("cluster-access")
     .description("kubectl's credential plugin and API tunnel")
-    .addHelpText("after", "\nExample:\n  npm run cluster-access -- credential staging");
+    .addHelpText("after", `\nExample:\n  ${spellCommand("cluster-access credential staging")}`);
 
   access
     .command("credential")
@@ -53,7 +54,7 @@ Prints an ExecCredential with a private key and a certificate that is valid for
     .description("show what this machine needs to reach the API; up runs it first")
     .argument(...ENVIRONMENT)
     .option(...CONFIG)
-    .addHelpText("after", "\nExample:\n  npm run cluster-access -- check staging")
+    .addHelpText("after", `\nExample:\n  ${spellCommand("cluster-access check staging")}`)
     .action(async (environment: string, options: ConfigOption) => {
       const { check } = require("./readiness") as typeof import("./readiness");
       process.exitCode = await check(selectionOf(environment, options));
@@ -65,7 +66,7 @@ Prints an ExecCredential with a private key and a certificate that is valid for
     .argument(...ENVIRONMENT)
     .addOption(new Option("--minutes <minutes>", "how long to wait at most").default(20).argParser(Number))
     .option(...CONFIG)
-    .addHelpText("after", "\nExample:\n  npm run cluster-access -- wait staging --minutes 5")
+    .addHelpText("after", `\nExample:\n  ${spellCommand("cluster-access wait staging --minutes 5")}`)
     .action(async (environment: string, options: ConfigOption & { readonly minutes: number }) => {
       const { wait } = require("./readiness") as typeof import("./readiness");
       process.exitCode = await wait(selectionOf(environment, options), options.minutes);
@@ -80,7 +81,10 @@ Prints an ExecCredential with a private key and a certificate that is valid for
     .option("--bastion <instance>", "instance ids of the bastions, separated by commas")
     .option("--region <region>", "region of the bastion")
     .option("--document <name>", "Session Manager document for the tunnel")
-    .addHelpText("after", "\nExample:\n  npm run cluster-access -- listen staging --port 20565 --to 10.20.0.5:6443")
+    .addHelpText(
+      "after",
+      `\nExample:\n  ${spellCommand("cluster-access listen staging --port 20565 --to 10.20.0.5:6443")}`,
+    )
     .action(async (environment: string, options: ListenOptions, command: Command) => {
       const { listen } = require("./listen") as typeof import("./listen");
       process.exitCode = await listen(environment, options.port, routeOf(options, command));

@@ -12,6 +12,7 @@ import { baseTags, physicalName } from "../../../model/names";
 import { tagOf } from "../../../operations/aws-call";
 import { ignoreMissing } from "../../../operations/aws-error";
 import { requireCaller } from "../../../operations/aws-identity";
+import { spellCommand, spellDocs } from "../../../policy/spelling";
 import { connect } from "../../lib/aws/client";
 import { loadStackText } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
@@ -52,7 +53,9 @@ export async function createAmi(environment: string, options: AmiOptions): Promi
     ...(options.pin ? await pin(stack, target, image) : []),
     ...(key === DEFAULT_KEY
       ? []
-      : ["The key's policy must let the deploy role and Auto Scaling use it (docs/guides/nodes.md#custom-amis)."]),
+      : [
+          `The key's policy must let the deploy role and Auto Scaling use it (${spellDocs("docs/guides/nodes.md#custom-amis")}).`,
+        ]),
   ];
   const next = listNextSteps(stack, request, options, image.id).map((line) => `  ${line}`);
   process.stderr.write(`${[...renderList("Warnings", warnings), heading("Next"), ...next].join("\n")}\n`);
@@ -171,7 +174,7 @@ async function pin(stack: Stack, target: Target, image: PinnedImage): Promise<re
 }
 
 function listNextSteps({ config }: Stack, request: Resolved, options: AmiOptions, id: string): readonly string[] {
-  const run = (command: string): string => `npx palisade ${command} ${config.environment}`;
+  const run = (command: string): string => spellCommand(command, config.environment);
   const { contents, target } = request;
   if (contents.version !== config.talos.version) {
     if (target.current === undefined) return ["set talos.version, and run the same command with --pin"];

@@ -1,5 +1,6 @@
 /** `palisade ami`: arguments, options and help. */
 import type { Command } from "commander";
+import { spellCommand } from "../../../policy/spelling";
 import { collected, ENVIRONMENT, nonEmpty } from "../../lib/options";
 import type { AmiOptions } from "./request";
 
@@ -33,10 +34,10 @@ schematic, Secure Boot and TPM. With --file, --extension only records what the
 image has. Run it as an administrator or with --print-policy's permissions.
 
 Examples:
-  npm run ami -- prod --extension siderolabs/gvisor --pin
-  npm run ami -- prod --pool gpu --schematic gpu.yaml --pin
-  npm run ami -- prod --file aws-amd64.raw.zst
-  npm run ami -- prod --talos v1.14.2
+  ${spellCommand("ami prod --extension siderolabs/gvisor --pin")}
+  ${spellCommand("ami prod --pool gpu --schematic gpu.yaml --pin")}
+  ${spellCommand("ami prod --file aws-amd64.raw.zst")}
+  ${spellCommand("ami prod --talos v1.14.2")}
 
 Exit codes:
   0  the AMI exists, and is printed or pinned

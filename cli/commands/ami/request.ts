@@ -6,6 +6,7 @@ import { render } from "../../../config/read/secret-text";
 import { contractOf, TALOS_IMAGE_SCHEMATIC } from "../../../config/schema/contracts";
 import { ECR_EXTENSION, type ImageContents } from "../../../config/schema/image-contents";
 import { EXTENSION_NAME, SCHEMATIC_ID } from "../../../config/schema/text-schema";
+import { spellCommand } from "../../../policy/spelling";
 import { ExpectedError } from "../../lib/exit";
 import type { ConfigOption } from "../../lib/options";
 import { callersPath } from "../../lib/root";
@@ -58,7 +59,7 @@ export function readRequest(options: AmiOptions, stack: Stack): Request {
   if (!/^v1\.\d{1,4}\.(?:0|[1-9]\d{0,3})$/.test(version) || contractOf(version) === undefined) {
     reject("--talos", "is not a release that Palisade supports", `write it as ${talos.version}`, options.talos);
   } else if (options.pin && version !== talos.version) {
-    const fix = `omit --pin: npx palisade upgrade ${environment} then writes the release and its AMIs together`;
+    const fix = `omit --pin: ${spellCommand("upgrade", environment)} then writes the release and its AMIs together`;
     reject("--pin", `needs an AMI of talos.version (${talos.version})`, fix, options.talos);
   }
   for (const name of extension?.filter((one) => !EXTENSION_NAME.test(one)) ?? []) {

@@ -5,6 +5,7 @@ import type { SavedBackup } from "../../../operations/backup/backup";
 import type { RestoreResult } from "../../../operations/backup/restore-test";
 import { ageOf, openCatalog, type Place, sizeOf, storeOf } from "../../../operations/backup/source";
 import { isAccepted, type ReviewedBackup, reviewBackups } from "../../../operations/backup/trust";
+import { spellDocs } from "../../../policy/spelling";
 import { loadEnvironment } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
 import { type ConfigOption, selectionOf } from "../../lib/options";
@@ -33,7 +34,7 @@ export async function backups(environment: string, options: BackupsOptions): Pro
   const { config, plan } = loadEnvironment(selectionOf(environment, options));
   if (plan.backups === undefined) {
     throw new ExpectedError(
-      `palisade:backups: is missing, so ${environment} has no backups; add it (docs/guides/backups.md)`,
+      `palisade:backups: is missing, so ${environment} has no backups; add it (${spellDocs("docs/guides/backups.md")})`,
     );
   }
   const { backup, restoreTest } = plan.backups;

@@ -1,5 +1,6 @@
 /** `npm run backups` and `npm run restore`: arguments, options and help. */
 import { type Command, InvalidArgumentError, Option } from "commander";
+import { spellCommand } from "../../../policy/spelling";
 import { CONFIG, ENVIRONMENT, nonEmpty } from "../../lib/options";
 import type { BackupsOptions } from "./backups";
 import type { RestoreOptions } from "./restore";
@@ -51,8 +52,8 @@ export function backupCommands(program: Command): void {
       "after",
       `
 Examples:
-  npm run backups -- prod
-  npm run backups -- prod --now --test
+  ${spellCommand("backups prod")}
+  ${spellCommand("backups prod --now --test")}
 
 Exit codes:
   0  the newest complete, verified backup is recent enough
@@ -75,8 +76,8 @@ Changes no cluster: rebuild does that. If the newest backup is damaged or its
 signature is invalid, it says so and uses the previous one.
 
 Examples:
-  npm run restore -- prod --identity ../snapshots.txt -o ../etcd.db
-  npm run restore -- prod --secrets --identity ../secrets.txt -o ../talos.yaml
+  ${spellCommand("restore prod --identity ../snapshots.txt -o ../etcd.db")}
+  ${spellCommand("restore prod --secrets --identity ../secrets.txt -o ../talos.yaml")}
 
 Exit codes:
   0  written

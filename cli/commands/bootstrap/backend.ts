@@ -5,6 +5,7 @@ import { S3, type _Object as S3Object } from "@aws-sdk/client-s3";
 import type { StackConfig } from "../../../config/schema/schema";
 import { nameStateBucket } from "../../../model/names";
 import { AwsError, ignoreMissing } from "../../../operations/aws-error";
+import { spellCommand } from "../../../policy/spelling";
 import { type Credentials, connect } from "../../lib/aws/client";
 import { ExpectedError } from "../../lib/exit";
 import { projectName } from "../../lib/project";
@@ -113,5 +114,5 @@ interface State {
 
 /** The one message for a bootstrap that has not run, or not to its end. */
 export function describeUnfinished(environment: string, missing: string): string {
-  return `${missing}; run npm run bootstrap -- ${environment} as an administrator`;
+  return `${missing}; run ${spellCommand("bootstrap", environment)} as an administrator`;
 }

@@ -7,6 +7,7 @@ import { buildInlinePolicy } from "../../../model/deploy-role/team-permissions";
 import { AwsError, retryUntilVisible } from "../../../operations/aws-error";
 import { requireCaller } from "../../../operations/aws-identity";
 import { messageOf } from "../../../operations/step-error";
+import { spellCommand, spellDocs } from "../../../policy/spelling";
 import { loadEnvironment, loadStackText } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
 import { confirm } from "../../lib/prompt";
@@ -89,7 +90,7 @@ export async function bootstrap(environment: string, options: BootstrapOptions):
   ];
   if (config.account.permissionsBoundaryArn === undefined) {
     tell(
-      "account.permissionsBoundaryArn is not set, so the deploy role can become an administrator (docs/guides/iam.md).",
+      `account.permissionsBoundaryArn is not set, so the deploy role can become an administrator (${spellDocs("docs/guides/iam.md")}).`,
     );
   }
   if (steps.length > 0) {
@@ -100,7 +101,9 @@ export async function bootstrap(environment: string, options: BootstrapOptions):
     if (!options.yes) await confirm(environment);
     await runSteps(steps);
   }
-  const next = options.skipIam ? `npm run bootstrap -- ${environment} --print` : `npm run doctor -- ${environment}`;
+  const next = options.skipIam
+    ? spellCommand("bootstrap", environment, "--print")
+    : spellCommand("doctor", environment);
   process.stdout.write(
     `${steps.length > 0 ? `Done. Commit any change of ${file.name}.` : "Nothing to change."}\nBackend: ${backend.url}\nNext: ${next}\n`,
   );

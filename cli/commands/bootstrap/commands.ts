@@ -1,5 +1,6 @@
 /** `palisade bootstrap`: arguments, options and help. */
 import { type Command, Option } from "commander";
+import { spellCommand, spellPipedCommand } from "../../../policy/spelling";
 import { collected, ENVIRONMENT } from "../../lib/options";
 import type { BootstrapOptions } from "./bootstrap";
 
@@ -25,10 +26,10 @@ again after an interruption, after an upgrade of Palisade, and before a change
 that needs new IAM permissions.
 
 Examples:
-  npm run bootstrap -- dev
-  npm run bootstrap -- prod --trust arn:aws:iam::123456789012:role/platform
-  npm run bootstrap -- prod --skip-iam
-  npm run --silent bootstrap -- prod --print > review.json
+  ${spellCommand("bootstrap dev")}
+  ${spellCommand("bootstrap prod --trust arn:aws:iam::123456789012:role/platform")}
+  ${spellCommand("bootstrap prod --skip-iam")}
+  ${spellPipedCommand("bootstrap prod --print")} > review.json
 
 Exit codes:
   0  done, printed, or nothing to change

@@ -6,6 +6,7 @@ import { buildInlinePolicy, nameInlinePolicy } from "../../../model/deploy-role/
 import { physicalName } from "../../../model/names";
 import { ignoreMissing } from "../../../operations/aws-error";
 import type { Caller } from "../../../operations/aws-identity";
+import { spellDocs } from "../../../policy/spelling";
 import { collect, connect } from "../../lib/aws/client";
 import { ExpectedError } from "../../lib/exit";
 import {
@@ -47,7 +48,7 @@ export async function planIam(
       if (PolicyArn === undefined || policies.some(({ arn }) => arn === PolicyArn)) return [];
       if (await iam.getPolicy({ PolicyArn }).catch(ignoreMissing)) return [];
       throw new ExpectedError(
-        `the boundary ${PolicyArn} does not exist; create it, or use the name from docs/guides/iam.md`,
+        `the boundary ${PolicyArn} does not exist; create it, or use the name from ${spellDocs("docs/guides/iam.md")}`,
       );
     }),
   ]);

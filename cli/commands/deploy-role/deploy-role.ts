@@ -13,6 +13,7 @@ import { buildInlinePolicy, findUncoveredTypes } from "../../../model/deploy-rol
 import { TYPE_ACTIONS } from "../../../model/deploy-role/type-actions";
 import { IAM_LIMITS } from "../../../model/iam/iam-document";
 import { partitionOf } from "../../../model/names";
+import { spellDocs } from "../../../policy/spelling";
 import { recordWithoutIds } from "../../evaluate/program";
 import { type EnvironmentSelection, type LoadedEnvironment, loadEnvironment } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
@@ -51,7 +52,7 @@ export async function listDeployDocuments(
   const uncovered = findUncoveredTypes(config, resources);
   if (uncovered.length > 0) {
     tell(
-      `Warning: the deploy role has no IAM permissions for your ${uncovered.map(visible).join(", ")}, so up would be denied. Add them to account.deployPermissions in Pulumi.${config.environment}.yaml, and run bootstrap (docs/guides/iam.md).`,
+      `Warning: the deploy role has no IAM permissions for your ${uncovered.map(visible).join(", ")}, so up would be denied. Add them to account.deployPermissions in Pulumi.${config.environment}.yaml, and run bootstrap (${spellDocs("docs/guides/iam.md")}).`,
     );
   }
   return {
@@ -139,7 +140,7 @@ function told(
     "",
     out === undefined
       ? "To get the documents, use --out <folder> or --json."
-      : `Each policy is a file in ${visible(out)}. docs/guides/iam.md has the next commands.`,
+      : `Each policy is a file in ${visible(out)}. ${spellDocs("docs/guides/iam.md")} has the next commands.`,
     "",
   ].join("\n");
 }

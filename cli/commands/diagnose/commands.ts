@@ -1,5 +1,6 @@
 /** `palisade diagnose`: arguments, options and help. */
 import type { Command } from "commander";
+import { spellCommand } from "../../../policy/spelling";
 import { CONFIG, ENVIRONMENT, nonEmpty } from "../../lib/options";
 import { MFA_CODE, MFA_DEVICE } from "../up/commands";
 import type { DiagnoseOptions } from "./diagnose";
@@ -21,8 +22,8 @@ Only reads, as the deploy role, and works on a half-built environment. up runs
 it after a failure.
 
 Examples:
-  npm run diagnose -- dev
-  npm run diagnose -- prod --out diagnosis.json
+  ${spellCommand("diagnose dev")}
+  ${spellCommand("diagnose prod --out diagnosis.json")}
 
 Exit codes:
   0  every check passed, or only warns

@@ -9,6 +9,7 @@ import { S3 } from "@aws-sdk/client-s3";
 import { S3Control } from "@aws-sdk/client-s3-control";
 import type { Plan } from "../../../model/plan";
 import { AwsError, ignoreMissing } from "../../../operations/aws-error";
+import { spellCommand } from "../../../policy/spelling";
 import { collect, connect } from "../../lib/aws/client";
 import { gather, type Results, report, type Surroundings } from "./result";
 
@@ -54,7 +55,7 @@ export function checkNames(plan: Plan, getManaged: GetManaged): Promise<Results>
     if (taken.length === 0) return [];
     return report(
       "fail",
-      `${type} ${taken.join(", ")}: exists, but not in this stack's state; delete it, use another name for the environment, or after a killed up run npm run recover`,
+      `${type} ${taken.join(", ")}: exists, but not in this stack's state; delete it, use another name for the environment, or after a killed up run ${spellCommand("recover")}`,
     );
   };
   const iam = { client: connect(IAM, account) };

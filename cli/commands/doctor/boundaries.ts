@@ -7,6 +7,7 @@ import { grouped } from "../../../model/grouped";
 import { partitionOf } from "../../../model/names";
 import { ignoreMissing } from "../../../operations/aws-error";
 import { type Statement, statementsOf } from "../../../policy/identity/iam";
+import { spellCommand } from "../../../policy/spelling";
 import { connect } from "../../lib/aws/client";
 import {
   type BoundedRole,
@@ -50,7 +51,7 @@ export function compareBoundary(
   document: Document,
 ): Results {
   const name = arn.split("/").at(-1);
-  const fix = `ask its owner to allow them (npx palisade bootstrap ${config.environment} --print lists all)`;
+  const fix = `ask its owner to allow them (${spellCommand("bootstrap", config.environment, "--print")} lists all)`;
   const measured = roles.map((role) => ({ role, actions: [...measureActions(config, role, document)] }));
   const describe = (extent: Extent, status: "fail" | "warn", verb: string, advice: string): Results => {
     const lists = measured

@@ -1,5 +1,6 @@
 /** `palisade doctor`: arguments, options and help. */
 import type { Command } from "commander";
+import { spellCommand } from "../../../policy/spelling";
 import { ENVIRONMENT } from "../../lib/options";
 
 export function addDoctorCommand(program: Command): void {
@@ -15,7 +16,7 @@ Changes nothing. Run it with your own credentials: the deploy role may not read
 quotas or the account's settings.
 
 Example:
-  npm run doctor -- dev
+  ${spellCommand("doctor dev")}
 
 Exit codes:
   0  every check passed, or only warns

@@ -2,6 +2,7 @@
 import { visible } from "../../../config/read/visible-text";
 import { type Caller, requireCaller } from "../../../operations/aws-identity";
 import { messageOf } from "../../../operations/step-error";
+import { spellCommand } from "../../../policy/spelling";
 import { recordWithoutIds } from "../../evaluate/program";
 import { loadEnvironment } from "../../lib/environment";
 import { ExitCode } from "../../lib/exit";
@@ -64,7 +65,7 @@ export async function doctor(environment: string, json: boolean): Promise<number
   const count = (status: Result["status"]) => results.filter((result) => result.status === status).length;
   const ready = count("fail") + count("unknown") === 0;
   const summary = ready
-    ? `Ready. Next: npm run up -- ${environment}`
+    ? `Ready. Next: ${spellCommand("up", environment)}`
     : `Not ready: ${count("fail")} failed, ${count("unknown")} unknown`;
   const lines = json
     ? [JSON.stringify({ environment, ready, results }, null, 2)]

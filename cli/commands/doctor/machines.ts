@@ -6,6 +6,7 @@ import type { StackConfig } from "../../../config/schema/schema";
 import { ENVIRONMENT_TAG } from "../../../model/deploy-role/grant";
 import type { Plan } from "../../../model/plan";
 import { tagOf } from "../../../operations/aws-call";
+import { spellCommand, spellDocs } from "../../../policy/spelling";
 import { describeMissingImage, findImage, listOfferings } from "../../lib/aws/catalog";
 import { collect, connect } from "../../lib/aws/client";
 import type { LoadedEnvironment } from "../../lib/environment";
@@ -42,7 +43,7 @@ export function checkImages({ config, plan }: LoadedEnvironment): Promise<Result
     ].flatMap((what) =>
       report(
         "fail",
-        `${what} has no NitroTPM; ${what === instanceType ? "use one that has" : `run npx palisade ami ${config.environment} --pin`} (docs/guides/nodes.md), or set encryption.diskKey to node-id`,
+        `${what} has no NitroTPM; ${what === instanceType ? "use one that has" : `run ${spellCommand("ami", config.environment, "--pin")}`} (${spellDocs("docs/guides/nodes.md")}), or set encryption.diskKey to node-id`,
       ),
     );
   });
@@ -58,7 +59,7 @@ async function checkCustomImage(ec2: EC2, { key, image, pool }: ImageUse, config
   const { account, environment, talos } = config;
   const ami = await findImage(ec2, image);
   if (ami?.OwnerId !== account.id) return [];
-  const command = `npx palisade ami ${environment}${pool === undefined ? "" : ` --pool ${pool}`} --pin`;
+  const command = `${spellCommand("ami", environment)}${pool === undefined ? "" : ` --pool ${pool}`} --pin`;
   const [pinned, actual] = [readContents(image), decodeContents(ami)];
   const differences = pinned && actual ? listDifferences(pinned, actual) : [];
   const SnapshotIds = (ami.BlockDeviceMappings ?? []).flatMap(({ Ebs }) => Ebs?.SnapshotId ?? []);

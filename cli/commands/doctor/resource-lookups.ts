@@ -8,6 +8,7 @@ import { S3 } from "@aws-sdk/client-s3";
 import { listEcrSources } from "../../../config/schema/ecr";
 import { nameCopyBucket } from "../../../model/backups/second-account";
 import { ignoreMissing, isFailure } from "../../../operations/aws-error";
+import { spellCommand, spellDocs } from "../../../policy/spelling";
 import { matchesStars } from "../../../policy/stack/wildcard";
 import { collect, connect } from "../../lib/aws/client";
 import { findBucket } from "./account";
@@ -92,7 +93,7 @@ export const checkBucket: Lookup = (Bucket, { config: { account } }) =>
 
 export const checkSecondAccount: Lookup = async (KeyId, { config }) => {
   const [, , , region = "", id = ""] = KeyId.split(":");
-  const deploy = "deploy the template there, and use its output KeyArn (docs/guides/backups.md)";
+  const deploy = `deploy the template there, and use its output KeyArn (${spellDocs("docs/guides/backups.md")})`;
   const bucket = nameCopyBucket(config, id, region);
   if ((await findBucket(bucket, region)).length === 0)
     return report("fail", `account ${id} has no bucket ${bucket}; ${deploy}`);
@@ -104,7 +105,7 @@ export const checkSecondAccount: Lookup = async (KeyId, { config }) => {
         found?.KeyMetadata?.Enabled
           ? report("pass", `the key and ${bucket} exist`)
           : report("fail", `account ${id} has no such enabled key; ${deploy}`),
-      tolerateDenial(`after the next backup, run npx palisade backups ${config.environment} --second-account`),
+      tolerateDenial(`after the next backup, run ${spellCommand("backups", config.environment, "--second-account")}`),
     );
 };
 

@@ -1,5 +1,6 @@
 /** `palisade raise-quota`: arguments, options and help. */
 import type { Command } from "commander";
+import { spellCommand, spellDocs } from "../../../policy/spelling";
 import { CONFIG, ENVIRONMENT } from "../../lib/options";
 import type { IncidentOptions } from "../incidents/procedure";
 
@@ -15,10 +16,10 @@ export function addRaiseQuotaCommand(program: Command): void {
       `
 Reboots one control plane node at a time with 0.5 GiB more than the stack file's
 quota. Asks once. After an interruption, run it again.
-Runbook: docs/runbooks/full-etcd.md
+Runbook: ${spellDocs("docs/runbooks/full-etcd.md")}
 
 Example:
-  npm run raise-quota -- prod
+  ${spellCommand("raise-quota prod")}
 
 Exit codes:
   0  done

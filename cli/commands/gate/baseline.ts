@@ -4,6 +4,7 @@ import { visible } from "../../../config/read/visible-text";
 import { configurationSchema } from "../../../model/change/configuration";
 import { defined } from "../../../model/defined";
 import { grouped } from "../../../model/grouped";
+import { spellCommand } from "../../../policy/spelling";
 import { isFromStackFile } from "../../../policy/stack/origin";
 import { assessImpact, type Impact } from "./impact";
 import { followAliases, lifecycleSchema } from "./lifecycle";
@@ -103,7 +104,8 @@ export function readBaseline(text: string, stack: string): Baseline | { readonly
     return { wrong: /^\s*\{\s*"reportVersion"/.test(text) ? "is cut off or damaged" : "is not JSON" };
   }
   const parsed = baselineSchema.safeParse(json);
-  if (!parsed.success) return { wrong: `is not a report by npm run gate -- --format json (version ${REPORT_VERSION})` };
+  if (!parsed.success)
+    return { wrong: `is not a report by ${spellCommand("gate --format json")} (version ${REPORT_VERSION})` };
   if (parsed.data.stack !== stack) {
     return { wrong: `is the report of another stack, got "${visible(parsed.data.stack)}"` };
   }

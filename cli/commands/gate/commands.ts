@@ -1,6 +1,7 @@
 /** `npm run gate`: arguments, options and help. */
 import { type Command, Option } from "commander";
 import { defined } from "../../../model/defined";
+import { spellCommand } from "../../../policy/spelling";
 import { CONFIG, ENVIRONMENT_OR_STATE, nonEmpty, type SourceOptions, STATE, sourceOf } from "../../lib/options";
 
 const FORMATS = ["text", "json", "sarif", "junit", "markdown"] as const;
@@ -35,11 +36,11 @@ the change does to data, access, nodes, ports and cost, and a change that cannot
 be deployed fails the gate.
 
 Examples:
-  npm run gate -- prod
-  npm run gate -- prod --format sarif --out palisade.sarif
-  npm run gate -- prod --format json --out baseline.json
-  npm run gate -- prod --baseline baseline.json --reports reports
-  pulumi stack export -s prod --show-secrets | npm run gate -- --state -
+  ${spellCommand("gate prod")}
+  ${spellCommand("gate prod --format sarif --out palisade.sarif")}
+  ${spellCommand("gate prod --format json --out baseline.json")}
+  ${spellCommand("gate prod --baseline baseline.json --reports reports")}
+  pulumi stack export -s prod --show-secrets | ${spellCommand("gate --state -")}
 
 Exit codes:
   0  every mandatory policy passed; with a baseline: nothing is new or worse

@@ -4,6 +4,7 @@ import { defined } from "../../../model/defined";
 import type { Plan } from "../../../model/plan";
 import { RULES } from "../../../policy/catalogue";
 import { type Levels, OWN_LEVELS } from "../../../policy/levels";
+import { spellCommand } from "../../../policy/spelling";
 import type { Suppressions } from "../../../policy/suppressions";
 import { judge, type State } from "../../evaluate/judge";
 import { acceptedFindings, environmentLevels } from "../../evaluate/policy-settings";
@@ -158,7 +159,7 @@ export async function subjectOf(source: StackSource): Promise<Subject> {
 
 function baselineOf(file: string, stack: string): Baseline {
   const { readBaseline } = require("./baseline") as typeof import("./baseline");
-  const fix = `name a file that \`npm run gate -- ${stack} --format json --out FILE\` wrote`;
+  const fix = `name a file that \`${spellCommand("gate", stack, "--format json --out")} FILE\` wrote`;
   const read = readBaseline(inputText(file, fix), stack);
   if ("wrong" in read) throw new ExpectedError(`${inputName(file)}: ${read.wrong}; ${fix}`);
   return read;

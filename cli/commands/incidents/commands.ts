@@ -1,5 +1,6 @@
 /** `npm run isolate`, `revoke` and `rebuild`: arguments, options and help. */
 import { type Command, Option } from "commander";
+import { spellCommand, spellDocs, spellPipedCommand } from "../../../policy/spelling";
 import { CONFIG, ENVIRONMENT, nonEmpty } from "../../lib/options";
 import { withSource } from "../backups/commands";
 import type { IsolateOptions, RevokeOptions } from "./incidents";
@@ -17,7 +18,7 @@ function createFileOption(): Option {
 function help(runbook: string, examples: string): string {
   return `
 Shows what it will do, and asks once. After an interruption, run it again.
-Runbook: docs/runbooks/${runbook}.md
+Runbook: ${spellDocs(`docs/runbooks/${runbook}.md`)}
 
 Examples:${examples}
 
@@ -43,8 +44,8 @@ export function incidentCommands(program: Command): void {
       help(
         "compromised-node",
         `
-  npm run isolate -- prod i-0123456789abcdef0
-  npm run isolate -- prod b --end`,
+  ${spellCommand("isolate prod i-0123456789abcdef0")}
+  ${spellCommand("isolate prod b --end")}`,
       ),
     )
     .action(async (environment: string, node: string, options: IsolateOptions) => {
@@ -67,8 +68,8 @@ export function incidentCommands(program: Command): void {
       help(
         "leaked-talosconfig",
         `
-  npm run revoke -- prod
-  npm run --silent revoke -- prod --print-authority |
+  ${spellCommand("revoke prod")}
+  ${spellPipedCommand("revoke prod --print-authority")} |
     pulumi config set -s prod --secret palisade:talosAuthority`,
       ),
     )
@@ -89,10 +90,10 @@ export function incidentCommands(program: Command): void {
       help(
         "lost-quorum",
         `
-  npm run rebuild -- prod --identity ../snapshots.txt
-  npm run rebuild -- prod --identity ../snapshots.txt --backup survivor
-  npm run rebuild -- prod --identity ../snapshots.txt --file ../etcd.db
-  npm run rebuild -- prod2 --identity ../snapshots.txt --replace-running \\
+  ${spellCommand("rebuild prod --identity ../snapshots.txt")}
+  ${spellCommand("rebuild prod --identity ../snapshots.txt --backup survivor")}
+  ${spellCommand("rebuild prod --identity ../snapshots.txt --file ../etcd.db")}
+  ${spellCommand("rebuild prod2 --identity ../snapshots.txt --replace-running")} \\
     --from prod --region eu-west-1 --profile prod`,
       ),
     )
@@ -123,11 +124,11 @@ export function incidentCommands(program: Command): void {
       help(
         "lost-quorum",
         `
-  npx palisade restore-namespace prod shop --identity ../snapshots.txt
+  ${spellCommand("restore-namespace prod shop --identity ../snapshots.txt")}
 
-To move it to another cluster (docs/runbooks/new-cluster.md):
-  npx palisade restore-namespace prod shop --identity ../id.txt -o shop.yaml
-  npx palisade restore-namespace prod2 shop --file ../etcd.db -o shop.yaml`,
+To move it to another cluster (${spellDocs("docs/runbooks/new-cluster.md")}):
+  ${spellCommand("restore-namespace prod shop --identity ../id.txt -o shop.yaml")}
+  ${spellCommand("restore-namespace prod2 shop --file ../etcd.db -o shop.yaml")}`,
       ),
     )
     .action(async (environment: string, namespace: string, options: RestoreNamespaceOptions) => {

@@ -4,6 +4,7 @@ import { visible } from "../../../config/read/visible-text";
 import { grouped } from "../../../model/grouped";
 import type { ExportedClaim, NamespaceExport } from "../../../operations/incidents/export-namespace";
 import type { Portable } from "../../../operations/incidents/export-rules";
+import { spellCommand } from "../../../policy/spelling";
 
 /** For each reason, in the summary. The file has all. */
 const SHOWN_NAMES = 8;
@@ -53,7 +54,7 @@ function describeOmitted(
 function describeVolumes({ namespace, claims }: NamespaceExport): readonly string[] {
   const describe = ({ name, volumeId, isBlock, fsType = "ext4" }: ExportedClaim): readonly string[] => {
     if (volumeId === undefined) return [`  PVC ${name}: had no EBS volume; create the PVC, and copy its data yourself`];
-    const command = `  npx palisade restore-volume NEW_ENVIRONMENT ${namespace}/${name} --source ${volumeId} --profile admin`;
+    const command = `  ${spellCommand("restore-volume NEW_ENVIRONMENT", namespace)}/${name} --source ${volumeId} --profile admin`;
     if (isBlock) return [`${command} --block`];
     return fsType === "ext4"
       ? [command]

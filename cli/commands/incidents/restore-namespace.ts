@@ -9,6 +9,7 @@ import { exportNamespace } from "../../../operations/incidents/export-namespace"
 import { describeBackup } from "../../../operations/incidents/rebuild-snapshot";
 import { planNamespaceRestore, readNamespace } from "../../../operations/incidents/restore-namespace";
 import type { Bytes } from "../../../pki/age-stream";
+import { spellCommand, spellDocs } from "../../../policy/spelling";
 import { loadEnvironment } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
 import { STANDARD_INPUT } from "../../lib/input-text";
@@ -76,11 +77,11 @@ async function writeNamespace(
   writeNewFile(output, renderExport(result), { encrypted: false });
   for (const line of summarizeExport(result)) {
     // Commands are not wrapped, so that they can be copied.
-    if (line.startsWith("  npx ")) process.stderr.write(`${visible(line)}\n`);
+    if (line.startsWith(`  ${spellCommand("restore-volume")} `)) process.stderr.write(`${visible(line)}\n`);
     else tell(line.trimStart(), line.startsWith(" ") ? "  " : "");
   }
   tell("");
-  tell(`Wrote ${output}. Read it before you apply it: docs/runbooks/new-cluster.md`);
+  tell(`Wrote ${output}. Read it before you apply it: ${spellDocs("docs/runbooks/new-cluster.md")}`);
   if (keys.length > 0) tell("Its Secrets are not encrypted: do not commit it, and delete it when you are done.");
   return ExitCode.passed;
 }

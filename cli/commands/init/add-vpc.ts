@@ -5,6 +5,7 @@ import { readProjectFile } from "../../../config/read/project-file";
 import { render } from "../../../config/read/secret-text";
 import { parseStackFile, readStackFile } from "../../../config/read/stack-file";
 import { requireCaller } from "../../../operations/aws-identity";
+import { spellCommand } from "../../../policy/spelling";
 import { checkedEnvironment } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
 import { writeOutputFile } from "../../lib/output-files";
@@ -58,7 +59,7 @@ export async function addVpc(options: InitOptions, folder: string): Promise<numb
     ...notes,
     ...(isMoved ? ["A cluster that is deployed already cannot move to another VPC."] : []),
   ].flatMap((note) => wrapped(note, WIDTH));
-  const next = ["preview", "bootstrap"].map((command) => `Next: npx palisade ${command} ${environment}`);
+  const next = ["preview", "bootstrap"].map((command) => `Next: ${spellCommand(command, environment)}`);
   process.stdout.write(`${[...lines, "", ...next].join("\n")}\n`);
   return ExitCode.passed;
 }

@@ -1,5 +1,6 @@
 /** `palisade init`: arguments, options and help. */
 import type { Command } from "commander";
+import { spellCommand } from "../../../policy/spelling";
 import { ExpectedError } from "../../lib/exit";
 import { collected } from "../../lib/options";
 import { callersPath, PROJECT_FOLDER } from "../../lib/root";
@@ -41,11 +42,11 @@ worker, management and endpoints; public and database are optional. They come
 from --subnets, from the subnets' tag palisade:segment, or from questions.
 
 Examples:
-  npx palisade init dev --region eu-west-1
-  npx palisade init prod --region eu-west-1 --alarm-email ops@example.com
-  npx palisade init dev --account 123456789012 --region eu-west-1 --offline
-  npx palisade init prod --vpc vpc-0a1b2c3d --subnets worker=subnet-1a,... ...
-  npx palisade init --workflows
+  ${spellCommand("init dev --region eu-west-1")}
+  ${spellCommand("init prod --region eu-west-1 --alarm-email ops@example.com")}
+  ${spellCommand("init dev --account 123456789012 --region eu-west-1 --offline")}
+  ${spellCommand("init prod --vpc vpc-0a1b2c3d --subnets worker=subnet-1a,... ...")}
+  ${spellCommand("init --workflows")}
 
 Files: Pulumi.<environment>.yaml and policy/config/<environment>.json. For the
 first environment also Pulumi.yaml, index.ts, policy/, .gitignore, package.json

@@ -9,6 +9,7 @@ import { readProjectFile } from "../../../config/read/project-file";
 import { environmentsIn, parseStackFile } from "../../../config/read/stack-file";
 import { overlaps, parseCidr } from "../../../config/schema/cidr";
 import { newIdentity } from "../../../pki/age";
+import { spellCommand, spellDocs } from "../../../policy/spelling";
 import { isProduction } from "../../../policy/stack/environment";
 import { checkedEnvironment } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
@@ -101,7 +102,9 @@ function requireVpcOptions({ vpc, lookUp, subnets, endpointCidr, hostedZone, dns
 /** `init --workflows`, for a project that exists. */
 export function addWorkflows(folder: string): number {
   if (!existsSync(join(folder, "Pulumi.yaml"))) {
-    throw new ExpectedError("--workflows: there is no Pulumi.yaml here; run npm run init -- <environment> first");
+    throw new ExpectedError(
+      `--workflows: there is no Pulumi.yaml here; run ${spellCommand("init <environment>")} first`,
+    );
   }
   const files = listMissingWorkflows(folder);
   write(folder, files);
@@ -148,7 +151,10 @@ function isProject(folder: string): boolean {
 
 /** Leaves out package.json and .gitignore if they exist. `npm install` creates package.json, and the team may have changed both. */
 function newProject(folder: string): Files {
-  const suppressions = readFileSync(join(ROOT, "policy", "suppressions.yaml"), "utf8");
+  const suppressions = readFileSync(join(ROOT, "policy", "suppressions.yaml"), "utf8").replace(
+    /docs\/\S+\.md/,
+    spellDocs,
+  );
   const { ".gitignore": ignored = "", ...files } = projectFiles(suppressions);
   return {
     ...(existsSync(join(folder, "package.json")) ? {} : { "package.json": packageFile(installedFrom(folder)) }),
@@ -215,7 +221,7 @@ function nextSteps(environment: string, names: readonly string[], notes: readonl
     "move them to a safe place, such as your password manager.",
     "",
     ...(names.includes("package.json") ? ["Next: npm install"] : []),
-    `Next: npm run preview -- ${environment} (works without AWS credentials)`,
-    `Next: npm run bootstrap -- ${environment} (as an administrator of the account)`,
+    `Next: ${spellCommand("preview", environment)} (works without AWS credentials)`,
+    `Next: ${spellCommand("bootstrap", environment)} (as an administrator of the account)`,
   ].join("\n");
 }

@@ -2,6 +2,7 @@
 import { NEW_ACCOUNT_MEMORY_MIB } from "../../../config/schema/backups-schema";
 import { AMAZON_LINUX_OWNER, TALOS_IMAGE_OWNER } from "../../../config/schema/contracts";
 import { zonesOf } from "../../../config/schema/regions";
+import { spellDocs } from "../../../policy/spelling";
 import { BASTION_IMAGE, chooseBackupRegion, chooseInstanceType, NO_EMAIL } from "./defaults";
 import { formatValue, MARK } from "./marks";
 
@@ -96,7 +97,7 @@ function stackFile(facts: TeamFacts): string {
     backupRegions: ${formatValue([backupRegion])}`;
   const { summary, zones, network, sections } = production ? describeProduction(facts) : describeTrial(facts);
   return `# ${environment}: ${summary}
-# docs/reference/configuration.md explains every key.
+# ${spellDocs("docs/reference/configuration.md")} explains every key.
 config:
   palisade:account:
     id: "${account}" ${MARK}

@@ -6,6 +6,7 @@ import { type ExistingSubnet, REQUIRED_TIERS, TIER_NAMES, TIERS, type Tier } fro
 import { tagOf } from "../../../operations/aws-call";
 import type { DescribedVpc } from "../../../operations/network/describe-vpc";
 import { listPublicSigns } from "../../../operations/network/vpc-problems";
+import { spellCommand } from "../../../policy/spelling";
 import { ExpectedError } from "../../lib/exit";
 import { ask } from "../../lib/prompt";
 import { NARROW, wrapped } from "../../lib/terminal";
@@ -158,7 +159,7 @@ function adviseOptions(subnets: readonly Subnet[], missing: readonly Tier[], env
     ),
     ...options.map(({ tier, ids = "<id>,<id>,<id>" }) => `  --subnets ${tier}=${ids}`),
     ...wrapped(
-      `Or tag them ${TIER_TAG}=<tier>, unless another account owns them. If subnets are missing, run npx palisade init ${environment} --offline, and send the output of npx palisade vpc-request ${environment} to the VPC's owner.`,
+      `Or tag them ${TIER_TAG}=<tier>, unless another account owns them. If subnets are missing, run ${spellCommand("init", environment, "--offline")}, and send the output of ${spellCommand("vpc-request", environment)} to the VPC's owner.`,
       NARROW,
     ),
   ];

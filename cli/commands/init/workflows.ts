@@ -1,6 +1,7 @@
 /** The GitHub workflows that `init` copies into a project. They name no environment, so a new one needs no edit. */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join, relative } from "node:path";
+import { spellDocs } from "../../../policy/spelling";
 import { locateInRepository } from "../../lib/repository";
 import type { Files } from "./template";
 
@@ -29,7 +30,7 @@ export function describeWorkflows(folder: string, written: readonly string[]): r
   if (!written.some((name) => name.startsWith(WORKFLOWS))) return [];
   const project = locateInRepository(folder);
   return [
-    "The gate workflow needs no setup. Deploy and drift are off until you configure them (docs/guides/pull-requests.md).",
+    `The gate workflow needs no setup. Deploy and drift are off until you configure them (${spellDocs("docs/guides/pull-requests.md")}).`,
     ...(project === "."
       ? []
       : [`GitHub reads workflows only at the repository's root: move them to ${relative(project, WORKFLOWS)}.`]),

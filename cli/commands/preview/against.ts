@@ -4,6 +4,7 @@ import { existsSync, mkdtempSync, readFileSync, realpathSync, rmSync } from "nod
 import { tmpdir } from "node:os";
 import { dirname, join, relative } from "node:path";
 import { render } from "../../../config/read/secret-text";
+import { spellCommand } from "../../../policy/spelling";
 import { acceptedFindings } from "../../evaluate/policy-settings";
 import type { EnvironmentSelection } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
@@ -38,7 +39,7 @@ async function resolveCommit(ref: string): Promise<string> {
   await runGit(PROJECT_FOLDER, ["rev-parse", "--show-toplevel"]).catch((error: unknown) => {
     const problem =
       codeOf(error) === "ENOENT" ? "git is not on PATH; install it" : "the project is in no Git repository";
-    throw new ExpectedError(`--against: ${problem}, or use npx palisade gate --baseline`);
+    throw new ExpectedError(`--against: ${problem}, or use ${spellCommand("gate --baseline")}`);
   });
   return await runGit(PROJECT_FOLDER, ["rev-parse", "--verify", "--end-of-options", `${ref}^{commit}`]).catch(() => {
     throw new ExpectedError(
@@ -69,7 +70,7 @@ async function evaluateCommit(commit: string, environment: string, ref: string):
     for (const one of folders) linkPackages(join(one, "node_modules"), top, tree);
   } else {
     if (!existsSync(join(locate(changed), "package-lock.json"))) {
-      const fix = "Install its packages in a worktree, and use npx palisade gate --baseline.";
+      const fix = `Install its packages in a worktree, and use ${spellCommand("gate --baseline")}.`;
       throw fail(`${findChangedLockfile(changed, locate(changed))} differs, and npm has no lockfile`, fix);
     }
     tell(`${ref} has another package-lock.json: installing its packages ...`);

@@ -1,5 +1,6 @@
 /** `npm run preview`: arguments, options and help. */
 import { type Command, Option } from "commander";
+import { spellCommand } from "../../../policy/spelling";
 import type { EnvironmentSelection } from "../../lib/environment";
 import {
   CONFIG,
@@ -40,12 +41,12 @@ export function previewCommand(program: Command, engine?: EnginePreview): void {
       "after",
       `
 Examples:
-  npm run preview                      staging
-  npm run preview -- prod
-  npm run preview -- prod --full
-  npm run preview -- prod --json
-  npm run preview -- prod --against origin/main
-  npm run preview -- staging --config /path/to/changed.yaml
+  ${spellCommand("preview")}
+  ${spellCommand("preview prod")}
+  ${spellCommand("preview prod --full")}
+  ${spellCommand("preview prod --json")}
+  ${spellCommand("preview prod --against origin/main")}
+  ${spellCommand("preview staging --config /path/to/changed.yaml")}
 
 Files: .palisade/<environment>/state.json, plan.json, preview.json, and
 machine/*.yaml, with temporary secrets created for this run`,
@@ -86,6 +87,6 @@ there is none, it is built from its pinned Go module, or with --download it is
 Pulumi's own release.
 
 Example:
-  npm run preview -- staging --engine pulumi`,
+  ${spellCommand("preview staging --engine pulumi")}`,
     );
 }

@@ -7,6 +7,7 @@ import type { Plan } from "../../../model/plan";
 import { describeUncoveredTypes } from "../../../policy/coverage";
 import { LEVELS_FOLDER } from "../../../policy/levels";
 import type { Proof } from "../../../policy/reachability/proof";
+import { spellCommand } from "../../../policy/spelling";
 import { isAdvice, type Verdict } from "../../evaluate/verdict";
 import type { Cost } from "../../lib/cost/cost";
 import { costAdvice } from "../../lib/cost/cost";
@@ -106,7 +107,9 @@ function nodes({ controlPlane, workers }: Plan): readonly string[] {
 
 function summarizeAssumptions(network: NetworkPlan): readonly string[] {
   if (network.vpcId !== undefined)
-    return ["the VPC's routes, network ACLs, endpoints, flow logs and default security group: run npx palisade doctor"];
+    return [
+      `the VPC's routes, network ACLs, endpoints, flow logs and default security group: run ${spellCommand("doctor")}`,
+    ];
   return hasCentralEgress(network) ? ["that the network behind the transit gateway leads to the internet"] : [];
 }
 

@@ -1,6 +1,7 @@
 /** `npm run reach`: arguments, options and help. */
 import type { Command } from "commander";
 import { defined } from "../../../model/defined";
+import { spellCommand } from "../../../policy/spelling";
 import { ExpectedError } from "../../lib/exit";
 import { CONFIG, DEFAULT_ENVIRONMENT, type SourceOptions, STATE, sourceOf } from "../../lib/options";
 import { PROJECT_FOLDER } from "../../lib/root";
@@ -24,11 +25,11 @@ icmp. Without a port it tries all, and traces the lowest that is open. It reads
 the planned security groups, network ACLs and routes, and does not call AWS.
 
 Examples:
-  npm run reach -- prod
-  npm run reach -- prod worker control-plane
-  npm run reach -- staging internet control-plane 50000
-  npm run reach -- prod vpn-clients worker 50000 --json
-  npm run reach -- --state exported.json internet web 443
+  ${spellCommand("reach prod")}
+  ${spellCommand("reach prod worker control-plane")}
+  ${spellCommand("reach staging internet control-plane 50000")}
+  ${spellCommand("reach prod vpn-clients worker 50000 --json")}
+  ${spellCommand("reach --state exported.json internet web 443")}
 
 Exit codes:
   0  reachable, also with assumed steps, or everything was printed
@@ -59,6 +60,6 @@ function refuseMissing(words: readonly string[]): void {
   const [first] = known.includes(DEFAULT_ENVIRONMENT) ? [DEFAULT_ENVIRONMENT] : known;
   if (known.includes(environment) || first === undefined) return;
   throw new ExpectedError(
-    `reach: the first word must be an environment, and there is no stack file for ${JSON.stringify(environment)}; write: npm run reach -- ${[first, ...words].join(" ")}`,
+    `reach: the first word must be an environment, and there is no stack file for ${JSON.stringify(environment)}; write: ${spellCommand("reach", [first, ...words].join(" "))}`,
   );
 }

@@ -1,6 +1,7 @@
 /** `npm run reconcile`: arguments, options and help. */
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { MAX_PAUSE_MINUTES } from "../../../operations/reconcile/healing-pause";
+import { spellCommand, spellDocs } from "../../../policy/spelling";
 import { ExitCode } from "../../lib/exit";
 import { CONFIG, type ConfigOption, ENVIRONMENT, selectionOf } from "../../lib/options";
 
@@ -35,12 +36,12 @@ export function reconcileCommand(program: Command): void {
       `
 Calls the Lambda function. If that fails, it runs the same code on this machine,
 which cannot configure new nodes.
-See docs/design/architecture.md.
+See ${spellDocs("docs/design/architecture.md")}.
 
 Examples:
-  npm run reconcile -- staging --look
-  npm run reconcile -- staging
-  npm run reconcile -- staging --pause 2h
+  ${spellCommand("reconcile staging --look")}
+  ${spellCommand("reconcile staging")}
+  ${spellCommand("reconcile staging --pause 2h")}
 
 Exit codes:
   0  every control plane node is a voting member, and the API is ready;

@@ -6,6 +6,7 @@ import { AwsCloud } from "../../../operations/reconcile/aws-cloud";
 import { readJournal } from "../../../operations/reconcile/healing-journal";
 import { findPause } from "../../../operations/reconcile/healing-pause";
 import { messageOf } from "../../../operations/step-error";
+import { spellCommand } from "../../../policy/spelling";
 import { type EnvironmentSelection, loadEnvironment } from "../../lib/environment";
 import { ExpectedError } from "../../lib/exit";
 import { tell, withProgress } from "../../lib/terminal";
@@ -21,7 +22,9 @@ export async function requestPause(selection: EnvironmentSelection, minutes: num
   const { controlPlanes, problem } = (await withProgress(invokeFunction(plan, name, request, tell))) as ClusterStatus;
   if (controlPlanes.length === 0) {
     const next =
-      problem?.step === "request" ? `run npx palisade up ${plan.environment} to update the function` : problem?.next;
+      problem?.step === "request"
+        ? `run ${spellCommand("up", plan.environment)} to update the function`
+        : problem?.next;
     throw new ExpectedError(`${name} did not confirm the change: ${problem?.message}; ${next}`);
   }
   process.stdout.write((await describePause(target)) || "healing: not paused\n");

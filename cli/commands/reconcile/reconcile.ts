@@ -12,6 +12,7 @@ import { AwsCloud } from "../../../operations/reconcile/aws-cloud";
 import { isAsPlanned } from "../../../operations/reconcile/cluster-status";
 import { look, reconcile } from "../../../operations/reconcile/reconcile";
 import { messageOf } from "../../../operations/step-error";
+import { spellCommand } from "../../../policy/spelling";
 import { type EnvironmentSelection, loadEnvironment } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
 import { table, tell, withProgress } from "../../lib/terminal";
@@ -72,7 +73,7 @@ async function currentTarget(plan: Plan): Promise<ClusterTarget> {
   const deployed = target.controlPlanes.map(({ identity, address }) => `${identity} ${address}`);
   if (planned.join() === deployed.join()) return target;
   throw new ExpectedError(
-    `${name} has other control plane nodes (${deployed.join(", ")}) than this configuration (${planned.join(", ")}); run npx palisade up ${plan.environment}, which updates it`,
+    `${name} has other control plane nodes (${deployed.join(", ")}) than this configuration (${planned.join(", ")}); run ${spellCommand("up", plan.environment)}, which updates it`,
   );
 }
 

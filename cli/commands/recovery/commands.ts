@@ -1,6 +1,7 @@
 /** `npm run recover`: arguments, options and help. */
 import type { Command } from "commander";
 import { defined } from "../../../model/defined";
+import { spellCommand } from "../../../policy/spelling";
 import { collected, ENVIRONMENT, nonEmpty } from "../../lib/options";
 
 export function recoverCommand(program: Command): void {
@@ -17,9 +18,9 @@ export function recoverCommand(program: Command): void {
       "after",
       `
 Examples:
-  npm run recover -- prod
-  pulumi stack export -s prod | npm run recover -- prod --state -
-  npm run recover -- prod --state ../before.json -o ../repaired.json \\
+  ${spellCommand("recover prod")}
+  pulumi stack export -s prod | ${spellCommand("recover prod --state -")}
+  ${spellCommand("recover prod --state ../before.json -o ../repaired.json")} \\
     --found aws:ec2/vpc:Vpc::network=vpc-0123456789abcdef0 \\
     --absent aws:ec2/eip:Eip::network-nat-a
 

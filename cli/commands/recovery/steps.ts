@@ -1,4 +1,5 @@
 /** The steps that repair a stack after an interrupted run, with their commands. */
+import { spellCommand } from "../../../policy/spelling";
 import type { PendingOperation } from "./pending";
 
 export interface Step {
@@ -22,7 +23,7 @@ export function recoverySteps(environment: string, pending: readonly PendingOper
   };
   const up: Step = {
     why: "continue, but first read what it will replace or delete",
-    commands: [["npx", "palisade", "up", environment]],
+    commands: [spellCommand("up", environment).split(" ")],
   };
   if (pending.every(({ meaning }) => meaning === "again" || meaning === "cleared")) {
     return [
@@ -48,7 +49,7 @@ export function recoverySteps(environment: string, pending: readonly PendingOper
       why: "write the repaired state with the ids, or --absent NAME where there is none",
       commands: [
         [
-          ...["npm", "run", "recover", "--", environment, "--state", BEFORE, "-o", REPAIRED],
+          ...spellCommand("recover", environment, "--state", BEFORE, "-o", REPAIRED).split(" "),
           ...pending
             .filter(({ meaning }) => meaning === "unknown")
             .flatMap(({ label, id }) => ["--found", `${label}=${id ?? ID_PLACEHOLDER}`]),

@@ -1,5 +1,6 @@
 /** `npm run report`: arguments, options and help. */
 import { type Command, Option } from "commander";
+import { spellCommand } from "../../../policy/spelling";
 import { CONFIG, ENVIRONMENT_OR_STATE, nonEmpty, type SourceOptions, STATE, sourceOf } from "../../lib/options";
 
 /** The file for each format if the user names none. */
@@ -33,10 +34,10 @@ and the evidence that you must collect yourself. An exported state has no plan,
 so its page only has the checklist.
 
 Examples:
-  npm run report -- prod
-  npm run report -- prod --out prod.html
-  npm run report -- prod --format oscal --out prod-results.json
-  pulumi stack export -s prod --show-secrets | npm run report -- --state -
+  ${spellCommand("report prod")}
+  ${spellCommand("report prod --out prod.html")}
+  ${spellCommand("report prod --format oscal --out prod-results.json")}
+  pulumi stack export -s prod --show-secrets | ${spellCommand("report --state -")}
 
 Exit codes:
   0  written; every mandatory policy passed

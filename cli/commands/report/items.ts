@@ -1,4 +1,5 @@
 /** The result of each item of the checklist, from its rules and the evidence that it needs. An item only passes if all its rules that apply have passed. */
+
 import { defined } from "../../../model/defined";
 import type { Assumption } from "../../../policy/assumptions";
 import { RULES } from "../../../policy/catalogue";
@@ -9,6 +10,7 @@ import {
   ESSENTIAL_POLICIES,
 } from "../../../policy/checklist/checklist";
 import { EVIDENCE, type Evidence } from "../../../policy/checklist/evidence";
+import { spellCommand } from "../../../policy/spelling";
 import type { FindingSuppression, RuleResult } from "../../evaluate/verdict";
 import type { GateReport, ReportedFinding } from "../gate/report";
 
@@ -83,8 +85,8 @@ export function reportedGroups(
 function findEvidence(item: ChecklistItem, environment: string): Evidence | undefined {
   const evidence = EVIDENCE.find(({ id }) => id === item.id);
   if (evidence?.command === undefined) return evidence;
-  const [name, ...options] = evidence.command.split(" ");
-  return { ...evidence, command: ["npx palisade", name, environment, ...options].join(" ") };
+  const [name = "", ...options] = evidence.command.split(" ");
+  return { ...evidence, command: spellCommand(name, environment, ...options) };
 }
 
 function reportedItem(

@@ -67,7 +67,7 @@ function refuseTextBefore(file: string, { bytes }: PrivateInput): void {
   throw refusal(
     file,
     `has text before line ${line}, where the encrypted part begins, such as npm's own output`,
-    "delete that text, or write the file again with -o FILE or npm run --silent",
+    "delete that text, or write the file again with -o FILE",
   );
 }
 

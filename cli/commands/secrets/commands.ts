@@ -1,6 +1,7 @@
 /** `npm run secrets -- new|check|encrypt`: arguments, options and help. */
 import type { Command } from "commander";
 import { defined } from "../../../model/defined";
+import { spellCommand, spellPipedCommand } from "../../../policy/spelling";
 import { collected, nonEmpty } from "../../lib/options";
 
 export function secretsCommands(program: Command): void {
@@ -16,10 +17,8 @@ export function secretsCommands(program: Command): void {
       "after",
       `
 Examples:
-  npm run secrets -- new --recipient age1... -o ../secrets.yaml.age
-  npm run --silent secrets -- new --recipient age1... | ssh vault 'cat > it'
-
-Without --silent, npm adds its own lines to the output.`,
+  ${spellCommand("secrets new --recipient age1... -o ../secrets.yaml.age")}
+  ${spellPipedCommand("secrets new --recipient age1...")} | ssh vault 'cat > it'`,
     )
     .action(async (options: { recipient?: readonly string[]; output?: string; plainText?: true }) => {
       const { secretsNew } = require("./secrets") as typeof import("./secrets");
@@ -40,9 +39,9 @@ Without --silent, npm adds its own lines to the output.`,
       "after",
       `
 Examples:
-  npm run secrets -- check secrets.yaml
-  npm run secrets -- check secrets.yaml.age --identity key.txt --json
-  age -d key.txt.age | npm run secrets -- check secrets.yaml.age --identity -`,
+  ${spellCommand("secrets check secrets.yaml")}
+  ${spellCommand("secrets check secrets.yaml.age --identity key.txt --json")}
+  age -d key.txt.age | ${spellCommand("secrets check secrets.yaml.age --identity -")}`,
     )
     .action(async (file: string, options: { identity?: string; json?: true }) => {
       const { secretsCheck } = require("./secrets") as typeof import("./secrets");
@@ -63,7 +62,7 @@ Examples:
       "after",
       `
 Example:
-  npm run secrets -- encrypt secrets.yaml --recipient age1...`,
+  ${spellCommand("secrets encrypt secrets.yaml --recipient age1...")}`,
     )
     .action(async (file: string, options: { recipient?: readonly string[]; output?: string }) => {
       const { secretsEncrypt } = require("./secrets") as typeof import("./secrets");

@@ -5,6 +5,7 @@ import { AgeError, checkRecipients, encryptFor } from "../../../pki/age";
 import type { KeyFacts } from "../../../pki/bundle-authority";
 import { type BadBundle, type GoodBundle, readBundle, renderBundle } from "../../../pki/bundle-yaml";
 import { newBundle } from "../../../pki/new-bundle";
+import { spellCommand } from "../../../policy/spelling";
 import { ExitCode, ExpectedError } from "../../lib/exit";
 import { inputName, STANDARD_INPUT } from "../../lib/input-text";
 import { rememberOnlyCopy } from "../../lib/run-command";
@@ -35,7 +36,7 @@ export async function secretsNew(options: {
   put(output, plainText ? text : await encryptFor(text, recipients), recipients);
   if (plainText) {
     warn(
-      `${visible(output)}: holds every key of the cluster in plain text; encrypt it (npm run secrets -- encrypt), and remove it`,
+      `${visible(output)}: holds every key of the cluster in plain text; encrypt it (${spellCommand("secrets encrypt")}), and remove it`,
     );
   }
   return ExitCode.passed;

@@ -1,5 +1,6 @@
 /** `npm run status`: arguments, options and help. */
 import type { Command } from "commander";
+import { spellCommand } from "../../../policy/spelling";
 import { CONFIG, ENVIRONMENT } from "../../lib/options";
 import type { StatusOptions } from "./status";
 
@@ -17,7 +18,7 @@ Runs the health check, which also admits waiting nodes, but repairs no node.
 Needs the deploy role, but no connection to the cluster.
 
 Example:
-  npm run status -- prod
+  ${spellCommand("status prod")}
 
 Exit codes:
   0  every check is ok

@@ -1,6 +1,7 @@
 /** `npm run talosconfig`: arguments, options and help. */
 import { type Command, Option } from "commander";
 import { TALOS_ROLE_NAMES, TALOS_ROLES } from "../../../model/talos-roles";
+import { spellCommand } from "../../../policy/spelling";
 import { CONFIG, nonEmpty, OPTIONAL_ENVIRONMENT } from "../../lib/options";
 import type { TalosconfigOptions } from "./talosconfig";
 
@@ -38,8 +39,8 @@ Hours:
 ${lifetimes.join("\n")}
 
 Examples:
-  npm run talosconfig -- prod --exec 'talosctl etcd status'
-  npm run talosconfig -- prod --role os:operator --node b
+  ${spellCommand("talosconfig prod --exec 'talosctl etcd status'")}
+  ${spellCommand("talosconfig prod --role os:operator --node b")}
 
 Files: .palisade/cluster-access/<environment>.talosconfig, mode 0600
 

@@ -12,6 +12,7 @@ import { type IssueRequest, purposeOf } from "../../../operations/certificates/i
 import type { Issued } from "../../../operations/lambda/certificates";
 import { clientCertificate, newClientKey } from "../../../pki/client-certificate";
 import { renderTalosconfig, type TalosContext } from "../../../pki/talosconfig";
+import { spellDocs } from "../../../policy/spelling";
 import { type LoadedEnvironment, loadEnvironment } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
 import { type ConfigOption, selectionOf } from "../../lib/options";
@@ -108,7 +109,7 @@ async function issued(
       if (nameOf(error) !== "AccessDenied") throw new AwsError("sts:AssumeRole", error);
       const mfa = TALOS_ROLES[role].needsMfa ? "use your own sign-in with MFA, not a role assumed from it, and " : "";
       throw new ExpectedError(
-        `${Arn} may not assume ${RoleArn}; ${mfa}ask to be listed in access.talos.${role} (docs/guides/access.md)`,
+        `${Arn} may not assume ${RoleArn}; ${mfa}ask to be listed in access.talos.${role} (${spellDocs("docs/guides/access.md")})`,
       );
     });
   // The SDK would prefer a profile.

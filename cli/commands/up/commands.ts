@@ -1,5 +1,6 @@
 /** `palisade up` and `palisade shell`: arguments, options and help. */
 import type { Command } from "commander";
+import { spellCommand } from "../../../policy/spelling";
 import { ENVIRONMENT } from "../../lib/options";
 import type { MfaOptions } from "./role-session";
 import type { UpOptions } from "./up";
@@ -25,8 +26,8 @@ as long as Pulumi runs. Then checks the add-ons, or runs diagnose after a
 failure.
 
 Examples:
-  npm run up -- dev
-  npm run up -- prod --refresh --diff
+  ${spellCommand("up dev")}
+  ${spellCommand("up prod --refresh --diff")}
 
 Exit codes: Pulumi's own, or 2 if it could not be started`,
     )
@@ -51,9 +52,9 @@ Selects the environment's kubeconfig, backend and stack, and renews the role's
 session until the shell ends.
 
 Examples:
-  npm run shell -- dev
-  npm run shell -- dev -- kubectl get pods -A
-  npm run shell -- dev -- pulumi stack output
+  ${spellCommand("shell dev")}
+  ${spellCommand("shell dev -- kubectl get pods -A")}
+  ${spellCommand("shell dev -- pulumi stack output")}
 
 Exit codes: the command's own, or 2 if it could not be started`,
     )

@@ -2,6 +2,7 @@
 import { awaitAddOns } from "../../../operations/diagnose/diagnose";
 import { findFirstProblem } from "../../../operations/diagnose/finding";
 import { SETTLING_SECONDS } from "../../../operations/kubernetes/add-ons";
+import { spellCommand } from "../../../policy/spelling";
 import type { LoadedEnvironment } from "../../lib/environment";
 import { cleanUpOnSignal } from "../../lib/run-command";
 import { tell, withProgress } from "../../lib/terminal";
@@ -28,7 +29,7 @@ export async function reportOutcome(
   if (session !== undefined) adoptCredentials(await session.renew().catch(() => session.first));
   if (run === undefined) return await reportAddOns(loaded);
   process.stderr.write(`${renderDiagnosis(await runDiagnosis(loaded, run))}\n`);
-  tell(`For a bug report: npx palisade diagnose ${environment} --out diagnosis.json`);
+  tell(`For a bug report: ${spellCommand("diagnose", environment, "--out")} diagnosis.json`);
 }
 
 async function reportAddOns(loaded: LoadedEnvironment): Promise<void> {
@@ -38,12 +39,12 @@ async function reportAddOns(loaded: LoadedEnvironment): Promise<void> {
   const problem = findFirstProblem(results) ?? results.find(({ status }) => status !== "pass");
   if (problem === undefined) {
     tell("The add-ons are ready.");
-    tell(`npx palisade shell ${environment} (for kubectl, verify and pulumi)`, "Next: ");
+    tell(`${spellCommand("shell", environment)} (for kubectl, verify and pulumi)`, "Next: ");
     return;
   }
   const title = problem.status === "unknown" ? "The add-ons were not checked" : "An add-on is not ready";
   // Shows in the run's summary, although the job succeeds.
   if (process.env["GITHUB_ACTIONS"] === "true") process.stderr.write(`::warning::${title} in ${environment}\n`);
   process.stderr.write(`\n${renderProblem("Warning", { ...problem, summary: `${title}: ${problem.summary}` })}\n\n`);
-  tell(`Pulumi has succeeded. To check again: npx palisade diagnose ${environment}`);
+  tell(`Pulumi has succeeded. To check again: ${spellCommand("diagnose", environment)}`);
 }

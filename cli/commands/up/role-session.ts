@@ -5,6 +5,7 @@ import type { StackConfig } from "../../../config/schema/schema";
 import { deployRoleArns } from "../../../model/arns";
 import { ignoreMissing, isFailure, retryUntilVisible } from "../../../operations/aws-error";
 import type { Caller } from "../../../operations/aws-identity";
+import { spellCommand } from "../../../policy/spelling";
 import { type Credentials, connect } from "../../lib/aws/client";
 import { ExpectedError } from "../../lib/exit";
 import { ask } from "../../lib/prompt";
@@ -65,7 +66,7 @@ export async function assumeDeployRole(config: StackConfig, caller: Caller, mfa:
   const session = await withProgress(retried).catch(ignoreDenied);
   if (session !== undefined) return session;
   throw new ExpectedError(
-    `${caller.arn} may not assume ${roles.join(" or ")}; ${caller.type === "user" ? "sign in with MFA, or " : ""}have an administrator run npm run bootstrap -- ${environment} --trust with your user or role, and allow you sts:AssumeRole`,
+    `${caller.arn} may not assume ${roles.join(" or ")}; ${caller.type === "user" ? "sign in with MFA, or " : ""}have an administrator run ${spellCommand("bootstrap", environment, "--trust")} with your user or role, and allow you sts:AssumeRole`,
   );
 }
 

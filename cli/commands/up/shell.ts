@@ -1,6 +1,7 @@
 /** `palisade shell`: gives kubectl, Pulumi and the commands for a running cluster the session that `up` uses. */
 import { existsSync } from "node:fs";
 import { requireCaller } from "../../../operations/aws-identity";
+import { spellCommand } from "../../../policy/spelling";
 import { loadEnvironment } from "../../lib/environment";
 import { ExpectedError } from "../../lib/exit";
 import { callersPath } from "../../lib/root";
@@ -25,7 +26,7 @@ export async function openShell(
   const KUBECONFIG = locateKubeconfig(environment);
   if (program === undefined) {
     tell(`This shell is ${session?.role ?? caller.arn} until you type exit.`);
-    if (!existsSync(KUBECONFIG)) tell(`For kubectl, run npm run kubeconfig -- ${environment} once.`);
+    if (!existsSync(KUBECONFIG)) tell(`For kubectl, run ${spellCommand("kubeconfig", environment)} once.`);
   }
   return await runAsRole({
     command: program === undefined ? [process.env["SHELL"] || "/bin/sh"] : [program, ...args],

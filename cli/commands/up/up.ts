@@ -7,6 +7,7 @@ import { listDownloads } from "../../../model/downloads";
 import { isFailure, retryUntilVisible } from "../../../operations/aws-error";
 import { requireCaller } from "../../../operations/aws-identity";
 import { messageOf } from "../../../operations/step-error";
+import { spellCommand } from "../../../policy/spelling";
 import { levelsFile } from "../../evaluate/policy-settings";
 import { loadEnvironment } from "../../lib/environment";
 import { ExpectedError } from "../../lib/exit";
@@ -114,7 +115,7 @@ export async function up(environment: string, more: readonly string[], options: 
   try {
     await reportOutcome(loaded, session, code, await readEventLog(eventLog));
   } catch (error) {
-    tell(`The environment was not checked: ${messageOf(error)}. Run npx palisade diagnose ${environment}.`);
+    tell(`The environment was not checked: ${messageOf(error)}. Run ${spellCommand("diagnose", environment)}.`);
   }
   return code;
 }

@@ -1,5 +1,6 @@
 /** `palisade upgrade`: arguments, options and help. */
 import type { Command } from "commander";
+import { spellCommand } from "../../../policy/spelling";
 import { collected, ENVIRONMENT, nonEmpty } from "../../lib/options";
 import type { UpgradeOptions } from "./options";
 
@@ -24,10 +25,10 @@ runs the stack file's versions. Needs the deploy role to see the cluster;
 without credentials it starts from the stack file.
 
 Examples:
-  npm run upgrade -- prod --dry-run
-  npm run upgrade -- prod
-  npm run upgrade -- prod --kubernetes 1.36.2
-  npm run upgrade -- prod --talos 1.14 --image gpu=ami-0123456789abcdef0
+  ${spellCommand("upgrade prod --dry-run")}
+  ${spellCommand("upgrade prod")}
+  ${spellCommand("upgrade prod --kubernetes 1.36.2")}
+  ${spellCommand("upgrade prod --talos 1.14 --image gpu=ami-0123456789abcdef0")}
 
 Exit codes:
   0  the step is written or shown, or nothing is newer

@@ -3,6 +3,7 @@ import type { Image as Ami, EC2 } from "@aws-sdk/client-ec2";
 import { TALOS_IMAGE_OWNER } from "../../../config/schema/contracts";
 import { readContents } from "../../../config/schema/image-contents";
 import type { Image, StackConfig } from "../../../config/schema/schema";
+import { spellCommand } from "../../../policy/spelling";
 import { findImage, listImages } from "../../lib/aws/catalog";
 import { decodeContents } from "../ami/tags";
 import type { Edit } from "./stack-edits";
@@ -72,7 +73,7 @@ export async function chooseImage(
   const name = naming && `${naming.prefix}${release.slice(1)}${naming.suffix}`;
   const isOfficial = naming?.owner === TALOS_IMAGE_OWNER;
   const pinned = readContents(image);
-  const create = `npx palisade ami ${environment} --talos ${release}${pool === undefined ? "" : ` --pool ${pool}`}`;
+  const create = `${spellCommand("ami", environment, "--talos", release)}${pool === undefined ? "" : ` --pool ${pool}`}`;
   if (ec2 === undefined) {
     if (pinned !== undefined) return `${key}: the contents of its next AMI cannot be read without AWS; sign in`;
     const value = given ?? (isOfficial ? name : undefined);

@@ -14,6 +14,7 @@ import {
   type Versions,
 } from "../../../model/change/next-step";
 import { minorOf } from "../../../model/control-plane/cluster-target";
+import { spellCommand, spellDocs } from "../../../policy/spelling";
 import { connect } from "../../lib/aws/client";
 import { loadEnvironment } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
@@ -100,7 +101,7 @@ export async function upgrade(environment: string, options: UpgradeOptions): Pro
     ...renderList("Point of no return", points.length > 0 ? points : ["None: up accepts a revert of a patch release."]),
     ...renderList("Warnings", [
       ...(hasNewTalos && ec2 === undefined
-        ? [`The AMIs were not looked up: run npx palisade doctor ${environment}.`]
+        ? [`The AMIs were not looked up: run ${spellCommand("doctor", environment)}.`]
         : []),
       ...step.overridden.map(
         (key) => `${key} now overrides ${PROJECT_FILE}, so that other environments stay as they are.`,
@@ -137,7 +138,7 @@ function describeObservation({ reason, refreshes }: Observation): readonly strin
   const stopped = refreshes.filter(({ status }) => STOPPED.includes(status)).map(({ group }) => group);
   if (stopped.length === 0) return [];
   return [
-    `The last instance refresh of ${stopped.join(", ")} did not finish, so workers may run older versions (docs/guides/monitoring.md#a-failed-instance-refresh).`,
+    `The last instance refresh of ${stopped.join(", ")} did not finish, so workers may run older versions (${spellDocs("docs/guides/monitoring.md#a-failed-instance-refresh")}).`,
   ];
 }
 
@@ -149,13 +150,13 @@ function listWaits({ status, refreshes }: Observation, current: Versions, enviro
     ...(running.length === 0
       ? []
       : [
-          `the workers of ${running.join(", ")} are being replaced; wait until npx palisade status ${environment} shows no rollout`,
+          `the workers of ${running.join(", ")} are being replaced; wait until ${spellCommand("status", environment)} shows no rollout`,
         ]),
   ];
 }
 
 function listNextCommands({ config }: StackSource, { effects }: Step): readonly string[] {
-  const run = (command: string): string => `npx palisade ${command} ${config.environment}`;
+  const run = (command: string): string => spellCommand(command, config.environment);
   const bootstrap = (when: RegExp): readonly string[] =>
     effects.some(({ kind, text }) => kind === "bootstrap" && when.test(text))
       ? [`${run("bootstrap")}    # as an administrator`]

@@ -1,5 +1,6 @@
 /** `npm run verify`: arguments, options and help. */
 import { type Command, InvalidArgumentError } from "commander";
+import { spellCommand } from "../../../policy/spelling";
 import { CONFIG, nonEmpty, OPTIONAL_ENVIRONMENT } from "../../lib/options";
 import type { VerifyOptions } from "./verify";
 
@@ -18,7 +19,7 @@ export function verifyCommand(program: Command): void {
 Creates a temporary namespace, and deletes it. Needs the deploy role.
 
 Example:
-  npm run verify -- prod
+  ${spellCommand("verify prod")}
 
 Exit codes:
   0  every check passed

@@ -1,5 +1,6 @@
 /** `volumes` and `restore-volume`: arguments, options and help. */
 import { type Command, InvalidArgumentError } from "commander";
+import { spellCommand } from "../../../policy/spelling";
 import { ExitCode } from "../../lib/exit";
 import { CONFIG, ENVIRONMENT, nonEmpty } from "../../lib/options";
 import type { ListOptions, RestoreOptions } from "./volumes";
@@ -32,8 +33,8 @@ export function addVolumeCommands(program: Command): void {
 Changes nothing, and needs no connection to the cluster.
 
 Examples:
-  npm run volumes -- prod
-  npm run volumes -- prod2 --from prod
+  ${spellCommand("volumes prod")}
+  ${spellCommand("volumes prod2 --from prod")}
 
 Exit codes:
   0  listed
@@ -63,9 +64,9 @@ Uses the retained volume, or else the newest snapshot. Never overwrites a PVC.
 Shows what it will do, and asks once. After an interruption, run it again.
 
 Examples:
-  npm run restore-volume -- prod shop/data
-  npm run restore-volume -- prod2 shop/data --from prod --profile admin
-  npm run restore-volume -- prod2 shop/data --source vol-0123 --profile admin
+  ${spellCommand("restore-volume prod shop/data")}
+  ${spellCommand("restore-volume prod2 shop/data --from prod --profile admin")}
+  ${spellCommand("restore-volume prod2 shop/data --source vol-0123 --profile admin")}
 
 Exit codes:
   0  done

@@ -1,5 +1,6 @@
 /** `palisade vpc-request`: arguments, options and help. */
 import type { Command } from "commander";
+import { spellCommand, spellPipedCommand } from "../../../policy/spelling";
 import { CONFIG, type ConfigOption, ENVIRONMENT, nonEmpty, selectionOf } from "../../lib/options";
 
 export function addVpcRequestCommand(program: Command): void {
@@ -17,8 +18,8 @@ text. It needs no AWS credentials. If the stack file has no network.subnets, it
 proposes a layout; a /22 is enough for three zones.
 
 Examples:
-  npm run vpc-request -- prod --cidr 10.60.0.0/22
-  npm run --silent vpc-request -- prod > request.txt`,
+  ${spellCommand("vpc-request prod --cidr 10.60.0.0/22")}
+  ${spellPipedCommand("vpc-request prod")} > request.txt`,
     )
     .action((environment: string, options: ConfigOption & { readonly cidr?: string }) => {
       const { printRequest } = require("./request") as typeof import("./request");

@@ -8,6 +8,7 @@ import { ANY_CIDR, type RoutePlan, type SegmentName } from "../../../model/netwo
 import { NETWORK_ACL_ENTRIES, type NetworkAclEntry, PATH_MTU_RULE } from "../../../model/network/network-acl";
 import { MOST_ENTRIES, planRequestedAcls } from "../../../model/network/requested-acls";
 import type { Plan } from "../../../model/plan";
+import { spellCommand } from "../../../policy/spelling";
 import { NARROW, wrapped } from "../../lib/terminal";
 import { TIER_TAG } from "../init/tier-tag";
 
@@ -96,7 +97,7 @@ function describeRoutes(config: StackConfig, { network }: Plan): Lines {
     ...groups,
     "",
     ...wrap(
-      `A wider route that leads to the same place will do. ${isIsolated ? "The cluster needs no way to the internet." : `Nodes can't use an HTTP proxy. For a firewall that filters by name, "npx palisade images ${config.environment}" lists the hosts.`}`,
+      `A wider route that leads to the same place will do. ${isIsolated ? "The cluster needs no way to the internet." : `Nodes can't use an HTTP proxy. For a firewall that filters by name, "${spellCommand("images", config.environment)}" lists the hosts.`}`,
     ),
   ];
 }
@@ -168,6 +169,6 @@ function describeAcls(config: StackConfig, { network, flows }: Plan): Lines {
 function describeReply({ environment }: StackConfig): Lines {
   return [
     ...wrap("The ID of the VPC, and the subnet IDs of each tier: AWS RAM doesn't share tags. We then run:"),
-    `  npx palisade init ${environment} --vpc <id> --subnets <tier>=<id>,<id> ...`,
+    `  ${spellCommand("init", environment, "--vpc")} <id> --subnets <tier>=<id>,<id> ...`,
   ];
 }

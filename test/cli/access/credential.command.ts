@@ -62,13 +62,9 @@ describe("a refusal", () => {
     [
       "the cluster does not exist yet",
       { bundle: undefined },
-      /^no secret \/palisade\/t\d+\/talos-secrets-...: the cluster does not exist yet.*; run npx palisade up/,
+      /^no secret \/palisade\/t\d+\/talos-secrets-...: the cluster does not exist yet.*; run npm run up/,
     ],
-    [
-      "there is no load balancer",
-      { balancers: [] },
-      /^the Kubernetes API has no load balancer yet; run npx palisade up/,
-    ],
+    ["there is no load balancer", { balancers: [] }, /^the Kubernetes API has no load balancer yet; run npm run up/],
     [
       "the bastion does not run",
       { bastion: undefined },

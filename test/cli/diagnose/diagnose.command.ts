@@ -84,7 +84,7 @@ test.each([
 test("in an empty account nothing of the environment passes", async () => {
   const { code, rows, problem } = await diagnose({ isDeployed: false });
   expect([code, rows.match(/pass \w+/g)]).toEqual([1, ["pass CloudTrail"]]);
-  expect(problem).toBe(`the VPC does not exist Next: Run npx palisade up ${environment}. `);
+  expect(problem).toBe(`the VPC does not exist Next: Run npm run up -- ${environment}. `);
 });
 
 test("a check that could not run doesn't count as passed", async () => {

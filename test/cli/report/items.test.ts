@@ -54,9 +54,9 @@ it("does not pass if the policy that sees its claim had nothing to check", () =>
 it("asks for commands that name the environment, and for none of Palisade's own tests", () => {
   const items = reportedGroups({ ...reportOf([one("a")]), stack: "prod" }).flatMap((group) => group.items);
   expect(items.flatMap(({ evidence }) => evidence?.command ?? [])).toEqual([
-    "npx palisade verify prod",
-    "npx palisade backups prod --test",
-    "npx palisade gate prod",
+    "npm run verify -- prod",
+    "npm run backups -- prod --test",
+    "npm run gate -- prod",
   ]);
 });
 

@@ -37,24 +37,29 @@ function listTexts(): readonly { readonly file: string; readonly text: string }[
 describe("messages", () => {
   let texts: ReturnType<typeof listTexts> = [];
   let commands: readonly string[] = [];
+  let spelling: typeof import("../../../policy/spelling");
   const findAll = (pattern: RegExp) =>
     texts.flatMap(({ file, text }) => [...text.matchAll(pattern)].map(([found]) => ({ file, found })));
 
   beforeAll(() => {
     texts = listTexts();
+    spelling = require(join(dist, "policy", "spelling.js"));
     commands = done(run(team, ["npx", "palisade", "--help"])).match(/(?<=^ {2})[a-z-]+(?= {2})/gm) ?? [];
   });
 
   it("name pages by their path in the project", () => {
-    const pages = findAll(/(?<![\w/])(?:node_modules\/palisade\/)?docs\/[\w/-]+\.md/g);
+    const pages = findAll(/(?<![\w/])docs\/[\w/-]+\.md/g);
     expect(pages.length).toBeGreaterThan(50);
-    expect(pages.filter(({ found }) => !existsSync(join(team, found)))).toEqual([]);
+    expect(pages.filter(({ found }) => !existsSync(join(team, spelling.spellDocs(found))))).toEqual([]);
   });
 
   it("advise only commands that the package has", () => {
-    const advised = findAll(/(?<=npx palisade )[a-z][a-z-]*/g);
+    const advised = readdirSync(dist, { recursive: true, encoding: "utf8" })
+      .filter((file) => file.endsWith(".js"))
+      .flatMap((file) => readFileSync(join(dist, file), "utf8").match(/(?<=spell\w*Command\)\(")[a-z-]+/g) ?? []);
     expect(advised.length).toBeGreaterThan(50);
-    expect(advised.filter(({ found }) => !commands.includes(found))).toEqual([]);
+    expect(advised.filter((name) => !commands.includes(name))).toEqual([]);
+    expect(spelling.spellCommand("up", "prod")).toBe("npx palisade up prod");
     // The checklist cites Palisade's own tests as evidence, and the report says that they run in a checkout.
     const scripts = findAll(/npm (?:run [a-z]|test --)/g).filter(({ file }) => !file.endsWith("evidence.js"));
     expect(scripts).toEqual([]);

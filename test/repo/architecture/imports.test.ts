@@ -130,6 +130,8 @@ describe("imports", () => {
       const own = FOLDERS.find((folder) => item.from.startsWith(`${folder}/`)) as Folder;
       const target = folderOf(item);
       if (target === undefined || target === own) return false;
+      // All messages share it, and it imports nothing.
+      if (own !== "pki" && item.specifier.endsWith("/policy/spelling")) return false;
       // Released programs import Environment from this file, and pass nothing of what deploy() prepares.
       if (say(item) === "components/environment.ts imports ../program/preparation") return false;
       const allowed = ALLOWED[own][target];

@@ -21,6 +21,7 @@ const PROGRAM = [
   "model",
   "components",
   "operations",
+  "policy/spelling.ts",
 ] as const;
 
 /**

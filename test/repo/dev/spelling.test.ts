@@ -1,0 +1,74 @@
+/** Messages name commands and pages as they work in a checkout, and in a project that has installed the package. */
+import { globSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import ts from "typescript";
+import { ROOT } from "../../../cli/lib/root";
+import * as inCheckout from "../../../policy/spelling";
+
+const SHIPPED = globSync("{pki,config,model,components,operations,program,policy,cli}/**/*.ts", { cwd: ROOT }).filter(
+  (file) => file !== "policy/spelling.ts",
+);
+const BY_HAND = /npm run\b|\bnpx\b|(?<![\w/])docs\/(?:guides|runbooks|reference|design)|node_modules\/palisade\/docs/;
+/** Descriptions of keys, which only the configuration reference shows. */
+const FOR_THE_MANUAL = ["meaning", "absent"];
+
+function findSpelledByHand(file: string, text: string): readonly string[] {
+  const source = ts.createSourceFile(file, text, ts.ScriptTarget.Latest);
+  const found: string[] = [];
+  const visit = (node: ts.Node): void => {
+    if (ts.isCallExpression(node) && node.expression.getText(source) === "spellDocs") return;
+    const key = ts.isPropertyAssignment(node) ? node.name.getText(source) : "";
+    if (file.startsWith("config/") && FOR_THE_MANUAL.includes(key)) return;
+    const isText = ts.isStringLiteral(node) || ts.isTemplateLiteralToken(node);
+    if (isText && BY_HAND.test(node.text)) found.push(`${file}: ${node.text}`);
+    if (ts.isArrayLiteralExpression(node) && /"npm",\s*"run"/.test(node.getText(source)))
+      found.push(`${file}: npm run`);
+    node.forEachChild(visit);
+  };
+  visit(source);
+  return found;
+}
+
+function loadAsPackage(): typeof inCheckout {
+  let loaded = inCheckout;
+  Reflect.set(globalThis, "PALISADE_IS_PACKAGE", true);
+  jest.isolateModules(() => {
+    loaded = require("../../../policy/spelling");
+  });
+  Reflect.deleteProperty(globalThis, "PALISADE_IS_PACKAGE");
+  return loaded;
+}
+
+it("no string of the shipped source spells a command or a page by hand: use policy/spelling.ts", () => {
+  expect(SHIPPED.length).toBeGreaterThan(300);
+  const found = SHIPPED.flatMap((file) => {
+    const text = readFileSync(join(ROOT, file), "utf8");
+    return /np[mx]|docs\//.test(text) ? findSpelledByHand(file, text) : [];
+  });
+  expect(found).toEqual([]);
+});
+
+it.each(['"run npx palisade up"', "`npm run up`", '["npm", "run", "up"]', '"see docs/guides/iam.md"'])(
+  "%s counts as spelled by hand",
+  (code) => expect(findSpelledByHand("cli/a.ts", `tell(${code});`)).toHaveLength(1),
+);
+
+it.each([
+  [["up"], "npm run up", "npx palisade up"],
+  [["up", "prod", "--refresh --diff"], "npm run up -- prod --refresh --diff", "npx palisade up prod --refresh --diff"],
+  [["shell dev -- kubectl"], "npm run shell -- dev -- kubectl", "npx palisade shell dev -- kubectl"],
+  [["init dev"], "npx palisade init dev", "npx palisade init dev"],
+])("%j is %j in a checkout, and %j in a project", (parts, checkout, project) => {
+  expect(inCheckout.spellCommand(...parts)).toBe(checkout);
+  expect(loadAsPackage().spellCommand(...parts)).toBe(project);
+});
+
+it("keeps npm's banner out of a pipe", () => {
+  expect(inCheckout.spellPipedCommand("revoke prod")).toBe("npm run --silent revoke -- prod");
+  expect(loadAsPackage().spellPipedCommand("revoke prod")).toBe("npx palisade revoke prod");
+});
+
+it("gives a page's path from the project's folder", () => {
+  expect(inCheckout.spellDocs("docs/guides/iam.md")).toBe("docs/guides/iam.md");
+  expect(loadAsPackage().spellDocs("docs/guides/iam.md")).toBe("node_modules/palisade/docs/guides/iam.md");
+});
