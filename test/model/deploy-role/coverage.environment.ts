@@ -163,7 +163,7 @@ it.each(ENVIRONMENTS)("%s takes over nothing that carries another environment's 
   expect(open).toEqual([]);
 });
 
-/** What no policy can prevent. docs/guides/iam.md has the reasons. */
+/** What no policy can prevent. docs/reference/deploy-role.md has the reasons. */
 const OPEN_IN_ACCOUNT = [
   // A VPC's defaults and root volumes are tagged after their creation, and the default network ACL is emptied before that.
   "ec2:CreateTags",
