@@ -1,4 +1,4 @@
-/** The Lambda function. Its variable PALISADE_CLUSTER describes the planned cluster; docs/design/architecture.md describes its requests. */
+/** The Lambda function. PALISADE_CLUSTER describes the planned cluster, and ../reconcile/request.ts the requests. */
 import {
   CLUSTER_TARGET_VARIABLE,
   type ClusterTarget,

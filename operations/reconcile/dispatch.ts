@@ -1,4 +1,4 @@
-/** Routes the requests and events of the reconcile function (docs/design/architecture.md). */
+/** Routes the requests and events of the reconcile function. */
 import type { ClusterStatus, ClusterTarget } from "../../model/control-plane/cluster-target";
 import { problemText } from "../../model/control-plane/roll";
 import type { NodeReport } from "../../model/control-plane/single-node";

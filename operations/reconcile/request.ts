@@ -6,12 +6,16 @@ import { MAX_PAUSE_MINUTES } from "./healing-pause";
 import type { RebuildStep } from "./rebuild-step";
 
 export type Request =
+  /** A step of the command `rebuild`. It never starts etcd, and needs no bucket. */
   | { readonly request: "rebuild"; readonly step: RebuildStep }
   | { readonly request: "look" }
   /** Pauses automatic healing, and then answers like `look`. Zero minutes end every pause. */
   | { readonly request: "pause"; readonly minutes: number; readonly reason: string }
+  /** A step of changing the only control plane node in place. */
   | { readonly request: "single-node"; readonly step: "inspect" | "backup" | "apply" }
+  /** Runs the health check. The schedule's event also runs healing. */
   | { readonly request: "health"; readonly isScheduled?: true }
+  /** Works until everything is as planned, or for this many seconds. */
   | { readonly request: "reconcile"; readonly seconds: number }
   /** From EC2 or a schedule; nobody reads the answer. */
   | { readonly request: "event"; readonly instance?: string }

@@ -104,9 +104,9 @@ describe.each(PAGES)("%s", (page) => {
   });
 
   it(`wraps prose at ${PAGE_WIDTH} columns`, () => {
-    // Table rows and link definitions cannot be wrapped.
+    // Table rows, link definitions and footnotes cannot be wrapped.
     const lines = readProse(page).split("\n");
-    expect(lines.filter((line) => line.length > PAGE_WIDTH && !/^\s*\||^\[\w+\]: /.test(line))).toEqual([]);
+    expect(lines.filter((line) => line.length > PAGE_WIDTH && !/^\s*\||^\[\^?\w+\]: /.test(line))).toEqual([]);
   });
 });
 

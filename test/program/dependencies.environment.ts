@@ -4,7 +4,7 @@ import { nameOf, recordedResources } from "../support/stack/recorded-environment
 
 const label = (resource: DeploymentResource) => `${resource.type.split(":").at(-1)} ${nameOf(resource)}`;
 
-it("has no chain of dependencies longer than docs/design/architecture.md states", async () => {
+it("has no chain of dependencies longer than 14 resources", async () => {
   const resources = await recordedResources("prod");
   const byUrn = new Map(resources.map((resource) => [resource.urn, resource]));
   // The program registers the Kubernetes provider when the API answers. The state does not show that wait.
