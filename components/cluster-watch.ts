@@ -163,7 +163,9 @@ export class ClusterWatch {
         return reconcile;
       },
       (error: Error) => {
-        throw refusal(`${UNCHANGED}: ${error.message} (${spellDocs("docs/guides/upgrades.md#if-the-function-fails")})`);
+        throw refusal(
+          `${UNCHANGED}: ${error.message} (${spellDocs("docs/guides/failed-runs.md#if-the-function-fails")})`,
+        );
       },
     );
     return [checked];

@@ -4,7 +4,7 @@ import { spellDocs } from "../../policy/spelling";
 import type { Plan } from "../plan";
 import { SECOND_ACCOUNT } from "./second-account";
 
-export const VOLUME_RUNBOOK = spellDocs("docs/guides/backups.md#a-failed-snapshot");
+export const VOLUME_RUNBOOK = spellDocs("docs/guides/troubleshooting.md#a-failed-snapshot");
 
 export interface BackupAlarmPlan<Value = string> {
   /** The deploy role may only manage alarms of jobs, and those that begin with "alert-". */
@@ -38,7 +38,7 @@ export function planBackupAlarms({ storage, backups }: Pick<Plan, "storage" | "b
   const replication = rules.map(
     ({ id, bucket }): BackupAlarmPlan => ({
       key: `alert-replication-${id}`,
-      alarmDescription: `S3 could not replicate a backup to ${bucket.name}. Runbook: ${spellDocs("docs/guides/monitoring.md#failed-replication")}`,
+      alarmDescription: `S3 could not replicate a backup to ${bucket.name}. Runbook: ${spellDocs("docs/guides/troubleshooting.md#failed-replication")}`,
       namespace: "AWS/S3",
       // The only replication metric that S3 publishes in the source's region.
       metricName: "OperationsFailedReplication",

@@ -119,7 +119,7 @@ function compareStores({ before, after, findChange }: Comparison): readonly Effe
     const text = `deletes ${listWords(same.map(({ name }) => name))}`;
     const deletion: Effect = { kind: "data", causes: findChange(key), text, steps };
     if (!same.some(({ isProtected }) => isProtected)) return [deletion];
-    const fix = `first unprotect it in the state (${spellDocs("docs/guides/upgrades.md#remove-a-protected-resource")})`;
+    const fix = `first unprotect it in the state (${spellDocs("docs/guides/removal.md#remove-a-protected-resource")})`;
     return [{ kind: "rejected", key, causes: deletion.causes, text: `${text}, which Pulumi protects`, fix }, deletion];
   });
 }

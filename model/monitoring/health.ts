@@ -48,7 +48,7 @@ export interface HealthAlarm {
 export const BLOCKED_DRAIN_MINUTES = 30;
 export const FULL_ETCD_RUNBOOK = spellDocs("docs/runbooks/full-etcd.md");
 const CERTIFICATES_RUNBOOK = spellDocs("docs/guides/monitoring.md#certificates");
-export const REFRESH_RUNBOOK = spellDocs("docs/guides/monitoring.md#a-failed-instance-refresh");
+export const REFRESH_RUNBOOK = spellDocs("docs/guides/troubleshooting.md#a-failed-instance-refresh");
 
 export const HEALTH_ALARMS: readonly HealthAlarm[] = [
   {
@@ -70,7 +70,7 @@ export const HEALTH_ALARMS: readonly HealthAlarm[] = [
     metric: "UnreadyApiServers",
     threshold: 1,
     text: "A control plane node votes in etcd, but its API server is not ready",
-    runbook: spellDocs("docs/guides/monitoring.md#an-api-server-that-is-not-ready"),
+    runbook: spellDocs("docs/guides/troubleshooting.md#an-api-server-that-is-not-ready"),
   },
   {
     key: "alert-controllers",
@@ -78,7 +78,7 @@ export const HEALTH_ALARMS: readonly HealthAlarm[] = [
     threshold: 1,
     row: "controllers",
     text: "The controller manager or the scheduler has no leader, so pods are not created or not scheduled",
-    runbook: spellDocs("docs/guides/monitoring.md#a-controller-without-a-leader"),
+    runbook: spellDocs("docs/guides/troubleshooting.md#a-controller-without-a-leader"),
   },
   {
     key: "alert-etcd-quota",
@@ -103,7 +103,7 @@ export const HEALTH_ALARMS: readonly HealthAlarm[] = [
     threshold: 80,
     row: "disks",
     text: "The volume that holds etcd is 80% full on a control plane node",
-    runbook: spellDocs("docs/guides/monitoring.md#a-full-disk"),
+    runbook: spellDocs("docs/guides/troubleshooting.md#a-full-disk"),
   },
   {
     key: "alert-node-agents",
@@ -112,7 +112,7 @@ export const HEALTH_ALARMS: readonly HealthAlarm[] = [
     sparesNewCluster: true,
     row: "agents",
     text: "A node has no ready log forwarder or Falco pod",
-    runbook: spellDocs("docs/guides/monitoring.md#a-node-without-an-agent"),
+    runbook: spellDocs("docs/guides/troubleshooting.md#a-node-without-an-agent"),
   },
   {
     key: "alert-add-ons",
@@ -121,7 +121,7 @@ export const HEALTH_ALARMS: readonly HealthAlarm[] = [
     sparesNewCluster: true,
     row: "add-ons",
     text: "An add-on has no ready pod",
-    runbook: spellDocs("docs/guides/monitoring.md#a-broken-add-on"),
+    runbook: spellDocs("docs/guides/troubleshooting.md#a-broken-add-on"),
   },
   {
     key: "alert-certificates",
@@ -141,21 +141,21 @@ export const HEALTH_ALARMS: readonly HealthAlarm[] = [
     sparesNewCluster: true,
     row: "csrs",
     text: "A kubelet has waited over 15 minutes for a certificate. Without one, logs, exec and metrics fail",
-    runbook: spellDocs("docs/guides/monitoring.md#a-kubelet-without-a-certificate"),
+    runbook: spellDocs("docs/guides/troubleshooting.md#a-kubelet-without-a-certificate"),
   },
   {
     key: "alert-drain",
     metric: "BlockedDrains",
     threshold: 1,
     text: "A terminating worker cannot be drained. Worker upgrades have stopped, and AWS holds the node for 48 hours at most",
-    runbook: spellDocs("docs/guides/upgrades.md#a-blocked-drain"),
+    runbook: spellDocs("docs/guides/draining.md#a-blocked-drain"),
   },
   {
     key: "alert-reconcile",
     metric: "FailedChecks",
     threshold: 1,
     text: "The reconcile function is silent or cannot check the cluster, so other alarms may not fire",
-    runbook: spellDocs("docs/guides/monitoring.md#no-health-data"),
+    runbook: spellDocs("docs/guides/troubleshooting.md#no-health-data"),
   },
 ];
 

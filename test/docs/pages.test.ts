@@ -126,7 +126,7 @@ it("shows users' commands as the package has them", () => {
   expect(calls).toEqual([]);
 });
 
-it.each(["docs/guides/getting-started.md", "docs/guides/upgrades.md", "docs/design/testing.md"])(
+it.each(["docs/guides/getting-started.md", "docs/guides/removal.md", "docs/design/testing.md"])(
   "%s uses only variables that an earlier block sets",
   (page) => {
     const set = new Set<string>();

@@ -78,7 +78,7 @@ function findBlock(side: Side, urn: string): string | undefined {
 
 function reject(urn: string, verb: string, guard: string, inputs: readonly string[] = []): ResourceEffect {
   const fix = isFromStackFile(urn)
-    ? `first unprotect it in the state (${spellDocs("docs/guides/upgrades.md#remove-a-protected-resource")})`
+    ? `first unprotect it in the state (${spellDocs("docs/guides/removal.md#remove-a-protected-resource")})`
     : `first turn ${guard} off, and deploy that${verb === "deleted" ? "; to rename it, give it an alias" : ""}`;
   return create(urn, "rejected", `would be ${verb}, which ${guard} prevents`, { key: resourceName(urn), fix, inputs });
 }

@@ -138,7 +138,7 @@ function describeObservation({ reason, refreshes }: Observation): readonly strin
   const stopped = refreshes.filter(({ status }) => STOPPED.includes(status)).map(({ group }) => group);
   if (stopped.length === 0) return [];
   return [
-    `The last instance refresh of ${stopped.join(", ")} did not finish, so workers may run older versions (${spellDocs("docs/guides/monitoring.md#a-failed-instance-refresh")}).`,
+    `The last instance refresh of ${stopped.join(", ")} did not finish, so workers may run older versions (${spellDocs("docs/guides/troubleshooting.md#a-failed-instance-refresh")}).`,
   ];
 }
 

@@ -7,7 +7,7 @@ module.exports = {
   roots: ["<rootDir>/test/e2e/lab"],
   testMatch: ["**/*.lab.ts"],
   testPathIgnorePatterns: [
-    // It needs programs that no Go module provides: docs/guides/monitoring.md.
+    // It needs programs that no Go module provides: see PALISADE_AGENTS.
     ...(process.env.PALISADE_AGENTS === undefined ? ["/agents.lab.ts$"] : []),
     // Opt-in: CONTRIBUTING.md. Asked for by name without the variable, it fails and says why.
     ...["add-ons", "shop"]
