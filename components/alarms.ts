@@ -7,8 +7,11 @@ import type { EventForwardingPlan, EventRulePlan } from "../model/monitoring/eve
 import { Component, tagged } from "./component";
 
 export interface AlarmsArgs {
+  /** From `plan.audit.topic`. */
   readonly topic: AuditPlan["topic"];
+  /** From `plan.audit.rules`. */
   readonly rules: AuditPlan["rules"];
+  /** From `plan.audit.forwardings`. */
   readonly forwardings: AuditPlan["forwardings"];
   /** ARN of the event-forwarding role; needed when the plan forwards. */
   readonly forwardingRoleArn?: pulumi.Input<string>;
@@ -16,11 +19,13 @@ export interface AlarmsArgs {
   readonly keyArn: pulumi.Input<string>;
   /** The https address that alarms are posted to. Anyone who knows it can post, so it must be a secret output. */
   readonly webhook?: pulumi.Output<string>;
+  /** Tags for every resource: `plan.tags`. */
   readonly tags: Readonly<Record<string, string>>;
 }
 
 /** The alarm topic, its subscribers, and the events that are sent to it. */
 export class Alarms extends Component {
+  /** ARN of the SNS topic. */
   readonly topicArn: pulumi.Output<string>;
 
   constructor(name: string, args: AlarmsArgs, opts?: pulumi.ComponentResourceOptions) {

@@ -4,21 +4,27 @@ import type { ApiLoadBalancerPlan } from "../model/network/api-load-balancer";
 import { Component, tagged } from "./component";
 
 export interface ApiLoadBalancerArgs {
+  /** An entry of `plan.apiLoadBalancers`. */
   readonly loadBalancer: ApiLoadBalancerPlan;
+  /** ID of the VPC. */
   readonly vpcId: pulumi.Input<string>;
   /** Subnets of the plan's segment, one per zone. */
   readonly subnetIds: readonly pulumi.Input<string>[];
+  /** ID of the security group to attach. */
   readonly securityGroupId: pulumi.Input<string>;
   /** What must exist first: the internet gateway, if the load balancer is internet-facing. */
   readonly after: readonly pulumi.Resource[];
   /** Control planes by identity and planned address. */
   readonly targets: readonly { readonly identity: string; readonly address: string }[];
+  /** Tags for every resource: `plan.tags`. */
   readonly tags: Readonly<Record<string, string>>;
 }
 
 /** A network load balancer for port 6443 only. */
 export class ApiLoadBalancer extends Component {
+  /** DNS name of the load balancer. */
   readonly dnsName: pulumi.Output<string>;
+  /** ID of the Route 53 hosted zone that has its name. */
   readonly zoneId: pulumi.Output<string>;
 
   constructor(name: string, args: ApiLoadBalancerArgs, opts?: pulumi.ComponentResourceOptions) {

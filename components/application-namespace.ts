@@ -14,25 +14,49 @@ const NO_INTERNET =
 export interface ApplicationNamespaceArgs {
   /** What `deploy()` returned. */
   readonly cluster: ApplicationHome;
-  /** Traffic that the default deny lets through, by a name for each. */
+  /**
+   * Traffic that the default deny lets through. Each entry has a name, and becomes a network policy.
+   * @default only the cluster's DNS
+   */
   readonly allow?: Readonly<Record<string, Allowed>>;
-  /** Limits for all pods together. */
+  /**
+   * Limits for all pods together.
+   * @default 8 CPUs, 16Gi of memory, 200Gi of storage and 50 pods
+   */
   readonly quota?: Partial<Quota>;
-  /** The enforced Pod Security level. With `privileged`, whoever may create pods here controls the nodes. */
+  /**
+   * The enforced Pod Security level. With `privileged`, whoever may create pods here controls the nodes.
+   * @default `"restricted"`
+   */
   readonly podSecurity?: "restricted" | "privileged";
-  /** Lets routes of the namespace use the gateway, so that clients outside the cluster reach its applications. */
+  /**
+   * Lets routes of the namespace use the gateway, so that clients outside the cluster reach its applications.
+   * @default `false`
+   */
   readonly reachable?: boolean;
   /**
-   * The only host names that its routes may use. No other namespace may use them, unless it lists them too. Each
-   * must be directly below `applications.domain`, as a name without a dot is. By default the namespace's own name is
-   * reserved for it, and its routes may use any name that no other namespace has.
+   * The only host names that its routes may use. No other namespace may use them, unless it lists them too. Each must
+   * be directly below `applications.domain`, as a name without a dot is.
+   * @default the namespace's own name is reserved, and its routes may use any name that no other namespace has
    */
   readonly hostnames?: readonly string[];
 }
 
 /**
- * A namespace for an application team: restricted pods, a quota, defaults for containers, and no traffic but that to the
- * cluster's DNS and what is allowed here. Its name is that of the namespace.
+ * A namespace for an application team, with restricted pods, a quota, default limits for containers and a default deny
+ * for traffic. `name` is the name of the namespace. Add the component to `dependsOn` of the resources in it.
+ *
+ * @example
+ * ```ts
+ * const shop = new ApplicationNamespace("shop", {
+ *   cluster,
+ *   quota: { cpu: "16" },
+ *   allow: {
+ *     cache: { from: { app: "web" }, to: { app: "cache" }, ports: [6379] },
+ *     aws: { from: { app: "web" }, to: "aws" },
+ *   },
+ * });
+ * ```
  */
 export class ApplicationNamespace extends Component {
   constructor(name: string, args: ApplicationNamespaceArgs, opts?: pulumi.ComponentResourceOptions) {

@@ -6,14 +6,19 @@ import { Component } from "./component";
 import { keyArgs } from "./keys";
 
 export interface BackupReplicaArgs {
+  /** A replica of the backups bucket, from `plan.storage`. */
   readonly replica: BackupReplicaPlan;
+  /** Tags for every resource: `plan.tags`. */
   readonly tags: Readonly<Record<string, string>>;
+  /** Sets Pulumi's `protect` option. */
   readonly protect: boolean;
 }
 
 /** A copy of the backups in another region, encrypted with a key of that region. */
 export class BackupReplica extends Component {
+  /** ARN of the bucket. */
   readonly bucketArn: pulumi.Output<string>;
+  /** ARN of the bucket's KMS key. */
   readonly keyArn: pulumi.Output<string>;
   /** Replication refuses a destination without versioning. */
   readonly versioning: pulumi.Resource;

@@ -6,20 +6,25 @@ import { Component, tagged } from "./component";
 import { INSTANCE_METADATA, resolveImage, type SubnetIds, subnetOf } from "./instance";
 
 export interface BastionArgs {
+  /** From `plan.access.bastion`. */
   readonly bastion: BastionPlan;
+  /** Subnet IDs by tier and zone letter, such as `worker-a`. */
   readonly subnetIds: SubnetIds;
   /** The admin group, which has no inbound rule. */
   readonly securityGroupId: pulumi.Input<string>;
+  /** Name of the instances' IAM instance profile. */
   readonly instanceProfileName: pulumi.Input<string>;
   /** The volumes key. */
   readonly volumesKeyArn: pulumi.Input<string>;
   /** What its SSM agent calls at start: an agent that can't register waits longer and longer before it tries again. */
   readonly after: readonly pulumi.Resource[];
+  /** Tags for every resource: `plan.tags`. */
   readonly tags: Readonly<Record<string, string>>;
 }
 
 /** A bastion behind Session Manager: it connects out to SSM and accepts no connections. Its disk holds nothing that needs to be kept. */
 export class Bastion extends Component {
+  /** ID of the EC2 instance. */
   readonly instanceId: pulumi.Output<string>;
   /** In another zone. It always runs, so that access doesn't depend on a launch while a zone is down. */
   readonly standbyInstanceId: pulumi.Output<string> | undefined;

@@ -4,9 +4,11 @@ import type { BucketPlan } from "../model/storage";
 import { Component, tagged } from "./component";
 
 export interface BucketArgs {
+  /** A bucket from `plan.storage`. */
   readonly bucket: BucketPlan;
   /** A key in the bucket's region. Without one, S3 encrypts with its own keys: the only choice for objects that everyone may read. */
   readonly keyArn?: pulumi.Input<string>;
+  /** Tags for every resource: `plan.tags`. */
   readonly tags: Readonly<Record<string, string>>;
   /** Pulumi `protect`. Without it the environment is disposable, and a destroy may empty its buckets. */
   readonly protect: boolean;
@@ -14,11 +16,13 @@ export interface BucketArgs {
 
 /** A versioned and encrypted bucket that supports object locks, with all its S3 settings. It is private unless the plan says otherwise. */
 export class Bucket extends Component {
+  /** Its ARN. */
   readonly arn: pulumi.Output<string>;
   /** The name, known once the bucket's policy is in place: for services that check the policy. */
   readonly guardedName: pulumi.Output<string>;
   /** The name, known once versioning is on: replication refuses a bucket without it. */
   readonly versionedName: pulumi.Output<string>;
+  /** The bucket's versioning, for `dependsOn`. */
   readonly versioning: s3.BucketVersioning;
 
   constructor(name: string, args: BucketArgs, opts?: pulumi.ComponentResourceOptions) {

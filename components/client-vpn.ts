@@ -6,13 +6,17 @@ import { Component, tagged } from "./component";
 import { type SubnetIds, subnetOf } from "./instance";
 
 export interface ClientVpnArgs {
+  /** From `plan.access.clientVpn`. */
   readonly clientVpn: ClientVpnPlan;
+  /** ID of the VPC. */
   readonly vpcId: pulumi.Input<string>;
+  /** Subnet IDs by tier and zone letter, such as `worker-a`. */
   readonly subnetIds: SubnetIds;
   /** The admin group. It limits what clients can reach, whatever the authorization rules say. */
   readonly securityGroupId: pulumi.Input<string>;
   /** Log group for the connection log. */
   readonly logGroupName: pulumi.Input<string>;
+  /** Tags for every resource: `plan.tags`. */
   readonly tags: Readonly<Record<string, string>>;
 }
 
@@ -21,6 +25,7 @@ export interface ClientVpnArgs {
  * each reachable network.
  */
 export class ClientVpn extends Component {
+  /** ID of the Client VPN endpoint. */
   readonly endpointId: pulumi.Output<string>;
 
   constructor(name: string, args: ClientVpnArgs, opts?: pulumi.ComponentResourceOptions) {

@@ -3,8 +3,14 @@ import * as pulumi from "@pulumi/pulumi";
 /** Type tokens are part of every child's URN: changing one renames, and so replaces, a running environment. */
 export type ComponentType = `palisade:${"aws" | "index" | "kubernetes" | "talos"}:${string}`;
 
-/** Base class of every component: a constant type token, a name, and nothing else. */
+/**
+ * Base class of every component: a constant type token, a name, and nothing else.
+ * @param type The type token, such as `palisade:aws:Network`. It is part of every child's URN.
+ * @param name The component's name.
+ * @param opts Pulumi's resource options.
+ */
 export abstract class Component extends pulumi.ComponentResource {
+  /** The component's name, for subclasses. */
   protected readonly name: string;
 
   constructor(type: ComponentType, name: string, opts?: pulumi.ComponentResourceOptions) {

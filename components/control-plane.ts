@@ -9,14 +9,18 @@ import { Component, planned, tagged } from "./component";
 import { INSTANCE_METADATA, resolveImage, type SubnetIds, subnetOf } from "./instance";
 
 export interface ControlPlaneArgs {
+  /** From `plan.controlPlane`. */
   readonly controlPlane: ControlPlanePlan;
   /**
    * Talos documents for the user data: the firewall of a node that waits for its configuration, and no secret. The
    * configuration comes over the Talos API.
    */
   readonly bootFirewall: readonly HostFirewallDocument[];
+  /** Subnet IDs by tier and zone letter, such as `worker-a`. */
   readonly subnetIds: SubnetIds;
+  /** ID of the security group to attach. */
   readonly securityGroupId: pulumi.Input<string>;
+  /** Name of the instances' IAM instance profile. */
   readonly instanceProfileName: pulumi.Input<string>;
   /** The volumes key. */
   readonly volumesKeyArn: pulumi.Input<string>;
@@ -27,6 +31,7 @@ export interface ControlPlaneArgs {
   readonly configs: Readonly<Record<string, pulumi.Resource | ((after: readonly Turn[]) => readonly Turn[])>>;
   /** Digests of those configurations. Another one replaces the instance, because Talos is configured only at its start. */
   readonly digests?: Readonly<Record<string, string>>;
+  /** Tags for every resource: `plan.tags`. */
   readonly tags: Readonly<Record<string, string>>;
   /** Tags for the resources that the AWS cloud controller looks at. */
   readonly clusterTags?: Readonly<Record<string, string>>;
@@ -70,7 +75,9 @@ const CHANGED_IN_PLACE = ["disableApiTermination", "forceDestroy", "monitoring",
  * now. The next instance takes over the interface, so addresses, load balancer targets and etcd peers stay the same.
  */
 export class ControlPlane extends Component {
+  /** IDs of the EC2 instances, by identity. */
   readonly instanceIds: Readonly<Record<string, pulumi.Output<string>>>;
+  /** The EC2 instances. */
   readonly instances: readonly ec2.Instance[];
   /** For resources that change after the control planes, such as workers. */
   readonly changed: readonly Turn[];

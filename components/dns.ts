@@ -4,15 +4,19 @@ import type { DnsPlan } from "../model/network/dns";
 import { Component, tagged } from "./component";
 
 export interface DnsArgs {
+  /** From `plan.dns`. */
   readonly dns: DnsPlan;
+  /** ID of the VPC. */
   readonly vpcId: pulumi.Input<string>;
   /** The internal load balancer's name and hosted zone. */
   readonly loadBalancer: { readonly dnsName: pulumi.Input<string>; readonly zoneId: pulumi.Input<string> };
+  /** Tags for every resource: `plan.tags`. */
   readonly tags: Readonly<Record<string, string>>;
 }
 
 /** The private hosted zone and the API's name in it. The plan fixes the name, so nothing has to wait for the load balancer. */
 export class Dns extends Component {
+  /** ID of the Route 53 hosted zone that has its name. */
   readonly zoneId: pulumi.Output<string>;
 
   constructor(name: string, args: DnsArgs, opts?: pulumi.ComponentResourceOptions) {

@@ -36,6 +36,7 @@ import { reportWarnings } from "./warnings";
 import { WebLoadBalancer } from "./web-load-balancer";
 
 export interface EnvironmentArgs {
+  /** The result of `buildPlan`. */
   readonly plan: Plan;
   /** The https address that alarms are posted to; secret. */
   readonly alarmWebhook?: pulumi.Output<string>;
@@ -57,9 +58,33 @@ export interface EnvironmentArgs {
   readonly commands?: KubernetesProviderArgs["commands"];
 }
 
-/** One environment: creates the components and gives each its part of the plan. */
+/**
+ * One environment: creates the components and gives each its part of the plan. Unlike `deploy()`, it creates neither
+ * the AWS provider nor the `DestroyGuard`.
+ *
+ * @example
+ * ```ts
+ * import * as aws from "@pulumi/aws";
+ * import * as palisade from "palisade/components";
+ *
+ * export = async () => {
+ *   const { config } = palisade.loadConfig(palisade.pulumiConfigSource(), palisade.planProblems);
+ *   const plan = palisade.buildPlan(config);
+ *   const provider = new aws.Provider("aws", {
+ *     region: plan.account.region as aws.Region,
+ *     allowedAccountIds: [plan.account.id],
+ *   });
+ *   const args = { plan, now: new Date() };
+ *   const environment = new palisade.Environment("environment", args, { providers: { aws: provider } });
+ *   new palisade.DestroyGuard("destroy-guard", { protect: plan.storage.protect, guards: environment });
+ *   return { vpcId: environment.vpcId, caFingerprints: environment.caFingerprints };
+ * };
+ * ```
+ */
 export class Environment extends Component {
+  /** ID of the VPC. */
   readonly vpcId: pulumi.Output<string>;
+  /** ARN of the SNS topic that receives all alarms. */
   readonly alarmTopicArn: pulumi.Output<string>;
   /** DNS names of the API's load balancers: `internal`, and `public` if there is an allow-list. */
   readonly apiLoadBalancers: Readonly<Record<string, pulumi.Output<string>>>;
@@ -67,6 +92,7 @@ export class Environment extends Component {
   readonly waysIn: Readonly<Record<string, pulumi.Output<string>>>;
   /** Machine configurations without their secrets, by name. */
   readonly machineConfigs: Machines["redacted"];
+  /** SHA-256 of the CA certificates `talos` and `kubernetes`. */
   readonly caFingerprints: pulumi.Output<Readonly<Record<string, string>>>;
   /** Contains no secret. */
   readonly kubeconfig: pulumi.Output<string>;
@@ -81,6 +107,7 @@ export class Environment extends Component {
   };
   /** Of everything that is made in the cluster. */
   readonly kubernetesOptions: ApplicationHome["kubernetes"];
+  /** The component with the CloudWatch log groups. */
   readonly logGroups: LogGroups;
   private readonly plan: Plan;
   private readonly roles: Roles;

@@ -4,18 +4,23 @@ import type { InterfaceEndpointPlan } from "../model/network/endpoints";
 import { Component, tagged } from "./component";
 
 export interface InterfaceEndpointsArgs {
+  /** The interface endpoints of `plan.endpoints`. */
   readonly endpoints: readonly InterfaceEndpointPlan[];
+  /** ID of the VPC. */
   readonly vpcId: pulumi.Input<string>;
   /** Subnets of the endpoints segment, one per zone: AWS allows one interface per zone. */
   readonly subnetIds: readonly pulumi.Input<string>[];
+  /** ID of the security group to attach. */
   readonly securityGroupId: pulumi.Input<string>;
   /** "palisade-<environment>": prefix of console names. */
   readonly prefix: string;
+  /** Tags for every resource: `plan.tags`. */
   readonly tags: Readonly<Record<string, string>>;
 }
 
 /** Private addresses for AWS services. With private DNS the services keep their usual names, so clients need no change. */
 export class InterfaceEndpoints extends Component {
+  /** The VPC endpoints, for `dependsOn`. */
   readonly resources: readonly ec2.VpcEndpoint[];
 
   constructor(name: string, args: InterfaceEndpointsArgs, opts?: pulumi.ComponentResourceOptions) {

@@ -7,6 +7,7 @@ import { Component, tagged } from "./component";
 export interface KeysArgs {
   /** One per purpose. */
   readonly keys: readonly KeyPlan[];
+  /** Tags for every resource: `plan.tags`. */
   readonly tags: Readonly<Record<string, string>>;
   /** Pulumi `protect`: losing a key means losing everything that it encrypts. */
   readonly protect: boolean;
@@ -16,6 +17,7 @@ export interface KeysArgs {
 
 /** Customer-managed keys of the home region, with their aliases. */
 export class Keys extends Component {
+  /** ARNs of the keys, by purpose. */
   readonly arns: Readonly<Record<KeyPurpose, pulumi.Output<string>>>;
 
   constructor(name: string, args: KeysArgs, opts?: pulumi.ComponentResourceOptions) {

@@ -9,10 +9,13 @@ const VALID_HOURS = 24;
 const PERIOD_HOURS = 12;
 
 export interface KubernetesAccessArgs {
+  /** The cluster's secrets bundle; secret. */
   readonly bundle: pulumi.Output<SecretsBundle>;
   /** https URL of the Kubernetes API. */
   readonly endpoint: string;
+  /** Name of the cluster in the kubeconfig. */
   readonly cluster: string;
+  /** The time that certificates are checked against. */
   readonly now: Date;
 }
 

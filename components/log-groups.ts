@@ -5,9 +5,11 @@ import type { LogGroupPlan } from "../model/monitoring/audit";
 import { Component, tagged } from "./component";
 
 export interface LogGroupsArgs {
+  /** From `plan.logGroups`. */
   readonly logGroups: readonly LogGroupPlan[];
   /** The logs key. Its policy names the groups by ARN pattern, so it can exist before them. */
   readonly keyArn: pulumi.Input<string>;
+  /** Tags for every resource: `plan.tags`. */
   readonly tags: Readonly<Record<string, string>>;
   /** Pulumi `protect`: a configuration change must not delete the logs of the previous one. */
   readonly protect: boolean;
@@ -26,7 +28,9 @@ export type LogGroupsByKey = Readonly<
 
 /** CloudWatch log groups, encrypted and kept for as long as the plan says. */
 export class LogGroups extends Component {
+  /** Their ARNs, by key. */
   readonly arns: Readonly<Partial<Record<LogGroupKey, pulumi.Output<string>>>>;
+  /** Names of the log groups, by key. */
   readonly names: Readonly<Partial<Record<LogGroupKey, pulumi.Output<string>>>>;
 
   constructor(name: string, args: LogGroupsArgs, opts?: pulumi.ComponentResourceOptions) {
@@ -52,6 +56,7 @@ export class LogGroups extends Component {
     this.registerOutputs({ arns, names });
   }
 
+  /** The `name` and `arn` of each log group, by key. */
   listByKey(): LogGroupsByKey {
     const entries = Object.entries(this.names).map(([key, name]) => [
       key,

@@ -13,7 +13,9 @@ import { Component } from "./component";
 export { configurationDigests } from "../model/machine/digests";
 
 export interface MachineConfigsArgs {
+  /** From `plan.machines`. */
   readonly machines: MachinePlan;
+  /** The cluster's secrets bundle; secret. */
   readonly bundle: pulumi.Output<SecretsBundle>;
   /** The secret `registryPasswords`, as JSON. */
   readonly registryPasswords?: pulumi.Output<string>;

@@ -12,14 +12,21 @@ import { NodeSecrets } from "./node-secrets";
 import { TalosSecrets } from "./talos-secrets";
 
 export interface MachinesArgs {
+  /** From `plan.machines`. */
   readonly machines: MachinePlan;
+  /** From `plan.secrets`. */
   readonly secrets: SecretsPlan;
   /** The bundle of an existing cluster. Without it, a new one is created. */
   readonly imported?: Omit<ImportedBundle, "now">;
+  /** Replaces the Talos CA of the bundle. */
   readonly talosAuthority?: TalosAuthority;
+  /** The secret `registryPasswords`, as JSON. */
   readonly registryPasswords?: pulumi.Output<string>;
+  /** ARNs of the KMS keys, by purpose. */
   readonly keyArns: Readonly<Record<KeyPurpose, pulumi.Input<string>>>;
+  /** The time that certificates are checked against. */
   readonly now: Date;
+  /** Tags for every resource: `plan.tags`. */
   readonly tags: Readonly<Record<string, string>>;
   /** The caller stores each control plane node's configuration with `storeConfiguration`. */
   readonly isStoredInTurns?: boolean;
@@ -31,11 +38,13 @@ export class Machines extends Component {
   readonly workerUserData: Readonly<Record<string, pulumi.Output<string>>>;
   /** The secret version with each control plane's configuration, by identity. */
   readonly controlPlaneConfigs: NodeSecrets["machineConfigs"];
+  /** Stores the configuration of one control plane node. */
   readonly storeConfiguration: NodeSecrets["storeConfiguration"];
   /** ARN of the secret with each control plane's configuration, by identity. */
   readonly controlPlaneConfigArns: NodeSecrets["machineConfigArns"];
   /** Secret. */
   readonly bundle: pulumi.Output<SecretsBundle>;
+  /** ARN of the Secrets Manager secret with the bundle. */
   readonly bundleSecretArn: pulumi.Output<string>;
   /** Configurations with keyed digests in place of secrets. */
   readonly redacted: pulumi.Output<MachineConfigTexts>;

@@ -5,12 +5,15 @@ import { type NetworkAclEntry, type NetworkAclPlan, PATH_MTU_RULE } from "../mod
 import { Component, tagged } from "./component";
 
 export interface NetworkAclsArgs {
+  /** From `plan.networkAcls`. */
   readonly acls: readonly NetworkAclPlan[];
+  /** ID of the VPC. */
   readonly vpcId: pulumi.Input<string>;
   /** Subnets of a segment, one per zone. */
   readonly subnetIdsOf: (segment: SegmentName) => pulumi.Input<string>[];
   /** "palisade-<environment>": prefix of console names. */
   readonly prefix: string;
+  /** Tags for every resource: `plan.tags`. */
   readonly tags: Readonly<Record<string, string>>;
 }
 

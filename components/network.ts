@@ -7,6 +7,7 @@ import type { NetworkPlan, RoutePlan, RouteTablePlan, SegmentName, SubnetPlan } 
 import { Component, tagged } from "./component";
 
 export interface NetworkArgs {
+  /** From `plan.network`. */
   readonly network: NetworkPlan;
   /** The S3 gateway endpoint: its service name, and the policy on what may pass through it. */
   readonly s3: { readonly serviceName: string; readonly policy: PolicyDocument };
@@ -16,6 +17,7 @@ export interface NetworkArgs {
   readonly flowLogRoleArn: pulumi.Input<string>;
   /** "palisade-<environment>": prefix of console names. */
   readonly prefix: string;
+  /** Tags for every resource: `plan.tags`. */
   readonly tags: Readonly<Record<string, string>>;
   /** Tags for the resources that the AWS cloud controller looks at. */
   readonly clusterTags?: Readonly<Record<string, string>>;
@@ -28,6 +30,7 @@ const BALANCER_ROLES: Readonly<Partial<Record<SegmentName, "elb" | "internal-elb
 
 /** The VPC: subnets, routes, NAT, S3 gateway and flow log. The defaults that AWS adds to it are locked. */
 export class Network extends Component {
+  /** ID of the VPC. */
   readonly vpcId: pulumi.Output<string>;
   /** By "<segment>-<zoneKey>". */
   readonly subnetIds: Readonly<Record<string, pulumi.Output<string>>>;

@@ -7,11 +7,15 @@ import { renderBundle } from "../pki/bundle-yaml";
 import { Component, planned, tagged } from "./component";
 
 export interface NodeSecretsArgs {
+  /** From `plan.secrets`. */
   readonly secrets: SecretsPlan;
+  /** The cluster's secrets bundle; secret. */
   readonly bundle: pulumi.Output<SecretsBundle>;
   /** Complete configuration of each control plane, by identity. */
   readonly controlPlanes: Readonly<Record<string, pulumi.Output<string>>>;
+  /** ARNs of the KMS keys, by purpose. */
   readonly keyArns: Readonly<Record<KeyPurpose, pulumi.Input<string>>>;
+  /** Tags for every resource: `plan.tags`. */
   readonly tags: Readonly<Record<string, string>>;
   /** The caller stores each configuration with `storeConfiguration`, in the turn of its node. */
   readonly isStoredInTurns?: boolean;
@@ -26,6 +30,7 @@ export class NodeSecrets extends Component {
   readonly machineConfigArns: Readonly<Record<string, pulumi.Output<string>>>;
   /** The secret version of each, by identity. It has to exist before the control plane that reads it. */
   readonly machineConfigs: Readonly<Record<string, secretsmanager.SecretVersion>>;
+  /** ARN of the Secrets Manager secret with the bundle. */
   readonly bundleArn: pulumi.Output<string>;
   private readonly args: NodeSecretsArgs;
   private readonly secrets: Readonly<Record<string, EmptySecret>>;
@@ -48,6 +53,7 @@ export class NodeSecrets extends Component {
     this.registerOutputs({ machineConfigArns: this.machineConfigArns });
   }
 
+  /** Stores the configuration of one control plane node. */
   storeConfiguration(identity: string, turn?: StoreOptions): secretsmanager.SecretVersion {
     const what = `machine configuration of control plane ${identity}`;
     const value = planned(this.args.controlPlanes[identity], what);

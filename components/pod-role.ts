@@ -17,16 +17,38 @@ export interface PodRoleArgs {
   readonly cluster: ApplicationHome;
   /** Namespace of the pods. It must exist: name its component in `dependsOn`. */
   readonly namespace: string;
-  /** Service account that the component makes, and that the pods name. */
+  /** Name of the service account that the component creates. Pods set it as `serviceAccountName`. */
   readonly serviceAccount: string;
-  /** What the role may do: a policy document of IAM, as an object or as JSON. */
+  /** The role's IAM policy document, as an object or as JSON. */
   readonly policy: pulumi.Input<string> | pulumi.Input<object>;
 }
 
-/** An AWS role for the pods of one service account. The name is part of the role's. */
+/**
+ * An IAM role for the pods of one service account (IRSA), and that service account. `name` becomes part of the role's
+ * name. The pods also need an `allow` for `"aws"`, and the stack file must permit what the policy asks for.
+ *
+ * @example
+ * ```ts
+ * const policy = {
+ *   Version: "2012-10-17",
+ *   Statement: [{ Effect: "Allow", Action: "s3:PutObject", Resource: "arn:aws:s3:::example-uploads/*" }],
+ * };
+ * new PodRole("uploads", { cluster, namespace: "shop", serviceAccount: "web", policy }, { dependsOn: [shop] });
+ * ```
+ *
+ * ```yaml
+ * palisade:network:
+ *   workloadBuckets: [example-uploads]
+ * palisade:account:
+ *   podPermissions:
+ *     - actions: ["s3:PutObject"]
+ *       resources: ["arn:aws:s3:::example-uploads/*"]
+ * ```
+ */
 export class PodRole extends Component {
+  /** ARN of the role. It is known in a preview. */
   readonly roleArn: string;
-  /** What pods need to use the role, for clusters whose API server doesn't add it. */
+  /** `env`, `volumes` and `volumeMounts` for a pod. Before Kubernetes 1.36, add them to each pod that uses the role. */
   readonly identity: PodIdentity;
 
   constructor(name: string, args: PodRoleArgs, opts?: pulumi.ComponentResourceOptions) {

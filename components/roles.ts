@@ -6,9 +6,11 @@ import type { RolePlan } from "../model/iam/roles";
 import { Component, tagged } from "./component";
 
 export interface RolesArgs {
+  /** From `plan.roles`. */
   readonly roles: readonly RolePlan[];
   /** Suffix of the environment's own Auto Scaling service-linked role. */
   readonly autoscalingRoleSuffix: string;
+  /** Tags for every resource: `plan.tags`. */
   readonly tags: Readonly<Record<string, string>>;
   /** Pulumi `protect` for the service-linked role: a key policy that names a deleted role doesn't work for a new role of the same name. */
   readonly protect: boolean;
@@ -22,6 +24,7 @@ export class Roles extends Component {
   readonly instanceProfileNames: Readonly<Partial<Record<RoleKey, pulumi.Output<string>>>>;
   /** Inline policies. They have to exist before a service that checks the role's permissions gets the role. */
   readonly policies: Readonly<Partial<Record<RoleKey, readonly pulumi.Resource[]>>>;
+  /** The environment's own Auto Scaling service-linked role. */
   readonly autoscalingServiceRole: iam.ServiceLinkedRole;
 
   constructor(name: string, args: RolesArgs, opts?: pulumi.ComponentResourceOptions) {

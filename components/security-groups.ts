@@ -12,10 +12,13 @@ import {
 import { Component, tagged } from "./component";
 
 export interface SecurityGroupsArgs {
+  /** From `plan.securityGroups`. */
   readonly groups: readonly SecurityGroupPlan[];
+  /** ID of the VPC. */
   readonly vpcId: pulumi.Input<string>;
   /** Prefix list of the S3 gateway endpoint. */
   readonly s3PrefixListId: pulumi.Input<string>;
+  /** Tags for every resource: `plan.tags`. */
   readonly tags: Readonly<Record<string, string>>;
   /** Tags for the resources that the AWS cloud controller looks at. */
   readonly clusterTags?: Readonly<Record<string, string>>;

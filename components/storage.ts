@@ -9,10 +9,13 @@ import { Bucket } from "./bucket";
 import { Component } from "./component";
 
 export interface StorageArgs {
+  /** From `plan.storage`. */
   readonly storage: StoragePlan;
+  /** ARNs of the KMS keys, by purpose. */
   readonly keyArns: Readonly<Record<KeyPurpose, pulumi.Input<string>>>;
   /** ARN of the backup-replication role; required if the plan has replicas. */
   readonly replicationRoleArn?: pulumi.Input<string>;
+  /** Tags for every resource: `plan.tags`. */
   readonly tags: Readonly<Record<string, string>>;
 }
 
@@ -20,7 +23,9 @@ export interface StorageArgs {
 export class Storage extends Component {
   /** Name of the audit bucket, known once its policy lets the trail write. Absent if the environment has no trail of its own. */
   readonly auditBucket?: pulumi.Output<string>;
+  /** Name of the backups bucket. */
   readonly backupsBucket: pulumi.Output<string>;
+  /** ARN of the backups bucket. */
   readonly backupsBucketArn: pulumi.Output<string>;
   /** Name of the token issuer's bucket, known once everyone may read its two files. */
   readonly issuerBucket: pulumi.Output<string>;

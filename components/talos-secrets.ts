@@ -15,6 +15,7 @@ export interface TalosSecretsArgs {
  * stack's state, encrypted by the stack's own secrets provider.
  */
 export class TalosSecrets extends Component {
+  /** The cluster's secrets bundle; secret. */
   readonly bundle: pulumi.Output<SecretsBundle>;
   private readonly options: pulumi.CustomResourceOptions;
 

@@ -10,15 +10,19 @@ export interface TrailArgs {
   readonly bucket: pulumi.Input<string>;
   /** The logs key. */
   readonly keyArn: pulumi.Input<string>;
+  /** ARN of the log group that receives the events. */
   readonly logGroupArn: pulumi.Input<string>;
+  /** ARN of the role that writes to the log group. */
   readonly roleArn: pulumi.Input<string>;
   /** The role's inline policies: CloudTrail writes a test event when it creates the trail. */
   readonly rolePolicies: readonly pulumi.Resource[];
+  /** Tags for every resource: `plan.tags`. */
   readonly tags: Readonly<Record<string, string>>;
 }
 
 /** The environment's CloudTrail trail: all regions, file validation, management events, and object events for its buckets. */
 export class Trail extends Component {
+  /** Its ARN. */
   readonly arn: pulumi.Output<string>;
 
   constructor(name: string, args: TrailArgs, opts?: pulumi.ComponentResourceOptions) {

@@ -17,8 +17,11 @@ export interface WorkersArgs {
   readonly userData: Readonly<Record<string, pulumi.Input<string>>>;
   /** Load balancers' target groups by pool. */
   readonly targetGroupArns?: Readonly<Record<string, pulumi.Input<string>>>;
+  /** Subnet IDs by tier and zone letter, such as `worker-a`. */
   readonly subnetIds: SubnetIds;
+  /** ID of the security group to attach. */
   readonly securityGroupId: pulumi.Input<string>;
+  /** Name of the instances' IAM instance profile. */
   readonly instanceProfileName: pulumi.Input<string>;
   /** The volumes key. */
   readonly volumesKeyArn: pulumi.Input<string>;
@@ -37,6 +40,7 @@ export interface WorkersArgs {
   readonly waitsForReady?: boolean;
   /** Shortens the time for which a terminating node waits without a heartbeat. */
   readonly disposable?: boolean;
+  /** Tags for every resource: `plan.tags`. */
   readonly tags: Readonly<Record<string, string>>;
   /** Tags for the resources that the AWS cloud controller looks at. */
   readonly clusterTags?: Readonly<Record<string, string>>;
@@ -51,6 +55,7 @@ const DELETE_TIMEOUT = "45m";
 
 /** Worker groups: a launch template and an Auto Scaling group for each pool and zone. */
 export class Workers extends Component {
+  /** Names of the Auto Scaling groups. */
   readonly groupNames: Readonly<Record<string, pulumi.Output<string>>>;
   private readonly args: WorkersArgs;
   private readonly images = new Map<string, pulumi.Input<string>>();

@@ -20,9 +20,17 @@ export function formatProblem(problem: Problem): string {
 /** Nobody reads more before starting to fix things. The rest appears after that. */
 const MOST_SHOWN = 50;
 
+/**
+ * An invalid configuration. The message lists the problems, each with its path, its value and a fix.
+ * @param subject What was checked, for the first line of the message.
+ * @param problems What is wrong with it.
+ */
 export class ConfigError extends Error {
+  /** Always `"ConfigError"`. */
   override readonly name = "ConfigError";
+  /** What was checked. */
   readonly subject: string;
+  /** All problems, each with `path`, `message`, `fix` and possibly `got`. */
   readonly problems: readonly Problem[];
 
   constructor(subject: string, problems: readonly Problem[]) {

@@ -12,7 +12,11 @@ export interface ConfigSource extends ConfigValues {
   secret(key: string): pulumi.Output<string>;
 }
 
-/** Throws ConfigError with every problem. */
+/**
+ * Reads and checks the stack's configuration. Throws a `ConfigError` with every problem.
+ * @param source The result of `pulumiConfigSource()`.
+ * @param planProblems The function `planProblems`, which runs if the configuration is otherwise valid.
+ */
 export function loadConfig(
   source: ConfigSource,
   planProblems: PlanCheck,
@@ -29,7 +33,7 @@ function isConfigSecret(key: string): boolean {
   return typeof ask === "function" && ask(key) === true;
 }
 
-/** The stack that `pulumi` (or an offline preview) runs. */
+/** Gives `loadConfig` the configuration of the stack that `pulumi` or an offline preview runs. */
 export function pulumiConfigSource(): ConfigSource {
   const root = pulumi.getRootDirectory();
   return {

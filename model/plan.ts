@@ -44,6 +44,10 @@ import { planTalosAccess, type TalosAccessPlan } from "./talos-access";
 import { SECRETS_RESERVE, userDataProblems } from "./user-data";
 import { findStackFileWarnings } from "./warnings";
 
+/**
+ * Everything that an environment has, as plain data. Each component takes its part, such as `plan.network`.
+ * @opaque
+ */
 export interface Plan {
   readonly project: string;
   readonly environment: string;
@@ -104,7 +108,10 @@ export interface Plan {
   };
 }
 
-/** Reports where a valid configuration exceeds an AWS limit, so that it's refused before anything is planned. */
+/**
+ * Reports where a valid configuration exceeds an AWS limit or has an invalid patch. Pass it to `loadConfig`.
+ * @param config A configuration that matches the schema.
+ */
 export function planProblems(config: StackConfig): readonly Problem[] {
   const network = planNetwork(config);
   const flows = planFlows(config);
@@ -135,7 +142,10 @@ export function planProblems(config: StackConfig): readonly Problem[] {
   ];
 }
 
-/** Computes the plan. Pure: the same configuration always gives the same result, byte for byte. */
+/**
+ * Computes the plan. Pure: the same configuration always gives the same result, byte for byte.
+ * @param config The `config` that `loadConfig` returned.
+ */
 export function buildPlan(config: StackConfig): Plan {
   const network = planNetwork(config);
   const flows = planFlows(config);

@@ -1,4 +1,4 @@
-/** Starts the policy pack: the only module that constructs one, which starts a server that the engine asks. */
+/** The entry point of the policy pack. `npx palisade init` writes the file that calls it. */
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { PolicyPack } from "@pulumi/policy";
@@ -7,7 +7,16 @@ import { problemsIn } from "./levels";
 import { policiesOf } from "./pack";
 import { DEPLOYED_FINDINGS, type DeployedFinding, dayOf, readSuppressions } from "./suppressions";
 
-/** `folder`: the project's `policy/`, with `suppressions.yaml` and `config/<environment>.json`. Without them nothing is accepted, and no level is changed. */
+/**
+ * Starts the policy pack's server, which the Pulumi engine calls. It exits if a file in `config/` is invalid.
+ *
+ * @param folder The project's `policy/`, with `suppressions.yaml` and `config/<environment>.json`. Without these files,
+ * nothing is suppressed and no level is changed.
+ * @example
+ * ```js
+ * require("palisade/policy").startPolicyPack(__dirname);
+ * ```
+ */
 export function startPolicyPack(folder: string): void {
   const problems = problemsIn(join(folder, "config"), RULES);
   if (problems.length > 0) {

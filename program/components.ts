@@ -1,4 +1,9 @@
-/** `palisade/components`. A separate entry point, so that a program that only calls `deploy()` loads none of these types. */
+/**
+ * `Environment` and its parts, for programs that assemble a cluster without `deploy()`. Their arguments come from the
+ * result of `buildPlan`, whose types (`NetworkPlan` and so on) are not described here. `opts` are Pulumi's
+ * `ComponentResourceOptions`.
+ */
+// A separate entry point, so that a program that only calls `deploy()` loads none of these types.
 import "./node-version";
 
 export { Alarms, type AlarmsArgs } from "../components/alarms";

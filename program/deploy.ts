@@ -1,4 +1,4 @@
-/** What a Pulumi program calls to have the cluster of its stack. */
+/** What most programs need: the cluster, and namespaces and IAM roles for its applications. */
 import "./node-version";
 import type { Region } from "@pulumi/aws";
 import { Provider } from "@pulumi/aws/provider";
@@ -26,29 +26,38 @@ import { failIfUnfinished } from "./unfinished";
 export { ApplicationNamespace, type ApplicationNamespaceArgs } from "../components/application-namespace";
 export { PodRole, type PodRoleArgs } from "../components/pod-role";
 
-/** What the stack exports. */
+/** The outputs of the stack. Return them from the program, with any of your own. A policy requires `caFingerprints`. */
 export interface ClusterOutputs {
   /** URL of the Kubernetes API, inside the VPC. */
   readonly apiEndpoint: string;
+  /** Private IP addresses of the control plane nodes. */
   readonly controlPlaneAddresses: readonly string[];
+  /** ID of the VPC. */
   readonly vpcId: pulumi.Output<string>;
+  /** ARN of the SNS topic that receives all alarms. */
   readonly alarmTopicArn: pulumi.Output<string>;
-  /** DNS names of the load balancers: what callers use who cannot resolve the API's own name. */
+  /**
+   * DNS names of the API's load balancers, for clients that can't resolve the API's own name: `internal`, and `public`
+   * if there is an allow-list.
+   */
   readonly apiLoadBalancers: Readonly<Record<string, pulumi.Output<string>>>;
-  /** Ids of the ways in that there are: `bastionInstanceId`, `standbyBastionInstanceId`, `clientVpnEndpointId`. */
+  /** IDs of the access methods that exist: `bastionInstanceId`, `standbyBastionInstanceId`, `clientVpnEndpointId`. */
   readonly waysIn: Readonly<Record<string, pulumi.Output<string>>>;
-  /** SHA-256 of the CA certificates that the daily check holds nodes to: `talos`, `kubernetes`. */
+  /** SHA-256 of the CA certificates `talos` and `kubernetes`. The daily check compares the nodes with them. */
   readonly caFingerprints: pulumi.Output<Readonly<Record<string, string>>>;
-  /** Configurations of the nodes, each secret replaced by its keyed digest: a preview shows what changes in them. */
+  /** The machine configurations, with a keyed digest in place of each secret, so that a preview shows what changes. */
   readonly machineConfigs: pulumi.Output<Readonly<Record<string, string>>>;
 }
 
-/** The cluster, for what a program makes beside and in it. */
+/** The result of `deploy()`: what your own resources build on. Pass it to `ApplicationNamespace` and `PodRole`. */
 export interface Cluster extends ApplicationHome {
+  /** The outputs of the stack. */
   readonly outputs: ClusterOutputs;
+  /** IDs for resources in the cluster's VPC. */
   readonly network: {
+    /** ID of the VPC. */
     readonly vpcId: pulumi.Output<string>;
-    /** By segment and letter of the zone: `worker-a`, `endpoints-a`, `public-a`. */
+    /** Subnet IDs by tier and zone letter, such as `worker-a`, `endpoints-a` and `public-a`. */
     readonly subnetIds: Readonly<Record<string, pulumi.Output<string>>>;
     /** For a subnet group, in at least two zones. Empty unless a destination has `subnets: database`. */
     readonly databaseSubnetIds: pulumi.Output<string>[];
@@ -62,21 +71,37 @@ export interface Cluster extends ApplicationHome {
   };
   /** The CloudWatch log groups, such as `kubernetes-audit`, `nodes` and `flow-logs`, each with `name` and `arn`. */
   readonly logGroups: LogGroupsByKey;
-  /** The AWS provider of the cluster's region, which refuses every other account and sets the environment's tags. */
-  readonly aws: pulumi.ProviderResource;
   /**
-   * Options of every Kubernetes resource: the provider, which waits until the API answers; and the nodes, with which the resource goes when they are deleted,
-   * since nobody could be asked to delete it then.
+   * The AWS provider for the cluster's account and region. It rejects other accounts, and adds the environment's tags.
    */
+  readonly aws: pulumi.ProviderResource;
+  /** Resource options for every Kubernetes resource. Pass them as `{ ...cluster.kubernetes }`. */
   readonly kubernetes: {
+    /** The Kubernetes provider, which waits until the API answers. */
     readonly provider: pulumi.ProviderResource;
+    /** The nodes. When they are deleted too, Pulumi doesn't call the cluster to delete the resource. */
     readonly deletedWith: pulumi.Resource;
     /** The add-ons that workloads need: CRDs, the StorageClass, admission policies and network policies. */
     readonly dependsOn?: pulumi.Resource[];
   };
 }
 
-/** Makes the cluster that the stack's configuration describes (`palisade:...`). Once a program. */
+/**
+ * Creates the cluster. Call it once in a program. It has no options: all settings come from the `palisade:` keys of the
+ * stack file. If they are invalid, it fails with one message that lists every problem.
+ *
+ * @example
+ * ```ts
+ * import * as aws from "@pulumi/aws";
+ * import { deploy } from "palisade";
+ *
+ * export = async () => {
+ *   const cluster = await deploy();
+ *   const queue = new aws.sqs.Queue("orders", { kmsMasterKeyId: "alias/aws/sqs" }, { provider: cluster.aws });
+ *   return { ...cluster.outputs, queueUrl: queue.url };
+ * };
+ * ```
+ */
 export function deploy(): Promise<Cluster> {
   return failIfUnfinished(makeCluster);
 }

@@ -8,8 +8,9 @@ import { DNS_LABEL } from "./text-schema";
 type Labels = Readonly<Record<string, string>>;
 
 /**
- * Selects pods by their labels: those of `namespace`, or else of this one. Labels can also be written directly, and then
- * the key `namespace` is no label.
+ * Selects pods by their labels, such as `{ app: "web" }`. For pods of another namespace, write `{ namespace: "stock",
+ * podLabels: { app: "api" } }`. Outside `podLabels`, the key `namespace` is never a label.
+ * @public
  */
 export type Pods = Labels | { readonly namespace?: string; readonly podLabels: Labels };
 
@@ -23,7 +24,10 @@ export function hasPodLabels(side: unknown): side is { readonly podLabels: Entry
   return isObject(side) && isObject(side["podLabels"]);
 }
 
-/** One kind of traffic. Without `from` or `to`, that side is every pod of the namespace. */
+/**
+ * An entry of `allow`. Without `from` or `to`, that side is every pod of the namespace.
+ * @public
+ */
 export type Allowed =
   /** Pods call pods. `ports` are TCP ports of the containers, not of a Service. Within a namespace, `[]` is every port. */
   | { readonly from?: Pods; readonly to: Pods; readonly ports: readonly number[] }

@@ -2,10 +2,18 @@
 import { z } from "zod";
 import { checked, key } from "./key";
 
+/**
+ * The limits of a namespace, as Kubernetes quantities.
+ * @public
+ */
 export interface Quota {
+  /** CPU requests of all pods. */
   readonly cpu: string;
+  /** Memory requests of all pods, and also their memory limits. */
   readonly memory: string;
+  /** Size of all PVCs. */
   readonly storage: string;
+  /** Number of pods. */
   readonly pods: string;
 }
 

@@ -14,13 +14,16 @@ import { assembleSamples, type Sample } from "./samples";
 
 const ENVIRONMENT = "staging";
 const SAMPLES = PAGES.flatMap(assembleSamples);
-const PACKAGE = join(ROOT, "program", "deploy.ts");
+const MODULES: Readonly<Record<string, string>> = {
+  palisade: join(ROOT, "program", "deploy.ts"),
+  "palisade/components": join(ROOT, "program", "components.ts"),
+};
 const OPTIONS: ts.CompilerOptions = {
   strict: true,
   module: ts.ModuleKind.NodeNext,
   target: ts.ScriptTarget.ES2022,
   types: ["node"],
-  paths: { palisade: [PACKAGE] },
+  paths: Object.fromEntries(Object.entries(MODULES).map(([name, file]) => [name, [file]])),
 };
 const keys = new KeptKeys();
 
@@ -32,9 +35,7 @@ async function recordSample({ page, stackFile, program }: Sample): Promise<Recor
   const { outputText } = ts.transpileModule(program, { compilerOptions: OPTIONS });
   return await record({ project: "palisade", stack: ENVIRONMENT, config: values, secretKeys, keys }, () => {
     const module = { exports: {} };
-    new Function("module", "require", outputText)(module, (name: string) =>
-      require(name === "palisade" ? PACKAGE : name),
-    );
+    new Function("module", "require", outputText)(module, (name: string) => require(MODULES[name] ?? name));
     return module.exports;
   });
 }

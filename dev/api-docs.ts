@@ -1,0 +1,207 @@
+/**
+ * docs/reference/api.md, generated from what the package exports. Doc comments may have the tags `@param`, `@default`
+ * and `@example`. `@public` adds a type that is not exported to the page, and `@opaque` leaves out a type's members.
+ */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import ts from "typescript";
+import { ROOT } from "../cli/lib/root";
+import { type Declaration, hasModifier, listExports, listReferences, parseFile, readDocComment } from "./api-source";
+
+const INTRODUCTION = `# TypeScript API
+
+<!-- Generated from the types and doc comments by dev/api-docs.ts: do not edit. -->
+
+What a Pulumi program can import from the package. The cluster itself is set up in the [stack file](configuration.md).
+Types are shown without \`readonly\`, and \`Input\` and \`Output\` are Pulumi's. In the examples, \`cluster\` is the result of
+\`deploy()\`.`;
+
+type Member = ts.PropertySignature | ts.PropertyDeclaration | ts.GetAccessorDeclaration | ts.MethodDeclaration;
+
+export function renderApiReference(): string {
+  const modules = listEntryPoints().map(([name, file]) => ({ name, file, items: listItems(file) }));
+  const described = new Set(modules.flatMap(({ items }) => items));
+  const contents = modules.map(
+    ({ name, items }) => `- [\`${name}\`](#${toAnchor(name)}): ${items.map(link).join(", ")}`,
+  );
+  const sections = modules.flatMap(({ name, file, items }) => [
+    `## ${name}`,
+    readDocComment(file).text,
+    ...items.flatMap((item) => renderItem(item, described)),
+  ]);
+  return `${[INTRODUCTION, contents.join("\n"), ...sections].filter((block) => block !== "").join("\n\n")}\n`;
+}
+
+function listEntryPoints(): readonly (readonly [string, ts.SourceFile])[] {
+  const { name, exports } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8")) as {
+    readonly name: string;
+    readonly exports: Readonly<Record<string, string | { readonly types: string }>>;
+  };
+  return Object.entries(exports).flatMap(([path, target]) =>
+    typeof target === "string"
+      ? []
+      : [
+          [
+            name + path.slice(1),
+            parseFile(join(ROOT, target.types.replace(/^\.\/dist\/(.*)\.d\.ts$/, "$1.ts"))),
+          ] as const,
+        ],
+  );
+}
+
+/** Functions come first, and each item is followed by the public types that it names. Arguments go with their class. */
+function listItems(file: ts.SourceFile): readonly Declaration[] {
+  const exported = listExports(file);
+  const args = exported.map(findArgs);
+  const items = new Set<Declaration>();
+  const add = (item: Declaration): void => {
+    if (items.has(item) || args.some((one) => one === item)) return;
+    items.add(item);
+    const types = [findArgs(item), ...(ts.isClassDeclaration(item) ? listMembers(item) : [item])]
+      .flatMap((node) => (node === undefined || readDocComment(node).tags.has("opaque") ? [] : listReferences(node)))
+      .filter(
+        (type) =>
+          readDocComment(type).tags.has("public") || (ts.isInterfaceDeclaration(type) && exported.includes(type)),
+      );
+    for (const type of types) add(type);
+  };
+  for (const item of [...exported.filter(ts.isFunctionDeclaration), ...exported]) add(item);
+  return [...items];
+}
+
+function findArgs(item: Declaration): ts.InterfaceDeclaration | undefined {
+  if (!ts.isClassDeclaration(item)) return undefined;
+  return listParameters(item)
+    .flatMap(listReferences)
+    .filter(ts.isInterfaceDeclaration)
+    .find(({ name }) => name.text === `${item.name?.text}Args`);
+}
+
+function listParameters(item: ts.ClassDeclaration | ts.FunctionDeclaration): readonly ts.ParameterDeclaration[] {
+  return (ts.isClassDeclaration(item) ? item.members.find(ts.isConstructorDeclaration) : item)?.parameters ?? [];
+}
+
+function listMembers(node: ts.ClassDeclaration | ts.InterfaceDeclaration | ts.TypeLiteralNode): readonly Member[] {
+  return [...node.members]
+    .filter(
+      (member): member is Member =>
+        ts.isPropertySignature(member) ||
+        ts.isPropertyDeclaration(member) ||
+        ts.isGetAccessor(member) ||
+        ts.isMethodDeclaration(member),
+    )
+    .filter((member) => !ts.isPrivateIdentifier(member.name) && !hasModifier(member, ts.SyntaxKind.PrivateKeyword));
+}
+
+function renderItem(item: Declaration, described: ReadonlySet<Declaration>): readonly string[] {
+  const { text, tags } = readDocComment(item);
+  const example = tags.get("example");
+  return [
+    `### ${item.name?.text}`,
+    text,
+    ...(tags.has("opaque") ? [] : renderDefinition(item, described)),
+    ...(example === undefined ? [] : ["Example:", example]),
+  ];
+}
+
+function renderDefinition(item: Declaration, described: ReadonlySet<Declaration>): readonly string[] {
+  if (ts.isInterfaceDeclaration(item)) return renderMembers("Property", listMembers(item), described);
+  if (ts.isTypeAliasDeclaration(item)) {
+    const forms = ts.isUnionTypeNode(item.type) ? item.type.types : [item.type];
+    const rows = forms.map((form) => [renderType(form, described), readDocComment(form).text]);
+    return rows.every(([, text]) => text === "")
+      ? [renderType(item.type, described)]
+      : renderTable(["Form", "Description"], rows);
+  }
+  const args = findArgs(item);
+  const parameters = listParameters(item).map((parameter) => {
+    // A constructor may destructure its arguments.
+    const name = ts.isIdentifier(parameter.name) ? parameter.name.text : "args";
+    return { parameter, name, shown: parameter.questionToken === undefined ? name : `${name}?` };
+  });
+  const call = `${item.name?.text}(${parameters.map(({ shown }) => shown).join(", ")})`;
+  const rows = parameters.map(({ parameter, name, shown }) => [
+    `\`${shown}\``,
+    renderType(parameter.type, described),
+    readDocComment(item).tags.get(`param ${name}`) ?? "",
+  ]);
+  const table = renderTable(["Parameter", "Type", "Description"], rows);
+  if (ts.isFunctionDeclaration(item)) return [`\`${call}\` returns ${renderType(item.type, described)}.`, ...table];
+  const creation = hasModifier(item, ts.SyntaxKind.AbstractKeyword) ? call.replace(/^\w+/, "super") : `new ${call}`;
+  return args === undefined
+    ? [`\`${creation}\``, ...table, ...renderMembers("Member", listMembers(item), described)]
+    : [
+        `\`${creation}\` takes \`${args.name.text}\`:`,
+        ...renderMembers("Argument", listMembers(args), described),
+        ...renderMembers("Output", listMembers(item), described),
+      ];
+}
+
+/** A member whose type has documented members of its own gets a table below. */
+function renderMembers(
+  title: string,
+  members: readonly Member[],
+  described: ReadonlySet<Declaration>,
+): readonly string[] {
+  const listNested = ({ type }: Member): readonly Member[] => {
+    const nested = type !== undefined && ts.isTypeLiteralNode(type) ? listMembers(type) : [];
+    return nested.some((member) => readDocComment(member).text !== "") ? nested : [];
+  };
+  const rows = members.map((member) => {
+    const { text, tags } = readDocComment(member);
+    const isOptional = member.questionToken !== undefined;
+    const note = isOptional ? "optional" : title === "Argument" ? "required" : undefined;
+    const call = ts.isMethodDeclaration(member) ? `(${member.parameters.map((one) => shorten(one)).join(", ")})` : "";
+    return [
+      `\`${member.name.getText()}${call.replace(/ = [^,)]*/g, "")}\`${note === undefined ? "" : ` (${note})`}`,
+      listNested(member).length > 0 ? "see below" : renderType(member.type, described),
+      tags.has("default") ? `${text} Default: ${tags.get("default")}.` : text,
+    ];
+  });
+  return [
+    ...renderTable([title, "Type", "Description"], rows),
+    ...members.flatMap((member) => renderMembers(`In \`${member.name.getText()}\``, listNested(member), described)),
+  ];
+}
+
+function renderTable(head: readonly string[], rows: readonly (readonly string[])[]): readonly string[] {
+  const toLine = (cells: readonly string[]): string =>
+    `| ${cells.map((cell) => cell.replaceAll("|", "\\|").replaceAll("\n", " ")).join(" | ")} |`;
+  return rows.length === 0 ? [] : [[toLine(head), `|${"---|".repeat(head.length)}`, ...rows.map(toLine)].join("\n")];
+}
+
+/** Links to the first type in it that the page describes. */
+function renderType(type: ts.TypeNode | undefined, described: ReadonlySet<Declaration>): string {
+  // Only constants lack an annotation.
+  if (type === undefined) return "constant";
+  const target = listReferences(type).find((one) => described.has(one));
+  return target === undefined
+    ? `\`${shorten(type)}\``
+    : `[\`${shorten(type)}\`](#${toAnchor(target.name?.text ?? "")})`;
+}
+
+/** One line, without comments, `readonly`, `Readonly<>` and `pulumi.`. */
+function shorten(node: ts.Node): string {
+  const wrapped =
+    ts.isTypeReferenceNode(node) && node.typeName.getText() === "Readonly" ? node.typeArguments?.[0] : undefined;
+  if (wrapped !== undefined) return shorten(wrapped);
+  const { text } = node.getSourceFile();
+  let [result, position] = ["", node.getStart()];
+  node.forEachChild((child) => {
+    result += text.slice(position, child.getStart()) + shorten(child);
+    position = child.end;
+  });
+  return (result + text.slice(position, node.end))
+    .replaceAll(/\/\*\*.*?\*\/|\breadonly |\bpulumi\./gs, "")
+    .replaceAll(/\s+/g, " ")
+    .replaceAll("; }", " }")
+    .replace(/^\| /, "");
+}
+
+function link({ name }: Declaration): string {
+  return `[${name?.text}](#${toAnchor(name?.text ?? "")})`;
+}
+
+function toAnchor(heading: string): string {
+  return heading.toLowerCase().replaceAll("/", "");
+}

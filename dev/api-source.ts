@@ -1,0 +1,107 @@
+/**
+ * Reads declarations and their doc comments from the source. It only parses: a type checker would load the declarations
+ * of `@pulumi/aws`, which takes many seconds.
+ */
+import { readFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import ts from "typescript";
+
+export type Declaration =
+  | ts.ClassDeclaration
+  | ts.FunctionDeclaration
+  | ts.InterfaceDeclaration
+  | ts.TypeAliasDeclaration;
+
+export interface DocComment {
+  /** Markdown, up to the first tag. */
+  readonly text: string;
+  /** The text after each tag, by `default`, `example`, `param NAME` and so on. */
+  readonly tags: ReadonlyMap<string, string>;
+}
+
+const files = new Map<string, ts.SourceFile>();
+
+export function parseFile(path: string): ts.SourceFile {
+  const file = files.get(path) ?? ts.createSourceFile(path, readFileSync(path, "utf8"), ts.ScriptTarget.Latest, true);
+  files.set(path, file);
+  return file;
+}
+
+/** Its own declarations and those that it re-exports. Throws for any other export, so that none is left out silently. */
+export function listExports(file: ts.SourceFile): readonly Declaration[] {
+  return file.statements.flatMap((statement) => {
+    const isExported = ts.canHaveModifiers(statement) && hasModifier(statement, ts.SyntaxKind.ExportKeyword);
+    if (!isExported && !ts.isExportDeclaration(statement)) return [];
+    if (isDeclaration(statement)) return [statement];
+    const found = listBindings(statement).map(({ name }) => findDeclaration(file, name.text));
+    if (found.length > 0 && found.every((declaration) => declaration !== undefined)) return found;
+    throw new Error(
+      `${file.fileName}: cannot document "${statement.getText()}"; export functions, classes or types by name`,
+    );
+  });
+}
+
+/** Follows imports and re-exports within the repository. */
+export function findDeclaration(file: ts.SourceFile, name: string): Declaration | undefined {
+  for (const statement of file.statements) {
+    if (isDeclaration(statement) && statement.name?.text === name) return statement;
+    const binding = listBindings(statement).find((one) => one.name.text === name);
+    if (binding === undefined) continue;
+    const from = (statement as ts.ImportDeclaration | ts.ExportDeclaration).moduleSpecifier;
+    if (from === undefined || !ts.isStringLiteral(from) || !from.text.startsWith(".")) continue;
+    const source = parseFile(join(dirname(file.fileName), `${from.text}.ts`));
+    return findDeclaration(source, (binding.propertyName ?? binding.name).text);
+  }
+  return undefined;
+}
+
+/** The declarations of the repository that the types below a node name. */
+export function listReferences(node: ts.Node): readonly Declaration[] {
+  const own = ts.isTypeReferenceNode(node) ? findDeclaration(node.getSourceFile(), node.typeName.getText()) : undefined;
+  const found = own === undefined ? [] : [own];
+  node.forEachChild((child) => void found.push(...listReferences(child)));
+  return found;
+}
+
+export function hasModifier(node: ts.HasModifiers, kind: ts.SyntaxKind): boolean {
+  return ts.getModifiers(node)?.some((modifier) => modifier.kind === kind) === true;
+}
+
+/** The comment before a node, or the first one of a file. */
+export function readDocComment(node: ts.Node): DocComment {
+  // The comment of a union's alternative stands before its "|", and so is not part of the node.
+  const siblings = ts.isSourceFile(node) || !ts.isUnionTypeNode(node.parent) ? [] : node.parent.types;
+  const start =
+    siblings.length === 0 ? node.pos : (siblings.findLast(({ end }) => end <= node.pos)?.end ?? node.parent.pos);
+  const before = node.getSourceFile().text.slice(start, node.getStart());
+  const comments = [...before.matchAll(/\/\*\*(.*?)\*\//gs)].map(([, body = ""]) => body);
+  const body = (ts.isSourceFile(node) ? comments[0] : comments.at(-1)) ?? "";
+  const [text = "", ...tags] = body.replaceAll(/^(?: *\* ?| )/gm, "").split(/^@/m);
+  return {
+    text: text.trim(),
+    tags: new Map(
+      tags.map((tag) => {
+        const [name = ""] = /^(?:param )?\w+/.exec(tag) ?? [];
+        return [name, tag.slice(name.length).trim()];
+      }),
+    ),
+  };
+}
+
+function isDeclaration(node: ts.Node): node is Declaration {
+  return (
+    ts.isClassDeclaration(node) ||
+    ts.isFunctionDeclaration(node) ||
+    ts.isInterfaceDeclaration(node) ||
+    ts.isTypeAliasDeclaration(node)
+  );
+}
+
+function listBindings(statement: ts.Statement): readonly (ts.ImportSpecifier | ts.ExportSpecifier)[] {
+  const clause = ts.isImportDeclaration(statement)
+    ? statement.importClause?.namedBindings
+    : ts.isExportDeclaration(statement)
+      ? statement.exportClause
+      : undefined;
+  return clause !== undefined && "elements" in clause ? clause.elements : [];
+}
