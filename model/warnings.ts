@@ -14,9 +14,11 @@ import type { MachinePlan } from "./machine/plan";
 import { warnOfMachines } from "./machine/warnings";
 import { checkPodFit } from "./pod-fit";
 import { warnOfCustomAmis } from "./registries";
+import { warnOfUnknownNames } from "./unknown-names";
 
 export function findStackFileWarnings(config: StackConfig, machines: MachinePlan): readonly string[] {
   return [
+    warnOfUnknownNames,
     warnOfAddOnValues,
     warnOfCustomAmis,
     warnOfGatewayPool,

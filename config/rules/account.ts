@@ -1,5 +1,5 @@
 /** Checks that region, zones and ARNs match. */
-import { arnPartition, zonesOf } from "../schema/regions";
+import { arnPartition, isKnownRegion, suggestRegion, zonesOf } from "../schema/regions";
 import { type Finding, type Rule, when } from "./rule";
 
 const zones: Rule = ({ account, protection }) => {
@@ -15,8 +15,16 @@ const zones: Rule = ({ account, protection }) => {
       `use zones of ${known.join(", ")}`,
     ),
   );
+  // If the zones are those of a similar region, the typo is in the region's name.
+  const near = region === undefined || isKnownRegion(region) ? undefined : suggestRegion(region);
+  const misspelled = when(
+    near !== undefined && named.every((zone) => zone?.slice(0, -1) === near),
+    ["account", "region"],
+    "is not the region of account.zones",
+    `did you mean "${near}"?`,
+  );
   return [
-    ...outside,
+    ...(misspelled.length > 0 ? misspelled : outside),
     ...when(
       named.length === 1 && protection?.disposable === false,
       ["account", "zones"],

@@ -3,7 +3,7 @@
 import { renderPath } from "../read/secret-text";
 import { type Cidr, isPrivate, isPublic, overlaps, parseCidr } from "../schema/cidr";
 import { MAX_DESTINATION_CIDRS, MAX_DESTINATION_RULES, MAX_DESTINATIONS } from "../schema/destination-schema";
-import { zonesOf } from "../schema/regions";
+import { isKnownRegion, zonesOf } from "../schema/regions";
 import { MAX_SUBNETS } from "../schema/vpc-schema";
 import { type Finding, type Rule, type Sections, when } from "./rule";
 import { hasExistingVpc, lacksPrivateRoutes } from "./vpc";
@@ -261,10 +261,15 @@ const checkDatabaseZones: Rule = (sections) => {
     ({ destination }) => "subnets" in destination && destination.subnets !== "endpoints",
   );
   if (zones === undefined) {
+    const isUnknown = region !== undefined && !isKnownRegion(region);
+    const reason = isUnknown ? "this release does not know the zones of" : "accounts cannot use every zone of";
     return when(
-      isUsed && !("databaseZones" in network) && account?.zones?.length === 1 && PARTIAL_REGIONS.includes(region),
+      isUsed &&
+        !("databaseZones" in network) &&
+        account?.zones?.length === 1 &&
+        (isUnknown || PARTIAL_REGIONS.includes(region)),
       path,
-      `must be set: an RDS subnet group needs two zones, and accounts cannot use every zone of ${region}`,
+      `must be set: an RDS subnet group needs two zones, and ${reason} ${region}`,
       "list two zones that aws ec2 describe-availability-zones shows",
     );
   }

@@ -3,7 +3,7 @@
 import { spellDocs } from "../../policy/spelling";
 import { OLDEST_KUBERNETES } from "../schema/add-ons-schema";
 import { contractOf } from "../schema/contracts";
-import { architectureOf, isBurstable } from "../schema/instance-type";
+import { architectureOf, isBurstable, showsArchitecture } from "../schema/instance-type";
 import { IMAGE_RULES } from "./images";
 import { type Rule, type Sections, when } from "./rule";
 
@@ -36,10 +36,11 @@ const architectures: Rule = ({ talos, controlPlane, workers }) => {
       const own = pool?.architecture;
       const path = ["workers", index];
       const other = (own ?? general) === "arm64" ? "amd64" : "arm64";
+      const type = pool?.instanceType;
       return [
         ...fits(
           [...path, "instanceType"],
-          pool?.instanceType,
+          type !== undefined && showsArchitecture(type) ? type : undefined,
           own ?? general,
           own === undefined ? "talos.architecture" : "the pool's architecture",
           `, or set workers[${index}].architecture to ${other}${other === general ? "" : ` and workers[${index}].image to an ${other} AMI`}`,

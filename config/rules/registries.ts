@@ -1,7 +1,7 @@
 /** Checks that nodes can reach the ECR sources, and that each registry login would be used. */
 import { isEcrHost, listEcrSources } from "../schema/ecr";
 import { hostOf } from "../schema/host-schema";
-import { arnPartition, REGIONS } from "../schema/regions";
+import { arnPartition, checkRegion } from "../schema/regions";
 import { type Finding, type Rule, when } from "./rule";
 
 const ecrSources: Rule = ({ account, applications, network, registryMirrors }) => {
@@ -21,7 +21,7 @@ const ecrSources: Rule = ({ account, applications, network, registryMirrors }) =
   const unreachable = sources.flatMap(({ index, host, account: owner, region }): readonly Finding[] => {
     const path = ["applications", "images", index];
     const local = `${owner}.dkr.ecr.${home}.amazonaws.com`;
-    if (!REGIONS.includes(region) || arnPartition(region) !== arnPartition(home)) {
+    if (checkRegion(region) !== undefined || arnPartition(region) !== arnPartition(home)) {
       const fix = `correct the region: the workers' IAM role exists only in the partition of ${home}`;
       return [{ path, wrong: "is in a region that workers cannot sign in to", fix }];
     }

@@ -1,24 +1,11 @@
 /** Where the environment lives: account, region, zones, and the regions for copies of backups. */
 import { z } from "zod";
-import { nearest } from "../read/suggestion";
 import { checked, key, repeated } from "./key";
 import { bucketName } from "./network-schema";
-import { isOfUnsupportedPartition, REGIONS } from "./regions";
+import { checkRegion } from "./regions";
 import { ACCOUNT_ID, arn, text } from "./text-schema";
 
-const region = checked(z.string(), (value) => {
-  if (REGIONS.includes(value)) return undefined;
-  if (isOfUnsupportedPartition(value))
-    return {
-      wrong: "is in an AWS partition that Palisade does not support",
-      fix: "use a region of the commercial partition or of GovCloud: the others lack services and endpoints that Palisade needs",
-    };
-  const near = nearest(value, REGIONS);
-  return {
-    wrong: "is not an AWS region that Palisade knows",
-    fix: near === undefined ? `use one of ${REGIONS.join(", ")}` : `did you mean "${near}"?`,
-  };
-});
+const region = checked(z.string(), checkRegion);
 
 const zone = text(
   /^[a-z]{2}(?:-[a-z]+)+-\d[a-h]$/,

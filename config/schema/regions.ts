@@ -1,3 +1,6 @@
+import { nearest } from "../read/suggestion";
+import type { Fault } from "./key";
+
 /**
  * AWS regions and the letters of their availability zones, as AWS publishes them. An account may see fewer zones (us-west-1, ap-northeast-1), which only the
  * first deployment shows. China's regions are missing, because several services there have other endpoint names and there is no Client VPN. Local and
@@ -46,13 +49,40 @@ export const REGIONS: readonly string[] = Object.keys(ZONE_LETTERS);
 
 const LETTERS: ReadonlyMap<string, string> = new Map(Object.entries(ZONE_LETTERS));
 
-/** "eu-central-1" → ["eu-central-1a", ...]; empty for an unknown region. */
+/** The lengths are those of today's longest names, for which the names of buckets and the IAM policies have room. */
+const FORM = /^(?:[a-z]{2}-[a-z]{4,9}|us-gov-[a-z]{4,5})-[1-9]$/;
+
+export function isKnownRegion(region: string): boolean {
+  return LETTERS.has(region);
+}
+
+export function suggestRegion(region: string): string | undefined {
+  return nearest(region, REGIONS);
+}
+
+/** Accepts a region that the table lacks, if AWS could give a region of a supported partition that name. */
+export function checkRegion(region: string): Fault | undefined {
+  if (isOfUnsupportedPartition(region))
+    return {
+      wrong: "is in an AWS partition that Palisade does not support",
+      fix: "use a region of the commercial partition or of GovCloud: the others lack services and endpoints that Palisade needs",
+    };
+  if (isKnownRegion(region) || FORM.test(region)) return undefined;
+  const near = suggestRegion(region);
+  return {
+    wrong: "must be the name of an AWS region",
+    fix: near === undefined ? 'write it like "eu-central-1"' : `did you mean "${near}"?`,
+  };
+}
+
+/** "eu-central-1" → ["eu-central-1a", ...]. For a region that the table lacks, every zone that it could have. */
 export function zonesOf(region: string): readonly string[] {
-  return [...(LETTERS.get(region) ?? "")].map((letter) => `${region}${letter}`);
+  const letters = LETTERS.get(region) ?? (checkRegion(region) === undefined ? "abcdefgh" : "");
+  return [...letters].map((letter) => `${region}${letter}`);
 }
 
 /** China, the isolated regions and the European sovereign cloud. */
-export function isOfUnsupportedPartition(region: string): boolean {
+function isOfUnsupportedPartition(region: string): boolean {
   return /^(?:cn|us-iso[a-z]*|eu-iso[a-z]*|eusc)-/.test(region);
 }
 

@@ -1,18 +1,8 @@
 /** Schemas for texts that several sections use: CIDR blocks, ARNs, images, instance types and DNS names. */
 import { z } from "zod";
-import { nearest } from "../read/suggestion";
 import { type Cidr, formatAddress, holdsPrivate, isPrivate, isPublic, isSpecial, parseCidr } from "./cidr";
 import { AMAZON_LINUX_OWNER } from "./contracts";
-import {
-  familyOf,
-  isBurstable,
-  isInstanceType,
-  isKnownFamily,
-  isMac,
-  isNitro,
-  KNOWN_FAMILIES,
-  sizeOf,
-} from "./instance-type";
+import { isBurstable, isInstanceType, isMac, isNitro, sizeOf } from "./instance-type";
 import { checked, type Fault, type KeyDoc, key, keyDoc } from "./key";
 
 /** A text that must match an expression. */
@@ -117,19 +107,6 @@ export function arn(service: string, resource: string, example: string) {
   return text(form, `must be the ARN of ${example}`, "copy it from the console or from the stack that created it");
 }
 
-function unknownFamily(instanceType: string): Fault {
-  const family = familyOf(instanceType);
-  // A single letter is similar to too many names.
-  const near = family.length < 2 ? undefined : nearest(family, KNOWN_FAMILIES);
-  return {
-    wrong: `has an unknown family (${family})`,
-    fix:
-      near === undefined
-        ? 'use a current one, for example "m7i.large"'
-        : `did you mean "${near}.${sizeOf(instanceType)}"?`,
-  };
-}
-
 export const instanceTypeSchema = checked(z.string(), (value) => {
   if (!isInstanceType(value))
     return { wrong: "must be an EC2 instance type", fix: 'write family and size, for example "m7i.large"' };
@@ -143,7 +120,6 @@ export const instanceTypeSchema = checked(z.string(), (value) => {
       wrong: "is a Mac host",
       fix: 'use another family, for example "m7i.large": Talos does not run on Macs',
     };
-  if (!isKnownFamily(value)) return unknownFamily(value);
   return ["nano", "micro", "small"].includes(sizeOf(value)) && !isBurstable(value)
     ? {
         wrong: "has a size that only T families have",

@@ -147,11 +147,21 @@ it("lists all files that are in the way, and writes nothing", async () => {
 
 it.each<[string, Partial<InitOptions>, string]>([
   ["a short account", { account: "12345" }, '--account: must be 12 digits, got "12345"'],
-  ["an unknown region", { region: "eu-west-9" }, "--region: is not a region that Palisade knows, got eu-west-9"],
+  ["a zone as the region", { region: "eu-west-1a" }, "--region: must be the name of an AWS region, got eu-west-1a"],
+  ["a region of China", { region: "cn-north-1" }, "--region: is in an AWS partition that Palisade does not support"],
   ["a name that no stack can have", { environment: "Dev" }, "must be in lower case"],
 ])("refuses %s before it writes anything", async (_, wrong, message) => {
   await expect(init({ ...DEV, ...wrong }, folder)).rejects.toThrow(message);
   expect(filesIn()).toEqual(["package.json"]);
+});
+
+it("writes a project for a region that it doesn't know, with a warning and unverified zones", async () => {
+  expect(await init({ ...DEV, environment: "prod", region: "eu-west-9" }, folder)).toBe(0);
+  const printed = String(jest.mocked(process.stdout.write).mock.calls.at(-1)?.[0]).replaceAll(/\s+/g, " ");
+  expect(printed).toContain("Warning: palisade:account.region: names a region that this release does not know");
+  expect(findMarks(readFileSync(join(folder, "Pulumi.prod.yaml"), "utf8"))).toContainEqual(
+    expect.objectContaining({ key: "account.zones", value: ["eu-west-9a", "eu-west-9b", "eu-west-9c"] }),
+  );
 });
 
 it("names missing answers if it may not ask", async () => {

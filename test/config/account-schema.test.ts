@@ -1,4 +1,3 @@
-import { REGIONS } from "../../config/schema/regions";
 import { type Edit, messagesAfter } from "../support/config/sample";
 
 const cases: readonly (readonly [name: string, edits: readonly Edit[], told: readonly string[]])[] = [
@@ -32,14 +31,12 @@ const cases: readonly (readonly [name: string, edits: readonly Edit[], told: rea
   [
     "a region that is misspelt",
     [["account.region", "eu-centrl-1"]],
-    [
-      'palisade:account.region: is not an AWS region that Palisade knows, got "eu-centrl-1"; did you mean "eu-central-1"?',
-    ],
+    ['palisade:account.region: is not the region of account.zones, got "eu-centrl-1"; did you mean "eu-central-1"?'],
   ],
   [
     "a region that is none",
     [["account.region", "mars"]],
-    [`palisade:account.region: is not an AWS region that Palisade knows, got "mars"; use one of ${REGIONS.join(", ")}`],
+    ['palisade:account.region: must be the name of an AWS region, got "mars"; write it like "eu-central-1"'],
   ],
   [
     "a region of China",

@@ -8,15 +8,10 @@ const TOO_SMALL = "use at least 4 GiB of memory for a control plane node, such a
 
 test.each<[string, readonly Edit[], readonly string[]]>([
   [
-    "a letter too many",
-    [pool("m7ii.large")],
-    ['palisade:workers[0].instanceType: has an unknown family (m7ii), got "m7ii.large"; did you mean "m7i.large"?'],
-  ],
-  [
     "a family without a generation",
     [["controlPlane.instanceType", "m.large"]],
     [
-      'palisade:controlPlane.instanceType: has an unknown family (m), got "m.large"; use a current one, for example "m7i.large"',
+      'palisade:controlPlane.instanceType: must be an EC2 instance type, got "m.large"; write family and size, for example "m7i.large"',
     ],
   ],
   [

@@ -23,7 +23,7 @@ it.each<[string, readonly Edit[], string | undefined]>([
   [`${ELSEWHERE}/`, ISOLATED, `replicate the repositories to eu-central-1, and use ${ECR}`],
   ["111122223333.dkr-ecr.eu-central-1.on.aws/", ISOLATED, `; use ${ECR}`],
   [`${ECR.replace("eu-central-1", "us-gov-west-1")}/`, [], "workers cannot sign in to"],
-  [`${ECR.replace("eu-central-1", "eu-centrl-1")}/`, [], "correct the region"],
+  [`${ECR.replace("eu-central-1", "eu-central")}/`, [], "correct the region"],
   [`${ECR.slice(1)}/`, [], "write the 12 digits"],
 ])("the source %s, case %#", (source, edits, message) => {
   expect(messagesAfter(["applications.images", [source]], ...edits)).toEqual(

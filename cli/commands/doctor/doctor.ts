@@ -1,5 +1,6 @@
 /** `palisade doctor`: runs the checks concurrently, and prints their results. */
 import { visible } from "../../../config/read/visible-text";
+import { warnOfUnknownNames } from "../../../model/unknown-names";
 import { type Caller, requireCaller } from "../../../operations/aws-identity";
 import { messageOf } from "../../../operations/step-error";
 import { spellCommand } from "../../../policy/spelling";
@@ -20,6 +21,7 @@ import { checkQuotas } from "./quotas";
 import { checkReferences } from "./references";
 import { gather, type Result, type Results, report } from "./result";
 import { checkBackend, checkDeployRole, checkIdentity, checkTools } from "./setup";
+import { checkUnknownNames } from "./unknown-names";
 
 export async function doctor(environment: string, json: boolean): Promise<number> {
   const loaded = loadEnvironment({ environment });
@@ -45,6 +47,7 @@ export async function doctor(environment: string, json: boolean): Promise<number
     quotas: inAccount(() => checkQuotas(plan)),
     AMIs: inAccount(() => checkImages(loaded)),
     "instance types": inAccount(() => checkInstanceTypes(plan)),
+    ...(warnOfUnknownNames(config).length > 0 && { "unknown names": inAccount(() => checkUnknownNames(config)) }),
     "public access": inAccount(() => checkPublicAccess(plan)),
     GuardDuty: inAccount(() => checkGuardDuty(plan, getManaged)),
     names: inAccount(() => checkNames(plan, getManaged)),

@@ -1,7 +1,7 @@
 /** Checks that EC2 can launch the plan's instances: their AMIs, and their types in their zones. */
 import { type _InstanceType, EC2, type InstanceTypeInfo, paginateDescribeInstanceTypes } from "@aws-sdk/client-ec2";
 import { readContents } from "../../../config/schema/image-contents";
-import { architectureOf } from "../../../config/schema/instance-type";
+import { architectureOf, isKnownFamily } from "../../../config/schema/instance-type";
 import type { StackConfig } from "../../../config/schema/schema";
 import { ENVIRONMENT_TAG } from "../../../model/deploy-role/grant";
 import type { Plan } from "../../../model/plan";
@@ -28,7 +28,10 @@ export function checkImages({ config, plan }: LoadedEnvironment): Promise<Result
   const parts = [...uses.values()].map(async ({ key, image, instanceType }) => {
     const ami = await findImage(ec2, image);
     if (ami === undefined) return report("fail", describeMissingImage(image, plan.account.region));
-    const architecture = architectureOf(instanceType) === "arm64" ? "arm64" : "x86_64";
+    const isArm = isKnownFamily(instanceType)
+      ? architectureOf(instanceType) === "arm64"
+      : (await describeTypes(ec2, [instanceType]))[0]?.ProcessorInfo?.SupportedArchitectures?.includes("arm64");
+    const architecture = isArm === true ? "arm64" : "x86_64";
     if (ami.Architecture !== architecture) {
       return report(
         "fail",

@@ -1,7 +1,7 @@
 /** What `init` must know: from its options, from the caller's AWS settings, or by asking. */
 
 import { visible } from "../../../config/read/visible-text";
-import { REGIONS } from "../../../config/schema/regions";
+import { checkRegion } from "../../../config/schema/regions";
 import { identifyCaller, requireCaller } from "../../../operations/aws-identity";
 import { ExpectedError } from "../../lib/exit";
 import { ask } from "../../lib/prompt";
@@ -64,13 +64,12 @@ function readProfileRegion(): Promise<string | undefined> {
 }
 
 function validate(account: string | undefined, region: string | undefined): void {
+  const fault = region === undefined ? undefined : checkRegion(region);
   const problems = [
     account !== undefined &&
       !/^\d{12}$/.test(account) &&
       `--account: must be 12 digits, got ${JSON.stringify(account)}; aws sts get-caller-identity prints yours`,
-    region !== undefined &&
-      !REGIONS.includes(region) &&
-      `--region: is not a region that Palisade knows, got ${visible(region)}; use one of ${REGIONS.join(", ")}`,
+    fault !== undefined && `--region: ${fault.wrong}, got ${visible(region ?? "")}; ${fault.fix}`,
   ].filter((problem) => problem !== false);
   if (problems.length > 0) throw new ExpectedError(problems.join("\n"));
 }

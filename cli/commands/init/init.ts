@@ -2,12 +2,13 @@
 
 import { existsSync, lstatSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
-import { ConfigError } from "../../../config/error";
+import { ConfigError, formatProblem } from "../../../config/error";
 import { environmentProblems } from "../../../config/read/check";
 import { readFileText } from "../../../config/read/file-text";
 import { readProjectFile } from "../../../config/read/project-file";
 import { environmentsIn, parseStackFile } from "../../../config/read/stack-file";
 import { overlaps, parseCidr } from "../../../config/schema/cidr";
+import { warnOfUnknownNames } from "../../../model/unknown-names";
 import { newIdentity } from "../../../pki/age";
 import { spellCommand, spellDocs } from "../../../policy/spelling";
 import { isProduction } from "../../../policy/stack/environment";
@@ -78,6 +79,7 @@ export async function init(options: InitOptions, folder: string): Promise<number
   const marks = findMarks(text).map(({ key }) => key);
   const notes = [
     `${environment}: account ${answers.account}, ${plan.account.zones.join(", ")}, VPC ${config.network.vpcCidr}. It needs an EC2 quota of ${countVcpus(plan)} vCPUs; a new account may have only 5.`,
+    ...warnOfUnknownNames(config).map((problem) => `Warning: ${formatProblem(problem)}`),
     ...vpcNotes,
     ...config.account.backupRegions.map((region) => `Backups are copied to ${region} (account.backupRegions).`),
     marks.length === 0

@@ -1,0 +1,67 @@
+/** Regions and instance families that the tables lack. AWS may have added them since this release, so they only warn. */
+
+import type { Problem } from "../config/error";
+import { listEcrSources } from "../config/schema/ecr";
+import { isKnownFamily, suggestInstanceType } from "../config/schema/instance-type";
+import { isKnownRegion, suggestRegion } from "../config/schema/regions";
+import type { StackConfig } from "../config/schema/schema";
+
+export interface UnknownRegion {
+  readonly key: string;
+  readonly region: string;
+}
+
+export interface UnknownType {
+  readonly key: string;
+  readonly instanceType: string;
+  /** Undefined for the bastion, whose architecture only its AMI has. */
+  readonly architecture: "amd64" | "arm64" | undefined;
+}
+
+export function listUnknownRegions({ account, applications, registryMirrors }: StackConfig): readonly UnknownRegion[] {
+  const sources =
+    applications.ecrCredentialProvider === false ? [] : listEcrSources(applications.images ?? [], registryMirrors);
+  return [
+    { key: "account.region", region: account.region },
+    ...account.backupRegions.map((region, index) => ({ key: `account.backupRegions[${index}]`, region })),
+    ...sources
+      .filter(({ region }) => region !== account.region)
+      .map(({ index, region }) => ({ key: `applications.images[${index}]`, region })),
+  ].filter(({ region }) => !isKnownRegion(region));
+}
+
+export function listUnknownTypes({ talos, controlPlane, workers, access }: StackConfig): readonly UnknownType[] {
+  return [
+    { key: "controlPlane.instanceType", instanceType: controlPlane.instanceType, architecture: talos.architecture },
+    ...workers.flatMap(({ instanceType, additionalInstanceTypes = [], architecture = talos.architecture }, pool) => [
+      { key: `workers[${pool}].instanceType`, instanceType, architecture },
+      ...additionalInstanceTypes.map((type, index) => ({
+        key: `workers[${pool}].additionalInstanceTypes[${index}]`,
+        instanceType: type,
+        architecture,
+      })),
+    ]),
+    ...(access.bastion === undefined
+      ? []
+      : [{ key: "access.bastion.instanceType", instanceType: access.bastion.instanceType, architecture: undefined }]),
+  ].filter(({ instanceType }) => !isKnownFamily(instanceType));
+}
+
+export function warnOfUnknownNames(config: StackConfig): readonly Problem[] {
+  const advise = (near: string | undefined): string =>
+    `${near === undefined ? "" : `did you mean "${near}"? If not, `}run npx palisade doctor ${config.environment}, which asks AWS`;
+  return [
+    ...listUnknownRegions(config).map(({ key, region }) => ({
+      path: `palisade:${key}`,
+      message: "names a region that this release does not know, so its zones and services are not checked",
+      got: JSON.stringify(region),
+      fix: advise(suggestRegion(region)),
+    })),
+    ...listUnknownTypes(config).map(({ key, instanceType }) => ({
+      path: `palisade:${key}`,
+      message: "has a family that this release does not know, so its architecture and size are not checked",
+      got: JSON.stringify(instanceType),
+      fix: advise(suggestInstanceType(instanceType)),
+    })),
+  ];
+}
