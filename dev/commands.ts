@@ -1,11 +1,13 @@
 /** The commands of a checkout: those for users, and those for people who work on Palisade. */
 
-import { type Command, Option } from "commander";
+import { Argument, type Command, Option } from "commander";
 import { commands } from "../cli/commands/index";
 import { drillCommand } from "../test/rigs/drills/commands";
 import { labCommands } from "../test/rigs/lab/commands";
 import { rehearseCommand } from "../test/rigs/lifecycle/commands";
 import { BENCH_PARTS, type BenchPart } from "./bench/parts";
+import { TABLES, type Table } from "./refresh/tables";
+import type { ReleaseOptions } from "./release/release-check";
 import { testCommands } from "./test-commands";
 
 export function allCommands(): Command {
@@ -38,6 +40,27 @@ export function allCommands(): Command {
     .action(async () => {
       const { check } = require("./check") as typeof import("./check");
       process.exitCode = check();
+    });
+
+  program
+    .command("refresh")
+    .description("update a table of AWS or Kubernetes data from its source")
+    .addArgument(new Argument("<table>", "what to update").choices(Object.keys(TABLES)))
+    .addHelpText("after", "\nExamples:\n  npm run refresh -- families\n  npm run refresh -- prices")
+    .action(async (table: Table) => {
+      const { refresh } = require("./refresh/refresh") as typeof import("./refresh/refresh");
+      process.exitCode = await refresh(table);
+    });
+
+  program
+    .command("release-check")
+    .description("list what keeps this commit from being a release; tags and publishes nothing")
+    .option("--suites", "also run .ci/run and .ci/long, which take hours")
+    .option("--tag <name>", "the tag of the release, which must be that of the version")
+    .addHelpText("after", "\nExamples:\n  npm run release-check\n  npm run release-check -- --suites")
+    .action(async (options: ReleaseOptions) => {
+      const { checkRelease } = require("./release/release-check") as typeof import("./release/release-check");
+      process.exitCode = checkRelease(options);
     });
 
   program

@@ -13,6 +13,7 @@ export const PAGES: readonly string[] = [
   "CHANGELOG.md",
   "CONTRIBUTING.md",
   "SECURITY.md",
+  "dev/README.md",
   "dev/bench/README.md",
   ...DOCS,
 ];

@@ -72,7 +72,7 @@ it("loads from compiled JavaScript and offers every rule at its level", async ()
   client.close();
 
   expect(info.getName()).toBe("palisade");
-  expect(info.getVersion()).toBe("0.3.0");
+  expect(info.getVersion()).toBe(require("../../package.json").version);
   // As the engine numbers them.
   const LEVELS = { advisory: 0, mandatory: 1 } as const;
   expect(info.getPoliciesList().map((policy) => [policy.getName(), policy.getEnforcementlevel()])).toEqual(

@@ -1,0 +1,46 @@
+/** Adds the instance families and regions of the installed SDKs. It removes none, because stack files may name them. */
+import { familyOf, isInstanceType, isMac, isNitro } from "../../config/schema/instance-type";
+import { checkRegion } from "../../config/schema/regions";
+import type { Refreshed } from "./tables";
+
+export function listSdkInstanceTypes(): readonly string[] {
+  const { _InstanceType } = require("@aws-sdk/client-ec2") as typeof import("@aws-sdk/client-ec2");
+  return Object.values(_InstanceType);
+}
+
+export function listSdkRegions(): readonly string[] {
+  const { Region } = require("@pulumi/aws/types/enums") as typeof import("@pulumi/aws/types/enums");
+  return Object.values(Region);
+}
+
+const FAMILY_LIST = /(?<== `\n)[^`]*(?=\n`)/;
+
+export function addFamilies(text: string, instanceTypes: readonly string[]): Refreshed {
+  const known = FAMILY_LIST.exec(text)?.[0].split(/\s+/) ?? [];
+  const usable = instanceTypes.filter((type) => isInstanceType(type) && isNitro(type) && !isMac(type));
+  const added = [...new Set(usable.map(familyOf))].filter((family) => !known.includes(family));
+  const lines =
+    [...known, ...added]
+      .toSorted()
+      .join(" ")
+      .match(/\S.{0,117}(?= |$)/g) ?? [];
+  return {
+    text: text.replace(FAMILY_LIST, lines.join("\n")),
+    notes: added.map((family) => `Added ${family}. Check that architectureOf() and estimateSize() fit it.`),
+  };
+}
+
+const REGION_ROWS = /(?:^ {2}"[a-z0-9-]+": "[a-h]+",\n)+/m;
+
+/** No SDK lists zones. A region has at least three, which are usually a, b and c. */
+export function addRegions(text: string, regions: readonly string[]): Refreshed {
+  const rows = REGION_ROWS.exec(text)?.[0] ?? "";
+  const added = regions.filter((region) => checkRegion(region) === undefined && !rows.includes(`"${region}"`));
+  const all = [...rows.split(/^/m), ...added.map((region) => `  "${region}": "abc",\n`)];
+  return {
+    text: text.replace(REGION_ROWS, all.toSorted().join("")),
+    notes: added.map(
+      (region) => `Added ${region}. Correct its zones from: aws ec2 describe-availability-zones --region ${region}`,
+    ),
+  };
+}

@@ -1,0 +1,44 @@
+/** Updates the patch release and the end of support of each Kubernetes minor version, from the data of kubernetes.io. */
+import { parse } from "yaml";
+import { z } from "zod";
+import { ExpectedError } from "../../cli/lib/exit";
+import { downloadLines } from "./download";
+import type { Refreshed } from "./tables";
+
+const patch = z.string().regex(/^1\.\d+\.\d+$/);
+const series = z.array(
+  z.object({
+    release: z.string().regex(/^1\.\d+$/),
+    endOfLifeDate: z.iso.date(),
+    finalPatchRelease: patch.optional(),
+    /** The newest first. */
+    previousPatches: z.array(z.object({ release: z.string() })).optional(),
+  }),
+);
+
+async function readSeries(url: string, key: string): Promise<z.infer<typeof series>> {
+  const lines: string[] = [];
+  for await (const line of downloadLines(url)) lines.push(line);
+  // With another schema, an unquoted 1.30 would be the number 1.3.
+  const result = series.safeParse(parse(lines.join("\n"), { schema: "failsafe" })?.[key]);
+  if (result.success) return result.data;
+  throw new ExpectedError(`${url}: has no list of releases in "${key}"; adapt dev/refresh/kubernetes.ts to its format`);
+}
+
+export async function refreshKubernetes(source: string, origin: string): Promise<Refreshed> {
+  const ended = await readSeries(`${origin}/data/releases/eol.yaml`, "branches");
+  const supported = await readSeries(`${origin}/data/releases/schedule.yaml`, "schedules");
+  const notes: string[] = [];
+  let text = source;
+  for (const one of [...supported, ...ended]) {
+    const minor = one.release.slice("1.".length);
+    const newest = one.previousPatches?.find(({ release }) => patch.safeParse(release).success)?.release;
+    const release = one.finalPatchRelease ?? newest ?? `${one.release}.0`;
+    const row = `{ minor: ${minor}, release: "${release}", supportedUntil: "${one.endOfLifeDate}" }`;
+    // Talos' releases begin with "v".
+    const current = new RegExp(`\\{ minor: ${minor}, release: "1\\.[^}]*\\}`);
+    if (current.test(text)) text = text.replace(current, row);
+    else if (supported.includes(one)) notes.push(`Add ${row} when a supported Talos version runs it.`);
+  }
+  return { text, notes };
+}

@@ -1,0 +1,145 @@
+/** What keeps a commit from being a release, as far as its files and Git show it. Each problem says what to do. */
+import { spawnSync } from "node:child_process";
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { describeSupport, PRODUCT_NAMES, type Product } from "../../config/schema/releases";
+
+export interface Candidate {
+  readonly root: string;
+  readonly now: Date;
+  /** The tag that started the release, if one did. */
+  readonly tag?: string | undefined;
+}
+
+interface Release extends Candidate {
+  readonly version: string;
+  /** Empty for a file that doesn't exist. */
+  read(file: string): string;
+  /** The lines that Git prints. */
+  git(...args: readonly string[]): readonly string[];
+}
+
+export function findReleaseProblems(candidate: Candidate): readonly string[] {
+  const { root } = candidate;
+  const read = (file: string): string => (existsSync(join(root, file)) ? readFileSync(join(root, file), "utf8") : "");
+  const git = (...args: readonly string[]): readonly string[] =>
+    spawnSync("git", args, { cwd: root, encoding: "utf8" }).stdout.split("\n").filter(Boolean);
+  const { version } = JSON.parse(read("package.json")) as { readonly version: string };
+  const checks = [
+    checkGit,
+    checkVersions,
+    checkChangelog,
+    checkEarlierReleases,
+    checkFormats,
+    checkLockfile,
+    checkSupport,
+  ];
+  return checks.flatMap((check) => check({ ...candidate, version, read, git }));
+}
+
+function when(isWrong: boolean, problem: string): readonly string[] {
+  return isWrong ? [problem] : [];
+}
+
+function checkGit({ version, tag, git }: Release): readonly string[] {
+  const name = `v${version}`;
+  const [head] = git("rev-parse", "--quiet", "--verify", "HEAD");
+  if (head === undefined) return ["Git: finds no commit here; run this command in a clone"];
+  const [tagged = head] = git("rev-parse", "--quiet", "--verify", `refs/tags/${name}^{commit}`);
+  const changed = git("status", "--porcelain").map((line) => line.slice(3));
+  return [
+    ...when(changed.length > 0, `Git: has uncommitted changes (${changed.join(", ")}); commit or remove them`),
+    ...when(tagged !== head, `tag ${name}: is on another commit (${tagged.slice(0, 7)}); choose a new version`),
+    ...when(tag !== undefined && tag !== name, `tag ${tag}: is not the version of package.json; use ${name}`),
+  ];
+}
+
+const RELEASED = "test/e2e/released";
+
+function checkVersions({ version, read, git }: Release): readonly string[] {
+  const lock = JSON.parse(read("package-lock.json"));
+  const tarballs = git("grep", "-oE", String.raw`palisade-[0-9.]+\.tgz`, "--", "*.md", "examples", ":!CHANGELOG.md");
+  const found: readonly (readonly unknown[])[] = [
+    ["package-lock.json", lock.version],
+    ["package-lock.json", lock.packages[""].version],
+    ["policy/package.json", JSON.parse(read("policy/package.json")).version],
+    ...tarballs.map((line) => line.replace(/\.tgz$/, "").split(":palisade-")),
+  ];
+  const wrong = found.filter(([, other]) => other !== version);
+  return [...new Set(wrong.map(([file, other]) => `${file}: has version ${other}; write ${version}`))];
+}
+
+function checkChangelog({ version, now, read }: Release): readonly string[] {
+  const [heading = "nothing"] = /^## .*/m.exec(read("CHANGELOG.md")) ?? [];
+  const [, named, date = ""] = /^## (\S+) - (\d{4}-\d\d-\d\d)$/.exec(heading) ?? [];
+  return when(
+    named !== version || Number.isNaN(Date.parse(date)),
+    `CHANGELOG.md: begins with ${heading}; write "## ${version} - ${now.toISOString().slice(0, 10)}"`,
+  );
+}
+
+/** The tests of upgrades find a release by its commit, which its entry names in its first line. */
+function checkEarlierReleases({ version, read, git }: Release): readonly string[] {
+  const entries = [...read("CHANGELOG.md").matchAll(/^## (\d\S*).*\n+(.*)/gm)];
+  const listed = entries.map(([, name]) => name);
+  const unlisted = git("tag", "--list", "v[0-9]*").filter(
+    (tag) => tag !== `v${version}` && !listed.includes(tag.slice(1)),
+  );
+  return [
+    ...unlisted.map((tag) => `CHANGELOG.md: has no entry for the tag ${tag}; restore it`),
+    ...entries.slice(1).flatMap(([, name, line = ""]) => {
+      const commits = line.match(/\b[0-9a-f]{7}\b/g) ?? [];
+      if (commits.length === 0)
+        return `CHANGELOG.md: ${name} names no commit; begin its entry with "Commit" and 7 digits`;
+      return commits
+        .filter((commit) => git("ls-files", `${RELEASED}/${commit}`).length === 0)
+        .map((commit) => `${RELEASED}/${commit}: is missing; add the stack files and the program of ${name}`);
+    }),
+  ];
+}
+
+/** Data that outlives the release which wrote it: its row in the changelog, and the file that has its format number. */
+export const STORED_FORMATS = {
+  Backups: "operations/backup/store.ts",
+  "Incident records": "cli/commands/incidents/procedure.ts",
+  "Records of node starts": "operations/reconcile/start-records.ts",
+  "Records of automatic healing": "operations/reconcile/healing-journal.ts",
+  "Events and answers of `reconcile`": "model/control-plane/cluster-target.ts",
+  "The gate's JSON report": "cli/commands/gate/report.ts",
+} as const;
+
+function checkFormats({ read }: Release): readonly string[] {
+  const rows = read("CHANGELOG.md").split("\n");
+  return Object.entries(STORED_FORMATS).flatMap(([name, file]) => {
+    const numbers = [...new Set(read(file).match(/(?<=\bversion: (?:z\.literal\()?|_VERSION = )\d+/g))].toSorted();
+    if (numbers.length === 0) return `${file}: has no format number; correct STORED_FORMATS in dev/release/problems.ts`;
+    const row = `| ${name} | ${numbers.join(", ")} |`;
+    return when(!rows.some((line) => line.startsWith(row)), `CHANGELOG.md: "Stored formats" lacks "${row}"; add it`);
+  });
+}
+
+/** With a URL in the lockfile, npm would ask that host instead of the user's registry. */
+function checkLockfile({ read }: Release): readonly string[] {
+  return when(
+    /"resolved": "http/.test(read("package-lock.json")),
+    "package-lock.json: names a registry; run npm install --package-lock-only --omit-lockfile-registry-resolved",
+  );
+}
+
+/** The versions that new users start with, and the oldest one that the policy calls supported. */
+function checkSupport({ now, read, git }: Release): readonly string[] {
+  const samples = git("ls-files", "Pulumi.*.yaml", "examples/*/Pulumi.*.yaml", "cli/commands/init/template.ts");
+  const policy = "policy/machine-config/node-features.ts";
+  const uses = [
+    ...samples.flatMap((file) =>
+      [...read(file).matchAll(/palisade:(talos|kubernetes):(?:\s+#.*)*[\s{]+version: "?(v?[\d.]+)/g)].map(
+        ([, product, version = ""]) => ({ file, product: product as Product, version }),
+      ),
+    ),
+    { file: policy, product: "kubernetes" as const, version: `1.${/Kubernetes: (\d+)/.exec(read(policy))?.[1]}` },
+  ];
+  return uses.flatMap(({ file, product, version }) => {
+    const { hasEnded = true, text = "is not listed" } = describeSupport(product, version, now) ?? {};
+    return when(hasEnded, `${file}: has ${PRODUCT_NAMES[product]} ${version}, whose support ${text}; use a newer one`);
+  });
+}
