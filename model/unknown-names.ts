@@ -5,6 +5,7 @@ import { listEcrSources } from "../config/schema/ecr";
 import { isKnownFamily, suggestInstanceType } from "../config/schema/instance-type";
 import { isKnownRegion, suggestRegion } from "../config/schema/regions";
 import type { StackConfig } from "../config/schema/schema";
+import { spellCommand } from "../policy/spelling";
 
 export interface UnknownRegion {
   readonly key: string;
@@ -49,7 +50,7 @@ export function listUnknownTypes({ talos, controlPlane, workers, access }: Stack
 
 export function warnOfUnknownNames(config: StackConfig): readonly Problem[] {
   const advise = (near: string | undefined): string =>
-    `${near === undefined ? "" : `did you mean "${near}"? If not, `}run npx palisade doctor ${config.environment}, which asks AWS`;
+    `${near === undefined ? "" : `did you mean "${near}"? If not, `}run ${spellCommand("doctor", config.environment)}, which asks AWS`;
   return [
     ...listUnknownRegions(config).map(({ key, region }) => ({
       path: `palisade:${key}`,

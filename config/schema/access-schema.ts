@@ -118,7 +118,7 @@ export const bastionSchema = z.strictObject({
   image: imageKey("AMI of the bastion. It must include the SSM agent, as Amazon Linux does.", bastionImageSchema),
   instanceType: key(instanceTypeSchema.default("t3.micro"), {
     meaning: "EC2 instance type of the bastion, which only forwards ports.",
-    limits: "an EC2 instance type with the image's architecture, from a family that Palisade knows",
+    limits: "an EC2 instance type with the image's architecture; a Nitro family, with a warning if it is unknown",
     example: "t3.micro",
   }),
 });

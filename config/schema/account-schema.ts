@@ -79,7 +79,7 @@ export const accountSchema = z.strictObject({
   }),
   region: key(region, {
     meaning: "Home region. If `aws:region` is set too, it must be the same.",
-    limits: "a region that Palisade knows",
+    limits: "an AWS region; one that Palisade doesn't know gets a warning",
     example: "eu-central-1",
   }),
   zones: key(

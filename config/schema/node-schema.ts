@@ -92,7 +92,7 @@ const nodeTypeSchema = checked(instanceTypeSchema, (value) =>
     : undefined,
 );
 const NODE_TYPE_LIMITS =
-  "an EC2 instance type with the architecture of the image, from a family that Palisade knows; not nano or micro";
+  "an EC2 instance type with the architecture of the image; a Nitro family, with a warning if it is unknown; not nano or micro";
 
 /** The restore test needs a snapshot twice on Lambda's disk of 10 GiB. */
 const etcdQuotaSchema = checked(z.number(), (gib) => {

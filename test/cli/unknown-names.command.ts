@@ -2,6 +2,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { loadEnvironment } from "../../cli/lib/environment";
 import { ROOT } from "../../cli/lib/root";
 import { run } from "../support/cli/command";
 
@@ -32,4 +33,25 @@ it("passes the preview with warnings, and says which prices it lacks", async () 
   ])
     expect(text).toContain(expected);
   expect(code).toBe(0);
+});
+
+it("passes the gate, whose comment has the warnings", async () => {
+  const { code, stdout } = await run("gate", NAME, "--config", file, "--format", "markdown");
+  expect(stdout).toContain("names a region that this release does not know");
+  expect(code).toBe(0);
+});
+
+it("gets the next Kubernetes version", async () => {
+  const { code, stderr } = await run("upgrade", NAME, "--config", file, "--kubernetes", "1.37.4", "--offline");
+  expect({ code, stderr }).toMatchObject({ code: 0 });
+  expect(readFileSync(file, "utf8")).toContain("1.37.4");
+});
+
+it("gets the deploy role that bootstrap creates, with the replica's region", async () => {
+  const { id } = loadEnvironment({ environment: NAME, file }).config.account;
+  const key = `arn:aws:kms:nz-northeast-1:${id}:key/11111111-2222-3333-4444-555555555555`;
+  const options = ["--state-bucket", "example-state", "--state-key", key, "--config-key", key, "--json"];
+  const { code, stdout, stderr } = await run("deploy-role", NAME, "--config", file, ...options);
+  expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
+  expect(stdout).toContain("nz-south-1");
 });
