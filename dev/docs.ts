@@ -6,12 +6,14 @@ import { ROOT } from "../cli/lib/root";
 import { portMatrixDocument } from "../model/network/port-table";
 import { renderApiReference } from "./api-docs";
 import { renderChecklist } from "./checklist-docs";
+import { renderCommands } from "./command-docs";
 import { generate as configurationDocument } from "./config-docs";
 import { wrapProse } from "./wrap-prose";
 
 const PAGES: readonly (readonly [string, () => string])[] = [
   ["docs/reference/api.md", renderApiReference],
   ["docs/reference/configuration.md", configurationDocument],
+  ["docs/reference/commands.md", renderCommands],
   ["docs/reference/checklist.md", renderChecklist],
   ["docs/reference/port-matrix.md", portMatrixDocument],
 ];

@@ -18,7 +18,10 @@ export function refuseKeptOptions(program: Command, args: readonly string[], env
     (above, word) => above.commands.find((below) => [below.name(), ...below.aliases()].includes(word)) ?? above,
     program,
   );
-  const names = new Set([...command.options.flatMap(({ short, long }) => [short ?? [], long ?? []].flat()), ...HARMLESS_RUN]);
+  const names = new Set([
+    ...command.options.flatMap(({ short, long }) => [short ?? [], long ?? []].flat()),
+    ...HARMLESS_RUN,
+  ]);
   const kept = [...names].filter((name) => !args.some((arg) => arg.split("=")[0] === name) && isKept(name, env));
   if (kept.length === 0) return;
   throw new ExpectedError(

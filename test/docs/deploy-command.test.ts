@@ -30,7 +30,9 @@ it("names pulumi up in no message but the help of the command that runs it", () 
 });
 
 it("names pulumi up without the pack in no guide or runbook, except to say what up runs", () => {
-  expect(findLines(DOCS.filter((page) => !page.startsWith("docs/design/")))).toEqual([
+  // The reference of commands repeats the help, which the test above checks.
+  const pages = DOCS.filter((page) => !page.startsWith("docs/design/") && page !== "docs/reference/commands.md");
+  expect(findLines(pages)).toEqual([
     expect.stringMatching(/^docs\/guides\/getting-started.md: .*runs `pulumi up` with .*the policy pack/),
   ]);
 });

@@ -72,7 +72,7 @@ describe.each(PAGES)("%s", (page) => {
 
   it("names palisade commands and options that exist", () => {
     // What follows "--" or a pipe belongs to another program.
-    const calls = text.matchAll(/(?:npx |`)palisade ([a-z][a-z-]*)(.*?)(?= -- | \| | --exec | #|[`;)]|$)/gm);
+    const calls = text.matchAll(/(?:npx |`)palisade ([a-z][a-z-]*)(.*?)(?= -- | \| | && | --exec | #|[`;)]|$)/gm);
     const short = [...text.matchAll(/`([a-z][a-z-]*)( --[^`]*)`/g)].filter(([, name = ""]) => name in PACKAGE);
     expect(findUnknown([...calls, ...short], PACKAGE)).toEqual([]);
   });

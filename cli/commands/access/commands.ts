@@ -42,7 +42,10 @@ See ${spellDocs("docs/guides/access.md")}.`,
       "after",
       `
 Prints an ExecCredential with a private key and a certificate that is valid for
-12 hours. Its log is .palisade/cluster-access/<environment>.log.`,
+12 hours. Its log is .palisade/cluster-access/<environment>.log.
+
+Example:
+  ${spellCommand("cluster-access credential staging")}`,
     )
     .action(async (environment: string, options: ConfigOption) => {
       const { credential } = require("./credential") as typeof import("./credential");

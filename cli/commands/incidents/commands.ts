@@ -126,7 +126,7 @@ export function incidentCommands(program: Command): void {
         `
   ${spellCommand("restore-namespace prod shop --identity ../snapshots.txt")}
 
-To move it to another cluster (${spellDocs("docs/runbooks/new-cluster.md")}):
+For another cluster (${spellDocs("docs/runbooks/new-cluster.md")}):
   ${spellCommand("restore-namespace prod shop --identity ../id.txt -o shop.yaml")}
   ${spellCommand("restore-namespace prod2 shop --file ../etcd.db -o shop.yaml")}`,
       ),

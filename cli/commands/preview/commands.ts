@@ -49,7 +49,12 @@ Examples:
   ${spellCommand("preview staging --config /path/to/changed.yaml")}
 
 Files: .palisade/<environment>/state.json, plan.json, preview.json, and
-machine/*.yaml, with temporary secrets created for this run`,
+machine/*.yaml, with temporary secrets created for this run
+
+Exit codes:
+  0  every mandatory policy passed; with --against: as for gate --baseline
+  1  a mandatory policy failed or is undecided
+  2  could not be evaluated (invalid configuration, wrong usage)`,
     )
     .action(async (environment: string, options: Options) => {
       const json = options.json === true;

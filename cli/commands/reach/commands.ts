@@ -11,7 +11,10 @@ export function reachCommand(program: Command): void {
     .command("reach")
     .description("trace a connection through the network")
     .usage("[options] [environment] [from] [to] [port]")
-    .argument("[words...]", `environment (default: "${DEFAULT_ENVIRONMENT}"; none with --state), from, to, port`)
+    .argument(
+      "[words...]",
+      `in this order: environment (default: "${DEFAULT_ENVIRONMENT}"; none with --state), from, to, port`,
+    )
     .option(...STATE)
     .option(...CONFIG)
     .option("--json", "print JSON")

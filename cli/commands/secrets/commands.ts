@@ -5,7 +5,10 @@ import { spellCommand, spellPipedCommand } from "../../../policy/spelling";
 import { collected, nonEmpty } from "../../lib/options";
 
 export function secretsCommands(program: Command): void {
-  const secrets = program.command("secrets").description("create, check or encrypt a Talos secrets bundle");
+  const secrets = program
+    .command("secrets")
+    .description("create, check or encrypt a Talos secrets bundle")
+    .addHelpText("after", `\nExample:\n  ${spellCommand("secrets check secrets.yaml")}`);
 
   secrets
     .command("new")
@@ -41,7 +44,12 @@ Examples:
 Examples:
   ${spellCommand("secrets check secrets.yaml")}
   ${spellCommand("secrets check secrets.yaml.age --identity key.txt --json")}
-  age -d key.txt.age | ${spellCommand("secrets check secrets.yaml.age --identity -")}`,
+  age -d key.txt.age | ${spellCommand("secrets check secrets.yaml.age --identity -")}
+
+Exit codes:
+  0  the bundle is valid
+  1  it has problems
+  2  could not be checked`,
     )
     .action(async (file: string, options: { identity?: string; json?: true }) => {
       const { secretsCheck } = require("./secrets") as typeof import("./secrets");

@@ -60,6 +60,7 @@ describe("messages", () => {
     expect(advised.length).toBeGreaterThan(50);
     expect(advised.filter((name) => !commands.includes(name))).toEqual([]);
     expect(spelling.spellCommand("up", "prod")).toBe("npx palisade up prod");
+    expect(readFileSync(join(dist, "operations", "functions.bundle.js"), "utf8")).not.toContain("PALISADE_IS_PACKAGE");
     // The checklist cites Palisade's own tests as evidence, and the report says that they run in a checkout.
     const scripts = findAll(/npm (?:run [a-z]|test --)/g).filter(({ file }) => !file.endsWith("evidence.js"));
     expect(scripts).toEqual([]);
