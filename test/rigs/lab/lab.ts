@@ -4,7 +4,17 @@
  */
 import { spawn } from "node:child_process";
 import { createHash, randomBytes } from "node:crypto";
-import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+  closeSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  openSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import type { Socket } from "node:net";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
@@ -117,17 +127,17 @@ export class Lab {
     mkdirSync(join(folder, "root"), { recursive: true });
     writeFileSync(join(folder, "user-data"), userData === undefined ? "" : labUserData(userData, talos));
     writeFileSync(join(folder, "console"), "");
-    newDisk(files, join(folder, "disk"), {
-      "etc/hostname": `${fullName}\n`,
-      "etc/resolv.conf": `nameserver ${RESOLVER}\n`,
-      [`${PLUGIN_FOLDER}/10-lab.conflist`]: networkPlugin(pods),
-    });
     const instance = `i-${randomBytes(9).toString("hex").slice(1)}`;
     const place = { address, pods, instance, launched: new Date().toISOString(), talos, boots };
     writeState(this.folder, {
       ...state,
       names: { ...state.names, [fullName]: address.split("/")[0] ?? "" },
       nodes: { ...state.nodes, [name]: place },
+    });
+    await newDisk(files, join(folder, "disk"), {
+      "etc/hostname": `${fullName}\n`,
+      "etc/resolv.conf": `nameserver ${RESOLVER}\n`,
+      [`${PLUGIN_FOLDER}/10-lab.conflist`]: networkPlugin(pods),
     });
     await this.powerOn(name);
   }
@@ -211,7 +221,9 @@ export class Lab {
     const state = readState(this.folder);
     const nodes = Object.fromEntries(Object.entries(state.nodes).filter(([other]) => other !== name));
     writeState(this.folder, { ...state, nodes });
-    rmSync(this.nodeFolder(name), { recursive: true, force: true });
+    // `stop` deletes it. That takes most of a second, for which a drill's client in this process would stand still.
+    const folder = this.nodeFolder(name);
+    if (existsSync(folder)) renameSync(folder, mkdtempSync(join(this.folder, "terminated-")));
   }
 
   /** Runs a program of this machine in the lab's network, from the management address, and waits for its end. */

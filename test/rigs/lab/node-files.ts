@@ -1,5 +1,5 @@
 /** The files that every node starts with: those of Talos' image, and a disk that already has all container images. They are made once and then kept. */
-import { execFileSync, spawn } from "node:child_process";
+import { execFile, spawn } from "node:child_process";
 import { createHash } from "node:crypto";
 import {
   copyFileSync,
@@ -17,6 +17,7 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { promisify } from "node:util";
 import { listAddOnImages } from "./add-on-images";
 import { capture } from "./capture";
 import { type Image, labImages, listPreviousMinorImages, writeArchive } from "./images";
@@ -232,15 +233,16 @@ async function fillDisk(folder: string, images: readonly Image[]): Promise<void>
 }
 
 /** Makes a new disk with these additional files. Images are linked instead of copied, because nothing ever writes to them. Each node has its own databases. */
-export function newDisk(node: NodeFiles, disk: string, files: Readonly<Record<string, string>>): void {
-  execFileSync("cp", ["--archive", "--link", "--no-target-directory", node.disk, disk]);
-  execFileSync("cp", ["--archive", join(node.image, "etc"), disk]);
+export async function newDisk(node: NodeFiles, disk: string, files: Readonly<Record<string, string>>): Promise<void> {
+  // In other processes, because a drill's client and the mock of AWS share this one's event loop.
+  const run = promisify(execFile);
+  await run("cp", ["--archive", "--link", "--no-target-directory", node.disk, disk]);
+  await run("cp", ["--archive", join(node.image, "etc"), disk]);
   readableByAll(() => {
     for (const [path, text] of Object.entries(files)) writeFileSync(join(disk, path), text);
   });
-  for (const { name, parentPath } of readdirSync(disk, { withFileTypes: true, recursive: true })) {
-    if (!name.endsWith(".db")) continue;
-    const database = join(parentPath, name);
+  const { stdout } = await run("find", [disk, "-name", "*.db", "-print0"]);
+  for (const database of stdout.split("\0").slice(0, -1)) {
     copyFileSync(database, `${database}.own`);
     renameSync(`${database}.own`, database);
   }
