@@ -10,7 +10,7 @@ import * as proto from "@pulumi/pulumi/proto/provider_pb";
 import type { PropertyMap } from "../../../cli/offline/deployment";
 import { startAwsEmulator } from "../../rigs/providers/aws-emulator";
 import { preparePlugin, writeRealPlugins } from "../../rigs/providers/plugins";
-import { asked, connected, mapOf, struct } from "../../rigs/tests/mock-cloud/provider-connection";
+import { asked, connected, mapOf, struct } from "./provider-connection";
 
 /** By top-level input. */
 export interface Plan {
