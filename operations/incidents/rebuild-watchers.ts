@@ -2,7 +2,7 @@
  * Talos restores etcd without a revision bump (its BootstrapRequest has no such field), so resource versions go back, and
  * whatever watches the API keeps a cache of the abandoned state until it restarts.
  */
-import { ask, type KubernetesApi } from "../kubernetes/api";
+import { ask, type KubernetesApi, read } from "../kubernetes/api";
 
 interface Pod {
   readonly metadata: {
@@ -54,7 +54,7 @@ async function* listPods(api: KubernetesApi): AsyncIterable<Pod> {
       continue: next,
       fieldSelector: "status.phase!=Succeeded,status.phase!=Failed",
     });
-    const { status, text } = await ask(api, "GET", `/api/v1/pods?${query}`);
+    const { status, text } = await read(api, `/api/v1/pods?${query}`);
     if (status !== 200) throw new Error(`listing pods failed with status ${status}`);
     const page = JSON.parse(text) as {
       readonly items: readonly Pod[];

@@ -16,6 +16,8 @@ export interface KubernetesApi {
 const SECONDS = 5;
 const BUSY_RETRIES = 3;
 
+class NoAnswerError extends Error {}
+
 interface KubernetesNode {
   readonly metadata: {
     readonly name: string;
@@ -82,9 +84,15 @@ export async function find<T>(api: KubernetesApi, path: string): Promise<T | und
   return JSON.parse(text) as T;
 }
 
-/** The first request for a custom resource starts its watch cache, and gets status 429 until that is filled. */
-async function read(api: KubernetesApi, path: string, retries = BUSY_RETRIES): ReturnType<typeof ask> {
-  const answer = await ask(api, "GET", path);
+/**
+ * The first request for a custom resource starts its watch cache, and gets status 429 until that is filled. After a
+ * restore every client lists everything again, so a ready API server can miss the time limit.
+ */
+export async function read(api: KubernetesApi, path: string, retries = BUSY_RETRIES): ReturnType<typeof ask> {
+  const answer = await ask(api, "GET", path).catch((error: unknown) => {
+    if (error instanceof NoAnswerError) return ask(api, "GET", path);
+    throw error;
+  });
   if (answer.status !== 429 || retries === 0) return answer;
   await sleep(1000);
   return await read(api, path, retries - 1);
@@ -125,13 +133,19 @@ export async function ask(
       ...(body === undefined ? {} : { headers: { "content-type": body.type } }),
       signal: AbortSignal.timeout(SECONDS * 1000),
     };
+    const fail = (error: Error): void =>
+      reject(
+        options.signal.aborted
+          ? new NoAnswerError(`${method} ${path}: the Kubernetes API did not answer within ${SECONDS} s`)
+          : error,
+      );
     request(options, (response) => {
       const chunks: Buffer[] = [];
       response.on("data", (chunk: Buffer) => chunks.push(chunk));
-      response.on("error", reject);
+      response.on("error", fail);
       response.on("end", () => resolve({ status: response.statusCode ?? 0, text: Buffer.concat(chunks).toString() }));
     })
-      .on("error", reject)
+      .on("error", fail)
       .end(body && (Buffer.isBuffer(body.content) ? body.content : JSON.stringify(body.content)));
   });
 }

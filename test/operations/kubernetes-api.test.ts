@@ -6,13 +6,13 @@ import { certificateAuthority } from "../../pki/certificate-authority";
 import { serverCertificate } from "../support/operations/certificates";
 
 /** Lists from a server that answers the first `busy` requests as kube-apiserver does while a watch cache starts. */
-async function listAfter(busy: number): Promise<readonly object[]> {
+async function listAfter(busy: number, isSilent = false): Promise<readonly object[]> {
   const authority = await certificateAuthority({ algorithm: "Ed25519", now: new Date() });
   const client = await serverCertificate("api.test", authority);
   let requests = 0;
   const server = createServer({ cert: client.crt, key: client.key }, (_, response) => {
-    if (requests++ < busy) response.writeHead(429, { "retry-after": "1" }).end();
-    else response.end(JSON.stringify({ items: [{}] }));
+    if (requests++ >= busy) response.end(JSON.stringify({ items: [{}] }));
+    else if (!isSilent) response.writeHead(429, { "retry-after": "1" }).end();
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
   const { port } = server.address() as AddressInfo;
@@ -27,3 +27,20 @@ test("a list is repeated after status 429", async () => {
 test("a server that stays busy is an error", async () => {
   await expect(listAfter(Number.POSITIVE_INFINITY)).rejects.toThrow("failed with status 429");
 }, 20_000);
+
+describe("a server that misses the time limit", () => {
+  beforeEach(() => {
+    const timeout = AbortSignal.timeout.bind(AbortSignal);
+    jest.spyOn(AbortSignal, "timeout").mockImplementationOnce(() => timeout(500));
+  });
+  afterEach(() => jest.restoreAllMocks());
+
+  test("is asked once more", async () => {
+    expect(await listAfter(1, true)).toEqual([{}]);
+  });
+
+  test("twice is an error that names the request", async () => {
+    jest.mocked(AbortSignal.timeout).mockImplementationOnce(() => AbortSignal.abort());
+    await expect(listAfter(2, true)).rejects.toThrow(/^GET \/apis\/.*: the Kubernetes API did not answer within 5 s$/);
+  });
+});
