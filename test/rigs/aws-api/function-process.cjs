@@ -1,14 +1,16 @@
 /**
- * One call of a function, made as Lambda makes it: a new process with the bundle, and the payload on standard input. The function's log goes to standard
- * output, and its answer or error to file 3. The simulated AWS API is behind a socket, because this process may be in another network with its own loopback.
+ * A function's execution environment: a process with the bundle, which takes one payload for each line of standard
+ * input. The function's log goes to standard output, and then its answer or error, after a NUL. The simulated AWS API
+ * is behind a socket, because this process may be in another network with its own loopback.
  */
+const Module = require("node:module");
 const { createServer, connect } = require("node:net");
-const { readFileSync, writeSync } = require("node:fs");
+const { createInterface } = require("node:readline");
 
 const [, , bundle, socket, name] = process.argv;
 
-// Lambda keeps a function loaded between calls. Here each call would compile the bundle again.
-require("node:module").enableCompileCache?.(`${bundle}.cache`);
+// Each cold start would compile the bundle again.
+Module.enableCompileCache?.(`${bundle}.cache`);
 
 const door = createServer((client) => {
   const server = connect(socket);
@@ -20,16 +22,19 @@ const door = createServer((client) => {
 door.listen(0, "127.0.0.1", async () => {
   const url = `http://127.0.0.1:${door.address().port}`;
   for (const key of Object.keys(process.env)) if (key.startsWith("AWS_ENDPOINT_URL")) process.env[key] = url;
-  try {
-    const handler = require(bundle)[name];
-    end({ answer: await handler(JSON.parse(readFileSync(0, "utf8")), {}) });
-  } catch (error) {
-    end({ error: { type: error?.name ?? "Error", message: error?.message ?? String(error) } });
+  for await (const payload of createInterface(process.stdin)) {
+    process.stdout.write(`\0${JSON.stringify(await invoke(JSON.parse(payload)))}\n`);
+    // A warm process is killed with its lab, and so would never write the cache.
+    Module.flushCompileCache?.();
   }
+  // Like Lambda, it doesn't wait for anything that still runs.
+  process.exit(0);
 });
 
-/** Exits with the answer, as Lambda does, and doesn't wait for anything that still runs. */
-function end(result) {
-  writeSync(3, JSON.stringify(result));
-  process.exit(0);
+async function invoke(payload) {
+  try {
+    return { answer: await require(bundle)[name](payload, {}) };
+  } catch (error) {
+    return { error: { type: error?.name ?? "Error", message: error?.message ?? String(error) } };
+  }
 }

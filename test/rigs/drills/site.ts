@@ -239,6 +239,7 @@ export class Site {
       payload,
       onLog,
       timeout: 300,
+      staysWarm: true,
       inside: (program, args) => this.cluster.lab.inside(program, args),
     });
   }
