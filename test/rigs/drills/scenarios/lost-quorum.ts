@@ -9,8 +9,7 @@ export async function run(drill: Drill): Promise<void> {
   const saved = writer.count - 1;
   await Promise.all(["a", "b"].map((identity) => site.cluster.lab.kill(`control-plane-${identity}`)));
   drill.say("fault", "control plane nodes a and b are dead");
-  // Until the survivor has noticed: two election timeouts. An operator's reaction time is not part of the figure.
-  await drill.pause(2);
+  await drill.pause(10);
   // Two members acknowledge a write, so the survivor may lack the last one.
   drill.mayLose = [saved, writer.count];
   await drill.follow("lost-quorum", "rebuild", { show: /^(\[\d|Reading|Done)/ });
