@@ -1,7 +1,7 @@
 // Serves a Terraform provider as a Pulumi plugin, under the names of Pulumi's package for that provider.
 //
 //	bridge schema PROVIDER          prints the provider's attributes as JSON
-//	bridge serve PROVIDER NAMES ... runs the plugin; rehearsal/providers/bridge-names.ts writes NAMES
+//	bridge serve PROVIDER NAMES ... runs the plugin; test/rigs/providers/bridge-names.ts writes NAMES
 //
 // The module's path is below pulumi-terraform-bridge's, because the package that starts a provider is internal there.
 package main

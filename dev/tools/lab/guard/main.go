@@ -17,7 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The inodes of the node's cgroup and network namespace, from tools/lab/node. The agent's pod mounts this folder.
+// The inodes of the node's cgroup and network namespace, from dev/tools/lab/node. The agent's pod mounts this folder.
 const identityFile = "/run/cilium/lab-node"
 
 // The inode of the root of every cgroup hierarchy.
@@ -35,7 +35,7 @@ func main() {
 		log.Fatalf("refusing to start %s:\n%v", os.Args[1], err)
 	}
 
-	// rehearsal/lab/lab.ts waits for this line.
+	// test/rigs/lab/lab.ts waits for this line.
 	log.Print("confined to the node")
 	log.Fatal(unix.Exec(os.Args[1], os.Args[1:], os.Environ()))
 }

@@ -10,12 +10,12 @@ import (
 )
 
 // Capabilities that would apply to the whole machine without a user namespace, and that a node doesn't need.
-// tools/lab/runc removes the same from containers.
+// dev/tools/lab/runc removes the same from containers.
 var overTheMachine = []uintptr{
 	unix.CAP_SYS_TIME, unix.CAP_SYS_MODULE, unix.CAP_SYS_BOOT, unix.CAP_SYS_RAWIO, unix.CAP_AUDIT_CONTROL, unix.CAP_MAC_ADMIN,
 }
 
-// preparePrivileged adds what Cilium and tools/lab/guard need on a node without a user namespace.
+// preparePrivileged adds what Cilium and dev/tools/lab/guard need on a node without a user namespace.
 func (m *mounter) preparePrivileged(group string) {
 	// Talos mounts it on a real node. Each mount is a file system of its own, so pinned programs end with the node.
 	m.mount("bpf", "sys/fs/bpf", "")

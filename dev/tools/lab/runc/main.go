@@ -20,7 +20,7 @@ import (
 
 const runc = "/usr/bin/runc.real"
 
-// A node without a user namespace has dropped these: tools/lab/node/privileged.go.
+// A node without a user namespace has dropped these: dev/tools/lab/node/privileged.go.
 var overTheMachine = []string{
 	"CAP_SYS_TIME", "CAP_SYS_MODULE", "CAP_SYS_BOOT", "CAP_SYS_RAWIO", "CAP_AUDIT_CONTROL", "CAP_MAC_ADMIN",
 }
