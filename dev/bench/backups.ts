@@ -35,7 +35,7 @@ const COLUMNS = [
 
 export async function backupsReport(): Promise<string> {
   if (process.platform !== "linux" || process.getuid?.() !== 0)
-    return "Backups: NOT MEASURED, because the lab needs root on Linux (CONTRIBUTING.md).\n";
+    return "Backups: NOT MEASURED, because the lab needs root on Linux (test/rigs/README.md).\n";
   const given = process.env["PALISADE_BENCH_MIB"] ?? "512,2048";
   const sizes = given
     .split(",")

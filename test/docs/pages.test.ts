@@ -143,7 +143,7 @@ it("has every page and heading that the source names", () => {
   const pattern = String.raw`docs/[A-Za-z/-]+\.md(#[a-z0-9-]+)?`;
   const { stdout } = spawnSync(
     "git",
-    ["grep", "-oE", pattern, "--", ".", ":!test/e2e/released/27*", ":!test/released/7b*", ":!CHANGELOG.md"],
+    ["grep", "-oE", pattern, "--", ".", ":!test/e2e/released/27*", ":!test/e2e/released/7b*", ":!CHANGELOG.md"],
     {
       cwd: ROOT,
       encoding: "utf8",

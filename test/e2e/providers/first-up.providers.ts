@@ -1,4 +1,4 @@
-/** From nothing to a pod that answers, in one `pulumi up`. CONTRIBUTING.md lists what is real here. */
+/** From nothing to a pod that answers, in one `pulumi up`. test/rigs/README.md lists what is real here. */
 import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { listDeployDocuments } from "../../../cli/commands/deploy-role/deploy-role";

@@ -14,8 +14,8 @@ export function labCommands(program: Command): void {
       `
 Starts the control planes and one worker of each pool in a network of their own,
 with their planned addresses, and lets the function reconcile form the cluster.
-The cluster runs until you take it down or start another one. CONTRIBUTING.md
-says what it can show about nodes on AWS.
+The cluster runs until you take it down or start another one.
+test/rigs/README.md says what it can show about nodes on AWS.
 
 Needs root on Debian or Ubuntu, 3 GB of memory, and Go. The first build takes
 half an hour.

@@ -34,7 +34,7 @@ or credential is used.
 With --nodes the environment's instances are real Talos nodes on this machine,
 and the program's function really runs: up until the API answers, no change, a
 new AMI while a client writes, destroy. Needs root, Linux, Go, and Python for
-moto, which emulates AWS (CONTRIBUTING.md).
+moto, which emulates AWS (test/rigs/README.md).
 
 The Pulumi CLI is the one on PATH, or one that is built from its pinned Go
 module (5 minutes, once; needs Go). With --download it is the same version from
