@@ -153,7 +153,8 @@ test("it writes one step, only reads in AWS, and prints what the guide shows", a
     "DescribeImages",
   ]);
   expect(stdout.split("\n").filter((line) => line.length > 80)).toEqual([]);
-  expect(readFileSync(join(ROOT, "docs/guides/upgrades.md"), "utf8")).toContain(stdout);
+  const asInstalled = stdout.replaceAll(/npm run (\S+) --/g, "npx palisade $1");
+  expect(readFileSync(join(ROOT, "docs/guides/upgrades.md"), "utf8")).toContain(asInstalled);
 });
 
 test("--dry-run shows the same step, and writes nothing", async () => {
