@@ -51,7 +51,10 @@ const NOTES: readonly string[] = [
       ["management-function", "Lambda functions in the management subnet tier"],
       ["endpoint", "interface endpoints of AWS services, endpoints subnet tier"],
       ["s3", "S3 of the region, through the gateway endpoint"],
-      ["internet", "any address; from nodes, through NAT"],
+      [
+        "internet",
+        "any address. Outgoing traffic goes through NAT: the VPC's own gateways, or yours behind a transit gateway or in an existing VPC",
+      ],
       ["siem", "`logs.siem.cidrs`: private networks in the VPC or behind the transit gateway, public ones through NAT"],
       ["registry-mirror", "`registryMirrors[].cidrs`: the same"],
       [
@@ -89,8 +92,8 @@ function whenText(row: MatrixRow): string {
 }
 
 function portText(ports: MatrixRow["ports"], protocol: string): string {
-  if (ports === "siem") return `of logs.siem.endpoint/${protocol}`;
-  if (ports === "registry-mirrors") return `of each endpoint/${protocol}`;
+  if (ports === "siem") return `${protocol} port of \`logs.siem.endpoint\``;
+  if (ports === "registry-mirrors") return `${protocol} port of each \`registryMirrors[].endpoint\``;
   const [from, to] = ports;
   return `${from === to ? from : `${from}-${to}`}/${protocol}`;
 }

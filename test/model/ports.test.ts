@@ -129,3 +129,13 @@ test("the page says at KubeSpan's condition that the matrix doesn't apply betwee
     expect(section.split("\n## ")[0]).toContain(reason);
   }
 });
+
+test("the page gives each port as a number, or names the key that sets it", () => {
+  const [matrix = ""] = portMatrixDocument().split("\n## ");
+  const ports = [...matrix.matchAll(/^(?:\|[^|]*){3}\| ([^|]*) \|/gm)].slice(2).map(([, port = ""]) => port);
+  expect(ports.length).toBeGreaterThan(50);
+  expect([...new Set(ports.filter((port) => !/^\d+(?:-\d+)?\/(?:tcp|udp)$/.test(port)))]).toEqual([
+    "tcp port of `logs.siem.endpoint`",
+    "tcp port of each `registryMirrors[].endpoint`",
+  ]);
+});
