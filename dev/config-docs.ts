@@ -1,22 +1,26 @@
 /** docs/reference/configuration.md, generated from the schema. */
+import { isDeepStrictEqual } from "node:util";
+import { parse, stringify } from "yaml";
 import { z } from "zod";
-import { optionsOf, shapeOf, unwrapped } from "../config/read/schema-walk";
+import { isObject, optionsOf, shapeOf, unwrapped } from "../config/read/schema-walk";
+import { SHARED_ENTRIES } from "../config/schema/access-schema";
 import { type KeyDoc, keyDoc } from "../config/schema/key";
 import { configSchema, SECRET_KEY_MEANINGS, SECRET_KEYS } from "../config/schema/schema";
-import { summarizeKey } from "../model/change/key-effects";
+import { hasKeysBelow, summarizeKey } from "../model/change/key-effects";
+import { LAYOUT, type SectionLayout } from "./config-examples";
 
 export interface KeyRow {
   /** "network.vpcCidr", "workers[].taints[].key". */
   readonly path: string;
   readonly type: string;
-  /** JSON of the default, "required", or what happens without the key. */
+  /** The default as YAML, "required", "optional", or what happens without the key. */
   readonly fallback: string;
   readonly doc: KeyDoc | undefined;
 }
 
 function typeOf(schema: z.ZodType): string {
   const inner = unwrapped(schema);
-  if (inner instanceof z.ZodArray) return `list of ${typeOf(inner.element as z.ZodType)}`;
+  if (inner instanceof z.ZodArray) return `list of ${typeOf(inner.element as z.ZodType)}s`.replace(" of anys", "");
   if (inner instanceof z.ZodRecord) return inner.valueType instanceof z.ZodString ? "map of strings" : "map";
   if (inner instanceof z.ZodObject || inner instanceof z.ZodUnion) return "map";
   if (inner instanceof z.ZodEnum || inner instanceof z.ZodString || inner instanceof z.ZodStringFormat) return "string";
@@ -26,13 +30,20 @@ function typeOf(schema: z.ZodType): string {
 }
 
 function fallbackOf(schema: z.ZodType, doc: KeyDoc | undefined): string {
-  if (schema instanceof z.ZodDefault) return code(schema.def.defaultValue);
-  if (schema instanceof z.ZodOptional) return doc?.absent ?? "none";
+  if (schema instanceof z.ZodDefault) {
+    const inner = unwrapped(schema);
+    // Then each of its keys shows its own default.
+    const hasOnlyOptionalKeys = inner instanceof z.ZodObject && inner.safeParse({}).success;
+    return hasOnlyOptionalKeys ? "optional" : code(schema.def.defaultValue);
+  }
+  if (schema instanceof z.ZodOptional) return doc?.absent ?? "optional";
   return "required";
 }
 
 function code(value: unknown): string {
-  return `\`${typeof value === "string" ? value : JSON.stringify(value)}\``;
+  return `\`${stringify(value, { collectionStyle: "flow", lineWidth: 0 })
+    .trim()
+    .replace(/^\[ (.*) \]$/, "[$1]")}\``;
 }
 
 /** Every key below a schema, with sections before their keys. Alternatives of a union share a row. A key in several of them keeps its first description. */
@@ -57,83 +68,183 @@ export function keyRows(schema: z.ZodType, path = ""): readonly KeyRow[] {
   });
 }
 
-function cell(text: string): string {
-  return text.replaceAll("|", "\\|").replaceAll("\n", " ");
-}
-
-function section(name: string, schema: z.ZodType): string {
-  const doc = keyDoc(schema);
-  const rows = keyRows(schema, name);
-  const head = [
-    `## palisade:${name}`,
-    "",
-    doc?.meaning ?? "",
-    "",
-    `Type: ${typeOf(schema)}. Default: ${fallbackOf(schema, doc)}.${doc?.limits === undefined ? "" : ` Limits: ${doc.limits}.`}`,
-    ...(summarizeKey(name) ? ["", `Change: ${summarizeKey(name)}.`] : []),
-    ...(doc?.example === undefined ? [] : ["", `Example: ${code(doc.example)}`]),
-    "",
-  ];
-  if (rows.length === 0) return head.join("\n");
-  const table = rows.map(({ path, type, fallback, doc: row }) => {
-    const example = row?.example === undefined ? "" : code(row.example);
-    return `| \`${path}\` | ${[type, fallback, row?.limits ?? "", row?.meaning ?? "", example, summarizeKey(path) ?? ""].map(cell).join(" | ")} |`;
-  });
-  return [
-    ...head,
-    "| Key | Type | Default | Limits | Meaning | Example | Change |",
-    "|---|---|---|---|---|---|---|",
-    ...table,
-    "",
-  ].join("\n");
-}
-
 const INTRODUCTION = `# Configuration
 
-<!-- Generated from config/schema/schema.ts by dev/config-docs.ts: do not edit. -->
+<!-- Generated from config/schema/ and model/change/key-effects.ts by dev/config-docs.ts: do not edit. -->
 
-Each environment is a Pulumi stack with the stack file \`Pulumi.<environment>.yaml\`. Its name is part of every
-resource's name. It has 1 to 12 lowercase letters, digits and dashes, begins with a letter, and does not end with a
-dash.
+Each environment is a Pulumi stack with the stack file \`Pulumi.<environment>.yaml\`. Write the sections below under its
+\`config:\`. Each example shows a part of a section: merge it with what your file already has.`;
 
-Write every key below under \`config:\`, with the prefix \`palisade:\`. Any other key with that prefix is an error.
-Invalid YAML, duplicate keys and numbers with leading zeros are reported first. After that, one message lists all other
-problems, each with its path, the value and a fix.
+const RULES = `## How to read this page
 
-The column "Change" says what a new value does to a running environment. It is empty where the key above or the keys
-below decide. \`npx palisade preview ENVIRONMENT --against main\` shows the effects of your change.
+- **Change** says what a new value does to a running environment. A key without that line has the effect of the key
+  that contains it. \`npx palisade preview ENVIRONMENT --against main\` explains the effects of your own change.
+  "Removes capacity" includes outages, "in place" means that nothing is replaced, and the gate rejects what
+  [cannot be deployed](../guides/pull-requests.md#a-change-that-cannot-be-deployed).
+- Some maps have several forms, such as an image by \`id\`, or by \`owner\` and \`name\`. A key that is "required in its form"
+  is needed only if you choose that form.
+- \`[]\` stands for an entry of a list. Paths such as \`palisade:network.vpcCidr\` work with \`pulumi config set --path\`.
 
-Some maps have several forms, such as an image by \`id\`, or by \`owner\` and \`name\`. A key that is "required in its form"
-is needed only if you choose that form.
+## Rules for the whole file
 
-Write identifiers that consist of digits (account ids, versions) in quotes. Paths such as \`palisade:network.vpcCidr\` work with \`pulumi config set --path\`. If
-\`aws:region\` is set, it must be the same as \`account.region\`. Keys of other namespaces are only checked for secrets.
+- The environment's name is part of every resource's name. It has 1 to 12 lowercase letters, digits and dashes, begins
+  with a letter, and does not end with a dash.
+- An unknown key with the prefix \`palisade:\` is an error. Invalid YAML, duplicate keys and numbers with leading zeros are
+  reported first. After that, one message lists all other problems.
+- Write account IDs and versions in quotes.
+- The CIDR blocks of \`network.vpcCidr\`, \`network.podCidr\`, \`network.serviceCidr\`, \`access.adminCidrs\` and
+  \`access.clientVpn.clientCidr\` must not overlap. No block may have bits set beyond its prefix.
+- Lists of CIDR blocks have a shared limit: ${SHARED_ENTRIES}.
+- Anything that looks like a private key, an access key, a token, a webhook or a URL with a password is rejected, also in
+  other namespaces and in comments. A plain password in a comment is not found.
+- So is the value of a key whose name ends with \`password\`, \`secret\`, \`token\`, \`api-key\`, \`access-key\` or similar,
+  unless it is a switch (\`true\`, \`enabled\`), an ARN or a [Pulumi secret](#secrets).`;
 
-The CIDR blocks of \`network.vpcCidr\`, \`network.podCidr\`, \`network.serviceCidr\`, \`access.adminCidrs\` and \`access.clientVpn.clientCidr\` must not overlap.
+const SECRETS = `## Secrets
 
-Anything that looks like a private key, an access key, a token, a webhook or a URL with a password is rejected everywhere in the file: in keys and values of all
-namespaces, and in comments. So is every value of a key whose name ends with \`password\`, \`secret\`, \`token\`, \`api-key\`, \`access-key\` or similar, unless it
-is a switch (\`true\`, \`enabled\`), an ARN or a Pulumi secret. A password in a comment is not found, because nothing distinguishes it from other text.
-`;
+These keys are optional, and must be Pulumi secrets. They never appear in the plan or in a message.
 
-function secretSection(): string {
-  const rows = SECRET_KEYS.map(
-    (name) =>
-      `| \`palisade:${name}\` | ${SECRET_KEY_MEANINGS[name]} | \`pulumi config set --secret palisade:${name}\` | ${summarizeKey(name)} |`,
-  );
-  return [
-    "## Secrets",
-    "",
-    "They are never stored in plain text, and never appear in the plan or in a message.",
-    "",
-    "| Key | Meaning | Set with | Change |",
-    "|---|---|---|---|",
-    ...rows,
-    "",
-  ].join("\n");
+\`\`\`sh
+pulumi config set --secret palisade:alarmWebhook
+pulumi config set --secret --path 'palisade:registryPasswords["docker.io"]'
+\`\`\``;
+
+/** A longer default gets a line of its own. */
+const LONGEST_INLINE_DEFAULT = 30;
+
+/** A section, or one of its topics. */
+interface Part {
+  readonly title: string;
+  readonly example: string;
+  readonly rows: readonly KeyRow[];
 }
 
 export function generate(): string {
-  const sections = [...shapeOf(configSchema)].map(([name, schema]) => section(name, schema));
-  return [INTRODUCTION, ...sections, secretSection()].join("\n");
+  const all = keyRows(configSchema);
+  const sections = Object.entries(LAYOUT).map(([name, layout]) => splitSection(name, layout, all));
+  const contents = sections.map((parts) => {
+    const [main, ...topics] = parts.map(({ title }) => `[${title}](#${toAnchor(title)})`);
+    return `- ${main}${topics.length === 0 ? "" : `: ${topics.join(", ")}`}`;
+  });
+  const secrets = SECRET_KEYS.flatMap((name) => [
+    `- **\`palisade:${name}\`**: ${SECRET_KEY_MEANINGS[name]}`,
+    `  - Change: ${summarizeKey(name)}.`,
+  ]);
+  return `${[
+    INTRODUCTION,
+    [...contents, "- [Secrets](#secrets)"].join("\n"),
+    RULES,
+    ...sections.flat().flatMap((part) => renderPart(part, all)),
+    SECRETS,
+    secrets.join("\n"),
+  ].join("\n\n")}\n`;
+}
+
+function splitSection(name: string, { example, topics = [] }: SectionLayout, all: readonly KeyRow[]): readonly Part[] {
+  const own = all.filter(({ path }) => isAtOrBelow(path, name));
+  const parts = topics.map((topic) => ({
+    title: topic.title,
+    example: `palisade:${name}:${topic.example}`,
+    rows: own.filter(({ path }) => topic.keys.some((key) => isAtOrBelow(path.replace(/^\w+(?:\[\])?\./, ""), key))),
+  }));
+  const rows = own.filter((row) => !parts.some((part) => part.rows.includes(row)));
+  return [{ title: `palisade:${name}`, example: `palisade:${name}:${example}`, rows }, ...parts];
+}
+
+function renderPart({ title, example, rows }: Part, all: readonly KeyRow[]): readonly string[] {
+  const section = rows.find(({ path }) => !path.includes("."));
+  const shown = listPaths(parse(example.replace("palisade:", "")));
+  const repeating = rows.filter((row) => findTwin(row, all) !== undefined);
+  const keys = rows
+    .filter((row) => row !== section && !repeating.some(({ path }) => row.path !== path && isAtOrBelow(row.path, path)))
+    .map((row) => renderKey(row, all, shown.includes(row.path)));
+  return [
+    ...(section === undefined ? [`### ${title}`] : [`## ${title}`, section.doc?.meaning ?? ""]),
+    `\`\`\`yaml\n${example}\n\`\`\``,
+    ...(section === undefined ? [] : [describeSection(section)]),
+    ...(keys.length === 0 ? [] : [keys.join("\n")]),
+  ];
+}
+
+function describeSection(row: KeyRow): string {
+  const { fallback, doc } = row;
+  return [
+    `This section is ${fallback === "required" ? "required" : "optional"}.`,
+    ...(doc?.absent === undefined ? [] : [`Without it, ${doc.absent}.`]),
+    ...listDetails(row),
+  ].join(" ");
+}
+
+function renderKey(row: KeyRow, all: readonly KeyRow[], isInExample: boolean): string {
+  const { path, type, fallback, doc } = row;
+  const hasDefault = !/^(?:required|optional)/.test(fallback);
+  const isLong = hasDefault && fallback.length > LONGEST_INLINE_DEFAULT;
+  const presence = isLong ? "" : `, ${hasDefault ? "default: " : ""}${fallback}`;
+  const twin = findTwin(row, all);
+  const details = [
+    ...(isLong ? [`Default: ${fallback}.`] : []),
+    ...(twin === undefined ? [] : [`Keys: as in \`${twin.path}\`.`]),
+    ...listDetails(row),
+    ...(twin === undefined ? [] : listOwnChanges(row, twin, all)),
+    ...(isInExample || !needsExample(row) ? [] : [`Example: ${code(doc?.example)}`]),
+  ];
+  return [`- **\`${path}\`** (${type}${presence}): ${doc?.meaning}`, ...details.map((line) => `  - ${line}`)].join(
+    "\n",
+  );
+}
+
+function listDetails({ path, type, doc }: KeyRow): readonly string[] {
+  const change = summarizeKey(path);
+  // The gate compares only the presence of a key whose own keys have effects.
+  const when = !hasKeysBelow(path) ? "Change" : `Adding or removing ${type.startsWith("list") ? "an entry" : "it"}`;
+  // The page states these two rules once. Error messages need them at each key.
+  const limits = doc?.limits
+    ?.replace(", no bits beyond the prefix", "")
+    .replace(SHARED_ENTRIES, "the [shared limit](#rules-for-the-whole-file)");
+  return [...(limits === undefined ? [] : [`Limits: ${limits}.`]), ...(change ? [`${when}: ${change}.`] : [])];
+}
+
+/** The limits describe the form of strings and numbers, but not that of a map. */
+function needsExample({ type, doc }: KeyRow): boolean {
+  return (
+    doc?.example !== undefined &&
+    (type.startsWith("map") || (type !== "boolean" && type !== "integer" && doc.limits === undefined))
+  );
+}
+
+/** An earlier key that has the same keys below it. */
+function findTwin(row: KeyRow, all: readonly KeyRow[]): KeyRow | undefined {
+  const own = listBelow(row, all);
+  if (own.length === 0) return undefined;
+  const first = all.find((other) => other.type === row.type && isDeepStrictEqual(listBelow(other, all), own));
+  return first === row ? undefined : first;
+}
+
+function listOwnChanges(row: KeyRow, twin: KeyRow, all: readonly KeyRow[]): readonly string[] {
+  return listBelow(row, all)
+    .filter(({ path }) => summarizeKey(row.path + path) !== summarizeKey(twin.path + path))
+    .map(({ path }) => `Change of \`${path.replace(/^(?:\[\])?\./, "")}\`: ${summarizeKey(row.path + path)}.`);
+}
+
+/** With paths that continue the parent's, such as ".id" or "[].name". */
+function listBelow({ path }: KeyRow, all: readonly KeyRow[]): readonly KeyRow[] {
+  return all
+    .filter((row) => row.path !== path && isAtOrBelow(row.path, path))
+    .map((row) => ({ ...row, path: row.path.slice(path.length) }));
+}
+
+function listPaths(value: unknown, path = ""): readonly string[] {
+  if (Array.isArray(value)) return value.flatMap((entry) => listPaths(entry, `${path}[]`));
+  return Object.entries(isObject(value) ? value : {}).flatMap(([name, child]) => {
+    const childPath = path === "" ? name : `${path}.${name}`;
+    return [childPath, ...listPaths(child, childPath)];
+  });
+}
+
+function isAtOrBelow(path: string, key: string): boolean {
+  return path === key || path.startsWith(`${key}.`) || path.startsWith(`${key}[]`);
+}
+
+function toAnchor(heading: string): string {
+  return heading.toLowerCase().replaceAll(/[:']/g, "").replaceAll(" ", "-");
 }

@@ -182,8 +182,7 @@ export const accessSchema = z.strictObject({
     absent: "only the deploy role",
   }),
   singleSignOn: key(singleSignOnSchema.optional(), {
-    meaning:
-      "Single sign-on (OIDC) for the Kubernetes API. It is part of the machine configuration, so a change replaces the control plane nodes one at a time.",
+    meaning: "Single sign-on (OIDC) for the Kubernetes API.",
     limits: "not when isolated, because the API server cannot reach the identity provider",
     absent: "only client certificates",
   }),

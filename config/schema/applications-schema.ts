@@ -78,7 +78,7 @@ export const applicationsSchema = z.strictObject({
   }),
   ecrCredentialProvider: key(z.boolean().optional(), {
     meaning:
-      "Whether workers sign in to the ECR registries in `images` with their IAM role, for which a custom AMI needs an extension. With `false`, pods need `imagePullSecrets`. Changing it replaces the workers.",
+      "Whether workers sign in to the ECR registries in `images` with their IAM role, for which a custom AMI needs an extension. With `false`, pods need `imagePullSecrets`.",
     absent: "as `true`, with a warning for a custom AMI",
     example: true,
   }),
@@ -107,7 +107,7 @@ export const applicationsSchema = z.strictObject({
     meaning:
       "Public Route 53 zone with `domain`, in the same account. The stack writes the record that leads to the load balancer, and cert-manager gets certificates from Let's Encrypt through it.",
     limits: "id of a hosted zone; not when isolated, because neither Route 53 nor Let's Encrypt can be reached",
-    absent: "you create the record, and put a certificate into the cluster (docs/guides/applications.md)",
+    absent: "you create the record, and [put a certificate into the cluster](../guides/applications.md#ingress)",
     example: "Z0123456789ABCDEFGHIJ",
   }),
   scraper: key(scraperSchema.optional(), {

@@ -74,7 +74,7 @@ const destinationSchema = z.strictObject({
   }),
   cidrs: key(limitList(cidr(NETWORK), "CIDR block").optional(), {
     meaning:
-      "Networks outside this VPC. Private ones are routed to `peeringConnectionId`, or else to `access.transitGatewayId`. Public ones are reached through NAT.",
+      "Networks outside this VPC. Private ones are routed to `peeringConnectionId`, or else to `access.transitGatewayId`. Public ones take the default route.",
     limits: `at most ${MAX_DESTINATION_CIDRS} different blocks in all destinations; each ${cidrLimits(NETWORK)}; must not overlap the cluster's networks`,
     absent: "no networks",
     example: ["10.50.0.0/24"],

@@ -42,7 +42,7 @@ export const bucketName = text(
 export const networkSchema = z.strictObject({
   vpcCidr: key(cidr(VPC), {
     meaning:
-      "Address block of the VPC. Subnets are computed from it. With `vpcId`, the VPC's primary or secondary block that contains all `subnets`. Cannot change without a rebuild.",
+      "Address block of the VPC. Subnets are computed from it. With `vpcId`, the VPC's primary or secondary block that contains all `subnets`.",
     limits: `${cidrLimits(VPC)}; at least /20 without \`vpcId\`, and /19 with \`access.clientVpn\``,
     example: "10.20.0.0/16",
   }),
@@ -73,7 +73,7 @@ export const networkSchema = z.strictObject({
   }),
   mode: key(z.enum(["public-egress", "isolated"]).default("public-egress"), {
     meaning:
-      "`public-egress`: nodes reach the internet through NAT gateways. `isolated`: no internet or NAT gateway and no public subnets; images come from `registryMirrors`.",
+      "`public-egress`: nodes reach the internet as `nat` says. `isolated`: no internet or NAT gateway and no public subnets; images come from `registryMirrors`.",
     limits: "`public-egress`, `isolated`",
     example: "isolated",
   }),
@@ -101,7 +101,7 @@ export const networkSchema = z.strictObject({
   }),
   provisioningCidr: key(cidr(PROVISIONING).optional(), {
     meaning:
-      "Addresses of the `reconcile` function's subnets, which alone reach a node in maintenance mode. Set it if subnets of your own are in the way. Changing it replaces the control plane nodes.",
+      "Addresses of the `reconcile` function's subnets, which alone reach a node in maintenance mode. Set it if subnets of your own are in the way.",
     limits: `${cidrLimits(PROVISIONING)}; in the management block (the VPC's third sixteenth), outside the zones' subnets`,
     absent: "the last quarter of the management block",
     example: "10.20.40.0/24",
@@ -119,7 +119,7 @@ export const networkSchema = z.strictObject({
   ),
   destinations: key(destinationsSchema.optional(), {
     meaning:
-      "What pods may connect to outside the cluster. Security groups, network ACLs and routes follow from this list, and a namespace's `allow` names its entries (docs/guides/network.md).",
+      "What pods may connect to outside the cluster. Security groups, network ACLs and routes follow from this list, and a namespace's `allow` [names its entries](../guides/network.md).",
     absent: "only HTTPS to the internet and to AWS services",
   }),
   databaseZones: key(checked(z.array(z.string()), (zones) => repeated(zones)).optional(), {
@@ -149,7 +149,7 @@ export const networkSchema = z.strictObject({
     ).optional(),
     {
       meaning:
-        "Private hosted zone of the VPC. The Kubernetes API is `api.<dnsZone>`. It cannot change without a rebuild, because it is in the certificates.",
+        "Private hosted zone of the VPC. The Kubernetes API is `api.<dnsZone>`. That name is in the cluster's certificates.",
       limits:
         "DNS name, 3 to 200 characters, lower case, no dot at the end, the last label not a number. It must not hide a name that nodes look up: a name of AWS, of Kubernetes or of a registry, or the host of the log collector or of a mirror",
       absent: "a name based on the stack's name",

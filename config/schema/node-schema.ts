@@ -119,13 +119,13 @@ export const controlPlaneSchema = z.strictObject({
   }),
   autoHeal: key(z.boolean().optional(), {
     meaning:
-      "Start or reboot a failed control plane node while etcd has a quorum, and defragment etcd. See docs/guides/monitoring.md.",
-    absent: "on",
+      "Start or reboot a failed control plane node while etcd has a quorum, and defragment etcd. See [Monitoring](../guides/monitoring.md).",
+    absent: "`true`",
     example: false,
   }),
   etcdQuotaGiB: key(etcdQuotaSchema.optional(), {
     meaning:
-      "Database size in GiB at which etcd rejects writes. An alarm fires at 70%. A change replaces the control plane nodes. Never lower it below the database's size.",
+      "Database size in GiB at which etcd rejects writes. An alarm fires at 70%. Never lower it below the database's size.",
     limits: "2, 3 or 4: the restore test cannot handle a larger backup",
     absent: "etcd's default of 2 GiB",
     example: 4,

@@ -28,7 +28,7 @@ export const mirrorSchema = z.strictObject({
   }),
   cidrs: key(blockList(MIRROR, 0, 4).default([]), {
     meaning:
-      "Networks of the mirror. Its port is opened only to them. Without them nodes reach the mirror like any address on the internet: on port 443, through NAT.",
+      "Networks of the mirror. Its port is opened only to them. Without them nodes reach the mirror like any address on the internet: on port 443.",
     limits: `at most 4; each ${cidrLimits(MIRROR)}; private ones in the VPC or behind \`access.transitGatewayId\`; needed when isolated, and for a port other than 443; ${SHARED_ENTRIES}`,
     example: ["10.210.8.0/24"],
   }),

@@ -32,7 +32,7 @@ export { talosSchema } from "./version-schema";
 export const encryptionSchema = z.strictObject({
   kubeSpan: flag(false, {
     meaning:
-      "KubeSpan: WireGuard between nodes, managed by Talos (51820/udp). It is for clusters whose nodes are on several networks; on one network use `wireGuard`. With KubeSpan the port matrix no longer holds between nodes: Talos accepts everything that arrives through KubeSpan's interface before it applies the host firewall, and security groups only see 51820/udp. Every worker can then connect to etcd, the kubelets and the Talos API of control plane nodes, and only certificates protect these.",
+      "KubeSpan: WireGuard between nodes, managed by Talos (51820/udp). It is for clusters whose nodes are on several networks; on one network use `wireGuard`. With KubeSpan [the port matrix no longer holds](port-matrix.md#with-kubespan) between nodes: every worker can connect to etcd, the kubelets and the Talos API of control plane nodes, and only certificates protect these.",
     limits: "not together with `wireGuard`: traffic would be encrypted twice, and each layer reduces the MTU",
     example: true,
   }),
@@ -78,10 +78,11 @@ const workersSchema = checked(z.array(workerPoolSchema), (pools) =>
 );
 
 export const configSchema = z.strictObject({
-  account: key(accountSchema, { meaning: "Where the environment lives." }),
+  account: key(accountSchema, {
+    meaning: "The AWS account, region and zones of the environment, and the IAM permissions of its roles.",
+  }),
   network: key(networkSchema, {
-    meaning:
-      "Addresses, and access to the internet and AWS. The networks must not overlap each other, `access.adminCidrs` or the Client VPN.",
+    meaning: "The VPC, the cluster's addresses, and access to the internet and AWS.",
   }),
   access: key(accessSchema, { meaning: "Access methods for users, and who may reach the Kubernetes API." }),
   talos: key(talosSchema, { meaning: "Talos release and image." }),
@@ -153,12 +154,11 @@ export type SecretKey = (typeof SECRET_KEYS)[number];
 
 /** What each secret key is for. */
 export const SECRET_KEY_MEANINGS: Readonly<Record<SecretKey, string>> = {
-  alarmWebhook:
-    "https URL that alarms are posted to. It is a secret, because anyone who knows it can post there. Optional.",
+  alarmWebhook: "https URL that alarms are posted to. It is a secret, because anyone who knows it can post there.",
   registryPasswords:
     "Map from each registry of `registryLogins` to its password or token, set with `--path`. It becomes part of workers' user data, so use one that can only pull.",
   secretsBundle:
-    "Talos secrets of an existing cluster, for a migration or a rebuild. In talosctl's format (secrets.yaml), plain or encrypted with age. Optional: without it Pulumi creates new secrets. Never remove it later, because that would replace every key of the cluster.",
+    "Talos secrets of an existing cluster, for a migration or a rebuild. In talosctl's format (secrets.yaml), plain or encrypted with age. Without it Pulumi creates new secrets. Never remove it later, because that would replace every key of the cluster.",
   secretsBundleIdentity: "age identity that decrypts `secretsBundle`. Only for an encrypted bundle.",
   talosAuthority:
     "CA of the Talos API and join tokens that replace those in the bundle. Set it after the command `revoke`, as that says, and never remove it.",

@@ -63,6 +63,6 @@ export const singleSignOnSchema = z.strictObject({
     example: "groups",
   }),
   groups: key(signOnGroupsSchema.default({ administrators: [], sre: [], developers: [], backup: [], monitoring: [] }), {
-    meaning: "Maps groups of the identity provider to RBAC roles (docs/guides/access.md).",
+    meaning: "Maps groups of the identity provider to [RBAC roles](../guides/access.md).",
   }),
 });

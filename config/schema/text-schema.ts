@@ -201,8 +201,8 @@ export const imageContentsSchema = z.strictObject({
     z.array(text(EXTENSION_NAME, "must be the name of an extension", "write it as siderolabs/gvisor")).optional(),
     { meaning: "System extensions in the AMI.", absent: "unknown", example: ["siderolabs/ecr-credential-provider"] },
   ),
-  secureBoot: key(z.boolean().optional(), { meaning: "Whether it has Secure Boot.", absent: "no", example: true }),
-  tpm: key(z.boolean().optional(), { meaning: "Whether it has NitroTPM.", absent: "no", example: true }),
+  secureBoot: key(z.boolean().optional(), { meaning: "Whether it has Secure Boot.", absent: "`false`", example: true }),
+  tpm: key(z.boolean().optional(), { meaning: "Whether it has NitroTPM.", absent: "`false`", example: true }),
 });
 
 /** A pinned AMI: an id, or an owner account and an exact name. It is never the most recent AMI that matches a pattern. */

@@ -11,7 +11,7 @@ export function createPatchesKey(meaning: string): z.ZodOptional<z.ZodArray<z.Zo
       : undefined,
   );
   return key(list.optional(), {
-    meaning: `${meaning} A change [replaces these nodes](../guides/nodes.md#patches).`,
+    meaning: `${meaning} See [Patches](../guides/nodes.md#patches).`,
     limits: `at most ${MOST_PATCHES} strategic merge patches, each a map, YAML text or \`"@file"\`; no secrets`,
     example: ["@patches/sysctls.yaml"],
   });

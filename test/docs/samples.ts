@@ -15,6 +15,13 @@ const BASE = merge(parse(readPage("test/support/stack/files/Pulumi.staging.yaml"
   "palisade:account": { permissionsBoundaryArn: `${BOUNDARY}-boundary`, podBoundaryArn: `${BOUNDARY}-pod-boundary` },
 });
 
+export const CONFIGURATION = "docs/reference/configuration.md";
+/**
+ * An existing VPC excludes other examples of that page, and a login needs a secret and a suppression. So these two only
+ * get the configuration check, in configuration.test.ts.
+ */
+const STANDS_ALONE = /^ {2}vpcId:|^palisade:registryLogins:/m;
+
 const PRELUDE = `import * as aws from "@pulumi/aws";
 import * as k8s from "@pulumi/kubernetes";
 import * as pulumi from "@pulumi/pulumi";
@@ -24,7 +31,7 @@ const cluster = await deploy();`;
 
 /** As few as possible, because each takes seconds to record. */
 export function assembleSamples(page: string): readonly Sample[] {
-  const blocks = readBlocks(page, "yaml");
+  const blocks = readBlocks(page, "yaml").filter((block) => page !== CONFIGURATION || !STANDS_ALONE.test(block));
   const stackFiles = [...blocks.filter((block) => /^config:/m.test(block)), ...mergeFragments(blocks)];
   const programs = joinStatements(readBlocks(page, "ts", "typescript"));
   const last = stackFiles.at(-1) ?? stringify({ config: BASE });
@@ -51,7 +58,7 @@ function mergeFragments(blocks: readonly string[]): readonly string[] {
 }
 
 /** Maps merge by key. List items merge by name, and are otherwise appended once. */
-function merge(base: unknown, added: unknown): unknown {
+export function merge(base: unknown, added: unknown): unknown {
   if (isObject(base) && isObject(added)) {
     return { ...base, ...Object.fromEntries(Object.entries(added).map(([key, one]) => [key, merge(base[key], one)])) };
   }

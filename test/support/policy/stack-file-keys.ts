@@ -1,12 +1,10 @@
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
-import { ROOT } from "../../../cli/lib/root";
+import { configSchema, SECRET_KEYS } from "../../../config/schema/schema";
+import { keyRows } from "../../../dev/config-docs";
 
-/** Generated from the schema. */
-const REFERENCE = readFileSync(join(ROOT, "docs", "reference", "configuration.md"), "utf8");
+const KEYS: readonly string[] = [...keyRows(configSchema).map(({ path }) => path), ...SECRET_KEYS];
 
 /** Whether a text names a key of the stack file, and nothing that only looks like one. */
 export function namesKeys(advice: string): boolean {
   const keys = advice.match(/(?<= )(?:palisade:\w+|\w+(?:\.\w+)+)/g) ?? [];
-  return keys.length > 0 && keys.every((key) => REFERENCE.includes(`\`${key}\``) || REFERENCE.includes(`## ${key}\n`));
+  return keys.length > 0 && keys.every((key) => KEYS.includes(key.replace("palisade:", "")));
 }
