@@ -1,6 +1,6 @@
 import * as ec2 from "@pulumi/aws/ec2";
 import * as pulumi from "@pulumi/pulumi";
-import type { SegmentName, SubnetPlan } from "../model/network/network";
+import type { SegmentName, SubnetPlan } from "../model/network/segments";
 import type { Plan } from "../model/plan";
 import { Component } from "./component";
 

@@ -1,7 +1,7 @@
 import * as ec2 from "@pulumi/aws/ec2";
 import type * as pulumi from "@pulumi/pulumi";
 import type { Image } from "../config/schema/schema";
-import type { SegmentName } from "../model/network/network";
+import type { SegmentName } from "../model/network/segments";
 
 /** Subnet ids by "<segment>-<zoneKey>". */
 export type SubnetIds = Readonly<Record<string, pulumi.Input<string>>>;

@@ -1,7 +1,7 @@
 import * as ec2 from "@pulumi/aws/ec2";
 import type * as pulumi from "@pulumi/pulumi";
-import type { SegmentName } from "../model/network/network";
 import { type NetworkAclEntry, type NetworkAclPlan, PATH_MTU_RULE } from "../model/network/network-acl";
+import type { SegmentName } from "../model/network/segments";
 import { Component, tagged } from "./component";
 
 export interface NetworkAclsArgs {

@@ -3,7 +3,8 @@ import * as ec2transitgateway from "@pulumi/aws/ec2transitgateway";
 import type * as pulumi from "@pulumi/pulumi";
 import type { PolicyDocument } from "../model/iam/iam-document";
 import { cidrKey } from "../model/network/cidr";
-import type { NetworkPlan, RoutePlan, RouteTablePlan, SegmentName, SubnetPlan } from "../model/network/network";
+import type { NetworkPlan, RoutePlan, RouteTablePlan } from "../model/network/network";
+import type { SegmentName, SubnetPlan } from "../model/network/segments";
 import { Component, tagged } from "./component";
 
 export interface NetworkArgs {

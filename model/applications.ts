@@ -1,9 +1,9 @@
 /** How requests reach applications: a network load balancer that leads to one pool, and the names of the applications. */
 import type { StackConfig, WorkerPool } from "../config/schema/schema";
 import { physicalName } from "./names";
-import type { SegmentName } from "./network/network";
 import { ROLE_SEGMENTS } from "./network/peers";
 import type { Role } from "./network/ports";
+import type { SegmentName } from "./network/segments";
 
 export interface ApplicationsPlan {
   readonly loadBalancer: {

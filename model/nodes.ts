@@ -5,7 +5,8 @@ import { labelsOf } from "./applications";
 import { defined } from "./defined";
 import { physicalName } from "./names";
 import { addressAt } from "./network/cidr";
-import { type NetworkPlan, type SubnetPlan, segmentOf, zoneKeyOf } from "./network/network";
+import { type NetworkPlan, segmentOf, zoneKeyOf } from "./network/network";
+import type { SubnetPlan } from "./network/segments";
 
 export interface ControlPlaneNodePlan {
   /** "a", "b", "c", ...: fixed for life. */

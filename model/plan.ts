@@ -30,12 +30,13 @@ import { type ApiLoadBalancerPlan, planApiLoadBalancers } from "./network/api-lo
 import { type DnsPlan, planDns } from "./network/dns";
 import { type EndpointsPlan, planEndpoints } from "./network/endpoints";
 import { type HostFirewallDocument, planBootFirewall } from "./network/host-firewall";
-import { findProvisioningProblems, type NetworkPlan, planNetwork, type SegmentName } from "./network/network";
+import { findProvisioningProblems, type NetworkPlan, planNetwork } from "./network/network";
 import { type NetworkAclPlan, planNetworkAcls } from "./network/network-acl";
 import { activeRoles, externalCidrs, NAMED_NETWORKS, ROLE_SEGMENTS } from "./network/peers";
 import { type Flow, planFlows, type Role } from "./network/ports";
 import { findQuotaProblems } from "./network/quotas";
 import { planSecurityGroups, type SecurityGroupPlan } from "./network/security-groups";
+import type { SegmentName } from "./network/segments";
 import { type ControlPlanePlan, planControlPlane, planWorkers, type WorkerGroupPlan } from "./nodes";
 import { checkPodFit } from "./pod-fit";
 import { planSecrets, type SecretsPlan } from "./secrets";

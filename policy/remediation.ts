@@ -2,19 +2,10 @@
  * What a rule corrects at the level `remediate`, before a resource is made. A rule names the properties that get a value; everything else stays what it
  * was, unknown values, secrets and files included.
  */
-import { guarded, type Rule } from "./rule";
+import { type Change, guarded, type Rule } from "./rule";
 import { type ResourceView, StackView } from "./stack/stack";
 import { at, isHidden, isObject, type Value } from "./stack/value";
 import { type Suppressions, suppressionOf } from "./suppressions";
-
-/** A value that a remediation gives: never one of the resource's own, which could be a secret. */
-export type Given = string | number | boolean;
-
-export interface Change {
-  /** Keys and indexes from the properties down. Missing objects on the way are created. */
-  readonly path: readonly [string, ...(string | number)[]];
-  readonly value: Given;
-}
 
 /** Signature of archives in a state, and the field by which the SDK knows them. */
 const SIGNATURE = "4dabf18193072939515e22adb298388d";

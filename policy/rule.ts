@@ -1,5 +1,4 @@
 /** What a rule is: one checklist item, judged on resources, with three outcomes for each resource that it looks at. */
-import type { Change } from "./remediation";
 import type { Path, ResourceView, StackView } from "./stack/stack";
 import { at, isHidden, type Known, UNKNOWN, type Value } from "./stack/value";
 
@@ -14,6 +13,13 @@ export interface Judgement {
   readonly message: string;
   /** Identifies what could not be checked. Only a suppression with the same digest accepts the finding. */
   readonly digest?: string | undefined;
+}
+
+export interface Change {
+  /** Keys and indexes from the properties down. Missing objects on the way are created. */
+  readonly path: readonly [string, ...(string | number)[]];
+  /** Never one of the resource's own values, which could be a secret. */
+  readonly value: string | number | boolean;
 }
 
 export interface RuleFacts {

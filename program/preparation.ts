@@ -2,7 +2,6 @@
 import { existsSync } from "node:fs";
 import * as pulumi from "@pulumi/pulumi";
 import { ClusterWatch, rejectChanges, SKIP_CHECK } from "../components/cluster-watch";
-import type { EnvironmentArgs } from "../components/environment";
 import { findImage } from "../components/instance";
 import { SingleNode, SKIP_BACKUP } from "../components/single-node";
 import { loadConfig, pulumiConfigSource } from "../config/load";
@@ -63,14 +62,22 @@ export function watchCluster(
   });
 }
 
+/** The arguments of `Environment` that `completeArgs` reads. */
+interface GivenArgs {
+  readonly plan: Plan;
+  readonly imported?: object | undefined;
+  readonly functionCode?: pulumi.asset.Asset;
+  readonly watch?: ClusterWatch | Promise<ClusterWatch>;
+}
+
 /**
  * Adds the arguments that a program left out. One that creates `Environment` itself, as those of 27aa7bf do, gets the
  * same Lambda functions and safeguards as one that calls `deploy()`.
  */
-export function completeArgs(
-  args: EnvironmentArgs,
+export function completeArgs<Args extends GivenArgs>(
+  args: Args,
   getInvokeOptions: () => pulumi.InvokeOptions,
-): EnvironmentArgs & Required<Pick<EnvironmentArgs, "functionCode" | "watch">> {
+): Args & Required<Pick<GivenArgs, "functionCode" | "watch">> {
   const { plan } = args;
   const config = new pulumi.Config("palisade");
   return {

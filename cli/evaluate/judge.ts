@@ -4,8 +4,8 @@ import { listAssumptions } from "../../policy/assumptions";
 import { RULES } from "../../policy/catalogue";
 import { updateDigests, warnOfEarlierDigests } from "../../policy/kubernetes/earlier-digests";
 import { isLowered, type Level, type Levels, levelOf, OWN_LEVELS } from "../../policy/levels";
-import { type Change, changesOf, type Given } from "../../policy/remediation";
-import { guarded, type Judgement, type Rule } from "../../policy/rule";
+import { changesOf } from "../../policy/remediation";
+import { type Change, guarded, type Judgement, type Rule } from "../../policy/rule";
 import { viewStack } from "../../policy/stack/existing-vpc";
 import type { ResourceView, StackView } from "../../policy/stack/stack";
 import { isObject, type Properties, type Value } from "../../policy/stack/value";
@@ -239,7 +239,7 @@ function withChanges(props: Properties, changes: readonly Change[]): Properties 
   return changes.reduce((corrected, { path, value }) => asObject(changed(corrected, path, value)), props);
 }
 
-function changed(here: Value | undefined, [key, ...rest]: readonly (string | number)[], value: Given): Value {
+function changed(here: Value | undefined, [key, ...rest]: readonly (string | number)[], value: Change["value"]): Value {
   if (key === undefined) return value;
   if (Array.isArray(here)) {
     return (here as readonly Value[]).map((item, index) => (index === key ? changed(item, rest, value) : item));

@@ -66,3 +66,53 @@ export interface Verdict {
 export function isAdvice({ level, outcome }: RuleResult): boolean {
   return level === "advisory" && (outcome === "fail" || outcome === "inconclusive");
 }
+
+export interface Tally {
+  readonly passed: number;
+  readonly failed: number;
+  readonly undecided: number;
+  /** Rules that depend on a network that others manage. They have not passed. */
+  readonly assumed: number;
+  /** Advisory rules with findings. They don't fail the stack. */
+  readonly advice: number;
+  /** Rules whose findings are accepted for some time. They have not passed. */
+  readonly open: number;
+  readonly withoutSubject: number;
+  /** Rules that this environment treats as advice or switches off. They have not passed, whatever they found. */
+  readonly lowered: number;
+}
+
+/** Counts rules by result, each rule once. */
+export function tallyOf({ counts }: Pick<Verdict, "counts">): Tally {
+  return {
+    passed: counts.pass,
+    failed: counts.fail,
+    undecided: counts.inconclusive,
+    assumed: counts.assumed,
+    advice: counts.advice,
+    open: counts.suppressed,
+    withoutSubject: counts["not-applicable"],
+    lowered: counts.lowered + counts.disabled,
+  };
+}
+
+/** "36 policies passed", "1 failed", "0 undecided", and other results if there are any. */
+export function tallyText(tally: Tally): readonly string[] {
+  return [
+    `${tally.passed} policies passed`,
+    `${tally.failed} failed`,
+    `${tally.undecided} undecided`,
+    ...(tally.assumed === 0 ? [] : [`${tally.assumed} assumed`]),
+    ...(tally.advice === 0 ? [] : [`${tally.advice} with advice`]),
+    ...(tally.lowered === 0 ? [] : [`${tally.lowered} lowered in this environment`]),
+    ...(tally.open === 0 ? [] : [`${tally.open} suppressed`]),
+    ...(tally.withoutSubject === 0 ? [] : [`${tally.withoutSubject} not applicable`]),
+  ];
+}
+
+/** Findings that fail the gate: those of mandatory rules that nobody has accepted. */
+export function failing<Found extends { readonly level: string; readonly suppression?: object | undefined }>(report: {
+  readonly findings: readonly Found[];
+}): readonly Found[] {
+  return report.findings.filter(({ level, suppression }) => level === "mandatory" && suppression === undefined);
+}

@@ -1,6 +1,6 @@
 /** Times the reachability proof on a made-up network with 1,000 security group rules. */
 
-import { reachableFlows } from "../../cli/commands/reach/flows";
+import { reachableFlows } from "../../cli/evaluate/flows";
 import { outputsView, type StateResource } from "../../cli/evaluate/state-view";
 import { heading, progress, table } from "../../cli/lib/terminal";
 import { StackView } from "../../policy/stack/stack";

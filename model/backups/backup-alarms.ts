@@ -1,7 +1,8 @@
 /** Failures around backups in which none of our code runs, so that only AWS' own metrics show them. */
 
 import { spellDocs } from "../../policy/spelling";
-import type { Plan } from "../plan";
+import type { JobPlan } from "../jobs";
+import type { StoragePlan } from "../storage";
 import { SECOND_ACCOUNT } from "./second-account";
 
 export const VOLUME_RUNBOOK = spellDocs("docs/guides/troubleshooting.md#a-failed-snapshot");
@@ -29,7 +30,12 @@ export function planVolumeAlarms<Value>(DLMPolicyId: Value, hasCopies: boolean):
   ];
 }
 
-export function planBackupAlarms({ storage, backups }: Pick<Plan, "storage" | "backups">): readonly BackupAlarmPlan[] {
+interface Watched {
+  readonly storage: StoragePlan;
+  readonly backups?: { readonly restoreTest: JobPlan };
+}
+
+export function planBackupAlarms({ storage, backups }: Watched): readonly BackupAlarmPlan[] {
   const source = storage.buckets.find(({ key }) => key === "backups")?.name ?? "";
   const rules = [
     ...storage.replicas.map(({ region, bucket }) => ({ id: region, bucket })),

@@ -17,6 +17,11 @@ export function arrivalHookOf(group: string): string {
   return `${group}-ready`;
 }
 
+export interface Releases {
+  readonly talos: string;
+  readonly kubernetes: string;
+}
+
 export interface ControlPlaneTarget {
   /** "a", "b", "c", ...: the value of the instance's tag `palisade:identity`. */
   readonly identity: string;

@@ -8,8 +8,7 @@ import type { ClusterPlan } from "../machine/plan";
 import { arn, bucketName, physicalName } from "../names";
 import { planApiLoadBalancers } from "../network/api-load-balancer";
 import type { ControlPlaneNodePlan } from "../nodes";
-import type { ClusterTarget, ControlPlaneTarget } from "./cluster-target";
-import type { Releases } from "./upgrade";
+import type { ClusterTarget, ControlPlaneTarget, Releases } from "./cluster-target";
 
 /**
  * Heartbeat timeout of the terminating hook. AWS holds an instance for at most 100 timeouts and 48 hours. A destroy can

@@ -3,12 +3,7 @@
 import { spellCommand, spellDocs } from "../../policy/spelling";
 import { listRejections } from "../change/compare";
 import { defined } from "../defined";
-import type { ClusterStatus } from "./cluster-target";
-
-export interface Releases {
-  readonly talos: string;
-  readonly kubernetes: string;
-}
+import type { ClusterStatus, Releases } from "./cluster-target";
 
 /** Reasons why `pulumi up` must change nothing, each with what to do. */
 export function refusalsOf(status: ClusterStatus, planned: Releases): readonly string[] {

@@ -13,11 +13,9 @@ import { planControlPlane } from "../nodes";
 import { issuerUrl } from "../storage";
 import { sortBy } from "../user-data";
 import { type Contract, contractOf } from "./contract";
-import { planRegistryAccess, type RegistryAccess } from "./registries";
+import { planRegistryAccess, type RegistrySettings } from "./registries";
 
-type Talos = StackConfig["talos"];
-
-export interface ClusterPlan extends RegistryAccess {
+export interface ClusterPlan extends RegistrySettings {
   readonly contract: Contract;
   readonly environment: string;
   /** "palisade-<environment>". */
@@ -39,9 +37,6 @@ export interface ClusterPlan extends RegistryAccess {
   readonly hostDns: boolean;
   readonly kubeSpan: boolean;
   readonly diskKey: "node-id" | "tpm";
-  readonly mirrors: readonly { readonly registry: string; readonly endpoint: string }[];
-  readonly trustedRoots: Talos["trustedRoots"];
-  readonly imageVerification: Talos["imageVerification"];
   /** Undefined: people only have client certificates. */
   readonly singleSignOn?: StackConfig["access"]["singleSignOn"];
   /** `applications.scraper.components`. */

@@ -8,13 +8,18 @@ import { defined } from "../defined";
 import { listEcrRepositories } from "../registries";
 import { sortBy } from "../user-data";
 import { document } from "./document";
-import type { ClusterPlan } from "./plan";
 
 export interface RegistryAccess {
   /** Workers get the kubelet's credential provider for ECR. */
   readonly hasEcr?: true;
   /** In the plan, `password` is a name for the secret and its revision. `insertPasswords` replaces it. */
   readonly logins?: readonly { readonly registry: string; readonly username: string; readonly password: string }[];
+}
+
+export interface RegistrySettings extends RegistryAccess {
+  readonly mirrors: readonly { readonly registry: string; readonly endpoint: string }[];
+  readonly trustedRoots: StackConfig["talos"]["trustedRoots"];
+  readonly imageVerification: StackConfig["talos"]["imageVerification"];
 }
 
 export function planRegistryAccess(config: StackConfig): RegistryAccess {
@@ -29,7 +34,7 @@ export function planRegistryAccess(config: StackConfig): RegistryAccess {
 }
 
 /** `secret` is the value of `registryPasswords`. */
-export function insertPasswords(cluster: ClusterPlan, secret: string): ClusterPlan {
+export function insertPasswords<Cluster extends RegistryAccess>(cluster: Cluster, secret: string): Cluster {
   if (cluster.logins === undefined) return cluster;
   const passwords = parsePasswords(secret) ?? {};
   const logins = cluster.logins.map((login) => {
@@ -40,13 +45,13 @@ export function insertPasswords(cluster: ClusterPlan, secret: string): ClusterPl
   return { ...cluster, logins };
 }
 
-export function renderLogins({ logins = [] }: ClusterPlan): readonly object[] {
+export function renderLogins({ logins = [] }: RegistrySettings): readonly object[] {
   return logins.map(({ registry, username, password }) =>
     document("RegistryAuthConfig", { name: getLoginHost(registry), username, password }),
   );
 }
 
-export function registryMirrors({ mirrors }: ClusterPlan): readonly object[] {
+export function registryMirrors({ mirrors }: RegistrySettings): readonly object[] {
   return mirrors.map(({ registry, endpoint }) =>
     document("RegistryMirrorConfig", {
       name: registry,
@@ -62,7 +67,7 @@ function namesItsApi(endpoint: string): boolean {
   return /\/v2(?:\/|$)/.test(endpoint);
 }
 
-export function trustedRoots(cluster: ClusterPlan): readonly object[] {
+export function trustedRoots(cluster: RegistrySettings): readonly object[] {
   return cluster.trustedRoots.map(({ name, certificates }) =>
     document("TrustedRootsConfig", {
       name,
@@ -71,7 +76,7 @@ export function trustedRoots(cluster: ClusterPlan): readonly object[] {
   );
 }
 
-export function imageVerification({ imageVerification: rules }: ClusterPlan): readonly object[] {
+export function imageVerification({ imageVerification: rules }: RegistrySettings): readonly object[] {
   if (rules.length === 0) return [];
   return [document("ImageVerificationConfig", { rules: rules.map(imageRule) })];
 }
@@ -89,7 +94,7 @@ export function readSigningKey(pem: string): string | undefined {
   }
 }
 
-function imageRule(rule: ClusterPlan["imageVerification"][number]): object {
+function imageRule(rule: RegistrySettings["imageVerification"][number]): object {
   const { image } = rule;
   switch (rule.verify) {
     case "keyless": {

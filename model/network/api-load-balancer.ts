@@ -1,9 +1,9 @@
 /** Network load balancers for the Kubernetes API: always an internal one, plus an internet-facing one if there is an allow-list. */
 import type { StackConfig } from "../../config/schema/schema";
 import { physicalName } from "../names";
-import type { SegmentName } from "./network";
 import { ROLE_SEGMENTS } from "./peers";
 import type { Role } from "./ports";
+import type { SegmentName } from "./segments";
 
 export interface ApiLoadBalancerPlan {
   readonly key: "internal" | "public";

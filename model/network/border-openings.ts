@@ -4,9 +4,10 @@
  */
 import type { StackConfig } from "../../config/schema/schema";
 import { isPrivateCidr } from "./cidr";
-import { isBehindTransitGateway, type NetworkPlan, type SegmentName, segmentOf } from "./network";
+import { isBehindTransitGateway, type NetworkPlan, segmentOf } from "./network";
 import { isRole, peerCidrs, preservedClientFlows, ROLE_SEGMENTS } from "./peers";
 import { type Flow, findPort, type Role } from "./ports";
+import type { SegmentName } from "./segments";
 
 type Outside = Exclude<Flow["to"], Role>;
 type Range = readonly [number, number];

@@ -3,7 +3,7 @@ import { zonesOf } from "../../config/schema/regions";
 import type { StackConfig } from "../../config/schema/schema";
 import type { Tier } from "../../config/schema/vpc-schema";
 import { coverCidrs, mergeCidrs } from "./cidr";
-import type { ProvisioningPlan, SegmentName, SegmentPlan, SubnetPlan } from "./network";
+import type { ProvisioningPlan, SegmentName, SegmentPlan, SubnetPlan } from "./segments";
 
 const SEGMENTS = ["public", "control-plane", "worker", "management", "endpoints", "database"] as const;
 

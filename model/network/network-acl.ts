@@ -15,8 +15,9 @@ import type { Problem } from "../../config/error";
 import type { StackConfig } from "../../config/schema/schema";
 import { type BorderOpening, borderOpenings } from "./border-openings";
 import { cidrContains, cidrKey } from "./cidr";
-import { ANY_CIDR, type NetworkPlan, type SegmentName } from "./network";
+import { ANY_CIDR, type NetworkPlan } from "./network";
 import type { Flow } from "./ports";
+import type { SegmentName } from "./segments";
 
 export interface NetworkAclEntry {
   /** Stable within its ACL and direction, e.g. "tcp-10-8-0-0-16-6443-50000"; part of logical names. */

@@ -4,8 +4,9 @@ import { mergeCidrs } from "./cidr";
 import { type DestinationPeer, planDestinations, toPeer } from "./destinations";
 import { hasInterfaceEndpoints } from "./endpoints";
 import { listEndpointCidrs } from "./existing-vpc";
-import { ANY_CIDR, type NetworkPlan, type SegmentName, segmentOf } from "./network";
+import { ANY_CIDR, type NetworkPlan, segmentOf } from "./network";
 import type { ExternalPeer, Flow, Role } from "./ports";
+import type { SegmentName } from "./segments";
 
 /** The segment whose subnets contain a role's network interfaces. */
 export const ROLE_SEGMENTS: Readonly<Record<Role, SegmentName>> = {

@@ -4,9 +4,10 @@ import type { Tier } from "../../config/schema/vpc-schema";
 import { type BorderOpening, borderOpenings } from "./border-openings";
 import { cidrContains, cidrSize, coverCidrs } from "./cidr";
 import { listEndpointCidrs, listTierCidrs } from "./existing-vpc";
-import { ANY_CIDR, type NetworkPlan, type SegmentName, type SegmentPlan } from "./network";
+import { ANY_CIDR, type NetworkPlan } from "./network";
 import { entriesOf, NETWORK_ACL_ENTRIES, type NetworkAclEntry } from "./network-acl";
 import type { Flow } from "./ports";
+import type { SegmentName, SegmentPlan } from "./segments";
 
 export interface RequestedAcl {
   /** A subnet has one ACL, so tiers that share a subnet share it. */

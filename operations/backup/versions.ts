@@ -1,7 +1,6 @@
 /** The versions that the control plane runs. They differ from the plan while an upgrade is pending or after it failed. */
 import { z } from "zod";
-import { byRelease } from "../../model/control-plane/cluster-target";
-import type { Releases } from "../../model/control-plane/upgrade";
+import { byRelease, type Releases } from "../../model/control-plane/cluster-target";
 import type { CertificateAndKey } from "../../pki/bundle";
 import { clientCertificate } from "../../pki/client-certificate";
 import type { Log } from "../log";

@@ -2,6 +2,7 @@
 import { ETCD_ALARM_PERCENT } from "../../model/monitoring/health";
 import { hasLeader, isFull } from "../talos/machine-service";
 import { findPause } from "./healing-pause";
+import type { HealingRecord } from "./healing-record";
 import { askWitness, type Renewals } from "./healing-witness";
 import { isVoting, type NodeObservation, type Observation } from "./observation";
 
@@ -12,16 +13,6 @@ export interface Repair {
 }
 
 export type HealingEvent = Repair["do"] | "pause";
-
-export interface HealingRecord {
-  readonly at: Date;
-  /** A HealingEvent, or an event of another release, which has no effect. */
-  readonly do: string;
-  readonly instance?: string | undefined;
-  readonly reason?: string | undefined;
-  /** The length of a pause. */
-  readonly minutes?: number | undefined;
-}
 
 export type HealingDecision = Repair | { readonly do: "nothing" } | { readonly do: "wait"; readonly reason: string };
 

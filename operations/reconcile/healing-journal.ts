@@ -4,8 +4,9 @@
  */
 import { z } from "zod";
 import { StepError } from "../step-error";
-import type { HealingEvent, HealingRecord } from "./healing-decision";
+import type { HealingEvent } from "./healing-decision";
 import { DEFAULT_PAUSE_MINUTES } from "./healing-pause";
+import type { HealingRecord } from "./healing-record";
 import type { NodeObservation } from "./observation";
 import type { Dependencies, Session } from "./session";
 

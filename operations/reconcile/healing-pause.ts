@@ -1,5 +1,5 @@
 /** How long automatic healing is paused. Pure. */
-import type { HealingRecord } from "./healing-decision";
+import type { HealingRecord } from "./healing-record";
 
 /** Longer than the function can run. Also the length of a stored pause that states none. */
 export const DEFAULT_PAUSE_MINUTES = 20;

@@ -1,7 +1,7 @@
 /** KMS keys: whose key encrypts something, and what holds for each key. */
 import { admitsEverybody, policyOn } from "../identity/iam";
-import type { Change } from "../remediation";
 import {
+  type Change,
   type Check,
   eachRule,
   fail,

@@ -1,7 +1,7 @@
 /** What holds for every security group, and who is let in to the ports of Talos, Kubernetes and etcd. */
 import { opens, opensEverything, ports, portsIn, type Traffic } from "../reachability/traffic";
-import type { Change } from "../remediation";
 import {
+  type Change,
   type Check,
   eachRule,
   fail,

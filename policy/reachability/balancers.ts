@@ -1,13 +1,18 @@
 /** What load balancers send where: listeners with their target groups, and which places those lead to. */
 import { addressBlock, type Block, blockContains, parseBlock } from "../network/block";
+import type { Interfaces } from "../network/interfaces";
 import { listenersOf } from "../network/load-balancers";
 import { INSTANCE, LOAD_BALANCER, NETWORK_INTERFACE, SCALING_GROUP, TARGET, TARGET_GROUP } from "../stack/aws-types";
 import { oncePerStack, type ResourceView, type StackView } from "../stack/stack";
 import { anyOf, at, flag, isHidden, type Known, UNKNOWN, type Value } from "../stack/value";
-import type { Place } from "./network";
 import { CLOSED, either, type Passage, ports, UNDECIDED, uncertain, union } from "./traffic";
 
 const SCALING_ATTACHMENT = "aws:autoscaling/attachment:Attachment";
+
+/** The part of a place in the network that decides whether it is a target. */
+interface Place extends Pick<Interfaces, "kind" | "resources" | "addresses"> {
+  readonly subnet: ResourceView | undefined;
+}
 
 /** One listener with one target group. */
 export interface Forward {

@@ -12,8 +12,9 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { addWorkflows, type InitOptions, init } from "../../cli/commands/init/init";
+import { addWorkflows, init } from "../../cli/commands/init/init";
 import { findMarks, pinValues } from "../../cli/commands/init/marks";
+import type { InitOptions } from "../../cli/commands/init/options";
 import { checkedEnvironment } from "../../cli/lib/environment";
 import { readStackFile } from "../../config/read/stack-file";
 import { decryptWith, encryptFor } from "../../pki/age";

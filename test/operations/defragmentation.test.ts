@@ -1,5 +1,6 @@
 /** Runs the decision once a minute for days, on a model of the members' database files. Sizes are in percent of the quota. */
-import { decideHealing, type HealingRecord } from "../../operations/reconcile/healing-decision";
+import { decideHealing } from "../../operations/reconcile/healing-decision";
+import type { HealingRecord } from "../../operations/reconcile/healing-record";
 import { createObservation } from "../support/operations/observations";
 
 const DAY = 24 * 60;

@@ -2,11 +2,11 @@
 import { gunzipSync, gzipSync } from "node:zlib";
 import { formOf } from "../../cli/commands/gate/forms";
 import { gateReport } from "../../cli/commands/gate/report";
-import { reachableFlows } from "../../cli/commands/reach/flows";
 import { answer } from "../../cli/commands/reach/question";
 import { reportedGroups } from "../../cli/commands/report/items";
 import { assessmentResults } from "../../cli/commands/report/oscal";
 import { reportPage } from "../../cli/commands/report/page";
+import { reachableFlows } from "../../cli/evaluate/flows";
 import { judge, type State, stackOf } from "../../cli/evaluate/judge";
 import type { Verdict } from "../../cli/evaluate/verdict";
 import { checkedEnvironment } from "../../cli/lib/environment";

@@ -6,7 +6,14 @@
  * `CustomizeDiff`), those that it doesn't plan yet, and those that delete data in place. The gate evaluates retention
  * periods and deletion protection by their names.
  */
-import type { StoreType } from "./data-stores";
+
+/** Any other input updates the resource in place and keeps its data. A dot leads into an object, not into a list. */
+export interface StoreType {
+  /** Inputs whose every change replaces the resource, except the removal of a value that AWS fills in. */
+  readonly replacedBy: readonly string[];
+  /** Inputs for which some changes replace the resource, or delete or expire data in place. */
+  readonly atRisk: readonly string[];
+}
 
 const CACHE = ["networkType", "port", "snapshotArns", "snapshotName", "subnetGroupName"];
 const CLUSTER = [

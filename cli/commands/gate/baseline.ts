@@ -6,10 +6,11 @@ import { defined } from "../../../model/defined";
 import { grouped } from "../../../model/grouped";
 import { spellCommand } from "../../../policy/spelling";
 import { isFromStackFile } from "../../../policy/stack/origin";
+import { failing } from "../../evaluate/verdict";
 import { assessImpact, type Impact } from "./impact";
 import { followAliases, lifecycleSchema } from "./lifecycle";
 import { type MachineDifference, machineDifference } from "./machine-fields";
-import { failing, type GateReport, REPORT_VERSION, type ReportedFinding } from "./report";
+import { type GateReport, REPORT_VERSION, type ReportedFinding } from "./report";
 import { type ResourceDifference, resourceDifference } from "./resource-changes";
 
 const SEVERITIES = ["low", "medium", "high", "critical"] as const;

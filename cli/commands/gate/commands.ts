@@ -3,9 +3,9 @@ import { type Command, Option } from "commander";
 import { defined } from "../../../model/defined";
 import { spellCommand } from "../../../policy/spelling";
 import { CONFIG, ENVIRONMENT_OR_STATE, nonEmpty, type SourceOptions, STATE, sourceOf } from "../../lib/options";
+import type { GateFormat } from "./forms";
 
-const FORMATS = ["text", "json", "sarif", "junit", "markdown"] as const;
-export type GateFormat = (typeof FORMATS)[number];
+const FORMATS = ["text", "json", "sarif", "junit", "markdown"] as const satisfies readonly GateFormat[];
 
 interface GateOptions extends SourceOptions {
   readonly format: GateFormat;

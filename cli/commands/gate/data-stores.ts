@@ -1,17 +1,9 @@
 /** The resource types that hold data, and the inputs whose change can delete it. */
 import { isFromStackFile } from "../../../policy/stack/origin";
 import { typeOf } from "../../lib/exported-state";
-import { AWS_STORES } from "./aws-stores";
+import { AWS_STORES, type StoreType } from "./aws-stores";
 
 export { deletesDataByRule, holdsNoData } from "./stateless-types";
-
-/** Any other input updates the resource in place and keeps its data. A dot leads into an object, not into a list. */
-export interface StoreType {
-  /** Inputs whose every change replaces the resource, except the removal of a value that AWS fills in. */
-  readonly replacedBy: readonly string[];
-  /** Inputs for which some changes replace the resource, or delete or expire data in place. */
-  readonly atRisk: readonly string[];
-}
 
 const inSpec = (...fields: readonly string[]): readonly string[] => fields.map((field) => `spec.${field}`);
 

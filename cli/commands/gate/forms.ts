@@ -3,7 +3,6 @@
 import type { Verdict } from "../../evaluate/verdict";
 import { palisadeVersion } from "../../lib/project";
 import type { Difference } from "./baseline";
-import type { GateFormat } from "./commands";
 import { convertImpact, withRejections } from "./impact-formats";
 import type { GateReport } from "./report";
 
@@ -19,6 +18,7 @@ export interface Judged {
 
 /** File name extensions. */
 export const ENDINGS = { json: "json", sarif: "sarif", junit: "xml", markdown: "md" } as const;
+export type GateFormat = "text" | keyof typeof ENDINGS;
 export const REPORT_FORMATS = ["json", "sarif", "junit", "markdown"] as const satisfies readonly GateFormat[];
 
 export function formOf(format: GateFormat, { report, verdict, difference, passed, disposable }: Judged): string {

@@ -20,9 +20,8 @@ import { PROJECT_FOLDER } from "../../lib/root";
 import { interruptible } from "../../lib/run-command";
 import { progress, progressDone } from "../../lib/terminal";
 import type { Baseline } from "./baseline";
-import type { GateFormat } from "./commands";
 import { withEmptiness } from "./empty-stack";
-import { ENDINGS, formOf, type Judged, REPORT_FORMATS } from "./forms";
+import { ENDINGS, formOf, type GateFormat, type Judged, REPORT_FORMATS } from "./forms";
 import { type Contents, gateReport } from "./report";
 
 export interface GateArgs {

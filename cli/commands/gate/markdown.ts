@@ -2,10 +2,11 @@
 import { grouped } from "../../../model/grouped";
 import { describeAssumptions } from "../../../policy/assumptions";
 import { describeNotEvaluated } from "../../evaluate/not-evaluated";
+import { tallyOf, tallyText } from "../../evaluate/verdict";
 import { resourceName, typeOf } from "../../lib/exported-state";
 import { type Difference, resourceCounts } from "./baseline";
 import { listFirst, type Style } from "./effect-text";
-import { type GateReport, tallyOf, tallyText } from "./report";
+import type { GateReport } from "./report";
 import { describeFindings, type Section, summarize } from "./summary";
 
 /** Lines of a section that are shown, and that the details have. The others are only counted. */

@@ -2,12 +2,13 @@
 import { type EffectKind, listWords, type SettingChange } from "../../../model/change/effect";
 import { grouped } from "../../../model/grouped";
 import { isFromStackFile } from "../../../policy/stack/origin";
+import { failing } from "../../evaluate/verdict";
 import { resourceName, typeOf } from "../../lib/exported-state";
 import { alikeFindings, worstFirst } from "../../lib/render/findings";
 import { type Difference, loweredText } from "./baseline";
 import { describeEffects, listFirst, nameResources, type Style } from "./effect-text";
 import type { Impact } from "./impact";
-import { failing, type GateReport, type ReportedFinding } from "./report";
+import type { GateReport, ReportedFinding } from "./report";
 
 export interface Section {
   readonly title: string;

@@ -12,7 +12,7 @@ import { writeOutputFile } from "../../lib/output-files";
 import { readSection } from "../../lib/stack-sections";
 import { WIDTH, withProgress, wrapped } from "../../lib/terminal";
 import { canAsk } from "./answers";
-import type { InitOptions } from "./init";
+import type { InitOptions } from "./options";
 import { pinVpc } from "./vpc";
 
 /** Changes only `palisade:network`, and zones that are marked as unverified. The file is replaced in one step. */

@@ -4,7 +4,7 @@ import { spellCommand } from "../../../policy/spelling";
 import { ExpectedError } from "../../lib/exit";
 import { collected } from "../../lib/options";
 import { callersPath, PROJECT_FOLDER } from "../../lib/root";
-import type { InitOptions } from "./init";
+import type { InitOptions } from "./options";
 
 interface Options extends Partial<InitOptions> {
   readonly offline?: true;

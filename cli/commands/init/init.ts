@@ -18,16 +18,11 @@ import { countVcpus } from "../../lib/instances";
 import { ROOT } from "../../lib/root";
 import { codeOf, PRIVATE_FILE } from "../../lib/system";
 import { WIDTH, withProgress, wrapped } from "../../lib/terminal";
-import { canAsk, gatherAnswers, type Questions } from "./answers";
+import { canAsk, gatherAnswers } from "./answers";
 import { findMarks, pinValues } from "./marks";
+import type { InitOptions } from "./options";
 import { environmentFiles, type Files, IDENTITIES, packageFile, projectFiles } from "./template";
-import type { VpcOptions } from "./vpc";
 import { describeWorkflows, listMissingWorkflows } from "./workflows";
-
-export interface InitOptions extends Questions, VpcOptions {
-  readonly environment: string;
-  readonly backupRegion?: string;
-}
 
 /** `folder`: the user's folder. Throws ExpectedError or ConfigError before it writes anything. */
 export async function init(options: InitOptions, folder: string): Promise<number> {

@@ -8,7 +8,8 @@ import { describeUncoveredTypes } from "../../../policy/coverage";
 import { LEVELS_FOLDER } from "../../../policy/levels";
 import type { Proof } from "../../../policy/reachability/proof";
 import { spellCommand } from "../../../policy/spelling";
-import { isAdvice, type Verdict } from "../../evaluate/verdict";
+import type { ReachableFlow } from "../../evaluate/flows";
+import { failing, isAdvice, type Verdict } from "../../evaluate/verdict";
 import type { Cost } from "../../lib/cost/cost";
 import { costAdvice } from "../../lib/cost/cost";
 import { resourceName } from "../../lib/exported-state";
@@ -16,8 +17,6 @@ import { countVcpus } from "../../lib/instances";
 import { costLine } from "../../lib/render/cost";
 import { alikeFindings, firstNames, worstFirst } from "../../lib/render/findings";
 import { paint, WIDTH, wrapped } from "../../lib/terminal";
-import { failing } from "../gate/report";
-import type { ReachableFlow } from "../reach/flows";
 
 export interface FirstScreen {
   readonly plan: Plan;

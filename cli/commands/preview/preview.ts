@@ -2,6 +2,7 @@
 import { relative } from "node:path";
 import { RULES } from "../../../policy/catalogue";
 import { proofOf } from "../../../policy/reachability/proof";
+import { reachableFlows } from "../../evaluate/flows";
 import { judge, stackOf } from "../../evaluate/judge";
 import { acceptedFindings, environmentLevels } from "../../evaluate/policy-settings";
 import { recordedConfigs, recordProgram } from "../../evaluate/program";
@@ -22,7 +23,6 @@ import { interruptible } from "../../lib/run-command";
 import { heading, progress, progressDone } from "../../lib/terminal";
 import type { RecordedStack } from "../../offline/recorder";
 import type { ThrowAwayKeys } from "../../offline/throw-away-keys";
-import { reachableFlows } from "../reach/flows";
 import { renderFirstScreen } from "./first-screen";
 
 /** Milliseconds for each phase. `start` is the time before the command begins. */

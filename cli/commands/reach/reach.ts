@@ -5,6 +5,7 @@ import { reachability } from "../../../policy/network/reachability";
 import { type Proof, proofOf } from "../../../policy/reachability/proof";
 import { nameOf, type Step, stepText } from "../../../policy/reachability/survey";
 import { ALL, passageOf, type Traffic, trafficText } from "../../../policy/reachability/traffic";
+import { reachableFlows } from "../../evaluate/flows";
 import { type State, stackOf } from "../../evaluate/judge";
 import { recordProgram } from "../../evaluate/program";
 import { loadEnvironment } from "../../lib/environment";
@@ -15,7 +16,6 @@ import { renderFlows, renderSteps } from "../../lib/render/reachability";
 import { PROJECT_FOLDER } from "../../lib/root";
 import { interruptible } from "../../lib/run-command";
 import { paint, progress, progressDone, WIDTH, wrapped } from "../../lib/terminal";
-import { reachableFlows } from "./flows";
 import { type Answer, answer, endNames, findDeclaredTraffic, isKnown } from "./question";
 
 export interface ReachArgs {

@@ -2,10 +2,10 @@
 import { type Command, Option } from "commander";
 import { spellCommand } from "../../../policy/spelling";
 import { CONFIG, ENVIRONMENT_OR_STATE, nonEmpty, type SourceOptions, STATE, sourceOf } from "../../lib/options";
+import type { ReportFormat } from "./report";
 
 /** The file for each format if the user names none. */
-const FILES = { html: "palisade-report.html", oscal: "palisade-report.json" } as const;
-export type ReportFormat = keyof typeof FILES;
+const FILES: Readonly<Record<ReportFormat, string>> = { html: "palisade-report.html", oscal: "palisade-report.json" };
 
 interface ReportOptions extends SourceOptions {
   readonly format: ReportFormat;

@@ -2,9 +2,9 @@
 
 import { grouped } from "../../../model/grouped";
 import { hasCentralEgress } from "../../../model/network/central-egress";
-import type { SegmentName } from "../../../model/network/network";
 import { ROLE_SEGMENTS } from "../../../model/network/peers";
 import type { Role } from "../../../model/network/ports";
+import type { SegmentName } from "../../../model/network/segments";
 import type { Plan } from "../../../model/plan";
 import type { Peer } from "./lanes";
 

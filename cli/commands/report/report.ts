@@ -14,7 +14,8 @@ import { progressDone } from "../../lib/terminal";
 import { withEmptiness } from "../gate/empty-stack";
 import { subjectOf } from "../gate/gate";
 import { gateReport } from "../gate/report";
-import type { ReportFormat } from "./commands";
+
+export type ReportFormat = "html" | "oscal";
 
 export interface ReportArgs {
   readonly source: StackSource;

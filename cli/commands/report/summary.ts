@@ -1,7 +1,8 @@
 /** The top of the page: the verdict, what was judged, and the results of the checklist by group. */
 
 import { describeNotEvaluated } from "../../evaluate/not-evaluated";
-import { type GateReport, tallyOf } from "../gate/report";
+import { tallyOf } from "../../evaluate/verdict";
+import type { GateReport } from "../gate/report";
 import { countsOf, type ItemResult, RESULTS, type ReportedGroup } from "./items";
 import { html, type Markup, NOTHING } from "./markup";
 import type { ReportSubject } from "./section";

@@ -2,7 +2,8 @@
 
 import { grouped } from "../../../model/grouped";
 import { mergeCidrs } from "../../../model/network/cidr";
-import type { NetworkPlan, RouteTarget, SegmentPlan } from "../../../model/network/network";
+import type { NetworkPlan, RouteTarget } from "../../../model/network/network";
+import type { SegmentPlan } from "../../../model/network/segments";
 import type { WorkerGroupPlan } from "../../../model/nodes";
 import type { Plan } from "../../../model/plan";
 import { table } from "../terminal";

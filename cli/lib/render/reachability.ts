@@ -5,7 +5,7 @@ import { listAssumptions } from "../../../policy/assumptions";
 import type { Proof } from "../../../policy/reachability/proof";
 import { type Step, stepText } from "../../../policy/reachability/survey";
 import { trafficText } from "../../../policy/reachability/traffic";
-import type { ReachableFlow } from "../../commands/reach/flows";
+import type { ReachableFlow } from "../../evaluate/flows";
 import { groupedTable, heading, paint, WIDTH, wrapped } from "../terminal";
 
 /** For a preview: whether the network matches the port matrix, and each difference. */

@@ -2,9 +2,16 @@
 import { visible } from "../../../config/read/visible-text";
 import { grouped } from "../../../model/grouped";
 import { describeAssumptions } from "../../../policy/assumptions";
-import { failing, tallyOf, tallyText } from "../../commands/gate/report";
 import { describeNotEvaluated } from "../../evaluate/not-evaluated";
-import { type Finding, isAdvice, type RuleResult, type Verdict } from "../../evaluate/verdict";
+import {
+  type Finding,
+  failing,
+  isAdvice,
+  type RuleResult,
+  tallyOf,
+  tallyText,
+  type Verdict,
+} from "../../evaluate/verdict";
 import { resourceName, typeOf } from "../exported-state";
 import { paint, table, WIDTH, wrapped } from "../terminal";
 import { type AlikeFindings, alikeFindings, firstNames, worstFirst } from "./findings";

@@ -1,5 +1,5 @@
 /** Everything that can flow, as a list. */
-import { reachableFlows } from "../../../cli/commands/reach/flows";
+import { reachableFlows } from "../../../cli/evaluate/flows";
 import { outputsView, type StateResource } from "../../../cli/evaluate/state-view";
 import { StackView } from "../../../policy/stack/stack";
 import { idOf, resource } from "../../support/policy/fixture";

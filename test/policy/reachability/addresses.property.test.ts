@@ -1,7 +1,7 @@
 /** Blocks that are told of some networks, read again: the narrowest that holds a network must say whether it is one of them. */
 
 import fc from "fast-check";
-import { blocksOf } from "../../../cli/commands/reach/flows";
+import { blocksOf } from "../../../cli/evaluate/flows";
 import { type Block, blockContains, parseBlock } from "../../../policy/network/block";
 import { Addresses } from "../../../policy/reachability/addresses";
 

@@ -1,7 +1,9 @@
-/** Imports point one way, and the folders keep their promises (docs/design/architecture.md, "Layout"). */
+/** Import directions and the limits of each folder (docs/design/architecture.md#from-stack-file-to-resources). */
+import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import ts from "typescript";
+import { grouped } from "../../../model/grouped";
 
 const ROOT = resolve(__dirname, "../../..");
 const FOLDERS = [
@@ -102,6 +104,9 @@ function importsOf(file: string): readonly Import[] {
         found.push({ from: file, specifier: argument.text, typeOnly: false });
       }
     }
+    if (ts.isImportTypeNode(node) && ts.isLiteralTypeNode(node.argument) && ts.isStringLiteral(node.argument.literal)) {
+      found.push({ from: file, specifier: node.argument.literal.text, typeOnly: true });
+    }
     ts.forEachChild(node, visit);
   };
   visit(source);
@@ -112,6 +117,30 @@ function folderOf(item: Import): Folder | undefined {
   if (!item.specifier.startsWith(".")) return undefined;
   const target = relative(ROOT, resolve(ROOT, dirname(item.from), item.specifier));
   return FOLDERS.find((folder) => target.startsWith(`${folder}/`));
+}
+
+/** Each group of files that import one another, directly or not, as the imports within the group. */
+function findCycles(all: readonly Import[]): readonly (readonly string[])[] {
+  const byFile = grouped(all, ({ from }) => from);
+  const findTarget = ({ from, specifier }: Import): readonly string[] => {
+    const path = join(dirname(from), specifier);
+    const target = [path, `${path}.ts`, join(path, "index.ts")].find((file) => byFile.has(file));
+    return specifier.startsWith(".") && target !== undefined ? [target] : [];
+  };
+  const targets = new Map([...byFile].map(([file, own]) => [file, new Set(own.flatMap(findTarget))]));
+  const reachable = new Map(
+    [...targets].map(([file, direct]) => {
+      const reached = new Set(direct);
+      for (const one of reached) for (const next of targets.get(one) ?? []) reached.add(next);
+      return [file, reached];
+    }),
+  );
+  const reaches = (from: string, to: string): boolean => reachable.get(from)?.has(to) === true;
+  const inCycles = [...targets.keys()].filter((file) => reaches(file, file));
+  const groups = grouped(inCycles, (file) => inCycles.find((one) => reaches(file, one) && reaches(one, file)));
+  return [...groups.values()].map((files) =>
+    files.flatMap((file) => files.filter((one) => targets.get(file)?.has(one)).map((one) => `${file} -> ${one}`)),
+  );
 }
 
 const product = [...new Set(FOLDERS.flatMap(sources))].filter(
@@ -137,6 +166,19 @@ describe("imports", () => {
       const allowed = ALLOWED[own][target];
       return allowed === undefined || (allowed === "types" && !item.typeOnly);
     });
+    expect(wrong.map(say)).toEqual([]);
+  });
+
+  it("form no cycle, not even through types or a lazy require", () => {
+    const others = ["index.ts", ...sources("test/rigs").filter((file) => !product.includes(file))];
+    expect(findCycles([...imports, ...others.flatMap(importsOf)])).toEqual([]);
+  });
+
+  it("of commands are not in the code that commands share", () => {
+    const wrong = imports.filter(
+      ({ from, specifier }) =>
+        /^cli\/(lib|evaluate)\//.test(from) && /^cli\/commands(\/|$)/.test(join(dirname(from), specifier)),
+    );
     expect(wrong.map(say)).toEqual([]);
   });
 
@@ -183,6 +225,35 @@ describe("imports", () => {
     expect(
       imports.filter((item) => /(^|\/)policy\/(index|start)$|^\.\.\/policy$/.test(item.specifier)).map(say),
     ).toEqual([]);
+  });
+});
+
+describe("the search for cycles", () => {
+  it("reports each cycle with its own imports only", () => {
+    const edges = {
+      "a.ts": ["./b"],
+      "b/index.ts": ["../a", "../c"],
+      "c.ts": ["./d", "a"],
+      "d.ts": ["./c"],
+      "e.ts": ["./a"],
+    };
+    const all = Object.entries(edges).flatMap(([from, own]) =>
+      own.map((specifier) => ({ from, specifier, typeOnly: true })),
+    );
+    expect(findCycles(all)).toEqual([
+      ["a.ts -> b/index.ts", "b/index.ts -> a.ts"],
+      ["c.ts -> d.ts", "d.ts -> c.ts"],
+    ]);
+  });
+});
+
+describe("the root", () => {
+  it("has twelve folders, apart from hidden ones", () => {
+    const tracked = execFileSync("git", ["ls-files", "-z"], { cwd: ROOT, encoding: "utf8" }).split("\0");
+    const folders = new Set(tracked.flatMap((file) => /^[^./][^/]*(?=\/)/.exec(file) ?? []));
+    expect([...folders].sort().join(" ")).toBe(
+      "cli components config dev docs examples model operations pki policy program test",
+    );
   });
 });
 

@@ -4,7 +4,8 @@ import type { ClusterTarget } from "../../../model/control-plane/cluster-target"
 import { machineDocuments, renderMachineConfig } from "../../../model/machine/documents";
 import { getNodeDomain } from "../../../model/names";
 import { addressAt } from "../../../model/network/cidr";
-import { type SegmentName, segmentOf } from "../../../model/network/network";
+import { segmentOf } from "../../../model/network/network";
+import type { SegmentName } from "../../../model/network/segments";
 import type { Plan } from "../../../model/plan";
 import { encodeUserData, renderCanonical } from "../../../model/user-data";
 import type { SecretsBundle } from "../../../pki/bundle";

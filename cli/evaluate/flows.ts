@@ -1,19 +1,11 @@
 /** Lists the possible connections in a stack's network, for tables and for comparing two stacks. */
-import { blockContains } from "../../../policy/network/block";
-import type { Addresses, Kind } from "../../../policy/reachability/addresses";
-import type { Network, Outsider } from "../../../policy/reachability/network";
-import { proofOf } from "../../../policy/reachability/proof";
-import { nameOf, type Pair, pathsBetween } from "../../../policy/reachability/survey";
-import {
-  difference,
-  isEmpty,
-  NONE,
-  type Path,
-  rangesOf,
-  type Traffic,
-  union,
-} from "../../../policy/reachability/traffic";
-import type { StackView } from "../../../policy/stack/stack";
+import { blockContains } from "../../policy/network/block";
+import type { Addresses, Kind } from "../../policy/reachability/addresses";
+import type { Network, Outsider } from "../../policy/reachability/network";
+import { proofOf } from "../../policy/reachability/proof";
+import { nameOf, type Pair, pathsBetween } from "../../policy/reachability/survey";
+import { difference, isEmpty, NONE, type Path, rangesOf, type Traffic, union } from "../../policy/reachability/traffic";
+import type { StackView } from "../../policy/stack/stack";
 
 export interface ReachableFlow {
   /** A role, the name of a security group or resource, "internet", "vpn-clients", the name of a network, or "other-networks". */
