@@ -2,6 +2,9 @@ import * as lb from "@pulumi/aws/lb";
 import type * as pulumi from "@pulumi/pulumi";
 import type { ApiLoadBalancerPlan } from "../model/network/api-load-balancer";
 import { Component, tagged } from "./component";
+import { Dns } from "./dns";
+import type { Foundation } from "./foundation";
+import { buildTcpHealthCheck, createBalancer, createTcpListener, placeBalancer } from "./network-load-balancer";
 
 export interface ApiLoadBalancerArgs {
   /** An entry of `plan.apiLoadBalancers`. */
@@ -31,35 +34,11 @@ export class ApiLoadBalancer extends Component {
     super("palisade:aws:ApiLoadBalancer", name, opts);
     const { loadBalancer: plan } = args;
     const tags = tagged(args.tags, plan.name, { "palisade:role": plan.role });
-    const balancer = new lb.LoadBalancer(
-      name,
-      {
-        name: plan.name,
-        loadBalancerType: "network",
-        internal: plan.internal,
-        subnets: [...args.subnetIds],
-        // A network load balancer takes security groups only at creation: one created without any can never get any.
-        securityGroups: [args.securityGroupId],
-        enforceSecurityGroupInboundRulesOnPrivateLinkTraffic: "on",
-        enableCrossZoneLoadBalancing: plan.crossZone,
-        enableDeletionProtection: plan.deletionProtection,
-        // No access logs: TCP listeners write none. The API server's audit log has the callers, and the flow log has the connections.
-        tags,
-      },
-      this.child({ dependsOn: [...args.after] }),
-    );
+    // No access logs: TCP listeners write none. The API server's audit log has the callers, and the flow log has the
+    // connections.
+    const balancer = createBalancer(name, { ...args, plan, crossZone: plan.crossZone, tags }, this.child());
     const targets = this.targetGroup(args, tags);
-    new lb.Listener(
-      name,
-      {
-        loadBalancerArn: balancer.arn,
-        port: plan.port,
-        protocol: "TCP",
-        defaultActions: [{ type: "forward", targetGroupArn: targets.arn }],
-        tags,
-      },
-      this.child(),
-    );
+    createTcpListener(name, { balancer, port: plan.port, targets, tags }, this.child());
     this.dnsName = balancer.dnsName;
     this.zoneId = balancer.zoneId;
     this.registerOutputs({ dnsName: this.dnsName, zoneId: this.zoneId });
@@ -80,13 +59,7 @@ export class ApiLoadBalancer extends Component {
         connectionTermination: true,
         deregistrationDelay: 30,
         // TCP, not HTTPS on /readyz: anonymous requests are off, so the API server would answer 401 and count as unhealthy.
-        healthCheck: {
-          protocol: "TCP",
-          port: String(plan.port),
-          interval: 10,
-          healthyThreshold: 2,
-          unhealthyThreshold: 2,
-        },
+        healthCheck: buildTcpHealthCheck(plan.port),
         tags,
       },
       this.child(),
@@ -101,4 +74,20 @@ export class ApiLoadBalancer extends Component {
     }
     return group;
   }
+}
+
+/** Also creates the API's DNS record for the internal one. Returns their DNS names by key. */
+export function createApiLoadBalancers(
+  base: Foundation,
+  opts: pulumi.ComponentResourceOptions,
+): Readonly<Record<string, pulumi.Output<string>>> {
+  const { apiLoadBalancers, controlPlane, dns, tags } = base.plan;
+  const names: Record<string, pulumi.Output<string>> = {};
+  for (const loadBalancer of apiLoadBalancers) {
+    const args = { loadBalancer, ...placeBalancer(base, loadBalancer), targets: controlPlane.nodes, tags };
+    const created = new ApiLoadBalancer(`api-load-balancer-${loadBalancer.key}`, args, opts);
+    names[loadBalancer.key] = created.dnsName;
+    if (loadBalancer.key === "internal") new Dns("dns", { dns, vpcId: args.vpcId, loadBalancer: created, tags }, opts);
+  }
+  return names;
 }

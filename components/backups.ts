@@ -6,9 +6,10 @@ import { planVolumeAlarms } from "../model/backups/backup-alarms";
 import { type BackupsPlan, ETCD_RELEASE } from "../model/backups/backups";
 import type { JobPlan } from "../model/jobs";
 import { BackupAlarms } from "./backup-alarms";
-import { Component, tagged } from "./component";
-import { Job, type JobArgs } from "./job";
+import { Component, planned, tagged } from "./component";
+import { buildJobArgs, Job, type JobArgs, type JobSurroundings } from "./job";
 import { keyArgs } from "./keys";
+import type { Machines } from "./machines";
 
 export interface BackupsArgs {
   readonly backups: BackupsPlan;
@@ -71,4 +72,16 @@ export class Backups extends Component {
     );
     this.registerOutputs({});
   }
+}
+
+export function createBackups(
+  base: JobSurroundings,
+  { bundleSecretArn }: Machines,
+  opts: pulumi.ComponentResourceOptions,
+): Backups | undefined {
+  const { backups, tags } = base.plan;
+  if (backups === undefined) return undefined;
+  const jobArgs: BackupsArgs["jobArgs"] = (job, files) => buildJobArgs(base, job, files);
+  const volumesRoleArn = planned(base.roles.arns["volume-snapshots"], "role volume-snapshots");
+  return new Backups("backups", { backups, jobArgs, bundleSecretArn, volumesRoleArn, tags }, opts);
 }

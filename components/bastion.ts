@@ -2,7 +2,8 @@ import * as ec2 from "@pulumi/aws/ec2";
 import * as ssm from "@pulumi/aws/ssm";
 import type * as pulumi from "@pulumi/pulumi";
 import type { BastionPlan } from "../model/access";
-import { Component, tagged } from "./component";
+import { Component, planned, tagged } from "./component";
+import type { Foundation } from "./foundation";
 import { INSTANCE_METADATA, resolveImage, type SubnetIds, subnetOf } from "./instance";
 
 export interface BastionArgs {
@@ -83,4 +84,27 @@ export class Bastion extends Component {
     }
     this.registerOutputs({ instanceId: this.instanceId });
   }
+}
+
+/** `waysToAws`: what leads to AWS, which the bastion's agent calls when it starts. */
+export function createBastion(
+  { plan, network, securityGroups, roles, keyArns }: Foundation,
+  waysToAws: readonly pulumi.Resource[],
+  opts: pulumi.ComponentResourceOptions,
+): Bastion | undefined {
+  const { bastion } = plan.access;
+  if (bastion === undefined) return undefined;
+  return new Bastion(
+    "bastion",
+    {
+      bastion,
+      subnetIds: network.subnetIds,
+      securityGroupId: securityGroups.id("admin"),
+      instanceProfileName: planned(roles.instanceProfileNames.bastion, "instance profile bastion"),
+      volumesKeyArn: keyArns.volumes,
+      after: [...waysToAws, ...(roles.policies.bastion ?? [])],
+      tags: plan.tags,
+    },
+    opts,
+  );
 }

@@ -2,7 +2,8 @@ import * as cloudwatch from "@pulumi/aws/cloudwatch";
 import * as ec2clientvpn from "@pulumi/aws/ec2clientvpn";
 import type * as pulumi from "@pulumi/pulumi";
 import type { ClientVpnPlan } from "../model/access";
-import { Component, tagged } from "./component";
+import { Component, planned, tagged } from "./component";
+import type { Foundation } from "./foundation";
 import { type SubnetIds, subnetOf } from "./instance";
 
 export interface ClientVpnArgs {
@@ -97,4 +98,24 @@ export class ClientVpn extends Component {
       this.child(),
     );
   }
+}
+
+export function createClientVpn(
+  { plan, network, securityGroups, logGroups }: Foundation,
+  opts: pulumi.ComponentResourceOptions,
+): ClientVpn | undefined {
+  const { clientVpn } = plan.access;
+  if (clientVpn === undefined) return undefined;
+  return new ClientVpn(
+    "client-vpn",
+    {
+      clientVpn,
+      vpcId: network.vpcId,
+      subnetIds: network.subnetIds,
+      securityGroupId: securityGroups.id("admin"),
+      logGroupName: planned(logGroups.names["client-vpn"], "log group client-vpn"),
+      tags: plan.tags,
+    },
+    opts,
+  );
 }

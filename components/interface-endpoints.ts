@@ -2,6 +2,7 @@ import * as ec2 from "@pulumi/aws/ec2";
 import type * as pulumi from "@pulumi/pulumi";
 import type { InterfaceEndpointPlan } from "../model/network/endpoints";
 import { Component, tagged } from "./component";
+import type { Foundation } from "./foundation";
 
 export interface InterfaceEndpointsArgs {
   /** The interface endpoints of `plan.endpoints`. */
@@ -44,4 +45,24 @@ export class InterfaceEndpoints extends Component {
     );
     this.registerOutputs({});
   }
+}
+
+/** Returns what leads to AWS: the endpoints, or the network if the plan has none. */
+export function createEndpoints(
+  { plan, network, securityGroups }: Foundation,
+  opts: pulumi.ComponentResourceOptions,
+): readonly pulumi.Resource[] {
+  if (plan.endpoints.interfaces.length === 0) return [network];
+  return new InterfaceEndpoints(
+    "interface-endpoints",
+    {
+      endpoints: plan.endpoints.interfaces,
+      vpcId: network.vpcId,
+      subnetIds: network.subnetIdsOf("endpoints"),
+      securityGroupId: securityGroups.id("endpoint"),
+      prefix: plan.prefix,
+      tags: plan.tags,
+    },
+    opts,
+  ).resources;
 }

@@ -3,7 +3,9 @@ import * as lambda from "@pulumi/aws/lambda";
 import type * as pulumi from "@pulumi/pulumi";
 import type { JobPlan } from "../model/jobs";
 import { Component, tagged } from "./component";
-import { callOnEvents, type FunctionSetting, functionInputs } from "./management-function";
+import type { Foundation } from "./foundation";
+import type { KubernetesProvider } from "./kubernetes-provider";
+import { buildFunctionSetting, callOnEvents, type FunctionSetting, functionInputs } from "./management-function";
 import { alarmOnSilence } from "./silence-alarm";
 
 export interface JobArgs extends FunctionSetting {
@@ -79,4 +81,19 @@ export class Job extends Component {
     );
     this.registerOutputs({});
   }
+}
+
+export interface JobSurroundings extends Foundation {
+  readonly alarmTopicArn: pulumi.Input<string>;
+  readonly kubernetes: KubernetesProvider;
+}
+
+export function buildJobArgs(base: JobSurroundings, job: JobPlan, files?: pulumi.asset.AssetMap): JobArgs {
+  return {
+    ...buildFunctionSetting(base, job.key, files),
+    job,
+    // It is registered when the Kubernetes API answers.
+    after: [base.kubernetes.provider],
+    alarmTopicArn: base.alarmTopicArn,
+  };
 }

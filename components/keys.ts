@@ -2,7 +2,9 @@ import * as kms from "@pulumi/aws/kms";
 import type * as pulumi from "@pulumi/pulumi";
 import type { KeyPurpose } from "../model/arns";
 import type { KeyPlan } from "../model/keys";
+import type { Plan } from "../model/plan";
 import { Component, tagged } from "./component";
+import type { Roles } from "./roles";
 
 export interface KeysArgs {
   /** One per purpose. */
@@ -62,4 +64,12 @@ function planOf(keys: readonly KeyPlan[], purpose: KeyPurpose): KeyPlan {
   const plan = keys.find((key) => key.purpose === purpose);
   if (plan === undefined) throw new Error(`keys: the plan has none for ${purpose}`);
   return plan;
+}
+
+export function createKeys(
+  { keys, storage, tags }: Plan,
+  { autoscalingServiceRole }: Roles,
+  opts: pulumi.ComponentResourceOptions,
+): Keys {
+  return new Keys("keys", { keys, protect: storage.protect, autoscalingServiceRole, tags }, opts);
 }

@@ -1,8 +1,12 @@
 import { Provider } from "@pulumi/kubernetes/provider";
 import * as pulumi from "@pulumi/pulumi";
 import type { KubernetesAccessPlan } from "../model/access";
+import { defined } from "../model/defined";
 import { credentialCommand, kubeconfig, unreachableKubeconfig } from "../model/kubeconfig";
+import type { Bastion } from "./bastion";
 import { Component } from "./component";
+import type { Foundation } from "./foundation";
+import type { Machines } from "./machines";
 
 export interface KubernetesProviderArgs {
   readonly environment: string;
@@ -76,4 +80,34 @@ function alwaysKnown(output: pulumi.Output<string>, fallback: string, prerequisi
   // The SDK has this property but doesn't declare it.
   const { isKnown } = pulumi.all([output, prerequisite]) as unknown as { readonly isKnown: Promise<boolean> };
   return pulumi.output(isKnown.then((is) => (is ? output : pulumi.output(fallback))));
+}
+
+interface Connection {
+  readonly machines: Machines;
+  readonly bastion: Bastion | undefined;
+  readonly clusterReady: Promise<void>;
+  readonly reachKubernetes?: KubernetesProviderArgs["reach"];
+  readonly commands?: KubernetesProviderArgs["commands"];
+}
+
+export function createKubernetesProvider(
+  { plan, network }: Foundation,
+  { machines, bastion, clusterReady, reachKubernetes, commands }: Connection,
+  opts: pulumi.ComponentResourceOptions,
+): KubernetesProvider {
+  return new KubernetesProvider(
+    "kubernetes",
+    {
+      environment: plan.environment,
+      cluster: plan.machines.cluster.name,
+      access: plan.access.kubernetes,
+      authority: machines.kubernetesAuthority,
+      vpcId: network.vpcId,
+      // Replacing the bastion ends every session, so the new bastion has to exist first.
+      through: bastion === undefined ? [] : [bastion],
+      ready: bastion === undefined ? [] : [bastion.instanceId, bastion.standbyInstanceId ?? []].flat(),
+      ...defined({ commands, reach: reachKubernetes && (() => clusterReady.then(reachKubernetes)) }),
+    },
+    opts,
+  );
 }

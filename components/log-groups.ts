@@ -2,6 +2,7 @@ import * as cloudwatch from "@pulumi/aws/cloudwatch";
 import type * as pulumi from "@pulumi/pulumi";
 import type { LogGroupKey } from "../model/arns";
 import type { LogGroupPlan } from "../model/monitoring/audit";
+import type { Plan } from "../model/plan";
 import { Component, tagged } from "./component";
 
 export interface LogGroupsArgs {
@@ -64,4 +65,12 @@ export class LogGroups extends Component {
     ]);
     return Object.fromEntries(entries) as LogGroupsByKey;
   }
+}
+
+export function createLogGroups(
+  { audit, storage, tags }: Plan,
+  keyArn: pulumi.Input<string>,
+  opts: pulumi.ComponentResourceOptions,
+): LogGroups {
+  return new LogGroups("log-groups", { logGroups: audit.logGroups, keyArn, tags, protect: storage.protect }, opts);
 }

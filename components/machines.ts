@@ -4,7 +4,9 @@ import { defined } from "../model/defined";
 import type { MachinePlan } from "../model/machine/plan";
 import type { SecretsPlan } from "../model/secrets";
 import type { SecretsBundle } from "../pki/bundle";
+import type { ClusterWatch } from "./cluster-watch";
 import { Component } from "./component";
+import type { Foundation } from "./foundation";
 import { type ImportedBundle, importedSecrets, type TalosAuthority, withTalosAuthority } from "./imported-secrets";
 import { KubernetesAccess, type KubernetesAccessArgs } from "./kubernetes-access";
 import { MachineConfigs, type MachineConfigTexts } from "./machine-configs";
@@ -99,4 +101,36 @@ export class Machines extends Component {
     this.#access ??= new KubernetesAccess("kubernetes-access", this.#accessArgs, { parent: this });
     return this.#access.kubeconfig;
   }
+}
+
+interface SecretSources extends Pick<MachinesArgs, "now" | "registryPasswords"> {
+  readonly imported?: MachinesArgs["imported"];
+  readonly talosAuthority?: pulumi.Output<string>;
+  readonly watch: ClusterWatch | Promise<ClusterWatch>;
+}
+
+export function createMachines(
+  { plan, keyArns }: Foundation,
+  { imported, now, registryPasswords, talosAuthority, watch }: SecretSources,
+  opts: pulumi.ComponentResourceOptions,
+): Machines {
+  const running = Promise.resolve(watch).then((resolved) => resolved.running);
+  return new Machines(
+    "machines",
+    {
+      machines: plan.machines,
+      secrets: plan.secrets,
+      ...defined({ imported, registryPasswords }),
+      talosAuthority: defined({
+        text: talosAuthority,
+        running: running.then((status) => status?.authority),
+        runningKeys: running.then((status) => status?.keys),
+      }),
+      keyArns,
+      isStoredInTurns: true,
+      now,
+      tags: plan.tags,
+    },
+    opts,
+  );
 }

@@ -1,9 +1,11 @@
 /** What the functions in the management segment have in common. */
 import * as cloudwatch from "@pulumi/aws/cloudwatch";
 import * as lambda from "@pulumi/aws/lambda";
-import type * as pulumi from "@pulumi/pulumi";
+import * as pulumi from "@pulumi/pulumi";
+import type { FunctionKey } from "../model/arns";
 import type { TriggerPlan } from "../model/control-plane/reconcile";
-import { tagged } from "./component";
+import { planned, tagged } from "./component";
+import type { Foundation } from "./foundation";
 
 export interface FunctionSetting {
   /** Has the bundle as `index.js`. */
@@ -68,4 +70,24 @@ export function callOnEvents(logicalName: string, call: Call, opts: pulumi.Custo
     { rule: rule.name, targetId: call.targetId, arn: call.target.arn },
     { ...opts, dependsOn: [permission] },
   );
+}
+
+/** `files` go into the function's code, beside the bundle. */
+export function buildFunctionSetting(
+  base: Foundation,
+  key: FunctionKey,
+  files: pulumi.asset.AssetMap = {},
+): FunctionSetting {
+  const { plan, network, roles } = base;
+  const role = key === "reconcile" ? "provisioning" : key;
+  return {
+    code: new pulumi.asset.AssetArchive({ "index.js": base.functionCode, ...files }),
+    subnetIds: key === "reconcile" ? network.provisioningSubnetIds : network.subnetIdsOf("management"),
+    securityGroupId: base.securityGroups.id("management-function"),
+    roleArn: planned(roles.arns[role], `role ${role}`),
+    rolePolicies: roles.policies[role] ?? [],
+    logGroupName: planned(base.logGroups.names[key], `log group ${key}`),
+    keyArn: base.keyArns["machine-configs"],
+    tags: key === "reconcile" ? { ...plan.tags, "palisade:role": role } : plan.tags,
+  };
 }

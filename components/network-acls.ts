@@ -2,7 +2,9 @@ import * as ec2 from "@pulumi/aws/ec2";
 import type * as pulumi from "@pulumi/pulumi";
 import { type NetworkAclEntry, type NetworkAclPlan, PATH_MTU_RULE } from "../model/network/network-acl";
 import type { SegmentName } from "../model/network/segments";
+import type { Plan } from "../model/plan";
 import { Component, tagged } from "./component";
+import type { ClusterNetwork } from "./existing-network";
 
 export interface NetworkAclsArgs {
   /** From `plan.networkAcls`. */
@@ -60,4 +62,21 @@ export class NetworkAcls extends Component {
       this.child(),
     );
   }
+}
+
+export function createNetworkAcls(plan: Plan, network: ClusterNetwork, opts: pulumi.ComponentResourceOptions): void {
+  new NetworkAcls(
+    "network-acls",
+    {
+      acls: plan.networkAcls,
+      vpcId: network.vpcId,
+      subnetIdsOf: (segment) => [
+        ...network.subnetIdsOf(segment),
+        ...(segment === "management" ? network.provisioningSubnetIds : []),
+      ],
+      prefix: plan.prefix,
+      tags: plan.tags,
+    },
+    opts,
+  );
 }

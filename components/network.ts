@@ -5,7 +5,11 @@ import type { PolicyDocument } from "../model/iam/iam-document";
 import { cidrKey } from "../model/network/cidr";
 import type { NetworkPlan, RoutePlan, RouteTablePlan } from "../model/network/network";
 import type { SegmentName, SubnetPlan } from "../model/network/segments";
-import { Component, tagged } from "./component";
+import type { Plan } from "../model/plan";
+import { Component, planned, tagged } from "./component";
+import { type ClusterNetwork, ExistingNetwork } from "./existing-network";
+import type { LogGroups } from "./log-groups";
+import type { Roles } from "./roles";
 
 export interface NetworkArgs {
   /** From `plan.network`. */
@@ -304,4 +308,28 @@ function of<T>(made: Readonly<Record<string, T>>, key: string): T {
   const found = made[key];
   if (found === undefined) throw new Error(`network: the plan refers to ${key}, which does not exist`);
   return found;
+}
+
+/** Creates the VPC, unless the stack file names an existing one. */
+export function createNetwork(
+  plan: Plan,
+  roles: Roles,
+  logGroups: LogGroups,
+  opts: pulumi.ComponentResourceOptions,
+): ClusterNetwork {
+  const { vpcId } = plan.network;
+  if (vpcId !== undefined) return new ExistingNetwork("network", vpcId, plan, opts);
+  return new Network(
+    "network",
+    {
+      network: plan.network,
+      s3: plan.endpoints.s3,
+      flowLogGroupArn: planned(logGroups.arns["flow-logs"], "log group flow-logs"),
+      flowLogRoleArn: planned(roles.arns["flow-logs"], "role flow-logs"),
+      prefix: plan.prefix,
+      tags: plan.tags,
+      clusterTags: plan.clusterTags,
+    },
+    opts,
+  );
 }

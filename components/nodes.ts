@@ -8,13 +8,16 @@ import type { ClusterWatch } from "./cluster-watch";
 import { planned } from "./component";
 import { ControlPlane, type Turn, type Turns } from "./control-plane";
 import type { ClusterNetwork } from "./existing-network";
+import type { Foundation } from "./foundation";
 import { configurationDigests } from "./machine-configs";
 import type { Machines } from "./machines";
-import type { FunctionSetting } from "./management-function";
+import { buildFunctionSetting, type FunctionSetting } from "./management-function";
 import { MemberGuard } from "./member-guard";
 import { ReconcileFunction } from "./reconcile-function";
 import type { Roles } from "./roles";
 import type { SecurityGroups } from "./security-groups";
+import type { WebLoadBalancer } from "./web-load-balancer";
+import { whenResolved } from "./when-resolved";
 import { Workers } from "./workers";
 
 export interface NodesArgs {
@@ -124,4 +127,20 @@ function turnsOf(watch: ClusterWatch, reconcile: ReconcileFunction, args: NodesA
     running: (identity) => watch.before(identity)?.configuration,
     after: (identity, instance) => watch.turnAfter(identity, instance, reconcile.function),
   };
+}
+
+interface NodeSources extends Pick<NodesArgs, "machines" | "backupFunction"> {
+  readonly web: WebLoadBalancer | undefined;
+  readonly watch: ClusterWatch | Promise<ClusterWatch>;
+}
+
+/** Calls `makeNodes` as soon as the state of the running cluster is known. */
+export function createNodes(
+  base: Foundation,
+  { web, watch, ...sources }: NodeSources,
+  opts: pulumi.ComponentResourceOptions,
+): Nodes | Promise<Nodes> {
+  const reconcileSetting = buildFunctionSetting(base, "reconcile");
+  const args = { ...base, ...sources, reconcileSetting, ...defined({ targetGroupArn: web?.targetGroupArn }) };
+  return whenResolved(watch, (known) => makeNodes({ ...args, watch: known }, opts));
 }

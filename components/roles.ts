@@ -3,6 +3,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import type { RoleKey } from "../model/arns";
 import { defined } from "../model/defined";
 import type { RolePlan } from "../model/iam/roles";
+import type { Plan } from "../model/plan";
 import { Component, tagged } from "./component";
 
 export interface RolesArgs {
@@ -96,4 +97,9 @@ export class Roles extends Component {
     );
     return profile.name;
   }
+}
+
+export function createRoles(plan: Plan, opts: pulumi.ComponentResourceOptions): Roles {
+  const { roles, autoscalingRoleSuffix, tags } = plan;
+  return new Roles("roles", { roles, autoscalingRoleSuffix, tags, protect: plan.storage.protect }, opts);
 }

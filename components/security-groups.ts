@@ -9,7 +9,9 @@ import {
   type SecurityGroupRulePlan,
   toGroupKey,
 } from "../model/network/security-groups";
+import type { Plan } from "../model/plan";
 import { Component, tagged } from "./component";
+import type { ClusterNetwork } from "./existing-network";
 
 export interface SecurityGroupsArgs {
   /** From `plan.securityGroups`. */
@@ -105,3 +107,11 @@ type RulePeerInputs =
   | { readonly referencedSecurityGroupId: pulumi.Input<string> }
   | { readonly cidrIpv4: string }
   | { readonly prefixListId: pulumi.Input<string> };
+
+export function createSecurityGroups(
+  { securityGroups: groups, tags, clusterTags }: Plan,
+  { vpcId, s3PrefixListId }: ClusterNetwork,
+  opts: pulumi.ComponentResourceOptions,
+): SecurityGroups {
+  return new SecurityGroups("security-groups", { groups, vpcId, s3PrefixListId, tags, clusterTags }, opts);
+}

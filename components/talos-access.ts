@@ -5,8 +5,9 @@ import { SIGNING, type TalosAccessPlan } from "../model/talos-access";
 import type { SecretsBundle } from "../pki/bundle";
 import { authoritiesOf, fingerprintsOf, issuerCertificate } from "../pki/issuer";
 import { Component, tagged } from "./component";
-import { Job, type JobArgs } from "./job";
-import { type FunctionSetting, functionInputs } from "./management-function";
+import { buildJobArgs, Job, type JobArgs, type JobSurroundings } from "./job";
+import type { Machines } from "./machines";
+import { buildFunctionSetting, type FunctionSetting, functionInputs } from "./management-function";
 
 export interface TalosAccessArgs {
   readonly access: TalosAccessPlan;
@@ -62,4 +63,14 @@ export class TalosAccess extends Component {
     new Job(`${name}-monitor`, { ...monitor, variables: { ...variables, CA_FINGERPRINTS } }, { parent: this });
     this.registerOutputs({});
   }
+}
+
+export function createTalosAccess(
+  base: JobSurroundings,
+  { bundle }: Machines,
+  opts: pulumi.ComponentResourceOptions,
+): void {
+  const access = base.plan.talosAccess;
+  const issuer = buildFunctionSetting(base, "talosconfig");
+  new TalosAccess("talos-access", { access, bundle, issuer, monitor: buildJobArgs(base, access.monitor) }, opts);
 }

@@ -4,8 +4,11 @@ import * as pulumi from "@pulumi/pulumi";
 import { ISSUER_FILES } from "../model/iam/bucket-policies";
 import { issuerConfiguration } from "../model/iam/pod-identity";
 import { TOKEN_AUDIENCE } from "../model/kubernetes/aws-identity";
+import type { Plan } from "../model/plan";
 import { jsonWebKeys } from "../pki/json-web-keys";
 import { Component, tagged } from "./component";
+import type { Machines } from "./machines";
+import type { Storage } from "./storage";
 
 export interface TokenIssuerArgs {
   /** https URL that service account tokens name as their issuer: the bucket's. */
@@ -49,4 +52,13 @@ export class TokenIssuer extends Component {
     );
     this.registerOutputs({});
   }
+}
+
+export function createTokenIssuer(
+  plan: Plan,
+  { issuerBucket: bucket }: Storage,
+  { tokenSigningKey: signingKey }: Machines,
+  opts: pulumi.ComponentResourceOptions,
+): void {
+  new TokenIssuer("token-issuer", { issuer: plan.machines.cluster.issuer, bucket, signingKey, tags: plan.tags }, opts);
 }

@@ -3,6 +3,8 @@ import * as route53 from "@pulumi/aws/route53";
 import type * as pulumi from "@pulumi/pulumi";
 import type { ApplicationsPlan } from "../model/applications";
 import { Component, tagged } from "./component";
+import type { Foundation } from "./foundation";
+import { buildTcpHealthCheck, createBalancer, createTcpListener, placeBalancer } from "./network-load-balancer";
 
 export interface WebLoadBalancerArgs {
   readonly applications: ApplicationsPlan;
@@ -29,22 +31,7 @@ export class WebLoadBalancer extends Component {
     const { applications } = args;
     const { loadBalancer: plan } = applications;
     const tags = tagged(args.tags, plan.name, { "palisade:role": plan.role });
-    const balancer = new lb.LoadBalancer(
-      name,
-      {
-        name: plan.name,
-        loadBalancerType: "network",
-        internal: plan.internal,
-        subnets: [...args.subnetIds],
-        // A network load balancer takes security groups only at creation: one created without any can never get any.
-        securityGroups: [args.securityGroupId],
-        enforceSecurityGroupInboundRulesOnPrivateLinkTraffic: "on",
-        enableCrossZoneLoadBalancing: true,
-        enableDeletionProtection: plan.deletionProtection,
-        tags,
-      },
-      this.child({ dependsOn: [...args.after] }),
-    );
+    const balancer = createBalancer(name, { ...args, plan, crossZone: true, tags }, this.child());
     const targets = new lb.TargetGroup(
       name,
       {
@@ -58,28 +45,12 @@ export class WebLoadBalancer extends Component {
         preserveClientIp: "false",
         proxyProtocolV2: true,
         deregistrationDelay: 120,
-        healthCheck: {
-          protocol: "TCP",
-          port: String(applications.gatewayPort),
-          interval: 10,
-          healthyThreshold: 2,
-          unhealthyThreshold: 2,
-        },
+        healthCheck: buildTcpHealthCheck(applications.gatewayPort),
         tags,
       },
       this.child(),
     );
-    new lb.Listener(
-      name,
-      {
-        loadBalancerArn: balancer.arn,
-        port: plan.port,
-        protocol: "TCP",
-        defaultActions: [{ type: "forward", targetGroupArn: targets.arn }],
-        tags,
-      },
-      this.child(),
-    );
+    createTcpListener(name, { balancer, port: plan.port, targets, tags }, this.child());
     if (applications.hostedZoneId !== undefined) this.record(applications.hostedZoneId, applications.domain, balancer);
     this.dnsName = balancer.dnsName;
     this.targetGroupArn = targets.arn;
@@ -99,4 +70,14 @@ export class WebLoadBalancer extends Component {
       this.child(),
     );
   }
+}
+
+export function createWebLoadBalancer(
+  base: Foundation,
+  opts: pulumi.ComponentResourceOptions,
+): WebLoadBalancer | undefined {
+  const { applications, tags } = base.plan;
+  if (applications === undefined) return undefined;
+  const placement = placeBalancer(base, applications.loadBalancer);
+  return new WebLoadBalancer("web-load-balancer", { applications, ...placement, tags }, opts);
 }

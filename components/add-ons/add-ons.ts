@@ -5,6 +5,9 @@ import { type AddOnsPlan, isRelease } from "../../model/add-ons/plan";
 import { type ChartValues, chartFile, type ReleasePlan } from "../../model/add-ons/release";
 import { getResourceKind, type KubernetesObject } from "../../model/kubernetes/object";
 import { Component, planned } from "../component";
+import type { KubernetesProvider } from "../kubernetes-provider";
+import type { Nodes } from "../nodes";
+import { whenResolved } from "../when-resolved";
 import { CertificateApprover } from "./certificate-approver";
 
 export interface AddOnsArgs {
@@ -130,5 +133,24 @@ export function installChart(
       maxHistory: 5,
     },
     opts,
+  );
+}
+
+/** The nodes, and the add-ons on them. */
+export interface InstalledCluster extends Pick<Nodes, "controlPlane" | "reconcile"> {
+  readonly addOns: AddOns;
+}
+
+/** Waits until it is known which Kubernetes version the API servers run after this run. */
+export function createAddOns(
+  nodes: Nodes | Promise<Nodes>,
+  { provider }: KubernetesProvider,
+  opts: pulumi.ComponentResourceOptions,
+): InstalledCluster | Promise<InstalledCluster> {
+  return whenResolved(nodes, (created) =>
+    whenResolved(created.addOns, (addOns) => ({
+      ...created,
+      addOns: new AddOns("add-ons", { addOns, provider, nodes: created.controlPlane }, opts),
+    })),
   );
 }
