@@ -1,6 +1,6 @@
 import * as ec2 from "@pulumi/aws/ec2";
 import * as pulumi from "@pulumi/pulumi";
-import type { SegmentName, SubnetPlan } from "../model/network/segments";
+import { type SegmentName, type SubnetPlan, toSubnetKey } from "../model/network/segments";
 import type { Plan } from "../model/plan";
 import { Component } from "./component";
 
@@ -33,7 +33,7 @@ export class ExistingNetwork extends Component implements ClusterNetwork {
     const { account, endpoints, network } = plan;
     this.#subnets = network.segments.flatMap(({ subnets }) => subnets);
     this.vpcId = pulumi.output(vpcId);
-    this.subnetIds = Object.fromEntries(this.#subnets.map((one) => [`${one.segment}-${one.zoneKey}`, readId(one)]));
+    this.subnetIds = Object.fromEntries(this.#subnets.map((one) => [toSubnetKey(one), readId(one)]));
     this.provisioningSubnetIds = network.provisioning.subnets.map(readId);
     this.s3PrefixListId = ec2.getPrefixListOutput({ name: endpoints.s3.serviceName }, { parent: this }).id;
     // No resource in the state shows these, and `up` compares them with the stack file.

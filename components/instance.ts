@@ -1,7 +1,7 @@
 import * as ec2 from "@pulumi/aws/ec2";
 import type * as pulumi from "@pulumi/pulumi";
 import type { Image } from "../config/schema/schema";
-import type { SegmentName } from "../model/network/segments";
+import { type SegmentName, toSubnetKey } from "../model/network/segments";
 
 /** Subnet ids by "<segment>-<zoneKey>". */
 export type SubnetIds = Readonly<Record<string, pulumi.Input<string>>>;
@@ -19,7 +19,7 @@ export const INSTANCE_METADATA = {
 } as const;
 
 export function subnetOf(subnetIds: SubnetIds, segment: SegmentName, zoneKey: string): pulumi.Input<string> {
-  const id = subnetIds[`${segment}-${zoneKey}`];
+  const id = subnetIds[toSubnetKey({ segment, zoneKey })];
   if (id === undefined) throw new Error(`subnets: the plan has none for ${segment}-${zoneKey}`);
   return id;
 }

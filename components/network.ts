@@ -4,7 +4,7 @@ import type * as pulumi from "@pulumi/pulumi";
 import type { PolicyDocument } from "../model/iam/iam-document";
 import { cidrKey } from "../model/network/cidr";
 import type { NetworkPlan, RoutePlan, RouteTablePlan } from "../model/network/network";
-import type { SegmentName, SubnetPlan } from "../model/network/segments";
+import { type SegmentName, type SubnetPlan, toSubnetKey } from "../model/network/segments";
 import type { Plan } from "../model/plan";
 import { Component, planned, tagged } from "./component";
 import { type ClusterNetwork, ExistingNetwork } from "./existing-network";
@@ -128,7 +128,10 @@ export class Network extends Component {
   private subnets(): Readonly<Record<string, ec2.Subnet>> {
     const planned = this.args.network.segments.flatMap((segment) => segment.subnets);
     return Object.fromEntries(
-      planned.map((subnet) => [keyOf(subnet), this.createSubnet(keyOf(subnet), subnet, this.balancerTags(subnet))]),
+      planned.map((subnet) => [
+        toSubnetKey(subnet),
+        this.createSubnet(toSubnetKey(subnet), subnet, this.balancerTags(subnet)),
+      ]),
     );
   }
 
@@ -175,7 +178,7 @@ export class Network extends Component {
         this.child(),
       );
       for (const zoneKey of plan.zoneKeys) {
-        const key = `${plan.segment}-${zoneKey}`;
+        const key = toSubnetKey({ segment: plan.segment, zoneKey });
         new ec2.RouteTableAssociation(
           `${this.name}-${key}`,
           { routeTableId: table.id, subnetId: of(subnets, key).id },
@@ -286,7 +289,7 @@ export class Network extends Component {
   subnetIdsOf(segment: SegmentName): pulumi.Output<string>[] {
     return this.args.network.segments
       .filter((candidate) => candidate.name === segment)
-      .flatMap((candidate) => candidate.subnets.map((subnet) => of(this.subnetIds, keyOf(subnet))));
+      .flatMap((candidate) => candidate.subnets.map((subnet) => of(this.subnetIds, toSubnetKey(subnet))));
   }
 }
 
@@ -298,10 +301,6 @@ interface MadeRouteTable {
 interface RouteTargets {
   readonly attachment: pulumi.Resource[];
   inputs(route: RoutePlan): Partial<ec2.RouteArgs>;
-}
-
-function keyOf(subnet: SubnetPlan): string {
-  return `${subnet.segment}-${subnet.zoneKey}`;
 }
 
 function of<T>(made: Readonly<Record<string, T>>, key: string): T {

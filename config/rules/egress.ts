@@ -37,7 +37,7 @@ interface Entry {
 }
 
 function parseBlock(path: Path, text: string | undefined): readonly Block[] {
-  const block = text === undefined ? undefined : parseCidr(text);
+  const block = parseCidr(text);
   return block === undefined ? [] : [{ path, block }];
 }
 

@@ -30,10 +30,6 @@ export function lacksPrivateRoutes(sections: Sections): boolean {
   return sections.access !== undefined && !("transitGatewayId" in sections.access) && !hasExistingVpc(sections);
 }
 
-function parseBlock(text: string | undefined): Cidr | undefined {
-  return text === undefined ? undefined : parseCidr(text);
-}
-
 function listEntries({ network }: Sections): readonly Entry[] {
   // The schema rejects a longer list, and comparing it in pairs would be slow.
   return (network?.subnets ?? []).slice(0, MAX_SUBNETS).map((subnet, index) => ({
@@ -41,7 +37,7 @@ function listEntries({ network }: Sections): readonly Entry[] {
     tier: subnet?.tier,
     zone: subnet?.zone,
     id: subnet?.id,
-    block: parseBlock(subnet?.cidr),
+    block: parseCidr(subnet?.cidr),
   }));
 }
 
@@ -56,7 +52,7 @@ const checkOwnVpc: Rule = (sections) => {
       fix: "set network.vpcId, or remove it",
     })),
     ...when(
-      keys.length === 0 && (parseBlock(network.vpcCidr)?.prefix ?? 0) > SMALLEST_OWN_VPC,
+      keys.length === 0 && (parseCidr(network.vpcCidr)?.prefix ?? 0) > SMALLEST_OWN_VPC,
       ["network", "vpcCidr"],
       `is smaller than /${SMALLEST_OWN_VPC}`,
       `use a prefix from /16 to /${SMALLEST_OWN_VPC}, or an existing VPC (network.vpcId), which may be smaller`,
@@ -89,7 +85,7 @@ const checkForeignKeys: Rule = (sections) => {
 
 const checkSubnets: Rule = (sections) => {
   const { account, network } = sections;
-  const vpc = parseBlock(network?.vpcCidr);
+  const vpc = parseCidr(network?.vpcCidr);
   const known = zonesOf(account?.region ?? "");
   return listEntries(sections).flatMap(({ path, tier, zone, block }) => [
     ...when(
@@ -206,7 +202,7 @@ const checkWorkerRoom: Rule = (sections) => {
 const checkEndpointCidrs: Rule = ({ network = {} }) =>
   (network.endpointCidrs ?? []).flatMap((text, index) =>
     (["podCidr", "serviceCidr"] as const).flatMap((name) => {
-      const [block, own] = [parseBlock(text), parseBlock(network[name])];
+      const [block, own] = [parseCidr(text), parseCidr(network[name])];
       return when(
         block !== undefined && own !== undefined && overlaps(block, own),
         ["network", "endpointCidrs", index],

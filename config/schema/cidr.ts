@@ -12,8 +12,8 @@ export interface Cidr {
 }
 
 /** Undefined unless the text is `a.b.c.d/n` without leading zeros, which some programs read as octal. */
-export function parseCidr(text: string): Cidr | undefined {
-  if (!IPv4.isValidCIDRFourPartDecimal(text)) return undefined;
+export function parseCidr(text: string | undefined): Cidr | undefined {
+  if (text === undefined || !IPv4.isValidCIDRFourPartDecimal(text)) return undefined;
   const [{ octets }, prefix] = IPv4.parseCIDR(text);
   if (!text.endsWith(`/${prefix}`)) return undefined;
   const address = octets.reduce((number, octet) => number * 256 + octet, 0);

@@ -12,6 +12,11 @@ export interface SubnetPlan {
   readonly id?: string;
 }
 
+/** "worker-a": the subnet's key in `subnetIds`, and part of its logical name. */
+export function toSubnetKey({ segment, zoneKey }: Pick<SubnetPlan, "segment" | "zoneKey">): string {
+  return `${segment}-${zoneKey}`;
+}
+
 export interface SegmentPlan {
   readonly name: SegmentName;
   /** One block for the segment's subnets in every zone, present and future. */
