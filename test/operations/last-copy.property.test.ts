@@ -8,6 +8,7 @@ import { RELEASES, type StackFile } from "./simulated-stack";
 
 jest.mock("@pulumi/pulumi", () => jest.requireActual("./simulated-pulumi").pulumi);
 jest.mock("@pulumi/aws/autoscaling", () => jest.requireActual("./simulated-pulumi").aws);
+jest.mock("@pulumi/aws/cloudwatch", () => ({}));
 jest.mock("@pulumi/aws/ec2", () => jest.requireActual("./simulated-pulumi").aws);
 jest.mock("@pulumi/aws/lambda", () => jest.requireActual("./simulated-pulumi").aws);
 jest.mock("@pulumi/aws/secretsmanager", () => jest.requireActual("./simulated-pulumi").aws);
