@@ -24,6 +24,11 @@ export function refuseKeptOptions(program: Command, args: readonly string[], env
   ]);
   const kept = [...names].filter((name) => !args.some((arg) => arg.split("=")[0] === name) && isKept(name, env));
   if (kept.length === 0) return;
+  // CI jobs and `npx --yes` set this variable for npm itself. Without the option, a command only asks first.
+  if (kept.join() === "--yes") {
+    process.stderr.write(`note: npm_config_yes doesn't reach this command; use npm run ${script} -- --yes\n`);
+    return;
+  }
   throw new ExpectedError(
     `npm kept ${kept.join(" and ")} for itself; put -- before the options: npm run ${script} -- ...\n` +
       `If an npm_config_ variable of yours has that name, unset it, or use node cli/start.mjs ${script}.`,

@@ -9,9 +9,13 @@ const folder = mkdtempSync(join(tmpdir(), "palisade-npm-"));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 /** Runs a script with `settings` as the user's .npmrc, and nothing of the npm that runs the tests. */
-function runScript(line: string, settings = ""): { status: number | null; stdout: string; stderr: string } {
+function runScript(
+  line: string,
+  settings = "",
+  variables: NodeJS.ProcessEnv = {},
+): { status: number | null; stdout: string; stderr: string } {
   const own = Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^npm_|^INIT_CWD$/i.test(name)));
-  const env = { ...own, NPM_CONFIG_USERCONFIG: join(folder, "npmrc") };
+  const env = { ...own, ...variables, NPM_CONFIG_USERCONFIG: join(folder, "npmrc") };
   writeFileSync(env.NPM_CONFIG_USERCONFIG, settings);
   return spawnSync("npm", ["run", "--silent", ...line.split(" ")], { cwd: ROOT, env, encoding: "utf8" });
 }
@@ -28,6 +32,12 @@ it.each([
 
 it("doesn't mistake a setting in an .npmrc for an option", () => {
   expect(runScript("images", "json=true\n").stdout).toMatch(/^staging: Talos /);
+});
+
+it("runs a command that asks, although npm_config_yes is set", () => {
+  const { stderr } = runScript("bootstrap no-such-environment", "", { npm_config_yes: "true" });
+  expect(stderr).toContain("no-such-environment");
+  expect(stderr).not.toContain("npm kept");
 });
 
 it("passes on an option after --", () => {
