@@ -174,7 +174,7 @@ function describeAlarms(plan: Plan, alarms: readonly MetricAlarm[]): StatusRow {
   }
   if (failed.length === 0 && withoutData.length > 0) return markUnknown("alarms", `no data: ${abridge(withoutData)}`);
   const detail = abridge(failed) || "none firing";
-  return { name: "alarms", ...evaluate(failed.length === 0, detail, spellDocs("docs/guides/monitoring.md")) };
+  return { name: "alarms", ...evaluate(failed.length === 0, detail, spellDocs("docs/reference/alarms.md")) };
 }
 
 function describeRefreshes(refreshes: readonly Refresh[]): StatusRow {

@@ -79,7 +79,7 @@ export function readLevels(text: string, rules: readonly Rule[]): LevelsOrProble
     const rule = known.get(name);
     if (rule === undefined && name !== "all")
       problems.push(
-        `${JSON.stringify(name)}: is no policy of the pack; ${spellDocs("docs/guides/policies.md")} lists their names`,
+        `${JSON.stringify(name)}: is no policy of the pack; ${spellDocs("docs/reference/checklist.md")} lists their names`,
       );
     else if (level === undefined)
       problems.push(`${name}: must be a level, got ${JSON.stringify(given)}; use ${LEVELS.join(", ")}`);

@@ -181,7 +181,7 @@ export function listWarnings(
     ),
     ...describe(
       outdated,
-      `was not replaced, and still runs an earlier configuration; see ${spellDocs("docs/guides/upgrades.md")}`,
+      `was not replaced, and still runs an earlier configuration; see ${spellDocs("docs/guides/failed-runs.md")}`,
     ),
   ];
 }

@@ -28,6 +28,11 @@ export async function runDailyCheck({ fingerprints, signer, log, ...work }: Dail
   for (const { text, isFine } of findings) log({ step: "inspect", what: text, isFine });
   const problems = findings.filter(({ isFine }) => !isFine).map(({ text }) => text);
   if (problems.length > 0)
-    throw new StepError("inspect", undefined, problems.join("; "), `see ${spellDocs("docs/guides/monitoring.md")}`);
+    throw new StepError(
+      "inspect",
+      undefined,
+      problems.join("; "),
+      `see ${spellDocs("docs/guides/troubleshooting.md#the-daily-certificate-check-fails")}`,
+    );
   return findings;
 }

@@ -50,7 +50,7 @@ test.each([
   [
     "a name that is no policy",
     '{"comon-must-hold": "advisory"}',
-    '"comon-must-hold": is no policy of the pack; docs/guides/policies.md lists their names',
+    '"comon-must-hold": is no policy of the pack; docs/reference/checklist.md lists their names',
   ],
   [
     "a level that is none",
