@@ -31,6 +31,6 @@ export async function waitFor<T>(
     if (found !== undefined && found !== false) return found;
     const waited = Date.now() - start;
     if (waited > minutes * 60_000) throw new ExpectedError(`waited ${Math.round(waited / 1000)} s for ${what}`);
-    await sleep(Math.min(10_000, 250 + waited / 10));
+    await sleep(Math.min(10_000, 100 + waited / 20));
   }
 }

@@ -29,10 +29,12 @@ import { restartWatchers } from "./rebuild-watchers";
 
 const UPLOAD_ATTEMPTS = 3;
 const PROGRESS_MILLISECONDS = 30_000;
+/** A session's certificates are valid for 15 minutes, most of which must remain for the step that gets it. */
+const SESSION_MILLISECONDS = 30_000;
 
 export function createRebuildEffects(given: Deployed, storage: Pick<RebuildEffects, "load" | "keep">): RebuildEffects {
   const dependencies = { ...given.dependencies, cloud: new CloudAssumingMarker(given.target) };
-  const deployed = { ...given, dependencies, session: () => Session.open(given.target, dependencies) };
+  const deployed = { ...given, dependencies, session: reuseSession(() => Session.open(given.target, dependencies)) };
   const machines = new Machines(deployed.config);
   const log = (what: string): void => dependencies.log({ step: "look", what });
   return {
@@ -57,10 +59,10 @@ export function createRebuildEffects(given: Deployed, storage: Pick<RebuildEffec
     wipe: (instance) => machines.renewDisk(instance),
     upload: (snapshot) => upload(deployed, snapshot, log),
     bootstrap: async (address) => {
-      const session = await deployed.session();
+      const session = await openOneNode(deployed, address);
       await bootstrapFromSnapshot(session, address);
       await startApiServer(session, address).catch((error: unknown) =>
-        log(`the API server may start 20 s later: ${reasonOf(error)}`),
+        log(`the API server may start later: ${reasonOf(error)}`),
       );
     },
     joinOthers: () => joinOthers(deployed),
@@ -68,6 +70,21 @@ export function createRebuildEffects(given: Deployed, storage: Pick<RebuildEffec
     compareVolumes: () => compareVolumes(deployed),
     proveWrite: () => proveWrite(deployed),
   };
+}
+
+function reuseSession(open: () => Promise<Session>): () => Promise<Session> {
+  let last: { readonly session: Session; readonly opened: number } | undefined;
+  return async () => {
+    if (last === undefined || Date.now() - last.opened > SESSION_MILLISECONDS)
+      last = { session: await open(), opened: Date.now() };
+    return last.session;
+  };
+}
+
+/** Nodes in maintenance mode drop this machine's packets, and each observation of all nodes would wait for them. */
+function openOneNode({ target, dependencies }: Deployed, address: string): Promise<Session> {
+  const controlPlanes = target.controlPlanes.filter((node) => node.address === address);
+  return Session.open({ ...target, controlPlanes }, dependencies);
 }
 
 /** Rejects if the function can't do its part. Every observation calls it, so that shows before any disk is replaced. */
@@ -115,10 +132,9 @@ async function upload(deployed: Deployed, snapshot: Snapshot, log: RebuildEffect
     (await callFunction(deployed, "configure")).controlPlanes.find(({ state }) => state === "configured"),
   );
   deployed.dependencies.log({ step: "configure", node: identity, what: "done" });
+  const address = deployed.target.controlPlanes.find((node) => node.identity === identity)?.address ?? "";
   for (let attempt = 1; ; attempt++) {
-    // Only this node: the others drop this machine's packets, and each look would wait for them.
-    const controlPlanes = deployed.target.controlPlanes.filter((node) => node.identity === identity);
-    const session = await Session.open({ ...deployed.target, controlPlanes }, deployed.dependencies);
+    const session = await openOneNode(deployed, address);
     const { target } = await waitFor(
       `control plane node ${identity} to answer this machine; see ${spellDocs("docs/guides/access.md")}`,
       10,
@@ -176,6 +192,8 @@ async function startApiServer(session: Session, address: string): Promise<void> 
     if ((await talos.services()).some(({ id, state }) => id === "kubelet" && state === "Running"))
       await talos.restartService("kubelet");
   });
+  // Clients come first: each joining member copies the whole database from this one, and its old Node must be deleted.
+  await waitFor("the Kubernetes API", 0.5, () => session.readyKubernetes());
 }
 
 async function joinOthers(deployed: Deployed): Promise<void> {
