@@ -39,7 +39,8 @@ export class Project {
     mkdirSync(site.file("bin"));
     const [node, start] = [quote(process.execPath), quote(project.file("cli/start.mjs"))];
     const scripts = {
-      npx: `shift\nexec ${node} ${start} "$@"`,
+      // With the heap that cli/start.mjs gives a command.
+      npx: `shift\nexec ${node} --min-semi-space-size=64 --initial-old-space-size=3000 ${start} "$@"`,
       // A kubeconfig names the checkout's start file, which would read the checkout's stack files.
       node: `[ "$1" = ${quote(join(ROOT, "cli/start.mjs"))} ] && exec npx "$@"\nexec ${node} "$@"`,
     };
