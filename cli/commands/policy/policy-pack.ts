@@ -5,7 +5,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, w
 import { join } from "node:path";
 import { RULES } from "../../../policy/catalogue";
 import { problemsIn } from "../../../policy/levels";
-import { spellCommand, spellDocs } from "../../../policy/spelling";
+import { spellCommand } from "../../../policy/spelling";
 import { suppressionsIn } from "../../../policy/suppressions";
 import { ExitCode, ExpectedError } from "../../lib/exit";
 import { PROJECT_FOLDER, ROOT } from "../../lib/root";
@@ -29,7 +29,7 @@ export function preparePolicyPack({ silent = false, allowsExpired = false }: Pac
   const missing = ["PulumiPolicy.yaml", "package.json", "index.js"].filter((name) => !existsSync(join(folder, name)));
   if (missing.length > 0) {
     throw new ExpectedError(
-      `policy: ${missing.join(" and ")} ${missing.length === 1 ? "is" : "are"} missing; \`${spellCommand("init")}\` creates them in a new project, and ${spellDocs("docs/guides/getting-started.md")} shows them`,
+      `policy: ${missing.join(" and ")} ${missing.length === 1 ? "is" : "are"} missing; \`${spellCommand("init")}\` creates them in a new project, from which you can copy them`,
     );
   }
   const suppressions = suppressionsIn(PROJECT_FOLDER, RULES, new Date(), allowsExpired ? [] : undefined);
