@@ -42,6 +42,7 @@ import { checkPodFit } from "./pod-fit";
 import { planSecrets, type SecretsPlan } from "./secrets";
 import { planStorage, type StoragePlan } from "./storage";
 import { planTalosAccess, type TalosAccessPlan } from "./talos-access";
+import { listUnknownTypes, type UnknownType } from "./unknown-names";
 import { SECRETS_RESERVE, userDataProblems } from "./user-data";
 import { findStackFileWarnings } from "./warnings";
 
@@ -92,6 +93,8 @@ export interface Plan {
   readonly addOnsBeforeUpgrade: AddOnsPlan;
   readonly images: readonly ImageReference[];
   readonly warnings: readonly string[];
+  /** Instance types that only AWS can check. */
+  readonly unknownTypes: readonly UnknownType[];
   /** What policy rules need to know about the configuration. Registered as outputs of the root component. */
   readonly facts: {
     readonly adminCidrs: readonly string[];
@@ -193,6 +196,7 @@ export function buildPlan(config: StackConfig): Plan {
     addOnsBeforeUpgrade: planAddOns({ ...config, kubernetes: { ...config.kubernetes, version: previous } }, network),
     images: planImages(config, addOns),
     warnings: findStackFileWarnings(config, machines),
+    unknownTypes: listUnknownTypes(config),
     facts: {
       adminCidrs: config.access.adminCidrs,
       apiAllowListCidrs: config.access.api.exposure === "allow-list" ? config.access.api.cidrs : [],

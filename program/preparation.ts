@@ -18,6 +18,7 @@ import { warnOfKeptImages } from "./kept-images";
 import { warnWithoutPolicyPack } from "./policy-pack-warning";
 import { refuseSampleRecipients } from "./sample-recipients";
 import { failIfUnfinished } from "./unfinished";
+import { checkUnknownTypes } from "./unknown-types";
 
 /** Downloads missing charts, and reads the state. Rejects if the deployment could not succeed from this machine. */
 export async function prepareDeployment(plan: Plan): Promise<Deployed | undefined> {
@@ -30,6 +31,7 @@ export async function prepareDeployment(plan: Plan): Promise<Deployed | undefine
     // The plan lacks the keys that the messages name. Its own limits were checked when it was built.
     await checkExistingVpc(loadConfig(pulumiConfigSource(), () => []).config, plan);
   }
+  if (hasEngine) await checkUnknownTypes(plan);
   if (hasEngine && missing.length > 0) await getCharts(missing.map(({ name }) => name));
   const deployed = hasEngine ? await exportState() : undefined;
   if (deployed?.hasCluster) {

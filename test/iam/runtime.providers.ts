@@ -26,6 +26,7 @@ import { beginEvidence, finishEvidence } from "../../operations/incidents/eviden
 import { filters, Machines } from "../../operations/incidents/machines";
 import { Quarantine } from "../../operations/incidents/quarantine";
 import { clearProgress, readProgress, recordProgress } from "../../operations/incidents/rebuild-progress";
+import { findTypeProblems } from "../../operations/instance-types";
 import { certificateMonitor, talosconfig as issueTalosconfig } from "../../operations/lambda/certificates";
 import { bundleAt } from "../../operations/lambda/job";
 import { checkVpc } from "../../operations/network/check-vpc";
@@ -350,6 +351,20 @@ test("diagnose", async () => {
   expect(review("deploy")).toEqual([]);
 });
 
+test("the check of an unknown instance family", async () => {
+  audit = new Audit({ plan, documents: await listDeployDocuments(loaded, BACKEND) });
+  exchanges.length = 0;
+  const wanted = ["m5.large", "m7ii.large"].map((instanceType) => ({
+    key: "key",
+    instanceType,
+    architecture: "amd64" as const,
+  }));
+  expect(await findTypeProblems(account.ec2, wanted, region)).toEqual([
+    expect.stringContaining("m7ii.large is not offered"),
+  ]);
+  expect(review("deploy")).toEqual([]);
+});
+
 test("the check of an existing VPC", async () => {
   const example = checkedEnvironment(readStackFile(join(ROOT, "examples", "existing-vpc"), "prod"));
   const { Vpc } = await account.ec2.createVpc({ CidrBlock: example.config.network.vpcCidr });
@@ -368,7 +383,7 @@ test("the check of an existing VPC", async () => {
 test("the tests above sent every operation that the code names", () => {
   // init, bootstrap and doctor run with an administrator's own permissions. ami has a policy of its own, which
   // test/cli/ami.command.ts evaluates.
-  const exclude = ["cli/{ami,aws,init,bootstrap,doctor,up}/**"];
+  const exclude = ["cli/commands/{ami,init,bootstrap,doctor,up}/**", "cli/lib/aws/**"];
   const files = globSync("{operations,cli}/**/*.ts", { cwd: ROOT, exclude });
   const calls = /new (\w+)Command\(|paginate(\w+)\(|\b(?:ec2|sts|s3|kms)\s*\.(?!send)(\w+)\(/g;
   const named = files.flatMap((file) =>

@@ -1,17 +1,17 @@
 /** Asks EC2 about the regions and instance families that the preview could only warn of. */
-import { EC2, paginateDescribeInstanceTypes } from "@aws-sdk/client-ec2";
+import { EC2 } from "@aws-sdk/client-ec2";
 import type { StackConfig } from "../../../config/schema/schema";
-import { listUnknownRegions, listUnknownTypes, type UnknownType } from "../../../model/unknown-names";
-import { collect, connect } from "../../lib/aws/client";
+import { listUnknownRegions, listUnknownTypes } from "../../../model/unknown-names";
+import { findTypeProblems } from "../../../operations/instance-types";
+import { connect } from "../../lib/aws/client";
 import { gather, type Results, report } from "./result";
 
 export function checkUnknownNames(config: StackConfig): Promise<Results> {
   const ec2 = connect(EC2, config.account);
-  const types = listUnknownTypes(config).map((type) => checkType(ec2, type, config.account.region));
-  return gather(
-    [checkRegions(ec2, config), ...types],
-    "AWS has the regions and instance types that are new to Palisade",
+  const types = findTypeProblems(ec2, listUnknownTypes(config), config.account.region).then((problems) =>
+    problems.flatMap((problem) => report("fail", problem)),
   );
+  return gather([checkRegions(ec2, config), types], "AWS has the regions and instance types that are new to Palisade");
 }
 
 async function checkRegions(ec2: EC2, config: StackConfig): Promise<Results> {
@@ -30,21 +30,4 @@ async function checkRegions(ec2: EC2, config: StackConfig): Promise<Results> {
       ? report("fail", `${key}: ${region} is not enabled; run aws account enable-region --region-name ${region}`)
       : [];
   });
-}
-
-async function checkType(ec2: EC2, { key, instanceType, architecture }: UnknownType, region: string): Promise<Results> {
-  // With a filter, a type that doesn't exist is no error.
-  const Filters = [{ Name: "instance-type", Values: [instanceType] }];
-  const types = await collect(
-    paginateDescribeInstanceTypes({ client: ec2 }, { Filters }),
-    (page) => page.InstanceTypes,
-  );
-  const type = types.find(({ InstanceType }) => InstanceType === instanceType);
-  const reject = (reason: string): Results => report("fail", `${key}: ${instanceType} ${reason}; use another type`);
-  if (type === undefined) return reject(`is not offered in ${region}`);
-  if (type.Hypervisor === "xen") return reject("is not of a Nitro family");
-  const supported = type.ProcessorInfo?.SupportedArchitectures ?? [];
-  return architecture === undefined || supported.includes(architecture === "arm64" ? "arm64" : "x86_64")
-    ? []
-    : reject(`is for ${supported.join(", ")}, but the node's image is for ${architecture}`);
 }

@@ -1,0 +1,32 @@
+/** Asks EC2 about instance types whose family this release does not know. */
+import { type EC2, type InstanceTypeInfo, paginateDescribeInstanceTypes } from "@aws-sdk/client-ec2";
+import type { UnknownType } from "../model/unknown-names";
+import { AwsError } from "./aws-error";
+
+/** Returns one message for each type that no node could run on. Rejects with AwsError. */
+export async function findTypeProblems(
+  client: EC2,
+  wanted: readonly UnknownType[],
+  region: string,
+): Promise<readonly string[]> {
+  if (wanted.length === 0) return [];
+  // With a filter, a type that doesn't exist is no error.
+  const Filters = [{ Name: "instance-type", Values: [...new Set(wanted.map(({ instanceType }) => instanceType))] }];
+  const offered: InstanceTypeInfo[] = [];
+  try {
+    for await (const page of paginateDescribeInstanceTypes({ client }, { Filters }))
+      offered.push(...(page.InstanceTypes ?? []));
+  } catch (error) {
+    throw error instanceof AwsError ? error : new AwsError("ec2:DescribeInstanceTypes", error);
+  }
+  return wanted.flatMap(({ key, instanceType, architecture }) => {
+    const reject = (reason: string): string => `${key}: ${instanceType} ${reason}; use another type`;
+    const type = offered.find(({ InstanceType }) => InstanceType === instanceType);
+    if (type === undefined) return reject(`is not offered in ${region}`);
+    if (type.Hypervisor === "xen") return reject("is not of a Nitro family");
+    const supported = type.ProcessorInfo?.SupportedArchitectures ?? [];
+    return architecture === undefined || supported.includes(architecture === "arm64" ? "arm64" : "x86_64")
+      ? []
+      : reject(`is for ${supported.join(", ")}, but the node's image is for ${architecture}`);
+  });
+}
