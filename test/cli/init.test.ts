@@ -146,6 +146,15 @@ it("lists all files that are in the way, and writes nothing", async () => {
   expect(filesIn()).toEqual(["index.ts", "package.json", "policy/index.js"]);
 });
 
+it("never advises deleting an environment's stack file or its backup keys", async () => {
+  await init(DEV, folder);
+  await expect(init({ environment: "dev", yes: true }, folder)).rejects.toThrow(
+    /^init: Pulumi.dev.yaml exists already, so nothing was written; edit it .* preview/,
+  );
+  rmSync(join(folder, "Pulumi.dev.yaml"));
+  await expect(init(DEV, folder)).rejects.toThrow("Move the files in identities/ instead of deleting them");
+});
+
 it.each<[string, Partial<InitOptions>, string]>([
   ["a short account", { account: "12345" }, '--account: must be 12 digits, got "12345"'],
   ["a zone as the region", { region: "eu-west-1a" }, "--region: must be the name of an AWS region, got eu-west-1a"],

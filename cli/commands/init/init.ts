@@ -35,6 +35,11 @@ export async function init(options: InitOptions, folder: string): Promise<number
     const { addVpc } = require("./add-vpc") as typeof import("./add-vpc");
     return await addVpc(options, folder);
   }
+  if (isProject(folder) && existsSync(join(folder, name))) {
+    throw new ExpectedError(
+      `init: ${name} exists already, so nothing was written; edit it and run ${spellCommand(`preview ${environment}`)}, or name another environment`,
+    );
+  }
   const production = options.production === true || isProduction(`::${environment}`);
   const answers = await gatherAnswers({ ...options, production });
   const problems = [...answers.problems];
@@ -188,6 +193,9 @@ function write(folder: string, files: Files): void {
       [
         `init: ${there.length === 1 ? "this file exists" : "these files exist"} already, so nothing was written; move or delete ${there.length === 1 ? "it" : "them"}:`,
         ...there.map((name) => `  ${name}`),
+        ...(there.some((name) => name.startsWith(IDENTITIES))
+          ? [`Move the files in ${IDENTITIES} instead of deleting them: only they can decrypt existing backups.`]
+          : []),
       ].join("\n"),
     );
   }

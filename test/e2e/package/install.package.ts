@@ -98,11 +98,11 @@ describe("from a tarball", () => {
     expect(done(run(team, ["node", "classes.js"]))).toContain("KubernetesAccess");
   });
 
-  it("overwrites nothing, and reports all that is in the way", () => {
+  it("overwrites nothing when init runs again", () => {
     const before = readFileSync(join(team, "Pulumi.dev.yaml"), "utf8");
     const { code, stderr } = run(team, INIT);
     expect(code).toBe(2);
-    expect(stderr).toContain("  Pulumi.dev.yaml\n  policy/config/dev.json\n");
+    expect(stderr).toContain("Pulumi.dev.yaml exists already, so nothing was written");
     expect(readFileSync(join(team, "Pulumi.dev.yaml"), "utf8")).toBe(before);
   });
 
