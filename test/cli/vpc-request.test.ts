@@ -164,3 +164,10 @@ it("keeps pods out of the VPC, and if possible out of the company's routed netwo
   const everything = ["10.0.0.0/8", "100.64.0.0/10", "172.16.0.0/12", "192.168.0.0/16"];
   expect(chooseClusterRange("podCidr", ["10.244.0.0/22"], everything)).toBe("100.96.0.0/16");
 });
+
+it("asks for the flow log and the empty default security group that doctor checks", () => {
+  const { config, plan } = checkedEnvironment(example);
+  expect(renderRequest(config, plan, false).replaceAll(/\s+/g, " ")).toMatch(
+    /flow log of all traffic.* default security group/,
+  );
+});

@@ -30,7 +30,7 @@ export function renderRequest(config: StackConfig, plan: Plan, isProposal: boole
     `Network request for the Kubernetes cluster ${plan.prefix}`,
     "",
     ...wrap(
-      `The cluster runs in account ${account.id}, in ${account.region}. It needs subnets in ${isProposal ? `one VPC, for example from ${network.vpcCidr}` : `${network.vpcId} (${network.vpcCidr})`}. If another account owns the VPC, please share them with ours through AWS RAM. We create security groups, network interfaces and load balancers in them, and change nothing else. Flow logs are yours to turn on.`,
+      `The cluster runs in account ${account.id}, in ${account.region}. It needs subnets in ${isProposal ? `one VPC, for example from ${network.vpcCidr}` : `${network.vpcId} (${network.vpcCidr})`}. If another account owns the VPC, please share them with ours through AWS RAM. We create security groups, network interfaces and load balancers in them, and change nothing else. Please turn on a flow log of all traffic, and remove the rules of the VPC's default security group if nothing uses them.`,
     ),
     "",
     ...wrap(
