@@ -3,6 +3,7 @@
  * silently do something else: `npm run docs --check` would write files.
  */
 import { spawnSync } from "node:child_process";
+import { readFileSync } from "node:fs";
 import type { Command } from "commander";
 import { ExpectedError } from "../cli/lib/exit";
 
@@ -22,23 +23,36 @@ export function refuseKeptOptions(program: Command, args: readonly string[], env
     ...command.options.flatMap(({ short, long }) => [short ?? [], long ?? []].flat()),
     ...HARMLESS_RUN,
   ]);
-  const kept = [...names].filter((name) => !args.some((arg) => arg.split("=")[0] === name) && isKept(name, env));
+  const set = [...names].filter((name) => !args.some((arg) => arg.split("=")[0] === name) && isKept(name, env));
+  if (set.length === 0) return;
+  const exported = readNpmVariables();
+  const kept = set.filter((name) => exported?.includes(toVariable(name)) !== true);
   if (kept.length === 0) return;
-  // CI jobs and `npx --yes` set this variable for npm itself. Without the option, a command only asks first.
-  if (kept.join() === "--yes") {
-    process.stderr.write(`note: npm_config_yes doesn't reach this command; use npm run ${script} -- --yes\n`);
-    return;
+  const message = `npm kept ${kept.join(" and ")} for itself; put -- before the options: npm run ${script} -- ...`;
+  if (exported !== undefined || kept.some((name) => HARMLESS_RUN.includes(name))) throw new ExpectedError(message);
+  process.stderr.write(`note: unless you have set ${kept.map(toVariable).join(" and ")}: ${message}\n`);
+}
+
+function toVariable(option: string): string {
+  return `npm_config_${option.replace(/^--?/, "").replaceAll("-", "_")}`;
+}
+
+/** The variables that npm was started with, which the user has exported. Undefined without Linux' /proc. */
+function readNpmVariables(pid = process.ppid): readonly string[] | undefined {
+  const read = (file: string): string => readFileSync(`/proc/${pid}/${file}`, "utf8");
+  try {
+    // npm sets its title to "npm run preview".
+    if (read("cmdline").startsWith("npm ")) return read("environ").match(/(?<=^|\0)\w+/g) ?? [];
+    return readNpmVariables(Number(/^PPid:\s*(\d+)/m.exec(read("status"))?.[1]));
+  } catch {
+    return undefined;
   }
-  throw new ExpectedError(
-    `npm kept ${kept.join(" and ")} for itself; put -- before the options: npm run ${script} -- ...\n` +
-      `If an npm_config_ variable of yours has that name, unset it, or use node cli/start.mjs ${script}.`,
-  );
 }
 
 /** npm also sets the variable for a setting in an .npmrc, which is no mistake. */
 function isKept(option: string, env: NodeJS.ProcessEnv): boolean {
   const key = option.replace(/^--?/, "");
-  const { [`npm_config_${key.replaceAll("-", "_")}`]: value, ...others } = env;
+  const { [toVariable(option)]: value, ...others } = env;
   if (!value) return false;
   const asked = [env["npm_execpath"] ?? "", "config", "get", key];
   const setting = spawnSync(process.execPath, asked, { env: others, encoding: "utf8" }).stdout.trim();

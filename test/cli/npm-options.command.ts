@@ -20,10 +20,16 @@ function runScript(
   return spawnSync("npm", ["run", "--silent", ...line.split(" ")], { cwd: ROOT, env, encoding: "utf8" });
 }
 
-it.each([
+const ON_LINUX = [
   ["preview --json", "--json"],
-  ["up no-such-environment --dry-run", "--dry-run"],
   ["secrets new --plain-text -o x.yaml", "-o and --plain-text"],
+  ["bootstrap no-such-environment --yes", "--yes"],
+];
+
+it.each([
+  ["up no-such-environment --dry-run", "--dry-run"],
+  // Other systems don't show npm's environment, so these get a note there.
+  ...(process.platform === "linux" ? ON_LINUX : []),
 ])("npm run %s is rejected", (line, kept) => {
   const { status, stderr } = runScript(line);
   expect(status).toBe(2);
@@ -32,6 +38,30 @@ it.each([
 
 it("doesn't mistake a setting in an .npmrc for an option", () => {
   expect(runScript("images", "json=true\n").stdout).toMatch(/^staging: Talos /);
+});
+
+it.each([{ npm_config_json: "true", npm_config_config: "elsewhere" }, { NPM_CONFIG_JSON: "true" }])(
+  "doesn't mistake the variables %j for options",
+  (variables) => {
+    expect(runScript("images", "", variables)).toMatchObject({
+      status: 0,
+      stdout: expect.stringMatching(/^staging: Talos /),
+    });
+  },
+);
+
+it("only prints a note where npm's environment cannot be read", () => {
+  const hook = join(folder, "hook.cjs");
+  writeFileSync(
+    hook,
+    `const fs = require("node:fs");
+    const read = fs.readFileSync;
+    fs.readFileSync = (path, ...rest) => read(String(path).startsWith("/proc/") ? "/no/proc" : path, ...rest);`,
+  );
+  const variables = { NODE_OPTIONS: `--require ${hook}` };
+  const { status, stderr } = runScript("images --json", "", variables);
+  expect({ status, stderr }).toEqual({ status: 0, stderr: expect.stringMatching(/^note: .*npm kept --json/) });
+  expect(runScript("up no-such-environment --dry-run", "", variables).stderr).toMatch(/^npm kept --dry-run/);
 });
 
 it("runs a command that asks, although npm_config_yes is set", () => {
