@@ -7,6 +7,7 @@ import { join } from "node:path";
 import ts from "typescript";
 import { ROOT } from "../cli/lib/root";
 import { type Declaration, hasModifier, listExports, listReferences, parseFile, readDocComment } from "./api-source";
+import { renderTable, toAnchor } from "./markdown";
 
 const INTRODUCTION = `# TypeScript API
 
@@ -164,12 +165,6 @@ function renderMembers(
   ];
 }
 
-function renderTable(head: readonly string[], rows: readonly (readonly string[])[]): readonly string[] {
-  const toLine = (cells: readonly string[]): string =>
-    `| ${cells.map((cell) => cell.replaceAll("|", "\\|").replaceAll("\n", " ")).join(" | ")} |`;
-  return rows.length === 0 ? [] : [[toLine(head), `|${"---|".repeat(head.length)}`, ...rows.map(toLine)].join("\n")];
-}
-
 /** Links to the first type in it that the page describes. */
 function renderType(type: ts.TypeNode | undefined, described: ReadonlySet<Declaration>): string {
   // Only constants lack an annotation.
@@ -200,8 +195,4 @@ function shorten(node: ts.Node): string {
 
 function link({ name }: Declaration): string {
   return `[${name?.text}](#${toAnchor(name?.text ?? "")})`;
-}
-
-function toAnchor(heading: string): string {
-  return heading.toLowerCase().replaceAll("/", "");
 }

@@ -2,6 +2,7 @@
 import { execFileSync } from "node:child_process";
 import type { Argument, Command, Option } from "commander";
 import { ROOT } from "../cli/lib/root";
+import { renderTable } from "./markdown";
 
 /** The package's spelling is chosen when policy/spelling.ts is loaded, so this needs a process of its own. */
 const PRINT_PAGE = `
@@ -96,13 +97,6 @@ function renderHelpText(text: string): readonly string[] {
     ? `\`\`\`sh\n${lines}\n\`\`\``
     : renderInline(lines.replaceAll(/\n +/g, " ").replaceAll(/^(\S+) +/gm, "- `$1`: "));
   return [...prose, `${renderInline(title)}:`, body, ...renderHelpText(text.slice(part.index + whole.length))];
-}
-
-function renderTable(head: readonly string[], rows: readonly (readonly string[])[]): readonly string[] {
-  if (rows.length === 0) return [];
-  const renderRow = (cells: readonly string[]): string =>
-    `| ${cells.map((cell) => cell.replaceAll("|", "\\|")).join(" | ")} |`;
-  return [[head, head.map(() => "---"), ...rows].map(renderRow).join("\n")];
 }
 
 /** Help starts a description in lower case. Names of programs stay so. */

@@ -8,6 +8,7 @@ import { type KeyDoc, keyDoc } from "../config/schema/key";
 import { configSchema, SECRET_KEY_MEANINGS, SECRET_KEYS } from "../config/schema/schema";
 import { hasKeysBelow, summarizeKey } from "../model/change/key-effects";
 import { LAYOUT, type SectionLayout } from "./config-examples";
+import { toAnchor } from "./markdown";
 
 export interface KeyRow {
   /** "network.vpcCidr", "workers[].taints[].key". */
@@ -243,8 +244,4 @@ function listPaths(value: unknown, path = ""): readonly string[] {
 
 function isAtOrBelow(path: string, key: string): boolean {
   return path === key || path.startsWith(`${key}.`) || path.startsWith(`${key}[]`);
-}
-
-function toAnchor(heading: string): string {
-  return heading.toLowerCase().replaceAll(/[:']/g, "").replaceAll(" ", "-");
 }
