@@ -43,6 +43,13 @@ export async function* decryptedStream(source: Bytes, by: Decrypter | KeyService
   }
 }
 
+/** Throws the same AgeErrors for the start of a file, which must contain the header. Decrypts no content. */
+export async function checkHeader(start: Uint8Array, by: Decrypter): Promise<void> {
+  await by.decryptHeader(start).catch((error: unknown) => {
+    throw noMatch(error) ?? DAMAGED;
+  });
+}
+
 function decrypterOfService(service: KeyService, failed: (error: unknown) => never): Decrypter {
   const decrypter = new (loadAge().Decrypter)();
   decrypter.addIdentity({

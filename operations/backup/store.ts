@@ -14,7 +14,7 @@ import { z } from "zod";
 import { BACKUPS, GENERATIONS, type Generation } from "../../model/arns";
 import { RESTORE_TEST_RECORD } from "../../model/iam/bucket-policies";
 import { AgeError, type Decrypter } from "../../pki/age";
-import { type Bytes, decryptedStream, type KeyService } from "../../pki/age-stream";
+import { type Bytes, checkHeader, decryptedStream, type KeyService } from "../../pki/age-stream";
 import { asked, awsProblem } from "../aws-call";
 import { diagnose, nameOf } from "../aws-failure";
 import { DamagedError, SnapshotCheck } from "./snapshot-check";
@@ -84,6 +84,8 @@ const SMALL_FILE_BYTES = 2 ** 20;
 
 /** With four parts on their way, an upload holds about 50 MiB, and S3's 10,000 parts are ten times etcd's limit. */
 const PART_BYTES = 8 * 1024 * 1024;
+/** Enough for age's header, which has under 2 KiB for each recipient. */
+const HEAD_BYTES = 256 * 1024;
 /** In a row, without a new byte. */
 const DOWNLOAD_RETRIES = 3;
 const ID = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z-[0-9a-f]{4}$/;
@@ -201,7 +203,19 @@ export class BackupStore {
     if (check.sha256 !== snapshot.sha256) throw new DamagedError("its snapshot is not the one that its manifest names");
   }
 
-  /** The same for the secrets bundle. */
+  /** Reads only the start of a snapshot, which shows whether the identity fits. Throws the errors of `snapshot`. */
+  async tryIdentity(backup: Backup, by: Decrypter): Promise<void> {
+    let head = Buffer.of();
+    for await (const chunk of this.read(backup, "snapshot")) {
+      head = Buffer.concat([head, chunk]);
+      if (head.length >= HEAD_BYTES) break;
+    }
+    await checkHeader(head, by).catch((error: unknown) => {
+      throw explainDamage(error, "snapshot");
+    });
+  }
+
+  /** The same as `snapshot`, for the secrets bundle. */
   async *secrets(backup: Backup, manifest: Manifest, by: Decrypter): Bytes {
     const encrypted = await this.#readSmall(backup, "secrets");
     if (manifest.version !== 1 && createHash("sha256").update(encrypted).digest("hex") !== manifest.secrets.sha256) {
@@ -238,9 +252,13 @@ async function* decrypt(source: Bytes, file: File, by: Decrypter | KeyService): 
   try {
     yield* decryptedStream(source, by);
   } catch (error) {
-    const isDamaged = error instanceof AgeError && error.about === "file";
-    throw isDamaged ? new DamagedError(`${FILES[file]} has changed since it was written`) : error;
+    throw explainDamage(error, file);
   }
+}
+
+function explainDamage(error: unknown, file: File): unknown {
+  const isDamaged = error instanceof AgeError && error.about === "file";
+  return isDamaged ? new DamagedError(`${FILES[file]} has changed since it was written`) : error;
 }
 
 export function keyOf({ generation, id }: BackupName, file: File): string {

@@ -23,7 +23,7 @@ import { waitFor } from "./procedure";
 import type { RebuildEffects } from "./rebuild";
 import { clearProgress, readProgress, recordProgress } from "./rebuild-progress";
 import { copyData, readStamp } from "./rebuild-snapshot";
-import type { Snapshot } from "./rebuild-source";
+import type { Backups, Snapshot } from "./rebuild-source";
 import { compareVolumes } from "./rebuild-volumes";
 import { restartWatchers } from "./rebuild-watchers";
 
@@ -32,11 +32,19 @@ const PROGRESS_MILLISECONDS = 30_000;
 /** A session's certificates are valid for 15 minutes, most of which must remain for the step that gets it. */
 const SESSION_MILLISECONDS = 30_000;
 
-export function createRebuildEffects(given: Deployed, storage: Pick<RebuildEffects, "load" | "keep">): RebuildEffects {
+/** Shares sessions between the steps, and doesn't depend on the marker's bucket. */
+export function adaptToRebuild(given: Deployed): Deployed {
   const dependencies = { ...given.dependencies, cloud: new CloudAssumingMarker(given.target) };
-  const deployed = { ...given, dependencies, session: reuseSession(() => Session.open(given.target, dependencies)) };
+  return { ...given, dependencies, session: reuseSession(() => Session.open(given.target, dependencies)) };
+}
+
+/** `deployed` comes from `adaptToRebuild`. */
+export function createRebuildEffects(
+  deployed: Deployed,
+  storage: Backups & Pick<RebuildEffects, "keep">,
+): RebuildEffects {
   const machines = new Machines(deployed.config);
-  const log = (what: string): void => dependencies.log({ step: "look", what });
+  const log = (what: string): void => deployed.dependencies.log({ step: "look", what });
   return {
     ...storage,
     environment: deployed.config.environment,

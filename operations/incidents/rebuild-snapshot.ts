@@ -30,6 +30,12 @@ export function describeBackup({ store, backup, manifest, decrypter }: Source): 
   };
 }
 
+/** Checks the manifest and the identity, without the download of the snapshot, which can take minutes. */
+export async function checkBackup(config: StackConfig, cluster: string, source: Source): Promise<void> {
+  rejectUnusable(config, source.backup.id, source.manifest.cluster === cluster, source.manifest.kubernetes);
+  await source.store.tryIdentity(source.backup, source.decrypter);
+}
+
 export async function verifyBackup(config: StackConfig, cluster: string, source: Source): Promise<void> {
   rejectUnusable(config, source.backup.id, source.manifest.cluster === cluster, source.manifest.kubernetes);
   await ReadableStream.from(describeBackup(source).read()).pipeTo(new WritableStream());

@@ -45,6 +45,12 @@ export interface Survivor {
  */
 export type LoadBackup = (id?: string, since?: Date) => Promise<Snapshot>;
 
+export interface Backups {
+  readonly load: LoadBackup;
+  /** What the newest authentic manifest says. Its snapshot isn't verified. Throws a NoBackupError if there is none. */
+  describeNewest(): Promise<Pick<Snapshot, "id" | "taken" | "raftIndex">>;
+}
+
 /** A learner serves no snapshot. */
 export function isServing({ etcd }: NodeObservation): boolean {
   return etcd?.isLearner === false;
@@ -62,7 +68,7 @@ export function findSurvivor({ nodes, members }: Observation): NodeObservation |
 
 /** Returns undefined for the survivor's data. */
 export async function chooseSource(
-  load: LoadBackup,
+  { load, describeNewest }: Backups,
   survivor: Survivor | undefined,
   { backup, from, region, secondAccount, before }: RebuildOptions,
   progress: Progress | undefined,
@@ -82,7 +88,7 @@ export async function chooseSource(
     return await load(progress?.backup, before === undefined ? restored : undefined);
 
   const name = `control plane node ${survivor.node.target.identity}`;
-  const newest = await load().catch((error: unknown) => {
+  const newest = await describeNewest().catch((error: unknown) => {
     if (error instanceof NoBackupError) return undefined;
     throw new ExpectedError(
       `${messageOf(error)}. To save and restore the data of ${name} instead, add --backup ${SURVIVOR}`,

@@ -11,11 +11,11 @@ import { terminating } from "./machines";
 import type { Procedure, ProcedureStep } from "./procedure";
 import type { Progress } from "./rebuild-progress";
 import {
+  type Backups,
   chooseSource,
   findSurvivor,
   getRaftIndex,
   isServing,
-  type LoadBackup,
   type RebuildOptions,
   type Snapshot,
   SURVIVOR,
@@ -23,7 +23,7 @@ import {
 } from "./rebuild-source";
 
 /** Everything that a rebuild reads or changes. */
-export interface RebuildEffects {
+export interface RebuildEffects extends Backups {
   readonly environment: string;
   readonly hasBackups: boolean;
   log(text: string): void;
@@ -32,7 +32,6 @@ export interface RebuildEffects {
   readProgress(): Promise<Progress | undefined>;
   recordProgress(stage: Progress["stage"], id: string): Promise<void>;
   clearProgress(): Promise<void>;
-  readonly load: LoadBackup;
   /** Backs up the running etcd, or a survivor that serves snapshots, to the bucket. Returns the ID. */
   takeBackup(survivor?: NodeObservation): Promise<string>;
   /** Copies a node's data to this process. */
@@ -62,9 +61,8 @@ interface Disk extends Survivor {
 
 /** Changes nothing. */
 export async function planRebuild(effects: RebuildEffects, options: RebuildOptions): Promise<Procedure> {
-  const seen = await effects.observe();
+  const [seen, recorded] = await Promise.all([effects.observe(), effects.readProgress()]);
   rejectUnfit(effects.environment, seen);
-  const recorded = await effects.readProgress();
   const progress = [undefined, SURVIVOR, recorded?.backup].includes(options.backup) ? recorded : undefined;
   const hasQuorum = seen.members !== undefined;
   if (hasQuorum && progress?.stage === "started") return planFinish(effects, seen, progress.backup);
@@ -81,7 +79,7 @@ export async function planRebuild(effects: RebuildEffects, options: RebuildOptio
   const canSave = hasQuorum || survivor !== undefined;
   // What an earlier run saved doesn't count: etcd may have had a quorum again since.
   if (!isWiped && !canSave && !options.discardUnsaved) rejectSilent(seen);
-  const chosen = await chooseSource(effects.load, survivor, options, progress);
+  const chosen = await chooseSource(effects, survivor, options, progress);
 
   const notes: string[] = [];
   let source = chosen;

@@ -6,8 +6,9 @@ import { S3Client } from "@aws-sdk/client-s3";
 import { NAMED_SECRETS } from "../../model/machine/redaction";
 import { type BackupWork, saveBackup } from "../../operations/backup/backup";
 import { type Choice, findBackup, openCatalog, type Place, storeOf } from "../../operations/backup/source";
+import type { Backup } from "../../operations/backup/store";
 import { reviewBackups } from "../../operations/backup/trust";
-import { decrypterFor, newIdentity } from "../../pki/age";
+import { AgeError, decrypterFor, newIdentity } from "../../pki/age";
 import { deriveSigner } from "../../pki/backup-signature";
 import { prod } from "../support/model/environments";
 
@@ -194,4 +195,22 @@ it("restores with a role that may not list versions, and warns", async () => {
   mayListVersions = false;
   expect(await save()).toBe(await choose());
   expect(told.join()).toContain("denied s3:ListBucketVersions");
+});
+
+it.each([64, 1_000_000])("tries an identity on the start of a snapshot of %d bytes", async (length) => {
+  const data = randomBytes(length);
+  await save({ snapshotOf: () => Readable.from([data, createHash("sha256").update(data).digest()]) });
+  const { store, all } = await openCatalog(prod, {});
+  const backup = all[0] as Backup;
+  const read = store.read.bind(store);
+  let received = 0;
+  jest.spyOn(store, "read").mockImplementation(async function* (...args) {
+    const content = await buffer(read(...args));
+    for (received = 0; received < content.length; received += 10_000)
+      yield content.subarray(received, received + 10_000);
+  });
+
+  await store.tryIdentity(backup, decrypterFor((await identity).file));
+  expect(received).toBeLessThan(300_000);
+  await expect(store.tryIdentity(backup, decrypterFor((await newIdentity()).file))).rejects.toThrow(AgeError);
 });

@@ -59,6 +59,12 @@ const EFFECTS: RebuildEffects = {
     if (fails(`read ${found.id}`)) throw new Error("unreadable");
     return found;
   },
+  describeNewest: async () => {
+    const [newest] = backups;
+    if (newest === undefined) throw new NoBackupError("no backup");
+    if (fails("read manifest")) throw new Error("unreadable");
+    return newest;
+  },
   takeBackup: async (node) => {
     const snapshot = createSnapshot(node);
     act(`save ${snapshot.id}`);
@@ -128,7 +134,8 @@ const listEvents = (verb: string): string[] => events.filter((event) => event.st
 
 it.each<[string, RebuildOptions, string, string]>([
   ["survivor:11 survivor:12 silent", {}, "", "save b, wipe a, wipe b, wipe c, restore b"],
-  ["survivor:4", { backup: "survivor" }, "read old", "save a, wipe a, restore a"],
+  ["survivor:11", {}, "read old", "save a, wipe a, restore a"],
+  ["survivor:4", { backup: "survivor" }, "read manifest|read old", "save a, wipe a, restore a"],
   ["survivor:4", { backup: "old" }, "", "save a, wipe a, restore old"],
   ["survivor:11", { region: "eu-west-1" }, "", "save a, wipe a, restore old"],
   ["voter", REPLACE, "", "save live, wipe a, restore old"],
@@ -150,7 +157,7 @@ it.each<[string, RebuildOptions, string, string]>([
   ["survivor:4", {}, "", "--backup survivor or --backup old"],
   ["survivor:11", {}, "save a|keep a", "--discard-unsaved"],
   ["survivor:11", {}, "read a", "unreadable"],
-  ["survivor:11", {}, "read old", "--backup survivor"],
+  ["survivor:11", {}, "read manifest", "--backup survivor"],
   ["voter", REPLACE, "save live|copy a", "--discard-unsaved"],
   ["absent isolated absent", {}, "", "no control plane node has an instance"],
   ["survivor stopped absent", {}, "", "i-b: not running"],

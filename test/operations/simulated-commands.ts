@@ -158,6 +158,13 @@ export class SimulatedCommands {
       this.#savedAt = cluster.lastWrite;
       return id;
     };
+    const load: RebuildEffects["load"] = async (wanted, since) => {
+      const found = this.#stored.find(
+        ({ id, taken }) => id === wanted || (taken && (wanted === undefined || (since && taken > since))),
+      );
+      if (found === undefined) throw new NoBackupError("no backup");
+      return found;
+    };
     return {
       environment: "prod",
       hasBackups: this.#hasBackups,
@@ -174,13 +181,8 @@ export class SimulatedCommands {
         this.#progress = undefined;
         cluster.isRebuilding = false;
       },
-      load: async (wanted, since) => {
-        const found = this.#stored.find(
-          ({ id, taken }) => id === wanted || (taken && (wanted === undefined || (since && taken > since))),
-        );
-        if (found === undefined) throw new NoBackupError("no backup");
-        return found;
-      },
+      load,
+      describeNewest: load,
       takeBackup: async (node) => markSaved(await this.backUp(onEffect, node && cluster.find(node.target.identity))),
       copyData: async ({ target }) => this.#copy(onEffect, cluster.find(target.identity)),
       keep: async (copy) => markSaved(await this.#store(onEffect, copy as Copy)),

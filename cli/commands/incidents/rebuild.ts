@@ -2,9 +2,16 @@
 import { visible } from "../../../config/read/visible-text";
 import { defined } from "../../../model/defined";
 import { AwsLookups } from "../../../operations/access/aws-lookups";
+import type { Choice } from "../../../operations/backup/source";
 import { planRebuild } from "../../../operations/incidents/rebuild";
-import { createRebuildEffects } from "../../../operations/incidents/rebuild-effects";
-import { describeBackup, FILE_PREFIX, openFile, verifyBackup } from "../../../operations/incidents/rebuild-snapshot";
+import { adaptToRebuild, createRebuildEffects } from "../../../operations/incidents/rebuild-effects";
+import {
+  checkBackup,
+  describeBackup,
+  FILE_PREFIX,
+  openFile,
+  verifyBackup,
+} from "../../../operations/incidents/rebuild-snapshot";
 import {
   type LoadBackup,
   type RebuildOptions as RebuildChoices,
@@ -28,22 +35,24 @@ export function rebuild(environment: string, options: RebuildOptions): Promise<n
       `--backup ${SURVIVOR}: restores no earlier backup; omit --before, --from, --region and --second-account`,
     );
   }
-  return runProcedure("rebuild", environment, options, async (deployed) => {
+  return runProcedure("rebuild", environment, options, async (opened) => {
+    const deployed = adaptToRebuild(opened);
     const { config } = deployed;
     const owner = options.from === undefined ? config : loadEnvironment({ environment: options.from }).config;
-    const { clusterKey } = await deployed.session();
     const loadFile = async (file: string): Promise<Snapshot> => {
       const { certs } = await new AwsLookups(config).bundle();
       return await readSnapshotFile(file, options.identity, (content) =>
         openFile(config, certs.k8s.crt, visible(file), content),
       );
     };
-    const loadBackup: LoadBackup = async (backup, since) =>
-      describeBackup(
-        await firstSound(owner, { ...options, ...defined({ backup, since }) }, (one) =>
-          verifyBackup(config, clusterKey, one),
-        ),
+    const findBackup = async (check: typeof verifyBackup, choice: Choice = {}): Promise<Snapshot> => {
+      const { clusterKey } = await deployed.session();
+      return describeBackup(
+        await firstSound(owner, { ...options, ...choice }, (one) => check(config, clusterKey, one)),
       );
+    };
+    const loadBackup: LoadBackup = (backup, since) => findBackup(verifyBackup, defined({ backup, since }));
+    const describeNewest = (): Promise<Snapshot> => findBackup(checkBackup);
     const given = options.file === undefined ? undefined : await loadFile(options.file);
     const load: LoadBackup = async (id, since) => {
       if (!id?.startsWith(FILE_PREFIX)) return await loadBackup(id, since);
@@ -52,7 +61,7 @@ export function rebuild(environment: string, options: RebuildOptions): Promise<n
       return newer ?? (await loadFile(findSavedFile(id) ?? rejectMissing(id)));
     };
     const keep = (copy: Snapshot): Promise<string> => saveSnapshotFile(config.environment, options.identity, copy);
-    return await planRebuild(createRebuildEffects(deployed, { load, keep }), {
+    return await planRebuild(createRebuildEffects(deployed, { load, describeNewest, keep }), {
       ...options,
       ...defined({ backup: given?.id }),
     });
