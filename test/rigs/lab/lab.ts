@@ -211,6 +211,13 @@ export class Lab {
     if (this.hasPower(name)) await this.freeze(name, true);
   }
 
+  /** Keeps the node's processes on one core until it loses power. */
+  async limitToOneCore(name: string): Promise<void> {
+    const [, core = "0"] = /^Cpus_allowed_list:\s*(\d+)/m.exec(readFileSync("/proc/self/status", "utf8")) ?? [];
+    const script = 'find "$0" -name cgroup.procs -exec cat {} + | xargs -n1 taskset --all-tasks --cpu-list --pid "$1"';
+    await this.run("sh", ["-c", script, this.nodeGroup(name), core]);
+  }
+
   hasPower(name: string): boolean {
     return existsSync(join(this.nodeFolder(name), "pid"));
   }

@@ -5,6 +5,8 @@ export const pulumi = {};
 export async function run(drill: Drill): Promise<void> {
   const { site, writer } = drill;
   await drill.backUp();
+  // Without a quorum, the survivor's API server retries in a loop. On AWS, that takes no CPU from the command.
+  await site.cluster.lab.limitToOneCore("control-plane-c");
   await drill.pause();
   const saved = writer.count - 1;
   await Promise.all(["a", "b"].map((identity) => site.cluster.lab.kill(`control-plane-${identity}`)));
