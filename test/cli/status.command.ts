@@ -165,6 +165,11 @@ test.each<[string, number, string, Partial<typeof HEALTHY>]>([
   expect([code, checks.flatMap(({ name, state }) => (state === "ok" ? [] : name)).join()]).toEqual([expected, names]);
 });
 
+test("a message with several lines stays in its row", async () => {
+  const readings = { ...READINGS, BrokenAddOns: { value: 1, detail: "cilium:\n  no pod" } };
+  expect((await runStatus(changeHealth({ readings }))).stdout).toMatch(/^add-ons +failed +cilium: no pod/m);
+});
+
 test("nodes with other versions than the control plane are counted", async () => {
   const versions = { "Talos v1.14.1, Kubernetes v1.36.2": 3, "Talos v1.14.0, Kubernetes v1.36.2": 2 };
   const { stdout } = await runStatus(changeHealth({ nodes: { ...HEALTH.nodes, versions } }), "--json");

@@ -38,7 +38,7 @@ export async function showStatus(environment: string, options: StatusOptions): P
     }),
   );
   const state = (["failed", "unknown"] as const).find((one) => checks.some((row) => row.state === one)) ?? "ok";
-  const rows = checks.map((row) => [row.name, row.state, visible(row.detail)]);
+  const rows = checks.map((row) => [row.name, row.state, visible(row.detail.replaceAll(/\s*\n\s*/g, " "))]);
   process.stdout.write(
     options.json
       ? `${JSON.stringify({ environment: plan.environment, state, checks }, null, 2)}\n`
