@@ -24,6 +24,7 @@ export async function waitFor<T>(
   what: string,
   minutes: number,
   answer: () => Promise<T | undefined | false>,
+  longestPause = 10_000,
 ): Promise<T> {
   const start = Date.now();
   for (;;) {
@@ -31,6 +32,6 @@ export async function waitFor<T>(
     if (found !== undefined && found !== false) return found;
     const waited = Date.now() - start;
     if (waited > minutes * 60_000) throw new ExpectedError(`waited ${Math.round(waited / 1000)} s for ${what}`);
-    await sleep(Math.min(10_000, 100 + waited / 20));
+    await sleep(Math.min(longestPause, 100 + waited / 20));
   }
 }

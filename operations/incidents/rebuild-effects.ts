@@ -28,6 +28,8 @@ import { compareVolumes } from "./rebuild-volumes";
 import { restartWatchers } from "./rebuild-watchers";
 
 const UPLOAD_ATTEMPTS = 3;
+/** Each call is cheap on the open connection, and the API is down until one succeeds. */
+const STATIC_POD_POLL_MILLISECONDS = 100;
 const PROGRESS_MILLISECONDS = 30_000;
 /** A session's certificates are valid for 15 minutes, most of which must remain for the step that gets it. */
 const SESSION_MILLISECONDS = 30_000;
@@ -193,9 +195,8 @@ export async function bootstrapFromSnapshot(session: Session, address: string): 
 /** A kubelet asks Talos for static pods at its start, and then only every 20 seconds (`httpCheckFrequency`). */
 async function startApiServer(session: Session, address: string): Promise<void> {
   await session.withTalos(address, async (talos) => {
-    await waitFor("the static pods", 0.5, async () => {
-      return (await talos.listResources("k8s", "StaticPods.kubernetes.talos.dev")).length > 0;
-    });
+    const hasPods = async () => (await talos.listResources("k8s", "StaticPods.kubernetes.talos.dev")).length > 0;
+    await waitFor("the static pods", 0.5, hasPods, STATIC_POD_POLL_MILLISECONDS);
     // One that is still pulling its image asks when it starts.
     if ((await talos.services()).some(({ id, state }) => id === "kubelet" && state === "Running"))
       await talos.restartService("kubelet");

@@ -49,6 +49,7 @@ export async function selectFirstMember(
   { nodes }: Observation,
 ): Promise<NodeObservation | undefined> {
   const usable = nodes.filter(({ instance }) => instance?.isRunning === true && instance.isIsolated !== true);
+  if (!usable.some(({ talos }) => talos === "waiting")) return undefined;
   const contracts = await Promise.all(usable.map(({ target }) => session.configuration(target).then(readContract)));
   const [oldest] = contracts.toSorted(byRelease);
   return usable.findLast(({ talos }, index) => talos === "waiting" && contracts[index] === oldest);
