@@ -14,7 +14,7 @@ const RUN_IN_PULUMI = ["cluster-access", "charts"];
 
 /** Commands that run tests: Jest's configuration, and the real programs that dev/tools/build.mjs must build first. */
 const SUITES = {
-  test: { programs: [], config: "jest.config.js" },
+  test: { programs: [], config: "jest.config.js", withoutArguments: "test/support/jest/batched.config.js" },
   "test:commands": {
     alias: "commands",
     programs: [],
@@ -86,8 +86,10 @@ function lockfile() {
 /** Node's arguments for each process of a suite. They run in turn until one fails. Undefined for other commands, and for --help. */
 export function suite(name, rest) {
   if (rest.includes("--help") || rest.includes("-h")) return undefined;
-  const { programs, config } = SUITES[name] ?? Object.values(SUITES).find(({ alias }) => alias === name) ?? {};
-  if (config === undefined) return undefined;
+  const found = SUITES[name] ?? Object.values(SUITES).find(({ alias }) => alias === name);
+  if (found === undefined) return undefined;
+  const { programs } = found;
+  const config = (rest.length === 0 && found.withoutArguments) || found.config;
   const jest = join(ROOT, "node_modules", "jest", "bin", "jest.js");
   return [
     ...(programs.length === 0 ? [] : [[join(ROOT, "dev", "tools", "build.mjs"), ...programs]]),

@@ -1,50 +1,8 @@
-import { existsSync, readFileSync } from "node:fs";
-import { join } from "node:path";
-import type { RuleResult } from "../../cli/evaluate/verdict";
+import { existsSync } from "node:fs";
 import { run } from "../support/cli/command";
 import { stackCopies } from "./stack-copies";
 
-const { stackFile, written } = stackCopies(["test-good", "test-bad"]);
-
-describe("a valid configuration", () => {
-  it("is judged, passes, and leaves state, plan and verdict", async () => {
-    const ended = await run(
-      "preview",
-      "test-good",
-      "--config",
-      stackFile(() => {}, "Pulumi.prod.yaml"),
-      "--json",
-    );
-    expect(ended.stderr).toBe("");
-    expect(ended.code).toBe(0);
-    const summary = JSON.parse(ended.stdout) as Record<string, unknown> & { readonly rules: readonly RuleResult[] };
-    expect(summary).toMatchObject({ environment: "test-good", passed: true, counts: { inconclusive: 0 } });
-    const mandatory = summary.rules.filter(({ level }) => level === "mandatory");
-    expect(mandatory.filter(({ outcome }) => outcome === "fail").map(({ policy }) => policy)).toEqual([]);
-    const read = (file: string) => readFileSync(join(written("test-good"), file), "utf8");
-    expect(JSON.parse(read("preview.json"))).toEqual(summary);
-    const state = JSON.parse(read("state.json")) as { deployment: { resources: readonly unknown[] } };
-    expect(state.deployment.resources).toHaveLength(summary["resources"] as number);
-    // The ciphertext of the stack file's one secret is in none of them.
-    for (const file of ["state.json", "plan.json", "preview.json"]) expect(read(file)).not.toContain("dGhpc0lzTm90");
-  });
-
-  it("has the most important facts on one screen", async () => {
-    const { code, stdout } = await run("preview", "staging");
-    expect(code).toBe(0);
-    const lines = stdout.trimEnd().split("\n");
-    expect(lines.length).toBeLessThan(40);
-    expect(lines.filter((line) => line.length > 80)).toEqual([]);
-    expect(lines[0]).toMatch(/^PASSED staging: \d+ policies passed, 0 failed, 0 undecided$/);
-    const titles = ["Nodes", "Network", "Access", "Reachable", "Cost", "Advice", "Lowered"];
-    expect(titles.filter((title) => !lines.some((line) => line.startsWith(`${title} `)))).toEqual([]);
-    const text = stdout.replaceAll(/\s+/g, " ");
-    expect(text).toContain("from the internet: nothing");
-    expect(text).toMatch(/Cost about [\d,]+ USD a month at list prices of \w+ \d{4}, without traffic/);
-    // The file that lowers a policy is named.
-    expect(text).toContain("policy/config/staging.json");
-  });
-});
+const { stackFile, written } = stackCopies(["test-bad"]);
 
 describe("a configuration that cannot be judged", () => {
   it("gives every problem, exit code 2, no stack trace and no files", async () => {

@@ -82,7 +82,7 @@ export const TEAM_RESOURCE_MUTATIONS: readonly Mutation[] = [
   },
 ];
 
-/** Its rule is advisory, so network/worker-egress.test.ts applies it. */
+/** Its rule is advisory, so network/worker-egress.environment.ts applies it. */
 export const OWN_GROUP_MUTATION: Mutation = {
   rule: "ingress-from-workers-must-match-their-egress",
   change: "a database's own security group that admits the workers",

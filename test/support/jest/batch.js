@@ -1,0 +1,33 @@
+/**
+ * Jest loads and optimizes all modules again for each test file, which takes about as long as the tests. A run of all
+ * quick tests therefore loads related files as one batch, with one `describe` block for each.
+ */
+const { readdirSync, readFileSync } = require("node:fs");
+const { join } = require("node:path");
+
+const TESTS = join(__dirname, "..", "..");
+/** These mock or reset modules, or replace globals. */
+const NEEDS_OWN_MODULES = /\bjest\s*\.(?!fn\b)|support\/cli\/command"|recorded-environment"|sdk-handlers"/;
+
+/** The folders of each file in batches/. Tests in other folders run file by file. */
+const FOLDERS = {
+  model: ["model", "iam"],
+  policy: ["policy"],
+  config: ["config", "cli", "docs", "repo"],
+  operations: ["operations", "pki", "rigs"],
+  components: ["components", "program"],
+};
+
+/** Paths below test/. */
+function listBatch(name) {
+  return FOLDERS[name]
+    .flatMap((folder) => readdirSync(join(TESTS, folder), { recursive: true }).map((file) => join(folder, file)))
+    .filter((file) => file.endsWith(".test.ts") && !NEEDS_OWN_MODULES.test(readFileSync(join(TESTS, file), "utf8")))
+    .sort();
+}
+
+function loadBatch(name) {
+  for (const file of listBatch(name)) describe(`test/${file}`, () => void require(join(TESTS, file)));
+}
+
+module.exports = { BATCHES: Object.keys(FOLDERS), listBatch, loadBatch };
