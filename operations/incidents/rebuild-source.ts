@@ -88,12 +88,15 @@ export async function chooseSource(
     return await load(progress?.backup, before === undefined ? restored : undefined);
 
   const name = `control plane node ${survivor.node.target.identity}`;
-  const newest = await describeNewest().catch((error: unknown) => {
+  const explain = (error: unknown): undefined => {
     if (error instanceof NoBackupError) return undefined;
     throw new ExpectedError(
       `${messageOf(error)}. To save and restore the data of ${name} instead, add --backup ${SURVIVOR}`,
     );
-  });
+  };
+  const described = await describeNewest().catch(explain);
+  // Only a backup that may be restored is worth its download.
+  const newest = described && described.raftIndex > survivor.raftIndex ? await load().catch(explain) : undefined;
   if (newest === undefined || survivor.raftIndex >= newest.raftIndex) return undefined;
   // A restore resets the Raft index, so a lower index doesn't prove older data.
   if (restored !== undefined && newest.taken !== undefined && newest.taken < restored) return undefined;

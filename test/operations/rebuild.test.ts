@@ -128,6 +128,12 @@ async function rebuild(options: RebuildOptions = {}, meanwhile = (): void => {})
   return problems.join();
 }
 
+it("compares a survivor with the newest intact backup before it asks which to restore", async () => {
+  nodes = ["survivor:11"];
+  const effects = { ...EFFECTS, describeNewest: async () => ({ id: "damaged", raftIndex: 12 }) };
+  expect((await planRebuild(effects, {})).situation.join()).toContain("The data of control plane node a is restored");
+});
+
 const REPLACE = { replaceRunning: true } as const;
 const DISCARD = { discardUnsaved: true } as const;
 const listEvents = (verb: string): string[] => events.filter((event) => event.startsWith(verb));
