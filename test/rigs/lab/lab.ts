@@ -214,8 +214,12 @@ export class Lab {
   /** Keeps the node's processes on one core until it loses power. */
   async limitToOneCore(name: string): Promise<void> {
     const [, core = "0"] = /^Cpus_allowed_list:\s*(\d+)/m.exec(readFileSync("/proc/self/status", "utf8")) ?? [];
-    const script = 'find "$0" -name cgroup.procs -exec cat {} + | xargs -n1 taskset --all-tasks --cpu-list --pid "$1"';
-    await this.run("sh", ["-c", script, this.nodeGroup(name), core]);
+    // A process may end before its turn.
+    const script = `for pid in $(find "$0" -name cgroup.procs -exec cat {} +); do
+      taskset --all-tasks --cpu-list --pid "$1" "$pid"
+    done`;
+    const { stdout, stderr } = await this.run("sh", ["-c", script, this.nodeGroup(name), core]);
+    if (stdout === "") throw new LabError(`the processes of ${name} cannot be limited to one core: ${stderr}`);
   }
 
   hasPower(name: string): boolean {

@@ -6,8 +6,9 @@ const { readdirSync, readFileSync } = require("node:fs");
 const { join } = require("node:path");
 
 const TESTS = join(__dirname, "..", "..");
-/** These mock or reset modules, or replace globals. */
-const NEEDS_OWN_MODULES = /\bjest\s*\.(?!fn\b)|support\/cli\/command"|recorded-environment"|sdk-handlers"/;
+/** These mock or reset modules, replace globals, change variables, or would skip the other tests of a batch. */
+const NEEDS_OWN_MODULES =
+  /\bjest\s*\.(?!fn\b)|process\.env\S* = |assign\(process\.env|\.only\b|support\/cli\/command"|recorded-environment"|sdk-handlers"/;
 
 /** The folders of each file in batches/. Tests in other folders run file by file. */
 const FOLDERS = {

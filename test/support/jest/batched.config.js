@@ -6,5 +6,5 @@ module.exports = {
   ...base,
   rootDir: "../../..",
   testMatch: [...base.testMatch, ...BATCHES.map((name) => `**/batches/${name}.js`)],
-  testPathIgnorePatterns: BATCHES.flatMap(listBatch).map((file) => `<rootDir>/test/${file}$`),
+  testPathIgnorePatterns: BATCHES.flatMap(listBatch).map((file) => `/test/${file.replaceAll(".", "\\.")}$`),
 };
