@@ -8,8 +8,13 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"sync"
+	"sync/atomic"
 	"time"
 )
+
+// headStart is how long a target has to answer before the next one is tried too.
+const headStart = 50 * time.Millisecond
 
 // serveBalancer stands in for the network load balancer of the Kubernetes API. It forwards TCP connections to a control plane that answers.
 // Unlike on AWS, the control plane sees the load balancer's address and not the client's.
@@ -51,16 +56,31 @@ func balance(file settingsFile, client net.Conn, turn int) {
 		log.Printf("balancer: %v", err)
 	}
 
-	targets := now.Balancer.Targets
-	for i := range targets {
-		address := net.JoinHostPort(targets[(turn+i)%len(targets)], strconv.Itoa(now.Balancer.Port))
-		if target, err := dial(now.Balancer.Address, address); err == nil {
-			join(client, target)
+	var (
+		isTaken atomic.Bool
+		dials   sync.WaitGroup
+	)
 
-			return
-		}
+	// A node that is down drops packets. Waiting for each one's timeout would add seconds to the outage that a drill measures.
+	targets := now.Balancer.Targets
+	for i := 0; i < len(targets) && !isTaken.Load(); i++ {
+		address := net.JoinHostPort(targets[(turn+i)%len(targets)], strconv.Itoa(now.Balancer.Port))
+		dials.Go(func() {
+			target, err := dial(now.Balancer.Address, address)
+			if err != nil {
+				return
+			}
+
+			if isTaken.CompareAndSwap(false, true) {
+				join(client, target)
+			}
+
+			target.Close()
+		})
+		time.Sleep(headStart)
 	}
 
+	dials.Wait()
 	client.Close()
 }
 
