@@ -255,7 +255,7 @@ describe("bootstrap", () => {
     const codes = { AuthenticationCode1: "111111", AuthenticationCode2: "222222" };
     await iam.enableMFADevice({ UserName: "bob", SerialNumber: `arn:aws:iam::${ID}:mfa/bob`, ...codes });
     expectEnd(await palisade("up dev", bob), 2, "add --mfa-code");
-    expectEnd(await palisade("up dev --refresh --mfa-code 123456 -p 4", bob), 7, "dev.json --refresh -p 4 key=.");
+    expectEnd(await palisade("up dev --refresh --mfa-code 123456 -p 4", bob), 7, "events.json --refresh -p 4 key=.");
     const role = await account.signIn(`arn:aws:iam::${ID}:role/palisade-dev-deploy`);
     expectEnd(await palisade("up dev", { PATH, ...role }), 7, "got up --stack dev --policy-pack policy");
     expect(account.listWrites()).toEqual([]);

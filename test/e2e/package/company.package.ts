@@ -214,6 +214,8 @@ describe("an organization's boundary", () => {
   }
 
   beforeAll(async () => {
+    // The tests above use up the default quota of VPCs.
+    account.quotas["L-F678F1CE"] = 20;
     writeFileSync(join(account.project, "package.json"), "{}");
     expectEnd(await palisade(`init dev --region ${REGION}`), 0);
     account.edit("index.ts", (text) => text.replace('"palisade"', JSON.stringify(join(ROOT, "program", "deploy"))));
