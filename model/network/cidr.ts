@@ -76,7 +76,8 @@ function parse(text: string): Cidr {
   if (known !== undefined) return known;
   const block = parseCidr(text.includes("/") ? text : `${text}/32`);
   if (block === undefined) throw new RangeError(`not an IPv4 block: ${text}`);
-  if (parsed.size < MOST_PARSED) parsed.set(text, block);
+  if (parsed.size >= MOST_PARSED) parsed.clear();
+  parsed.set(text, block);
   return block;
 }
 
