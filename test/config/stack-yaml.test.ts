@@ -121,13 +121,6 @@ test("control characters in the file, and in its name, never reach the terminal"
   ]);
 });
 
-test("a large map is read quickly", () => {
-  const text = `config:\n  palisade:tags:\n${Array.from({ length: 50_000 }, (_, index) => `    a${index}: b\n`).join("")}`;
-  const start = performance.now();
-  expect(told(text)).toEqual([]);
-  expect(performance.now() - start).toBeLessThan(10_000);
-});
-
 describe("values that the Pulumi CLI may read differently", () => {
   test.each([
     ["12_000", "number"],

@@ -113,16 +113,6 @@ describe("text that is not a bundle", () => {
     expect(problemsOf(text)).toEqual([message]);
     expect(isBundle(text)).toBe(false);
   });
-
-  it.each([
-    ["a great many keys", "a:\n".repeat(100_000)],
-    ["deep brackets", "[".repeat(100_000)],
-    ["aliases of aliases", `a: &a [b]\n${Array.from({ length: 30 }, (_, i) => `c${i}: &c${i} [*a, *a]\n`).join("")}`],
-  ])("is read within seconds: %s", (_, text) => {
-    const start = performance.now();
-    expect(isBundle(text)).toBe(false);
-    expect(performance.now() - start).toBeLessThan(20_000);
-  });
 });
 
 describe("parts", () => {

@@ -1,6 +1,7 @@
 /** Keys made for one run, as PEM and as programs carry them. No key is in the repository, and no header that a scan would take for one. */
 import { generateKeyPairSync } from "node:crypto";
 import { gzipSync } from "node:zlib";
+import { secretsIn } from "../../../policy/keys/plain-secrets";
 
 const DASHES = "-".repeat(5);
 
@@ -63,3 +64,9 @@ function relabelled(kind: string): string {
     boundary("END", kind),
   );
 }
+
+/** What is found of private keys. */
+export const findPrivateKey = (text: string) => {
+  const found = secretsIn(text);
+  return found.has("private key") ? "found" : found.has("unread") ? "unread" : "none";
+};
