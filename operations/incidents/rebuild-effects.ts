@@ -92,9 +92,8 @@ function reuseSession(open: () => Promise<Session>): () => Promise<Session> {
 }
 
 /** Nodes in maintenance mode drop this machine's packets, and each observation of all nodes would wait for them. */
-function openOneNode({ target, dependencies }: Deployed, address: string): Promise<Session> {
-  const controlPlanes = target.controlPlanes.filter((node) => node.address === address);
-  return Session.open({ ...target, controlPlanes }, dependencies);
+async function openOneNode(deployed: Deployed, address: string): Promise<Session> {
+  return (await deployed.session()).narrowTo(address);
 }
 
 /** Rejects if the function can't do its part. Every observation calls it, so that shows before any disk is replaced. */

@@ -58,6 +58,13 @@ export class Session {
     return new Session(target, dependencies, identity, await accessOf(identity, first));
   }
 
+  /** The same certificates, for a cluster that has only this control plane node. */
+  narrowTo(address: string): Session {
+    const controlPlanes = this.target.controlPlanes.filter((node) => node.address === address);
+    const dependencies = { cloud: this.cloud, reach: this.#reach, log: this.log };
+    return new Session({ ...this.target, controlPlanes }, dependencies, this.#identity, this.#access);
+  }
+
   /** Returns the node's configuration. Throws a StepError if it belongs to another cluster than the first control plane's. */
   async configuration(node: ControlPlaneTarget): Promise<string> {
     const text = await this.cloud.secret(node.configSecret, node.identity);
