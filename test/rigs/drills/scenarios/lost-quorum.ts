@@ -9,9 +9,9 @@ export async function run(drill: Drill): Promise<void> {
   await site.cluster.lab.limitToOneCore("control-plane-c");
   await drill.pause();
   const saved = writer.count - 1;
-  await Promise.all(["a", "b"].map((identity) => site.cluster.lab.kill(`control-plane-${identity}`)));
-  drill.say("fault", "control plane nodes a and b are dead");
-  await drill.pause(10);
+  drill.say("fault", "control plane nodes a and b lose power");
+  // The operator's ten seconds begin with the fault, not when the lab has cleaned up after the nodes.
+  await Promise.all([drill.pause(10), ...["a", "b"].map((one) => site.cluster.lab.kill(`control-plane-${one}`))]);
   // Two members acknowledge a write, so the survivor may lack the last one.
   drill.mayLose = [saved, writer.count];
   await drill.follow("lost-quorum", "rebuild", { show: /^(\[\d|Reading|Done)/ });
