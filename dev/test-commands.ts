@@ -47,6 +47,7 @@ Takes minutes, and needs no other program.
 Examples:
   npm run test:environments
   npm run test:environments -- mutations -t "etcd"
+  PALISADE_RUNS=20 npm run test:environments -- property
 ${SUITE_HELP}`,
     );
 
