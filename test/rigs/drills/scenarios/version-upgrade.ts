@@ -77,9 +77,12 @@ async function checkCluster(drill: Drill, versions: Versions): Promise<void> {
   const expected = `${etcd} with storage ${etcd.replace(/\.\d+$/, "")}`;
   assert.deepEqual(new Set(await readEtcdVersions(site)), new Set([expected]));
   await checkDns(drill, versions);
-  const countPods = async () =>
-    (await site.cluster.kubectl(["get", "pods", "-A", "-l", "app=agent"])).stdout.match(/1\/1 +Running/g)?.length ?? 0;
-  assert.ok(await until(async () => (await countPods()) >= site.instances.size, 120, 2), "the application lacks a pod");
+  const get = async (...words: string[]) => (await site.cluster.kubectl(["get", "-A", "-o=wide", ...words])).stdout;
+  const countPods = async () => (await get("pods", "-l=app=agent")).match(/1\/1 +Running/g)?.length ?? 0;
+  if (!(await until(async () => (await countPods()) >= site.instances.size, 120, 2))) {
+    process.stderr.write((await get("nodes,pods")) + (await get("events", "--field-selector=type=Warning")));
+    assert.fail("the application lacks a pod");
+  }
   const running = `Talos ${versions.talos}, Kubernetes ${versions.kubernetes}, etcd ${expected}`;
   const { coreDns } = pinsOf(versions.talos);
   drill.say("cluster", `runs ${running}, and the application on every node. CoreDNS is set to ${coreDns}`);
