@@ -4,8 +4,8 @@
  */
 
 import type { StackConfig } from "../../config/schema/schema";
-import { CLUSTER_MARKERS, listEventRegions, logGroupArn, roleArnOf, topicArn, viaService } from "../arns";
-import { arn, bucketArn, bucketName, physicalName } from "../names";
+import { CLUSTER_MARKERS, FUNCTIONS, listEventRegions, roleArnOf, topicArn, viaService } from "../arns";
+import { arn, bucketArn, bucketName, pathName, physicalName } from "../names";
 import { TALOS_ROLE_NAMES } from "../talos-roles";
 import { calledIn, ENVIRONMENT_TAG, type Grant, granting, own } from "./grant";
 
@@ -24,13 +24,14 @@ export function accessGrants(config: StackConfig): readonly Grant[] {
       "AssumeRole",
       TALOS_ROLE_NAMES.map((name) => roleArnOf(config, `talos-${name}`)),
     ),
-    // The commands verify and diagnose check that lines arrive. AWS documents a log group's ARN in both forms.
+    // verify and diagnose check that lines arrive, and alarms and runbooks send users to these groups. The final "*"
+    // matches both forms of a log group's ARN, with and without ":*".
     access(
       "AuditLog",
       "logs",
       "FilterLogEvents",
-      (["kubernetes-audit", "nodes"] as const).flatMap((key) =>
-        ["", ":*"].map((end) => logGroupArn(config, key) + end),
+      ["kubernetes-audit", "nodes", "alert-", ...FUNCTIONS].map((prefix) =>
+        arn(config, "logs", `log-group:${pathName(config, prefix)}*`),
       ),
     ),
     ...diagnosisGrants(config),

@@ -1,0 +1,41 @@
+/** The runbooks and the troubleshooting page run in `palisade shell`, which is the deploy role. */
+import { ALERTS, FUNCTIONS, type LogGroupKey, logGroupArn } from "../../model/arns";
+import { deployPolicies } from "../../model/deploy-role/policies";
+import { DOCS, readPage } from "../docs/pages";
+import { BACKEND } from "../support/model/deploy-role/backend";
+import { statementsOf, TYPES } from "../support/model/deploy-role/decision";
+import { prod } from "../support/model/environments";
+import { simulate } from "../support/model/iam-evaluator";
+
+const { id: accountId, region } = prod.account;
+const identity = { Statement: statementsOf(deployPolicies(prod, TYPES, BACKEND)) };
+
+function search(resource: string) {
+  const principal = `arn:aws:iam::${accountId}:role/palisade-prod-deploy`;
+  const context = { "aws:RequestedRegion": region };
+  return simulate({ principal, action: "logs:FilterLogEvents", resource, accountId, context }, { identity });
+}
+
+it.each(["kubernetes-audit", "nodes", ...ALERTS, ...FUNCTIONS] as const)("the deploy role may search %s", (key) => {
+  for (const end of ["", ":*"]) expect(search(logGroupArn(prod, key) + end)).toBe("allowed");
+  expect(search(logGroupArn({ ...prod, environment: "prod2" }, key))).not.toBe("allowed");
+});
+
+it.each<LogGroupKey>(["sessions", "trail", "flow-logs", "client-vpn"])("the deploy role may not search %s", (key) => {
+  expect(search(logGroupArn(prod, key))).not.toBe("allowed");
+});
+
+// Compares only names of actions, because the commands have placeholders for their resources.
+it("the deploy role has the action of each AWS CLI command, unless the text names who runs it", () => {
+  const granted = identity.Statement.filter(({ Effect }) => Effect === "Allow")
+    .flatMap(({ Action }) => Action ?? [])
+    .map((action) => new RegExp(`^${action.replaceAll("*", ".*")}$`, "i"));
+  const renamed: Record<string, string> = { "logs:tail": "logs:FilterLogEvents" };
+  const actions = DOCS.filter((page) => /runbooks|troubleshooting/.test(page))
+    .flatMap((page) => readPage(page).split(/^#+ /m))
+    .filter((section) => !/as\s+an\s+administrator|administrator deletes the records|gateway's owner/i.test(section))
+    .flatMap((section) => [...section.matchAll(/^aws ([\w-]+) ([\w-]+)/gm)])
+    .map(([, service, name = ""]) => renamed[`${service}:${name}`] ?? `${service}:${name.replaceAll("-", "")}`);
+  expect(actions).toContain("ec2:terminateinstances");
+  expect(actions.filter((action) => !granted.some((pattern) => pattern.test(action)))).toEqual([]);
+});
