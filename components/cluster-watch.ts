@@ -134,7 +134,7 @@ export class ClusterWatch {
     const nodes = first === undefined ? await findNodes(plan.reconcile, opts) : "managed";
     const isUnknown = answer === "no-function" && nodes === "unmanaged";
     const needsRecheck = first === undefined && nodes === "managed";
-    const roll = planStart(plan, answer, nodes);
+    const roll = planStart(plan, answer, nodes, deployed);
     rejectChanges([
       ...(first === undefined ? [] : listStartRejections(plan, roll, first, deployed)),
       ...((await listUndeployable?.(first !== undefined && roll.clusterExists)) ?? []),

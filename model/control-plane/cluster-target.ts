@@ -89,6 +89,8 @@ export interface ControlPlaneStatus {
   readonly apiDown?: true;
   /** The command isolate has cut it off. */
   readonly isolated?: true;
+  /** It doesn't vote, and a majority of etcd's members does. */
+  readonly dispensable?: true;
 }
 
 export interface ClusterProblem {
@@ -186,6 +188,7 @@ const status = z.strictObject({
       configuration: words.exactOptional(),
       apiDown: z.literal(true).exactOptional(),
       isolated: z.literal(true).exactOptional(),
+      dispensable: z.literal(true).exactOptional(),
     }),
   ),
   extraMembers: z.array(z.string()),

@@ -15,6 +15,8 @@ export interface PlannedNode {
   readonly digest?: string | undefined;
   /** It is in `account.unavailableZone`. */
   readonly isUnavailable?: boolean | undefined;
+  /** The stack's state has an instance for it. */
+  readonly hasInstance?: boolean | undefined;
 }
 
 export interface Roll {
@@ -49,7 +51,9 @@ export function planRoll(status: ClusterStatus, planned: readonly PlannedNode[])
   const reason = findObstacle(status, existing, added.length);
   if (reason !== undefined) {
     const held = existing.filter((node) => node.isUnavailable || !isRepairable(node.identity, status, existing));
-    return holdNodes(planned, held, reason, status);
+    // An unfinished scale-down has taken them out of the function's plan, and they may still vote.
+    const unobserved = added.filter(({ hasInstance }) => hasInstance);
+    return holdNodes(planned, [...held, ...unobserved], reason, status);
   }
   // New nodes first: the others then change while every planned node votes, and a bad AMI costs no member.
   return { ...planCreation([...added, ...existing]), clusterExists: true };
@@ -98,6 +102,8 @@ function isRepairable(identity: string, status: ClusterStatus, existing: readonl
   if (node?.state === "absent") return true;
   if (node?.state === "voting")
     return node.apiDown === true && status.settled && voters === existing.length && voters > 2;
+  if (node?.dispensable === true) return true;
+  // The function of 0.2.0 doesn't report that, so the rest infers it.
   if (voters === 0) return false;
   // Every member votes, so this node is not a member, or it is moving and still votes at its previous address.
   if (status.settled) return true;

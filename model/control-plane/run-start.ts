@@ -18,17 +18,18 @@ export type ExistingNodes = "none" | "unmanaged" | "managed";
 const UNKNOWN = "An earlier release of Palisade created them, and it isn't known yet whether they form a cluster";
 const UNGUARDED = "This run adds the backup and quorum check that precede each replacement";
 
-export function listPlannedNodes({ controlPlane, machines }: Plan): readonly PlannedNode[] {
+export function listPlannedNodes({ controlPlane, machines }: Plan, deployed?: Deployed): readonly PlannedNode[] {
   const digests = configurationDigests(machines);
   return controlPlane.nodes.map(({ identity, isUnavailable }) => ({
     identity,
     isUnavailable,
     digest: digests[identity],
+    hasInstance: deployed?.configuration.controlPlane?.some(({ name }) => name === `control-plane-${identity}`),
   }));
 }
 
-export function planStart(plan: Plan, answer: Answer, nodes: ExistingNodes): Roll {
-  const planned = listPlannedNodes(plan);
+export function planStart(plan: Plan, answer: Answer, nodes: ExistingNodes, deployed?: Deployed): Roll {
+  const planned = listPlannedNodes(plan, deployed);
   const again = `Run ${spellCommand("up", plan.environment)} again after this run`;
   if (answer === "no-function" && nodes === "none") return planCreation(planned);
   if (answer === "no-function" && nodes === "unmanaged") return holdEverything(planned, `${UNKNOWN}. ${again}`);

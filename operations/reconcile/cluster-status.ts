@@ -5,7 +5,14 @@ import { byRelease } from "../../model/control-plane/cluster-target";
 import { defined } from "../../model/defined";
 import type { StepError } from "../step-error";
 import { hasEtcdAlarm } from "../talos/etcd-alarms";
-import { isChanging, isVoting, memberOf, type NodeObservation, type Observation } from "./observation";
+import {
+  hasVotingMajority,
+  isChanging,
+  isVoting,
+  memberOf,
+  type NodeObservation,
+  type Observation,
+} from "./observation";
 
 export function clusterStatusOf(observation: Observation, problem?: StepError): ClusterStatus {
   const { nodes, extra, authority, members = [] } = observation;
@@ -27,6 +34,7 @@ export function clusterStatusOf(observation: Observation, problem?: StepError): 
       ...defined({ instance: node.instance?.id, configuration: node.instance?.configuration }),
       ...(isVoting(node, members) && node.apiRelease === undefined ? { apiDown: true } : {}),
       ...(node.instance?.isIsolated === true ? { isolated: true } : {}),
+      ...(!isVoting(node, members) && hasVotingMajority(observation, members) ? { dispensable: true } : {}),
     })),
     extraMembers: extra.map(({ member, address }) => member.hostname || address),
     ...problemOf(problem),

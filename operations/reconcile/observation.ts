@@ -1,6 +1,6 @@
 /** What the function sees before it decides, as plain data. */
 import type { ControlPlaneTarget } from "../../model/control-plane/cluster-target";
-import type { EtcdMember, EtcdMemberStatus } from "../talos/machine-service";
+import { type EtcdMember, type EtcdMemberStatus, hasLeader } from "../talos/machine-service";
 import type { Instance } from "./cloud";
 
 /**
@@ -71,6 +71,19 @@ export function memberOf({ target }: NodeObservation, members: readonly EtcdMemb
 /** Whether the node votes, according to itself and to the other members. */
 export function isVoting(node: NodeObservation, members: readonly EtcdMember[]): boolean {
   return node.etcd?.isLearner === false && memberOf(node, members)?.isLearner === false;
+}
+
+/** Addresses of the members that vote and name a leader, planned or not. */
+export function listVoters({ nodes, extra }: Observation, members: readonly EtcdMember[]): readonly string[] {
+  return [
+    ...nodes.filter((one) => isVoting(one, members) && hasLeader(one.etcd)).map(({ target }) => target.address),
+    ...extra.filter(({ votes }) => votes).map(({ address }) => address),
+  ];
+}
+
+/** A member still names its leader for a moment after the quorum is gone, so the answers are counted. */
+export function hasVotingMajority(observation: Observation, members: readonly EtcdMember[]): boolean {
+  return listVoters(observation, members).length > members.filter(({ isLearner }) => !isLearner).length / 2;
 }
 
 /** Whether a member is learning, or a configured node is about to join. */

@@ -2,8 +2,8 @@
 
 import { spellCommand, spellDocs } from "../../policy/spelling";
 import { findEtcdRunbook, listCorruptMembers, listEtcdAlarms } from "../talos/etcd-alarms";
-import { type EtcdMember, hasLeader } from "../talos/machine-service";
-import { addressOf, isChanging, isVoting, type Observation } from "./observation";
+import type { EtcdMember } from "../talos/machine-service";
+import { addressOf, hasVotingMajority, isChanging, listVoters, type Observation } from "./observation";
 
 export type RemovalDecision =
   | { readonly do: "refuse"; readonly reason: string; readonly next: string }
@@ -15,7 +15,7 @@ export type RemovalDecision =
 const WAIT = `check the cluster with ${spellCommand("status")}, and try again when every member votes`;
 
 export function decideRemoval(observation: Observation, address: string): RemovalDecision {
-  const { nodes, extra, members, hadMembers, start } = observation;
+  const { nodes, members, hadMembers, start } = observation;
   const node = nodes.find(({ target }) => target.address === address);
   const instance = node?.instance ?? observation.unplanned?.find((one) => one.address === address);
   if (instance?.isIsolated === true)
@@ -31,14 +31,10 @@ export function decideRemoval(observation: Observation, address: string): Remova
   if (member !== undefined && members.length === 1)
     return refuse("it is the only member of etcd", "set controlPlane.count to 3, and try again when three vote");
 
-  const voters = [
-    ...nodes.filter((one) => isVoting(one, members) && hasLeader(one.etcd)).map(({ target }) => target.address),
-    ...extra.filter(({ votes }) => votes).map((one) => one.address),
-  ];
+  const voters = listVoters(observation, members);
   const others = voters.filter((one) => one !== address);
   const [via] = others;
-  // A member still names its leader for a moment after the quorum is gone, so the answers are counted.
-  if (via === undefined || voters.length <= members.filter(({ isLearner }) => !isLearner).length / 2)
+  if (via === undefined || !hasVotingMajority(observation, members))
     return refuse(`only ${voters.length} of ${members.length} etcd members vote`, WAIT);
   if (member === undefined) return { do: "nothing" };
   // An alarm keeps every member but a corrupt one. NOSPACE doesn't keep one that is down: the rest have its data.

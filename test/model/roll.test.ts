@@ -78,6 +78,21 @@ describe("a run holds", () => {
     expect(held(["booting", V, V], { settled: true, extraMembers: ["d", "e"] })).toBe("bc");
   });
 
+  it("no node that etcd can spare, although most planned nodes are down", () => {
+    const [given, spare] = [status(["booting", "booting", "booting", V, V]), { dispensable: true } as const];
+    const controlPlanes = given.controlPlanes.map((one) => (one.state === V ? one : { ...one, ...spare }));
+    expect([held([], given, listNodes(5)), held([], { ...given, controlPlanes }, listNodes(5))]).toEqual([
+      "abcde",
+      "de",
+    ]);
+  });
+
+  it("instances that the function no longer observes, while another node is down", () => {
+    const planned = listNodes(5).map((node) => ({ ...node, hasInstance: node.identity !== "e" }));
+    expect(held(["booting", V, V], { extraMembers: ["d"] }, planned)).toContain("d");
+    expect(held(["booting", V, V], { extraMembers: ["d"] }, planned)).not.toContain("e");
+  });
+
   it("every node if nothing was seen, or while etcd has an alarm", () => {
     expect(held([], {}, THREE)).toBe("abc");
     expect(held([V, V, V], { settled: false })).toBe("abc");

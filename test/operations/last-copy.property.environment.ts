@@ -198,9 +198,6 @@ async function converge(scenario: Scenario): Promise<void> {
   const hasIncident = cluster.isRebuilding || cluster.nodes.some(({ isIsolated }) => isIsolated);
   if (hasIncident || cluster.voters.length === 0 || file.count === 1) return;
   file.release = "fixed";
-  // A known gap: while any member is down, the leaving ones don't count for a repair. The way out is the earlier count.
-  const isShrinking = cluster.voters.some((node) => !cluster.planned.includes(node));
-  if (cluster.toleratesKnownGaps && isShrinking && cluster.voters.length < cluster.members.length) file.count = 5;
   const list = (nodes: readonly SimulatedNode[]): string => nodes.map(({ identity }) => identity).join();
   const describe = (): string => {
     const current = cluster.servers.filter(({ instance }) => instance.image === RELEASES.fixed[0]);
@@ -349,6 +346,37 @@ it("a scale-down does not block the repair of a node that stays", () =>
     converge,
   ));
 
+it("a dead member does not block a scale-down", () =>
+  play(
+    5,
+    true,
+    [
+      [[], "up, unbootable patch", 3, [["cut off", 3]], 4],
+      [[["terminate", 0]], "up, fewer nodes", 2, [], 0],
+    ],
+    converge,
+  ));
+
+it("nodes are repaired while etcd has a quorum, although most planned nodes are down", () =>
+  play(
+    5,
+    false,
+    [
+      [[], "up --replace", 2, "kill", 10],
+      [[], "up, unbootable patch", 0, [], 0],
+      [[["hang", 0]], "up", 0, [], 0],
+      [[["terminate", 1]], "up", 0, [], 0],
+    ],
+    converge,
+  ));
+
+it("the revert of an unfinished scale-down does not restart the members that were to leave", () =>
+  play(3, false, [
+    [[["break", 0]], "up, fewer nodes", 0, [], 0],
+    [[], "up, resized", 0, [], 0],
+    [[], "up, more nodes", 0, [], 0],
+  ]));
+
 it("isolate does not count on a member that is cut off from the others", () =>
   play(3, false, [[[["cut off", 0]], "isolate", 1, [], 0]]));
 
@@ -359,8 +387,7 @@ it("a scale-down keeps an isolated node", () =>
     [[], "up", 0, [], 0],
   ]));
 
-// When one that is expected to fail passes, delete its use of `toleratesKnownGaps`.
-describe("known gaps", () => {
+describe("without tolerance for the known gaps", () => {
   const playStrictly = (step: Step): Promise<void> =>
     play(3, true, [], (scenario) => {
       scenario.cluster.toleratesKnownGaps = false;
@@ -381,20 +408,6 @@ describe("known gaps", () => {
       ],
       1,
     ]));
-
-  it.failing("a dead member does not block a scale-down for good", () =>
-    play(
-      5,
-      true,
-      [
-        [[], "up, unbootable patch", 3, [["cut off", 3]], 4],
-        [[["terminate", 0]], "up, fewer nodes", 2, [], 0],
-      ],
-      (scenario) => {
-        scenario.cluster.toleratesKnownGaps = false;
-        return converge(scenario);
-      },
-    ));
 
   it("a scale-down does not count on a leaving member that is cut off from the others", () =>
     playStrictly([[], "up, fewer nodes", 0, [["cut off", 2]], 1]));

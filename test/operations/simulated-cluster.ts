@@ -59,7 +59,7 @@ export class SimulatedCluster {
   /** The destructive steps that were taken. */
   readonly reached = new Set<string>();
   isRebuilding = false;
-  /** Each gap has a test that turns this off, and that is expected to fail. */
+  /** See `seemsDown`. */
   toleratesKnownGaps = true;
   /** The number of the newest acknowledged write. */
   lastWrite = 0;

@@ -222,7 +222,9 @@ class Run implements Engine {
 
   #readDeployed({ workers }: Plan): Deployed {
     const { state, groupVersion: version } = this.stack;
-    const controlPlane = [...state].flatMap(([key, { inputs }]) => (key.startsWith("Instance ") ? [inputs] : []));
+    const controlPlane = [...state].flatMap(([key, { inputs }]) =>
+      key.startsWith("Instance ") ? [{ ...inputs, name: key.slice("Instance ".length) }] : [],
+    );
     const groups = workers.map(({ name }) => [name, { templateId: "LaunchTemplate", version }]);
     const workerGroups = version === undefined ? {} : Object.fromEntries(groups);
     return { configuration: { controlPlane }, workerGroups } as unknown as Deployed;
