@@ -370,6 +370,28 @@ it("nodes are repaired while etcd has a quorum, although most planned nodes are 
     converge,
   ));
 
+it("a terminated node that EC2 still lists does not block later repairs", () =>
+  play(
+    5,
+    false,
+    [
+      [[], "up --replace", 2, "kill", 10],
+      [[], "up, unbootable patch", 0, [], 0],
+      [
+        [
+          ["hide", 0],
+          ["stale EC2", 0],
+          ["terminate", 1],
+        ],
+        "up, never ready",
+        0,
+        [],
+        0,
+      ],
+    ],
+    converge,
+  ));
+
 it("the revert of an unfinished scale-down does not restart the members that were to leave", () =>
   play(3, false, [
     [[["break", 0]], "up, fewer nodes", 0, [], 0],
