@@ -48,7 +48,9 @@ export class WebLoadBalancer extends Component {
         healthCheck: buildTcpHealthCheck(applications.gatewayPort),
         tags,
       },
-      this.child(),
+      // Another exposure renames both, and the provider deletes each first. AWS rejects the deletion of a target group
+      // until the load balancer's replacement has deleted its listener.
+      this.child({ dependsOn: [balancer] }),
     );
     createTcpListener(name, { balancer, port: plan.port, targets, tags }, this.child());
     if (applications.hostedZoneId !== undefined) this.record(applications.hostedZoneId, applications.domain, balancer);

@@ -42,6 +42,13 @@ test.each([
   expect(made.inputs("aws:lb/loadBalancer:LoadBalancer", "web-load-balancer")).toMatchObject({ internal, name });
 });
 
+test("the target group is replaced after the load balancer, whose listener would block its deletion", async () => {
+  const made = await build("internet");
+  expect(made.one("aws:lb/targetGroup:TargetGroup", "web-load-balancer").dependencies).toContain(
+    made.one("aws:lb/loadBalancer:LoadBalancer", "web-load-balancer").urn,
+  );
+});
+
 test("one record leads every application's name to the load balancer", async () => {
   const made = await build("internet", "Z0123456789ABCDEFGHIJ");
   expect(made.inputs("aws:route53/record:Record", "web-load-balancer")).toMatchObject({
