@@ -22,6 +22,7 @@ const ANNOUNCED: readonly (readonly [urn: RegExp, text: RegExp])[] = [
   [/vpcEndpoint:VpcEndpoint::/, /no longer limits calls/],
   [/trail:Trail::/, /another trail/],
   [/record:Record::/, /DNS record|old domain|who reaches applications/],
+  [/zone:Zone::/, /private hosted zone/],
   [/subnet:Subnet::.*database/, /database subnet/],
   [/Release::.*(?:falco|metrics-server)/, /threat detection|HorizontalPodAutoscalers/],
 ];
