@@ -124,7 +124,11 @@ function turnsOf(watch: ClusterWatch, reconcile: ReconcileFunction, args: NodesA
     inPlace: watch.changesInPlace,
     first: watch.beginTurns(reconcile.function, backup),
     isAbsent: (identity) => watch.before(identity)?.state === "absent",
-    running: (identity) => watch.before(identity)?.configuration,
+    running: (identity) => {
+      const tag = watch.before(identity)?.configuration;
+      // A lost instance that was created again while it was held has the planned tag, but the earlier configuration.
+      return tag && (watch.deployed?.triggers?.[`control-plane-${identity}`] ?? tag);
+    },
     after: (identity, instance) => watch.turnAfter(identity, instance, reconcile.function),
   };
 }

@@ -31,6 +31,7 @@ export interface DeployedResource {
   readonly delete?: boolean;
   /** It has been deleted, and waits for its replacement. */
   readonly pendingReplacement?: boolean;
+  readonly replacementTrigger?: unknown;
 }
 
 export interface DeployedGroup {
@@ -56,6 +57,8 @@ export interface Deployed {
   readonly hasCluster: boolean;
   /** By the name of the Auto Scaling group, which is also that of its launch template. */
   readonly workerGroups: Readonly<Record<string, DeployedGroup>>;
+  /** The replacement triggers of control plane instances, by name. */
+  readonly triggers?: Readonly<Record<string, string | undefined>>;
 }
 
 export function readDeployed(state: readonly DeployedResource[]): Deployed {
@@ -107,6 +110,9 @@ export function readDeployed(state: readonly DeployedResource[]): Deployed {
     hasCluster: own.some(({ urn }) => /\$kubernetes:[^$]+::/.test(urn)) || instances.some(isUnmanaged),
     configuration: { settings, controlPlane: nodes, loadBalancers, stores },
     workerGroups: describeGroups(templates, select("Workers$aws:autoscaling/group:Group")),
+    triggers: Object.fromEntries(
+      instances.map((node) => [node.urn.split("::").at(-1), readText(node, "replacementTrigger")]),
+    ),
     images: {
       talos: readText(select("palisade:index:Environment")[0]?.outputs, "talosVersion"),
       nodes: [

@@ -50,7 +50,7 @@ export function planRoll(status: ClusterStatus, planned: readonly PlannedNode[])
   const added = planned.filter((node) => !existing.includes(node));
   const reason = findObstacle(status, existing, added.length);
   if (reason !== undefined) {
-    const held = existing.filter((node) => node.isUnavailable || !isRepairable(node, status, existing));
+    const held = existing.filter((node) => node.isUnavailable || !isRepairable(node.identity, status, existing));
     // An unfinished scale-down has taken them out of the function's plan, and they may still vote.
     const unobserved = added.filter(({ hasInstance }) => hasInstance);
     return holdNodes(planned, [...held, ...unobserved], reason, status);
@@ -96,14 +96,13 @@ function findObstacle(status: ClusterStatus, existing: readonly PlannedNode[], a
 }
 
 /** Whether the node is down, and the others can do without its disk. */
-function isRepairable(planned: PlannedNode, status: ClusterStatus, existing: readonly PlannedNode[]): boolean {
-  const node = findNode(status, planned.identity);
+function isRepairable(identity: string, status: ClusterStatus, existing: readonly PlannedNode[]): boolean {
+  const node = findNode(status, identity);
   const voters = existing.filter((one) => findNode(status, one.identity)?.state === "voting").length;
   if (node?.state === "absent") return true;
   if (node?.state === "voting")
     return node.apiDown === true && status.settled && voters === existing.length && voters > 2;
-  // EC2 may still list an instance that a refresh has dropped. Pulumi creates it from the plan, held or not.
-  if (node?.dispensable === true || planned.hasInstance === false) return true;
+  if (node?.dispensable === true) return true;
   // The function of 0.2.0 doesn't report that, so the rest infers it.
   if (voters === 0) return false;
   // Every member votes, so this node is not a member, or it is moving and still votes at its previous address.

@@ -149,11 +149,13 @@ class Run implements Engine {
 
   async execute(): Promise<void> {
     const { cluster, stack, file } = this;
+    // The engine writes no checkpoint for a refresh, so the program reads the state from before it.
+    const deployed = this.#readDeployed(getPlan(file));
     for (const { identity } of this.#lost) stack.state.delete(`Instance control-plane-${identity}`);
     try {
       await new Promise((resolve, reject) => {
         this.#reject = reject;
-        this.#runProgram().then(resolve, reject);
+        this.#runProgram(deployed).then(resolve, reject);
       });
       for (const node of cluster.nodes.slice(file.count)) await this.#terminate(node);
     } catch (error) {
@@ -195,12 +197,12 @@ class Run implements Engine {
     return answer;
   }
 
-  async #runProgram(): Promise<void> {
+  async #runProgram(deployed: Deployed): Promise<void> {
     const plan = getPlan(this.file);
     const opts = { parent: { engine: this } } as never;
     const kubernetes = plan.versions.kubernetes;
     const forAll = (value: string) => new Proxy({}, { get: () => value });
-    const watch = await ClusterWatch.begin(plan, opts, { deployed: this.#readDeployed(plan) });
+    const watch = await ClusterWatch.begin(plan, opts, { deployed });
     const bundle = { apply: () => "bundle" };
     const secretsArgs = { secrets: plan.secrets, bundle, controlPlanes: forAll(kubernetes), keyArns: {}, tags: {} };
     const secrets = new NodeSecrets("node-secrets", { ...secretsArgs, isStoredInTurns: true } as never, opts);
@@ -222,12 +224,13 @@ class Run implements Engine {
 
   #readDeployed({ workers }: Plan): Deployed {
     const { state, groupVersion: version } = this.stack;
-    const controlPlane = [...state].flatMap(([key, { inputs }]) =>
-      key.startsWith("Instance ") ? [{ ...inputs, name: key.slice("Instance ".length) }] : [],
+    const controlPlane = [...state].flatMap(([key, { inputs, trigger }]) =>
+      key.startsWith("Instance ") ? [{ ...inputs, trigger, name: key.slice("Instance ".length) }] : [],
     );
+    const triggers = Object.fromEntries(controlPlane.map(({ name, trigger }) => [name, trigger]));
     const groups = workers.map(({ name }) => [name, { templateId: "LaunchTemplate", version }]);
     const workerGroups = version === undefined ? {} : Object.fromEntries(groups);
-    return { configuration: { controlPlane }, workerGroups } as unknown as Deployed;
+    return { configuration: { controlPlane }, workerGroups, triggers } as unknown as Deployed;
   }
 
   async #apply({ type, name, inputs: given, opts }: Registration): Promise<Values> {

@@ -104,3 +104,8 @@ it("counts termination protection only where a run would terminate the node and 
   expect(read(guard, locked, liftable).controlPlane).toMatchObject([{ isLocked: true }, { isLocked: false }]);
   expect(read(locked).controlPlane).toMatchObject([{ isLocked: false }]);
 });
+
+it("reads the replacement triggers that a held node keeps", () => {
+  const { triggers } = readDeployed([createNode("a", {}, { replacementTrigger: "digest" }), createNode("b")]);
+  expect(triggers).toEqual({ "control-plane-a": "digest" });
+});
