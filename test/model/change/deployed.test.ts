@@ -25,7 +25,14 @@ it("knows nothing of an empty state, or of a team's own resources", () => {
   const own = { urn: "urn:pulumi:prod::palisade::shop:index:Network$aws:ec2/vpc:Vpc::own", inputs: { cidrBlock: "x" } };
   const configuration = { settings: {}, controlPlane: [], loadBalancers: [], stores: [] };
   expect([readDeployed([]), readDeployed([own])]).toEqual(
-    Array(2).fill({ isEmpty: true, hasCluster: false, configuration, workerGroups: {}, images: { nodes: [] } }),
+    Array(2).fill({
+      isEmpty: true,
+      hasCluster: false,
+      configuration,
+      workerGroups: {},
+      triggers: {},
+      images: { nodes: [] },
+    }),
   );
 });
 
