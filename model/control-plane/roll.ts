@@ -51,7 +51,7 @@ export function planRoll(status: ClusterStatus, planned: readonly PlannedNode[])
   const reason = findObstacle(status, existing, added.length);
   if (reason !== undefined) {
     const held = existing.filter((node) => node.isUnavailable || !isRepairable(node.identity, status, existing));
-    // An unfinished scale-down has taken them out of the function's plan, and they may still vote.
+    // Nodes that an unfinished scale-down took out of the function's plan may still vote.
     const unobserved = added.filter(({ hasInstance }) => hasInstance);
     return holdNodes(planned, [...held, ...unobserved], reason, status);
   }
