@@ -8,6 +8,9 @@ import type { Answers, Request } from "./operations";
 export type Contract = "1.13" | "1.14";
 export const CONTRACTS: readonly Contract[] = ["1.13", "1.14"];
 
+/** Multiplies the number of generated cases, as in property tests. */
+export const RUNS = Number(process.env["PALISADE_RUNS"] ?? 1);
+
 const PROGRAMS = join(__dirname, "../../../.palisade/tools");
 const MOST_OUTPUT = 2 ** 28;
 

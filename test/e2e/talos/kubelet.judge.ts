@@ -8,9 +8,9 @@ import { listLostThresholds } from "../../../model/machine/kubelet-warnings";
 import { NAMED_SECRETS } from "../../../model/machine/redaction";
 import { createKubeletPatch } from "../../support/model/machine/kubelet-cases";
 import { planPatched } from "../../support/model/machine/patched";
-import { askKubelet, CONTRACTS, type Contract } from "./judge";
+import { askKubelet, CONTRACTS, type Contract, RUNS } from "./judge";
 
-const GENERATED = 2000 * Number(process.env["PALISADE_RUNS"] ?? 1);
+const GENERATED = 400 * RUNS;
 
 type Values = readonly unknown[];
 

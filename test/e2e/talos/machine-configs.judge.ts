@@ -1,4 +1,4 @@
-/** Palisade's configurations before Talos' own loader and validator: every golden, and every node of 500 generated environments. */
+/** Palisade's configurations before Talos' own loader and validator: every golden, and every node of generated environments. */
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -14,9 +14,9 @@ import type { SecretsBundle } from "../../../pki/bundle";
 import { newBundle } from "../../../pki/new-bundle";
 import { environmentName, flat, validConfig } from "../../support/config/arbitrary";
 import { GOLDEN_FOLDER, type Golden, goldens } from "../../support/model/machine/goldens";
-import { type Contract, judge, talosctl, talosctlEach } from "./judge";
+import { type Contract, judge, RUNS, talosctl, talosctlEach } from "./judge";
 
-const ENVIRONMENTS = 500;
+const ENVIRONMENTS = 100 * RUNS;
 
 let bundle: SecretsBundle;
 

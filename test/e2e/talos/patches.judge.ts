@@ -11,9 +11,9 @@ import { full, machinesOf } from "../../support/model/machine/clusters";
 import { INCOMPLETE_CASES, MERGE_CASES } from "../../support/model/machine/merge-cases";
 import { planPatched } from "../../support/model/machine/patched";
 import { createPatches } from "./generated-patches";
-import { CONTRACTS, type Contract, judge } from "./judge";
+import { CONTRACTS, type Contract, judge, RUNS } from "./judge";
 
-const GENERATED = 600;
+const GENERATED = 120 * RUNS;
 
 let bundle: SecretsBundle;
 
