@@ -21,7 +21,7 @@ export function testCommands(program: Command): void {
 Examples:
   npm test
   npm test -- test/pki
-  npm test -- test/cli -t "secrets new"
+  npm test -- test/cli/init -t workflows
   PALISADE_SEED=1 npm test -- test/model       other generated values
   PALISADE_RUNS=20 npm test -- property        20 times as many of them
 

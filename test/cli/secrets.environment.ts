@@ -6,7 +6,7 @@ import { started } from "../support/cli/command";
 import { sharedBundle } from "../support/pki/shared-bundle";
 import { at, decrypted, files, inFolder, modeOf, refusal, secrets, textOf, useFiles } from "./secrets-files";
 
-/** That each has keys of its own is shown by test/pki/new-bundle.test.ts. */
+/** That each has keys of its own is shown by test/pki/new-bundle.environment.ts. */
 jest.mock("../../pki/new-bundle", () => ({ newBundle: () => sharedBundle() }));
 
 useFiles();
