@@ -1,4 +1,4 @@
-# Attaches the package to a GitHub release. Before you push the tag, follow dev/README.md: .ci/run and .ci/long need root.
+# Attaches the package to a GitHub release. Before you push the tag, follow dev/README.md: .ci/long needs root.
 name: Release
 
 on:
