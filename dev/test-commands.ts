@@ -42,10 +42,12 @@ Exit codes:
       "after",
       `
 Records the program for both environments and for generated configurations.
-Takes minutes, and needs no other program.
+Also has other slow tests, such as key generation. Takes minutes, and builds
+no other program.
 
 Examples:
   npm run test:environments
+  npm run test:environments -- test/pki
   npm run test:environments -- mutations -t "etcd"
   PALISADE_RUNS=20 npm run test:environments -- property
 ${SUITE_HELP}`,

@@ -16,7 +16,7 @@ const ci = ["run", "long"].map((name) => readFileSync(join(ROOT, ".ci", name), "
 
 it.each(Object.entries(SCRIPTS))("runs every *.%s.ts in .ci/run or .ci/long", (suffix, script) => {
   const calls = [...ci.matchAll(new RegExp(`npm run ${script} --silent(?: -- ([\\w ./-]*\\w))?`, "g"))];
-  const patterns = calls.flatMap(([, words = ""]) => words.split(" "));
+  const patterns = calls.flatMap(([, words = ""]) => (words.startsWith("--testPathIgnore") ? [] : words.split(" ")));
   const files = globSync(`test/**/*.${suffix}.ts`, { cwd: ROOT });
   expect(files).not.toEqual([]);
   expect(files.filter((file) => !patterns.some((pattern) => file.includes(pattern)))).toEqual([]);
