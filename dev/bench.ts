@@ -11,6 +11,7 @@ import { measureApplications } from "./bench/applications";
 import { backupsReport } from "./bench/backups";
 import { engineReport, engineTimes } from "./bench/engine";
 import { measureGate } from "./bench/gate";
+import { measureLargeInputs } from "./bench/large-inputs";
 import { largeStackFile } from "./bench/large-stack";
 import { type MachineConfigTimes, machineConfigTimes } from "./bench/machine-configs";
 import { BENCH_PARTS, type BenchPart } from "./bench/parts";
@@ -46,6 +47,7 @@ export async function bench(options: { readonly runs: string; readonly only?: Be
       progress("machine configurations ...");
       return machineConfigReport(await machineConfigTimes(Math.max(runs, MACHINE_CONFIG_RUNS)));
     },
+    inputs: async () => measureLargeInputs(runs),
     policies: () => policiesReport(runs),
     gate: () => measureGate(runs),
     reachability: async () => reachabilityReport(runs),

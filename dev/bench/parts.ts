@@ -6,6 +6,7 @@ export const BENCH_PARTS = [
   "gate",
   "reachability",
   "machine-configs",
+  "inputs",
   "engine",
   "state",
   "ami",

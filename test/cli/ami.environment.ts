@@ -55,7 +55,7 @@ describe("blocks", () => {
     sample.write("none", 72 * BLOCK_BYTES);
     sample.write("data", 150 * BLOCK_BYTES);
     expect(await choose()).toEqual([...boot, 150]);
-  }, 60_000);
+  });
 
   test("a disk must fit its nodes' volume", async () => {
     await expect(read(Buffer.alloc(2 * BLOCK_BYTES), BLOCK_BYTES)).rejects.toThrow("raise volume.sizeGiB");

@@ -314,4 +314,4 @@ test("as a process, it overrides Pulumi.yaml for one environment, and keeps the 
   expect(readFileSync(file, "utf8")).toBe(toWindows(`${before}  palisade:kubernetes:\n    version: 1.36.2\n`));
   expect([statSync(file).mode & 0o777, readFileSync(join(folder, "Pulumi.yaml"), "utf8")]).toEqual([0o640, project]);
   expect(readdirSync(folder).filter((name) => name.endsWith(".new"))).toEqual([]);
-}, 60_000);
+});

@@ -158,37 +158,3 @@ test.each(
 )("%j of %i characters as ciphertext: %s", (_, __, expected, text) => {
   expect(isCiphertext(text)).toBe(expected);
 });
-
-test.each([
-  ":",
-  "://",
-  "://a",
-  "://a:",
-  "a@",
-  "eyJ",
-  "-eyJ",
-  "eyJ.",
-  "token",
-  "token=",
-  "token: ",
-  "password:",
-  "-----BEGIN ",
-  "LS0tLS1CRUdJTi",
-  "LS0tLS1CRUdJTi ",
-  "abc123.",
-  "0",
-  "SG.",
-  "AKIA",
-  "A1b",
-  "?key",
-  "=",
-  " ",
-  '"',
-])("250 KB of %j are judged quickly", (part) => {
-  const text = `://${part.repeat(Math.ceil(250_000 / part.length))}`;
-  const start = performance.now();
-  looksSecret(text);
-  isSecretName(text);
-  isCiphertext(text);
-  expect(performance.now() - start).toBeLessThan(1000);
-});

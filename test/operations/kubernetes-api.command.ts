@@ -26,7 +26,7 @@ test("a list is repeated after status 429", async () => {
 
 test("a server that stays busy is an error", async () => {
   await expect(listAfter(Number.POSITIVE_INFINITY)).rejects.toThrow("failed with status 429");
-}, 20_000);
+});
 
 describe("a server that misses the time limit", () => {
   beforeEach(() => {

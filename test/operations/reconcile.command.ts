@@ -143,10 +143,12 @@ test("an answer comes in time, even if something hangs", async () => {
   environment = await Environment.make("a");
   const { cloud, ...dependencies } = environment.dependencies;
   const hanging = { ...cloud, instances: () => new Promise<never>(() => {}) };
-  const start = Date.now();
+  const timers = jest.spyOn(globalThis, "setTimeout");
   const { problem } = await reconcile(environment.target("a"), { ...dependencies, cloud: hanging }, 1);
+  const deadline = timers.mock.calls[0]?.[1];
+  timers.mockRestore();
   expect(problem).toMatchObject({ step: "look", next: "call again" });
-  expect(Date.now() - start).toBeLessThan(9_000);
+  expect(deadline).toBeLessThan(9_000);
 });
 
 describe("a control plane gets no configuration", () => {

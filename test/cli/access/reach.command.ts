@@ -73,5 +73,4 @@ it.each(["i-0disconnected,i-0bastion", "i-0silent,i-0bastion", "i-0bastion,i-0si
     await reach.close();
     expect(sessions.map(({ args }) => args[args.indexOf("--target") + 1])).toEqual(["i-0bastion"]);
   },
-  20_000,
 );

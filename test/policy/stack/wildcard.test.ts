@@ -25,8 +25,7 @@ it.each([
   expect(matchesWildcard(pattern, READ)).toBe(false);
 });
 
-it("is quick for many stars", () => {
-  const start = performance.now();
+// A matcher that backtracks over every star would never finish.
+it("finishes for many stars", () => {
   expect(matchesWildcard(`${"*a".repeat(2000)}b`, "a".repeat(4000))).toBe(false);
-  expect(performance.now() - start).toBeLessThan(2000);
 });

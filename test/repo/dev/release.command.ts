@@ -89,4 +89,4 @@ it("reports what the tarball lacks, and what it must not have", () => {
   expect(problems).toContain("tarball: lacks dist/main.js");
   expect(problems).toContain("tarball: must not have test/e2e/released/abc1234/Pulumi.dev.yaml");
   expect(problems).not.toContain("README.md");
-}, 60_000);
+});

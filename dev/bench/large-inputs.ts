@@ -1,0 +1,102 @@
+/** Times the readers and searches of users' text on large inputs, each beside a quarter of the same input. */
+
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { gzipSync } from "node:zlib";
+import { parseDocument } from "yaml";
+import { ROOT } from "../../cli/lib/root";
+import { heading, progress, table } from "../../cli/lib/terminal";
+import { ConfigError } from "../../config/error";
+import { checkConfig } from "../../config/read/check";
+import { isCiphertext, isSecretName, looksSecret } from "../../config/read/secret-form";
+import { parseStackFile } from "../../config/read/stack-file";
+import { planProblems } from "../../model/plan";
+import { readBundle } from "../../pki/bundle-yaml";
+import { secretsIn } from "../../policy/keys/plain-secrets";
+import { matchesWildcard } from "../../policy/stack/wildcard";
+import { spreadOf } from "./process-run";
+
+/** Texts at which a pattern for secrets starts to match, and could backtrack. */
+const SECRET_STARTS = [
+  ...[":", "://", "://a", "://a:", "a@", "eyJ", "-eyJ", "eyJ.", "token", "token=", "token: ", "password:"],
+  ...["-----BEGIN ", "LS0tLS1CRUdJTi", "LS0tLS1CRUdJTi ", "abc123.", "0", "SG.", "AKIA", "A1b", "?key", "=", " ", '"'],
+];
+
+type Subject = readonly [title: string, size: number, read: (size: number) => unknown];
+
+const SUBJECTS: readonly Subject[] = [
+  [
+    "stack file, tags",
+    50_000,
+    (size) => parseStackFile("f.yaml", "dev", `config:\n  palisade:tags:\n${listKeys(size)}`),
+  ],
+  ["secrets bundle, keys", 100_000, (size) => readBundle("a:\n".repeat(size), new Date())],
+  ["secrets bundle, brackets", 100_000, (size) => readBundle("[".repeat(size), new Date())],
+  ["patch, kernel parameters", 6000, (size) => checkPatch(size, (index) => `machine: {sysctls: {n.k${index}: "1"}}`)],
+  ["patch, new documents", 3000, (size) => checkPatch(size, createHostDocument)],
+  ["secret in a setting, bytes", 250_000, searchSettings],
+  ["private key, bytes", 4_000_000, searchKeys],
+  ["private key, gzipped bytes", 2_000_000, (size) => secretsIn(gzipSync("A".repeat(size)).toString("base64"))],
+  ["IAM pattern, wildcards", 2_000_000, (size) => matchesWildcard(`${"*a".repeat(size)}b`, "a".repeat(2 * size))],
+];
+
+export function measureLargeInputs(runs: number): string {
+  const rows = SUBJECTS.map(([title, size, read]) => {
+    progress(`${title} ...`);
+    // Each run has a size of its own, because some of the results are cached.
+    const measureMedian = (start: number): number =>
+      spreadOf(Array.from({ length: runs }, (_, run) => measureCpu(() => read(start - run)))).median;
+    const whole = measureMedian(size);
+    const quarter = measureMedian(size / 4);
+    return [title, String(size), quarter.toFixed(1), whole.toFixed(1), (whole / quarter).toFixed(1)];
+  });
+  const columns = ["SIZE", "QUARTER", "WHOLE", "FACTOR"].map((title) => ({ title, width: 10 }));
+  return `${[
+    heading("Large inputs (ms of CPU time; factor 4 is linear, and 16 quadratic)"),
+    table([{ title: "INPUT", width: 30 }, ...columns], rows),
+  ].join("\n")}\n`;
+}
+
+function measureCpu(work: () => unknown): number {
+  const before = process.cpuUsage();
+  work();
+  const { user, system } = process.cpuUsage(before);
+  return (user + system) / 1000;
+}
+
+function listKeys(count: number): string {
+  return Array.from({ length: count }, (_, index) => `    a${index}: b\n`).join("");
+}
+
+function createHostDocument(index: number): string {
+  return `{apiVersion: v1alpha1, kind: StaticHostConfig, name: 10.9.${index >> 8}.${index & 255}, hostnames: [a]}`;
+}
+
+function checkPatch(documents: number, create: (index: number) => string): void {
+  const stack = parseDocument(readFileSync(join(ROOT, "Pulumi.staging.yaml"), "utf8"));
+  stack.setIn(["config", "palisade:talos", "patches"], ["@a.yaml"]);
+  const { environment, values } = parseStackFile("Pulumi.staging.yaml", "staging", stack.toString());
+  const directory = mkdtempSync(join(tmpdir(), "palisade-bench-"));
+  try {
+    const text = Array.from({ length: documents }, (_, index) => `---\n${create(index)}\n`).join("");
+    writeFileSync(join(directory, "a.yaml"), text);
+    checkConfig({ environment, values, isSecret: () => false, directory }, planProblems);
+  } catch (error) {
+    // The size of the result is checked after all documents are applied.
+    if (!(error instanceof ConfigError && error.message.includes("exceeds"))) throw error;
+  } finally {
+    rmSync(directory, { recursive: true });
+  }
+}
+
+function searchSettings(bytes: number): void {
+  for (const start of SECRET_STARTS) {
+    const text = "://".padEnd(bytes, start);
+    for (const search of [looksSecret, isSecretName, isCiphertext]) search(text);
+  }
+}
+
+function searchKeys(bytes: number): void {
+  for (const unit of ["A", `${"A".repeat(75)}\n`, "-----BEGIN "]) secretsIn("".padEnd(bytes, unit));
+}
