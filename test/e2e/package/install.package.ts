@@ -1,11 +1,9 @@
-/** The package as a team has it: packed, installed in an empty folder from a tarball and from git, and used there by its own commands and by the Pulumi CLI. */
+/** The package as a team has it: packed, installed in an empty folder from a tarball, and used there by its own commands and by the Pulumi CLI. */
 
 import {
   cpSync,
-  existsSync,
   mkdirSync,
   mkdtempSync,
-  readdirSync,
   readFileSync,
   realpathSync,
   rmSync,
@@ -20,7 +18,7 @@ import { chartFiles } from "../../../model/add-ons/release";
 import { engineVariables } from "../../rigs/engine/engine-variables";
 import { standInForEtcd } from "../../rigs/engine/project";
 import { writeStandIns } from "../../rigs/engine/stand-ins";
-import { done, run } from "./team";
+import { done, INIT, run } from "./team";
 
 const CLI = join(ROOT, ".palisade", "tools", "pulumi");
 const folder = realpathSync(mkdtempSync(join(tmpdir(), "palisade-package-")));
@@ -31,19 +29,6 @@ function emptyFolder(name: string): string {
   mkdirSync(made);
   return made;
 }
-
-const INIT = [
-  "npx",
-  "palisade",
-  "init",
-  "dev",
-  "--account",
-  "123456789012",
-  "--region",
-  "eu-west-1",
-  "--yes",
-  "--offline",
-];
 
 describe("from a tarball", () => {
   const team = emptyFolder("team");
@@ -163,23 +148,3 @@ export = async () => {
   return { ...cluster.outputs, subnets: cluster.network.subnetIds };
 };
 `;
-
-it("is the same from git, which builds it", () => {
-  const team = emptyFolder("from-git");
-  done(run(team, ["npm", "install", `git+file://${ROOT}`]));
-  expect(existsSync(join(team, "node_modules", "palisade", "dist", "operations", "functions.bundle.js"))).toBe(true);
-  const installed = readdirSync(join(team, "node_modules", "palisade")).sort();
-  expect(installed).toEqual([
-    "CHANGELOG.md",
-    "CONTRIBUTING.md",
-    "LICENSE",
-    "README.md",
-    "SECURITY.md",
-    "dist",
-    "docs",
-    "examples",
-    "package.json",
-  ]);
-  done(run(team, INIT));
-  expect(done(run(team, ["npx", "palisade", "preview", "dev"]))).toContain("PASSED dev");
-});

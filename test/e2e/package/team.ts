@@ -3,6 +3,19 @@ import { spawnSync } from "node:child_process";
 import { delimiter, dirname, join } from "node:path";
 import { ROOT } from "../../../cli/lib/root";
 
+export const INIT = [
+  "npx",
+  "palisade",
+  "init",
+  "dev",
+  "--account",
+  "123456789012",
+  "--region",
+  "eu-west-1",
+  "--yes",
+  "--offline",
+];
+
 export interface Ran {
   readonly code: number | null;
   readonly stdout: string;

@@ -1,0 +1,60 @@
+/** The first preview with real providers of the projects that a team starts from. */
+import { execFileSync } from "node:child_process";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { ROOT } from "../../../cli/lib/root";
+import { readStackFile } from "../../../config/read/stack-file";
+import { createStack, expectPassed, removeAccount, write } from "./first-preview";
+
+let team: string;
+
+beforeEach(() => {
+  team = mkdtempSync(join(tmpdir(), "palisade-team-"));
+});
+
+afterEach(() => {
+  removeAccount();
+  rmSync(team, { recursive: true });
+});
+
+test.each(["staging", "prod"])("the sample %s passes", async (environment) => {
+  const stack = await createStack(readStackFile(ROOT, environment));
+  expectPassed(await stack.preview());
+});
+
+test.each(["dev", "prod"])(
+  "the project of init %s passes, with its own program, pack and levels",
+  async (environment) => {
+    write(join(team, "package.json"), "{}");
+    const flags = ["--account", "123456789012", "--region", "eu-west-1", "--offline", "--yes"];
+    // The entry point of the installed package: that of the checkout has no init.
+    const main = ["--require", join(ROOT, "cli", "loader.cjs"), join(ROOT, "cli", "main.ts")];
+    const env = { ...process.env, INIT_CWD: team };
+    execFileSync(process.execPath, [...main, "init", environment, ...flags], { cwd: team, env });
+    const stack = await createStack(readStackFile(team, environment));
+    // The checkout takes the place of the installed package.
+    const program = readFileSync(join(team, "index.ts"), "utf8").replace('"palisade"', '"./program/deploy"');
+    write(join(stack.folder, "project", "index.ts"), program);
+    mkdirSync(join(team, "node_modules", "palisade"), { recursive: true });
+    symlinkSync(join(ROOT, "policy", "dist", "start.js"), join(team, "node_modules", "palisade", "policy.js"));
+    symlinkSync(join(ROOT, "node_modules", "@pulumi"), join(team, "node_modules", "@pulumi"));
+    expectPassed(await stack.preview({ policiesOf: team }));
+  },
+);
+
+test("examples/shop passes", async () => {
+  const example = join(ROOT, "examples", "shop");
+  const stack = await createStack(readStackFile(example, "staging"));
+  // The checkout takes the place of the installed package, and gives the project its name.
+  const program = readFileSync(join(example, "index.ts"), "utf8")
+    .replace('from "palisade"', 'from "./program/deploy"')
+    .replace("Config()", 'Config("shop")');
+  write(join(stack.folder, "project", "index.ts"), program);
+  write(join(stack.folder, "project", "prometheus.yml"), readFileSync(join(example, "prometheus.yml"), "utf8"));
+  const run = await stack.preview();
+  expectPassed(run);
+  // A default that no mock returns.
+  const database = run.log.returned.find(({ type }) => type === "aws:rds/instance:Instance");
+  expect(database?.outputs).toMatchObject({ publiclyAccessible: false, autoMinorVersionUpgrade: true });
+});
