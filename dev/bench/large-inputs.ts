@@ -1,4 +1,4 @@
-/** Times the readers and searches of users' text on large inputs, each beside a quarter of the same input. */
+/** Measures parsing and secret detection on large inputs, and on inputs of a quarter of the size. */
 
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -15,12 +15,34 @@ import { planProblems } from "../../model/plan";
 import { readBundle } from "../../pki/bundle-yaml";
 import { secretsIn } from "../../policy/keys/plain-secrets";
 import { matchesWildcard } from "../../policy/stack/wildcard";
-import { spreadOf } from "./process-run";
+import { measureCpu, spreadOf } from "./process-run";
 
-/** Texts at which a pattern for secrets starts to match, and could backtrack. */
+/** Prefixes that partially match a secret pattern. Repeating them exposes backtracking. */
 const SECRET_STARTS = [
-  ...[":", "://", "://a", "://a:", "a@", "eyJ", "-eyJ", "eyJ.", "token", "token=", "token: ", "password:"],
-  ...["-----BEGIN ", "LS0tLS1CRUdJTi", "LS0tLS1CRUdJTi ", "abc123.", "0", "SG.", "AKIA", "A1b", "?key", "=", " ", '"'],
+  ":",
+  "://",
+  "://a",
+  "://a:",
+  "a@",
+  "eyJ",
+  "-eyJ",
+  "eyJ.",
+  "token",
+  "token=",
+  "token: ",
+  "password:",
+  "-----BEGIN ",
+  "LS0tLS1CRUdJTi",
+  "LS0tLS1CRUdJTi ",
+  "abc123.",
+  "0",
+  "SG.",
+  "AKIA",
+  "A1b",
+  "?key",
+  "=",
+  " ",
+  '"',
 ];
 
 type Subject = readonly [title: string, size: number, read: (size: number) => unknown];
@@ -44,7 +66,7 @@ const SUBJECTS: readonly Subject[] = [
 export function measureLargeInputs(runs: number): string {
   const rows = SUBJECTS.map(([title, size, read]) => {
     progress(`${title} ...`);
-    // Each run has a size of its own, because some of the results are cached.
+    // The size differs between runs to avoid cached results.
     const measureMedian = (start: number): number =>
       spreadOf(Array.from({ length: runs }, (_, run) => measureCpu(() => read(start - run)))).median;
     const whole = measureMedian(size);
@@ -56,13 +78,6 @@ export function measureLargeInputs(runs: number): string {
     heading("Large inputs (ms of CPU time; factor 4 is linear, and 16 quadratic)"),
     table([{ title: "INPUT", width: 30 }, ...columns], rows),
   ].join("\n")}\n`;
-}
-
-function measureCpu(work: () => unknown): number {
-  const before = process.cpuUsage();
-  work();
-  const { user, system } = process.cpuUsage(before);
-  return (user + system) / 1000;
 }
 
 function listKeys(count: number): string {

@@ -48,3 +48,11 @@ export function spreadOf(values: readonly number[]): Spread {
   }
   return { min, median: (below + above) / 2, max };
 }
+
+/** Returns the CPU time of this process during the call, in milliseconds. */
+export function measureCpu(work: () => unknown): number {
+  const before = process.cpuUsage();
+  work();
+  const { user, system } = process.cpuUsage(before);
+  return (user + system) / 1000;
+}

@@ -4,7 +4,7 @@ import { reachableFlows } from "../../cli/evaluate/flows";
 import { outputsView, type StateResource } from "../../cli/evaluate/state-view";
 import { heading, progress, table } from "../../cli/lib/terminal";
 import { StackView } from "../../policy/stack/stack";
-import { spreadOf } from "./process-run";
+import { measureCpu, spreadOf } from "./process-run";
 
 const RULES = 1000;
 const ROLES = 20;
@@ -84,11 +84,11 @@ export function reachabilityReport(runs: number): string {
     progress(`proving, round ${round} ...`);
     // The stack caches what has been proven.
     const stack = new StackView(resources);
-    const before = process.cpuUsage();
-    flows = reachableFlows(stack).length;
-    const { user, system } = process.cpuUsage(before);
+    const elapsed = measureCpu(() => {
+      flows = reachableFlows(stack).length;
+    });
     // The first round includes compilation.
-    if (round > 0) milliseconds.push((user + system) / 1000);
+    if (round > 0) milliseconds.push(elapsed);
   }
   const { min, median, max } = spreadOf(milliseconds);
   return `${[
