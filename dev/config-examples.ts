@@ -273,6 +273,10 @@ export const LAYOUT: Readonly<Record<keyof ConfigSections, SectionLayout>> = {
     example: `
   deletionProtection: false`,
   },
+  requirements: {
+    example: `
+  version: 0.4.0`,
+  },
   tags: {
     example: `
   owner: platform

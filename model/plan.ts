@@ -2,6 +2,7 @@
 
 import type { Problem } from "../config/error";
 import { findSchematic } from "../config/schema/image-contents";
+import type { RequirementsVersion } from "../config/schema/requirements";
 import type { StackConfig } from "../config/schema/schema";
 import { type AccessPlan, planAccess } from "./access";
 import { type AddOnsPlan, findAddOnProblems, planAddOns } from "./add-ons/plan";
@@ -109,6 +110,7 @@ export interface Plan {
     readonly administratorGroups: readonly string[];
     readonly nodeImages: NodeImages;
     readonly scraper?: Scraper;
+    readonly requirements: RequirementsVersion;
   };
 }
 
@@ -213,6 +215,7 @@ export function buildPlan(config: StackConfig): Plan {
         (name) => `${SIGN_ON_PREFIX}${name}`,
       ),
       nodeImages: describeNodeImages(config),
+      requirements: config.requirements.version,
       ...defined({ scraper: config.applications.scraper }),
     },
   });

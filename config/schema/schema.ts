@@ -14,6 +14,7 @@ import { logsSchema } from "./logs-schema";
 import { networkSchema } from "./network-schema";
 import { controlPlaneSchema, type volumeSchema, workerPoolSchema } from "./node-schema";
 import { loginsSchema, mirrorsSchema } from "./registry-schema";
+import { DEFAULT_PIN, requirementsSchema } from "./requirements";
 import { tagsSchema } from "./tag-schema";
 import { flag, type imageSchema } from "./text-schema";
 import { kubernetesSchema, talosSchema } from "./version-schema";
@@ -126,6 +127,9 @@ export const configSchema = z.strictObject({
   }),
   protection: key(protectionSchema.default({ deletionProtection: true, disposable: false }), {
     meaning: "Protection from deletion.",
+  }),
+  requirements: key(requirementsSchema.default({ version: DEFAULT_PIN }), {
+    meaning: "Which of Palisade's requirements are enforced, so that a stricter release breaks no project.",
   }),
   tags: key(tagsSchema.default({}), {
     meaning: [

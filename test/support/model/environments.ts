@@ -45,6 +45,7 @@ const shared = {
   },
   encryption: { kubeSpan: false, wireGuard: false, diskKey: "node-id" },
   protection: { deletionProtection: false, disposable: false },
+  requirements: { version: "0.4.0" },
   tags: { owner: "platform" },
   backups: {
     recipients: [SAMPLE_RECIPIENTS.snapshots],

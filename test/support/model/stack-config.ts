@@ -111,6 +111,7 @@ export function stackConfig(change: Partial<Switches> = {}): StackConfig {
     },
     encryption: { kubeSpan: on.kubeSpan, wireGuard: on.wireGuard, diskKey: "node-id" },
     protection: { deletionProtection: true, disposable: false },
+    requirements: { version: "0.4.0" },
     tags: {},
   };
 }

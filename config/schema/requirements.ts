@@ -1,0 +1,25 @@
+/** The version of Palisade's requirements that an environment enforces. Newer requirements only warn. */
+import { z } from "zod";
+import { key } from "./key";
+
+/** Oldest first. A released version never gets another requirement. */
+export const REQUIREMENTS_VERSIONS = ["0.2.0", "0.3.0", "0.4.0"] as const;
+export type RequirementsVersion = (typeof REQUIREMENTS_VERSIONS)[number];
+
+/** The pin of a stack file without the key. It also covers the requirements of 0.1.0. */
+export const DEFAULT_PIN: RequirementsVersion = "0.2.0";
+export const NEWEST_PIN: RequirementsVersion = "0.4.0";
+
+export const requirementsSchema = z.strictObject({
+  version: key(z.enum(REQUIREMENTS_VERSIONS).default(DEFAULT_PIN), {
+    meaning:
+      "The release whose [requirements](../guides/policies.md#pin-the-requirements) are enforced by policies, admission and network rules. Newer ones only warn.",
+    limits: REQUIREMENTS_VERSIONS.map((version) => `\`${version}\``).join(", "),
+    example: NEWEST_PIN,
+  }),
+});
+
+/** Returns whether a requirement that was added in `since` is enforced under the pin. */
+export function isEnforced(since: RequirementsVersion, pin: RequirementsVersion): boolean {
+  return REQUIREMENTS_VERSIONS.indexOf(since) <= REQUIREMENTS_VERSIONS.indexOf(pin);
+}
