@@ -5,6 +5,8 @@ config:
     region: eu-central-1
     # Two zones: enough to see what crossing a zone does. Production has three, so that etcd survives the loss of one.
     zones: [eu-central-1a, eu-central-1b]
+  palisade:requirements:
+    version: "0.4.0"
   palisade:network:
     vpcCidr: 10.20.0.0/16
     # One NAT gateway: staging may lose its egress together with a zone.

@@ -6,6 +6,8 @@ config:
     zones: [eu-central-1a]
     permissionsBoundaryArn: arn:aws:iam::111122223333:policy/palisade-dev-boundary
     podBoundaryArn: arn:aws:iam::111122223333:policy/palisade-dev-pod-boundary
+  palisade:requirements:
+    version: "0.4.0"
   palisade:network:
     vpcCidr: 10.20.0.0/16
     nat: single

@@ -40,6 +40,8 @@ config:
         resources: ["arn:aws:s3:::example-shop-uploads/*"]
       - actions: ["secretsmanager:GetSecretValue"]
         resources: ["arn:aws:secretsmanager:eu-central-1:111122223333:secret:rds!db-*"]
+  palisade:requirements:
+    version: "0.4.0"
   palisade:network:
     vpcCidr: 10.20.0.0/16
     nat: single

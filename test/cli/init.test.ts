@@ -12,11 +12,13 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { parse } from "yaml";
 import { addWorkflows, init } from "../../cli/commands/init/init";
 import { findMarks, pinValues } from "../../cli/commands/init/marks";
 import type { InitOptions } from "../../cli/commands/init/options";
 import { checkedEnvironment } from "../../cli/lib/environment";
 import { readStackFile } from "../../config/read/stack-file";
+import { NEWEST_PIN } from "../../config/schema/requirements";
 import { decryptWith, encryptFor } from "../../pki/age";
 import { RULES } from "../../policy/catalogue";
 import { dayOf, readSuppressions } from "../../policy/suppressions";
@@ -218,4 +220,11 @@ it("marks what depends on the account, and pinning changes nothing but the value
   expect(pinValues(text, new Map([["account.zones", ["a]\nb: c"]]]))).toBe(
     text.replace("[eu-west-1a] # unverified", '["a]\\nb: c"]'),
   );
+});
+
+it("pins the newest requirements", async () => {
+  await init(DEV, folder);
+  expect(parse(readFileSync(join(folder, "Pulumi.dev.yaml"), "utf8")).config["palisade:requirements"]).toEqual({
+    version: NEWEST_PIN,
+  });
 });

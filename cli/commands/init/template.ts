@@ -2,6 +2,7 @@
 import { NEW_ACCOUNT_MEMORY_MIB } from "../../../config/schema/backups-schema";
 import { AMAZON_LINUX_OWNER, TALOS_IMAGE_OWNER } from "../../../config/schema/contracts";
 import { zonesOf } from "../../../config/schema/regions";
+import { NEWEST_PIN } from "../../../config/schema/requirements";
 import { spellDocs } from "../../../policy/spelling";
 import { BASTION_IMAGE, chooseBackupRegion, chooseInstanceType, NO_EMAIL } from "./defaults";
 import { formatValue, MARK } from "./marks";
@@ -106,6 +107,9 @@ config:
     # Limits for the IAM roles that the stack creates. bootstrap creates the policies.
     permissionsBoundaryArn: arn:aws:iam::${account}:policy/palisade-${environment}-boundary
     podBoundaryArn: arn:aws:iam::${account}:policy/palisade-${environment}-pod-boundary
+  palisade:requirements:
+    # Requirements of later releases only warn until you raise this.
+    version: "${NEWEST_PIN}"
   palisade:network:
     # Changing it later means rebuilding the cluster.
     vpcCidr: ${vpcCidr}${facts.vpc === undefined ? network : ""}
