@@ -9,6 +9,7 @@ import type { PolicyFacts } from "../policy/stack/environment";
 export function policyFacts(plan: Plan): PolicyFacts {
   return {
     environment: plan.environment,
+    requirements: plan.facts.requirements,
     vpcCidr: plan.network.vpcCidr,
     existingVpc: describeExistingVpc(plan),
     hasCentralEgress: hasCentralEgress(plan.network) || undefined,

@@ -1,4 +1,5 @@
 /** What a rule is: one checklist item, judged on resources, with three outcomes for each resource that it looks at. */
+import type { RequirementsVersion } from "./requirements";
 import type { Path, ResourceView, StackView } from "./stack/stack";
 import { at, isHidden, type Known, UNKNOWN, type Value } from "./stack/value";
 
@@ -27,6 +28,8 @@ export interface RuleFacts {
   readonly id: `${"INF" | "CRT" | "ACC" | "K8S" | "MON" | "BCK" | "CMP"}-${number}`;
   /** Name of the CrossGuard policy: "<noun>-must-…"; unique, and never changed once published. */
   readonly name: string;
+  /** The release that added the policy. Under an older pin it only warns. */
+  readonly since: RequirementsVersion;
   readonly statement: string;
   readonly severity: "low" | "medium" | "high" | "critical";
   readonly level: "mandatory" | "advisory";

@@ -340,6 +340,7 @@ export function suppressionRule(suppressions: Suppressions): StackRule {
   return stackRule({
     id: "CMP-04",
     name: "suppressions-must-be-current",
+    since: "0.2.0",
     statement: "Every suppression has a reason and an owner, and expires unless it declares an entry point public",
     severity: "high",
     remediation: `Correct the entry in ${SUPPRESSIONS_FILE}: id, urn, reason, owner, created and expires, at most ${LONGEST_DAYS} days; remove what is fixed.`,

@@ -29,6 +29,7 @@ const MONTHLY_DAYS = 365;
 export const backupRetention = stackRule({
   id: "BCK-05",
   name: "backups-must-be-locked-and-kept-by-generation",
+  since: "0.2.0",
   statement: "Backups are private, versioned and locked, and lifecycle rules keep each generation long enough",
   severity: "high",
   references: ["AWS FSBP S3.8", "AWS FSBP S3.10", "AWS FSBP S3.13", "AWS FSBP S3.14", "AWS FSBP S3.15"],
@@ -88,6 +89,7 @@ function isAtLeast(days: Value | undefined, least: number): Known<boolean> {
 export const backupCopies = stackRule({
   id: "BCK-04",
   name: "backups-must-be-copied-to-another-region",
+  since: "0.2.0",
   statement: "Production's backups are replicated to a bucket in another region, with a key of that region",
   severity: "medium",
   references: ["AWS FSBP S3.7"],
@@ -135,6 +137,7 @@ function checkRegion(home: string | undefined, away: string | undefined, label: 
 export const bundleCopies = stackRule({
   id: "BCK-04",
   name: "secrets-bundle-must-be-copied-to-another-region",
+  since: "0.2.0",
   statement: "The secrets bundle is replicated to another region, because no snapshot can be read without it",
   severity: "medium",
   remediation:

@@ -12,6 +12,7 @@ import { jobsFor, judgeBest, judgeSchedule, raisesAlarm, valuesOf, variableOf, t
 export const etcdBackup = stackRule({
   id: "BCK-01",
   name: "etcd-must-be-saved-on-a-schedule",
+  since: "0.2.0",
   statement: "etcd is backed up at least once a day",
   severity: "high",
   remediation: `Set palisade:backups (${spellDocs("docs/guides/backups.md")}), or run a Lambda function tagged palisade:purpose etcd-backup daily.`,
@@ -23,6 +24,7 @@ const MONTH_HOURS = 31 * 24;
 export const restoreTest = stackRule({
   id: "BCK-07",
   name: "restores-must-be-tested-on-a-schedule",
+  since: "0.2.0",
   statement: "A restore is tested every month, and a failure raises an alarm",
   severity: "high",
   remediation:
@@ -42,6 +44,7 @@ const RECIPIENT = /^(?:age1[a-z0-9]{50,}|ssh-(?:ed25519|rsa) \S.*)$/;
 export const backupEncryption = stackRule({
   id: "BCK-02",
   name: "snapshots-must-be-encrypted",
+  since: "0.2.0",
   statement: "etcd snapshots are encrypted with age before upload, and with a customer-managed key in the bucket",
   severity: "high",
   references: ["AWS FSBP S3.17"],
@@ -80,6 +83,7 @@ const BACKUP_ROLE = "os:etcd:backup";
 export const backupTalosconfig = stackRule({
   id: "ACC-02",
   name: "talosconfig-of-backups-must-be-for-backups-alone",
+  since: "0.2.0",
   statement: `The etcd backup has the role ${BACKUP_ROLE} in the Talos API, and no other`,
   severity: "high",
   remediation: `Give the backup a client certificate with the role ${BACKUP_ROLE}, and set TALOS_ROLE to it.`,
@@ -108,6 +112,7 @@ const HARMLESS = /^AWSLambda(?:Basic|VPCAccess)ExecutionRole$/;
 export const backupRole = stackRule({
   id: "BCK-06",
   name: "role-of-backups-must-not-delete",
+  since: "0.2.0",
   statement: "The role that writes etcd snapshots can neither delete them nor change their retention",
   severity: "high",
   remediation: "Allow the role s3:PutObject and the use of the key, and nothing that deletes or changes retention.",
@@ -136,6 +141,7 @@ function checkRole(stack: StackView, role: ResourceView): readonly Check[] {
 export const certificateMonitor = stackRule({
   id: "MON-06",
   name: "certificates-must-be-watched-daily",
+  since: "0.2.0",
   statement: "Certificates are checked every day, and problems raise an alarm",
   severity: "high",
   references: ["AWS FSBP ACM.1"],
@@ -150,6 +156,7 @@ const WARNING = /(?:WARN|EXPIR|THRESHOLD|ALARM).*DAYS|DAYS.*(?:BEFORE|LEFT)/i;
 export const authorityWatch = stackRule({
   id: "CRT-07",
   name: "authority-must-be-watched-before-its-end",
+  since: "0.2.0",
   statement: `The certificate monitor warns at least ${WARNING_DAYS} days before a CA certificate expires`,
   severity: "high",
   references: ["AWS FSBP ACM.1"],
@@ -170,6 +177,7 @@ const NOT_EXPORTED = "the stack must have the fingerprint as an output";
 export const authorityPin = stackRule({
   id: "CRT-08",
   name: "authority-must-be-pinned",
+  since: "0.2.0",
   statement: "The CA's fingerprint is a stack output, and the certificate monitor compares it",
   severity: "medium",
   remediation: "Export caFingerprints from index.ts; set them as CA_FINGERPRINTS of a monitor of your own.",

@@ -67,6 +67,7 @@ const HAS_OWN_POLICY =
 export const publicAccess = stackRule({
   id: "INF-23",
   name: "resources-must-not-be-public",
+  since: "0.2.0",
   statement: "No setting, default or resource policy makes an AWS resource or a Kubernetes Service public",
   severity: "high",
   references: ["AWS FSBP RDS.1", "AWS FSBP RDS.2", "AWS FSBP Redshift.1", "AWS FSBP EKS.1", "AWS FSBP ECS.2"],

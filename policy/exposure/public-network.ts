@@ -20,6 +20,7 @@ const NOT_PLACED =
 export const privateSubnets = stackRule({
   id: "INF-23",
   name: "resources-must-be-in-private-subnets",
+  since: "0.2.0",
   statement: "Only load balancers and NAT gateways are in subnets with a route to an internet gateway",
   severity: "high",
   references: ["AWS FSBP RDS.46"],
@@ -67,6 +68,7 @@ const REPORTED_ELSEWHERE = [
 export const closedSecurityGroups = stackRule({
   id: "INF-23",
   name: "security-groups-must-not-admit-the-internet",
+  since: "0.2.0",
   statement: "Only the security groups of the cluster's load balancers allow ingress from the internet",
   severity: "high",
   references: ["AWS FSBP EC2.18", "AWS FSBP EC2.19"],

@@ -22,6 +22,7 @@ export const ROLE_PROPERTIES: Readonly<Record<string, string>> = {
 export const clusterRoles = eachRule({
   id: "ACC-06",
   name: "roles-of-the-cluster-must-not-be-widened",
+  since: "0.3.0",
   statement: "No resource of the team's adds permissions to a role of the nodes, functions, add-ons or deployments",
   severity: "high",
   remediation: `Give pods a PodRole. Add what the deploy role needs to account.deployPermissions (${spellDocs("docs/guides/iam.md")}).`,

@@ -16,6 +16,7 @@ const SHARED = "has the IAM role of control plane nodes; give it one of its own"
 export const nodeRoles = stackRule({
   id: "ACC-06",
   name: "workers-must-not-have-the-rights-of-control-planes",
+  since: "0.2.0",
   statement: "Workers have an IAM role of their own, which cannot read the secret with the CA's key",
   severity: "high",
   remediation: "Give workers a role of their own, and deny it secretsmanager:GetSecretValue on every resource.",

@@ -12,6 +12,7 @@ import { ANY_NAME, FUNCTION_CODE, matchesNamed, SENSITIVE_ACTIONS, type Sensitiv
 export const podRoles = stackRule({
   id: "ACC-04",
   name: "pod-roles-must-name-their-resources",
+  since: "0.3.0",
   statement:
     "No role of a pod has data, code or session access to every resource of a service, or to all of Palisade's",
   severity: "high",

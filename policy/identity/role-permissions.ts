@@ -38,6 +38,7 @@ const ATTACHMENTS: Readonly<Record<string, string>> = {
 export const rolePermissions = resourceRule({
   id: "ACC-04",
   name: "permissions-must-be-named",
+  since: "0.2.0",
   statement: "No IAM policy allows everything, a whole service, privilege escalation, or reading every secret",
   severity: "critical",
   references: ["AWS FSBP IAM.1", "AWS FSBP IAM.21", "AWS FSBP KMS.1", "AWS FSBP KMS.2"],

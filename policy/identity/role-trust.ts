@@ -32,6 +32,7 @@ const ATTACHMENT = "aws:iam/policyAttachment:PolicyAttachment";
 export const identities = resourceRule({
   id: "ACC-07",
   name: "identities-must-be-roles",
+  since: "0.2.0",
   statement: "Users and workloads use roles with temporary credentials: there are no IAM users and no access keys",
   severity: "high",
   references: ["AWS FSBP IAM.2"],
@@ -56,6 +57,7 @@ export const identities = resourceRule({
 export const trustPolicies = resourceRule({
   id: "ACC-05",
   name: "trust-must-name-who-and-when",
+  since: "0.2.0",
   statement: "Trust policies name who may assume the role, and for services also whose resources they act for",
   severity: "high",
   remediation: "Name one service or role; add aws:SourceAccount for a service, the subject for an identity provider.",
@@ -129,6 +131,7 @@ function isSubject(value: string): boolean {
 export const foreignTrust = eachRule({
   id: "ACC-05",
   name: "trust-in-other-accounts-must-need-an-external-id",
+  since: "0.2.0",
   statement: "Callers from other accounts need an external id, or belong to the organisation",
   severity: "high",
   remediation: "Add a condition on sts:ExternalId or aws:PrincipalOrgID to the statement that names the other account.",

@@ -14,6 +14,7 @@ const ADMIN = "os:admin";
 export const talosRoles = machineRule({
   id: "ACC-01",
   name: "talos-roles-must-be-enforced",
+  since: "0.2.0",
   statement: "The Talos API enforces roles",
   severity: "high",
   remediation: "Remove machine.features.rbac, or set it to true.",
@@ -26,6 +27,7 @@ export const talosRoles = machineRule({
 export const talosconfigs = stackRule({
   id: "ACC-02",
   name: "talosconfigs-must-have-one-role",
+  since: "0.2.0",
   statement: `Each talosconfig of the stack has one role, and no shared one has ${ADMIN}`,
   severity: "high",
   remediation: "Let users create their own talosconfig; give a program one whose certificate has one role.",

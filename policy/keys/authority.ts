@@ -42,6 +42,7 @@ export const authoritySecrets = oncePerStack((stack): readonly ResourceView[] =>
 export const recordedAuthorityUse = stackRule({
   id: "CRT-04",
   name: "reads-of-the-authority-must-be-recorded",
+  since: "0.2.0",
   statement: "CloudTrail records each read of a secret with the keys of the cluster's CAs",
   severity: "high",
   remediation: "Let CloudTrail record all management events, including those of KMS and Secrets Manager.",
@@ -58,6 +59,7 @@ export const recordedAuthorityUse = stackRule({
 export const alarmedAuthorityUse = stackRule({
   id: "CRT-04",
   name: "reads-of-the-authority-by-others-must-raise-an-alarm",
+  since: "0.2.0",
   statement: "An alarm is raised when anybody but the listed readers reads a secret with the keys of the cluster's CAs",
   severity: "high",
   remediation:
@@ -98,6 +100,7 @@ const DECRYPT = ["kms:Decrypt", "kms:ReEncryptFrom", "kms:CreateGrant"];
 export const authorityReaders = stackRule({
   id: "CRT-05",
   name: "authority-must-be-read-by-named-roles-only",
+  since: "0.2.0",
   statement: "Only named roles can read secrets with a CA's key, and users need MFA to assume them",
   severity: "high",
   remediation:

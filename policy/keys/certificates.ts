@@ -75,6 +75,7 @@ const STRENGTH: Pick<RuleFacts, "id" | "severity" | "references" | "remediation"
 export const generatedKey = resourceRule({
   ...STRENGTH,
   name: "generated-key-must-be-strong",
+  since: "0.2.0",
   statement: `New private keys are ${STRONG_KEYS}`,
   types: ["tls:index/privateKey:PrivateKey"],
   check: (key) => {
@@ -90,6 +91,7 @@ export const generatedKey = resourceRule({
 export const authorityKey = machineRule({
   ...STRENGTH,
   name: "certificate-authority-must-have-a-strong-key",
+  since: "0.2.0",
   statement: `The Talos and Kubernetes CAs have keys of ${STRONG_KEYS}`,
   check: ofAuthorities(({ publicKey }, field) => {
     const { modulusLength = 0, namedCurve = "" } = publicKey.asymmetricKeyDetails ?? {};
@@ -118,6 +120,7 @@ function isAuthority({ props }: ResourceView): boolean {
 export const authorityEnd = stackRule({
   id: "CRT-07",
   name: "authority-must-have-an-end",
+  since: "0.2.0",
   statement: `The Talos and Kubernetes CAs are valid for ${MOST_YEARS} years at most`,
   severity: "medium",
   remediation: "Lower validityPeriodHours, or replace the CA with talosctl rotate-ca.",
@@ -156,6 +159,7 @@ const MOST_HOURS: readonly (readonly [name: string, hours: number])[] = [
 export const certificateLifetimes = stackRule({
   id: "CRT-06",
   name: "certificates-must-be-short-lived",
+  since: "0.2.0",
   statement: "Client certificates expire: os:admin after a week, most others after a year",
   severity: "high",
   remediation: "Lower validityPeriodHours, and renew certificates before they expire.",
@@ -187,6 +191,7 @@ const HOST_NAME = /^[a-z0-9](?:[a-z0-9-]*[a-z0-9])?(?:\.[a-z0-9](?:[a-z0-9-]*[a-
 export const certificateNames = machineRule({
   id: "CRT-10",
   name: "certificate-names-must-be-ours",
+  since: "0.2.0",
   statement: "Certificates of the Talos and Kubernetes APIs are for our zone and network only, without wildcards",
   severity: "high",
   remediation: "Remove names and addresses outside the cluster's zone and network.",

@@ -53,6 +53,7 @@ const ROTATION_DAYS = 365;
 export const keyRotation = resourceRule({
   id: "INF-18",
   name: "keys-must-rotate-and-be-slow-to-delete",
+  since: "0.2.0",
   statement: "KMS keys rotate every year where AWS can rotate them, and deletion can be cancelled for 30 days",
   severity: "medium",
   references: ["AWS FSBP KMS.3"],
@@ -99,6 +100,7 @@ function canRotate(props: Properties): boolean {
 export const keyPrincipals = eachRule({
   id: "INF-18",
   name: "key-policies-must-name-who-is-let-in",
+  since: "0.2.0",
   statement: "Each KMS key is enabled, and has a policy that names who may use it",
   severity: "high",
   references: ["AWS FSBP KMS.5"],

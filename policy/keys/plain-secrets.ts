@@ -106,7 +106,7 @@ const EXPOSED = new Set(
  */
 const KNOWN_LATER = new Set(["environment", "userData", "userDataBase64"]);
 
-const FACTS: Omit<RuleFacts, "name" | "statement"> = {
+const FACTS: Omit<RuleFacts, "name" | "since" | "statement"> = {
   id: "CRT-01",
   severity: "critical",
   level: "mandatory",
@@ -119,6 +119,7 @@ const FACTS: Omit<RuleFacts, "name" | "statement"> = {
 export const plainPrivateKeyInput: ResourceRule = {
   ...FACTS,
   name: "private-key-must-not-be-in-inputs",
+  since: "0.2.0",
   statement: "No resource has a private key in its inputs (user data, variables, documents, parameters, objects)",
   scope: "resource",
   judge: judgeKeys,
@@ -128,6 +129,7 @@ export const plainPrivateKeyInput: ResourceRule = {
 export const plainPrivateKeyOutput = stackRule({
   ...FACTS,
   name: "private-key-must-not-be-in-outputs",
+  since: "0.2.0",
   statement: "No resource or component has a private key in its outputs",
   judge: (stack) => stack.resources.flatMap(judgeKeys),
 });
@@ -174,6 +176,7 @@ const KUBERNETES_SECRET = /^kubernetes:core\/v1:Secret/;
 export const plainCredentials: ResourceRule = {
   id: "CRT-02",
   name: "credentials-must-not-be-in-plain-text",
+  since: "0.2.0",
   statement: "No AWS access key or password is in user data, variables, parameters, ConfigMaps or Helm values",
   severity: "high",
   level: "mandatory",

@@ -32,6 +32,7 @@ export const bundleSecrets = oncePerStack((stack): readonly ResourceView[] =>
 export const bundleSeparation = stackRule({
   id: "BCK-03",
   name: "secrets-bundle-must-be-kept-apart-from-etcd",
+  since: "0.2.0",
   statement: "The secrets bundle is stored apart from etcd snapshots, and encrypted with another key",
   severity: "high",
   remediation: "Keep the bundle in Secrets Manager under a key of its own, not the key of the backups.",
@@ -69,6 +70,7 @@ function checkKeys(stack: StackView, on: ResourceView, bucket: ResourceView): Ch
 export const secretStorage = stackRule({
   id: "CRT-02",
   name: "secrets-must-be-kept-under-own-key",
+  since: "0.2.0",
   statement: "Secrets and parameters have a customer-managed key, and a bundle in a parameter is encrypted with age",
   severity: "high",
   references: ["AWS FSBP S3.17"],

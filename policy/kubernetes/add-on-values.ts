@@ -56,6 +56,7 @@ const EFFECTS: readonly (readonly [path: RegExp, effect: string])[] = [
 export const addOnValues = stackRule({
   id: "K8S-10",
   name: "add-on-values-must-be-reviewed",
+  since: "0.2.0",
   statement: "Helm values that the stack file gives an add-on only tune it, or were reviewed and accepted by digest",
   severity: "high",
   remediation: `Remove the value from palisade:addOns. Or review what it changes, and suppress the finding with its digest (${spellDocs("docs/guides/add-ons.md#helm-values")}).`,

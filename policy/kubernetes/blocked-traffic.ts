@@ -14,6 +14,7 @@ import { CILIUM_POLICIES, denies, type Flow, isPods, listFlows, mayAllow, NETWOR
 export const blockedTraffic = stackRule({
   id: "INF-20",
   name: "allowed-traffic-must-not-be-blocked",
+  since: "0.2.0",
   statement: "No security group, network ACL, route or other network policy blocks what a namespace allows",
   severity: "medium",
   remediation: "Open the hop that the message names, or remove the entry from allow.",

@@ -23,6 +23,7 @@ const ANY_OTHER = "*";
 export const componentMetrics = stackRule({
   id: "K8S-07",
   name: "component-metrics-must-admit-the-scraper-only",
+  since: "0.3.0",
   statement: "Only the named scraper reaches the metrics of etcd, the controller manager, the scheduler and Cilium",
   severity: "high",
   remediation:

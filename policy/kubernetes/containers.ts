@@ -19,6 +19,7 @@ import {
 export const containerImages = stackRule({
   id: "K8S-11",
   name: "images-must-be-pinned-and-from-listed-registries",
+  since: "0.2.0",
   statement: "Workloads name their images by digest, and take them from listed registries",
   severity: "high",
   references: ["CIS Kubernetes: Configure Image Provenance using ImagePolicyWebhook admission controller"],
@@ -49,6 +50,7 @@ export const containerImages = stackRule({
 export const containerResources = stackRule({
   id: "K8S-12",
   name: "containers-must-have-requests-and-limits",
+  since: "0.2.0",
   statement: "Every container has CPU and memory requests and a memory limit, or its namespace sets them",
   severity: "medium",
   remediation: "Set resources.requests and resources.limits.memory, or give the namespace a LimitRange with defaults.",
@@ -100,6 +102,7 @@ function checkResources({ spec, containers }: Pod, ranges: readonly KubernetesOb
 export const readOnlyFileSystems = podRule({
   id: "K8S-10",
   name: "root-file-systems-must-be-read-only",
+  since: "0.2.0",
   statement: "No container can write to its root file system",
   severity: "medium",
   references: ["CIS Kubernetes: Apply SecurityContext to your Pods and Containers"],
@@ -115,6 +118,7 @@ export const readOnlyFileSystems = podRule({
 export const secretsInEnvironment = podRule({
   id: "K8S-13",
   name: "secrets-must-not-be-in-the-environment",
+  since: "0.2.0",
   statement: "No container gets a Secret through environment variables",
   severity: "medium",
   references: [
@@ -135,6 +139,7 @@ export const secretsInEnvironment = podRule({
 export const verifiedKubelets = stackRule({
   id: "K8S-15",
   name: "kubelets-must-be-verified",
+  since: "0.2.0",
   statement: "No workload talks to kubelets without verifying their certificates",
   severity: "high",
   remediation:

@@ -37,6 +37,7 @@ const ESCALATING_BEYOND_TEAMS = [
 export const clusterAdministrators = stackRule({
   id: "ACC-08",
   name: "cluster-administrators-must-be-listed",
+  since: "0.2.0",
   statement: "Only users who signed in with MFA have cluster-admin or a role that leads to it",
   severity: "high",
   references: ["CIS Kubernetes: Ensure that the cluster-admin role is only used where required"],
@@ -50,6 +51,7 @@ export const clusterAdministrators = stackRule({
 export const rightsForEverybody = stackRule({
   id: "ACC-08",
   name: "cluster-rights-must-not-be-for-everybody",
+  since: "0.2.0",
   statement: "No role is bound to everybody, and none to system:masters",
   severity: "critical",
   references: ["CIS Kubernetes: Avoid use of system:masters group"],
@@ -154,6 +156,7 @@ const EXCEPTIONS: ReadonlyMap<string, string> = new Map([
 export const kubernetesRoles = stackRule({
   id: "ACC-09",
   name: "kubernetes-roles-must-not-lead-to-more-rights",
+  since: "0.2.0",
   statement: "Kubernetes roles have no wildcards and allow no privilege escalation where they are bound",
   severity: "high",
   references: [
@@ -215,6 +218,7 @@ const LEGACY_TOKEN = "kubernetes.io/service-account-token";
 export const serviceAccountTokens = objectRule({
   id: "ACC-10",
   name: "service-account-tokens-must-be-bound-and-short-lived",
+  since: "0.2.0",
   statement: "Pods use a service account of their own, and tokens that expire",
   severity: "high",
   references: [

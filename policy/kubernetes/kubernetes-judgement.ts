@@ -59,6 +59,7 @@ export function missingAddOns(stack: StackView): readonly Judgement[] {
 export const visibleObjects = stackRule({
   id: "K8S-10",
   name: "kubernetes-objects-must-be-in-the-stack",
+  since: "0.2.0",
   statement: "Everything that the stack installs in the cluster is in the stack, where policies can check it",
   severity: "high",
   remediation: `Keep a Helm chart in the project, where Helm can render it, and give a ConfigGroup its objects as yaml or objs. Or review the chart yourself, and suppress the finding with its digest, which a remote chart has only with an exact version (${spellDocs("docs/guides/add-ons.md#your-own-charts")}).`,

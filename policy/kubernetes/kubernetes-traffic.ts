@@ -39,6 +39,7 @@ const ANNOTATION = "service.beta.kubernetes.io/aws-load-balancer-";
 export const exposedServices = stackRule({
   id: "INF-20",
   name: "services-must-not-open-databases-to-the-internet",
+  since: "0.2.0",
   statement: "No load balancer of a Kubernetes Service opens a database to the internet",
   severity: "high",
   remediation: `Set the annotation ${ANNOTATION}scheme to internal, or name the clients in spec.loadBalancerSourceRanges.`,
@@ -70,6 +71,7 @@ export function isPublic(object: KubernetesObject): boolean {
 export const namespaceIsolation = stackRule({
   id: "INF-20",
   name: "namespaces-must-deny-traffic-by-default",
+  since: "0.2.0",
   statement: "Each namespace denies traffic by default, and no network policy allows everything",
   severity: "high",
   references: ["CIS Kubernetes: Ensure that all Namespaces have NetworkPolicies defined"],

@@ -27,6 +27,7 @@ const VERSION = { oldest: 34, written: 35 };
 export const namespaceLabels = stackRule({
   id: "K8S-09",
   name: "namespaces-must-have-pod-security-labels",
+  since: "0.2.0",
   statement: "Each namespace has Pod Security labels with a version, and is privileged only if pods need the host",
   severity: "high",
   references: ["CIS Kubernetes: Ensure that the cluster has at least one active policy control mechanism in place"],
@@ -97,6 +98,7 @@ function isPinned(version: string): boolean {
 export const namespaceQuotas = stackRule({
   id: "K8S-12",
   name: "namespaces-must-have-a-quota",
+  since: "0.2.0",
   statement: "Each namespace with workloads has a quota, so that none can use up the nodes",
   severity: "medium",
   remediation: "Add a ResourceQuota with spec.hard to the namespace.",
@@ -122,6 +124,7 @@ const GUARDS = ["/LimitRange", "/ResourceQuota", "cilium.io/CiliumNetworkPolicy"
 export const defaultNamespace = objectRule({
   id: "K8S-14",
   name: "objects-must-not-be-in-the-default-namespace",
+  since: "0.2.0",
   statement: "Nothing is in the default namespace",
   severity: "medium",
   references: [

@@ -20,6 +20,7 @@ interface Target {
 export const palisadeObjects = stackRule({
   id: "K8S-10",
   name: "palisade-objects-must-not-be-changed",
+  since: "0.3.0",
   statement: "No other resource patches or redeclares an object of Palisade or of an add-on's chart",
   severity: "high",
   remediation: `Use the stack file (palisade:addOns for Helm values) or the arguments of ApplicationNamespace, or give your object another name. Or review the change, and suppress the finding (${spellDocs("docs/guides/add-ons.md#patches")}).`,

@@ -18,6 +18,7 @@ import {
 export const restrictedWorkloads = stackRule({
   id: "K8S-10",
   name: "workloads-must-meet-the-restricted-standard",
+  since: "0.2.0",
   statement: "Every workload meets the restricted Pod Security Standard",
   severity: "high",
   references: [

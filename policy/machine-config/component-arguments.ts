@@ -246,6 +246,7 @@ export function settingProblem(
 export const knownArguments = machineRule({
   id: "K8S-07",
   name: "component-arguments-must-be-accepted",
+  since: "0.2.0",
   statement: "Components have no arguments that are unsafe or that no policy knows",
   severity: "high",
   references: [
@@ -303,6 +304,7 @@ const KUBELET: Readonly<Record<string, Requirement>> = {
 export const kubeletSettings = machineRule({
   id: "K8S-15",
   name: "kubelet-settings-must-be-hardened",
+  since: "0.2.0",
   statement: "Kubelets let in only callers that the API server authorizes, and have no unsafe or unknown settings",
   severity: "high",
   references: [

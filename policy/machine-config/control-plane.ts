@@ -26,6 +26,7 @@ const all = (config: MachineConfig) => [apiServer(config), controllerManager(con
 export const anonymousRequests = machineRule({
   id: "K8S-01",
   name: "anonymous-requests-must-be-refused",
+  since: "0.2.0",
   statement: "The Kubernetes API answers no anonymous requests, on any path",
   severity: "critical",
   references: ["CIS Kubernetes, API server: Ensure that the --anonymous-auth argument is set to false"],
@@ -51,6 +52,7 @@ const AUTHORIZERS: readonly unknown[] = ["Node", "RBAC"];
 export const authorization = machineRule({
   id: "K8S-02",
   name: "authorization-must-be-by-node-and-role",
+  since: "0.2.0",
   statement: "The Kubernetes API uses the Node and RBAC authorizers, and no others",
   severity: "critical",
   references: [
@@ -94,6 +96,7 @@ const GUARDS = [
 export const admissionPlugins = machineRule({
   id: "K8S-03",
   name: "admission-must-keep-its-guards",
+  since: "0.2.0",
   statement: "Admission plugins that protect the cluster are on, and AlwaysAdmit is off",
   severity: "high",
   references: [
@@ -126,6 +129,7 @@ function problemOf(plugin: string, isOn: boolean): string | undefined {
 export const apiTls = machineRule({
   id: "K8S-04",
   name: "kubernetes-api-must-speak-current-tls",
+  since: "0.2.0",
   statement: "The Kubernetes API and the other control-plane components require TLS 1.3",
   severity: "high",
   references: ["CIS Kubernetes: Ensure that the API Server only makes use of Strong Cryptographic Ciphers"],
@@ -150,6 +154,7 @@ const AUDIT_FILE = {
 export const auditLog = machineRule({
   id: "K8S-05",
   name: "audit-log-must-be-kept",
+  since: "0.2.0",
   statement: "The Kubernetes API writes an audit log, and keeps 30 days and 10 files of 100 MB or more",
   severity: "high",
   references: [
@@ -185,6 +190,7 @@ const ROUTINE = /^(?:endpoints|endpointslices|leases|nodes|nodes\/status|service
 export const auditPolicy = machineRule({
   id: "K8S-05",
   name: "audit-policy-must-cover-every-request",
+  since: "0.2.0",
   statement: "The audit policy records every request but routine ones, and never the content of secrets and tokens",
   severity: "high",
   references: [
@@ -308,6 +314,7 @@ function checkBindAddress(config: MachineConfig, component: Component, { scraped
 export const controlPlaneComponents = machineRule({
   id: "K8S-07",
   name: "control-plane-components-must-be-closed",
+  since: "0.2.0",
   statement:
     "Control-plane components offer no profiling, listen on loopback unless they are scraped, and keep their protections",
   severity: "medium",
@@ -350,6 +357,7 @@ const EXEMPT = ["kube-system"];
 export const podSecurity = machineRule({
   id: "K8S-08",
   name: "pod-security-must-have-a-cluster-default",
+  since: "0.2.0",
   statement: "Pod Security enforces baseline or more in namespaces without labels, and exempts kube-system only",
   severity: "high",
   references: ["CIS Kubernetes: Ensure that the cluster has at least one active policy control mechanism in place"],

@@ -14,6 +14,7 @@ const SECRETS = ["secrets", "secrets.", "*.", "*.*"];
 export const etcdEncryption = machineRule({
   id: "K8S-06",
   name: "secrets-must-be-encrypted-in-etcd",
+  since: "0.2.0",
   statement: "Kubernetes encrypts secrets in etcd, with a key of the cluster",
   severity: "critical",
   references: [
@@ -113,6 +114,7 @@ const CIPHERS = ["aes-xts-plain64", "xchacha12,aes-adiantum-plain64", "xchacha20
 export const encryptedVolumes = machineRule({
   ...FACTS,
   name: "system-volumes-must-be-encrypted",
+  since: "0.2.0",
   statement: "Talos' volumes are encrypted with LUKS2, and their keys are not in the configuration",
   severity: "high",
   remediation: "Give the volume a VolumeConfig with provider luks2 and a key of tpm, kms or nodeID.",
@@ -138,6 +140,7 @@ export const encryptedVolumes = machineRule({
 export const volumeKeySource = machineRule({
   ...FACTS,
   name: "volume-keys-must-not-follow-from-the-node",
+  since: "0.2.0",
   statement: "No key of an encrypted volume is derived from the node's id",
   severity: "low",
   level: "advisory",

@@ -15,6 +15,7 @@ const ETCD = [2379, 2380];
 export const hostFirewall = stackRule({
   id: "INF-19",
   name: "host-firewall-must-block-by-default",
+  since: "0.2.0",
   statement: "Talos' host firewall blocks by default, and opens no port to public networks that are not listed",
   severity: "critical",
   references: ["NSA Kubernetes Hardening Guide: network separation"],

@@ -12,6 +12,7 @@ const REGISTRIES = ["ghcr.io", "registry.k8s.io"];
 export const imageMirrors = stackRule({
   id: "CMP-06",
   name: "isolated-nodes-must-pull-from-mirrors",
+  since: "0.2.0",
   statement: "Nodes without internet access have a mirror for each registry that they pull from, and use nothing else",
   severity: "high",
   remediation: "Name a mirror for each registry in registryMirrors (RegistryMirrorConfig with skipFallback).",
@@ -23,6 +24,7 @@ export const imageMirrors = stackRule({
 export const imageVerification = machineRule({
   id: "CMP-06",
   name: "images-must-be-signed-by-somebody-known",
+  since: "0.2.0",
   statement: "Nodes verify the signatures of images, because a mirror could serve others",
   severity: "low",
   level: "advisory",

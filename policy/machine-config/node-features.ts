@@ -11,6 +11,7 @@ const FACTS = { id: "K8S-20", severity: "medium" } as const;
 export const machineInstallation = machineRule({
   ...FACTS,
   name: "machine-installation-must-be-pinned",
+  since: "0.2.0",
   statement: "The installer is pinned and wipes no disk, and the discovery service is explicitly on or off",
   remediation: "Name the image with a release or a digest, set wipe to false, and set cluster.discovery.enabled.",
   check: (config) => {
@@ -47,6 +48,7 @@ const OLDEST = { Talos: 13, Kubernetes: 35 };
 export const supportedReleases = machineRule({
   ...FACTS,
   name: "releases-must-be-supported",
+  since: "0.2.0",
   statement: "Nodes run releases of Talos and Kubernetes that still get security fixes",
   remediation: "Upgrade one minor release after the other: Talos first, where it does not run the new Kubernetes yet.",
   check: (config) => {
@@ -82,6 +84,7 @@ const CONTROL_PLANE = "node-role.kubernetes.io/control-plane";
 export const unusedFeatures = machineRule({
   id: "K8S-17",
   name: "unused-features-must-be-off",
+  since: "0.2.0",
   statement: "Control plane nodes run no workloads, KubePrism is on, and no setting opens up the host",
   severity: "high",
   remediation: "Remove the setting or document, or accept the finding if you know what it does and need it.",
@@ -138,6 +141,7 @@ function scheduling(config: MachineConfig): readonly Check[] {
 export const workloadIsolation = machineRule({
   id: "K8S-19",
   name: "workloads-must-be-isolated-from-the-host",
+  since: "0.2.0",
   statement: "Containers run in namespaces of their own, apart from Talos' processes (Talos 1.14)",
   severity: "medium",
   remediation: "Add SecurityProfileConfig with workloadIsolation true.",
@@ -149,6 +153,7 @@ export const workloadIsolation = machineRule({
 export const kubeSpan = machineRule({
   id: "INF-08",
   name: "host-firewall-must-not-be-passed-by-an-overlay",
+  since: "0.2.0",
   statement: "KubeSpan is off, because it lets nodes reach every port of each other",
   severity: "medium",
   level: "advisory",
@@ -170,6 +175,7 @@ const ALLOWED = ["os:reader", "os:etcd:backup"];
 export const talosApiFromPods = machineRule({
   id: "ACC-03",
   name: "pods-must-not-administer-the-host",
+  since: "0.2.0",
   statement: "Pods have no access to the Talos API, or only to read or back up, from listed namespaces",
   severity: "critical",
   remediation: "Switch kubernetesTalosAPIAccess off, or name os:reader or os:etcd:backup and their namespaces.",
@@ -222,6 +228,7 @@ const PROGRAMS = ["kernel.core_pattern", "kernel.hotplug", "kernel.modprobe", "k
 export const kernelParameters = machineRule({
   id: "K8S-16",
   name: "kernel-parameters-must-not-be-weakened",
+  since: "0.2.0",
   statement: "No kernel parameter is weaker than Talos' default or the security baseline's value",
   severity: "high",
   references: ["Kernel Self-Protection Project: recommended sysctls"],

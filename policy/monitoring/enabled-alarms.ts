@@ -12,6 +12,7 @@ const DETECTOR = "aws:guardduty/detector:Detector";
 export const enabledAlarms = resourceRule({
   id: "MON-07",
   name: "alarms-and-triggers-must-be-enabled",
+  since: "0.2.0",
   statement: "The environment's alarms, the triggers of the reconcile function, and GuardDuty detectors are enabled",
   severity: "high",
   remediation: `Remove the setting or transformation that disables it. After a change by hand, run ${spellCommand("up --refresh")}.`,

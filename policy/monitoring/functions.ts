@@ -30,6 +30,7 @@ const URL = "aws:lambda/functionUrl:FunctionUrl";
 export const functionRuntime = resourceRule({
   id: "MON-11",
   name: "functions-must-be-maintained-and-not-public",
+  since: "0.2.0",
   statement: "Lambda functions use a runtime that AWS maintains, and answer signed requests only",
   severity: "high",
   references: ["AWS FSBP Lambda.1", "AWS FSBP Lambda.2"],
@@ -49,6 +50,7 @@ export const functionRuntime = resourceRule({
 export const functionCallers = stackRule({
   id: "MON-11",
   name: "functions-must-be-encrypted-and-called-by-named-sources",
+  since: "0.2.0",
   statement: "Lambda functions encrypt sensitive variables with a customer-managed key, and allow only named callers",
   severity: "medium",
   references: ["AWS FSBP Lambda.1"],
@@ -113,6 +115,7 @@ function permission(resource: ResourceView): Check {
 export const messageEncryption = eachRule({
   id: "MON-09",
   name: "topics-and-queues-must-be-encrypted",
+  since: "0.2.0",
   statement: "Topics and queues keep their messages encrypted",
   severity: "medium",
   references: ["AWS FSBP SQS.1"],
@@ -129,6 +132,7 @@ export const messageEncryption = eachRule({
 export const messagePrincipals = resourceRule({
   id: "MON-09",
   name: "topics-and-queues-must-not-be-public",
+  since: "0.2.0",
   statement: "Policies of topics and queues name who may use them",
   severity: "high",
   references: ["AWS FSBP SNS.4", "AWS FSBP SQS.3"],

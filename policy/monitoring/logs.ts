@@ -21,6 +21,7 @@ import { UNKNOWN, type Value } from "../stack/value";
 export const flowLogs = eachRule({
   id: "MON-01",
   name: "flow-log-must-record-all-traffic",
+  since: "0.2.0",
   statement: "Each VPC has a flow log of all traffic, encrypted and with a retention",
   severity: "high",
   references: ["AWS FSBP EC2.6"],
@@ -82,6 +83,7 @@ function leastDays(urn: string): number {
 export const logRetention = resourceRule({
   id: "MON-04",
   name: "log-groups-must-be-kept-long-enough",
+  since: "0.2.0",
   statement: "Log groups have a retention, in production of a year or more",
   severity: "medium",
   references: ["AWS FSBP CloudWatch.16"],
@@ -105,6 +107,7 @@ export const logRetention = resourceRule({
 export const logEncryption = stackRule({
   id: "MON-04",
   name: "log-groups-must-be-encrypted-with-own-key",
+  since: "0.2.0",
   statement: "Log groups are encrypted with a customer-managed key",
   severity: "medium",
   remediation: "Set kmsKeyId to a key whose policy allows CloudWatch Logs of the region.",

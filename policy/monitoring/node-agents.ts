@@ -24,6 +24,7 @@ const CHART = /(?:^|\/)(?:falco|tetragon)(?:-[\d.]+(?:-sha256-\w+)?\.tgz)?$/;
 export const runtimeSensor = stackRule({
   id: "MON-08",
   name: "runtime-sensor-must-be-on-every-node",
+  since: "0.2.0",
   statement: "Falco or Tetragon runs on every node, in a pinned release, and sends its findings off the node",
   severity: "high",
   remediation: "Install Falco or Tetragon as a DaemonSet that tolerates control plane nodes, with a log collector.",
@@ -83,6 +84,7 @@ function checkSensor({ object, spec }: Pod, { field, value }: Section, isCollect
 export const auditShipping = stackRule({
   id: "MON-05",
   name: "audit-log-must-leave-the-node-over-tls",
+  since: "0.2.0",
   statement: "A DaemonSet on every control plane sends the API's audit log to a collector, over TLS",
   severity: "high",
   remediation: "Run a log forwarder on control plane nodes that sends /var/log/audit/kube to logs.siem.endpoint.",

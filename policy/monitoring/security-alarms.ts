@@ -20,6 +20,7 @@ const WITH_READS = "ENABLED_WITH_ALL_CLOUDTRAIL_MANAGEMENT_EVENTS";
 export const securityAlarms = stackRule({
   id: "MON-07",
   name: "security-events-must-raise-an-alarm",
+  since: "0.2.0",
   statement: "Alarms are raised for the root user, disabled keys, changed groups, sign-ins without MFA, and threats",
   severity: "high",
   remediation: "Add an aws.cloudwatch.EventRule that matches the event and sends it to a topic with a subscription.",

@@ -89,6 +89,7 @@ function recordsObjects(stack: StackView, trail: ResourceView, bucket: ResourceV
 export const trail = stackRule({
   id: "MON-02",
   name: "trail-must-record-the-account",
+  since: "0.2.0",
   statement: "CloudTrail records management events of all regions and access to backups, validated and encrypted",
   severity: "high",
   references: ["AWS FSBP CloudTrail.1", "AWS FSBP CloudTrail.2", "AWS FSBP CloudTrail.4", "AWS FSBP CloudTrail.5"],
@@ -136,6 +137,7 @@ function checkTrail(stack: StackView, one: ResourceView, trails: readonly Resour
 export const auditBucket = stackRule({
   id: "MON-03",
   name: "audit-bucket-must-be-private-and-locked",
+  since: "0.2.0",
   statement: "The trail's bucket is private, versioned and locked, and access to it is recorded",
   severity: "high",
   references: ["AWS FSBP S3.8", "AWS FSBP S3.9", "AWS FSBP S3.14", "AWS FSBP S3.15"],

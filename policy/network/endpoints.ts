@@ -21,6 +21,7 @@ const WITHOUT_NAT = [...ALWAYS, "ec2", "sts"];
 export const serviceEndpoints = stackRule({
   id: "INF-21",
   name: "services-must-be-reached-by-endpoints",
+  since: "0.2.0",
   statement: "The VPC has endpoints for S3 and, without a NAT gateway, for the other AWS services that nodes call",
   severity: "medium",
   references: ["AWS FSBP EC2.10"],
@@ -67,6 +68,7 @@ const NARROWING = /^aws:(?:principal(?:account|arn|org)|resource(?:account|org))
 export const endpointPolicies = stackRule({
   id: "INF-21",
   name: "endpoint-must-have-a-narrow-policy",
+  since: "0.2.0",
   statement: "Each VPC endpoint has a policy that does not let everybody do everything",
   severity: "medium",
   remediation: "Name actions and resources in its policy, or conditions on the accounts of principal and resource.",

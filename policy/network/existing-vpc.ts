@@ -46,6 +46,7 @@ const NETWORK_ID = /^(?:vpc|subnet|rtb|acl|igw|eigw|nat|vgw|vpce|dopt)-/;
 export const existingVpcUnchanged = stackRule({
   id: "ACC-11",
   name: "existing-vpc-must-not-be-changed",
+  since: "0.3.0",
   statement: "A stack in an existing VPC changes none of its subnets, routes, network ACLs, gateways, defaults or tags",
   severity: "high",
   remediation: "Remove the resource, and request the change from the owner of the VPC.",

@@ -325,6 +325,7 @@ export function hasWorkers(stack: StackView, group: ResourceView): boolean {
 export const segments = stackRule({
   id: "INF-02",
   name: "parts-of-a-cluster-must-be-apart",
+  since: "0.2.0",
   statement: "Control plane nodes, workers, administration and load balancers share no subnet and no security group",
   severity: "high",
   references: ["NSA Kubernetes Hardening Guide: network separation"],
@@ -378,6 +379,7 @@ function unseen([first]: readonly ResourceView[], what: string, reference: Refer
 export const privateNodes = stackRule({
   id: "INF-01",
   name: "nodes-must-be-in-private-subnets",
+  since: "0.2.0",
   statement: "Instances are in private subnets only, and nothing gives them a public address",
   severity: "critical",
   references: ["AWS FSBP EC2.9", "AWS FSBP EC2.15", "AWS FSBP EC2.25", "AWS FSBP AutoScaling.5"],

@@ -71,6 +71,7 @@ function guardedAt(port: Value | undefined) {
 export const apiLoadBalancer = stackRule({
   id: "INF-13",
   name: "kubernetes-api-load-balancer-must-be-internal-or-limited",
+  since: "0.2.0",
   statement: "A load balancer of the Kubernetes API is internal, or lets in listed networks only",
   severity: "high",
   remediation: "Set internal: true, or admit only networks of access.api.cidrs to its listener.",
@@ -123,6 +124,7 @@ function checkPort(stack: StackView, groups: readonly ResourceView[], port: numb
 export const balancedPorts = resourceRule({
   id: "INF-13",
   name: "load-balancer-must-not-lead-to-etcd-or-talos",
+  since: "0.2.0",
   statement: "No load balancer listens on, or forwards to, a port of etcd or Talos",
   severity: "high",
   remediation: "Remove the listener or target: clients of etcd and Talos use the address of the node itself.",
@@ -136,6 +138,7 @@ export const balancedPorts = resourceRule({
 export const loadBalancerProtection = stackRule({
   id: "INF-14",
   name: "load-balancer-must-be-protected",
+  since: "0.2.0",
   statement: "Load balancers span several zones, and are protected from deletion",
   severity: "medium",
   references: ["AWS FSBP ELB.6", "AWS FSBP ELB.13"],

@@ -14,6 +14,7 @@ import { interfacesOf } from "./interfaces";
 export const maintenanceMode = stackRule({
   id: "INF-03",
   name: "maintenance-mode-must-admit-only-provisioning",
+  since: "0.2.0",
   statement: "Only the provisioning function reaches a control plane node in maintenance mode",
   severity: "critical",
   references: ["NSA Kubernetes Hardening Guide: network separation"],

@@ -39,6 +39,7 @@ function authenticatesBy({ props }: ResourceView, types: readonly string[]): Kno
 export const signOn = resourceRule({
   id: "INF-15",
   name: "way-in-must-ask-who-comes",
+  since: "0.2.0",
   statement: "Users connect through a VPN with single sign-on and logs, or through Session Manager",
   severity: "high",
   references: ["AWS FSBP EC2.51"],
@@ -79,6 +80,7 @@ function checkBastion(bastion: ResourceView): readonly Check[] {
 export const connectionLogs = resourceRule({
   id: "MON-10",
   name: "connections-of-people-must-be-logged",
+  since: "0.2.0",
   statement: "VPN connections and Session Manager shells are logged",
   severity: "medium",
   references: ["AWS FSBP EC2.51"],
@@ -122,6 +124,7 @@ const LOGINS = [
 export const narrowAccess = stackRule({
   id: "INF-15",
   name: "way-in-must-be-narrow",
+  since: "0.2.0",
   statement: "A VPN admits named groups to named networks, bastions have no ingress, and nothing opens SSH or RDP",
   severity: "high",
   remediation:

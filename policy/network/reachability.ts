@@ -21,6 +21,7 @@ import { checkDatabaseSubnets, checkDestinations, checkSubnetGroups } from "./de
 export const reachability = stackRule({
   id: "INF-08",
   name: "reachability-must-equal-the-port-matrix",
+  since: "0.2.0",
   statement: "The network allows exactly the flows of the port matrix",
   severity: "high",
   references: ["NSA Kubernetes Hardening Guide: Network separation and hardening"],
@@ -83,6 +84,7 @@ const CHOSEN_PREFIX = 24;
 export const internetReachability = stackRule({
   id: "INF-03",
   name: "guarded-ports-must-not-be-reachable-from-the-internet",
+  since: "0.2.0",
   statement: "The internet cannot reach the Talos API, trustd, etcd or a kubelet",
   severity: "critical",
   references: ["AWS FSBP EC2.18", "AWS FSBP EC2.19"],

@@ -26,6 +26,7 @@ import { type GroupRule, groupRules, type Peer, roleOf, SEPARATE_RULE_TYPES } fr
 export const listedPorts = stackRule({
   id: "INF-09",
   name: "ingress-must-list-its-ports",
+  since: "0.2.0",
   statement: "No ingress rule admits every protocol or port from outside its own security group",
   severity: "high",
   references: ["AWS FSBP EC2.13", "AWS FSBP EC2.14", "AWS FSBP EC2.19"],
@@ -57,6 +58,7 @@ const WIDEST_PREFIX = { 4: 16, 6: 32 } as const;
 export const outgoingTraffic = stackRule({
   id: "INF-10",
   name: "outgoing-traffic-must-be-listed",
+  since: "0.2.0",
   statement: "Egress rules name their ports, and a single one for any address",
   severity: "medium",
   remediation: "Name each port that is needed; to any address a single port at a time, such as 443/tcp.",
@@ -89,6 +91,7 @@ const WRITTEN_BY_PROVIDERS = /^managed by (?:pulumi|terraform)$/i;
 export const descriptions = resourceRule({
   id: "INF-11",
   name: "security-group-rules-must-have-a-description",
+  since: "0.2.0",
   statement: "Every security group and every rule says what it is for",
   severity: "low",
   remediation: "Say in description what it is for. AWS replaces a group whose description changes.",
@@ -123,6 +126,7 @@ function describedParts({ type, props }: ResourceView): readonly (readonly [stri
 export const defaultSecurityGroup = eachRule({
   id: "INF-12",
   name: "default-security-group-must-be-empty",
+  since: "0.2.0",
   statement: "The default security group of each VPC is managed and has no rule",
   severity: "high",
   references: ["AWS FSBP EC2.2"],
@@ -194,14 +198,15 @@ export const KUBERNETES_API_CALLERS = [
  */
 const WIDEST_LISTED = 16;
 
-type PortFacts = Pick<GivenFacts, "id" | "name" | "severity" | "references">;
+type PortFacts = Pick<GivenFacts, "id" | "name" | "since" | "severity" | "references">;
 
 /** One judgement for each rule that opens the port to anybody. */
-function portRule({ id, name, severity, references = [], ...port }: PortFacts & GuardedPort): StackRule {
+function portRule({ id, name, since, severity, references = [], ...port }: PortFacts & GuardedPort): StackRule {
   const where = port.destination === undefined ? "" : `, on the group of role ${port.destination}`;
   return stackRule({
     id,
     name,
+    since,
     severity,
     references,
     statement: `Only ${port.allowed} may reach ${port.title}`,
@@ -213,6 +218,7 @@ function portRule({ id, name, severity, references = [], ...port }: PortFacts & 
 export const talosApi = portRule({
   id: "INF-03",
   name: "talos-api-must-admit-administrators-only",
+  since: "0.2.0",
   severity: "critical",
   references: ["AWS FSBP EC2.18"],
   title: "50000/tcp (Talos API)",
@@ -225,6 +231,7 @@ export const talosApi = portRule({
 export const kubernetesApi = portRule({
   id: "INF-04",
   name: "kubernetes-api-must-admit-the-cluster-and-administrators-only",
+  since: "0.2.0",
   severity: "critical",
   references: ["AWS FSBP EC2.18"],
   title: "6443/tcp (Kubernetes API)",
@@ -239,6 +246,7 @@ export const kubernetesApi = portRule({
 export const etcd = portRule({
   id: "INF-05",
   name: "etcd-must-admit-control-planes-only",
+  since: "0.2.0",
   severity: "critical",
   references: ["NSA Kubernetes Hardening Guide: etcd"],
   title: "2379-2380/tcp (etcd)",
@@ -251,6 +259,7 @@ export const etcd = portRule({
 export const kubelet = portRule({
   id: "INF-06",
   name: "kubelet-must-admit-control-planes-only",
+  since: "0.2.0",
   severity: "high",
   title: "10250/tcp (kubelet)",
   traffic: ports("tcp", 10250, 10250),
@@ -263,6 +272,7 @@ export const kubelet = portRule({
 export const trustd = portRule({
   id: "INF-07",
   name: "trustd-must-admit-nodes-only",
+  since: "0.2.0",
   severity: "high",
   title: "50001/tcp (trustd)",
   traffic: ports("tcp", 50001, 50001),

@@ -7,6 +7,7 @@ import { groupRules, roleOf } from "./security-group-rules";
 export const workerEgress = stackRule({
   id: "INF-10",
   name: "ingress-from-workers-must-match-their-egress",
+  since: "0.2.0",
   statement: "A port that a security group opens to the workers is also open in the workers' egress rules",
   severity: "low",
   // Nothing is exposed, and programs of earlier releases have such groups.

@@ -2,6 +2,7 @@
 import { z } from "zod";
 import type { Contract } from "../machine-config/machine-config";
 import { type Block, blocksIn, parseBlock } from "../network/block";
+import { REQUIREMENTS_VERSIONS } from "../requirements";
 import { oncePerStack, type ResourceView, type StackView } from "./stack";
 
 /** The component that registers the facts as its outputs: a component's arguments never reach a stack policy. */
@@ -16,6 +17,8 @@ const FLOW = z.tuple([z.string(), z.string(), z.enum(["tcp", "udp"]), z.number()
  */
 const FACTS = {
   environment: z.string(),
+  /** requirements.version. */
+  requirements: z.enum(REQUIREMENTS_VERSIONS),
   vpcCidr: z.string(),
   /** network.vpcId and network.subnets. `provisioningCidrs` also has the subnets of spare zones. */
   existingVpc: z

@@ -53,6 +53,7 @@ export function isTaggable(type: string): boolean {
 export const tags = stackRule({
   id: "CMP-03",
   name: "resources-must-have-required-tags",
+  since: "0.2.0",
   statement: "Every AWS resource that can have tags names its environment, owner, data class and cost center",
   severity: "low",
   remediation: "Set them in palisade:tags, and create your own resources with { provider: cluster.aws }.",
@@ -119,6 +120,7 @@ const STATEFUL = [
 export const deletionProtection = stackRule({
   id: "BCK-08",
   name: "stateful-resources-must-be-protected-from-deletion",
+  since: "0.2.0",
   statement: "Keys, buckets, secrets and data stores are protected from deletion, unless the environment is disposable",
   severity: "high",
   remediation: "Set the resource option protect: true, and forceDestroy: false on buckets.",
@@ -162,6 +164,7 @@ const WAYS_IN =
 export const unreadResources: ResourceRule = {
   id: "INF-03",
   name: "resources-must-be-in-a-form-that-rules-read",
+  since: "0.2.0",
   statement: "Nothing opens the network in a form that policies cannot read: a template, a command, a second provider",
   severity: "high",
   level: "mandatory",

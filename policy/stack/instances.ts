@@ -13,6 +13,7 @@ const METADATA_DEFAULTS = "aws:ec2/instanceMetadataDefaults:InstanceMetadataDefa
 export const instanceMetadata = resourceRule({
   id: "INF-16",
   name: "instance-metadata-must-need-a-session",
+  since: "0.2.0",
   statement: "Instances require IMDSv2, with a hop limit of 1",
   severity: "high",
   references: ["AWS FSBP EC2.8", "AWS FSBP AutoScaling.3", "AWS FSBP AutoScaling.4"],
@@ -50,6 +51,7 @@ const TOOLS: Readonly<Record<string, string>> = {
 export const manualChanges = resourceRule({
   id: "INF-22",
   name: "instances-must-not-be-changed-in-place",
+  since: "0.2.0",
   statement: "Instances have no SSH key, and nothing patches or configures them while they run",
   severity: "high",
   remediation: "Leave keyName out, and roll out changes as a new image or configuration that replaces the instance.",
@@ -72,6 +74,7 @@ const PARAMETER = /^resolve:ssm:(?!.+:\d+$)/;
 export const pinnedImages = stackRule({
   id: "INF-22",
   name: "image-must-be-pinned",
+  since: "0.2.0",
   statement: "Instances and templates name one image by its id",
   severity: "medium",
   remediation: "Name the image by its id, or look it up by its owner and exact name.",
@@ -100,6 +103,7 @@ function checkImage(stack: StackView, resource: ResourceView, name: string): Che
 export const nodeReplacement = stackRule({
   id: "CMP-08",
   name: "changed-nodes-must-be-replaced",
+  since: "0.2.0",
   statement: "Changing user data or a launch template replaces the instances that have the old one",
   severity: "medium",
   remediation: "Set userDataReplaceOnChange; give scaling groups the template's latestVersion and an instanceRefresh.",
@@ -141,6 +145,7 @@ const ROOT_DEVICES: readonly (Value | undefined)[] = ["/dev/xvda", "/dev/sda1"];
 export const volumeEncryption = stackRule({
   id: "INF-17",
   name: "volumes-must-be-encrypted-with-own-key",
+  since: "0.2.0",
   statement: "Root and data volumes are encrypted with a customer-managed key of the environment",
   severity: "high",
   references: ["AWS FSBP EC2.3", "AWS FSBP EC2.7"],

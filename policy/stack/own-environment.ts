@@ -13,6 +13,7 @@ const FOREIGN_URL = /https?:\/\/(?!(?<=https:\/\/)[\w.-]+\.(?:amazonaws\.com(?:\
 export const ownAccount = resourceRule({
   id: "ACC-11",
   name: "provider-must-admit-one-account",
+  since: "0.2.0",
   statement: "The AWS provider works in the environment's account only, whatever credentials it is given",
   severity: "high",
   remediation: "Set allowedAccountIds of the provider to the environment's account, and use no default provider.",
@@ -36,6 +37,7 @@ const WORDS =
 export const separateEnvironments = stackRule({
   id: "ACC-11",
   name: "environments-must-have-a-stack-and-network-each",
+  since: "0.2.0",
   statement: "A stack is one environment, in a network of its own, and reads no other environment's state",
   severity: "high",
   remediation: "Give each environment a stack, with its own state and passphrase, that creates its own VPC.",
@@ -91,6 +93,7 @@ export const separateEnvironments = stackRule({
 export const ownSecrets = stackRule({
   id: "CRT-03",
   name: "secrets-keys-and-buckets-must-be-of-the-environment",
+  since: "0.2.0",
   statement: "No resource names a secret, key or bucket of another environment or account",
   severity: "high",
   remediation: "Make a secret, key or bucket for each environment, and name that one.",

@@ -12,6 +12,7 @@ import { resource, stateOf } from "../support/policy/fixture";
 const rule = (name: string, facts: Partial<ResourceRule> = {}): ResourceRule => ({
   id: "CMP-09",
   name,
+  since: "0.2.0",
   statement: "Holds",
   severity: "high",
   level: "mandatory",

@@ -164,6 +164,7 @@ describe("a file that becomes an object", () => {
 describe("an error inside a rule", () => {
   const facts = {
     id: "CMP-09",
+    since: "0.2.0",
     statement: "Breaks",
     severity: "low",
     level: "mandatory",

@@ -15,6 +15,7 @@ const rule = (
   ...FACTS,
   id,
   name,
+  since: "0.2.0",
   severity,
   scope: "resource",
   types: ["test:a/b:C"],

@@ -11,6 +11,7 @@ import { type Inputs, resource, stateOf } from "../../support/policy/fixture";
 export const TYPE = "test:a/b:C";
 
 const FACTS = {
+  since: "0.2.0",
   statement: "A holds",
   level: "mandatory",
   severity: "high",

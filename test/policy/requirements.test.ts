@@ -1,0 +1,43 @@
+import { globSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { parse } from "yaml";
+import * as ofConfig from "../../config/schema/requirements";
+import { RULES } from "../../policy/catalogue";
+import { DEFAULT_PIN, isEnforced, NEWEST_PIN, REQUIREMENTS_VERSIONS } from "../../policy/requirements";
+import { NO_SUPPRESSIONS, suppressionRule } from "../../policy/suppressions";
+
+const ROOT = join(__dirname, "../..");
+const read = (file: string): string => readFileSync(join(ROOT, file), "utf8");
+const POLICIES = [...RULES, suppressionRule(NO_SUPPRESSIONS)];
+
+test("the pack and the stack file have the same versions", () => {
+  expect([REQUIREMENTS_VERSIONS, DEFAULT_PIN, NEWEST_PIN]).toEqual([
+    ofConfig.REQUIREMENTS_VERSIONS,
+    ofConfig.DEFAULT_PIN,
+    ofConfig.NEWEST_PIN,
+  ]);
+  expect(NEWEST_PIN).toBe(REQUIREMENTS_VERSIONS.at(-1));
+  for (const since of REQUIREMENTS_VERSIONS) {
+    for (const pin of REQUIREMENTS_VERSIONS) expect(isEnforced(since, pin)).toBe(ofConfig.isEnforced(since, pin));
+  }
+});
+
+test("every policy declares its first version", () => {
+  expect(POLICIES.filter(({ since }) => !REQUIREMENTS_VERSIONS.includes(since)).map(({ name }) => name)).toEqual([]);
+});
+
+test("a released version has the policies that it was released with: a new policy gets the next version", () => {
+  const { version } = JSON.parse(read("package.json"));
+  const released = REQUIREMENTS_VERSIONS.filter((one) => one.localeCompare(version, "en", { numeric: true }) <= 0);
+  const listAdded = (one: string) => POLICIES.flatMap(({ name, since }) => (since === one ? [name] : [])).sort();
+  expect(Object.fromEntries(released.map((one) => [one, listAdded(one)]))).toEqual(
+    JSON.parse(read("test/policy/released-policies.json")),
+  );
+});
+
+test.each(globSync("{.,examples/*,test/support/stack/files}/Pulumi.*.yaml", { cwd: ROOT }))(
+  "%s has the newest pin",
+  (file) => {
+    expect(parse(read(file)).config["palisade:requirements"]).toEqual({ version: NEWEST_PIN });
+  },
+);
