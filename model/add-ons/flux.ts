@@ -1,4 +1,5 @@
 /** Flux: applies what application teams have in their repositories. */
+import { isEnforced } from "../../config/schema/requirements";
 import type { StackConfig } from "../../config/schema/schema";
 import { FLUX } from "./pins";
 import { ON_CONTROL_PLANES, TOLERATES_CONTROL_PLANES, WORKING_NODES } from "./placement";
@@ -11,6 +12,9 @@ export const ARTIFACTS_PORT = 9090;
 /** Service account that a repository is applied as, in its own namespace. */
 export const FLUX_ACCOUNT = "flux";
 
+const POD_IP = { name: "POD_IP", valueFrom: { fieldRef: { fieldPath: "status.podIP" } } };
+const NO_SUCH_PROXY = "http://plain-http-is-disabled.invalid.";
+
 /**
  * A Helm repository's index may name any URL, and network policies don't see a pod's connections to itself. So a team
  * could have the source controller download another team's chart from its own file server. That speaks plain HTTP,
@@ -18,15 +22,55 @@ export const FLUX_ACCOUNT = "flux";
  */
 const WITHOUT_OWN_ARTIFACTS = {
   container: { additionalArgs: [`--storage-addr=$(POD_IP):${ARTIFACTS_PORT}`] },
-  extraEnv: [
-    { name: "POD_IP", valueFrom: { fieldRef: { fieldPath: "status.podIP" } } },
-    { name: "HTTP_PROXY", value: "http://plain-http-is-disabled.invalid." },
-  ],
+  extraEnv: [POD_IP, { name: "HTTP_PROXY", value: NO_SUCH_PROXY }],
 };
-/** The only host that a remote base could be on is that file server. */
-const WITHOUT_REMOTE_BASES = { container: { additionalArgs: ["--no-remote-bases=true"] } };
 
-export function planFlux({ gitOps: { helmController: hasHelm = false } }: StackConfig): ReleasePlan {
+/**
+ * An alias of that file server. Helm derives the name from the UID of Flux's namespace, which no team's account can read.
+ * An ExternalName has no address, so no reverse lookup finds it.
+ */
+const ALIAS = 'artifacts-{{ lookup "v1" "Namespace" "" .Release.Namespace | dig "metadata" "uid" "" | sha1sum }}';
+const ALIAS_SETTINGS = "artifact-alias";
+
+function planAlias(): readonly object[] {
+  const qualify = (service: string): string => `${service}.${FLUX_NAMESPACE}.svc.cluster.local.`;
+  const spec = { type: "ExternalName", externalName: qualify("source-controller") };
+  const data = { host: qualify(ALIAS) };
+  return [
+    { apiVersion: "v1", kind: "Service", metadata: { name: ALIAS, namespace: FLUX_NAMESPACE }, spec },
+    { apiVersion: "v1", kind: "ConfigMap", metadata: { name: ALIAS_SETTINGS, namespace: FLUX_NAMESPACE }, data },
+  ];
+}
+
+/**
+ * kustomize downloads any URL that a kustomization.yaml names as a file, whatever `--no-remote-bases` says, and the file
+ * server has no authentication. The controller gets its own artifacts in the same process, so no network policy can
+ * tell them apart. So plain HTTP gets the missing proxy here too, except for the alias, which only the controller uses.
+ */
+function confineBuilds(hasHelm: boolean): object {
+  const additionalArgs = [
+    ...(hasHelm ? ["--no-remote-bases=true"] : []),
+    // After the last retry, an Event in the team's namespace would have the alias.
+    `--http-retry=${2 ** 31 - 1}`,
+    // Not on loopback: the metrics name other teams' objects, and a request for a profile would block all builds.
+    "--metrics-addr=$(POD_IP):8080",
+  ];
+  return {
+    container: { additionalArgs },
+    extraEnv: [
+      POD_IP,
+      { name: "SOURCE_CONTROLLER_LOCALHOST", valueFrom: { configMapKeyRef: { name: ALIAS_SETTINGS, key: "host" } } },
+      // In lower case, because git ignores the other spelling.
+      { name: "http_proxy", value: NO_SUCH_PROXY },
+      { name: "no_proxy", value: "$(SOURCE_CONTROLLER_LOCALHOST)" },
+    ],
+  };
+}
+
+export function planFlux({ gitOps: { helmController: hasHelm = false }, requirements }: StackConfig): ReleasePlan {
+  // Teams' repositories are unpacked on etcd's volume. Together they may need more than a container's default limit.
+  const withDisk = (size: string): object =>
+    isEnforced("0.4.0", requirements.version) ? { "ephemeral-storage": size } : {};
   const { chart, helm, kustomize, source, startCheck } = FLUX;
   const controller = (image: string) => {
     const { repository, tag } = partsOf(image);
@@ -36,7 +80,10 @@ export function planFlux({ gitOps: { helmController: hasHelm = false } }: StackC
       // It can act as any account that it finds in a namespace.
       nodeSelector: ON_CONTROL_PLANES,
       tolerations: TOLERATES_CONTROL_PLANES,
-      resources: { requests: { cpu: "50m", memory: "64Mi" }, limits: { memory: "512Mi" } },
+      resources: {
+        requests: { cpu: "50m", memory: "64Mi", ...withDisk("64Mi") },
+        limits: { memory: "512Mi", ...withDisk("4Gi") },
+      },
     };
   };
   const off = { create: false };
@@ -52,7 +99,7 @@ export function planFlux({ gitOps: { helmController: hasHelm = false } }: StackC
       multitenancy: { enabled: true, privileged: false, defaultServiceAccount: hasHelm ? FLUX_ACCOUNT : "default" },
       cli: controller(startCheck),
       sourceController: { ...controller(source), ...(hasHelm && WITHOUT_OWN_ARTIFACTS) },
-      kustomizeController: { ...controller(kustomize), ...(hasHelm && WITHOUT_REMOTE_BASES) },
+      kustomizeController: { ...controller(kustomize), ...confineBuilds(hasHelm) },
       helmController: hasHelm ? { create: true, ...controller(helm) } : off,
       imageAutomationController: off,
       imageReflectionController: off,
@@ -61,6 +108,7 @@ export function planFlux({ gitOps: { helmController: hasHelm = false } }: StackC
       rbac: { createAggregation: false },
       // Its policies allow all traffic out.
       policies: off,
+      extraObjects: planAlias(),
     },
   };
 }

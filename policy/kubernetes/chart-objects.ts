@@ -127,8 +127,9 @@ const NAMES: Readonly<Record<string, Readonly<Record<string, readonly string[]>>
   flux2: {
     ClusterRole: ["cluster-reconciler-impersonator", "crd-controller"],
     ClusterRoleBinding: ["cluster-reconciler-impersonator", "crd-controller"],
+    ConfigMap: ["artifact-alias"],
     Deployment: ["helm-controller", "kustomize-controller", "source-controller"],
-    Service: ["source-controller"],
+    Service: ["artifacts-*", "source-controller"],
     ServiceAccount: ["flux-flux-check", "helm-controller", "kustomize-controller", "source-controller"],
   },
   "gateway-api": {
@@ -198,7 +199,7 @@ export function isInChart(
   const names = NAMES[chart]?.[kind] ?? [];
   const namespaces = [at(release.props, "namespace"), ...(NAMES[chart]?.["Namespace"] ?? [])];
   return (
-    (typeof name === "string" ? names.includes(name) : names.length > 0) &&
+    (typeof name === "string" ? names.includes(name.replace(/-[0-9a-f]{40}$/, "-*")) : names.length > 0) &&
     (typeof namespace !== "string" || namespaces.includes(namespace))
   );
 }
