@@ -21,7 +21,8 @@ export interface ApplicationNamespaceArgs {
   readonly allow?: Readonly<Record<string, Allowed>>;
   /**
    * Limits for all pods together.
-   * @default 8 CPUs, 16Gi of memory, 200Gi of storage and 50 pods
+   * @default 8 CPUs, 16Gi of memory, 200Gi of storage and 50 pods. From the requirements 0.4.0 on, also 50Gi of ephemeral
+   * storage and 300 objects of each counted kind
    */
   readonly quota?: Partial<Quota>;
   /**
@@ -37,7 +38,8 @@ export interface ApplicationNamespaceArgs {
   /**
    * The only host names that its routes may use. No other namespace may use them, unless it lists them too. Each must
    * be directly below `applications.domain`, as a name without a dot is.
-   * @default the namespace's own name is reserved, and its routes may use any name that no other namespace has
+   * @default the namespace's own name is reserved. Below the requirements 0.4.0, its routes may also use any name that no
+   * other namespace has
    */
   readonly hostnames?: readonly string[];
 }

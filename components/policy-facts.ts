@@ -25,6 +25,7 @@ export function policyFacts(plan: Plan): PolicyFacts {
     administratorGroups: plan.facts.administratorGroups,
     apiEndpoint: plan.machines.cluster.endpoint,
     portMatrix: describePortMatrix(plan),
+    nodeAgents: plan.facts.nodeAgents,
     hasScraper: plan.flows.some(({ service }) => service === "node-exporter") || undefined,
     componentScraper: describeComponentScraper(plan),
     backupCopy: plan.storage.secondAccount,

@@ -110,6 +110,7 @@ export interface Plan {
     readonly administratorGroups: readonly string[];
     readonly nodeImages: NodeImages;
     readonly scraper?: Scraper;
+    readonly nodeAgents?: StackConfig["applications"]["nodeAgents"];
     readonly requirements: RequirementsVersion;
   };
 }
@@ -216,7 +217,7 @@ export function buildPlan(config: StackConfig): Plan {
       ),
       nodeImages: describeNodeImages(config),
       requirements: config.requirements.version,
-      ...defined({ scraper: config.applications.scraper }),
+      ...defined({ scraper: config.applications.scraper, nodeAgents: config.applications.nodeAgents }),
     },
   });
 }

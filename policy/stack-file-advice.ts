@@ -24,6 +24,7 @@ const PATCHED_RULES = `admission-must-keep-its-guards anonymous-requests-must-be
 /** By the name of the rule. */
 export const STACK_FILE_ADVICE: Readonly<Record<string, string>> = {
   ...Object.fromEntries(PATCHED_RULES.map((name) => [name, PATCH])),
+  "allow-must-open-only-its-destination": "Give the destinations different ports in network.destinations.",
   "authority-must-have-an-end": NEW_CA,
   "backups-must-be-copied-to-another-region": "Set account.backupRegions.",
   "certificate-authority-must-have-a-strong-key": NEW_CA,

@@ -25,6 +25,7 @@ export interface AddOnsArgs {
 const WORKLOAD_PREREQUISITES = [
   "admission",
   "pod-isolation",
+  "team-isolation",
   "aws-ebs-csi-driver",
   "volume-classes",
   "cert-manager",

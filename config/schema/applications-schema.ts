@@ -31,24 +31,36 @@ const label = text(DNS_LABEL, "must be a DNS label", "use up to 63 lower-case le
 export const SCRAPED_COMPONENTS = ["etcd", "kube-controller-manager", "kube-scheduler", "cilium"] as const;
 export type ScrapedComponent = (typeof SCRAPED_COMPONENTS)[number];
 
-const scraperSchema = z.strictObject({
-  namespace: key(label, {
-    meaning: "Namespace of the scraper's pods.",
-    limits: "DNS label, 1 to 63 characters",
-    example: "monitoring",
-  }),
-  serviceAccount: key(
-    checked(label, (name) =>
-      name === "default"
-        ? { wrong: "is the account of every pod that names none", fix: "give the scraper a service account of its own" }
-        : undefined,
+function describeAccount(
+  owner: string,
+  namespace: string,
+  serviceAccount: string,
+): Record<"namespace" | "serviceAccount", typeof label> {
+  return {
+    namespace: key(label, {
+      meaning: `Namespace of ${owner}'s pods.`,
+      limits: "DNS label, 1 to 63 characters",
+      example: namespace,
+    }),
+    serviceAccount: key(
+      checked(label, (name) =>
+        name === "default"
+          ? { wrong: "is the account of every pod that names none", fix: `give ${owner} a service account of its own` }
+          : undefined,
+      ),
+      {
+        meaning: `Service account of ${owner}'s pods.`,
+        limits: "DNS label, 1 to 63 characters; not `default`",
+        example: serviceAccount,
+      },
     ),
-    {
-      meaning: "Service account of the scraper's pods.",
-      limits: "DNS label, 1 to 63 characters; not `default`",
-      example: "prometheus",
-    },
-  ),
+  };
+}
+
+const nodeAgentSchema = z.strictObject(describeAccount("the agent", "kube-system", "node-exporter"));
+
+const scraperSchema = z.strictObject({
+  ...describeAccount("the scraper", "monitoring", "prometheus"),
   components: key(checked(z.array(z.enum(SCRAPED_COMPONENTS)), repeated).optional(), {
     meaning:
       "Cluster components whose metrics the scraper may read too. They then listen on their nodes' addresses. Changing the list replaces the control plane nodes, and for `cilium` also the workers.",
@@ -109,6 +121,11 @@ export const applicationsSchema = z.strictObject({
     limits: "id of a hosted zone; not when isolated, because neither Route 53 nor Let's Encrypt can be reached",
     absent: "you create the record, and [put a certificate into the cluster](../guides/applications.md#ingress)",
     example: "Z0123456789ABCDEFGHIJ",
+  }),
+  nodeAgents: key(z.array(nodeAgentSchema).optional(), {
+    meaning:
+      "Service accounts whose pods may [run on control plane nodes](../guides/applications.md#placement), set `nodeName` and have a system priority class. Whoever may create pods in the namespace can use the account.",
+    absent: "only the add-ons",
   }),
   scraper: key(scraperSchema.optional(), {
     meaning:

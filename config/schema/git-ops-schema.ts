@@ -178,7 +178,8 @@ const repositorySchema = z.strictObject({
       "The only host names that routes of the namespace may use. No other namespace may use them, unless it lists them too.",
     limits:
       "at least one; no wildcards; directly below `applications.domain`, which a name without a dot is; needs `reachable`",
-    absent: "the namespace's own name is reserved, and routes may use any name that no other namespace has",
+    absent:
+      "the namespace's own name is reserved. Below `requirements.version` 0.4.0, routes may also use any name that no other namespace has",
     example: ["shop", "www"],
   }),
   // The entries are checked in config/rules/applications.ts, together with the destinations that they name.

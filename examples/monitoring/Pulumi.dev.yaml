@@ -18,6 +18,8 @@ config:
       namespace: monitoring
       serviceAccount: prometheus
       components: [etcd, kube-controller-manager, kube-scheduler, cilium]
+    # For the node exporter, if you turn it on in values.yaml.
+    nodeAgents: [{ namespace: kube-system, serviceAccount: node-exporter }]
     images:
       - quay.io/prometheus/
       - quay.io/prometheus-operator/

@@ -68,10 +68,12 @@ kube-state-metrics:
   collectorsExclude: [secrets]
 
 # For graphs of the nodes, set this to true, and suppress workloads-must-meet-the-restricted-standard for the DaemonSet.
+# applications.nodeAgents lets it run on control plane nodes.
 nodeExporter: { enabled: false }
 prometheus-node-exporter:
   # Only pods in kube-system may mount folders of the node.
   namespaceOverride: kube-system
+  serviceAccount: { name: node-exporter }
   image: { digest: "sha256:0000000000000000000000000000000000000000000000000000000000000000" }
   resources:
     requests: { cpu: 20m, memory: 32Mi }

@@ -3,6 +3,7 @@
  * itself: there is no webhook that could be down.
  */
 
+import { isEnforced, type RequirementsVersion } from "../../config/schema/requirements";
 import type { StackConfig } from "../../config/schema/schema";
 import { KUBE_BENCH_IMAGE } from "../add-ons/pins";
 import { CONTROL_PLANE } from "../add-ons/placement";
@@ -21,16 +22,17 @@ export const IS_ADMINISTRATOR = `request.userInfo.groups.exists(g, g in ${JSON.s
 const GROUP = "admissionregistration.k8s.io/v1";
 /** The kinds that make pods, with the place of the pod's specification in each. People see a refusal at once, not in an event of a ReplicaSet. */
 const PODS = rules("", ["pods", "pods/ephemeralcontainers"]);
-const WORKLOADS = [
+export const WORKLOADS = [
   PODS,
   rules("apps", ["daemonsets", "deployments", "replicasets", "statefulsets"]),
   rules("batch", ["cronjobs", "jobs"]),
 ];
+export const ROUTES = rules("gateway.networking.k8s.io", ["grpcroutes", "httproutes"]);
 const podSpecOf = (object: string) =>
   `(${object}.kind == 'Pod' ? ${object}.spec : ${object}.kind == 'CronJob' ? ${object}.spec.jobTemplate.spec.template.spec : ${object}.spec.template.spec)`;
-const POD_SPEC = { name: "pod", expression: podSpecOf("object") };
+export const POD_SPEC = { name: "pod", expression: podSpecOf("object") };
 /** Only what changes the pods: a Deployment must be able to scale down a ReplicaSet whose image has become forbidden. */
-const NEW_PODS = {
+export const NEW_PODS = {
   name: "new-pods",
   expression: `request.operation == 'CREATE' || ${podSpecOf("object")} != ${podSpecOf("oldObject")}`,
 };
@@ -47,6 +49,13 @@ const IMAGES = {
 
 export function rules(group: string, resources: readonly string[], operations = ["CREATE", "UPDATE"]) {
   return { apiGroups: [group], apiVersions: ["*"], resources, operations };
+}
+
+const WARN = ["Warn", "Audit"];
+
+/** Returns the `validationActions` of a policy that was added in `since`. */
+export function chooseActions({ requirements }: StackConfig, since: RequirementsVersion): readonly string[] {
+  return isEnforced(since, requirements.version) ? ["Deny"] : WARN;
 }
 
 /** Sources of the add-ons that are outside kube-system. */
@@ -84,7 +93,7 @@ export function admission(config: StackConfig): ObjectGroup {
           ],
         },
         // Without a list nobody could run anything.
-        images.length === 0 ? ["Warn", "Audit"] : ["Deny"],
+        images.length === 0 ? WARN : ["Deny"],
       ),
       ...refusal("host-paths-stay-in-kube-system", WORKLOADS, {
         matchConditions: [NEW_PODS],
@@ -116,7 +125,7 @@ export function admission(config: StackConfig): ObjectGroup {
         ],
       }),
       ...(domain === undefined ? [] : reserveHostnames(domain)),
-      ...(hostedZoneId === undefined ? [] : reserveIssuer()),
+      ...(hostedZoneId === undefined ? [] : reserveIssuer(chooseActions(config, "0.3.0"))),
       ...refusal("the-default-namespace-stays-empty", WORKLOADS, {
         matchConditions: [NEW_PODS, { name: "in-default", expression: "request.namespace == 'default'" }],
         validations: [
@@ -160,7 +169,7 @@ function hasControlPlaneLabel(node: string): string {
 }
 
 /** CEL: the entries that a request adds to a list in `spec`. Objects from before a policy can still be updated. */
-function listAdded(field: string): string {
+export function listAdded(field: string): string {
   return `object.spec.?${field}.orValue([]).filter(x, oldObject == null || !(x in oldObject.spec.?${field}.orValue([])))`;
 }
 
@@ -173,7 +182,7 @@ function reserveHostnames(domain: string): readonly KubernetesObject[] {
     `${namespace}.metadata.?annotations[?'${HOSTNAMES}'].orValue(${otherwise}).split(',').filter(h, h != '').map(h, h.contains('.') ? h : h + '.${domain}')`;
   return refusal(
     "routes-use-their-own-hostnames",
-    [rules("gateway.networking.k8s.io", ["grpcroutes", "httproutes"])],
+    [ROUTES],
     {
       paramKind: { apiVersion: "v1", kind: "Namespace" },
       variables: [
@@ -206,7 +215,7 @@ function reserveHostnames(domain: string): readonly KubernetesObject[] {
  * prevent one: cert-manager itself creates a Certificate for an annotated Ingress. Earlier objects can still be
  * updated, but get no new CertificateRequest.
  */
-function reserveIssuer(): readonly KubernetesObject[] {
+function reserveIssuer(actions: readonly string[]): readonly KubernetesObject[] {
   const usesIssuer = (object: string): string =>
     `${object}.?spec.?issuerRef.?kind.orValue('') == 'ClusterIssuer' && ${object}.spec.issuerRef.name == '${ISSUER}'`;
   return refusal(
@@ -221,6 +230,7 @@ function reserveIssuer(): readonly KubernetesObject[] {
         },
       ],
     },
+    actions,
   );
 }
 

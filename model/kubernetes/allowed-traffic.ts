@@ -3,6 +3,7 @@
  * or the gateway, whose traffic has a node's address: for those there are Cilium's.
  */
 import { type Allowed, type Pods, readPods } from "../../config/schema/allow";
+import type { RequirementsVersion } from "../../config/schema/requirements";
 import type { DestinationPlan } from "../network/destinations";
 import { type KubernetesObject, OURS } from "./object";
 
@@ -13,6 +14,8 @@ export interface Surroundings {
   readonly destinations?: readonly DestinationPlan[];
   /** The VPC has no route to the internet. */
   readonly isolated?: boolean;
+  /** The environment's pin. Without it, a namespace gets only what every version requires. */
+  readonly requirements?: RequirementsVersion;
 }
 
 type Destination = Pick<DestinationPlan, "cidrs" | "hosts" | "ports" | "protocol">;

@@ -34,7 +34,7 @@ export function gitOpsSystem({ gitOps }: StackConfig, surroundings: Surroundings
 export function gitOpsNamespaces({ gitOps }: StackConfig, surroundings: Surroundings): readonly ObjectGroup[] {
   return gitOps.repositories.map((repository) => ({
     name: `repository-${repository.namespace}`,
-    after: ["flux", "admission", "pod-isolation"],
+    after: ["flux", "admission", "pod-isolation", "team-isolation"],
     objects: [
       ...namespaceObjects({ ...repository, name: repository.namespace }, surroundings),
       ...rights(repository, gitOps.helmController === true),

@@ -4,9 +4,11 @@ import { ConfigError, formatProblem } from "../../config/error";
 import type { Allowed } from "../../config/schema/allow";
 import type { ServedDomain } from "../../config/schema/hostnames";
 import { checkNamespaceArgs, warnOfHostnames } from "../../config/schema/namespace-args";
-import { DEFAULT_QUOTA, type Quota } from "../../config/schema/quota-schema";
+import { DEFAULT_QUOTA, PINNED_QUOTA, type Quota } from "../../config/schema/quota-schema";
+import { DEFAULT_PIN, isEnforced } from "../../config/schema/requirements";
 import { defined } from "../defined";
 import { allowGateway, allowObjects, type Surroundings } from "./allowed-traffic";
+import { denyDestinations } from "./destination-denials";
 import { type KubernetesObject, OURS } from "./object";
 
 export interface NamespaceOptions {
@@ -30,6 +32,10 @@ export const POD_SECURITY_VERSION = "v1.35";
 export const REACHABLE = { "palisade/reachable": "true" } as const;
 /** Annotation of a Namespace, which its team can't edit: its host names, separated by commas. */
 export const HOSTNAMES = "palisade/hostnames";
+/** The start of the names of the temporary namespaces of `verify`. */
+export const VERIFY_PREFIX = "palisade-verify-";
+/** Kinds that a mistake creates in large numbers, and that fill etcd. The last also costs an EBS snapshot each. */
+const COUNTED = ["configmaps", "secrets", "jobs.batch", "volumesnapshots.snapshot.storage.k8s.io"];
 
 /** All six labels: the levels, and the release that they are of. */
 export function podSecurityLabels(level: "restricted" | "privileged"): Readonly<Record<string, string>> {
@@ -57,7 +63,10 @@ export function warnOfNamespace({ hostnames = [] }: NamespaceOptions, served: Se
 
 export function namespaceObjects(options: NamespaceOptions, surroundings: Surroundings): readonly KubernetesObject[] {
   const { name: namespace, allow = {}, reachable = false, hostnames } = options;
-  const quota = { ...DEFAULT_QUOTA, ...defined(options.quota ?? {}) };
+  const isIsolated = isEnforced("0.4.0", surroundings.requirements ?? DEFAULT_PIN);
+  const quota = { ...DEFAULT_QUOTA, ...(isIsolated && PINNED_QUOTA), ...defined(options.quota ?? {}) };
+  const { ephemeralStorage, objects } = quota;
+  const withDisk = (size: string): object => (ephemeralStorage === undefined ? {} : { "ephemeral-storage": size });
   const named = (name: string) => ({ name, namespace, labels: OURS });
   return [
     {
@@ -80,6 +89,8 @@ export function namespaceObjects(options: NamespaceOptions, surroundings: Surrou
           "limits.memory": quota.memory,
           "requests.storage": quota.storage,
           pods: quota.pods,
+          ...defined({ "limits.ephemeral-storage": ephemeralStorage }),
+          ...(objects !== undefined && Object.fromEntries(COUNTED.map((kind) => [`count/${kind}`, objects]))),
           // Requests come through the gateway. A port on every node would be a second way in.
           "services.nodeports": String(options.nodePorts ?? 0),
           "services.loadbalancers": "0",
@@ -94,8 +105,8 @@ export function namespaceObjects(options: NamespaceOptions, surroundings: Surrou
         limits: [
           {
             type: "Container",
-            defaultRequest: { cpu: "100m", memory: "128Mi" },
-            default: { memory: "512Mi" },
+            defaultRequest: { cpu: "100m", memory: "128Mi", ...withDisk("64Mi") },
+            default: { memory: "512Mi", ...withDisk("1Gi") },
           },
         ],
       },
@@ -109,6 +120,7 @@ export function namespaceObjects(options: NamespaceOptions, surroundings: Surrou
     ...Object.entries({ dns: { to: "dns" } as const, ...allow }).flatMap(([name, allowed]) =>
       allowObjects(namespace, `allow-${name}`, allowed, surroundings),
     ),
+    ...(isIsolated ? denyDestinations(namespace, Object.values(allow), surroundings) : []),
     ...(reachable ? [allowGateway(namespace)] : []),
   ];
 }

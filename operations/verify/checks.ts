@@ -9,6 +9,7 @@ import { LOG_FORWARDER } from "../../model/add-ons/accounts";
 import { FORWARDER_PORT } from "../../model/add-ons/log-forwarder";
 import { RESTRICTED_CONTAINER, RESTRICTED_POD, TOLERATES_CONTROL_PLANES } from "../../model/add-ons/placement";
 import { logGroupName } from "../../model/arns";
+import { VERIFY_PREFIX } from "../../model/kubernetes/namespace";
 import type { Bytes } from "../../pki/age-stream";
 import { asked } from "../aws-call";
 import { ask, type KubernetesApi, list } from "../kubernetes/api";
@@ -135,7 +136,7 @@ async function openNamespaces(api: KubernetesApi): Promise<readonly string[]> {
     const directions = new Set(
       policies.flatMap(({ metadata, spec }) => (metadata.namespace === name && spec.policyTypes) || []),
     );
-    if (directions.size === 2 || name === "kube-system" || name.startsWith("palisade-verify-")) continue;
+    if (directions.size === 2 || name === "kube-system" || name.startsWith(VERIFY_PREFIX)) continue;
     if ((await list(api, `/api/v1/namespaces/${name}/pods?limit=1`)).length > 0) open.push(name);
   }
   return open;

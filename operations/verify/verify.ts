@@ -1,6 +1,7 @@
 /** Runs the checks of a live cluster in a temporary namespace. */
 import { randomBytes } from "node:crypto";
 import { KUBE_BENCH_IMAGE } from "../../model/add-ons/pins";
+import { VERIFY_PREFIX } from "../../model/kubernetes/namespace";
 import { chooseImageName } from "../../model/registries";
 import { WARNING_DAYS } from "../../model/talos-access";
 import { clientCertificate } from "../../pki/client-certificate";
@@ -47,7 +48,7 @@ export async function verifyCluster(
   const api = await session.readyKubernetes();
   if (api === undefined)
     throw new ExpectedError(`the Kubernetes API does not answer; check it with ${spellCommand("reconcile --look")}`);
-  const namespace = `palisade-verify-${randomBytes(4).toString("hex")}`;
+  const namespace = `${VERIFY_PREFIX}${randomBytes(4).toString("hex")}`;
   const cleanUp = () =>
     remove(api, `/api/v1/namespaces/${namespace}`).catch(() =>
       tell(`Could not delete the namespace ${namespace}; delete it with kubectl.`),

@@ -100,6 +100,8 @@ export const CHECKLIST: readonly ChecklistGroup[] = [
     "The installation is pinned",
     "Objects that are deployed outside the stack, by Flux, an operator or kubectl, meet the same requirements",
     "The running cluster enforces its controls, and its audit log arrives",
+    "Teams' objects in the stack stay off control plane nodes, and use only their own destinations and host names",
+    "Palisade's admission policies are enforced",
   ]),
   group("MON", "Monitoring", [
     "Flow logs record all traffic of each VPC",

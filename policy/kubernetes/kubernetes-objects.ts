@@ -319,7 +319,7 @@ export function wholeNumber(value: Value | undefined): number {
   return typeof value === "number" ? value : decimal(value);
 }
 
-const CONTROL_PLANE = "node-role.kubernetes.io/control-plane";
+export const CONTROL_PLANE = "node-role.kubernetes.io/control-plane";
 /** `spec` of a pod: it tolerates their taint, and no selector keeps it on workers. */
 export function runsOnControlPlanes(spec: Section): Known<boolean> {
   const tolerations = within(spec, "tolerations");

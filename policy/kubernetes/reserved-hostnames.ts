@@ -5,34 +5,41 @@ import { isKind, isNamespace, type KubernetesObject, kubernetesObjects } from ".
 
 const GROUP = "gateway.networking.k8s.io";
 
-/** Warnings, not findings: a route that was created before the name was reserved keeps working. */
-export function warnOfReservedHostnames(stack: StackView): readonly string[] {
-  const { objects } = kubernetesObjects(stack);
+export function isRoute(object: KubernetesObject): boolean {
+  return isKind(object, `${GROUP}/HTTPRoute`, `${GROUP}/GRPCRoute`);
+}
+
+export function findGatewayDomain(objects: readonly KubernetesObject[]): string | undefined {
   const gateway = objects.find(
     (one) => isKind(one, `${GROUP}/Gateway`) && one.namespace === "gateway" && one.name === "applications",
   );
   const wildcard = at(gateway?.body, "spec", "listeners", 0, "hostname");
-  if (typeof wildcard !== "string") return [];
+  return typeof wildcard === "string" ? wildcard.slice("*.".length) : undefined;
+}
+
+/** Warnings, not findings: a route that was created before the name was reserved keeps working. */
+export function warnOfReservedHostnames(stack: StackView): readonly string[] {
+  const { objects } = kubernetesObjects(stack);
+  const domain = findGatewayDomain(objects);
+  if (domain === undefined) return [];
   const listNames = ({ body }: KubernetesObject): readonly string[] | undefined => {
     const names = at(body, "metadata", "annotations", "palisade/hostnames");
     return typeof names === "string" ? names.split(",") : undefined;
   };
-  const qualify = (name: string): string => (name.includes(".") ? name : `${name}${wildcard.slice("*".length)}`);
+  const qualify = (name: string): string => (name.includes(".") ? name : `${name}.${domain}`);
   const reservations = objects
     .filter((one) => isNamespace(one) && at(one.body, "metadata", "labels", "palisade/reachable") === "true")
     .flatMap((one) =>
       (listNames(one) ?? [String(one.name)]).map((name) => ({ owner: String(one.name), hostname: qualify(name), one })),
     );
-  return objects
-    .filter((one) => isKind(one, `${GROUP}/HTTPRoute`, `${GROUP}/GRPCRoute`))
-    .flatMap(({ body, kind, namespace, resource }) =>
-      listOf(at(body, "spec", "hostnames")).flatMap((used) => {
-        const owners = reservations.filter(({ hostname }) => hostname === used);
-        const other = owners.find(({ owner }) => owner !== namespace);
-        const isShared = owners.some(({ owner, one }) => owner === namespace && listNames(one) !== undefined);
-        return other === undefined || isShared || typeof namespace !== "string"
-          ? []
-          : `${kind} ${resource.name}: ${other.hostname} is reserved for the namespace ${other.owner}, so this route keeps working if it exists, but cannot be created; add the name to the hostnames of ${namespace} to share it, or remove the route`;
-      }),
-    );
+  return objects.filter(isRoute).flatMap(({ body, kind, namespace, resource }) =>
+    listOf(at(body, "spec", "hostnames")).flatMap((used) => {
+      const owners = reservations.filter(({ hostname }) => hostname === used);
+      const other = owners.find(({ owner }) => owner !== namespace);
+      const isShared = owners.some(({ owner, one }) => owner === namespace && listNames(one) !== undefined);
+      return other === undefined || isShared || typeof namespace !== "string"
+        ? []
+        : `${kind} ${resource.name}: ${other.hostname} is reserved for the namespace ${other.owner}, so this route keeps working if it exists, but cannot be created; add the name to the hostnames of ${namespace} to share it, or remove the route`;
+    }),
+  );
 }

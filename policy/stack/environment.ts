@@ -73,6 +73,11 @@ const FACTS = {
       .readonly()
       .optional(),
   }),
+  /** applications.nodeAgents. */
+  nodeAgents: z
+    .array(z.object({ namespace: z.string(), serviceAccount: z.string() }))
+    .readonly()
+    .optional(),
   /** applications.scraper is set. */
   hasScraper: z.boolean().optional(),
   /** applications.scraper, if it has components. */

@@ -7,6 +7,7 @@ import { CertificateApprover } from "../../../components/add-ons/certificate-app
 import { PodRole } from "../../../components/pod-role";
 import { isRelease } from "../../../model/add-ons/plan";
 import { podIdentityFor } from "../../../model/kubernetes/aws-identity";
+import type { Plan } from "../../../model/plan";
 import { BUSYBOX } from "../../rigs/lab/images";
 import type { LabCluster } from "../../rigs/lab/lab-cluster";
 import { moduleSources } from "../../rigs/lab/programs";
@@ -14,13 +15,21 @@ import { until } from "../../rigs/lab/until";
 import { Recording } from "../../support/components/recording";
 import { stagingCluster, stagingPlan } from "./staging";
 
-const plan = stagingPlan(1, {
+const SETTINGS = {
   applications: {
     exposure: "internet",
     pool: "general",
     domain: "apps.example.com",
     hostedZoneId: "Z0123456789ABCDEFGHIJ",
     images: ["ghcr.io/example/"],
+    nodeAgents: [{ namespace: "site", serviceAccount: "flux" }],
+  },
+  network: {
+    vpcCidr: "10.20.0.0/16",
+    destinations: [
+      { name: "orders", subnets: "database", ports: [5432], reason: "A test" },
+      { name: "mail", hosts: ["smtp.example.com"], ports: [587], reason: "A test" },
+    ],
   },
   gitOps: {
     repositories: [
@@ -35,11 +44,16 @@ const plan = stagingPlan(1, {
       { namespace: "support", url: "https://git.example.com/support", reachable: true, hostnames: ["help"] },
     ],
   },
-});
+};
+const planPinned = (version: string) => stagingPlan(1, { ...SETTINGS, requirements: { version } });
 /** The definitions of Flux' kinds are only in its chart. */
-const objects = plan.addOns.parts
-  .flatMap((part) => (isRelease(part) ? [] : part.objects))
-  .filter(({ apiVersion }) => !apiVersion.includes(".fluxcd.io"));
+const listObjects = ({ addOns }: Plan) =>
+  addOns.parts
+    .flatMap((part) => (isRelease(part) ? [] : part.objects))
+    .filter(({ apiVersion }) => !apiVersion.includes(".fluxcd.io"));
+/** One test raises the pin. */
+const plan = planPinned("0.3.0");
+const objects = listObjects(plan);
 
 function buildRoute(namespace: string, hosts: readonly string[], kind = "HTTPRoute", name = "one"): object {
   const hostnames = hosts.length === 0 ? undefined : hosts.map((host) => `${host}.apps.example.com`);
@@ -421,6 +435,84 @@ describe("admission", () => {
       "--output=jsonpath={.automountServiceAccountToken}",
     );
     expect(account.stdout).toBe("false");
+  });
+
+  describe("the requirements of 0.4.0", () => {
+    const asTeam = (namespace: string) => `--as=system:serviceaccount:${namespace}:flux`;
+    const buildPolicy = (rule: object) => ({
+      apiVersion: "networking.k8s.io/v1",
+      kind: "NetworkPolicy",
+      metadata: { name: "own", namespace: "shop" },
+      spec: { podSelector: {}, egress: [rule] },
+    });
+    const buildAntiAffinity = (term: object) => {
+      const terms = [{ topologyKey: "kubernetes.io/hostname", labelSelector: {}, ...term }];
+      return pod("shop", { affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: terms } } });
+    };
+    const everywhere = { tolerations: [{ operator: "Exists" }], priorityClassName: "system-node-critical" };
+    const template = { spec: pod("shop", { restartPolicy: "Never", nodeName: "a" }).spec };
+    const cronJob = { schedule: "@daily", jobTemplate: { spec: { template } } };
+    const to = [{ ipBlock: { cidr: "0.0.0.0/0" } }];
+    const VIOLATIONS = [
+      [pod("shop", { tolerations: [{ operator: "Exists" }] }), "must not tolerate"],
+      [pod("shop", { tolerations: [{ key: "node-role.kubernetes.io/control-plane" }] }), "must not tolerate"],
+      [pod("shop", { priorityClassName: "system-cluster-critical" }), "must not have a system priority class"],
+      [pod("shop", { serviceAccountName: "flux", ...everywhere }), "must not"],
+      [pod("shop", { nodeName: "a" }), "must not set nodeName"],
+      [{ ...pod("shop"), apiVersion: "batch/v1", kind: "CronJob", spec: cronJob }, "must not set nodeName"],
+      [buildAntiAffinity({ namespaces: ["shop", "blog"] }), "anti-affinity must stay"],
+      [buildRoute("shop", ["unreserved"]), "must be shop.apps.example.com"],
+      [buildRoute("shop", [], "GRPCRoute"), "must be shop.apps.example.com"],
+      [buildPolicy({}), "opens the destination mail"],
+      [buildPolicy({ to, ports: [{ port: 587 }] }), "opens the destination mail"],
+      [buildPolicy({ to, ports: [{ protocol: "TCP" }] }), "opens the destination mail"],
+      [buildPolicy({ to, ports: [{ port: "smtp" }] }), "opens the destination mail"],
+      [buildPolicy({ ports: [{ port: 1, endPort: 1024 }] }), "opens the destination mail"],
+    ] as const;
+
+    test("only warn under an older pin", async () => {
+      for (const [object, message] of VIOLATIONS) {
+        const { code, stderr } = await withInput([object], "create", "--dry-run=server", asTeam("shop"));
+        expect([code, stderr]).toEqual([0, expect.stringMatching(`Warning: .*${message}`)]);
+      }
+    });
+
+    test("are enforced once the pin is raised, and earlier pods can still be changed", async () => {
+      const earlier = { ...pod("shop", { nodeName: "a" }), metadata: { name: "earlier", namespace: "shop" } };
+      expect(await apply([earlier])).toMatchObject({ code: 0 });
+      expect(await apply(listObjects(planPinned("0.4.0")))).toMatchObject({ code: 0, stderr: "" });
+      expect(await until(async () => (await answer(buildPolicy({}), asTeam("shop"))) !== "taken", 60, 1)).toBe(true);
+      for (const [object, message] of VIOLATIONS) expect(await answer(object, asTeam("shop"))).toContain(message);
+      const image = ["set", "image", "pod/earlier", `main=${IMAGE}4`, "--namespace=shop"];
+      expect(await kubectl(...image)).toMatchObject({ code: 0, stderr: "" });
+      await kubectl("delete", "pod/earlier", "--namespace=shop", "--force");
+    });
+
+    test("admit add-ons, node agents, verify's pods and what stays within a namespace", async () => {
+      await kubectl("create", "namespace", "palisade-verify-0");
+      const others = ["kube-system", "flux-system", "cert-manager", "palisade-verify-0"];
+      for (const object of [
+        ...others.map((namespace) => pod(namespace, { tolerations: everywhere.tolerations })),
+        pod("site", { serviceAccountName: "flux", ...everywhere }),
+      ]) {
+        expect(await until(async () => (await answer(object)) === "taken", 20, 1)).toBe(true);
+      }
+      for (const object of [
+        pod("shop", {
+          tolerations: [
+            { key: "pool", operator: "Exists" },
+            { operator: "Exists", effect: "NoExecute" },
+          ],
+        }),
+        buildAntiAffinity({ namespaces: ["shop"] }),
+        buildRoute("shop", ["shop"]),
+        buildPolicy({ to: [{ namespaceSelector: {} }] }),
+        buildPolicy({ to, ports: [{ port: 443 }, { port: 587, protocol: "UDP" }, { port: 588, endPort: 600 }] }),
+      ]) {
+        expect(await answer(object, asTeam("shop"))).toBe("taken");
+      }
+      expect(await answer(buildRoute("site", ["www"]), asTeam("site"))).toBe("taken");
+    });
   });
 
   test("doesn't stop Kubernetes from deleting a namespace", async () => {

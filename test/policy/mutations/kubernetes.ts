@@ -21,6 +21,11 @@ import type { Mutation } from "./mutation";
 
 const RBAC = "rbac.authorization.k8s.io";
 const POLICY = "networking.k8s.io/v1";
+const GATEWAY_API = "gateway.networking.k8s.io/v1";
+const GATEWAY = { name: "applications", namespace: "gateway" };
+const ADMISSION = "admission-policies-must-be-enforced";
+const ADMISSION_POLICY = "kubernetes:admissionregistration.k8s.io/v1:ValidatingAdmissionPolicy";
+const PLACEMENT = "pods-stay-off-control-plane-nodes";
 const GROUP = "kubernetes:yaml/v2:ConfigGroup";
 
 /** "<resource>: <message>" for each finding; the rule is the same for all. */
@@ -319,6 +324,78 @@ const mutation = ([rule, change, added, findings]: Added): Mutation => ({
 export const KUBERNETES_MUTATIONS: readonly Mutation[] = [
   ...UNDECIDED.map((added): Mutation => ({ ...mutation(added), undecided: true })),
   ...ADDED.map(mutation),
+  mutation([
+    "workloads-must-stay-off-control-plane-nodes",
+    "a deployment that tolerates every taint, with the add-ons' priority",
+    [...apps, deployment({ tolerations: [{ operator: "Exists" }], priorityClassName: "system-node-critical" })],
+    [
+      "deployment: spec.template.spec.tolerations.0 must not tolerate the taint of control plane nodes",
+      "deployment: spec.template.spec.priorityClassName must be no system class",
+    ],
+  ]),
+  mutation([
+    "routes-must-use-reserved-hostnames",
+    "a route for a name that nobody reserves",
+    [
+      ...apps,
+      object(GATEWAY_API, "Gateway", "applications", { spec: { listeners: [{ hostname: "*.example.com" }] } }, GATEWAY),
+      object(GATEWAY_API, "HTTPRoute", "www", { spec: { parentRefs: [GATEWAY], hostnames: ["www.example.com"] } }),
+    ],
+    ["www: spec.hostnames must be set, and only to names of its namespace: apps.example.com"],
+  ]),
+  {
+    rule: "allow-must-open-only-its-destination",
+    change: "two databases on one port",
+    apply: (draft) => {
+      const environment = draft.first("palisade:index:Environment");
+      const matrix = environment.outputs?.["portMatrix"] as { networks: Inputs };
+      const destinations = ["orders", "stock"].map((name) => ({
+        name,
+        peer: `destination:${name}`,
+        protocol: "tcp",
+        ports: [5432],
+      }));
+      const networks = Object.fromEntries(destinations.map(({ peer }) => [peer, ["10.50.0.0/24"]]));
+      draft.changeOutputs(environment, {
+        portMatrix: { ...matrix, destinations, networks: { ...matrix.networks, ...networks } },
+      });
+      const egress = [{ to: [{ ipBlock: { cidr: "10.50.0.0/24" } }], ports: [{ port: 5432, protocol: "TCP" }] }];
+      const metadata = { namespace: "apps", annotations: { "palisade/destination": "orders" } };
+      const allow = object(POLICY, "NetworkPolicy", "orders", { spec: { podSelector: {}, egress } }, metadata);
+      const finding = "orders: 5432/tcp to orders also opens the destination stock";
+      return mutation(["allow-must-open-only-its-destination", "", [...apps, allow], [finding]]).apply(draft);
+    },
+  },
+  ...(
+    [
+      ["a binding that only audits", "Binding", { validationActions: ["Audit"] }, "must have the action Deny"],
+      [
+        "a binding for labelled objects only",
+        "Binding",
+        { matchResources: { objectSelector: { matchLabels: { checked: "true" } } } },
+        "must exempt only kube-system",
+      ],
+      ["a policy that ignores errors", "", { failurePolicy: "Ignore" }, "must fail closed"],
+    ] as const
+  ).map(
+    ([change, kind, fields, message]): Mutation => ({
+      rule: ADMISSION,
+      change,
+      apply: (draft) => {
+        const target = draft.named(`${ADMISSION_POLICY}${kind}`, `add-ons-team-isolation-${PLACEMENT}`);
+        draft.change(target, { spec: { ...(target.inputs["spec"] as Inputs), ...fields } });
+        return [`${ADMISSION} environment: the ${kind && "binding of the "}admission policy ${PLACEMENT} ${message}`];
+      },
+    }),
+  ),
+  {
+    rule: ADMISSION,
+    change: "an admission policy without a binding",
+    apply: (draft) => {
+      draft.remove(draft.named(`${ADMISSION_POLICY}Binding`, "add-ons-admission-images-need-a-version"));
+      return [`${ADMISSION} environment: it must have the admission policy images-need-a-version, with a binding`];
+    },
+  },
   {
     rule: "add-on-values-must-be-reviewed",
     change: "a Falco that leaves out tainted nodes",

@@ -20,6 +20,7 @@ export async function recorded(environment: EnvironmentName, ids: (typeof IDS)[n
 export function withoutSubject(environment: EnvironmentName): readonly string[] {
   return [
     environment === "prod" ? "workloads-must-be-isolated-from-the-host" : "backups-must-be-copied-to-another-region",
+    "allow-must-open-only-its-destination",
     "allowed-traffic-must-not-be-blocked",
     "certificates-must-be-short-lived",
     "component-metrics-must-admit-the-scraper-only",
@@ -29,6 +30,7 @@ export function withoutSubject(environment: EnvironmentName): readonly string[] 
     "namespaces-must-have-pod-security-labels",
     "pod-roles-must-name-their-resources",
     "resources-must-be-in-a-form-that-rules-read",
+    "routes-must-use-reserved-hostnames",
     "services-must-not-open-databases-to-the-internet",
   ];
 }

@@ -1,0 +1,77 @@
+/**
+ * Denies each destination with known addresses to the namespaces that have no `allow` for it. In Cilium a deny rule
+ * overrides every policy that allows, and teams can't write Cilium's policies.
+ */
+import type { Allowed } from "../../config/schema/allow";
+import { cidrContains, isPrivateCidr, mergeCidrs } from "../network/cidr";
+import { ciliumPorts, POD_NAMESPACE, type Surroundings } from "./allowed-traffic";
+import { type KubernetesObject, OURS } from "./object";
+
+const HTTPS = 443;
+
+/**
+ * One policy for each namespace, which excludes what the namespace allows. A cluster-wide one would need labels on the
+ * namespaces, and would drop allowed traffic until they are set.
+ */
+export function denyDestinations(
+  namespace: string,
+  allow: readonly Allowed[],
+  surroundings: Surroundings,
+): readonly KubernetesObject[] {
+  const metadata = { name: "deny-destinations", namespace, labels: OURS };
+  return buildDenial("CiliumNetworkPolicy", metadata, {}, listDenied(allow, surroundings));
+}
+
+/** Namespaces that Palisade didn't create have no `allow`. They keep HTTPS to the internet and to AWS. */
+export function denyDestinationsElsewhere(surroundings: Surroundings): readonly KubernetesObject[] {
+  const matchExpressions = [
+    { key: POD_NAMESPACE, operator: "Exists" },
+    // CoreDNS may forward to a destination.
+    { key: POD_NAMESPACE, operator: "NotIn", values: ["kube-system"] },
+    ...Object.entries(OURS).map(([label, value]) => ({
+      key: `k8s:io.cilium.k8s.namespace.labels.${label}`,
+      operator: "NotIn",
+      values: [value],
+    })),
+  ];
+  const metadata = { name: "other-namespaces-reach-no-destination", labels: OURS };
+  const denied = listDenied([{ to: "internet" }], surroundings);
+  return buildDenial("CiliumClusterwideNetworkPolicy", metadata, { matchExpressions }, denied);
+}
+
+function buildDenial(
+  kind: string,
+  metadata: KubernetesObject["metadata"],
+  endpointSelector: object,
+  egressDeny: readonly object[],
+): readonly KubernetesObject[] {
+  const spec = { endpointSelector, enableDefaultDeny: { ingress: false, egress: false }, egressDeny };
+  return egressDeny.length === 0 ? [] : [{ apiVersion: "cilium.io/v2", kind, metadata, spec }];
+}
+
+/** Destinations may overlap each other and the VPC's endpoints, so the rules subtract addresses, not names. */
+function listDenied(allow: readonly Allowed[], { destinations = [], awsEndpoints = [] }: Surroundings): object[] {
+  return destinations.flatMap(({ cidrs, ports, protocol }) =>
+    ports.flatMap((port) => {
+      const opened = allow.flatMap((entry): readonly string[] => {
+        const { to } = entry;
+        if (to === "aws" || to === "internet") {
+          const isOpened = (cidr: string): boolean => to === "internet" && !isPrivateCidr(cidr);
+          return protocol === "tcp" && port === HTTPS ? [...[awsEndpoints].flat(), ...cidrs.filter(isOpened)] : [];
+        }
+        const named = destinations.find(
+          ({ name }) => typeof to === "object" && "destination" in to && to["destination"] === name,
+        );
+        const openedPorts = ("ports" in entry ? entry.ports : undefined) ?? named?.ports ?? [];
+        return named?.protocol === protocol && openedPorts.includes(port) ? named.cidrs : [];
+      });
+      const toCIDRSet = cidrs.flatMap((cidr) => {
+        if (opened.some((one) => cidrContains(one, cidr))) return [];
+        const except = mergeCidrs(opened.filter((one) => cidrContains(cidr, one)));
+        return { cidr, ...(except.length > 0 && { except }) };
+      });
+      const toPorts = ciliumPorts([port], protocol === "udp" ? "UDP" : "TCP");
+      return toCIDRSet.length === 0 ? [] : { toCIDRSet, toPorts };
+    }),
+  );
+}

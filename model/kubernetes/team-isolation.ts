@@ -1,0 +1,152 @@
+/** Keeps teams off the control plane nodes, and away from what other teams have. All of it is new in 0.4.0. */
+import { isEnforced } from "../../config/schema/requirements";
+import type { StackConfig } from "../../config/schema/schema";
+import { CONTROL_PLANE } from "../add-ons/placement";
+import { ADD_ON_WORKLOADS } from "../add-ons/workloads";
+import {
+  chooseActions,
+  IS_ADMINISTRATOR,
+  listAdded,
+  NEW_PODS,
+  POD_SPEC,
+  ROUTES,
+  refusal,
+  rules,
+  WORKLOADS,
+} from "./admission";
+import type { Surroundings } from "./allowed-traffic";
+import { POD_NETWORK } from "./cluster-dns";
+import { denyDestinationsElsewhere } from "./destination-denials";
+import { GATEWAY } from "./gateway";
+import { HOSTNAMES, VERIFY_PREFIX } from "./namespace";
+import type { KubernetesObject, ObjectGroup } from "./object";
+
+const SINCE = "0.4.0";
+
+/** `addOns`: the names of the planned add-ons. */
+export function planTeamIsolation(
+  config: StackConfig,
+  surroundings: Surroundings,
+  addOns: readonly string[],
+): ObjectGroup {
+  const { domain } = config.applications;
+  const actions = chooseActions(config, SINCE);
+  return {
+    name: "team-isolation",
+    after: [POD_NETWORK],
+    objects: [
+      ...restrictPlacement(config, addOns, actions),
+      ...restrictAntiAffinity(actions),
+      ...(domain === undefined ? [] : requireReservedHostnames(domain, actions)),
+      ...reserveHosts(surroundings, actions),
+      ...(isEnforced(SINCE, config.requirements.version) ? denyDestinationsElsewhere(surroundings) : []),
+    ],
+  };
+}
+
+/**
+ * A taint only stops pods that don't tolerate it, `nodeName` skips the scheduler, and the kubelet never evicts a pod
+ * with a system priority. Controllers are not exempt, because they create pods for teams.
+ */
+function restrictPlacement(
+  { applications: { nodeAgents = [] } }: StackConfig,
+  addOns: readonly string[],
+  actions: readonly string[],
+): readonly KubernetesObject[] {
+  const namespaces = ADD_ON_WORKLOADS.flatMap(({ addOn, namespace }) => (addOns.includes(addOn) ? namespace : []));
+  const agents = nodeAgents.map(({ namespace, serviceAccount }) => `${namespace}/${serviceAccount}`);
+  const isAddOn = `request.namespace in ${JSON.stringify([...new Set(namespaces)])}`;
+  const require = (expression: string, message: string): object => ({
+    expression: `variables.isAgent || ${expression}`,
+    message: `${message}, or have its service account added to applications.nodeAgents of the stack file`,
+  });
+  return refusal(
+    "pods-stay-off-control-plane-nodes",
+    WORKLOADS,
+    {
+      matchConditions: [
+        NEW_PODS,
+        { name: "of-teams", expression: `!(${isAddOn} || request.namespace.startsWith('${VERIFY_PREFIX}'))` },
+      ],
+      variables: [
+        POD_SPEC,
+        {
+          name: "isAgent",
+          expression: `request.namespace + '/' + variables.pod.?serviceAccountName.orValue('') in ${JSON.stringify(agents)}`,
+        },
+      ],
+      validations: [
+        require(`!variables.pod.?tolerations.orValue([]).exists(t, t.?key.orValue('') in ['', '${CONTROL_PLANE}'] && t.?effect.orValue('') in ['', 'NoSchedule'])`, "the pod must not tolerate the taint of control plane nodes; name another key in each toleration"),
+        // A scheduled pod has one, and an update can't set it.
+        require("(object.kind == 'Pod' && oldObject != null) || variables.pod.?nodeName.orValue('') == ''", "the pod must not set nodeName; use a nodeSelector"),
+        require("!variables.pod.?priorityClassName.orValue('').startsWith('system-')", "the pod must not have a system priority class; remove priorityClassName"),
+      ],
+    },
+    actions,
+  );
+}
+
+/** The scheduler applies a running pod's required anti-affinity to new pods too, so it can keep them off every node. */
+function restrictAntiAffinity(actions: readonly string[]): readonly KubernetesObject[] {
+  const terms = "variables.pod.?affinity.?podAntiAffinity.?requiredDuringSchedulingIgnoredDuringExecution.orValue([])";
+  const validation = {
+    expression: `${terms}.all(t, !has(t.namespaceSelector) && t.?namespaces.orValue([]).all(n, n == request.namespace))`,
+    message: "required pod anti-affinity must stay in the pod's namespace; remove namespaceSelector and namespaces",
+  };
+  const spec = { matchConditions: [NEW_PODS], variables: [POD_SPEC], validations: [validation] };
+  return refusal("anti-affinity-stays-in-its-namespace", WORKLOADS, spec, actions);
+}
+
+/** Any team could add paths to a name that nobody reserves. Another policy covers namespaces with `hostnames`. */
+function requireReservedHostnames(domain: string, actions: readonly string[]): readonly KubernetesObject[] {
+  const own = `request.namespace + '.${domain}'`;
+  return refusal(
+    "routes-use-reserved-hostnames",
+    [ROUTES],
+    {
+      matchConditions: [
+        {
+          name: "on-the-gateway",
+          expression: `object.spec.?parentRefs.orValue([]).exists(p, p.?namespace.orValue('') == '${GATEWAY}')`,
+        },
+      ],
+      validations: [
+        {
+          expression: `namespaceObject.metadata.?annotations[?'${HOSTNAMES}'].hasValue() || (size(object.spec.?hostnames.orValue([])) > 0 && ${listAdded("hostnames")}.all(h, h == ${own}))`,
+          messageExpression: `'spec.hostnames must be ' + ${own} + '; have other names added to the hostnames of the namespace'`,
+        },
+      ],
+    },
+    actions,
+  );
+}
+
+/**
+ * Cilium can't deny by DNS name. So teams' policies may not open the ports of such destinations to addresses outside
+ * the cluster. A named port counts as every port, because the team's own pods can define its number.
+ */
+function reserveHosts({ destinations = [] }: Surroundings, actions: readonly string[]): readonly KubernetesObject[] {
+  const validations = destinations
+    .filter(({ hosts }) => hosts.length > 0)
+    .map(({ name, ports, protocol }) => {
+      const hasPort = `type(p.?port.orValue('')) == string || ${JSON.stringify(ports)}.exists(n, p.port <= n && n <= p.?endPort.orValue(p.port))`;
+      const opensPort = `p.?protocol.orValue('TCP') == '${protocol.toUpperCase()}' && (${hasPort})`;
+      return {
+        expression: `!variables.outward.exists(r, size(r.?ports.orValue([])) == 0 || r.ports.exists(p, ${opensPort}))`,
+        message: `an egress rule opens the destination ${name} (${ports.join(", ")}); limit it to pods or to other ports, and use the namespace's allow`,
+      };
+    });
+  if (validations.length === 0) return [];
+  const outward =
+    "dyn(object).spec.?egress.orValue([]).filter(r, size(r.?to.orValue([])) == 0 || r.to.exists(p, has(p.ipBlock)))";
+  return refusal(
+    "network-policies-open-no-named-host",
+    [rules("networking.k8s.io", ["networkpolicies"])],
+    {
+      matchConditions: [{ name: "by-teams", expression: `!(${IS_ADMINISTRATOR})` }],
+      variables: [{ name: "outward", expression: outward }],
+      validations,
+    },
+    actions,
+  );
+}

@@ -1,0 +1,77 @@
+/** Palisade's Kubernetes objects as a file, so that a review shows each change. `UPDATE_GOLDEN=1 npm test -- golden` writes it. */
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { stringify } from "yaml";
+import { ROOT } from "../../../cli/lib/root";
+import { NEWEST_PIN, type RequirementsVersion } from "../../../config/schema/requirements";
+import type { StackConfig } from "../../../config/schema/schema";
+import { isRelease, planAddOns } from "../../../model/add-ons/plan";
+import { planNetwork } from "../../../model/network/network";
+import { everyAddOn, stackConfig } from "../../support/model/stack-config";
+
+const FILE = join(ROOT, "test", "golden", "kubernetes-objects.yaml");
+const base = everyAddOn(stackConfig());
+const destination = { protocol: "tcp", reason: "A test" } as const;
+
+function planParts(version: RequirementsVersion) {
+  const config: StackConfig = {
+    ...base,
+    requirements: { version },
+    applications: {
+      ...base.applications,
+      images: ["ghcr.io/example/"],
+      nodeAgents: [{ namespace: "monitoring", serviceAccount: "agent" }],
+      scraper: { namespace: "monitoring", serviceAccount: "prometheus", components: ["etcd"] },
+    },
+    network: {
+      ...base.network,
+      destinations: [
+        { ...destination, name: "orders", subnets: "database", ports: [5432] },
+        { ...destination, name: "mail", hosts: ["smtp.example.com"], ports: [587] },
+      ],
+    },
+  };
+  return planAddOns(config, planNetwork(config)).parts;
+}
+
+const listObjects = (version: RequirementsVersion) =>
+  planParts(version).flatMap((part) => (isRelease(part) ? [] : part.objects));
+
+test("the objects, and the values that confine Flux, are those of the golden file", () => {
+  const flux = planParts(NEWEST_PIN)
+    .filter(isRelease)
+    .find(({ name }) => name === "flux");
+  const text = [...listObjects(NEWEST_PIN), { flux: flux?.values }]
+    .map((one) => stringify(one, { lineWidth: 0, aliasDuplicateObjects: false }))
+    .join("---\n");
+  if (process.env["UPDATE_GOLDEN"]) writeFileSync(FILE, text);
+  expect(text).toBe(readFileSync(FILE, "utf8"));
+});
+
+const OF_0_4 = [
+  "pods-stay-off-control-plane-nodes",
+  "anti-affinity-stays-in-its-namespace",
+  "routes-use-reserved-hostnames",
+  "network-policies-open-no-named-host",
+];
+
+test.each([
+  ["0.2.0", ["only-the-gateway-uses-its-issuer", ...OF_0_4]],
+  ["0.3.0", OF_0_4],
+  ["0.4.0", []],
+] as const)("with the pin %s, only newer admission policies warn", (version, newer) => {
+  const actions = listObjects(version)
+    .filter(({ kind }) => kind === "ValidatingAdmissionPolicyBinding")
+    .map(({ metadata, spec }) => [metadata.name, (spec as { validationActions: string[] }).validationActions] as const);
+  expect(actions.filter(([, given]) => given.join() !== "Deny")).toEqual(
+    newer.map((name) => [name, ["Warn", "Audit"]]),
+  );
+});
+
+test.each(["deny-destinations", "other-namespaces-reach-no-destination", "ephemeral-storage", "count/secrets"])(
+  "only the pin 0.4.0 brings %s",
+  (text) => {
+    expect(JSON.stringify(planParts("0.3.0"))).not.toContain(text);
+    expect(JSON.stringify(planParts("0.4.0"))).toContain(text);
+  },
+);

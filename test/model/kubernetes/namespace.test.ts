@@ -1,0 +1,64 @@
+import type { Allowed } from "../../../config/schema/allow";
+import { namespaceObjects } from "../../../model/kubernetes/namespace";
+import type { DestinationPlan } from "../../../model/network/destinations";
+
+const declare = (name: string, cidr: string, ...ports: number[]): DestinationPlan => ({
+  name,
+  reason: "A test",
+  protocol: "tcp",
+  ports,
+  cidrs: [cidr],
+  hosts: [],
+});
+const ENDPOINTS = "10.20.2.0/24";
+
+/** "cidr-except:port" of each denial. */
+function listDenied(destinations: readonly DestinationPlan[], ...allow: readonly Allowed[]): readonly string[] {
+  type Rule = { toCIDRSet: { cidr: string; except?: string[] }[]; toPorts: { ports: { port: string }[] }[] };
+  const options = { name: "team", allow: Object.fromEntries(allow.entries()) };
+  return namespaceObjects(options, { destinations, awsEndpoints: ENDPOINTS, requirements: "0.4.0" })
+    .flatMap(({ spec }) => (spec as { egressDeny?: Rule[] } | undefined)?.egressDeny ?? [])
+    .flatMap(({ toCIDRSet, toPorts }) =>
+      toCIDRSet.map(({ cidr, except = [] }) => `${[cidr, ...except].join("-")}:${toPorts[0]?.ports[0]?.port}`),
+    );
+}
+
+describe("a namespace's denial of destinations", () => {
+  const erp = declare("erp", "10.50.0.0/24", 1521, 1522);
+  const office = declare("office", "10.50.0.0/16", 1521);
+
+  test("has each port without an allow", () => {
+    expect(listDenied([erp])).toEqual(["10.50.0.0/24:1521", "10.50.0.0/24:1522"]);
+    expect(listDenied([erp], { to: { destination: "erp" }, ports: [1521] })).toEqual(["10.50.0.0/24:1522"]);
+    expect(listDenied([erp], { to: { destination: "erp" } })).toEqual([]);
+  });
+
+  test("keeps open what an allow for an overlapping destination opens", () => {
+    expect(listDenied([erp, office], { to: { destination: "erp" } })).toEqual(["10.50.0.0/16-10.50.0.0/24:1521"]);
+    expect(listDenied([erp, office], { to: { destination: "office" } })).toEqual(["10.50.0.0/24:1522"]);
+  });
+
+  test("doesn't take an allow for UDP for one of TCP", () => {
+    const udp = { ...office, name: "udp", protocol: "udp" } as const;
+    expect(listDenied([office, udp], { to: { destination: "udp" } })).toEqual(["10.50.0.0/16:1521"]);
+  });
+
+  test("keeps open HTTPS to AWS and to the internet", () => {
+    const https = [
+      declare("link", ENDPOINTS, 443),
+      declare("partner", "203.0.113.0/24", 443),
+      declare("intranet", "10.50.0.0/24", 443),
+    ];
+    expect(listDenied(https)).toHaveLength(3);
+    expect(listDenied(https, { to: "aws" })).toEqual(["203.0.113.0/24:443", "10.50.0.0/24:443"]);
+    expect(listDenied(https, { to: "internet" })).toEqual(["10.50.0.0/24:443"]);
+  });
+});
+
+test("a quota for ephemeral storage brings its default limit, also under an older pin", () => {
+  const objects = namespaceObjects({ name: "team", quota: { ephemeralStorage: "5Gi" } }, {});
+  expect(objects.slice(1, 3)).toMatchObject([
+    { spec: { hard: { "limits.ephemeral-storage": "5Gi" } } },
+    { spec: { limits: [{ default: { "ephemeral-storage": "1Gi" } }] } },
+  ]);
+});
