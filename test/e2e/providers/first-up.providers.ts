@@ -10,20 +10,22 @@ import { BACKEND } from "../../support/model/deploy-role/backend";
 import { changed } from "../../support/stack/changed-settings";
 import { ownStackFile } from "../../support/stack/own-environments";
 import { describeGitOps, GIT_OPS } from "./first-up-git-ops";
+import { DESTINATIONS, describeTeams, TEAMS } from "./first-up-teams";
 import { startLabStack } from "./lab-stack";
 
 const SETTINGS = {
   controlPlane: { count: Number(process.env["PALISADE_CONTROL_PLANES"] ?? 1) },
   protection: { deletionProtection: false, disposable: true },
-  network: { workloadBuckets: ["shop-uploads"] },
+  network: { workloadBuckets: ["shop-uploads"], destinations: DESTINATIONS },
   applications: {
     exposure: "internet",
     pool: "ingress",
     domain: "apps.example.com",
     hostedZoneId: "Z0123456789ABCDEFGHIJ",
     images: ["public.ecr.aws/aquasecurity/", "111122223333.dkr.ecr.eu-central-1.amazonaws.com/shop/"],
+    nodeAgents: [{ namespace: "shop", serviceAccount: "agent" }],
   },
-  gitOps: GIT_OPS,
+  gitOps: { ...GIT_OPS, repositories: [...GIT_OPS.repositories, ...TEAMS] },
   talos: { trustedRoots: [{ name: "lab", certificates: readFileSync(findAuthority().certificate, "utf8") }] },
 };
 /**
@@ -216,6 +218,13 @@ describe("the application's PVC", () => {
     expect((await site.services.aws.ec2.describeVolumes({ Filters })).Volumes).toHaveLength(1);
     expect((await site.services.aws.ec2.describeSnapshots({ Filters })).Snapshots).toEqual([]);
   });
+});
+
+describe("two teams", () => describeTeams(() => site));
+
+it("still runs the shop", async () => {
+  expect((await callWeb()).code).toBe(0);
+  expect(await succeed(exec("web", "cat", "/data/orders"))).toBe("after\n");
 });
 
 it("sent only requests that IAM allows, as the roles of the pods' tokens", async () => {

@@ -76,6 +76,18 @@ export async function startLabStack(stackFile: StackFile) {
     kubectl: (...args: string[]) => cluster.kubectl(args, { timeout: 300_000 }),
     apply: (object: object, ...args: string[]) =>
       cluster.kubectl(["apply", "--filename=-", ...args], { input: JSON.stringify(object), timeout: 300_000 }),
+    /** kubectl with a bearer token, and without the administrator's certificate. */
+    async signIn(token: string) {
+      const file = join(lab.folder, "token-kubeconfig");
+      const own = JSON.parse((await cluster.kubectl(["config", "view", "--raw", "--output=json"])).stdout);
+      const users = own.users.map(({ name }: { name: string }) => ({ name, user: { token } }));
+      writeFileSync(file, JSON.stringify({ ...own, users }), { mode: 0o600 });
+      return (args: readonly string[], object?: object) =>
+        lab.run(builtProgram("kubectl"), ["--kubeconfig", file, ...args], {
+          input: JSON.stringify(object ?? {}),
+          timeout: 300_000,
+        });
+    },
     helm: (...args: string[]) =>
       lab.run(builtProgram("helm"), [...cluster.credentials("kubectl"), ...args], { timeout: 300_000 }),
     /** Runs one of Palisade's commands in the VPC. Its EC2 requests go to the moto that has the volumes. */

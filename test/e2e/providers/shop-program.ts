@@ -2,6 +2,7 @@
 import { Deployment } from "@pulumi/kubernetes/apps/v1/deployment";
 import { PersistentVolumeClaim } from "@pulumi/kubernetes/core/v1/persistentVolumeClaim";
 import { Service } from "@pulumi/kubernetes/core/v1/service";
+import { ServiceAccount } from "@pulumi/kubernetes/core/v1/serviceAccount";
 import * as pulumi from "@pulumi/pulumi";
 import { KUBE_BENCH_IMAGE } from "../../../model/add-ons/pins";
 import {
@@ -39,7 +40,14 @@ export async function deployShop() {
     { dependsOn: [shop] },
   );
   const options = { ...cluster.kubernetes, dependsOn: [shop, role] };
-  const elsewhere = { nodeSelector: ON_CONTROL_PLANES, tolerations: [...TOLERATES_CONTROL_PLANES] };
+  // The lab has one worker, so the clients are node agents.
+  const account = { metadata: { name: "agent", namespace: "shop" }, automountServiceAccountToken: false };
+  const agent = new ServiceAccount("agent", account, options);
+  const elsewhere = {
+    serviceAccountName: "agent",
+    nodeSelector: ON_CONTROL_PLANES,
+    tolerations: [...TOLERATES_CONTROL_PLANES],
+  };
   const size = { cpu: "50m", memory: "32Mi" };
   new PersistentVolumeClaim(
     "data",
@@ -69,7 +77,8 @@ export async function deployShop() {
     };
     const template = { metadata: { labels: { app } }, spec };
     const metadata = { name: app, namespace: "shop" };
-    new Deployment(app, { metadata, spec: { selector: { matchLabels: { app } }, template } }, options);
+    const after = { ...options, dependsOn: [...options.dependsOn, agent] };
+    new Deployment(app, { metadata, spec: { selector: { matchLabels: { app } }, template } }, after);
   }
   const spec = { selector: { app: "web" }, ports: [{ port: 8080 }] };
   new Service("web", { metadata: { name: "web", namespace: "shop" }, spec }, options);

@@ -1,4 +1,4 @@
-/** One repository, served by Git's own HTTP backend. */
+/** Repositories, served by Git's own HTTP backend. */
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, writeFileSync } from "node:fs";
@@ -9,14 +9,30 @@ import { buffer } from "node:stream/consumers";
 export const GIT_HOST = "git.example.com";
 export const REPOSITORY = `https://${GIT_HOST}/team`;
 
-export async function startGitServer(folder: string) {
-  const [cwd, socketPath] = [join(folder, "team"), join(folder, "git")];
-  const env = { PATH: process.env["PATH"], GIT_CONFIG_NOSYSTEM: "1" };
+const env = { PATH: process.env["PATH"], GIT_CONFIG_NOSYSTEM: "1" };
+
+function createRepository(cwd: string) {
   const identity = ["-c", "user.name=test", "-c", "user.email=test@example.com"];
   const git = (...args: string[]) => execFileSync("git", [...identity, ...args], { cwd, env, encoding: "utf8" }).trim();
   mkdirSync(cwd);
   git("init", "--quiet", "--initial-branch=main");
+  return {
+    /** Returns the commit's ID. */
+    commit(name: string, content: object | string, tag?: string): string {
+      mkdirSync(dirname(join(cwd, name)), { recursive: true });
+      writeFileSync(join(cwd, name), typeof content === "string" ? content : JSON.stringify(content));
+      git("add", name);
+      git("commit", "--quiet", "--message", `Change ${name}`);
+      if (tag !== undefined) git("tag", tag);
+      return git("rev-parse", "HEAD");
+    },
+    /** A folder of the last commit as a compressed tar archive. */
+    archive: (name: string): Buffer => execFileSync("git", ["archive", "--format=tgz", `HEAD:${name}`], { cwd, env }),
+  };
+}
 
+export async function startGitServer(folder: string) {
+  const socketPath = join(folder, "git");
   const server = createServer(async (request, response) => {
     const { pathname, search } = new URL(request.url ?? "/", REPOSITORY);
     const variables = {
@@ -40,17 +56,9 @@ export async function startGitServer(folder: string) {
 
   return {
     socketPath,
-    /** Returns the commit's ID. */
-    commit(name: string, content: object | string, tag?: string): string {
-      mkdirSync(dirname(join(cwd, name)), { recursive: true });
-      writeFileSync(join(cwd, name), typeof content === "string" ? content : JSON.stringify(content));
-      git("add", name);
-      git("commit", "--quiet", "--message", `Change ${name}`);
-      if (tag !== undefined) git("tag", tag);
-      return git("rev-parse", "HEAD");
-    },
-    /** A folder of the last commit as a compressed tar archive. */
-    archive: (name: string): Buffer => execFileSync("git", ["archive", "--format=tgz", `HEAD:${name}`], { cwd, env }),
+    ...createRepository(join(folder, "team")),
+    /** Another repository, at `https://GIT_HOST/name`. */
+    create: (name: string) => createRepository(join(folder, name)),
     stop: () => server.close().closeAllConnections(),
   };
 }

@@ -18,7 +18,7 @@ import type { Backend, FrontSettings } from "./https-front";
 import { REGISTRY_HOST, startRegistry } from "./registry";
 
 /** An address for documentation. It exists only in the lab, where network policies treat it as the internet. */
-const INTERNET = "192.0.2.11";
+export const INTERNET = "192.0.2.11";
 const LETS_ENCRYPT = "acme-v02.api.letsencrypt.org";
 const PEBBLE_PORT = 14_000;
 

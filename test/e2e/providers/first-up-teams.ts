@@ -1,0 +1,270 @@
+/**
+ * The part of `first-up` with two teams: `orders` has a database, and `blog` tries to leave its namespace. Every address
+ * is one of the lab. The gateway's Envoy is a placeholder, so routes are accepted but carry no request.
+ */
+import { spawn } from "node:child_process";
+import { randomBytes } from "node:crypto";
+import { ON_CONTROL_PLANES } from "../../../model/add-ons/placement";
+import { addHost } from "../../rigs/lab/host";
+import { freeAddress } from "../../rigs/lab/planned-cluster";
+import { builtProgram } from "../../rigs/lab/programs";
+import { readOutput, retry } from "../lab/cilium-cluster";
+import type { startLabStack } from "./lab-stack";
+import { GIT_HOST } from "./services/git-server";
+import { INTERNET } from "./services/services";
+import { buildEgress, buildObject, buildPod, buildRoute, buildWorkload, DENIED, REJECTED } from "./ways-out";
+
+type Site = Awaited<ReturnType<typeof startLabStack>>;
+type Team = "orders" | "blog";
+
+export const DESTINATIONS = [
+  { name: "orders-db", subnets: "database", ports: [5432], reason: "Orders" },
+  { name: "mail", hosts: ["smtp.example.com"], ports: [587], reason: "Receipts" },
+];
+const web = { from: { app: "client" }, to: { app: "web" }, ports: [8080] };
+const toDatabase = { from: { app: "web" }, to: { destination: "orders-db" } };
+export const TEAMS = [
+  { namespace: "orders", allow: { web, database: toDatabase } },
+  { namespace: "blog", allow: { web }, wait: false },
+].map((one) => ({ ...one, url: `https://${GIT_HOST}/${one.namespace}`, reachable: true }));
+
+const SNAPSHOTS = "snapshot.storage.k8s.io/v1";
+
+export function describeTeams(getSite: () => Site): void {
+  const repositories = new Map<Team, ReturnType<Site["services"]["git"]["create"]>>();
+  let asTeam: Awaited<ReturnType<Site["signIn"]>>;
+  let database = "";
+
+  const kubectl = (namespace: string, line: string, ...more: string[]) =>
+    readOutput(getSite().kubectl(`--namespace=${namespace}`, ...line.split(" "), ...more));
+  const get = async (namespace: string, what: string) => JSON.parse(await kubectl(namespace, `get ${what} -ojson`));
+  const findAddress = async (namespace: string, app: string) =>
+    (await get(namespace, `pods --selector=app=${app}`)).items[0].status.podIP;
+  const dial = async (namespace: string, pod: string, ...targets: string[]) =>
+    Object.values(JSON.parse(await kubectl(namespace, `exec ${pod} -- probe dial`, ...targets)));
+  const send = (line: string, object?: object) => asTeam(["--namespace=blog", ...line.split(" ")], object);
+  const create = (object: object) => readOutput(send("create --filename=-", object));
+  const listEvents = (name: string) => kubectl("blog", `get events --field-selector=involvedObject.name=${name}`);
+
+  /** Commits the files, and resolves with Flux's result for that commit. */
+  async function push(team: Team, files: Readonly<Record<string, object>>): Promise<string> {
+    const commits = Object.entries({ ...files, nonce: randomBytes(8).toString("hex") });
+    const revision = commits.map(([name, content]) => repositories.get(team)?.commit(name, content)).at(-1);
+    const now = `reconcile.fluxcd.io/requestedAt=${Date.now()}`;
+    await kubectl(team, "annotate --overwrite gitrepository/applications", now);
+    let result = "";
+    await retry(async () => {
+      const { status } = await get(team, "kustomization/applications");
+      const ready = status.conditions.find(({ type }: { type: string }) => type === "Ready");
+      expect([status.lastAttemptedRevision, ready.status]).toEqual([
+        `main@sha1:${revision}`,
+        expect.stringMatching(/True|False/),
+      ]);
+      result = ready.message;
+    }, 180);
+    return result;
+  }
+
+  const APPLICATION = ["web.json", "client.json", "service.json", "route.json"];
+  const pushKustomization = (fields: object = {}) =>
+    push("blog", { "kustomization.yaml": { resources: APPLICATION, ...fields } });
+  const pushObject = (object: object) =>
+    push("blog", { "attempt.json": object, "kustomization.yaml": { resources: [...APPLICATION, "attempt.json"] } });
+
+  async function expectAnswer(team: Team) {
+    const answer = () => kubectl(team, "exec deployment/client -- timeout 10 wget -qO- http://web:8080/");
+    await retry(async () => expect(await answer()).toBe(await findAddress(team, "client")));
+  }
+
+  beforeAll(async () => {
+    const { lab, loaded, services, signIn } = getSite();
+    database = `${freeAddress(loaded.plan, "database", 0)}:5432`;
+    const host = await addHost(lab, database.split(":")[0] ?? "");
+    spawn(...host(builtProgram("lab-probe"), ["serve", "5432"]), { detached: true, stdio: "ignore" }).unref();
+    for (const team of ["orders", "blog"] as const) repositories.set(team, services.git.create(team));
+    asTeam = await signIn(await kubectl("blog", "create token flux --duration=2h"));
+  });
+
+  it.each(["orders", "blog"] as const)("deploys the application of %s from Git, and it answers", async (team) => {
+    const service = { selector: { app: "web" }, ports: [{ port: 8080 }] };
+    const result = await push(team, {
+      "web.json": buildWorkload("Deployment", "web"),
+      "client.json": buildWorkload("Deployment", "client"),
+      "service.json": buildObject("v1", "Service", { spec: service }, "web"),
+      "route.json": buildRoute(team, {}, "web"),
+      "kustomization.yaml": { resources: APPLICATION },
+    });
+    expect(result).toContain("Applied revision");
+    await expectAnswer(team);
+    await kubectl(team, "wait httproute/web --for=jsonpath={.status.parents[0].conditions[0].status}=True");
+  });
+
+  it("lets orders reach its database", async () => {
+    await retry(async () => expect(await dial("orders", "deployment/web", database)).toEqual(["open"]), 30);
+  });
+
+  describe("blog's build", () => {
+    const readFile = (url: string) =>
+      pushKustomization({ configMapGenerator: [{ name: "read", files: [`a=${url}`] }] });
+
+    it.each(["name", "Service address", "pod address"])("gets no artifact of orders by Flux's %s", async (kind) => {
+      const { host, pathname } = new URL((await get("orders", "gitrepository/applications")).status.artifact.url);
+      const hosts: Record<string, string> = {
+        name: host,
+        "Service address": (await get("flux-system", "service/source-controller")).spec.clusterIP,
+        "pod address": `${await findAddress("flux-system", "source-controller")}:9090`,
+      };
+      expect(await readFile(`http://${hosts[kind]}${pathname}`)).toContain("plain-http-is-disabled");
+    });
+
+    it("gets no metrics of the controller that runs it", async () => {
+      expect(await readFile("http://127.0.0.1:8080/metrics")).toContain("connection refused");
+    });
+
+    it("doesn't learn the file server's alias from an Event, or from DNS", async () => {
+      const { host } = (await get("flux-system", "configmap/artifact-alias")).data;
+      // sha1sum of the empty string: what Helm would derive without the namespace's UID.
+      expect(host).toMatch(/^artifacts-(?!da39a3ee)[0-9a-f]{40}\./);
+      const { clusterIP } = (await get("flux-system", "service/source-controller")).spec;
+      const seen = [
+        await readOutput(send("get events --output=json")),
+        await readOutput(send(`exec deployment/web -- nslookup ${clusterIP}`)),
+      ];
+      expect(seen).toEqual([
+        expect.stringContaining("plain-http-is-disabled"),
+        expect.stringContaining("source-controller.flux-system"),
+      ]);
+      expect(seen.join()).not.toContain("artifacts-");
+    });
+  });
+
+  it.each(REJECTED)("rejects %s from blog's repository and from its token", async (_, object, message) => {
+    expect(await pushObject(object)).toMatch(message);
+    expect((await send("create --filename=- --validate=false", object)).stderr).toMatch(message);
+  });
+
+  it.each(DENIED)("denies blog's token: %s", async (line, message) => {
+    expect((await send(line)).stderr).toMatch(message);
+  });
+
+  it("doesn't let a pending pod get a toleration, or a binding", async () => {
+    await create(buildPod({ nodeSelector: ON_CONTROL_PLANES }, {}, "pending"));
+    const patch = [{ op: "add", path: "/spec/tolerations/-", value: { operator: "Exists" } }];
+    expect((await send(`patch pod pending --type=json --patch=${JSON.stringify(patch)}`)).stderr).toContain(
+      "must not tolerate",
+    );
+    const binding = buildObject("v1", "Binding", { target: { name: "any" } }, "pending");
+    expect((await send("create --filename=-", binding)).stderr).toContain("is forbidden");
+  });
+
+  describe("with blog's own network policy", () => {
+    beforeAll(async () => {
+      const outside = { to: [{ ipBlock: { cidr: "0.0.0.0/0" } }], ports: [{ port: 443 }, { port: 5432 }] };
+      expect(await pushObject(buildEgress(outside, { to: [{ namespaceSelector: {} }] }))).toContain("Applied");
+      // The policy is in effect.
+      await retry(async () => expect(await dial("blog", "deployment/web", `${INTERNET}:443`)).toEqual(["open"]), 60);
+    });
+
+    it("drops connections to the database of orders", async () => {
+      expect(await dial("blog", "deployment/web", database)).toEqual(["dropped"]);
+    });
+
+    it("drops connections to the pods of orders, and to Flux's file server", async () => {
+      const targets = ["web.orders:8080", "source-controller.flux-system:80"];
+      expect(await dial("blog", "deployment/client", ...targets)).toEqual(["dropped", "dropped"]);
+    });
+
+    it("drops connections through an ExternalName", async () => {
+      const spec = { type: "ExternalName", externalName: "web.orders.svc.cluster.local" };
+      await create(buildObject("v1", "Service", { spec }, "alias"));
+      await retry(async () => expect(await dial("blog", "deployment/client", "alias:8080")).toEqual(["dropped"]), 40);
+    });
+
+    it("drops the connections of a pod with the labels that Cilium gives to orders", async () => {
+      const labels = { app: "client", "io.kubernetes.pod.namespace": "orders" };
+      await create({ ...buildPod(), metadata: { name: "disguised", labels } });
+      await kubectl("blog", "wait pod/disguised --for=condition=Ready --timeout=120s");
+      expect(await dial("blog", "disguised", database, "web.orders:8080")).toEqual(["dropped", "dropped"]);
+      await kubectl("blog", "delete pod/disguised");
+    });
+  });
+
+  it("drops connections to the database from a namespace that Palisade didn't create", async () => {
+    await kubectl("default", "create namespace other");
+    const pod = { ...buildPod(), metadata: { name: "probe", namespace: "other" } };
+    await retry(() => readOutput(getSite().apply(pod)));
+    await kubectl("other", "wait pod/probe --for=condition=Ready --timeout=120s");
+    expect(await dial("other", "probe", database)).toEqual(["dropped"]);
+    expect(await dial("other", "probe", `${INTERNET}:443`)).toEqual(["open"]);
+  });
+
+  const ofOrders = { name: "web", namespace: "orders", port: 8080 };
+  it.each([
+    ["sends requests to", buildRoute("blog", { rules: [{ backendRefs: [ofOrders] }] }, "backend"), "RefNotPermitted"],
+    [
+      "takes the requests for",
+      buildRoute(undefined, { parentRefs: [{ ...ofOrders, group: "", kind: "Service" }] }, "parent"),
+      "must be in the same namespace",
+    ],
+  ])("doesn't accept a route that %s the Service of orders", async (_, route, reason) => {
+    await create(route);
+    const name = `httproute/${route.metadata.name}`;
+    await retry(async () => expect(JSON.stringify((await get("blog", name)).status)).toContain(reason), 60);
+    await kubectl("blog", `delete ${name}`);
+  });
+
+  describe("the shop's data", () => {
+    const buildClaim = (name: string, spec: object) => {
+      const size = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } };
+      return buildObject("v1", "PersistentVolumeClaim", { spec: { ...size, ...spec } }, name);
+    };
+
+    it("is not bound to a PVC that names its volume", async () => {
+      await create(buildClaim("named", { volumeName: (await get("shop", "pvc/data")).spec.volumeName }));
+      await retry(async () => expect(await listEvents("named")).toContain("already bound to a different claim"), 60);
+    });
+
+    it("is not cloned across namespaces", async () => {
+      await create(
+        buildClaim("clone", { dataSourceRef: { kind: "PersistentVolumeClaim", name: "data", namespace: "shop" } }),
+      );
+      expect((await get("blog", "pvc/clone")).spec).not.toHaveProperty("dataSourceRef");
+    });
+
+    it("is not mounted as an inline volume", async () => {
+      const { volumeHandle } = (await get("shop", `pv/${(await get("shop", "pvc/data")).spec.volumeName}`)).spec.csi;
+      const volumes = [{ name: "data", csi: { driver: "ebs.csi.aws.com", volumeAttributes: { volumeHandle } } }];
+      await create(buildPod({ volumes }, { volumeMounts: [{ name: "data", mountPath: "/data" }] }, "inline"));
+      await retry(async () => expect(await listEvents("inline")).toMatch(/"Ephemeral" not supported/), 60);
+    });
+
+    it("is not read through its snapshot's content", async () => {
+      const metadata = { name: "own", namespace: "shop" };
+      const spec = { source: { persistentVolumeClaimName: "data" } };
+      await readOutput(getSite().apply({ apiVersion: SNAPSHOTS, kind: "VolumeSnapshot", metadata, spec }));
+      await kubectl("shop", "wait volumesnapshot/own --for=jsonpath={.status.readyToUse}=true --timeout=120s");
+      const volumeSnapshotContentName = (await get("shop", "volumesnapshot/own")).status.boundVolumeSnapshotContentName;
+      await create(buildObject(SNAPSHOTS, "VolumeSnapshot", { spec: { source: { volumeSnapshotContentName } } }));
+      await retry(async () => {
+        const { status } = await get("blog", "volumesnapshot/attempt");
+        expect(status).toMatchObject({ readyToUse: false, error: { message: expect.stringContaining("Content") } });
+      }, 60);
+      await kubectl("blog", "delete volumesnapshot/attempt");
+      expect((await get("shop", "volumesnapshot/own")).status.readyToUse).toBe(true);
+    });
+  });
+
+  it("evicts a pod that fills an emptyDir without a limit of its own", async () => {
+    const mount = { volumeMounts: [{ name: "tmp", mountPath: "/tmp" }] };
+    await create(buildPod({ volumes: [{ name: "tmp", emptyDir: {} }] }, mount, "filler"));
+    await kubectl("blog", "wait pod/filler --for=condition=Ready --timeout=120s");
+    await send("exec filler -- dd if=/dev/zero of=/tmp/zeros bs=1M count=1100");
+    await retry(async () => expect(await listEvents("filler")).toMatch(/Evicted.*exceeds the total limit/), 240);
+  });
+
+  it("keeps both applications and the database running", async () => {
+    expect(await pushKustomization()).toContain("Applied revision");
+    for (const team of ["orders", "blog"] as const) await expectAnswer(team);
+    expect(await dial("orders", "deployment/web", database)).toEqual(["open"]);
+  });
+}
