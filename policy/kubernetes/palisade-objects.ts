@@ -2,7 +2,7 @@
 import { type Check, fail, inconclusive, PASS, stackRule } from "../rule";
 import { spellDocs } from "../spelling";
 import { push, type StackView } from "../stack/stack";
-import { at, isObject, UNKNOWN } from "../stack/value";
+import { at, isObject, UNKNOWN, type Value } from "../stack/value";
 import { isInChart } from "./chart-objects";
 import { judgeFound } from "./kubernetes-judgement";
 import { groupOf, HELM_RELEASE, isKind, type KubernetesObject, kubernetesObjects } from "./kubernetes-objects";
@@ -34,7 +34,7 @@ export const palisadeObjects = stackRule({
       if (object.name === UNKNOWN || object.namespace === UNKNOWN) return [];
       const changed = isKind(object, "cilium.io/CiliumNodeConfig") ? toCiliumConfig(object) : object;
       const target = findTarget(changed);
-      if (target === undefined || addsOnlyMetadata(object, target)) return [];
+      if (target === undefined || addsOnlyMetadata(object, target) || setsOtherFields(object, target)) return [];
       const name = [changed.namespace, changed.name]
         .filter((part) => part !== undefined)
         .map(String)
@@ -109,4 +109,18 @@ function addsOnlyMetadata({ body, partial }: KubernetesObject, { declared }: Tar
         (key) => !SETTINGS.test(key) && at(declared?.body, "metadata", map, key) === undefined,
       ),
   );
+}
+
+/** Of an object that Palisade only patches, it owns the fields that it sets. */
+function setsOtherFields(object: KubernetesObject, { declared }: Target): boolean {
+  if (!object.partial || declared?.partial !== true) return false;
+  const { id: _id, apiVersion: _version, kind: _kind, metadata, ...fields } = declared.body;
+  const { name: _name, namespace: _namespace, ...maps } = isObject(metadata) ? metadata : {};
+  return !overlaps({ ...fields, metadata: maps }, object.body);
+}
+
+/** A list counts as one field. A value that is not known may contain any. */
+function overlaps(own: Value | undefined, other: Value | undefined): boolean {
+  if (own === undefined || own === null || other === undefined || other === null) return false;
+  return !isObject(own) || !isObject(other) || Object.keys(own).some((key) => overlaps(own[key], other[key]));
 }
