@@ -210,7 +210,7 @@ export const plainCredentials: ResourceRule = {
 const CREDENTIAL_NAME =
   /(?:passw(?:or)?d|passphrase|(?<![a-z])(?:pwd|pass)|token|(?:api|private|secret|access|license)[-_./]?key|(?:api|app|client|jwt|session|shared|signing|webhook)[-_./]?secret)$/i;
 /** An ARN, a path or a switch. */
-const NO_CREDENTIAL = /^(?:arn:|\/[\w.-]+\/|(?:true|false|none)?$)/i;
+const NO_CREDENTIAL = /^(?:arn:|\/[\w.-]+\/|(?:true|false|none|enabled|disabled|on|off|yes|no)?$)/i;
 
 /** The name of an SSM parameter says what its value is. Without `name`, the provider uses the resource's. */
 function checkParameter({ type, name, props }: ResourceView): readonly Check[] {

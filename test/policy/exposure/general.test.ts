@@ -318,11 +318,14 @@ describe("an SSM parameter in plain text", () => {
     [{ name: "/shop/GITHUB_TOKEN", valueWo: UNKNOWN }, "valueWo"],
     [{ name: "/shop/db/url", insecureValue: "postgres://shop:made-up@db.example.com" }, "insecureValue"],
     [{ value: "made-up" }, "value"],
+    [{ name: "/app/dev/token", value: "enabled-4711" }, "value"],
   ])("fails with %j", (inputs, property) => {
     expect(about(inputs, "db-password")).toEqual([`fail: ${property} holds a password`]);
   });
 
   test.each<Inputs>([
+    { name: "/app/dev/token", value: "enabled" },
+    { name: "/app/dev/require-password", value: "Off" },
     { name: "/shop/db/host", value: "db.example.com" },
     { name: "/shop/password/min-length", value: "12" },
     { name: "/shop/cache/bypass", value: "images" },
