@@ -9,6 +9,7 @@ import { HARDENING, type HardeningRow, placeText } from "../model/machine/harden
 import { RULES } from "../policy/catalogue";
 import { CHECKLIST, CHECKLIST_ITEMS, type ChecklistItem } from "../policy/checklist/checklist";
 import { EVIDENCE } from "../policy/checklist/evidence";
+import { DEFAULT_PIN } from "../policy/requirements";
 import type { Rule } from "../policy/rule";
 import { NO_SUPPRESSIONS, suppressionRule } from "../policy/suppressions";
 
@@ -25,7 +26,8 @@ The checklist is Palisade's own, not an industry standard. This page lists [its 
 
 ${POLICIES.length} [policies](../guides/policies.md) evaluate ${new Set(POLICIES.map(({ id }) => id)).size} of the
 ${CHECKLIST_ITEMS.length} items. The other ${EVIDENCE.length} need evidence that isn't in a stack, which
-\`npx palisade report\` describes. Policies are mandatory unless they are marked as advisory.
+\`npx palisade report\` describes. Policies are mandatory unless they are marked as advisory. One
+with a version only warns under an older [pin](../guides/policies.md#pin-the-requirements).
 `;
 
 const NODE_HARDENING = `## Node hardening
@@ -84,7 +86,8 @@ function renderTable(title: string, head: readonly string[], rows: readonly (rea
 
 function describeItem({ id, statement }: ChecklistItem): readonly string[] {
   const policies = POLICIES.filter((policy) => policy.id === id).map(
-    ({ name, level }) => `\`${name}\`${level === "advisory" ? " (advisory)" : ""}`,
+    ({ name, level, since }) =>
+      `\`${name}\`${level === "advisory" ? " (advisory)" : ""}${since === DEFAULT_PIN ? "" : ` (since ${since})`}`,
   );
   return [id, statement, policies.join(", ") || "none: needs evidence"];
 }

@@ -4,6 +4,7 @@
  */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { DEFAULT_PIN, isEnforced, type RequirementsVersion } from "./requirements";
 import type { Rule, RuleFacts } from "./rule";
 import { spellDocs } from "./spelling";
 import { isObject, type Value } from "./stack/value";
@@ -34,14 +35,24 @@ export function isLowered({ level: own }: Pick<RuleFacts, "level">, level: Level
   return level === "disabled" || (own === "mandatory" && level === "advisory");
 }
 
+/** A policy that is newer than the pin only warns, unless the levels name it or lower it. `all` doesn't raise it. */
+export function isDeferred(rule: RuleFacts, pin: RequirementsVersion, levels: Levels): boolean {
+  return !isEnforced(rule.since, pin) && !levels.policies.has(rule.name) && !isLowered(rule, levelOf(levels, rule));
+}
+
 export type LevelsOrProblems = Levels | { readonly problems: readonly string[] };
 
 /** Of an environment, from a folder like `policy/config`; without a file every policy is at the level of its rule. Problems name the file. */
-export function levelsIn(folder: string, environment: string, rules: readonly Rule[]): LevelsOrProblems {
+export function levelsIn(
+  folder: string,
+  environment: string,
+  rules: readonly Rule[],
+  pin = DEFAULT_PIN,
+): LevelsOrProblems {
   const name = `${environment}.json`;
   // By the list of the folder: an exported state may give its stack any name.
   if (!existsSync(folder) || !readdirSync(folder).includes(name)) return OWN_LEVELS;
-  const read = readLevels(readFileSync(join(folder, name), "utf8"), rules);
+  const read = readLevels(readFileSync(join(folder, name), "utf8"), rules, pin);
   return "problems" in read
     ? { problems: read.problems.map((problem) => `${LEVELS_FOLDER}/${name}: ${problem}`) }
     : read;
@@ -59,9 +70,10 @@ export function problemsIn(folder: string, rules: readonly Rule[]): readonly str
 /**
  * @param text `{"<policy>": "<level>" | {"enforcementLevel": "<level>"}, "all": ...}` in JSON.
  * @param rules all that there are.
+ * @param pin `all` may lower a critical policy that is newer.
  * @returns the levels, or every problem: what is wrong, the value that was given, what to do.
  */
-export function readLevels(text: string, rules: readonly Rule[]): LevelsOrProblems {
+export function readLevels(text: string, rules: readonly Rule[], pin = DEFAULT_PIN): LevelsOrProblems {
   let json: Value;
   try {
     json = JSON.parse(text);
@@ -91,7 +103,11 @@ export function readLevels(text: string, rules: readonly Rule[]): LevelsOrProble
   policies.delete("all");
   const levels: Levels = { policies, ...(all === undefined ? {} : { all }) };
   const lowered = [...known.values()].filter(
-    (rule) => !policies.has(rule.name) && rule.severity === "critical" && isLowered(rule, levelOf(levels, rule)),
+    (rule) =>
+      isEnforced(rule.since, pin) &&
+      !policies.has(rule.name) &&
+      rule.severity === "critical" &&
+      isLowered(rule, levelOf(levels, rule)),
   );
   if (lowered.length > 0) {
     const names = lowered.map(({ name }) => name).join(", ");

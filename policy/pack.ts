@@ -10,11 +10,14 @@ import { describeAssumptions, listAssumptions } from "./assumptions";
 import { describeUncoveredTypes, findUncoveredTypes } from "./coverage";
 import { updateDigests, warnOfEarlierDigests } from "./kubernetes/earlier-digests";
 import { warnOfReservedHostnames } from "./kubernetes/reserved-hostnames";
+import { isDeferred, type Levels, OWN_LEVELS } from "./levels";
 import { changesOf, writeChanges } from "./remediation";
+import type { RequirementsVersion } from "./requirements";
 import { guarded, type Judgement, type Rule, type RuleFacts } from "./rule";
 import { spellCommand } from "./spelling";
+import { readPin } from "./stack/environment";
 import { viewStack } from "./stack/existing-vpc";
-import { commonType, type ResourceView, type StackView } from "./stack/stack";
+import { commonType, oncePerStack, type ResourceView, type StackView } from "./stack/stack";
 import { mergeStated } from "./stack/stated-values";
 import { properties, withoutComputed } from "./stack/value";
 import { findStackFileAdvice } from "./stack-file-advice";
@@ -31,11 +34,13 @@ const NO_COSTS = `No costs: ${spellCommand("preview")} estimates them`;
 /**
  * `suppressions`: what somebody has accepted is no violation; the file that says so is a policy of its own. `notify` gets
  * warnings, and what was not evaluated. That is no violation, because a level such as `"all": "mandatory"` would turn it into a failure.
+ * For the same reason it gets the findings of policies that are newer than the pin. `loadLevels` may throw.
  */
 export function policiesOf(
   rules: readonly Rule[],
   suppressions: Suppressions = NO_SUPPRESSIONS,
   notify: (notice: string) => void = () => {},
+  loadLevels: (environment: string, pin: RequirementsVersion) => Levels = () => OWN_LEVELS,
 ): Policies {
   const all = suppressions === NO_SUPPRESSIONS ? rules : [...rules, suppressionRule(suppressions)];
   const inputs: SeenInputs = new Map();
@@ -49,6 +54,8 @@ export function policiesOf(
     for (const warning of warnings) notify(`warning: ${warning}`);
     current = updateDigests(suppressions, stack);
   });
+  const levelsFor = oncePerStack((stack) => loadLevels(stack.resources[0]?.urn.split(":")[2] ?? "", readPin(stack)));
+  const defers = (rule: Rule, stack: StackView): boolean => isDeferred(rule, readPin(stack), levelsFor(stack));
   return all.map((rule) => {
     const metadata = {
       name: rule.name,
@@ -68,7 +75,8 @@ export function policiesOf(
             stack = stackFor(rule, resources);
             return rule.judge(stack);
           });
-          report(rule, judgements, current, reportViolation, stack);
+          const send = stack !== undefined && defers(rule, stack) ? warnOf(rule, notify) : reportViolation;
+          report(rule, judgements, current, send, stack);
         },
       };
     }
@@ -88,6 +96,13 @@ export function policiesOf(
       },
     };
   });
+}
+
+function warnOf({ id, name, since }: Rule, notify: (notice: string) => void): ReportViolation {
+  return (message, urn = "") =>
+    notify(
+      `warning: ${id} ${name} (enforced from requirements.version ${since}): ${urn.split("::").at(-1)}: ${message}`,
+    );
 }
 
 /** The engine replaces all properties with the returned ones. Nothing means no change. */

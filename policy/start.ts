@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { PolicyPack } from "@pulumi/policy";
 import { RULES } from "./catalogue";
-import { problemsIn } from "./levels";
+import { levelsIn, problemsIn } from "./levels";
 import { policiesOf } from "./pack";
 import { DEPLOYED_FINDINGS, type DeployedFinding, dayOf, readSuppressions } from "./suppressions";
 
@@ -35,7 +35,11 @@ export function startPolicyPack(folder: string): void {
     displayName: "Palisade pre-production checklist",
     description: "What must be true of a Talos Linux cluster on AWS before production",
     enforcementLevel: "mandatory",
-    policies: policiesOf(RULES, suppressions, notify),
+    policies: policiesOf(RULES, suppressions, notify, (environment, pin) => {
+      const levels = levelsIn(join(folder, "config"), environment, RULES, pin);
+      if ("problems" in levels) throw new Error(levels.problems.join("\n"));
+      return levels;
+    }),
   });
 }
 

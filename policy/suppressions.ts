@@ -8,6 +8,7 @@ import { isMap, isScalar, isSeq, LineCounter, parseDocument } from "yaml";
 import { z } from "zod";
 import { findDeclarationObstacle, findDeclarationProblems } from "./exposure/declared-public";
 import { findEarlierFinding } from "./kubernetes/earlier-chart-findings";
+import { DEFAULT_PIN } from "./requirements";
 import { fail, judged, type RuleFacts, type StackRule, stackRule } from "./rule";
 import { spellDocs } from "./spelling";
 import type { StackView } from "./stack/stack";
@@ -221,7 +222,8 @@ function problemsOf(
     ...(meant.length > 0
       ? []
       : [`id, policy: no rule is ${[item.id, item.policy].filter((part) => part !== undefined).join(" ")}`]),
-    ...(meant.some(({ severity }) => severity === "critical")
+    // An entry for a whole item stays valid if the item gets a critical policy, whose findings it doesn't accept.
+    ...(meant.some(({ severity, since }) => severity === "critical" && (since === DEFAULT_PIN || meant.length === 1))
       ? [`id: ${item.id} is critical and cannot be suppressed`]
       : []),
     ...(created > now ? [`created: ${item.created} is not yet`] : []),
@@ -251,10 +253,11 @@ export function dayOf(moment: Date): string {
 
 /** With `stack`, an entry that accepted a Helm chart before charts had digests counts too, except for a critical finding. */
 export function suppressionOf(suppressions: Suppressions, finding: Found, stack?: StackView): Suppression | undefined {
+  if (finding.severity === "critical") return undefined;
   const entry = listEntries(suppressions, finding).find(
     (one) => isInForce(one, finding) && findObstacle(one, finding, stack) === undefined,
   );
-  if (entry !== undefined || stack === undefined || finding.severity === "critical") return entry;
+  if (entry !== undefined || stack === undefined) return entry;
   const earlier = findEarlierFinding(stack, finding);
   return earlier === undefined ? undefined : listEntries(suppressions, earlier).find((one) => isInForce(one, finding));
 }

@@ -3,9 +3,10 @@ import { visible } from "../../config/read/visible-text";
 import { listAssumptions } from "../../policy/assumptions";
 import { RULES } from "../../policy/catalogue";
 import { updateDigests, warnOfEarlierDigests } from "../../policy/kubernetes/earlier-digests";
-import { isLowered, type Level, type Levels, levelOf, OWN_LEVELS } from "../../policy/levels";
+import { isDeferred, isLowered, type Level, type Levels, levelOf, OWN_LEVELS } from "../../policy/levels";
 import { changesOf } from "../../policy/remediation";
 import { type Change, guarded, type Judgement, type Rule } from "../../policy/rule";
+import { readPin } from "../../policy/stack/environment";
 import { viewStack } from "../../policy/stack/existing-vpc";
 import type { ResourceView, StackView } from "../../policy/stack/stack";
 import { isObject, type Properties, type Value } from "../../policy/stack/value";
@@ -36,7 +37,8 @@ export function judge(
     correcting.length === 0 ? viewsOf(state) : correctedViews(state, correcting, suppressions);
   const current = updateDigests(suppressions, stack);
   const assumptions = listAssumptions(stack);
-  const judgedBy = (rule: Rule) => {
+  const pin = readPin(stack);
+  const judgedBy = (rule: Rule): Judged => {
     const level = levelOf(levels, rule);
     const judgements = level === "disabled" ? [] : judgementsOf(rule, inputs, stack);
     const findings = findingsOf(rule, level, judgements, current, stack);
@@ -46,11 +48,13 @@ export function judge(
     const isAssumed = assumptions.some(({ policies }) => policies.includes(rule.name));
     const result = resultOf(rule, level, judgements, findings, isAssumed);
     const needsNoSubject = rule.needsNoSubject === true;
-    return { needsNoSubject, findings, result: remedied.length === 0 ? result : { ...result, remedied } };
+    const evaluated = { needsNoSubject, findings, result: remedied.length === 0 ? result : { ...result, remedied } };
+    return isDeferred(rule, pin, levels) ? defer(evaluated, rule) : evaluated;
   };
   const judged = rules.map(judgedBy);
   const found = judged.flatMap(({ findings }) => findings);
   return verdictOf(
+    pin,
     suppressions === NO_SUPPRESSIONS ? judged : [...judged, judgedBy(suppressionRule(suppressions))],
     findNotEvaluated(stack, state.deployment.resources as readonly PricedResource[]),
     assumptions,
@@ -123,23 +127,34 @@ interface Judged {
   readonly result: RuleResult;
 }
 
+function defer({ needsNoSubject, findings, result }: Judged, { since }: Rule): Judged {
+  const mark = { level: "advisory", deferred: since } as const;
+  return {
+    needsNoSubject,
+    findings: findings.map((finding) => (finding.level === "mandatory" ? { ...finding, ...mark } : finding)),
+    result: { ...result, ...mark },
+  };
+}
+
 function verdictOf(
+  requirements: Verdict["requirements"],
   judged: readonly Judged[],
   notEvaluated: Verdict["notEvaluated"],
   assumptions: Verdict["assumptions"],
   warnings: Verdict["warnings"],
 ): Verdict {
   const results = judged.map(({ result }) => result);
-  const holding = results.filter(({ lowered }) => lowered !== true);
+  const holding = results.filter(({ lowered, deferred }) => lowered !== true && deferred === undefined);
   const advice = holding.filter(isAdvice);
   const count = (outcome: RuleResult["outcome"]) =>
     holding.filter((result) => result.outcome === outcome && !advice.includes(result)).length;
   return {
     passed:
-      judged.some(({ needsNoSubject, result }) => !needsNoSubject && result.lowered !== true && result.checked > 0) &&
+      judged.some(({ needsNoSubject, result }) => !needsNoSubject && holding.includes(result) && result.checked > 0) &&
       results.every(
         ({ level, outcome }) => level !== "mandatory" || (outcome !== "fail" && outcome !== "inconclusive"),
       ),
+    requirements,
     counts: {
       rules: results.length,
       pass: count("pass"),
@@ -150,7 +165,8 @@ function verdictOf(
       suppressed: count("suppressed"),
       "not-applicable": count("not-applicable"),
       disabled: count("disabled"),
-      lowered: results.length - holding.length,
+      lowered: results.filter(({ lowered }) => lowered === true).length,
+      deferred: results.filter(({ deferred }) => deferred !== undefined).length,
     },
     rules: results,
     findings: judged.flatMap(({ findings }) => findings),

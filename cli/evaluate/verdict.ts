@@ -1,5 +1,6 @@
 /** The result of judging a stack. */
 import type { Assumption } from "../../policy/assumptions";
+import type { RequirementsVersion } from "../../policy/requirements";
 import type { Outcome, RuleFacts } from "../../policy/rule";
 import type { NotEvaluated } from "./not-evaluated";
 
@@ -9,6 +10,8 @@ export interface Finding {
   readonly policy: string;
   readonly severity: RuleFacts["severity"];
   readonly level: RuleFacts["level"];
+  /** The pin from which this advisory finding is mandatory. */
+  readonly deferred?: RequirementsVersion;
   readonly outcome: Exclude<Outcome, "pass">;
   readonly urn: string;
   readonly message: string;
@@ -39,6 +42,8 @@ export interface RuleResult {
   readonly outcome: Outcome | "assumed" | "suppressed" | "not-applicable" | "disabled";
   /** The rule would be mandatory, but is only advice in this environment. It then counts as lowered, whatever its outcome. */
   readonly lowered?: true;
+  /** The version of a rule that is newer than the pin. It only warns, and counts as deferred whatever its outcome. */
+  readonly deferred?: RequirementsVersion;
   /** How many resources the rule checked, and how many had each result. */
   readonly checked: number;
   readonly passed: number;
@@ -52,8 +57,10 @@ export interface RuleResult {
 export interface Verdict {
   /** True if no mandatory rule failed or was inconclusive, except for accepted findings, and at least one rule found resources to check. */
   readonly passed: boolean;
+  /** The stack's pin. */
+  readonly requirements: RequirementsVersion;
   /** How many rules had each result. `rules` is their sum. `fail` and `inconclusive` only count rules that fail the stack; the others count as `advice`. */
-  readonly counts: Readonly<Record<RuleResult["outcome"] | "advice" | "lowered" | "rules", number>>;
+  readonly counts: Readonly<Record<RuleResult["outcome"] | "advice" | "lowered" | "deferred" | "rules", number>>;
   readonly rules: readonly RuleResult[];
   readonly findings: readonly Finding[];
   readonly notEvaluated: NotEvaluated;
@@ -80,6 +87,8 @@ export interface Tally {
   readonly withoutSubject: number;
   /** Rules that this environment treats as advice or switches off. They have not passed, whatever they found. */
   readonly lowered: number;
+  /** Rules that are newer than the pin. They have not passed either. */
+  readonly deferred: number;
 }
 
 /** Counts rules by result, each rule once. */
@@ -93,6 +102,7 @@ export function tallyOf({ counts }: Pick<Verdict, "counts">): Tally {
     open: counts.suppressed,
     withoutSubject: counts["not-applicable"],
     lowered: counts.lowered + counts.disabled,
+    deferred: counts.deferred,
   };
 }
 
@@ -105,6 +115,7 @@ export function tallyText(tally: Tally): readonly string[] {
     ...(tally.assumed === 0 ? [] : [`${tally.assumed} assumed`]),
     ...(tally.advice === 0 ? [] : [`${tally.advice} with advice`]),
     ...(tally.lowered === 0 ? [] : [`${tally.lowered} lowered in this environment`]),
+    ...(tally.deferred === 0 ? [] : [`${tally.deferred} newer than the pin`]),
     ...(tally.open === 0 ? [] : [`${tally.open} suppressed`]),
     ...(tally.withoutSubject === 0 ? [] : [`${tally.withoutSubject} not applicable`]),
   ];

@@ -2,7 +2,7 @@
 import { z } from "zod";
 import type { Contract } from "../machine-config/machine-config";
 import { type Block, blocksIn, parseBlock } from "../network/block";
-import { REQUIREMENTS_VERSIONS } from "../requirements";
+import { DEFAULT_PIN, REQUIREMENTS_VERSIONS, type RequirementsVersion } from "../requirements";
 import { oncePerStack, type ResourceView, type StackView } from "./stack";
 
 /** The component that registers the facts as its outputs: a component's arguments never reach a stack policy. */
@@ -108,6 +108,12 @@ export const policyFactsOf = oncePerStack((stack): Partial<PolicyFacts> => {
     }),
   );
 });
+
+/** The default for a state of an earlier release, and without an environment. A second environment cannot lower it. */
+export function readPin(stack: StackView): RequirementsVersion {
+  const pins = stack.ofType(ENVIRONMENT).map(({ props }) => props["requirements"]);
+  return REQUIREMENTS_VERSIONS.findLast((version) => pins.includes(version)) ?? DEFAULT_PIN;
+}
 
 export interface EnvironmentFacts {
   readonly adminBlocks: readonly Block[];

@@ -29,7 +29,8 @@ function rendered(passed: boolean, id: Finding["id"] = "K8S-18"): readonly strin
   const notEvaluated = { types: [], generalChecksOnly: types, costs: [] };
   const verdict: Verdict = {
     passed,
-    counts: { ...none, advice: 0, lowered: 0, rules: 30 },
+    counts: { ...none, advice: 0, lowered: 0, deferred: 0, rules: 30 },
+    requirements: "0.4.0",
     rules,
     findings,
     notEvaluated,

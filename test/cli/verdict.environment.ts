@@ -81,7 +81,8 @@ it("folds findings that say the same into one, with a count and the first names"
       notEvaluated: { types: [], generalChecksOnly: [], costs: [] },
       assumptions: [],
       warnings: [],
-      counts: { ...counts, assumed: 0, "not-applicable": 0, disabled: 0, lowered: 0 },
+      counts: { ...counts, assumed: 0, "not-applicable": 0, disabled: 0, lowered: 0, deferred: 0 },
+      requirements: "0.4.0",
       rules: [],
       findings: Array.from({ length: 161 }, (_, index) => finding(index)),
     },
@@ -129,8 +130,10 @@ it("prints advice once for all its resources, within 80 columns, and doesn't cou
     "not-applicable": 0,
     disabled: 0,
     lowered: 0,
+    deferred: 0,
   };
   const verdict: Verdict = {
+    requirements: "0.4.0",
     passed: true,
     notEvaluated: { types: [], generalChecksOnly: [], costs: [] },
     assumptions: [],

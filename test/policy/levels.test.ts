@@ -100,6 +100,7 @@ describe("the verdict", () => {
     assumed: 0,
     "not-applicable": 0,
     disabled: 0,
+    deferred: 0,
   };
 
   it("passes with policies lowered to advice, and doesn't count them as passed", () => {

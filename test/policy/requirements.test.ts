@@ -35,6 +35,12 @@ test("a released version has the policies that it was released with: a new polic
   );
 });
 
+test("a policy after the default pin is a stack policy that corrects nothing: only those see the pin in the engine", () => {
+  const newer = POLICIES.filter(({ since }) => since !== DEFAULT_PIN);
+  expect(newer.length).toBeGreaterThan(0);
+  expect(newer.filter(({ scope, remediate }) => scope !== "stack" || remediate).map(({ name }) => name)).toEqual([]);
+});
+
 test.each(globSync("{.,examples/*,test/support/stack/files}/Pulumi.*.yaml", { cwd: ROOT }))(
   "%s has the newest pin",
   (file) => {

@@ -62,9 +62,10 @@ test("a stack without anything to judge doesn't pass", () => {
     advice: 0,
     assumed: 0,
     suppressed: 0,
-    "not-applicable": RULES.length,
+    "not-applicable": RULES.filter(({ since }) => since === "0.2.0").length,
     disabled: 0,
     lowered: 0,
+    deferred: RULES.filter(({ since }) => since !== "0.2.0").length,
   });
 });
 

@@ -120,11 +120,27 @@ export interface Surroundings {
   readonly reviewed?: readonly (string | undefined)[];
 }
 
+/**
+ * Whatever the pin, a change may not add a finding. So the policies that are newer than the pin are mandatory on both
+ * sides, if the baseline evaluated them: otherwise it is not known whether a finding is new.
+ */
+function enforceDeferred(report: GateReport, baseline: Baseline): readonly [GateReport, Baseline] {
+  const evaluated = new Set(baseline.rules.flatMap(({ policy, outcome }) => (outcome === "disabled" ? [] : policy)));
+  const deferred = new Set(report.findings.flatMap(({ policy, deferred }) => (deferred === undefined ? [] : policy)));
+  const enforce = <Found extends Baseline["findings"][number]>(finding: Found): Found =>
+    deferred.has(finding.policy) && evaluated.has(finding.policy) ? { ...finding, level: "mandatory" } : finding;
+  return [
+    { ...report, findings: report.findings.map(enforce) },
+    { ...baseline, findings: baseline.findings.map(enforce) },
+  ];
+}
+
 export function differenceOf(
-  report: GateReport,
-  baseline: Baseline,
+  head: GateReport,
+  earlier: Baseline,
   { evaluate, reviewed }: Surroundings = {},
 ): Difference {
+  const [report, baseline] = enforceDeferred(head, earlier);
   const before = byFingerprint(failing(baseline));
   const now = byFingerprint(failing(report));
   const [fresh, worsened, known]: [ReportedFinding[], ReportedFinding[], ReportedFinding[]] = [[], [], []];

@@ -3,7 +3,7 @@
 import type { Verdict } from "../../evaluate/verdict";
 import { palisadeVersion } from "../../lib/project";
 import type { Difference } from "./baseline";
-import { convertImpact, withRejections } from "./impact-formats";
+import { convertImpact, enforceNewFindings, withRejections } from "./impact-formats";
 import type { GateReport } from "./report";
 
 export interface Judged {
@@ -27,11 +27,11 @@ export function formOf(format: GateFormat, { report, verdict, difference, passed
       return `${JSON.stringify({ ...report, passed, difference: difference && withFingerprints(difference) }, null, 2)}\n`;
     case "sarif": {
       const { sarifLog } = require("./sarif") as typeof import("./sarif");
-      return `${JSON.stringify(sarifLog(withRejections(report, difference), palisadeVersion()), null, 2)}\n`;
+      return `${JSON.stringify(sarifLog(withRejections(enforceNewFindings(report, difference), difference), palisadeVersion()), null, 2)}\n`;
     }
     case "junit": {
       const { junitReport } = require("./junit") as typeof import("./junit");
-      return junitReport(withRejections(report, difference));
+      return junitReport(withRejections(enforceNewFindings(report, difference), difference));
     }
     case "markdown": {
       const { markdownComment } = require("./markdown") as typeof import("./markdown");

@@ -5,8 +5,9 @@ import type { Plan } from "../../../model/plan";
 import { RULES } from "../../../policy/catalogue";
 import { type Levels, OWN_LEVELS } from "../../../policy/levels";
 import { spellCommand } from "../../../policy/spelling";
+import { readPin } from "../../../policy/stack/environment";
 import type { Suppressions } from "../../../policy/suppressions";
-import { judge, type State } from "../../evaluate/judge";
+import { judge, type State, stackOf } from "../../evaluate/judge";
 import { acceptedFindings, environmentLevels } from "../../evaluate/policy-settings";
 import type { LoadedEnvironment } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
@@ -125,7 +126,8 @@ export async function subjectOf(source: StackSource): Promise<Subject> {
     const state = readState(source.state);
     const { resources } = state.deployment;
     const { stack = "state", project } = ownerOf(resources[0]?.urn ?? "") ?? {};
-    const levels = project === projectName() ? environmentLevels(stack) : OWN_LEVELS;
+    const levels =
+      project === projectName() ? environmentLevels(stack, PROJECT_FOLDER, readPin(stackOf(state))) : OWN_LEVELS;
     return {
       stack,
       from: basename(inputName(source.state)),
@@ -141,7 +143,7 @@ export async function subjectOf(source: StackSource): Promise<Subject> {
   const { recordProgram } = require("../../evaluate/program") as typeof import("../../evaluate/program");
   const loaded = loadEnvironment(source);
   const { stackFile, plan } = loaded;
-  const levels = environmentLevels(plan.environment);
+  const levels = environmentLevels(plan.environment, PROJECT_FOLDER, plan.facts.requirements);
   const { judged, deployment } = await recordProgram(stackFile, "recorded", source.keys, PROJECT_FOLDER);
   return {
     plan,

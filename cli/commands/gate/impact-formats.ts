@@ -28,6 +28,22 @@ export function withRejections(report: GateReport, difference: Difference | unde
   return { ...report, rules: [...report.rules, rule], findings: [...report.findings, ...findings] };
 }
 
+/** A new finding of a policy that is newer than the pin fails the gate too. */
+export function enforceNewFindings(report: GateReport, difference: Difference | undefined): GateReport {
+  const added = [...(difference?.fresh ?? []), ...(difference?.worsened ?? [])].filter(({ deferred }) => deferred);
+  return {
+    ...report,
+    rules: report.rules.map((rule) =>
+      added.some(({ policy }) => policy === rule.policy) ? { ...rule, level: "mandatory" } : rule,
+    ),
+    findings: report.findings.map((finding) =>
+      added.some(({ fingerprint }) => fingerprint === finding.fingerprint)
+        ? { ...finding, level: "mandatory" }
+        : finding,
+    ),
+  };
+}
+
 /** For JSON. `nodes` and `data` keep the form of release 0.2.0, with keys as the `inputs` of nodes. */
 export function convertImpact({ effects, resourceEffects, ...rest }: Impact, machines?: MachineDifference): object {
   const nodes = effects.flatMap(({ causes, kind, text, steps = [] }): readonly object[] => {

@@ -23,7 +23,11 @@ export function junitReport(report: GateReport): string {
         case "skipped":
           test.skipped();
           test.standardOutput(
-            linesOf(about).join("\n") || WHY[rule.outcome] || "lowered to advice in this environment",
+            linesOf(about).join("\n") ||
+              WHY[rule.outcome] ||
+              (rule.deferred
+                ? `enforced from requirements.version ${rule.deferred}`
+                : "lowered to advice in this environment"),
           );
           break;
         default:
@@ -52,8 +56,9 @@ const WHY: Partial<Readonly<Record<RuleResult["outcome"], string>>> = {
 };
 
 /** Rules that are lowered or assumed, or whose findings are accepted, have not passed. They are skipped, like rules that apply to nothing. */
-function outcomeOf({ outcome, level, lowered }: RuleResult): "failed" | "skipped" | "passed" {
+function outcomeOf({ outcome, level, lowered, deferred }: RuleResult): "failed" | "skipped" | "passed" {
   if (outcome === "suppressed" || outcome in WHY || lowered) return "skipped";
+  if (deferred !== undefined && level === "advisory") return "skipped";
   return level === "mandatory" && outcome !== "pass" ? "failed" : "passed";
 }
 

@@ -32,6 +32,7 @@ export interface GateReport {
   /** Name of the stack file or of the exported state. */
   readonly from: string;
   readonly passed: boolean;
+  readonly requirements: Verdict["requirements"];
   readonly counts: Verdict["counts"];
   readonly rules: readonly RuleResult[];
   readonly findings: readonly ReportedFinding[];
@@ -98,6 +99,7 @@ export function gateReport(
     stack,
     from,
     passed: verdict.passed,
+    requirements: verdict.requirements,
     counts: verdict.counts,
     rules: verdict.rules,
     notEvaluated: verdict.notEvaluated,

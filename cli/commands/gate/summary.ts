@@ -27,9 +27,10 @@ export function summarize(report: GateReport, difference: Difference | undefined
   const { assumed } = report.counts;
   const proviso = assumed === 0 ? "" : ` (${count(assumed, "policy", "policies")} assumed of the network, not checked)`;
   if (difference === undefined) {
+    const deferred = report.findings.filter((one) => one.deferred !== undefined && one.suppression === undefined);
     const sections = [
       { title: "Findings", lines: describeFindings(failing(report), style) },
-      { title: "Warnings", lines: report.warnings.map(style.text) },
+      { title: "Warnings", lines: [...describeFindings(deferred, style), ...report.warnings.map(style.text)] },
     ];
     const remarks = `${proviso}, not compared with a baseline: nodes, data, access and ports are unknown`;
     return { remarks, sections: sections.filter(({ lines }) => lines.length > 0), allClear: "" };
@@ -131,11 +132,12 @@ function describeRejections({ rejected }: Impact, style: Style): readonly string
 /** One line for each mistake, however many resources show it. */
 export function describeFindings(findings: readonly ReportedFinding[], { code, text }: Style): readonly string[] {
   return alikeFindings(worstFirst(findings)).map(({ first, findings: group, what, names }) => {
-    const { id, policy, outcome, remediation, suppression } = first;
+    const { id, policy, outcome, remediation, suppression, deferred } = first;
     const verb = outcome === "fail" ? "" : "could not be decided: ";
     const places = [...new Set(group.flatMap(({ source }) => (source ? [`${source.file}:${source.line}`] : [])))];
     const where = places.length === 0 ? "" : ` (${listFirst(places, 4)})`;
-    const advice = suppression === undefined ? ` ${remediation}` : "";
+    const pin = deferred === undefined ? "" : ` Below requirements.version ${deferred}, only a new finding fails.`;
+    const advice = suppression === undefined ? ` ${remediation}${pin}` : "";
     return `${id} ${code(policy)} ${listFirst(names.map(code))}: ${text(`${verb}${what}${where}.${advice}`)}`;
   });
 }

@@ -16,6 +16,7 @@ import { resourceName } from "../../lib/exported-state";
 import { countVcpus } from "../../lib/instances";
 import { costLine } from "../../lib/render/cost";
 import { alikeFindings, firstNames, worstFirst } from "../../lib/render/findings";
+import { describeOlderPin } from "../../lib/render/pin";
 import { paint, WIDTH, wrapped } from "../../lib/terminal";
 
 export interface FirstScreen {
@@ -56,6 +57,7 @@ export function renderFirstScreen(screen: FirstScreen): string {
     ["Unchecked", ...describeUncoveredTypes(verdict.notEvaluated, (types) => firstNames(types, 4))],
     // If the stack fails, the failures are enough to read.
     ...(verdict.passed ? [["Advice", ...few([...costAdvice(plan), ...advice(verdict)], 3)] as const] : []),
+    ["Pin", ...describeOlderPin(verdict)],
     ["Lowered", ...lowered(environment, verdict)],
     ["Suppressed", ...accepted(verdict)],
   ];

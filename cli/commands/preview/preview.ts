@@ -14,13 +14,14 @@ import { writeOutputFiles } from "../../lib/output-files";
 import { renderCost } from "../../lib/render/cost";
 import { renderHardening } from "../../lib/render/hardening";
 import { renderNetwork, renderNodes } from "../../lib/render/network";
+import { describeOlderPin } from "../../lib/render/pin";
 import { renderPorts } from "../../lib/render/ports";
 import { renderProof } from "../../lib/render/reachability";
 import { renderTree } from "../../lib/render/tree";
 import { renderVerdict, verdictLine } from "../../lib/render/verdict";
 import { PROJECT_FOLDER } from "../../lib/root";
 import { interruptible } from "../../lib/run-command";
-import { heading, progress, progressDone } from "../../lib/terminal";
+import { heading, progress, progressDone, WIDTH, wrapped } from "../../lib/terminal";
 import type { RecordedStack } from "../../offline/recorder";
 import type { ThrowAwayKeys } from "../../offline/throw-away-keys";
 import { renderFirstScreen } from "./first-screen";
@@ -64,7 +65,8 @@ async function run(selection: EnvironmentSelection & { readonly keys: ThrowAwayK
   const start = performance.now();
   progress("planning ...");
   const loaded = timed(() => loadEnvironment(selection));
-  const levels = environmentLevels(loaded.value.plan.environment);
+  const { environment, facts } = loaded.value.plan;
+  const levels = environmentLevels(environment, PROJECT_FOLDER, facts.requirements);
   progress("recording the program's resources ...");
   const recordStart = performance.now();
   const recorded = await recordProgram(loaded.value.stackFile, "recorded", selection.keys);
@@ -98,6 +100,7 @@ function summaryOf({ plan, source, recorded, verdict, cost, timings }: Preview) 
     stackFile: source,
     disposable: plan.facts.disposable,
     passed: verdict.passed,
+    requirements: verdict.requirements,
     resources: recorded.registrations,
     counts: verdict.counts,
     rules: verdict.rules,
@@ -133,6 +136,7 @@ function renderFull({ plan, source, recorded, verdict, cost, timings }: Preview,
     renderHardening(plan.machines),
     renderCost(cost, plan.account.region),
     heading("Policies"),
+    ...describeOlderPin(verdict).flatMap((text) => [...wrapped(`Pin: ${text}`, WIDTH), ""]),
     renderVerdict(verdict, "all"),
     "",
     `Files in ${folder}:`,

@@ -20,6 +20,7 @@ export const RESULTS = [
   "undecided",
   "open",
   "lowered",
+  "deferred",
   "advice",
   "no-rule",
   "no-subject",
@@ -107,9 +108,10 @@ function reportedItem(
   };
 }
 
-function resultOf({ level, outcome, lowered }: RuleResult): ItemResult {
+function resultOf({ level, outcome, lowered, deferred }: RuleResult): ItemResult {
   if (lowered === true) return "lowered";
   const result = OUTCOMES[outcome];
+  if (deferred !== undefined && result !== "no-subject") return "deferred";
   return level === "advisory" && (result === "failed" || result === "undecided") ? "advice" : result;
 }
 
@@ -127,6 +129,7 @@ export function countsOf(items: readonly Pick<ReportedItem, "result">[]): Readon
     undecided: count("undecided"),
     open: count("open"),
     lowered: count("lowered"),
+    deferred: count("deferred"),
     advice: count("advice"),
     "no-rule": count("no-rule"),
     "no-subject": count("no-subject"),

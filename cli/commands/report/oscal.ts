@@ -8,7 +8,7 @@ import { describeNotEvaluated } from "../../evaluate/not-evaluated";
 import type { FindingSuppression } from "../../evaluate/verdict";
 import { type ReportedItem, type ReportedRule, reportedGroups, suppressionsOf } from "./items";
 import type { ReportSubject } from "./section";
-import { counted, OWN_CHECKLIST, RESULT_NAMES } from "./section";
+import { counted, describePin, OWN_CHECKLIST, RESULT_NAMES } from "./section";
 
 const OSCAL_VERSION = "1.1.3";
 
@@ -49,7 +49,8 @@ export function assessmentResults({ report, made }: ReportSubject, version: stri
         {
           uuid: id("result", time),
           title: `Result for ${line(stack)}`,
-          description: `${line(from)} with ${counted(Object.keys(report.resources).length, "resource")}, evaluated by Palisade's policies. The gate ${report.passed ? "passed" : "failed"}. ${OWN_CHECKLIST}${left.join("")}`,
+          description: `${line(from)} with ${counted(Object.keys(report.resources).length, "resource")}, evaluated by Palisade's policies. The gate ${report.passed ? "passed" : "failed"}. ${describePin(report)} ${OWN_CHECKLIST}${left.join("")}`,
+          props: [{ name: "requirements-version", ns: `urn:uuid:${NAMESPACE}`, value: report.requirements }],
           start: time,
           end: time,
           "local-definitions": {

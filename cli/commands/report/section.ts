@@ -21,11 +21,16 @@ export interface Section {
 export const OWN_CHECKLIST =
   "The checklist is Palisade's own. It is not an industry standard or a certification. Policies evaluate the resources of this stack, not the running system or anything outside the stack.";
 
+export function describePin({ requirements }: Pick<GateReport, "requirements">): string {
+  return `The stack enforces Palisade's requirements of ${requirements}. This report attests none of a later version.`;
+}
+
 export const RESULT_NAMES: Readonly<Record<ItemResult, string>> = {
   failed: "failed",
   undecided: "undecided",
   open: "suppressed",
   lowered: "lowered",
+  deferred: "not enforced",
   advice: "advice",
   "no-rule": "no rule yet",
   "no-subject": "not applicable",
@@ -38,6 +43,7 @@ export const RESULT_NAMES: Readonly<Record<ItemResult, string>> = {
 export const COUNTED_NAMES: Readonly<Record<ItemResult, string>> = {
   ...RESULT_NAMES,
   lowered: "lowered in this environment",
+  deferred: "newer than the pin",
   advice: "with advice",
   "no-rule": "without a rule yet",
   evidence: "waiting for evidence",

@@ -6,7 +6,7 @@ import type { GateReport } from "../gate/report";
 import { countsOf, type ItemResult, RESULTS, type ReportedGroup } from "./items";
 import { html, type Markup, NOTHING } from "./markup";
 import type { ReportSubject } from "./section";
-import { COUNTED_NAMES, counted, OWN_CHECKLIST, type Section } from "./section";
+import { COUNTED_NAMES, counted, describePin, OWN_CHECKLIST, type Section } from "./section";
 
 export function summary(
   { report, plan, made }: ReportSubject,
@@ -33,6 +33,7 @@ export function summary(
     passed === items.length ? "" : "The others say below what they lack."
   }</p>
 <p>${OWN_CHECKLIST}</p>
+<p>${describePin(report)}</p>
 ${report.warnings.map((text) => html`<p class="warning">Warning: ${text}</p>`)}${describeNotEvaluated(report.notEvaluated).map((text) => html`<p class="warning">Not evaluated: ${text}.</p>`)}
 ${plan?.facts.disposable ? html`<p class="warning">Disposable: nothing in this environment is protected from deletion.</p>` : NOTHING}
 <dl class="facts">${facts.map(([name, value]) => html`<div><dt>${name}</dt><dd>${value}</dd></div>`)}</dl>
@@ -47,11 +48,12 @@ ${groups.map(groupRow)}</tbody>
 }
 
 function ruleCounts(report: GateReport): string {
-  const { failed, undecided, passed, assumed, open, lowered, advice, withoutSubject } = tallyOf(report);
+  const { failed, undecided, passed, assumed, open, lowered, deferred, advice, withoutSubject } = tallyOf(report);
   const parts: readonly (readonly [number, string])[] = [
     [assumed, "assumed"],
     [open, "suppressed"],
     [lowered, "lowered in this environment"],
+    [deferred, "newer than the pin"],
     [advice, "with advice"],
     [withoutSubject, "not applicable"],
   ];

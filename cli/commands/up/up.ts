@@ -55,7 +55,7 @@ export async function up(environment: string, more: readonly string[], options: 
   }
   const loaded = loadEnvironment({ environment });
   const { config } = loaded;
-  const levels = levelsFile(environment);
+  const levels = levelsFile(environment, PROJECT_FOLDER, config.requirements.version);
   const caller = await withProgress(requireCaller(config.account));
   const problem = new StackText(environment).findProblem();
   if (problem !== undefined) throw new ExpectedError(problem);

@@ -31,12 +31,7 @@ const QUIET: ReadonlySet<RuleResult["outcome"]> = new Set(["pass", "not-applicab
 /** The gate leaves out the rules that passed or had nothing to judge; their number stands in the last line. */
 export function renderVerdict(verdict: Verdict, rules: "all" | "with-findings"): string {
   const shown = rules === "all" ? verdict.rules : verdict.rules.filter((rule) => !QUIET.has(rule.outcome));
-  const rows = shown.map((rule) => [
-    rule.id,
-    rule.statement,
-    String(rule.checked),
-    rule.lowered === true ? "lowered" : isAdvice(rule) ? "advice" : OUTCOMES[rule.outcome],
-  ]);
+  const rows = shown.map((rule) => [rule.id, rule.statement, String(rule.checked), describeResult(rule)]);
   const results = table(
     [
       { title: "ITEM", width: 8 },
@@ -62,6 +57,11 @@ export function renderVerdict(verdict: Verdict, rules: "all" | "with-findings"):
   return [...(shown.length === 0 ? [] : [results]), ...details].join("\n\n");
 }
 
+function describeResult(rule: RuleResult): string {
+  if (rule.deferred !== undefined) return `from ${rule.deferred}`;
+  return rule.lowered === true ? "lowered" : isAdvice(rule) ? "advice" : OUTCOMES[rule.outcome];
+}
+
 function renderWarning(warning: string): string {
   return [paint.yellow("warning"), ...indented(warning.split(" "))].join("\n");
 }
@@ -79,11 +79,16 @@ function renderNotEvaluated({ notEvaluated }: Verdict): readonly string[] {
 }
 
 /** Prints a rule's advice once for all its resources. preview.json has each finding. */
-function renderAdvice({ id, policy }: RuleResult, findings: readonly Finding[]): string {
+function renderAdvice({ id, policy, deferred }: RuleResult, findings: readonly Finding[]): string {
   const about = findings.filter((finding) => finding.policy === policy);
   return [
-    `${paint.bold(id)} ${policy}: ${paint.yellow("advice")}`,
-    ...namesIn(about.map(({ urn }) => urn)),
+    `${paint.bold(id)} ${policy}: ${paint.yellow(deferred === undefined ? "advice" : "warning")}`,
+    ...(deferred === undefined
+      ? namesIn(about.map(({ urn }) => urn))
+      : [
+          ...about.flatMap(({ urn, message, suppression }) => (suppression ? [] : `${resourceName(urn)}: ${message}`)),
+          `Enforced from requirements.version ${deferred}.`,
+        ].flatMap((text) => indented(text.split(" ")))),
     ...indented((about[0]?.remediation ?? "").split(" ")).map((line) => paint.dim(line)),
   ].join("\n");
 }

@@ -2,6 +2,7 @@
 import { judge, type State } from "../../../cli/evaluate/judge";
 import type { StateResource } from "../../../cli/evaluate/state-view";
 import type { RuleResult } from "../../../cli/evaluate/verdict";
+import { NEWEST_PIN } from "../../../policy/requirements";
 import type { Rule } from "../../../policy/rule";
 
 /** The engine's mark for a string that is not known before the resource exists. */
@@ -82,6 +83,7 @@ export function environment(facts: Inputs = {}): StateResource {
         adminCidrs: ["10.200.0.0/16"],
         apiAllowListCidrs: ["198.51.100.0/24"],
         disposable: false,
+        requirements: NEWEST_PIN,
         ...facts,
       },
     },
