@@ -128,3 +128,108 @@
 27369fb-ecr/dev/control-plane-a:
   meaning: "188e925776821931"
   bytes: 964da9018de3eaaf
+2c7d39eb/staging/boot-firewall:
+  meaning: 79dbff0eb9413cd1
+  bytes: 5e9414fc6c8fe0d3
+2c7d39eb/staging/worker-general:
+  meaning: 5fb85acbfdd0631f
+  bytes: 9a55a6bfad8fefa9
+2c7d39eb/staging/control-plane-a:
+  meaning: a403285b1c2a0dfc
+  bytes: 59dd040b5508adec
+2c7d39eb/prod/boot-firewall:
+  meaning: 71be81800c71a1b8
+  bytes: 766a47e962046483
+2c7d39eb/prod/worker-general:
+  meaning: eb65d2d2dc0ceef0
+  bytes: f35df2e9b812e9e6
+2c7d39eb/prod/worker-ingress:
+  meaning: 3da66d6155679dd1
+  bytes: cc38bed958831c4e
+2c7d39eb/prod/control-plane-a:
+  meaning: 23b6c69d51979199
+  bytes: b415383efb48039f
+2c7d39eb-init/dev/boot-firewall:
+  meaning: 79dbff0eb9413cd1
+  bytes: 5e9414fc6c8fe0d3
+2c7d39eb-init/dev/worker-general:
+  meaning: b6ad13a080979e71
+  bytes: 9952f822078d80a2
+2c7d39eb-init/dev/control-plane-a:
+  meaning: "188e925776821931"
+  bytes: 964da9018de3eaaf
+2c7d39eb-init/prod/boot-firewall:
+  meaning: 71be81800c71a1b8
+  bytes: 766a47e962046483
+2c7d39eb-init/prod/worker-general:
+  meaning: 099f13a0d9163607
+  bytes: e57224df592ed0ea
+2c7d39eb-init/prod/control-plane-a:
+  meaning: 4e12191110a927cb
+  bytes: c3f3634820b4b759
+2c7d39eb-air-gapped/prod/boot-firewall:
+  meaning: 08a0515e39cd2e8e
+  bytes: a286fe3b5367f58a
+2c7d39eb-air-gapped/prod/worker-general:
+  meaning: eae21e8add46e38a
+  bytes: 63d76bdead737bd1
+2c7d39eb-air-gapped/prod/control-plane-a:
+  meaning: dfc6a291dfff177f
+  bytes: 0a4866f39ea1f05d
+2c7d39eb-git-ops/dev/boot-firewall:
+  meaning: 79dbff0eb9413cd1
+  bytes: 5e9414fc6c8fe0d3
+2c7d39eb-git-ops/dev/worker-general:
+  meaning: 206ee56e43a658af
+  bytes: e4adef7735010139
+2c7d39eb-git-ops/dev/control-plane-a:
+  meaning: 536edf27b25eb09a
+  bytes: 4de5bd70e3b404c2
+2c7d39eb-minimal/dev/boot-firewall:
+  meaning: 79dbff0eb9413cd1
+  bytes: 5e9414fc6c8fe0d3
+2c7d39eb-minimal/dev/worker-general:
+  meaning: 206ee56e43a658af
+  bytes: e4adef7735010139
+2c7d39eb-minimal/dev/control-plane-a:
+  meaning: 536edf27b25eb09a
+  bytes: 4de5bd70e3b404c2
+2c7d39eb-production/prod/boot-firewall:
+  meaning: 71be81800c71a1b8
+  bytes: 766a47e962046483
+2c7d39eb-production/prod/worker-general:
+  meaning: eb65d2d2dc0ceef0
+  bytes: f35df2e9b812e9e6
+2c7d39eb-production/prod/worker-batch:
+  meaning: 9ee9e00f7f02a3e8
+  bytes: 47f209b9a23f2ea0
+2c7d39eb-production/prod/control-plane-a:
+  meaning: fb5979bbef59233c
+  bytes: a1ad56583669fc85
+2c7d39eb-shop/staging/boot-firewall:
+  meaning: 79dbff0eb9413cd1
+  bytes: 5e9414fc6c8fe0d3
+2c7d39eb-shop/staging/worker-general:
+  meaning: 692f2b2360cf0b38
+  bytes: c7c0c6bda7208571
+2c7d39eb-shop/staging/control-plane-a:
+  meaning: 346ca17fa2aff595
+  bytes: e490ab909e6eec0c
+2c7d39eb-existing-vpc/prod/boot-firewall:
+  meaning: e11f05899021f131
+  bytes: d66420e9a6b5238d
+2c7d39eb-existing-vpc/prod/worker-general:
+  meaning: 5656c52bd4a5d186
+  bytes: 324330243254ed48
+2c7d39eb-existing-vpc/prod/control-plane-a:
+  meaning: 113141a2c336c24b
+  bytes: d4a52a7422fcf93a
+2c7d39eb-monitoring/dev/boot-firewall:
+  meaning: 79dbff0eb9413cd1
+  bytes: 5e9414fc6c8fe0d3
+2c7d39eb-monitoring/dev/worker-general:
+  meaning: 3568d42569c931e0
+  bytes: 837f3ef72fdad5dd
+2c7d39eb-monitoring/dev/control-plane-a:
+  meaning: 6836c58f09a1f33d
+  bytes: e0b2ef61021629bd

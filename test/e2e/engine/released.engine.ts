@@ -17,6 +17,7 @@ import {
   type ReleasedProject,
   readReleasedProgram,
   readReleasedStack,
+  STACKS_OF_2C7D39EB,
   STACKS_OF_7B8E0DB,
 } from "../released/projects";
 import { expectRejection, onEngine, removeStacks, succeeded } from "./engine-run";
@@ -206,7 +207,7 @@ test("a first deployment of 27369fb that stopped at the aggregator CA is complet
   expect(listLosses(await stack.up(NO_POLICIES))).toEqual([]);
 });
 
-test.each(STACKS_OF_7B8E0DB)(
+test.each([...STACKS_OF_7B8E0DB, ...STACKS_OF_2C7D39EB])(
   "%s updates %s with the policy pack, and keeps its nodes",
   async (project, environment) => {
     const { stack } = await onEngine(readReleasedStack(project, environment));

@@ -2,12 +2,14 @@
 import { formOf } from "../../../cli/commands/gate/forms";
 import { gateReport } from "../../../cli/commands/gate/report";
 import { judge } from "../../../cli/evaluate/judge";
-import type { Verdict } from "../../../cli/evaluate/verdict";
+import { type Finding, failing, type Verdict } from "../../../cli/evaluate/verdict";
+import { checkedEnvironment } from "../../../cli/lib/environment";
 import type { Deployment, PropertyMap } from "../../../cli/offline/deployment";
 import { RULES } from "../../../policy/catalogue";
+import { NEWEST_PIN } from "../../../policy/requirements";
 import { readSuppressions } from "../../../policy/suppressions";
 import { changed } from "../../support/stack/changed-settings";
-import { addBackups, readReleasedProgram, readReleasedStack } from "./projects";
+import { addBackups, type ReleasedProject, readReleasedProgram, readReleasedStack } from "./projects";
 import { evaluate, listFailures, runProgram } from "./run";
 
 function findInputs({ deployment }: Deployment, urnEnd: string): PropertyMap | undefined {
@@ -26,7 +28,7 @@ const OUTPUTS = [
 
 const STALE = /^policy\/suppressions.yaml:\d+: \S+ finds nothing/;
 
-// K8S-20: that sample's Talos release has known bugs. The other projects of 7b8e0db are in the engine's suite.
+// K8S-20: that sample's Talos release has known bugs. The other projects are in the engine's suite.
 test.each([
   ["27aa7bf", "staging", [], [STALE]],
   ["27aa7bf", "prod", ["K8S-20"], [STALE]],
@@ -34,6 +36,10 @@ test.each([
   ["27369fb", "prod", [], []],
   ["27369fb-init", "dev", [], []],
   ["7b8e0db-init", "dev", [], []],
+  ["2c7d39eb-init", "dev", [], []],
+  ["2c7d39eb-existing-vpc", "prod", [], []],
+  ["2c7d39eb-git-ops", "dev", [], []],
+  ["2c7d39eb-shop", "staging", [], []],
 ] as const)("%s runs %s unchanged, and fails only %j", async (project, environment, failures, warnings) => {
   const state = await runProgram(readReleasedProgram(project), readReleasedStack(project, environment));
   const { resources } = state.deployment;
@@ -43,6 +49,45 @@ test.each([
   expect(new Set(verdict.warnings.map((one) => (STALE.test(one) ? STALE : one)))).toEqual(new Set(warnings));
   const outputs = resources.find(({ type }) => type === "pulumi:pulumi:Stack")?.outputs ?? {};
   expect(Object.keys(outputs)).toEqual(expect.arrayContaining(OUTPUTS));
+});
+
+describe("projects of 7b8e0db with their own resources", () => {
+  const run = async (project: ReleasedProject, pin?: string): Promise<Verdict> => {
+    const stackFile = readReleasedStack(project, "dev");
+    const pinned = pin === undefined ? stackFile : changed(stackFile, "requirements", { version: pin });
+    return evaluate(project, await runProgram(readReleasedProgram(project), pinned));
+  };
+  const name = (findings: readonly Finding[]): readonly string[] => [
+    ...new Set(findings.map(({ policy, urn }) => `${policy} ${urn.split("::").at(-1)}`)),
+  ];
+  const POD_ROLE = "pod-roles-must-name-their-resources grafana";
+  const WORKER_ROLE = "roles-of-the-cluster-must-not-be-widened metrics";
+  const OPERATOR = "kubernetes-roles-must-not-lead-to-more-rights operator";
+
+  // What fails was already required in 0.2.0, whose policies missed it.
+  it.each([
+    ["7b8e0db-own-aws", ["data-must-be-encrypted-at-rest cache"], [POD_ROLE]],
+    ["7b8e0db-own-kubernetes", [OPERATOR], []],
+    ["7b8e0db-worker-role", [], [WORKER_ROLE]],
+  ] as const)("%s fails only %j, and gets a warning for %j", async (project, failures, warnings) => {
+    const verdict = await run(project);
+    expect(name(failing(verdict))).toEqual(failures);
+    expect(name(verdict.findings.filter(({ deferred }) => deferred === "0.3.0"))).toEqual(warnings);
+  });
+
+  it("the policy on the worker role fails once the pin is raised", async () => {
+    expect(name(failing(await run("7b8e0db-worker-role", "0.3.0")))).toEqual([WORKER_ROLE]);
+  });
+
+  it("three replicas of CoreDNS pass under the newest pin", async () => {
+    expect(name(failing(await run("7b8e0db-own-kubernetes", NEWEST_PIN)))).toEqual([OPERATOR]);
+  });
+
+  it("a control plane node on which the pods never fitted is rejected", () => {
+    expect(() => checkedEnvironment(readReleasedStack("7b8e0db-small-control-plane", "dev"))).toThrow(
+      /has 1 problem:\s+palisade:controlPlane.instanceType: /,
+    );
+  });
 });
 
 describe("the applications of 27369fb", () => {

@@ -15,11 +15,25 @@ export const STACKS_OF_7B8E0DB = [
   ["7b8e0db-shop", "staging"],
 ] as const;
 
+export const STACKS_OF_2C7D39EB = [
+  ["2c7d39eb", "staging"],
+  ["2c7d39eb", "prod"],
+  ["2c7d39eb-init", "dev"],
+  ["2c7d39eb-init", "prod"],
+  ["2c7d39eb-air-gapped", "prod"],
+  ["2c7d39eb-git-ops", "dev"],
+  ["2c7d39eb-minimal", "dev"],
+  ["2c7d39eb-production", "prod"],
+  ["2c7d39eb-shop", "staging"],
+] as const;
+
 export type ReleasedProject =
   | "27aa7bf"
   | "27369fb"
   | `27369fb-${"init" | "applications" | "ecr" | "subnet"}`
-  | (typeof STACKS_OF_7B8E0DB)[number][0];
+  | `7b8e0db-${"own-aws" | "own-kubernetes" | "small-control-plane" | "worker-role"}`
+  | `2c7d39eb-${"existing-vpc" | "monitoring"}`
+  | (typeof STACKS_OF_7B8E0DB | typeof STACKS_OF_2C7D39EB)[number][0];
 
 export function readReleasedStack(project: ReleasedProject, environment: string): StackFile {
   return readStackFile(join(__dirname, project), environment);
@@ -29,6 +43,7 @@ export function readReleasedStack(project: ReleasedProject, environment: string)
 export function readReleasedProgram(project: ReleasedProject): string {
   return readFileSync(join(__dirname, project, "index.ts.txt"), "utf8")
     .replace('from "palisade"', 'from "./program/deploy"')
+    .replace('from "palisade/components"', 'from "./program/components"')
     .replace("__dirname", JSON.stringify(join(__dirname, project)));
 }
 

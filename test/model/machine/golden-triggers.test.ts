@@ -13,7 +13,7 @@ import { machineDocuments } from "../../../model/machine/documents";
 import { NAMED_SECRETS } from "../../../model/machine/redaction";
 import { buildPlan } from "../../../model/plan";
 import { encodeUserData, renderCanonical } from "../../../model/user-data";
-import { readReleasedStack, STACKS_OF_7B8E0DB } from "../../e2e/released/projects";
+import { readReleasedStack, STACKS_OF_2C7D39EB, STACKS_OF_7B8E0DB } from "../../e2e/released/projects";
 
 interface Trigger {
   readonly meaning: string;
@@ -29,6 +29,9 @@ const STACKS = [
   ...STACKS_OF_7B8E0DB,
   // A custom AMI with an ECR source.
   ["27369fb-ecr", "dev"],
+  ...STACKS_OF_2C7D39EB,
+  ["2c7d39eb-existing-vpc", "prod"],
+  ["2c7d39eb-monitoring", "dev"],
 ] as const;
 
 function digest(text: string): string {
