@@ -1,5 +1,6 @@
 /** Falco watches system calls on every node. It prints what it finds, and the log forwarder takes it from there. */
 import { stringify } from "yaml";
+import { isEnforced } from "../../config/schema/requirements";
 import type { StackConfig } from "../../config/schema/schema";
 import { chooseImageName } from "../registries";
 import { FALCO } from "./pins";
@@ -16,11 +17,18 @@ const IN_POD = "container.id != host";
 const SECRETS = ["/system/state/", "/system/secrets/etcd/", "/var/lib/etcd/member/"]
   .map((path) => `(fd.name contains ${path} and not fd.name startswith ${path})`)
   .join(" or ");
+/**
+ * runc restarts itself in the container's cgroup, from a read-only overlay or else from this memfd (libcontainer/exeseal).
+ * A pod can give a memfd the same name, so the parent must match too.
+ */
+const RUNC_INIT = "proc.exepath startswith memfd:runc_cloned: and proc.pexepath endswith /bin/runc";
+/** containerd mounts images and image volumes as lower layers of an overlay. Other volumes and memfds are in neither layer. */
+const OUTSIDE_OVERLAY = "proc.is_exe_lower_layer = false and proc.is_exe_upper_layer = false";
 /** Not the arguments, which may have secrets. Falco adds the container and the pod. */
 const WHO = "program=%proc.exepath parent=%proc.pname user=%user.uid";
 
 /** Falco's own rules are mostly about things that Talos doesn't have, such as SSH and packages. From WARNING up, a rule raises the alarm. */
-const RULES = [
+const listRules = ({ requirements }: StackConfig) => [
   {
     rule: "Shell on a Talos host",
     desc: "Talos has no shell. Only the kubelet's image has one, for its mount helpers.",
@@ -45,13 +53,25 @@ const RULES = [
     condition: `${STARTED} and ${IN_POD} and proc.is_exe_upper_layer = true`,
     priority: "WARNING",
   },
+  ...[
+    {
+      rule: "Pod runs a program from a volume",
+      desc: "Volumes are writable, even if the root file system is read-only.",
+      condition: `${STARTED} and ${IN_POD} and ${OUTSIDE_OVERLAY} and proc.is_exe_from_memfd = false`,
+    },
+    {
+      rule: "Pod runs a program from memory",
+      desc: "The program is in a memfd, and in no file system.",
+      condition: `${STARTED} and ${IN_POD} and proc.is_exe_from_memfd = true and not (${RUNC_INIT})`,
+    },
+  ].map((one) => ({ ...one, priority: isEnforced("0.4.0", requirements.version) ? "WARNING" : "NOTICE" })),
   {
     rule: "Shell with a terminal in a pod",
     desc: "Usually kubectl exec. The audit log says who that was.",
     condition: `${STARTED} and ${SHELL} and ${IN_POD} and proc.tty != 0`,
     priority: "NOTICE",
   },
-].map((one) => ({ ...one, output: `${one.rule} ${WHO}` }));
+];
 
 const off = { enabled: false };
 const IDLE_THREAD_SECONDS = 30 * 86_400;
@@ -77,6 +97,7 @@ const CONTAINER_PLUGIN = {
 
 export function planFalco(config: StackConfig): ReleasePlan {
   const image = chooseImageName(config, FALCO.image);
+  const rules = listRules(config).map((one) => ({ ...one, output: `${one.rule} ${WHO}` }));
   return {
     name: "falco",
     namespace: "kube-system",
@@ -104,7 +125,7 @@ export function planFalco(config: StackConfig): ReleasePlan {
         volumes: [{ name: "containerd", hostPath: { path: RUNTIME_FOLDER, type: "Directory" } }],
         volumeMounts: [{ name: "containerd", mountPath: `/host${RUNTIME_FOLDER}`, readOnly: true }],
       },
-      customRules: { "talos.yaml": stringify(RULES, { lineWidth: 0 }) },
+      customRules: { "talos.yaml": stringify(rules, { lineWidth: 0 }) },
       // The image's own further settings would load the plugin a second time.
       falco: {
         config_files: [],

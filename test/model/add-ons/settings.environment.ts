@@ -50,6 +50,7 @@ describe("Helm values", () => {
     ["cilium.values.envoy.updateStrategy.rollingUpdate.maxUnavailable", "10%"],
     ["cilium.values.serviceAccounts.envoy.automount", true],
     ["aws-ebs-csi-driver.values.node.serviceAccount.disableMutation", false],
+    ["falco.values.customRules", { "user.yaml": "- rule: Pod runs a program from a volume" }],
     ["falco.values.falco.falco_libs.thread_table_auto_purging_thread_timeout_s", 300],
   ])("may replace %s, which nothing depends on", (path, value) => {
     expect(listProblems([`addOns.${path}`, value])).toEqual([]);

@@ -1,0 +1,109 @@
+/** Evaluates Falco's rules on events whose fields are as falcosecurity/libs 0.25.4 sets them. Falco itself doesn't run. */
+import { parse } from "yaml";
+import type { StackConfig } from "../../../config/schema/schema";
+import { planCilium } from "../../../model/add-ons/cilium";
+import { planFalco } from "../../../model/add-ons/falco";
+import { ALERT_RULES } from "../../../model/monitoring/log-alarms";
+import { stackConfig } from "../../support/model/stack-config";
+
+/** A program of the container's image. A rule may use only these fields, of libsinsp and the container plugin 0.7.1. */
+const FROM_IMAGE = {
+  "container.id": "0123456789ab",
+  "evt.rawres": "0",
+  "evt.type": "execve",
+  "fd.name": "",
+  "proc.exepath": "/usr/bin/app",
+  "proc.is_exe_from_memfd": "false",
+  "proc.is_exe_lower_layer": "true",
+  "proc.is_exe_upper_layer": "false",
+  "proc.name": "app",
+  "proc.pexepath": "/usr/bin/app",
+  "proc.tty": "0",
+  "thread.cgroups": "cpu=/kubepods/burstable",
+};
+type Fields = Readonly<Record<string, string>>;
+type Changes = Partial<typeof FROM_IMAGE>;
+
+function compare(actual: string | undefined, operator: string, values: readonly string[]): boolean {
+  if (actual === undefined) throw new Error("unknown field");
+  if (operator === "=" || operator === "in") return values.includes(actual);
+  if (operator === "!=") return !values.includes(actual);
+  if (operator === "contains") return actual.includes(values.join());
+  if (operator === "startswith") return actual.startsWith(values.join());
+  if (operator === "endswith") return actual.endsWith(values.join());
+  throw new Error(`unknown operator ${operator}`);
+}
+
+function evaluate(condition: string, event: Fields): boolean {
+  const tokens: string[] = condition.match(/[()]|[^\s(),]+/g) ?? [];
+  const take = (token: string): boolean => tokens[0] === token && tokens.shift() === token;
+  const readAll = (joiner: string, read: () => boolean): boolean[] => {
+    const first = read();
+    return [first, ...(take(joiner) ? readAll(joiner, read) : [])];
+  };
+  const readExpression = (): boolean => readAll("or", () => readAll("and", readTerm).every(Boolean)).some(Boolean);
+  const readTerm = (): boolean => {
+    if (take("not")) return !readTerm();
+    if (take("(")) {
+      const result = readExpression();
+      if (!take(")")) throw new Error(`expected ) in ${condition}`);
+      return result;
+    }
+    const [field = "", operator = ""] = tokens.splice(0, 2);
+    const values = take("(") ? tokens.splice(0, tokens.indexOf(")") + 1).slice(0, -1) : tokens.splice(0, 1);
+    return compare(event[field], operator, values);
+  };
+  const result = readExpression();
+  if (tokens.length > 0) throw new Error(`unexpected ${tokens[0]} in ${condition}`);
+  return result;
+}
+
+/** Falco reports the first rule that matches. */
+function report(changes: Changes, config: StackConfig = stackConfig()): string {
+  const { "talos.yaml": text = "" } = planFalco(config).values["customRules"] as Fields;
+  const rules: readonly Readonly<Record<"rule" | "condition" | "priority", string>>[] = parse(text);
+  const [first] = rules.filter(({ condition }) => evaluate(condition, { ...FROM_IMAGE, ...changes }));
+  if (first === undefined) return "nothing";
+  const priority = first.priority.charAt(0) + first.priority.slice(1).toLowerCase();
+  return `${ALERT_RULES["alert-falco"].line.test(JSON.stringify({ priority })) ? "alarm" : "log"}: ${first.rule}`;
+}
+
+const VOLUME = { "proc.is_exe_lower_layer": "false", "proc.exepath": "/tmp/program" };
+const MEMORY = { ...VOLUME, "proc.is_exe_from_memfd": "true", "proc.exepath": "memfd:program" };
+const WRITABLE_ROOT = { ...VOLUME, "proc.is_exe_upper_layer": "true" };
+const RUNC_COPY = { ...MEMORY, "proc.exepath": "memfd:runc_cloned:/proc/self/exe" };
+const BY_RUNC = { "proc.pexepath": "/usr/bin/runc" };
+const ON_HOST = { ...VOLUME, "container.id": "host" };
+
+it.each<[string, Changes, string]>([
+  ["a program in an emptyDir or a PVC", VOLUME, "alarm: Pod runs a program from a volume"],
+  ["one that kubectl exec starts", { ...VOLUME, ...BY_RUNC }, "alarm: Pod runs a program from a volume"],
+  ["a program in a memfd", MEMORY, "alarm: Pod runs a program from memory"],
+  ["a memfd with the name of runc's", RUNC_COPY, "alarm: Pod runs a program from memory"],
+  ["a program in a writable root", WRITABLE_ROOT, "alarm: Pod runs a program that is not from its image"],
+  ["a shell with a terminal", { "proc.name": "sh", "proc.tty": "34816" }, "log: Shell with a terminal in a pod"],
+  ["a program of the image", {}, "nothing"],
+  ["a program that fails to start", { ...VOLUME, "evt.rawres": "-13" }, "nothing"],
+  ["runc init from its read-only overlay", { ...BY_RUNC, "proc.exepath": "/runc" }, "nothing"],
+  ["runc init from its memfd", { ...RUNC_COPY, ...BY_RUNC }, "nothing"],
+  ["the CNI plugin, which containerd runs", { ...ON_HOST, "proc.exepath": "/opt/cni/bin/cilium-cni" }, "nothing"],
+  ["the kubelet's shell", { ...ON_HOST, "proc.name": "sh", "thread.cgroups": "cpu=/podruntime/kubelet" }, "nothing"],
+])("reports %s", (_, changes, expected) => {
+  expect(report(changes)).toBe(expected);
+});
+
+it("only logs programs from volumes and memory under an older pin", () => {
+  const pinned: StackConfig = { ...stackConfig(), requirements: { version: "0.3.0" } };
+  expect([VOLUME, MEMORY, WRITABLE_ROOT].map((changes) => report(changes, pinned))).toEqual([
+    "log: Pod runs a program from a volume",
+    "log: Pod runs a program from memory",
+    "alarm: Pod runs a program that is not from its image",
+  ]);
+});
+
+it("has no init container of Cilium that copies a program to the host and runs it there", () => {
+  expect(planCilium(stackConfig()).values).toMatchObject({
+    cgroup: { autoMount: { enabled: false } },
+    sysctlfix: { enabled: false },
+  });
+});
