@@ -72,13 +72,13 @@ function listNodeGroups(config: StackConfig): readonly NodeGroup[] {
   const { controlPlane, workers, patches } = config;
   const pods = listPlannedPods(planAddOns(config, planNetwork(config)));
   const daemons = pods.filter(({ kind }) => kind === "DaemonSet");
-  const onWorkers = addUp(daemons.filter(({ nodes }) => nodes === "all").map(({ requests }) => requests));
+  const onWorkers = addUp(daemons.filter(({ nodes }) => nodes !== "control-plane").map(({ requests }) => requests));
   // CoreDNS can run on any node.
   const controllers = pods.filter(({ kind, nodes }) => kind === "Deployment" && nodes === "control-plane");
   const onControlPlane = (mostReplicas: number): Amounts =>
     addUp([
       STATIC_PODS,
-      ...daemons.map(({ requests }) => requests),
+      ...daemons.filter(({ nodes }) => nodes !== "workers").map(({ requests }) => requests),
       spread(controllers, mostReplicas, controlPlane.count),
     ]);
   const isPatched = (steps: unknown = []): boolean => CHANGES_TALOS.test(JSON.stringify(steps));

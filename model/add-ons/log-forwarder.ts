@@ -9,13 +9,13 @@ import type { StackConfig } from "../../config/schema/schema";
 import { ALERTS, type LogGroupKey, logGroupName } from "../arns";
 import { defined } from "../defined";
 import { podIdentity } from "../iam/pod-identity";
-import { type ObjectGroup, OURS } from "../kubernetes/object";
+import { type KubernetesObject, type ObjectGroup, OURS } from "../kubernetes/object";
 import { ALERT_RULES } from "../monitoring/log-alarms";
 import { physicalName } from "../names";
 import { chooseImageName } from "../registries";
-import { LOG_FORWARDER } from "./accounts";
+import { LOG_FORWARDER, WORKER_LOG_FORWARDER } from "./accounts";
 import { FLUENT_BIT_IMAGE } from "./pins";
-import { RESTRICTED_CONTAINER, WORKING_NODES } from "./placement";
+import { CONTROL_PLANE, ON_CONTROL_PLANES, RESTRICTED_CONTAINER, WORKING_NODES } from "./placement";
 import { FORWARDER_REQUESTS } from "./workloads";
 
 /** Of its counters, which `verify` reads. */
@@ -29,37 +29,55 @@ const NODE = "${NODE_NAME}";
 /** A destination that is down is tried until 1 GB waits for it. Then the oldest lines are dropped. */
 const PATIENT = { retry_limit: "no_limits", "storage.total_limit_size": "1G" } as const;
 
+const NOT_CONTROL_PLANE = { matchExpressions: [{ key: CONTROL_PLANE, operator: "DoesNotExist" }] };
+
+/**
+ * Root on a node gets the tokens of its pods, so workers have their own service account and role. Each node runs exactly
+ * one of the two, because they use the same state folder.
+ */
+const FORWARDERS = [
+  { account: LOG_FORWARDER, role: "pod-logs", hasAuditLog: true, placement: { nodeSelector: ON_CONTROL_PLANES } },
+  {
+    account: WORKER_LOG_FORWARDER,
+    role: "pod-node-logs",
+    hasAuditLog: false,
+    placement: {
+      affinity: {
+        nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [NOT_CONTROL_PLANE] } },
+      },
+    },
+  },
+] as const;
+type Forwarder = (typeof FORWARDERS)[number];
+
 export function logForwarder(config: StackConfig): ObjectGroup {
-  const metadata = { ...LOG_FORWARDER, labels: OURS };
-  const labels = { "app.kubernetes.io/name": LOG_FORWARDER.name };
+  return { name: "logs", after: WORKING_NODES, objects: FORWARDERS.flatMap((one) => listObjects(config, one)) };
+}
+
+function listObjects(config: StackConfig, forwarder: Forwarder): readonly KubernetesObject[] {
+  const metadata = { ...forwarder.account, labels: OURS };
+  const labels = { "app.kubernetes.io/name": metadata.name };
   const data = {
-    "fluent-bit.yaml": stringify(settings(config), { lineWidth: 0 }),
+    "fluent-bit.yaml": stringify(settings(config, forwarder), { lineWidth: 0 }),
     ...defined({ "siem.pem": config.logs.siem?.certificates }),
   };
   // Another digest restarts the pods.
   const annotations = {
     "palisade/settings": createHash("sha256").update(JSON.stringify(data)).digest("hex").slice(0, 16),
   };
-  return {
-    name: "logs",
-    after: WORKING_NODES,
-    objects: [
-      { apiVersion: "v1", kind: "ServiceAccount", metadata, automountServiceAccountToken: false },
-      { apiVersion: "v1", kind: "ConfigMap", metadata, data },
-      {
-        apiVersion: "apps/v1",
-        kind: "DaemonSet",
-        metadata,
-        spec: { selector: { matchLabels: labels }, template: { metadata: { labels, annotations }, spec: pod(config) } },
-      },
-    ],
-  };
+  const template = { metadata: { labels, annotations }, spec: pod(config, forwarder) };
+  return [
+    { apiVersion: "v1", kind: "ServiceAccount", metadata, automountServiceAccountToken: false },
+    { apiVersion: "v1", kind: "ConfigMap", metadata, data },
+    { apiVersion: "apps/v1", kind: "DaemonSet", metadata, spec: { selector: { matchLabels: labels }, template } },
+  ];
 }
 
-function pod(config: StackConfig): object {
-  const { env, volumes, volumeMounts } = podIdentity(config, "pod-logs");
+function pod(config: StackConfig, { account, role, placement }: Forwarder): object {
+  const { env, volumes, volumeMounts } = podIdentity(config, role);
   return {
-    serviceAccountName: LOG_FORWARDER.name,
+    ...placement,
+    serviceAccountName: account.name,
     automountServiceAccountToken: false,
     priorityClassName: "system-node-critical",
     tolerations: [{ operator: "Exists" }],
@@ -86,12 +104,12 @@ function pod(config: StackConfig): object {
       ...volumes,
       { name: "logs", hostPath: { path: "/var/log" } },
       { name: "state", hostPath: { path: STATE, type: "DirectoryOrCreate" } },
-      { name: "settings", configMap: { name: LOG_FORWARDER.name } },
+      { name: "settings", configMap: { name: account.name } },
     ],
   };
 }
 
-function settings(config: StackConfig): object {
+function settings(config: StackConfig, { hasAuditLog }: Forwarder): object {
   const ofPods = (name: string) =>
     tail(name, `/var/log/pods/kube-system_${name}-*/${name}/*.log`, { "multiline.parser": "cri" });
   return {
@@ -107,7 +125,7 @@ function settings(config: StackConfig): object {
     pipeline: {
       // The patterns match rotated files too, because a file may be rotated while the forwarder is away.
       inputs: [
-        tail("audit", "/var/log/audit/kube/*.log", { parser: "json" }),
+        ...(hasAuditLog ? [tail("audit", "/var/log/audit/kube/*.log", { parser: "json" })] : []),
         tail("talos", "/var/log/*.log,/var/log/*.log.1", {
           tag: "node.talos.<service>",
           tag_regex: "(?<service>[^/]+)\\.log",
@@ -126,7 +144,7 @@ function settings(config: StackConfig): object {
       ],
       outputs: [
         // In a group of its own, so that its silence shows.
-        cloudWatch(config, "^node.audit$", "kubernetes-audit"),
+        ...(hasAuditLog ? [cloudWatch(config, "^node.audit$", "kubernetes-audit")] : []),
         cloudWatch(config, "^node.(?!audit$).+", "nodes"),
         ...ALERTS.map((key) => cloudWatch(config, `^${key}$`, key)),
         ...siem(config),

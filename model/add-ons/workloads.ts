@@ -21,7 +21,7 @@ export interface AddOnWorkload {
   readonly kind: "DaemonSet" | "Deployment";
   readonly namespace: string;
   readonly name: string;
-  readonly nodes: "all" | "control-plane";
+  readonly nodes: "all" | "control-plane" | "workers";
   /** Dotted path of a Deployment's replicas in the release's values. One replica where they set none. */
   readonly replicas?: string;
   /** Dotted path of the value that must be true for the chart to install it. */
@@ -36,6 +36,7 @@ const DNS_REQUESTS: Requests = { cpu: "100m", memory: "70Mi" };
 const EBS_PLUGIN_REQUESTS: Requests = { cpu: "10m", memory: "40Mi" };
 
 const AGENT = { kind: "DaemonSet", namespace: "kube-system", nodes: "all" } as const;
+const FORWARDER = { ...AGENT, addOn: "logs", containers: [{ defaults: FORWARDER_REQUESTS }] } as const;
 const CONTROLLER = { kind: "Deployment", namespace: "kube-system", nodes: "control-plane" } as const;
 
 function listContainers(...prefixes: readonly string[]): readonly Container[] {
@@ -67,7 +68,8 @@ export const ADD_ON_WORKLOADS: readonly AddOnWorkload[] = [
   { ...AGENT, addOn: "cilium", name: "cilium", containers: listContainers("") },
   { ...AGENT, addOn: "cilium", name: "cilium-envoy", containers: listContainers("envoy.") },
   { ...CONTROLLER, addOn: "cluster-dns", name: "coredns", nodes: "all", containers: [{ defaults: DNS_REQUESTS }] },
-  { ...AGENT, addOn: "logs", name: "log-forwarder", containers: [{ defaults: FORWARDER_REQUESTS }] },
+  { ...FORWARDER, name: "log-forwarder", nodes: "control-plane" },
+  { ...FORWARDER, name: "log-forwarder-worker", nodes: "workers" },
   { ...AGENT, addOn: "falco", name: "falco", containers: listContainers("") },
   {
     ...CONTROLLER,

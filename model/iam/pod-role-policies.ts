@@ -1,7 +1,7 @@
 /** What the add-ons may do in AWS. Each has a role of its own, which only its service account can assume. */
 
 import type { StackConfig } from "../../config/schema/schema";
-import { ALERTS, keyAlias, logGroupArn, viaService } from "../arns";
+import { ALERTS, keyAlias, type LogGroupKey, logGroupArn, viaService } from "../arns";
 import { arn, clusterTags, partitionOf, physicalName } from "../names";
 import type { PolicyDocument } from "./iam-document";
 import { allow, policy } from "./role-policies";
@@ -138,7 +138,7 @@ export function certificatePolicy(config: StackConfig): PolicyDocument {
   );
 }
 
-export function logForwarderPolicy(config: StackConfig): PolicyDocument {
-  const streams = (["nodes", "kubernetes-audit", ...ALERTS] as const).map((key) => `${logGroupArn(config, key)}:*`);
+export function logForwarderPolicy(config: StackConfig, groups: readonly LogGroupKey[]): PolicyDocument {
+  const streams = [...groups, ...ALERTS].map((key) => `${logGroupArn(config, key)}:*`);
   return policy(allow("Write", ["logs:CreateLogStream", "logs:PutLogEvents"], streams));
 }

@@ -1,7 +1,13 @@
 /** IAM roles of the environment. All their ARNs are known from names in the plan. */
 
 import type { StackConfig } from "../../config/schema/schema";
-import { CERT_MANAGER, CLUSTER_AUTOSCALER, LOG_FORWARDER, VOLUME_DRIVER } from "../add-ons/accounts";
+import {
+  CERT_MANAGER,
+  CLUSTER_AUTOSCALER,
+  LOG_FORWARDER,
+  VOLUME_DRIVER,
+  WORKER_LOG_FORWARDER,
+} from "../add-ons/accounts";
 import { hasOwnTrail, hasReplicas, type JobKey, type RoleKey, roleArnOf, roleNameOf } from "../arns";
 import { defined } from "../defined";
 import { planForwardings } from "../monitoring/event-rules";
@@ -207,7 +213,12 @@ function podRoles(config: StackConfig): readonly RolePlan[] {
     role(config, "pod-logs", {
       description: "Pods of the log forwarder: they add to logs, and can neither read nor delete them",
       trust: podTrust(config, LOG_FORWARDER.namespace, LOG_FORWARDER.name),
-      policies: { write: logForwarderPolicy(config) },
+      policies: { write: logForwarderPolicy(config, ["nodes", "kubernetes-audit"]) },
+    }),
+    role(config, "pod-node-logs", {
+      description: "Pods of the log forwarder on workers: they add to node logs, but not to the Kubernetes audit log",
+      trust: podTrust(config, WORKER_LOG_FORWARDER.namespace, WORKER_LOG_FORWARDER.name),
+      policies: { write: logForwarderPolicy(config, ["nodes"]) },
     }),
     role(config, "pod-volumes", {
       description: "Pods of the EBS driver: volumes and snapshots of this cluster",

@@ -3,6 +3,8 @@ import { isReady, type KubernetesApi, list } from "./api";
 
 const LABEL = "app.kubernetes.io/name";
 const AGENTS = ["falco", "log-forwarder"];
+/** On workers, it counts as log-forwarder. */
+const WORKER_FORWARDER = "log-forwarder-worker";
 const NEW_NODE_MINUTES = 10;
 /** During a rolling update there is always some pod that is starting. */
 const NEW_POD_MINUTES = 2;
@@ -32,7 +34,7 @@ export interface NodeSurvey {
 
 export async function surveyNodes(api: KubernetesApi, now: Date, withoutFalco = false): Promise<NodeSurvey> {
   const expected = AGENTS.filter((agent) => !(withoutFalco && agent === "falco"));
-  const selector = encodeURIComponent(`${LABEL} in (${AGENTS.join()})`);
+  const selector = encodeURIComponent(`${LABEL} in (${AGENTS.join()},${WORKER_FORWARDER})`);
   const [nodes, pods, namespaces] = await Promise.all([
     list<Listed>(api, "/api/v1/nodes"),
     list<Listed>(api, `/api/v1/namespaces/kube-system/pods?labelSelector=${selector}`),
@@ -43,7 +45,10 @@ export async function surveyNodes(api: KubernetesApi, now: Date, withoutFalco = 
   const running = new Set(
     pods
       .filter((pod) => isReady(pod) || isNew(pod, NEW_POD_MINUTES))
-      .map(({ metadata, spec }) => `${spec?.nodeName} ${metadata.labels?.[LABEL]}`),
+      .map(
+        ({ metadata, spec }) =>
+          `${spec?.nodeName} ${metadata.labels?.[LABEL]?.replace(WORKER_FORWARDER, "log-forwarder")}`,
+      ),
   );
   const isLeaving = (node: Listed): boolean => node.spec?.unschedulable === true && !isReady(node);
   const versions: Record<string, number> = {};

@@ -66,6 +66,7 @@ const NEEDS: ReadonlyMap<unknown, readonly string[]> = new Map([
   // It approves the certificates of kubelets before there is a pod network.
   ["kubelet-csr-approver", ["hostNetwork"]],
   ["log-forwarder", ["/var/log", "/var/lib/log-forwarder", "root", "DAC_OVERRIDE"]],
+  ["log-forwarder-worker", ["/var/log", "/var/lib/log-forwarder", "root", "DAC_OVERRIDE"]],
   ["kube-bench-control-plane", ["hostPID"]],
   ["kube-bench-worker", ["hostPID"]],
 ]);

@@ -61,7 +61,9 @@ describe("the logs key", () => {
   });
 
   it("is checked for readers and writers", () => {
-    expect(callers).toEqual(expect.arrayContaining(["deploy", "flow-logs", "trail", "provisioning", "pod-logs"]));
+    expect(callers).toEqual(
+      expect.arrayContaining(["deploy", "flow-logs", "trail", "provisioning", "pod-logs", "pod-node-logs"]),
+    );
   });
 
   const ofNodes = { ...viaLogs(arn("logs", "log-group:/palisade/prod/nodes")), "kms:CallerAccount": ACCOUNT };

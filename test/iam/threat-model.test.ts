@@ -1,4 +1,9 @@
 /** Which of an environment's roles iam-simulate allows each step that leads to the cluster's keys. */
+
+import { partOf } from "../../config/read/schema-walk";
+import { CONTROL_PLANE } from "../../model/add-ons/placement";
+import { isRelease } from "../../model/add-ons/plan";
+import { type LogGroupKey, logGroupArn } from "../../model/arns";
 import { boundaryPolicy } from "../../model/deploy-role/boundary";
 import { buildPodBoundary } from "../../model/deploy-role/pod-boundary";
 import { deployPolicies } from "../../model/deploy-role/policies";
@@ -44,4 +49,25 @@ it("no role becomes os:admin or os:operator without MFA", () => {
     expect(listAllowed("sts:AssumeRole", role)).toEqual([]);
   }
   expect(listAllowed("sts:AssumeRole", `arn:aws:iam::${id}:role/${plan.prefix}-talos-reader`)).toEqual(["deploy"]);
+});
+
+it("no role that a worker can get writes to the Kubernetes audit log", () => {
+  // A kubelet gets tokens only for its own pods, and cannot add the control plane label to its node.
+  const accounts = plan.addOns.parts
+    .flatMap((part) => (isRelease(part) ? [] : part.objects))
+    .filter(({ kind }) => kind === "DaemonSet")
+    .map((daemonSet) => ["spec", "template", "spec"].reduce<unknown>(partOf, daemonSet))
+    .filter((pod) => partOf(partOf(pod, "nodeSelector"), CONTROL_PLANE) === undefined)
+    .map((pod) => `:${partOf(pod, "serviceAccountName")}"`);
+  const onWorkers = plan.roles
+    .filter(({ key, trust }) => key === "worker" || accounts.some((account) => JSON.stringify(trust).includes(account)))
+    .map(({ key }): string => key);
+  for (const action of ["logs:CreateLogStream", "logs:PutLogEvents"]) {
+    const listWriters = (group: LogGroupKey) => listAllowed(action, `${logGroupArn(prod, group)}:log-stream:one`);
+    expect(listWriters("kubernetes-audit").filter((role) => onWorkers.includes(role))).toEqual([]);
+    const others = action === "logs:CreateLogStream" ? ["deploy"] : [];
+    expect(listWriters("kubernetes-audit")).toEqual([...others, "pod-logs"]);
+    for (const group of ["nodes", "alert-falco"] as const)
+      expect(listWriters(group).filter((role) => onWorkers.includes(role))).toEqual(["pod-node-logs"]);
+  }
 });

@@ -103,6 +103,7 @@ test.each<[string, string, () => unknown]>([
   ["a crashing Falco", "node-agents", breakFalco(3)],
   ["a starting Falco", "", breakFalco(1)],
   ["no forwarder", "node-agents", () => serve(PODS, createObject("falco", 90))],
+  ["a worker's forwarder", "", () => serve(PODS, createObject("falco", 90), createObject("log-forwarder-worker", 90))],
   ["a new node", "", () => serve("/api/v1/nodes", createObject("two", 9))],
   ["a leaving node", "", () => serve("/api/v1/nodes", createObject("two", 90, "Unknown", { unschedulable: true }))],
   ["a new cluster", "", () => [serve(PODS), serve("/api/v1/namespaces", createObject("kube-system", 30))]],

@@ -16,7 +16,7 @@ import { ApplicationNamespace, deploy, PodRole } from "../../../program/deploy";
 /** The policies require a digest, and the lab has its HTTP probe under this pin. */
 const IMAGE = KUBE_BENCH_IMAGE;
 /** The API server gets these objects, but the lab has no image for their pods. */
-const NOT_RUNNABLE = ["kubelet-csr-approver", "log-forwarder"];
+const NOT_RUNNABLE = ["kubelet-csr-approver", "log-forwarder", "log-forwarder-worker"];
 
 export async function deployShop() {
   pulumi.runtime.registerStackTransformation(({ type, props, opts }) => {

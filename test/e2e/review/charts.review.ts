@@ -154,7 +154,7 @@ function unmet(objects: readonly KubernetesObject[]): Readonly<Record<string, re
   );
   const found: Record<string, Set<string>> = {};
   for (const { policy, urn } of judge(stateOf(...resources)).findings) {
-    if (urn.endsWith(" log-forwarder")) continue;
+    if (/ log-forwarder(?:-worker)?$/.test(urn)) continue;
     found[policy] ??= new Set();
     const name = urn.slice(urn.lastIndexOf("::") + 2);
     found[policy].add(policy === ROLES_POLICY ? name.replace(/^\w+ /, "") : name);

@@ -412,7 +412,7 @@ export const KUBERNETES_MUTATIONS: readonly Mutation[] = [
     rule: SENSOR,
     change: "a sensor that nobody hears",
     apply: (draft) => {
-      draft.remove(draft.first("kubernetes:apps/v1:DaemonSet"));
+      for (const _ of ["control plane", "workers"]) draft.remove(draft.first("kubernetes:apps/v1:DaemonSet"));
       const unheard =
         "falco: its findings must leave the node: the stack has neither Falcosidekick nor a log collector";
       return [

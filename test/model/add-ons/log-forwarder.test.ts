@@ -1,0 +1,58 @@
+import { parse } from "yaml";
+import { partOf } from "../../../config/read/schema-walk";
+import { logForwarder } from "../../../model/add-ons/log-forwarder";
+import { CONTROL_PLANE } from "../../../model/add-ons/placement";
+import { logGroupArn, logGroupName } from "../../../model/arns";
+import { planRoles } from "../../../model/iam/roles";
+import { stackConfig } from "../../support/model/stack-config";
+
+const config = stackConfig();
+const { objects } = logForwarder(config);
+
+function read(kind: string, name: string, ...path: readonly string[]): unknown {
+  const object = objects.find((one) => one.kind === kind && one.metadata.name === name);
+  return path.reduce<unknown>(partOf, object);
+}
+const readPod = (name: string, ...path: readonly string[]) =>
+  read("DaemonSet", name, "spec", "template", "spec", ...path);
+
+it("keeps the released selector, which is immutable, and selects no pod twice", () => {
+  for (const name of ["log-forwarder", "log-forwarder-worker"]) {
+    const labels = { "app.kubernetes.io/name": name };
+    expect(read("DaemonSet", name, "spec", "selector")).toEqual({ matchLabels: labels });
+    expect(read("DaemonSet", name, "spec", "template", "metadata", "labels")).toEqual(labels);
+  }
+});
+
+it("runs one forwarder on each node, which resumes from the released state folder", () => {
+  expect(readPod("log-forwarder", "nodeSelector")).toEqual({ [CONTROL_PLANE]: "" });
+  expect(readPod("log-forwarder-worker", "affinity", "nodeAffinity")).toEqual({
+    requiredDuringSchedulingIgnoredDuringExecution: {
+      nodeSelectorTerms: [{ matchExpressions: [{ key: CONTROL_PLANE, operator: "DoesNotExist" }] }],
+    },
+  });
+  for (const name of ["log-forwarder", "log-forwarder-worker"]) {
+    expect(readPod(name, "tolerations")).toEqual([{ operator: "Exists" }]);
+    expect(readPod(name, "volumes")).toEqual(
+      expect.arrayContaining([
+        { name: "state", hostPath: { path: "/var/lib/log-forwarder", type: "DirectoryOrCreate" } },
+        { name: "settings", configMap: { name } },
+      ]),
+    );
+  }
+});
+
+it.each([
+  ["log-forwarder", true],
+  ["log-forwarder-worker", false],
+])("%s sends to exactly the log groups that its role allows", (name, hasAuditLog) => {
+  const role = planRoles(config).find(({ arn }) => JSON.stringify(readPod(name, "containers")).includes(`"${arn}"`));
+  expect(JSON.stringify(role?.trust)).toContain(`:kube-system:${readPod(name, "serviceAccountName")}"`);
+  const text = String(read("ConfigMap", name, "data", "fluent-bit.yaml"));
+  const outputs: readonly { readonly log_group_name?: string }[] = parse(text).pipeline.outputs;
+  const prefix = logGroupArn(config, "nodes").replace(logGroupName(config, "nodes"), "");
+  const sent = outputs.flatMap(({ log_group_name: group }) => (group === undefined ? [] : `${prefix}${group}:*`));
+  const allowed = role?.policies.flatMap(({ document }) => document.Statement.flatMap(({ Resource }) => Resource));
+  expect(allowed?.toSorted()).toEqual(sent.toSorted());
+  expect([text.includes("/var/log/audit/"), text.includes("kubernetes-audit")]).toEqual([hasAuditLog, hasAuditLog]);
+});
