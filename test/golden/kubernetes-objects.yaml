@@ -1539,6 +1539,8 @@ spec:
       annotations:
         palisade/settings: 95b47e191a444ae8
     spec:
+      nodeSelector:
+        node-role.kubernetes.io/control-plane: ""
       serviceAccountName: log-forwarder
       automountServiceAccountToken: false
       priorityClassName: system-node-critical
@@ -1617,6 +1619,242 @@ spec:
         - name: settings
           configMap:
             name: log-forwarder
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  namespace: kube-system
+  name: log-forwarder-worker
+  labels:
+    app.kubernetes.io/managed-by: palisade
+automountServiceAccountToken: false
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  namespace: kube-system
+  name: log-forwarder-worker
+  labels:
+    app.kubernetes.io/managed-by: palisade
+data:
+  fluent-bit.yaml: |
+    service:
+      flush: 2
+      scheduler.cap: 30
+      storage.path: /var/lib/log-forwarder/unsent
+      storage.max_chunks_up: 64
+      http_server: true
+      http_port: 2020
+    parsers:
+      - name: json
+        format: json
+    pipeline:
+      inputs:
+        - name: tail
+          tag: node.talos.<service>
+          path: /var/log/*.log,/var/log/*.log.1
+          path_key: file
+          db: /var/lib/log-forwarder/talos.db
+          read_from_head: true
+          refresh_interval: 5
+          buffer_max_size: 8M
+          skip_long_lines: true
+          storage.type: filesystem
+          tag_regex: (?<service>[^/]+)\.log
+        - name: tail
+          tag: node.falco
+          path: /var/log/pods/kube-system_falco-*/falco/*.log
+          path_key: file
+          db: /var/lib/log-forwarder/falco.db
+          read_from_head: true
+          refresh_interval: 5
+          buffer_max_size: 8M
+          skip_long_lines: true
+          storage.type: filesystem
+          multiline.parser: cri
+        - name: tail
+          tag: node.kube-bench
+          path: /var/log/pods/kube-system_kube-bench-*/kube-bench/*.log
+          path_key: file
+          db: /var/lib/log-forwarder/kube-bench.db
+          read_from_head: true
+          refresh_interval: 5
+          buffer_max_size: 8M
+          skip_long_lines: true
+          storage.type: filesystem
+          multiline.parser: cri
+      filters:
+        - name: record_modifier
+          match: node.*
+          record:
+            - cluster palisade-test
+            - node ${NODE_NAME}
+        - name: rewrite_tag
+          match_regex: ^node\.talos\.apid$
+          rule: $log \b(?:PermissionDenied|Unauthenticated)\s\[ alert-talos-api true
+          emitter_storage.type: filesystem
+        - name: rewrite_tag
+          match_regex: ^node\.talos\.(?:kernel|auditd)$
+          rule: $log avc:\s+denied.*permissive=0|apparmor=.DENIED|Lockdown:\s|module\sverification\sfailed|Loading\sof\s.*module.*\srejected|type=SECCOMP|\bBUG:\s alert-kernel true
+          emitter_storage.type: filesystem
+        - name: rewrite_tag
+          match_regex: ^node\.falco$
+          rule: $log .priority.:.(?:Emergency|Alert|Critical|Error|Warning) alert-falco true
+          emitter_storage.type: filesystem
+        - name: rewrite_tag
+          match_regex: ^node\.kube-bench$
+          rule: "$log ^differs: alert-kube-bench true"
+          emitter_storage.type: filesystem
+      outputs:
+        - name: cloudwatch_logs
+          alias: nodes
+          match_regex: ^node.(?!audit$).+
+          region: eu-central-1
+          endpoint: https://logs.eu-central-1.amazonaws.com
+          log_group_name: /palisade/test/nodes
+          log_stream_prefix: ${NODE_NAME}/
+          retry_limit: no_limits
+          storage.total_limit_size: 1G
+        - name: cloudwatch_logs
+          alias: alert-talos-api
+          match_regex: ^alert-talos-api$
+          region: eu-central-1
+          endpoint: https://logs.eu-central-1.amazonaws.com
+          log_group_name: /palisade/test/alert-talos-api
+          log_stream_prefix: ${NODE_NAME}/
+          retry_limit: no_limits
+          storage.total_limit_size: 1G
+        - name: cloudwatch_logs
+          alias: alert-kernel
+          match_regex: ^alert-kernel$
+          region: eu-central-1
+          endpoint: https://logs.eu-central-1.amazonaws.com
+          log_group_name: /palisade/test/alert-kernel
+          log_stream_prefix: ${NODE_NAME}/
+          retry_limit: no_limits
+          storage.total_limit_size: 1G
+        - name: cloudwatch_logs
+          alias: alert-falco
+          match_regex: ^alert-falco$
+          region: eu-central-1
+          endpoint: https://logs.eu-central-1.amazonaws.com
+          log_group_name: /palisade/test/alert-falco
+          log_stream_prefix: ${NODE_NAME}/
+          retry_limit: no_limits
+          storage.total_limit_size: 1G
+        - name: cloudwatch_logs
+          alias: alert-kube-bench
+          match_regex: ^alert-kube-bench$
+          region: eu-central-1
+          endpoint: https://logs.eu-central-1.amazonaws.com
+          log_group_name: /palisade/test/alert-kube-bench
+          log_stream_prefix: ${NODE_NAME}/
+          retry_limit: no_limits
+          storage.total_limit_size: 1G
+---
+apiVersion: apps/v1
+kind: DaemonSet
+metadata:
+  namespace: kube-system
+  name: log-forwarder-worker
+  labels:
+    app.kubernetes.io/managed-by: palisade
+spec:
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: log-forwarder-worker
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: log-forwarder-worker
+      annotations:
+        palisade/settings: 5c0eff91e5e21f49
+    spec:
+      affinity:
+        nodeAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            nodeSelectorTerms:
+              - matchExpressions:
+                  - key: node-role.kubernetes.io/control-plane
+                    operator: DoesNotExist
+      serviceAccountName: log-forwarder-worker
+      automountServiceAccountToken: false
+      priorityClassName: system-node-critical
+      tolerations:
+        - operator: Exists
+      securityContext:
+        runAsUser: 0
+        seccompProfile:
+          type: RuntimeDefault
+      containers:
+        - name: fluent-bit
+          image: ghcr.io/fluent/fluent-bit:5.1.1@sha256:a941bdd5ca552b2c6597fc7b3bccf2e61d30873939bab5700963de0e94ac6169
+          command:
+            - /fluent-bit/bin/fluent-bit
+            - --config=/etc/log-forwarder/fluent-bit.yaml
+          env:
+            - name: AWS_DEFAULT_REGION
+              value: eu-central-1
+            - name: AWS_REGION
+              value: eu-central-1
+            - name: AWS_ROLE_ARN
+              value: arn:aws:iam::111122223333:role/palisade-test-pod-node-logs
+            - name: AWS_STS_REGIONAL_ENDPOINTS
+              value: regional
+            - name: AWS_WEB_IDENTITY_TOKEN_FILE
+              value: /var/run/secrets/aws/token
+            - name: NODE_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: spec.nodeName
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop:
+                - ALL
+              add:
+                - DAC_OVERRIDE
+          resources:
+            requests:
+              cpu: 20m
+              memory: 64Mi
+            limits:
+              memory: 512Mi
+          livenessProbe:
+            httpGet:
+              path: /
+              port: 2020
+          volumeMounts:
+            - name: aws-token
+              mountPath: /var/run/secrets/aws
+              readOnly: true
+            - name: logs
+              mountPath: /var/log
+              readOnly: true
+            - name: state
+              mountPath: /var/lib/log-forwarder
+            - name: settings
+              mountPath: /etc/log-forwarder
+              readOnly: true
+      volumes:
+        - name: aws-token
+          projected:
+            sources:
+              - serviceAccountToken:
+                  audience: sts.amazonaws.com
+                  expirationSeconds: 3600
+                  path: token
+        - name: logs
+          hostPath:
+            path: /var/log
+        - name: state
+          hostPath:
+            path: /var/lib/log-forwarder
+            type: DirectoryOrCreate
+        - name: settings
+          configMap:
+            name: log-forwarder-worker
 ---
 apiVersion: v1
 kind: ServiceAccount
