@@ -1,9 +1,11 @@
 /** What the engine says of a state, beside what the offline judge says of it, in the words of the engine. */
 
-import { judge, type State } from "../../../cli/evaluate/judge";
+import { judge, type State, stackOf } from "../../../cli/evaluate/judge";
 import type { Finding } from "../../../cli/evaluate/verdict";
 import { RULES } from "../../../policy/catalogue";
 import { type Levels, OWN_LEVELS } from "../../../policy/levels";
+import { isEnforced } from "../../../policy/requirements";
+import { readPin } from "../../../policy/stack/environment";
 import { findStackFileAdvice } from "../../../policy/stack-file-advice";
 import { suppressionOf } from "../../../policy/suppressions";
 import { ACCEPTED } from "../../support/policy/accepted";
@@ -25,8 +27,11 @@ const TITLES = new Map(RULES.map(({ name, id, statement }) => [name, `${id}: ${s
 /** `levels`: those that the engine was started with. */
 export async function compare(engine: EngineJudge, state: State, levels: Levels = OWN_LEVELS): Promise<Compared> {
   const { stops, violations } = await engine.analyze(state);
+  // Policies that are newer than the pin warn on standard error.
+  const pin = readPin(stackOf(state));
+  const enforced = RULES.filter(({ since }) => isEnforced(since, pin));
   // The pack reads the same file: what it accepts is no violation.
-  const findings = judge(state, RULES, undefined, levels).findings.filter(
+  const findings = judge(state, enforced, undefined, levels).findings.filter(
     (finding) => suppressionOf(ACCEPTED, finding) === undefined,
   );
   return {
