@@ -45,7 +45,7 @@ export type RoleKey =
   | "talosconfig"
   | `talos-${TalosRole}`
   | "pod-logs"
-  | "pod-node-logs"
+  | "pod-palisade-node-logs"
   | "pod-autoscaler"
   | "pod-certificates"
   | "pod-volumes";

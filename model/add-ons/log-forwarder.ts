@@ -39,7 +39,7 @@ const FORWARDERS = [
   { account: LOG_FORWARDER, role: "pod-logs", hasAuditLog: true, placement: { nodeSelector: ON_CONTROL_PLANES } },
   {
     account: WORKER_LOG_FORWARDER,
-    role: "pod-node-logs",
+    role: "pod-palisade-node-logs",
     hasAuditLog: false,
     placement: {
       affinity: {

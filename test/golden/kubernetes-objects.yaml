@@ -1798,7 +1798,7 @@ spec:
             - name: AWS_REGION
               value: eu-central-1
             - name: AWS_ROLE_ARN
-              value: arn:aws:iam::111122223333:role/palisade-test-pod-node-logs
+              value: arn:aws:iam::111122223333:role/palisade-test-pod-palisade-node-logs
             - name: AWS_STS_REGIONAL_ENDPOINTS
               value: regional
             - name: AWS_WEB_IDENTITY_TOKEN_FILE

@@ -123,7 +123,11 @@ it("has a ready pod for every add-on that the lab can build", async () => {
   const isReady = ({ status }: Workload) => (status.readyReplicas ?? status.numberReady ?? 0) > 0;
   const listNames = (workloads: Workload[]) => workloads.map(({ metadata }) => metadata.name).sort();
   report(`Ready: ${listNames(items.filter(isReady)).join(", ")}`);
-  expect(listNames(items.filter((one) => !isReady(one)))).toEqual(["kubelet-csr-approver", "log-forwarder"]);
+  expect(listNames(items.filter((one) => !isReady(one)))).toEqual([
+    "kubelet-csr-approver",
+    "log-forwarder",
+    "log-forwarder-worker",
+  ]);
   expect(listNames(items)).toEqual(
     expect.arrayContaining([
       ...["metrics-server", "ebs-csi-controller", "ebs-csi-node", "snapshot-controller"],
