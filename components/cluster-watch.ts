@@ -14,6 +14,7 @@ import {
   findNode,
   hasFailedToBoot,
   isAhead,
+  isNeededAgain,
   isRollOver,
   isTurnOver,
   listWarnings,
@@ -241,8 +242,14 @@ export class ClusterWatch {
     const what = identity === undefined ? "the control plane" : `control plane node ${identity}`;
     await this.until((now) => isTurnOver(first, now, identity), what, 1, [changed, reconcile]);
     const next = roll.order[roll.order.indexOf(identity ?? "") + 1];
-    if (next !== undefined && !roll.held.has(next) && restartsNodes(plan, this.deployed))
-      await this.until(isObserved, "a pause of automatic healing", 1, [], PAUSE_HEALING, PAUSE_HEALING);
+    if (next === undefined || roll.held.has(next) || !restartsNodes(plan, this.deployed)) return changed;
+    const now = await this.until(isObserved, "a pause of automatic healing", 1, [], PAUSE_HEALING, PAUSE_HEALING);
+    // No member guard precedes the stop for a new instance type.
+    if (roll.reason !== undefined && isNeededAgain(next, now, listPlannedNodes(plan, this.deployed))) {
+      throw refusal(
+        `control plane node ${next} was not changed: it votes again, and the cluster can't spare it (${progressOf(now)}); run ${spellCommand("up", plan.environment)} again`,
+      );
+    }
     return changed;
   }
 

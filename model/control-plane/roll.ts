@@ -134,6 +134,11 @@ export function isTurnOver(before: ClusterStatus, now: ClusterStatus, identity?:
   );
 }
 
+/** Whether a node that a run is about to repair votes by now, and the rule would hold it in a new run. */
+export function isNeededAgain(identity: string, now: ClusterStatus, planned: readonly PlannedNode[]): boolean {
+  return findNode(now, identity)?.state === "voting" && planRoll(now, planned).held.has(identity);
+}
+
 /**
  * Whether the run may go on to the add-ons and applications: every planned node is healthy, except those that were down
  * and won't come back by waiting. No member may have to leave, because the run then deletes its instance.

@@ -51,6 +51,13 @@ export function decideRemoval(observation: Observation, address: string): Remova
   if (voters.length < nodes.length) return refuse("another planned node is missing from etcd", WAIT);
   if (node?.apiRelease !== undefined && nodes.every((one) => one === node || one.apiRelease === undefined))
     return refuse("it has the only API server that is ready", WAIT);
+  // The run may have taken this node for down from a single probe. A node that moves has no member at its new address.
+  const unready = nodes.find(({ target, apiRelease }) => others.includes(target.address) && apiRelease === undefined);
+  if (node?.apiRelease !== undefined && unready !== undefined)
+    return refuse(
+      `the API server of ${unready.target.identity} is not ready`,
+      `check the cluster with ${spellCommand("status")}, and try again`,
+    );
   return { do: "leave", member, via };
 }
 

@@ -72,6 +72,14 @@ describe("removal", () => {
   const change = (more: object): Partial<Observation> => ({
     nodes: healthy.map((node, index) => (index === 0 ? { ...node, ...more } : node)),
   });
+  const serve = (identities: string, nodes = healthy): Partial<Observation> => ({
+    nodes: nodes.map((node) => (identities.includes(node.target.identity) ? { ...node, apiRelease: "v1.36.2" } : node)),
+  });
+  const moving = {
+    ...serve("ab", createObservation("voter voter new").nodes),
+    members: [0, 1, 3].map((index) => createMember(index)),
+    extra: [{ member: createMember(3), address: "127.0.0.4", votes: true, isGone: false }],
+  };
   const second = { member: createMember(0), address: "127.0.0.1", votes: true, isGone: false };
   it.each<[string, string, Partial<Observation>]>([
     ["voter voter voter", "leave", {}],
@@ -91,6 +99,10 @@ describe("removal", () => {
     ["isolated voter voter", "isolated", {}],
     ["voter voter voter voter new", "another planned node is missing", {}],
     ["voter voter voter", "only API server", change({ apiRelease: "v1.36.2" })],
+    ["voter voter voter", "API server of c is not ready", serve("ab")],
+    ["voter voter voter", "leave", serve("abc")],
+    ["voter voter voter", "leave", serve("b")],
+    ["voter voter new", "leave", moving],
   ])("%#: of the first of %s: %s", (nodes, expected, more) => {
     const decision = decideRemoval(createObservation(nodes, more), "127.0.0.1");
     expect(decision.do === "refuse" ? decision.reason : decision.do).toContain(expected);

@@ -1,7 +1,7 @@
 /** Random incidents and commands against the real roll, healing and procedures. */
 import fc from "fast-check";
 import { MINUTE, type OnEffect, runInSimulatedTime, sleep } from "./simulated-clock";
-import { SimulatedCluster, type SimulatedNode } from "./simulated-cluster";
+import { NEVER_READY, SimulatedCluster, type SimulatedNode } from "./simulated-cluster";
 import { rethrowCrash, SimulatedCommands } from "./simulated-commands";
 import type { SimulatedApi } from "./simulated-session";
 import { RELEASES, type StackFile } from "./simulated-stack";
@@ -397,6 +397,28 @@ it("the revert of an unfinished scale-down does not restart the members that wer
     [[["break", 0]], "up, fewer nodes", 0, [], 0],
     [[], "up, resized", 0, [], 0],
     [[], "up, more nodes", 0, [], 0],
+  ]));
+
+it("a retry keeps a node whose API server was not ready only at the start of the run", () =>
+  play(3, true, [[[], "up, never ready", 0, [], 0]], async ({ cluster, run, file }) => {
+    const node = cluster.find("b");
+    const { running, instance } = node;
+    node.running = NEVER_READY;
+    let effects = 0;
+    const recover: OnEffect = async (speed) => {
+      await UNDISTURBED(speed);
+      if (++effects === 2) node.running = running;
+    };
+    await expect(run.up(recover, file)).rejects.toThrow("API server of a is not ready");
+    expect(node.instance).toBe(instance);
+  }));
+
+it("a new instance type does not stop a node that has joined during the run while another is missing", () =>
+  play(5, true, [
+    [[["hang all but", 0]], "up, resized", 0, [], 0],
+    [[], "rebuild", 0, [["terminate", 2]], 0],
+    [[], "rebuild --replace-running", 0, "kill", 9],
+    [[], "rebuild", 1, "up --replace", 4],
   ]));
 
 it("isolate does not count on a member that is cut off from the others", () =>
