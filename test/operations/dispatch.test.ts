@@ -1,12 +1,15 @@
 import type { ClusterTarget } from "../../model/control-plane/cluster-target";
 import { isWiping } from "../../operations/incidents/rebuild-progress";
 import { dispatch } from "../../operations/reconcile/dispatch";
+import { heal } from "../../operations/reconcile/healing";
 import { reconcile } from "../../operations/reconcile/reconcile";
 import { parseRequest } from "../../operations/reconcile/request";
 import type { Dependencies } from "../../operations/reconcile/session";
 import { StepError } from "../../operations/step-error";
 
 jest.mock("../../operations/reconcile/reconcile", () => ({ reconcile: jest.fn() }));
+jest.mock("../../operations/reconcile/healing", () => ({ heal: jest.fn(), createEc2Repairs: () => ({}) }));
+jest.mock("../../operations/reconcile/health", () => ({ checkHealth: async () => ({}), formatMetrics: () => ({}) }));
 
 function send(detail: object, instances = async () => [{ id: "i-a" }]): Promise<unknown> {
   const context = [{ controlPlanes: [] }, { cloud: { instances, workers: async () => [] }, log: () => {} }];
@@ -37,6 +40,15 @@ it.each([
   const Value = `${new Date(Date.now() - minutes * 60_000).toISOString()} ${stage} backup`;
   await send({}, async () => [{ id: "i-a", isWiping: isWiping({ Tags: [{ Key: "palisade:rebuild", Value }] }) }]);
   expect(reconcile).toHaveBeenCalledTimes(times);
+});
+
+it.each([
+  ["the schedule", 1, { source: "aws.events", resources: ["rule/palisade-test-reconcile-health"], detail: {} }],
+  ["a command", 0, { request: "health" }],
+])("a health check from %s heals %i times", async (_, times, payload) => {
+  jest.mocked(heal).mockClear();
+  await dispatch(payload, () => [{}, { log: () => {} }] as unknown as [ClusterTarget, Dependencies]);
+  expect(heal).toHaveBeenCalledTimes(times);
 });
 
 const LAUNCH = { EC2InstanceId: "i-w", LifecycleTransition: "autoscaling:EC2_INSTANCE_LAUNCHING" };

@@ -25,6 +25,21 @@ it("has no chain of dependencies longer than 14 resources", async () => {
   expect(pickLongest(resources.map(trace))).toHaveLength(14);
 });
 
+it("calls reconcile before it deletes a control plane instance", async () => {
+  const resources = await recordedResources("prod");
+  const find = (name: string) => resources.find((one) => label(one) === name);
+  for (const identity of "abc") {
+    const guard = find(`Invocation member-guard-${identity}`);
+    // With any other scope, the provider makes no call when it deletes the guard.
+    expect(guard?.inputs).toMatchObject({
+      lifecycleScope: "CRUD",
+      functionName: find("Function reconcile")?.inputs["name"],
+      input: JSON.stringify({ request: "member", identity }),
+    });
+    expect(guard?.dependencies).toContain(find(`Instance control-plane-${identity}`)?.urn);
+  }
+});
+
 it("restarts the log forwarder only after its ConfigMap has changed", async () => {
   const resources = await recordedResources("prod");
   const find = (kind: string) => resources.find((one) => label(one) === `${kind} add-ons-logs-log-forwarder`);
