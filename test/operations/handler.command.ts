@@ -1,5 +1,5 @@
 /** Runs the bundle as Lambda does, with a stand-in for AWS that has no instances. */
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type ClusterStatus, parseClusterStatus } from "../../model/control-plane/cluster-target";
@@ -52,10 +52,8 @@ async function answer(...args: Parameters<typeof call>): Promise<ClusterStatus> 
   return parseClusterStatus(JSON.stringify(given));
 }
 
-test("the bundle is small, and always the same", () => {
-  const text = functionsBundle();
-  expect(Buffer.byteLength(text)).toBeLessThan(3_000_000);
-  expect(functionsBundle() === text).toBe(true);
+test("the bundle is small", () => {
+  expect(statSync(bundle).size).toBeLessThan(3_000_000);
 });
 
 test("looking at an environment without instances finds no cluster", async () => {

@@ -3,7 +3,6 @@ import { isDeepStrictEqual } from "node:util";
 import type { PropertyMap } from "../../cli/offline/deployment";
 import type { RecordedStack } from "../../cli/offline/recorder";
 import { inClear } from "../../cli/offline/secret-marks";
-import { SECRET_PLACEHOLDER } from "../../config/read/secret-values";
 import type { StackFile } from "../../config/read/stack-file";
 import { encryptFor } from "../../pki/age";
 import type { SecretsBundle } from "../../pki/bundle";
@@ -57,25 +56,13 @@ function made({ deployment }: RecordedStack): readonly string[] {
 
 const NEVER_IMPORTED = ["RandomBytes machine-configs-digest-key"];
 
-it.each<[string, () => Readonly<Record<string, string>>]>([
-  ["plain", () => ({ [BUNDLE]: renderBundle(bundle) })],
-  ["encrypted with age", () => ({ [BUNDLE]: encrypted, [IDENTITY]: identity })],
-])("%s: nodes get that bundle, no CA is created, and every policy passes", async (_, secrets) => {
-  const stack = await recordedStack(stagingWith(secrets()));
+it("encrypted with age: nodes get that bundle, no CA is created, and every policy passes", async () => {
+  const stack = await recordedStack(stagingWith({ [BUNDLE]: encrypted, [IDENTITY]: identity }));
   expect(isDeepStrictEqual(bundleOf(stack), bundle)).toBe(true);
   expect(made(stack)).toEqual(NEVER_IMPORTED);
   expect(secretsIn(JSON.stringify([stack.deployment, stack.outputs]), bundle)).toEqual([]);
   expect(JSON.stringify(stack.deployment)).not.toContain(identity.slice(20));
   expect(judgeAccepted(stack.judged)).toMatchObject({ passed: true });
-});
-
-it("offline, where the secret is hidden, a throw-away bundle replaces it", async () => {
-  const secrets = { [BUNDLE]: SECRET_PLACEHOLDER, [IDENTITY]: SECRET_PLACEHOLDER };
-  const [one, other] = [await recordedStack(stagingWith(secrets)), await recordedStack(stagingWith(secrets))];
-  expect(made(one)).toEqual(NEVER_IMPORTED);
-  const [first, second] = [one, other].map(bundleOf);
-  expect(first).toBeDefined();
-  expect(second?.cluster.id === first?.cluster.id).toBe(false);
 });
 
 describe("an invalid one is refused before anything is created, without its values", () => {

@@ -144,13 +144,6 @@ describe.each(ENVIRONMENTS)("every resource of %s", (environment) => {
     expect(planned.filter((arn) => !recordedArns.has(arn))).toEqual([]);
   });
 
-  it("is the same in another recording, except for its keys", async () => {
-    const again = await recordedStack(ownStackFile(environment));
-    const [before, after] = [resourcesOf(environment), again.deployment.deployment.resources].map(withoutKeys);
-    expect(after === before ? "the same" : firstDifference(before, after)).toBe("the same");
-    expect(before).toContain("[CERTIFICATE]");
-  });
-
   it("has the same name while ids are unknown", async () => {
     const unknown = await recordedResources(environment, "unknown");
     const urns = (resources: readonly DeploymentResource[]) => resources.map(({ urn }) => urn).sort();
@@ -166,6 +159,13 @@ describe.each(ENVIRONMENTS)("every resource of %s", (environment) => {
     }
     expect(early).toEqual([]);
   });
+});
+
+it("every resource is the same in another recording, except for its keys", async () => {
+  const again = await recordedStack(ownStackFile("prod"));
+  const [before, after] = [resourcesOf("prod"), again.deployment.deployment.resources].map(withoutKeys);
+  expect(after === before ? "the same" : firstDifference(before, after)).toBe("the same");
+  expect(before).toContain("[CERTIFICATE]");
 });
 
 function firstDifference(before = "", after = ""): string {

@@ -6,7 +6,7 @@ import { type GateReport, gateReport } from "../../../cli/commands/gate/report";
 import { judge, type State } from "../../../cli/evaluate/judge";
 import type { StateResource } from "../../../cli/evaluate/state-view";
 import { ownStackFile } from "../../support/stack/own-environments";
-import { recordedStack } from "../../support/stack/recorded-environment";
+import { recordedEnvironment, recordedStack } from "../../support/stack/recorded-environment";
 
 const CONFIGS = "palisade:talos:MachineConfigs";
 
@@ -41,7 +41,7 @@ function edited(state: State, change: (resource: StateResource) => StateResource
 let before: State;
 let unchanged: State;
 beforeAll(async () => {
-  before = await prod((values) => values);
+  before = (await recordedEnvironment("prod")).deployment;
   unchanged = await prod((values) => values);
 });
 
@@ -53,7 +53,7 @@ it("nothing, if only the secrets of each run change", () => {
 
 it("a wider network of administrators, with its addresses before and after", async () => {
   const [narrow, wide] = ["10.200.10.0/24", "10.201.0.0/16"];
-  const former = await recorded("staging", (values) => values);
+  const former = (await recordedEnvironment("staging")).deployment;
   const after = await recorded("staging", (values) => {
     const access = values["palisade:access"] ?? "";
     expect(access).toContain(narrow);

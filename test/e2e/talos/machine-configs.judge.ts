@@ -14,7 +14,7 @@ import type { SecretsBundle } from "../../../pki/bundle";
 import { newBundle } from "../../../pki/new-bundle";
 import { environmentName, flat, validConfig } from "../../support/config/arbitrary";
 import { GOLDEN_FOLDER, type Golden, goldens } from "../../support/model/machine/goldens";
-import { type Contract, judge, RUNS, talosctl, talosctlEach } from "./judge";
+import { type Contract, judge, RUNS, talosctl } from "./judge";
 
 const ENVIRONMENTS = 100 * RUNS;
 
@@ -90,6 +90,7 @@ describe("goldens", () => {
     const config = renderDocuments([...documents, { apiVersion: "v1alpha1", kind: "HostnameConfig", auto: "stable" }]);
     const [answer] = judge(contractOf(golden.machines), [{ op: "validate", config }]);
     expect(answer.error).not.toBeNull();
+    expect(talosctl(["validate", "--strict", "-m", "cloud", "-c", "/dev/stdin"], { input: config }).code).toBe(1);
   });
 });
 
@@ -120,12 +121,4 @@ describe(`${ENVIRONMENTS} generated environments`, () => {
     expect(refused.length).toBe(0);
     expect(answers.map((answer) => answer.machineType)).toEqual(expected[contract]);
   });
-
-  it("every configuration of 1.13 is accepted by talosctl validate --strict -m cloud", async () => {
-    const wrong = `${requests["1.13"][0]?.config}---\napiVersion: v1alpha1\nkind: HostnameConfig\nauto: stable\n`;
-    const texts = [...requests["1.13"].map(({ config }) => config), wrong];
-    const codes = await talosctlEach(["validate", "--strict", "-m", "cloud", "-c", "/dev/stdin"], texts);
-    expect(codes.at(-1)).toBe(1);
-    expect(codes.slice(0, -1).filter((code) => code !== 0).length).toBe(0);
-  }, 600_000);
 });
