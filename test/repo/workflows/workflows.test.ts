@@ -12,7 +12,10 @@ describe("every job", () => {
   test.each(jobs)("$place has a timeout, declares its permissions, and pins actions by digest", ({ text, job }) => {
     // A job with AWS credentials may run for as long as they are valid.
     const session = job.steps.map((step) => step.with?.["role-duration-seconds"]).find(Boolean) ?? 3600;
-    expect(job["timeout-minutes"]).toBeLessThanOrEqual(Number(session) / 60);
+    // The scripts in .ci/ build Go programs, and may use all the time that GitHub gives a job.
+    const isSuite = job.steps.some(({ run }) => run?.startsWith(".ci/"));
+    expect(job["timeout-minutes"]).toBeLessThanOrEqual(isSuite ? 360 : Number(session) / 60);
+    if (isSuite) expect(job.permissions).toEqual({ contents: "read" });
     expect(Object.keys(job.permissions ?? {})).not.toEqual([]);
     for (const { uses, with: inputs } of job.steps) {
       if (uses === undefined) continue;

@@ -1,0 +1,80 @@
+# Runs each part of .ci/long in a job of its own, because a job may take at most six hours.
+name: Long suites
+
+on:
+  schedule:
+    - cron: "17 2 * * 0"
+  workflow_dispatch:
+    inputs:
+      seed:
+        description: PALISADE_SEED of the run to repeat. By default, each part gets a new seed
+        required: false
+
+permissions: {}
+
+jobs:
+  long:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 360
+    permissions:
+      contents: read
+    strategy:
+      fail-fast: false
+      matrix:
+        part:
+          - offline
+          - properties
+          - engine
+          - engine-changes
+          - providers
+          - package
+          - lab
+          - lab-recovery
+          - drills-recovery
+          - drills-upgrades
+          - boot
+          - cilium
+          - first-up
+          - agents
+    # The lab needs root and Debian 12. It gets root on the runner too, so use only disposable runners.
+    container:
+      image: golang:1.26-bookworm
+      options: --privileged --init --cgroupns=host
+      volumes:
+        # Loop devices that the tests create must appear in the container.
+        - /dev:/dev
+        - /usr/local/lib/android:/unused/android
+        - /usr/share/dotnet:/unused/dotnet
+    steps:
+      - name: Free disk space for the Go builds
+        run: find /unused -mindepth 2 -delete
+      - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
+        with:
+          persist-credentials: false
+          # Some suites run the code of earlier releases.
+          fetch-depth: 0
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
+        with:
+          node-version: 24
+          package-manager-cache: false
+      - run: .github/prepare-container.sh
+      - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
+        with:
+          init-shell: none
+      - name: Install QEMU
+        if: ${{ matrix.part == 'boot' }}
+        run: apt-get install -y --no-install-recommends qemu-system-x86 squashfs-tools dnsmasq-base gdisk cpio kmod binutils
+      - name: Install Fluent Bit and kube-bench
+        if: ${{ matrix.part == 'agents' }}
+        run: |
+          .github/install-agents.sh /opt/agents
+          echo PALISADE_AGENTS=/opt/agents >>"$GITHUB_ENV"
+      # Only for these parts, because test:lab then builds every add-on.
+      - name: Allow real Cilium
+        if: ${{ matrix.part == 'cilium' || matrix.part == 'first-up' }}
+        run: echo PALISADE_LAB_PRIVILEGED=1 >>"$GITHUB_ENV"
+      - name: Run the part
+        env:
+          PART: ${{ matrix.part }}
+          PALISADE_SEED: ${{ github.event.inputs.seed }}
+        run: .ci/long "$PART"
