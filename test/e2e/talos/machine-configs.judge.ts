@@ -76,6 +76,8 @@ describe("goldens", () => {
     const input = renderMachineConfig(machines.cluster, node, bundle);
     const { code, stdout } = talosctl(["validate", "--strict", "-m", "cloud", "-c", "/dev/stdin"], { input });
     expect({ code, stdout }).toEqual({ code: 0, stdout: expect.stringContaining("is valid for cloud mode") });
+    const invalid = `${input}---\napiVersion: v1alpha1\nkind: HostnameConfig\nauto: stable\n`;
+    expect(talosctl(["validate", "--strict", "-m", "cloud", "-c", "/dev/stdin"], { input: invalid }).code).toBe(1);
   });
 
   it.each(all.filter(({ node }) => node.role === "worker"))("$file is accepted as user data", ({ machines, node }) => {
@@ -90,7 +92,6 @@ describe("goldens", () => {
     const config = renderDocuments([...documents, { apiVersion: "v1alpha1", kind: "HostnameConfig", auto: "stable" }]);
     const [answer] = judge(contractOf(golden.machines), [{ op: "validate", config }]);
     expect(answer.error).not.toBeNull();
-    expect(talosctl(["validate", "--strict", "-m", "cloud", "-c", "/dev/stdin"], { input: config }).code).toBe(1);
   });
 });
 
