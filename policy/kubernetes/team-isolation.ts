@@ -46,9 +46,9 @@ function checkPlacement({ object, spec }: Pod): readonly Check[] {
   const isScheduled = object.kind === "Pod" && listOf(at(object.body, "status", "conditions")).length > 0;
   return [
     ...listed(within(spec, "tolerations")).map(({ field, value }) => {
-      const [key, effect] = [at(value, "key") || CONTROL_PLANE, at(value, "effect") || "NoSchedule"];
+      const [key, effect] = [at(value, "key"), at(value, "effect")];
       if (isHidden(key) || isHidden(effect)) return inconclusive(`${field} is not known`);
-      const isTolerated = key === CONTROL_PLANE && effect === "NoSchedule";
+      const isTolerated = (!key || key === CONTROL_PLANE) && (!effect || effect === "NoSchedule");
       return must(!isTolerated, `${field} must not tolerate the taint of control plane nodes`);
     }),
     mustBe(within(spec, "nodeName"), "absent", (value) => !value || isScheduled),

@@ -12,6 +12,7 @@ const IN_CLUSTER: Readonly<Record<RequirementsVersion, readonly string[]>> = {
     "object quotas",
     "destinations only with an allow",
     "routes only with reserved host names",
+    "alarms for programs from volumes and memory",
   ],
 };
 
