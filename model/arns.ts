@@ -45,7 +45,7 @@ export type RoleKey =
   | "talosconfig"
   | `talos-${TalosRole}`
   | "pod-logs"
-  | "pod-palisade-node-logs"
+  | "pod-log-forwarder-worker"
   | "pod-autoscaler"
   | "pod-certificates"
   | "pod-volumes";

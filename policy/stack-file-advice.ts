@@ -24,12 +24,12 @@ const PATCHED_RULES = `admission-must-keep-its-guards anonymous-requests-must-be
 /** By the name of the rule. */
 export const STACK_FILE_ADVICE: Readonly<Record<string, string>> = {
   ...Object.fromEntries(PATCHED_RULES.map((name) => [name, PATCH])),
-  "allow-must-open-only-its-destination": "Give the destinations different ports in network.destinations.",
   "authority-must-have-an-end": NEW_CA,
   "backups-must-be-copied-to-another-region": "Set account.backupRegions.",
   "certificate-authority-must-have-a-strong-key": NEW_CA,
   "certificates-must-be-watched-daily": SUBSCRIBE,
   "credentials-must-not-be-in-plain-text": `Keep passwords out of palisade:addOns and patches. For palisade:registryLogins, use a token that can only pull, and add a suppression (${spellDocs("docs/guides/images.md")}).`,
+  "destinations-must-be-opened-only-by-their-allow": "Give the destinations different ports in network.destinations.",
   "etcd-must-be-saved-on-a-schedule": BACK_UP,
   "host-firewall-must-not-be-passed-by-an-overlay":
     "Set encryption.wireGuard instead of encryption.kubeSpan, with which a worker reaches etcd, kubelets and the Talos API.",

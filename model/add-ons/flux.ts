@@ -3,7 +3,7 @@ import { isEnforced } from "../../config/schema/requirements";
 import type { StackConfig } from "../../config/schema/schema";
 import { FLUX } from "./pins";
 import { ON_CONTROL_PLANES, TOLERATES_CONTROL_PLANES, WORKING_NODES } from "./placement";
-import { partsOf, type ReleasePlan } from "./release";
+import { type ChartValues, partsOf, type ReleasePlan } from "./release";
 
 export const FLUX_NAMESPACE = "flux-system";
 /** Where the source controller serves the contents of repositories. */
@@ -32,7 +32,7 @@ const WITHOUT_OWN_ARTIFACTS = {
 const ALIAS = 'artifacts-{{ lookup "v1" "Namespace" "" .Release.Namespace | dig "metadata" "uid" "" | sha1sum }}';
 const ALIAS_SETTINGS = "artifact-alias";
 
-function planAlias(): readonly object[] {
+function planAlias(): readonly ChartValues[] {
   const qualify = (service: string): string => `${service}.${FLUX_NAMESPACE}.svc.cluster.local.`;
   const spec = { type: "ExternalName", externalName: qualify("source-controller") };
   const data = { host: qualify(ALIAS) };
@@ -47,7 +47,7 @@ function planAlias(): readonly object[] {
  * server has no authentication. The controller gets its own artifacts in the same process, so no network policy can
  * tell them apart. So plain HTTP gets the missing proxy here too, except for the alias, which only the controller uses.
  */
-function confineBuilds(hasHelm: boolean): object {
+function confineBuilds(hasHelm: boolean): ChartValues {
   const additionalArgs = [
     ...(hasHelm ? ["--no-remote-bases=true"] : []),
     // After the last retry, an Event in the team's namespace would have the alias.
@@ -69,7 +69,7 @@ function confineBuilds(hasHelm: boolean): object {
 
 export function planFlux({ gitOps: { helmController: hasHelm = false }, requirements }: StackConfig): ReleasePlan {
   // Teams' repositories are unpacked on etcd's volume. Together they may need more than a container's default limit.
-  const withDisk = (size: string): object =>
+  const withDisk = (size: string): ChartValues =>
     isEnforced("0.4.0", requirements.version) ? { "ephemeral-storage": size } : {};
   const { chart, helm, kustomize, source, startCheck } = FLUX;
   const controller = (image: string) => {

@@ -39,7 +39,7 @@ const FORWARDERS = [
   { account: LOG_FORWARDER, role: "pod-logs", hasAuditLog: true, placement: { nodeSelector: ON_CONTROL_PLANES } },
   {
     account: WORKER_LOG_FORWARDER,
-    role: "pod-palisade-node-logs",
+    role: "pod-log-forwarder-worker",
     hasAuditLog: false,
     placement: {
       affinity: {

@@ -80,6 +80,15 @@ const budgetSize: Format = (value, values) => {
   return (partOf(values["podDisruptionBudget"], "enabled") ? format : warn(format))(value, values);
 };
 
+/** Go prefers the upper-case spelling to the planned variables. */
+const ownProxy: Format = (value) =>
+  Array.isArray(value) && value.some((one) => /^(?:http|no)_proxy$/i.test(String(partOf(one, "name"))))
+    ? {
+        message: "overrides the proxy settings that keep a build from reading other teams' artifacts",
+        fix: "remove HTTP_PROXY and NO_PROXY",
+      }
+    : undefined;
+
 /** By the dotted path in the values. */
 export const VALUE_FORMATS: Readonly<Partial<Record<AddOnName, Readonly<Record<string, Format>>>>> = {
   "aws-ebs-csi-driver": {
@@ -114,7 +123,7 @@ export const VALUE_FORMATS: Readonly<Partial<Record<AddOnName, Readonly<Record<s
     "falco.log_level": oneOf("emergency", "alert", "critical", "error", "warning", "notice", "info", "debug"),
   },
   // Flux ignores an unknown level (runtime/logger in fluxcd/pkg).
-  flux: { logLevel: warn(oneOf("error", "info", "debug", "trace")) },
+  flux: { logLevel: warn(oneOf("error", "info", "debug", "trace")), "kustomizeController.extraEnv": warn(ownProxy) },
   "metrics-server": {
     // The template takes any string for true, also "false".
     "podDisruptionBudget.enabled": warn(both(boolean, budgetSwitch)),

@@ -25,7 +25,7 @@ const PASSED_TO: Readonly<Record<RoleKey, string | undefined>> = {
   "talos-operator": undefined,
   "talos-reader": undefined,
   "pod-logs": undefined,
-  "pod-palisade-node-logs": undefined,
+  "pod-log-forwarder-worker": undefined,
   "pod-autoscaler": undefined,
   "pod-certificates": undefined,
   "pod-volumes": undefined,

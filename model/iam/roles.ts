@@ -215,8 +215,8 @@ function podRoles(config: StackConfig): readonly RolePlan[] {
       trust: podTrust(config, LOG_FORWARDER.namespace, LOG_FORWARDER.name),
       policies: { write: logForwarderPolicy(config, ["nodes", "kubernetes-audit"]) },
     }),
-    // With "palisade" again, so that no PodRole of an existing program has this name.
-    role(config, "pod-palisade-node-logs", {
+    // Named after its DaemonSet, because a PodRole of an existing program may have any ordinary name.
+    role(config, "pod-log-forwarder-worker", {
       description: "Pods of the log forwarder on workers: they add to node logs, but not to the Kubernetes audit log",
       trust: podTrust(config, WORKER_LOG_FORWARDER.namespace, WORKER_LOG_FORWARDER.name),
       policies: { write: logForwarderPolicy(config, ["nodes"]) },

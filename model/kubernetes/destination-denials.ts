@@ -8,6 +8,8 @@ import { ciliumPorts, POD_NAMESPACE, type Surroundings } from "./allowed-traffic
 import { type KubernetesObject, OURS } from "./object";
 
 const HTTPS = 443;
+/** On a namespace that Palisade didn't create: its network policies decide. Teams can't label namespaces. */
+const OWN_POLICIES = { "palisade/destinations": "unrestricted" };
 
 /**
  * One policy for each namespace, which excludes what the namespace allows. A cluster-wide one would need labels on the
@@ -28,7 +30,7 @@ export function denyDestinationsElsewhere(surroundings: Surroundings): readonly 
     { key: POD_NAMESPACE, operator: "Exists" },
     // CoreDNS may forward to a destination.
     { key: POD_NAMESPACE, operator: "NotIn", values: ["kube-system"] },
-    ...Object.entries(OURS).map(([label, value]) => ({
+    ...Object.entries({ ...OURS, ...OWN_POLICIES }).map(([label, value]) => ({
       key: `k8s:io.cilium.k8s.namespace.labels.${label}`,
       operator: "NotIn",
       values: [value],

@@ -22,6 +22,8 @@ import { HOSTNAMES, VERIFY_PREFIX } from "./namespace";
 import type { KubernetesObject, ObjectGroup } from "./object";
 
 const SINCE = "0.4.0";
+/** Flux applies every object again, so one from before a policy would stop the whole repository. */
+const IS_CHANGED = "oldObject == null || object.spec != oldObject.spec";
 
 /** `addOns`: the names of the planned add-ons. */
 export function planTeamIsolation(
@@ -37,7 +39,9 @@ export function planTeamIsolation(
     objects: [
       ...restrictPlacement(config, addOns, actions),
       ...restrictAntiAffinity(actions),
-      ...(domain === undefined ? [] : requireReservedHostnames(domain, actions)),
+      ...(domain === undefined
+        ? []
+        : [...requireReservedHostnames(domain, actions), ...validateHeaderFilters(actions)]),
       ...reserveHosts(surroundings, actions),
       ...(isEnforced(SINCE, config.requirements.version) ? denyDestinationsElsewhere(surroundings) : []),
     ],
@@ -100,25 +104,49 @@ function restrictAntiAffinity(actions: readonly string[]): readonly KubernetesOb
 /** Any team could add paths to a name that nobody reserves. Another policy covers namespaces with `hostnames`. */
 function requireReservedHostnames(domain: string, actions: readonly string[]): readonly KubernetesObject[] {
   const own = `request.namespace + '.${domain}'`;
+  const isOnGateway = (route: string): string =>
+    `${route}.spec.?parentRefs.orValue([]).exists(p, p.?namespace.orValue('') == '${GATEWAY}')`;
+  // A route keeps the names that it already has on the gateway.
+  const added = `oldObject != null && ${isOnGateway("oldObject")} ? ${listAdded("hostnames")} : object.spec.?hostnames.orValue([])`;
   return refusal(
     "routes-use-reserved-hostnames",
     [ROUTES],
     {
-      matchConditions: [
-        {
-          name: "on-the-gateway",
-          expression: `object.spec.?parentRefs.orValue([]).exists(p, p.?namespace.orValue('') == '${GATEWAY}')`,
-        },
-      ],
+      matchConditions: [{ name: "on-the-gateway", expression: isOnGateway("object") }],
+      variables: [{ name: "added", expression: added }],
       validations: [
         {
-          expression: `namespaceObject.metadata.?annotations[?'${HOSTNAMES}'].hasValue() || (size(object.spec.?hostnames.orValue([])) > 0 && ${listAdded("hostnames")}.all(h, h == ${own}))`,
+          expression: `namespaceObject.metadata.?annotations[?'${HOSTNAMES}'].hasValue() || (size(object.spec.?hostnames.orValue([])) > 0 && variables.added.all(h, h == ${own}))`,
           messageExpression: `'spec.hostnames must be ' + ${own} + '; have other names added to the hostnames of the namespace'`,
         },
       ],
     },
     actions,
   );
+}
+
+/**
+ * Cilium passes header filters to Envoy unchecked, in one configuration with all teams' routes. Envoy rejects all of it
+ * if a filter modifies Host (cilium/cilium#39588), or has a percent sign that starts no known variable.
+ */
+function validateHeaderFilters(actions: readonly string[]): readonly KubernetesObject[] {
+  const headers = "(m.?set.orValue([]) + m.?add.orValue([]))";
+  const requireOfEach = (condition: string): string =>
+    `dyn(object).spec.?rules.orValue([]).all(r, ([r] + r.?backendRefs.orValue([])).all(b, b.?filters.orValue([]).all(f, [f.?requestHeaderModifier.orValue({}), f.?responseHeaderModifier.orValue({})].all(m, ${condition}))))`;
+  const validations = [
+    {
+      expression: requireOfEach(
+        `(${headers}.map(h, h.name) + m.?remove.orValue([])).all(n, n.lowerAscii() != 'host' && !n.startsWith(':'))`,
+      ),
+      message: "a filter must not modify the header Host or a pseudo-header; use a URLRewrite filter",
+    },
+    {
+      expression: requireOfEach(`${headers}.all(h, !h.value.replace('%%', '').contains('%'))`),
+      message: "a filter's header value must not have a single percent sign; write %%",
+    },
+  ];
+  const changed = { name: "changed", expression: IS_CHANGED };
+  return refusal("routes-have-valid-header-filters", [ROUTES], { matchConditions: [changed], validations }, actions);
 }
 
 /**
@@ -143,7 +171,7 @@ function reserveHosts({ destinations = [] }: Surroundings, actions: readonly str
     "network-policies-open-no-named-host",
     [rules("networking.k8s.io", ["networkpolicies"])],
     {
-      matchConditions: [{ name: "by-teams", expression: `!(${IS_ADMINISTRATOR})` }],
+      matchConditions: [{ name: "by-teams", expression: `!(${IS_ADMINISTRATOR}) && (${IS_CHANGED})` }],
       variables: [{ name: "outward", expression: outward }],
       validations,
     },

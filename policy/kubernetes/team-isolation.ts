@@ -2,21 +2,23 @@
 import { mustBe, within } from "../machine-config/machine-config";
 import { blockContains, parseBlock } from "../network/block";
 import { type Check, fail, inconclusive, must, PASS, stackRule } from "../rule";
+import { spellDocs } from "../spelling";
 import { type PolicyFacts, policyFactsOf } from "../stack/environment";
 import { isAddedByTeam } from "../stack/origin";
+import { cached } from "../stack/stack";
 import { at, hasHidden, isHidden, listOf } from "../stack/value";
 import { judgeFound, judgePods } from "./kubernetes-judgement";
 import {
   byNamespace,
   CONTROL_PLANE,
+  isKind,
   isNamespace,
-  type KubernetesObject,
   kubernetesObjects,
   listed,
   type Pod,
   part,
 } from "./kubernetes-objects";
-import { listFlows } from "./network-policies";
+import { type Flow, isPods, listFlows, NETWORK_POLICY } from "./network-policies";
 import { findGatewayDomain, isRoute } from "./reserved-hostnames";
 
 export const podPlacement = stackRule({
@@ -46,7 +48,8 @@ function checkPlacement({ object, spec }: Pod): readonly Check[] {
   const isScheduled = object.kind === "Pod" && listOf(at(object.body, "status", "conditions")).length > 0;
   return [
     ...listed(within(spec, "tolerations")).map(({ field, value }) => {
-      const [key, effect] = [at(value, "key"), at(value, "effect")];
+      const key = at(value, "key");
+      const effect = at(value, "effect");
       if (isHidden(key) || isHidden(effect)) return inconclusive(`${field} is not known`);
       const isTolerated = (!key || key === CONTROL_PLANE) && (!effect || effect === "NoSchedule");
       return must(!isTolerated, `${field} must not tolerate the taint of control plane nodes`);
@@ -58,39 +61,56 @@ function checkPlacement({ object, spec }: Pod): readonly Check[] {
 
 export const separateDestinations = stackRule({
   id: "K8S-23",
-  name: "allow-must-open-only-its-destination",
+  name: "destinations-must-be-opened-only-by-their-allow",
   since: "0.4.0",
-  statement: "A namespace's allow for one destination opens no other, which has the same addresses and port",
+  statement: "No network policy opens a destination for which its namespace has no allow",
   severity: "high",
-  remediation:
-    "Give the destinations different ports in network.destinations, because network policies see only subnets and ports. Or add an allow for the other destination too.",
+  remediation: `Add an allow for the destination, or give destinations with the same addresses different ports in network.destinations (${spellDocs("docs/guides/applications.md#network-policies")}).`,
   judge: (stack) => {
-    const { portMatrix } = policyFactsOf(stack);
-    const isAllow = ({ body }: KubernetesObject): boolean =>
-      at(body, "metadata", "annotations", "palisade/destination") !== undefined;
-    const allowsIn = byNamespace(kubernetesObjects(stack).objects.filter(isAllow));
-    return judgeFound(stack, (object) => {
-      if (portMatrix === undefined || !isAllow(object)) return [];
-      const allowed = allowsIn(object.namespace).flatMap(listFlows);
-      const opened = listFlows(object).flatMap(({ destination = "", port, protocol }) =>
-        (portMatrix.destinations ?? [])
-          .filter((other) => other.protocol === protocol.toLowerCase() && other.ports.includes(port))
-          .filter(({ peer }) => shareAddresses(portMatrix, peer, `destination:${destination}`))
-          .filter(({ name }) => !allowed.some((flow) => flow.destination === name && flow.port === port))
-          .map(({ name, protocol }) =>
-            fail(`${port}/${protocol} to ${destination} also opens the destination ${name}`),
-          ),
+    const facts = policyFactsOf(stack);
+    const { objects } = kubernetesObjects(stack);
+    const policiesIn = byNamespace(objects.filter((one) => isKind(one, NETWORK_POLICY)));
+    const unrestricted = objects
+      .filter(
+        (one) => isNamespace(one) && at(one.body, "metadata", "labels", "palisade/destinations") === "unrestricted",
+      )
+      .map(({ name }) => name);
+    const exempt: readonly unknown[] = ["kube-system", "cert-manager", "flux-system", ...unrestricted];
+    const allowedIn = new Map<unknown, ReadonlySet<string>>();
+    return judgeFound(stack, (policy) => {
+      if (!facts.portMatrix?.destinations || !isKind(policy, NETWORK_POLICY) || exempt.includes(policy.namespace))
+        return [];
+      const allowed = cached(allowedIn, policy.namespace, () => {
+        const flows = policiesIn(policy.namespace).flatMap(listFlows);
+        return new Set(flows.map(({ destination, port }) => `${destination} ${port}`));
+      });
+      const opened = listFlows(policy).flatMap((flow) =>
+        listOpened(facts, flow)
+          .filter((name) => !allowed.has(`${name} ${flow.port}`))
+          .map((name) => fail(`port ${flow.port} opens the destination ${name}, for which the namespace has no allow`)),
       );
       return [PASS, ...opened];
     });
   },
 });
 
-function shareAddresses({ segments, networks }: PolicyFacts["portMatrix"], ...peers: [string, string]): boolean {
-  const [left = [], right = []] = peers.map((peer) => (networks[peer] ?? []).flatMap((text) => parseBlock(text) ?? []));
-  return (
-    (peers[0] in segments && segments[peers[0]] === segments[peers[1]]) ||
-    left.some((one) => right.some((other) => blockContains(one, other) || blockContains(other, one)))
+/** Returns the names of the destinations with the flow's port and one of its addresses. */
+function listOpened({ portMatrix, vpcCidr }: Partial<PolicyFacts>, flow: Flow): readonly string[] {
+  const { destinations = [], networks = {}, segments = {} } = portMatrix ?? {};
+  const { direction, peer: block, port, destination } = flow;
+  // HTTPS to any address, or to the VPC's endpoints, is what an allow for "internet" opens.
+  if (direction !== "egress" || typeof block === "string" || isPods(block) || (!destination && port === 443)) return [];
+  const overlaps = (text: string | undefined): boolean => {
+    const other = parseBlock(text);
+    return other !== undefined && (blockContains(block, other) || blockContains(other, block));
+  };
+  const hasAddress = (peer: string): boolean => {
+    if (!(peer in segments)) return networks[peer]?.some(overlaps) === true;
+    return destination === undefined ? overlaps(vpcCidr) : segments[`destination:${destination}`] === segments[peer];
+  };
+  const protocol = flow.protocol === "UDP" ? "udp" : "tcp";
+  return destinations.flatMap((one) =>
+    one.protocol === protocol && one.ports.includes(port) && hasAddress(one.peer) ? one.name : [],
   );
 }
 

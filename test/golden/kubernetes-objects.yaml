@@ -1798,7 +1798,7 @@ spec:
             - name: AWS_REGION
               value: eu-central-1
             - name: AWS_ROLE_ARN
-              value: arn:aws:iam::111122223333:role/palisade-test-pod-palisade-node-logs
+              value: arn:aws:iam::111122223333:role/palisade-test-pod-log-forwarder-worker
             - name: AWS_STS_REGIONAL_ENDPOINTS
               value: regional
             - name: AWS_WEB_IDENTITY_TOKEN_FILE
@@ -2886,8 +2886,11 @@ spec:
   matchConditions:
     - name: on-the-gateway
       expression: object.spec.?parentRefs.orValue([]).exists(p, p.?namespace.orValue('') == 'gateway')
+  variables:
+    - name: added
+      expression: "oldObject != null && oldObject.spec.?parentRefs.orValue([]).exists(p, p.?namespace.orValue('') == 'gateway') ? object.spec.?hostnames.orValue([]).filter(x, oldObject == null || !(x in oldObject.spec.?hostnames.orValue([]))) : object.spec.?hostnames.orValue([])"
   validations:
-    - expression: namespaceObject.metadata.?annotations[?'palisade/hostnames'].hasValue() || (size(object.spec.?hostnames.orValue([])) > 0 && object.spec.?hostnames.orValue([]).filter(x, oldObject == null || !(x in oldObject.spec.?hostnames.orValue([]))).all(h, h == request.namespace + '.apps.example.com'))
+    - expression: namespaceObject.metadata.?annotations[?'palisade/hostnames'].hasValue() || (size(object.spec.?hostnames.orValue([])) > 0 && variables.added.all(h, h == request.namespace + '.apps.example.com'))
       messageExpression: "'spec.hostnames must be ' + request.namespace + '.apps.example.com' + '; have other names added to the hostnames of the namespace'"
 ---
 apiVersion: admissionregistration.k8s.io/v1
@@ -2898,6 +2901,53 @@ metadata:
     app.kubernetes.io/managed-by: palisade
 spec:
   policyName: routes-use-reserved-hostnames
+  validationActions:
+    - Deny
+  matchResources:
+    namespaceSelector:
+      matchExpressions:
+        - key: kubernetes.io/metadata.name
+          operator: NotIn
+          values:
+            - kube-system
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: routes-have-valid-header-filters
+  labels:
+    app.kubernetes.io/managed-by: palisade
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - apiGroups:
+          - gateway.networking.k8s.io
+        apiVersions:
+          - "*"
+        resources:
+          - grpcroutes
+          - httproutes
+        operations:
+          - CREATE
+          - UPDATE
+  matchConditions:
+    - name: changed
+      expression: oldObject == null || object.spec != oldObject.spec
+  validations:
+    - expression: dyn(object).spec.?rules.orValue([]).all(r, ([r] + r.?backendRefs.orValue([])).all(b, b.?filters.orValue([]).all(f, [f.?requestHeaderModifier.orValue({}), f.?responseHeaderModifier.orValue({})].all(m, ((m.?set.orValue([]) + m.?add.orValue([])).map(h, h.name) + m.?remove.orValue([])).all(n, n.lowerAscii() != 'host' && !n.startsWith(':'))))))
+      message: a filter must not modify the header Host or a pseudo-header; use a URLRewrite filter
+    - expression: dyn(object).spec.?rules.orValue([]).all(r, ([r] + r.?backendRefs.orValue([])).all(b, b.?filters.orValue([]).all(f, [f.?requestHeaderModifier.orValue({}), f.?responseHeaderModifier.orValue({})].all(m, (m.?set.orValue([]) + m.?add.orValue([])).all(h, !h.value.replace('%%', '').contains('%'))))))
+      message: a filter's header value must not have a single percent sign; write %%
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: routes-have-valid-header-filters
+  labels:
+    app.kubernetes.io/managed-by: palisade
+spec:
+  policyName: routes-have-valid-header-filters
   validationActions:
     - Deny
   matchResources:
@@ -2929,7 +2979,7 @@ spec:
           - UPDATE
   matchConditions:
     - name: by-teams
-      expression: "!(request.userInfo.groups.exists(g, g in [\"system:masters\",\"palisade:administrators\"] || g.startsWith('palisade:operators:')))"
+      expression: "!(request.userInfo.groups.exists(g, g in [\"system:masters\",\"palisade:administrators\"] || g.startsWith('palisade:operators:'))) && (oldObject == null || object.spec != oldObject.spec)"
   variables:
     - name: outward
       expression: dyn(object).spec.?egress.orValue([]).filter(r, size(r.?to.orValue([])) == 0 || r.to.exists(p, has(p.ipBlock)))
@@ -2974,6 +3024,10 @@ spec:
         operator: NotIn
         values:
           - palisade
+      - key: k8s:io.cilium.k8s.namespace.labels.palisade/destinations
+        operator: NotIn
+        values:
+          - unrestricted
   enableDefaultDeny:
     ingress: false
     egress: false

@@ -81,7 +81,7 @@ const REQUESTS: readonly (readonly [role: string, service: string, actions: stri
   ["control-plane", "ec2", "DescribeInstances DescribeAvailabilityZones", "*"],
   ["pod-logs", "logs", "CreateLogStream PutLogEvents", stream("nodes")],
   ["pod-logs", "logs", "CreateLogStream PutLogEvents", stream("kubernetes-audit")],
-  ["pod-palisade-node-logs", "logs", "CreateLogStream PutLogEvents", stream("nodes")],
+  ["pod-log-forwarder-worker", "logs", "CreateLogStream PutLogEvents", stream("nodes")],
   // The calls in pkg/cloud/cloud.go of the driver v1.64.0. Compare again when its version changes.
   ["pod-volumes", "ec2", "DescribeAvailabilityZones DescribeInstances DescribeInstanceTypes DescribeSnapshots DescribeVolumes DescribeVolumesModifications DescribeVolumeStatus", "*"],
   ["pod-volumes", "ec2", "CreateVolume CopyVolumes", arn("ec2", "volume/new"), TAGGED],

@@ -62,7 +62,7 @@ describe("the logs key", () => {
 
   it("is checked for readers and writers", () => {
     expect(callers).toEqual(
-      expect.arrayContaining(["deploy", "flow-logs", "trail", "provisioning", "pod-logs", "pod-palisade-node-logs"]),
+      expect.arrayContaining(["deploy", "flow-logs", "trail", "provisioning", "pod-logs", "pod-log-forwarder-worker"]),
     );
   });
 

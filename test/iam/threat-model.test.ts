@@ -68,6 +68,6 @@ it("no role that a worker can get writes to the Kubernetes audit log", () => {
     const others = action === "logs:CreateLogStream" ? ["deploy"] : [];
     expect(listWriters("kubernetes-audit")).toEqual([...others, "pod-logs"]);
     for (const group of ["nodes", "alert-falco"] as const)
-      expect(listWriters(group).filter((role) => onWorkers.includes(role))).toEqual(["pod-palisade-node-logs"]);
+      expect(listWriters(group).filter((role) => onWorkers.includes(role))).toEqual(["pod-log-forwarder-worker"]);
   }
 });

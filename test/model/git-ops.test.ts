@@ -1,6 +1,7 @@
+import { addOnsSchema } from "../../config/schema/add-ons-schema";
 import { gitOpsSchema } from "../../config/schema/git-ops-schema";
 import { planFlux } from "../../model/add-ons/flux";
-import { planAddOns } from "../../model/add-ons/plan";
+import { findAddOnProblems, planAddOns, releasesOf, warnOfAddOnValues } from "../../model/add-ons/plan";
 import { listPlannedPods } from "../../model/add-ons/requests";
 import { gitOpsNamespaces } from "../../model/kubernetes/git-ops";
 import { planNetwork } from "../../model/network/network";
@@ -74,7 +75,8 @@ describe("the Helm controller", () => {
     expect(JSON.stringify([flux.images, objects, pods])).not.toMatch(/helm-|helmre/);
     expect(flux.values).toMatchObject({ multitenancy: { defaultServiceAccount: "default" } });
     expect(flux.values["helmController"]).toEqual({ create: false });
-    expect(JSON.stringify(flux.values)).not.toMatch(/additionalArgs|extraEnv/);
+    expect(JSON.stringify(flux.values["sourceController"])).not.toMatch(/additionalArgs|extraEnv/);
+    expect(JSON.stringify(flux.values)).not.toContain("--no-remote-bases");
   });
 
   it("comes with its image, its requests, its network path, the teams' Roles and the admission policies", () => {
@@ -97,5 +99,29 @@ describe("the Helm controller", () => {
       (one) => one.kind === "ClusterRole" && /helmreleases/.test(JSON.stringify(one)),
     );
     expect(readers.map(({ metadata }) => metadata.name)).toEqual(["palisade:sre", "palisade:developers"]);
+  });
+});
+
+describe("lists that a stack file sets in Flux's values", () => {
+  function configure(kustomizeController: object) {
+    const gitOps = gitOpsSchema.parse({ repositories: [{ namespace: "shop", url: "https://git.example.com/shop" }] });
+    return { ...stackConfig(), gitOps, addOns: addOnsSchema.parse({ flux: { values: { kustomizeController } } }) };
+  }
+
+  it("follow the planned entries, which confine builds", () => {
+    const config = configure({ container: { additionalArgs: ["--concurrent=10"] } });
+    const network = planNetwork(config);
+    expect(findAddOnProblems(config, network)).toEqual([]);
+    expect(releasesOf(planAddOns(config, network)).find(({ name }) => name === "flux")?.values).toHaveProperty(
+      "kustomizeController.container.additionalArgs",
+      [expect.stringContaining("--http-retry"), expect.stringContaining("--metrics-addr"), "--concurrent=10"],
+    );
+  });
+
+  it("get a warning if they set a proxy for plain HTTP", () => {
+    expect(warnOfAddOnValues(configure({ extraEnv: [{ name: "HTTPS_PROXY", value: "x" }] }))).toEqual([]);
+    expect(warnOfAddOnValues(configure({ extraEnv: [{ name: "NO_PROXY", value: ".svc" }] }))).toMatchObject([
+      { message: expect.stringContaining("other teams' artifacts") },
+    ]);
   });
 });

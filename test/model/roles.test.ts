@@ -52,7 +52,7 @@ describe("planRoles", () => {
       "talos-operator",
       "talos-reader",
       "pod-logs",
-      "pod-palisade-node-logs",
+      "pod-log-forwarder-worker",
       "pod-volumes",
     ]);
     expect(planRoles(prod).map((role) => role.key)).toContain("backup-replication");
@@ -70,7 +70,7 @@ describe("planRoles", () => {
       "talos-operator",
       "talos-reader",
       "pod-logs",
-      "pod-palisade-node-logs",
+      "pod-log-forwarder-worker",
       "pod-volumes",
     ]);
     expect(planRoles(busy).map((role) => role.key)).toEqual(
@@ -276,7 +276,7 @@ describe("roles of pods", () => {
       .map(({ key, trust }) => [key, trust.Statement[0]?.Condition?.["StringEquals"]?.[`${issuer}:sub`]]);
     expect(Object.fromEntries(subjects)).toEqual({
       "pod-logs": "system:serviceaccount:kube-system:log-forwarder",
-      "pod-palisade-node-logs": "system:serviceaccount:kube-system:log-forwarder-worker",
+      "pod-log-forwarder-worker": "system:serviceaccount:kube-system:log-forwarder-worker",
       "pod-volumes": "system:serviceaccount:kube-system:ebs-csi-controller-sa",
       "pod-autoscaler": "system:serviceaccount:kube-system:cluster-autoscaler",
       "pod-certificates": "system:serviceaccount:cert-manager:cert-manager",

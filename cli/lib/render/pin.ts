@@ -11,7 +11,8 @@ const IN_CLUSTER: Readonly<Record<RequirementsVersion, readonly string[]>> = {
     "ephemeral storage limits",
     "object quotas",
     "destinations only with an allow",
-    "routes only with reserved host names",
+    "routes only with reserved host names and valid header filters",
+    "no anti-affinity across namespaces",
     "alarms for programs from volumes and memory",
   ],
 };

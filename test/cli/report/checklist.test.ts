@@ -8,18 +8,18 @@ import { ACCEPTED } from "../../support/policy/accepted";
 const byRule = new Set<ItemId>([...RULES, suppressionRule(NO_SUPPRESSIONS)].map(({ id }) => id));
 const byEvidence = new Set<ItemId>(EVIDENCE.map(({ id }) => id));
 
-it("has 106 items in seven groups", () => {
+it("has 108 items in seven groups", () => {
   expect(CHECKLIST.map(({ id, items }) => [id, items.length])).toEqual([
     ["INF", 25],
     ["CRT", 13],
     ["ACC", 14],
-    ["K8S", 22],
+    ["K8S", 24],
     ["MON", 12],
     ["BCK", 10],
     ["CMP", 10],
   ]);
-  expect(CHECKLIST_ITEMS).toHaveLength(106);
-  expect(new Set(CHECKLIST_ITEMS.map(({ statement }) => statement)).size).toBe(106);
+  expect(CHECKLIST_ITEMS).toHaveLength(108);
+  expect(new Set(CHECKLIST_ITEMS.map(({ statement }) => statement)).size).toBe(108);
 });
 
 it("decides every item by a rule or by evidence", () => {

@@ -453,7 +453,18 @@ describe("admission", () => {
     const template = { spec: pod("shop", { restartPolicy: "Never", nodeName: "a" }).spec };
     const cronJob = { schedule: "@daily", jobTemplate: { spec: { template } } };
     const to = [{ ipBlock: { cidr: "0.0.0.0/0" } }];
+    const buildFiltered = (rule: object) => {
+      const route = buildRoute("shop", ["shop"]) as { spec: object };
+      return { ...route, spec: { ...route.spec, rules: [rule] } };
+    };
+    const setHeader = (name: string, value: string) => ({
+      filters: [{ type: "RequestHeaderModifier", requestHeaderModifier: { set: [{ name, value }] } }],
+    });
+    const removeHost = { filters: [{ type: "ResponseHeaderModifier", responseHeaderModifier: { remove: ["Host"] } }] };
     const VIOLATIONS = [
+      [buildFiltered(setHeader("host", "other")), "must not modify the header Host"],
+      [buildFiltered({ backendRefs: [{ name: "web", port: 80, ...removeHost }] }), "must not modify the header Host"],
+      [buildFiltered(setHeader("x-share", "100%")), "single percent sign"],
       [pod("shop", { tolerations: [{ operator: "Exists" }] }), "must not tolerate"],
       [pod("shop", { tolerations: [{ key: "node-role.kubernetes.io/control-plane" }] }), "must not tolerate"],
       [pod("shop", { priorityClassName: "system-cluster-critical" }), "must not have a system priority class"],
@@ -488,6 +499,20 @@ describe("admission", () => {
       await kubectl("delete", "pod/earlier", "--namespace=shop", "--force");
     });
 
+    test("check a route's names when it joins the gateway", async () => {
+      const route = buildRoute("shop", ["unreserved"], "HTTPRoute", "late") as { spec: object };
+      expect(await apply([{ ...route, spec: { ...route.spec, parentRefs: [] } }])).toMatchObject({ code: 0 });
+      expect((await apply([route])).stderr).toContain("must be shop.apps.example.com");
+    });
+
+    test("let a team apply an earlier policy again, but not change it", async () => {
+      const applyAsTeam = (rule: object) => withInput([buildPolicy(rule)], "apply", "--server-side", asTeam("shop"));
+      expect(await apply([buildPolicy({ to })])).toMatchObject({ code: 0 });
+      expect(await applyAsTeam({ to })).toMatchObject({ code: 0 });
+      expect((await applyAsTeam({})).stderr).toContain("opens the destination mail");
+      await kubectl("delete", "networkpolicy/own", "--namespace=shop");
+    });
+
     test("admit add-ons, node agents, verify's pods and what stays within a namespace", async () => {
       await kubectl("create", "namespace", "palisade-verify-0");
       const others = ["kube-system", "flux-system", "cert-manager", "palisade-verify-0"];
@@ -506,6 +531,7 @@ describe("admission", () => {
         }),
         buildAntiAffinity({ namespaces: ["shop"] }),
         buildRoute("shop", ["shop"]),
+        buildFiltered({ ...setHeader("x-share", "100%%"), backendRefs: [{ name: "web", port: 80 }] }),
         buildPolicy({ to: [{ namespaceSelector: {} }] }),
         buildPolicy({ to, ports: [{ port: 443 }, { port: 587, protocol: "UDP" }, { port: 588, endPort: 600 }] }),
       ]) {

@@ -196,6 +196,8 @@ export function describeTeams(getSite: () => Site): void {
     await kubectl("other", "wait pod/probe --for=condition=Ready --timeout=120s");
     expect(await dial("other", "probe", database)).toEqual(["dropped"]);
     expect(await dial("other", "probe", `${INTERNET}:443`)).toEqual(["open"]);
+    await kubectl("other", "label namespace other palisade/destinations=unrestricted");
+    await retry(async () => expect(await dial("other", "probe", database)).toEqual(["open"]), 60);
   });
 
   const ofOrders = { name: "web", namespace: "orders", port: 8080 };

@@ -115,6 +115,13 @@ export const REJECTED: readonly (readonly [name: string, object: object, message
   ["a route for the other team's host name", buildRoute("orders"), /is reserved|must be blog.apps.example.com/],
   ["a route for a name that nobody reserves", buildRoute("login"), "must be blog.apps.example.com"],
   ["a route for every name", buildRoute(undefined), "must be blog.apps.example.com"],
+  [
+    "a route that Envoy would reject with all others",
+    buildRoute("blog", {
+      rules: [{ filters: [{ type: "RequestHeaderModifier", requestHeaderModifier: { remove: ["host"] } }] }],
+    }),
+    "must not modify the header Host",
+  ],
   ["a Gateway", buildObject(GATEWAY_API, "Gateway"), FORBIDDEN],
   [
     "a certificate for all teams' names",

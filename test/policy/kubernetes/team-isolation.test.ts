@@ -68,10 +68,28 @@ describe("two destinations in the database subnets", () => {
 
   test("need different ports, unless the namespace allows both", () => {
     expect(evaluate(5432, "orders")).toEqual(
-      findings("allow-orders", ["5432/tcp to orders also opens the destination stock"]),
+      findings("allow-orders", ["port 5432 opens the destination stock, for which the namespace has no allow"]),
     );
     expect(evaluate(5433, "orders")).toEqual(PASS);
     expect(evaluate(5432, "orders", "stock")).toEqual(PASS);
+  });
+});
+
+describe("a namespace's own policy for a destination", () => {
+  const destinations = [{ name: "orders", peer: "destination:orders", protocol: "tcp", ports: [5432] }];
+  const segments = { "destination:orders": "database" };
+  const portMatrix = { flows: [["a", "b", "tcp", 1, 1]], networks: {}, segments, destinations };
+  function evaluate(cidr: string, labels: Inputs = {}) {
+    const spec = { podSelector: {}, egress: [{ to: [{ ipBlock: { cidr } }], ports: [{ port: 5432 }] }] };
+    const policy = object("networking.k8s.io/v1", "NetworkPolicy", "own", { spec });
+    const cluster = environment({ portMatrix, vpcCidr: "10.20.0.0/16" });
+    return told(separateDestinations, cluster, namespace("apps", { labels }), policy).outcome;
+  }
+
+  test("fails, because Cilium would drop its traffic, unless the namespace is exempt", () => {
+    expect(evaluate("10.20.80.0/20")).toBe("fail");
+    expect(evaluate("10.50.0.0/24")).toBe("pass");
+    expect(evaluate("10.20.80.0/20", { "palisade/destinations": "unrestricted" })).toBe("not-applicable");
   });
 });
 

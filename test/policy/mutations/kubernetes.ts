@@ -344,7 +344,7 @@ export const KUBERNETES_MUTATIONS: readonly Mutation[] = [
     ["www: spec.hostnames must be set, and only to names of its namespace: apps.example.com"],
   ]),
   {
-    rule: "allow-must-open-only-its-destination",
+    rule: "destinations-must-be-opened-only-by-their-allow",
     change: "two databases on one port",
     apply: (draft) => {
       const environment = draft.first("palisade:index:Environment");
@@ -362,8 +362,10 @@ export const KUBERNETES_MUTATIONS: readonly Mutation[] = [
       const egress = [{ to: [{ ipBlock: { cidr: "10.50.0.0/24" } }], ports: [{ port: 5432, protocol: "TCP" }] }];
       const metadata = { namespace: "apps", annotations: { "palisade/destination": "orders" } };
       const allow = object(POLICY, "NetworkPolicy", "orders", { spec: { podSelector: {}, egress } }, metadata);
-      const finding = "orders: 5432/tcp to orders also opens the destination stock";
-      return mutation(["allow-must-open-only-its-destination", "", [...apps, allow], [finding]]).apply(draft);
+      const finding = "orders: port 5432 opens the destination stock, for which the namespace has no allow";
+      return mutation(["destinations-must-be-opened-only-by-their-allow", "", [...apps, allow], [finding]]).apply(
+        draft,
+      );
     },
   },
   ...(

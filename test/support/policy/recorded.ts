@@ -20,10 +20,10 @@ export async function recorded(environment: EnvironmentName, ids: (typeof IDS)[n
 export function withoutSubject(environment: EnvironmentName): readonly string[] {
   return [
     environment === "prod" ? "workloads-must-be-isolated-from-the-host" : "backups-must-be-copied-to-another-region",
-    "allow-must-open-only-its-destination",
     "allowed-traffic-must-not-be-blocked",
     "certificates-must-be-short-lived",
     "component-metrics-must-admit-the-scraper-only",
+    "destinations-must-be-opened-only-by-their-allow",
     "existing-vpc-must-not-be-changed",
     "isolated-nodes-must-pull-from-mirrors",
     "namespaces-must-have-a-quota",
