@@ -3,7 +3,6 @@
  * is one of the lab. The gateway's Envoy is a placeholder, so routes are accepted but carry no request.
  */
 import { spawn } from "node:child_process";
-import { randomBytes } from "node:crypto";
 import { ON_CONTROL_PLANES } from "../../../model/add-ons/placement";
 import { addHost } from "../../rigs/lab/host";
 import { freeAddress } from "../../rigs/lab/planned-cluster";
@@ -31,7 +30,6 @@ export const TEAMS = [
 const SNAPSHOTS = "snapshot.storage.k8s.io/v1";
 
 export function describeTeams(getSite: () => Site): void {
-  const repositories = new Map<Team, ReturnType<Site["services"]["git"]["create"]>>();
   let asTeam: Awaited<ReturnType<Site["signIn"]>>;
   let database = "";
 
@@ -48,8 +46,10 @@ export function describeTeams(getSite: () => Site): void {
 
   /** Commits the files, and resolves with Flux's result for that commit. */
   async function push(team: Team, files: Readonly<Record<string, object>>): Promise<string> {
-    const commits = Object.entries({ ...files, nonce: randomBytes(8).toString("hex") });
-    const revision = commits.map(([name, content]) => repositories.get(team)?.commit(name, content)).at(-1);
+    const { commit } = getSite().services.git.teams[team];
+    const revision = Object.entries(files)
+      .map(([name, content]) => commit(name, content))
+      .at(-1);
     const now = `reconcile.fluxcd.io/requestedAt=${Date.now()}`;
     await kubectl(team, "annotate --overwrite gitrepository/applications", now);
     let result = "";
@@ -77,11 +77,10 @@ export function describeTeams(getSite: () => Site): void {
   }
 
   beforeAll(async () => {
-    const { lab, loaded, services, signIn } = getSite();
+    const { lab, loaded, signIn } = getSite();
     database = `${freeAddress(loaded.plan, "database", 0)}:5432`;
     const host = await addHost(lab, database.split(":")[0] ?? "");
     spawn(...host(builtProgram("lab-probe"), ["serve", "5432"]), { detached: true, stdio: "ignore" }).unref();
-    for (const team of ["orders", "blog"] as const) repositories.set(team, services.git.create(team));
     asTeam = await signIn(await kubectl("blog", "create token flux --duration=2h"));
   });
 

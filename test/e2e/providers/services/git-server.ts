@@ -22,7 +22,7 @@ function createRepository(cwd: string) {
       mkdirSync(dirname(join(cwd, name)), { recursive: true });
       writeFileSync(join(cwd, name), typeof content === "string" ? content : JSON.stringify(content));
       git("add", name);
-      git("commit", "--quiet", "--message", `Change ${name}`);
+      git("commit", "--quiet", "--allow-empty", "--message", `Change ${name}`);
       if (tag !== undefined) git("tag", tag);
       return git("rev-parse", "HEAD");
     },
@@ -57,8 +57,8 @@ export async function startGitServer(folder: string) {
   return {
     socketPath,
     ...createRepository(join(folder, "team")),
-    /** Another repository, at `https://GIT_HOST/name`. */
-    create: (name: string) => createRepository(join(folder, name)),
+    /** Each at `https://GIT_HOST/name`. */
+    teams: { orders: createRepository(join(folder, "orders")), blog: createRepository(join(folder, "blog")) },
     stop: () => server.close().closeAllConnections(),
   };
 }
