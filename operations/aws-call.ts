@@ -5,12 +5,6 @@ import { type Step, StepError } from "./step-error";
 
 export { nameOf } from "./aws-failure";
 
-/** A call may hang if an endpoint or a route is missing. With these limits, the function still has time to report that. */
-export const LIMITS = {
-  maxAttempts: 2,
-  requestHandler: { connectionTimeout: 2_000, requestTimeout: 5_000, throwOnRequestTimeout: true },
-};
-
 export async function asked<T>(
   step: Step,
   node: string | undefined,

@@ -7,7 +7,7 @@ import { HEALTH_ALARMS, type HealthMetric, REFRESH_RUNBOOK } from "../model/moni
 import { listSupportEnds } from "../model/monitoring/support";
 import type { Plan } from "../model/plan";
 import { spellCommand, spellDocs } from "../policy/spelling";
-import { LIMITS } from "./aws-call";
+import { createClient } from "./aws-client";
 import { ageOf } from "./backup/source";
 import type { Backup, TestRecord } from "./backup/store";
 import { abridge, deriveReadings } from "./readings";
@@ -49,7 +49,7 @@ export async function readStatus(plan: Plan, sources: StatusSources): Promise<re
 
 /** The latest instance refresh of each worker group that had one. */
 export async function listRefreshes({ account, workers }: Plan): Promise<readonly Refresh[]> {
-  const client = new AutoScalingClient({ ...LIMITS, region: account.region });
+  const client = createClient(AutoScalingClient, account);
   const refreshes: Refresh[] = [];
   for (const { name, key } of workers) {
     const command = new DescribeInstanceRefreshesCommand({ AutoScalingGroupName: name, MaxRecords: 1 });
@@ -62,7 +62,7 @@ export async function listRefreshes({ account, workers }: Plan): Promise<readonl
 /** By name, because the deploy role may only read the environment's own alarms. */
 export async function listAlarms(plan: Plan): Promise<readonly MetricAlarm[]> {
   const command = new DescribeAlarmsCommand({ AlarmNames: [...listAlarmNames(plan)], MaxRecords: 100 });
-  return (await new CloudWatchClient({ ...LIMITS, region: plan.account.region }).send(command)).MetricAlarms ?? [];
+  return (await createClient(CloudWatchClient, plan.account).send(command)).MetricAlarms ?? [];
 }
 
 /** The function of an earlier release rejects the request, and its answer has none of these fields. */

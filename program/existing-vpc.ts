@@ -4,7 +4,7 @@ import { rejectChanges } from "../components/cluster-watch";
 import { formatProblem } from "../config/error";
 import type { StackConfig } from "../config/schema/schema";
 import type { Plan } from "../model/plan";
-import { LIMITS } from "../operations/aws-call";
+import { createClient } from "../operations/aws-client";
 import { requireCaller } from "../operations/aws-identity";
 import { ExpectedError } from "../operations/expected-error";
 
@@ -18,7 +18,7 @@ export async function checkExistingVpc(config: StackConfig, plan: Plan): Promise
   // The EC2 client is slow to load.
   const { EC2 } = require("@aws-sdk/client-ec2") as typeof import("@aws-sdk/client-ec2");
   const { checkVpc } = require("../operations/network/check-vpc") as typeof import("../operations/network/check-vpc");
-  const client = new EC2({ ...LIMITS, region: config.account.region });
+  const client = createClient(EC2, config.account);
   try {
     // In another account the VPC would seem to be missing. The AWS provider rejects such credentials itself.
     await requireCaller(config.account);

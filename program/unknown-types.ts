@@ -2,7 +2,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { rejectChanges } from "../components/cluster-watch";
 import type { Plan } from "../model/plan";
-import { LIMITS } from "../operations/aws-call";
+import { createClient } from "../operations/aws-client";
 import { ExpectedError } from "../operations/expected-error";
 
 /** A check that can't run only warns, so that it never stands in the way of a recovery. */
@@ -11,7 +11,7 @@ export async function checkUnknownTypes({ unknownTypes, account }: Plan): Promis
   // The EC2 client is slow to load.
   const { EC2 } = require("@aws-sdk/client-ec2") as typeof import("@aws-sdk/client-ec2");
   const { findTypeProblems } = require("../operations/instance-types") as typeof import("../operations/instance-types");
-  const client = new EC2({ ...LIMITS, region: account.region });
+  const client = createClient(EC2, account);
   try {
     rejectChanges(await findTypeProblems(client, unknownTypes, account.region));
   } catch (error) {

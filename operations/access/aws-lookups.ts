@@ -6,21 +6,17 @@ import type { Plan } from "../../model/plan";
 import { BUNDLE_SECRET } from "../../model/secrets";
 import type { SecretsBundle } from "../../pki/bundle";
 import { readBundle } from "../../pki/bundle-yaml";
+import { createClient } from "../aws-client";
 import { callDeployed, NOT_DEPLOYED, requireAccount, ruleOutOtherAccount } from "../aws-identity";
 import { ExpectedError } from "../expected-error";
-
-/** Firewalls drop packets without an answer, so a blocked request would wait for minutes. */
-const TIMEOUTS = { connectionTimeout: 2_000, requestTimeout: 5_000 };
 
 /** Uses the caller's AWS credentials, which must belong to the environment's account. */
 export class AwsLookups {
   private readonly config: StackConfig;
-  private readonly settings;
   private ec2: EC2Client | undefined;
 
   constructor(config: StackConfig) {
     this.config = config;
-    this.settings = { region: config.account.region, maxAttempts: 2, requestHandler: TIMEOUTS };
   }
 
   /** Rejects with ExpectedError if the bundle doesn't exist yet or the caller may not read it. */
@@ -31,7 +27,7 @@ export class AwsLookups {
   async storedBundle(): Promise<{ readonly arn: string; readonly bundle: SecretsBundle }> {
     const { GetSecretValueCommand, ListSecretsCommand, SecretsManagerClient } =
       require("@aws-sdk/client-secrets-manager") as typeof import("@aws-sdk/client-secrets-manager");
-    const client = new SecretsManagerClient(this.settings);
+    const client = createClient(SecretsManagerClient, this.config.account);
     // AWS appends random characters to the name.
     const name = `${pathName(this.config, BUNDLE_SECRET)}-`;
     const found = await callDeployed(
@@ -100,7 +96,7 @@ export class AwsLookups {
 
   private client(): EC2Client {
     const { EC2Client: Client } = require("@aws-sdk/client-ec2") as typeof import("@aws-sdk/client-ec2");
-    this.ec2 ??= new Client(this.settings);
+    this.ec2 ??= createClient(Client, this.config.account);
     return this.ec2;
   }
 }

@@ -8,6 +8,7 @@ import {
   parseClusterTarget,
 } from "../../model/control-plane/cluster-target";
 import type { Plan } from "../../model/plan";
+import { createClient } from "../aws-client";
 import { retryUntilVisible } from "../aws-error";
 import { nameOf } from "../aws-failure";
 import { callDeployed, requireAccount } from "../aws-identity";
@@ -62,7 +63,7 @@ export async function openDeployed(
 
 /** The plan of the last `pulumi up`. */
 export async function deployedTarget({ account, reconcile: { name } }: Plan): Promise<ClusterTarget> {
-  const lambda = new LambdaClient({ region: account.region, maxAttempts: 2 });
+  const lambda = createClient(LambdaClient, account);
   const { Configuration } = await callDeployed(
     account,
     `lambda:GetFunction of ${name}`,
@@ -88,7 +89,8 @@ export async function invokeFunction(
   payload: object,
   tell: (text: string) => void,
 ): Promise<unknown> {
-  const lambda = new LambdaClient({ region: account.region, maxAttempts: 1 });
+  // Lambda answers when the function ends, after at most 900 s.
+  const lambda = createClient(LambdaClient, account, { attempts: 1, idleSeconds: 930 });
   const command = new InvokeCommand({ FunctionName: name, Payload: JSON.stringify(payload) });
   let isWaiting = false;
   // Lambda rejects calls, without running them, while it reactivates a function that was idle for weeks.

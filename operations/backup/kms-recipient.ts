@@ -1,11 +1,12 @@
 import { DecryptCommand, EncryptCommand, KMSClient } from "@aws-sdk/client-kms";
 import { RESTORE_TEST_CONTEXT } from "../../model/arns";
 import type { KeyService } from "../../pki/age-stream";
-import { asked, LIMITS } from "../aws-call";
+import { asked } from "../aws-call";
+import { createClient } from "../aws-client";
 
 /** With KMS as a recipient, the restore test needs no stored identity, and the trail shows each snapshot that it opens. */
 export function kmsKey(alias: string): KeyService {
-  const kms = new KMSClient(LIMITS);
+  const kms = createClient(KMSClient);
   const key = { KeyId: alias, EncryptionContext: RESTORE_TEST_CONTEXT };
   const bytesOf = (bytes: Uint8Array | undefined): Uint8Array => {
     if (bytes === undefined) throw new Error("KMS returned no key");

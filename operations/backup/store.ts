@@ -16,6 +16,7 @@ import { RESTORE_TEST_RECORD } from "../../model/iam/bucket-policies";
 import { AgeError, type Decrypter } from "../../pki/age";
 import { type Bytes, checkHeader, decryptedStream, type KeyService } from "../../pki/age-stream";
 import { asked, awsProblem } from "../aws-call";
+import { createClient } from "../aws-client";
 import { diagnose, nameOf } from "../aws-failure";
 import { DamagedError, SnapshotCheck } from "./snapshot-check";
 
@@ -94,10 +95,13 @@ const ID = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z-[0-9a-f]{4}$/;
 export class BackupStore {
   readonly bucket: string;
   readonly #s3: S3Client;
+  readonly #transfers: S3Client;
 
   constructor(bucket: string, where: { readonly region: string; readonly profile?: string }) {
     this.bucket = bucket;
-    this.#s3 = new S3Client({ ...where, requestHandler: { connectionTimeout: 5_000, socketTimeout: 120_000 } });
+    this.#s3 = createClient(S3Client, where, { attempts: 3, idleSeconds: 10 });
+    // A stream also stands still while its other end, such as a node, is busy.
+    this.#transfers = createClient(S3Client, where, { attempts: 3, idleSeconds: 120 });
   }
 
   /** Newest first. Each file is written once, so only its first version counts: overwrites and delete markers don't. */
@@ -155,7 +159,7 @@ export class BackupStore {
     const Body = typeof content === "string" ? content : Readable.from(watched(content));
     // A bucket with object lock refuses uploads without a checksum.
     const params = { Bucket: this.bucket, Key: keyOf(backup, file), Body, ChecksumAlgorithm: "CRC32" } as const;
-    await new Upload({ client: this.#s3, params, partSize: PART_BYTES }).done().catch((error: unknown) => {
+    await new Upload({ client: this.#transfers, params, partSize: PART_BYTES }).done().catch((error: unknown) => {
       throw failure ?? awsProblem("upload", undefined, `s3:PutObject of ${FILES[file]}`, error);
     });
   }
@@ -168,7 +172,7 @@ export class BackupStore {
     for (let received = 0, retries = 0; ; retries += 1) {
       const rest = received === 0 ? {} : { Range: `bytes=${received}-`, IfMatch: etag };
       const { Body, ETag } = await asked("download", undefined, action, () =>
-        this.#s3.send(new GetObjectCommand({ ...object, ...rest })),
+        this.#transfers.send(new GetObjectCommand({ ...object, ...rest })),
       );
       etag = ETag;
       try {

@@ -4,7 +4,8 @@ import { DescribeInstancesCommand, EC2Client } from "@aws-sdk/client-ec2";
 import { ISOLATED_TAG } from "../../model/control-plane/cluster-target";
 import type { CertificateAndKey } from "../../pki/bundle";
 import type { Authorities } from "../../pki/issuer";
-import { asked, LIMITS, tagOf } from "../aws-call";
+import { asked, tagOf } from "../aws-call";
+import { createClient } from "../aws-client";
 import type { Reach } from "../reach";
 import { KUBERNETES_PORT, used } from "../reconcile/session";
 import { reasonOf, TALOS_PORT, TalosClient } from "../talos/client";
@@ -75,7 +76,7 @@ async function nodesOf({ environment, region }: Inspection): Promise<readonly No
     { Name: "instance-state-name", Values: ["pending", "running", "stopping", "stopped"] },
   ];
   const { Reservations = [] } = await asked("find-instances", undefined, "ec2:DescribeInstances", () =>
-    new EC2Client({ ...LIMITS, region }).send(new DescribeInstancesCommand({ Filters })),
+    createClient(EC2Client, { region }).send(new DescribeInstancesCommand({ Filters })),
   );
   return Reservations.flatMap(({ Instances = [] }) => Instances).map((one) => ({
     address: one.PrivateIpAddress ?? "",

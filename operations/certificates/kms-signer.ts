@@ -1,7 +1,8 @@
 import { KMSClient, SignCommand } from "@aws-sdk/client-kms";
 import type { Signer } from "../../pki/client-certificate";
 import { remoteSigner } from "../../pki/issuer";
-import { asked, LIMITS } from "../aws-call";
+import { asked } from "../aws-call";
+import { createClient } from "../aws-client";
 import type { Log } from "../log";
 
 /** `issuer`: the certificate of the KMS key. */
@@ -9,7 +10,7 @@ export function createKmsSigner(issuer: string, keyArn: string, log: Log): Signe
   return remoteSigner(issuer, async (Message) => {
     const command = new SignCommand({ KeyId: keyArn, Message, SigningAlgorithm: "ECDSA_SHA_256" });
     const { Signature, $metadata } = await asked("issue", undefined, "kms:Sign", () =>
-      new KMSClient(LIMITS).send(command),
+      createClient(KMSClient).send(command),
     );
     if (Signature === undefined) throw new Error("KMS returned no signature");
     // The trail's event has the same ID.

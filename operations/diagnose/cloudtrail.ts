@@ -1,6 +1,7 @@
 /** Finds denials and limits in CloudTrail's event history: also those of a run elsewhere, and those that stopped nothing. */
 import { CloudTrail, type LookupAttribute, paginateLookupEvents } from "@aws-sdk/client-cloudtrail";
 import { deployRoleArns, listEventRegions } from "../../model/arns";
+import { createClient } from "../aws-client";
 import { type Findings, passIfEmpty } from "./finding";
 import { explainErrors } from "./run-errors";
 import { callAws, type Subject } from "./subject";
@@ -39,12 +40,8 @@ export async function checkCloudTrail(subject: Subject): Promise<Findings> {
   return passIfEmpty(warnings, `no denial in the ${own.length} newest events; one takes up to 15 minutes to appear`);
 }
 
-async function lookUp(
-  { settings, now, signal }: Subject,
-  region: string,
-  attribute: LookupAttribute,
-): Promise<TrailEvent[]> {
-  const client = new CloudTrail({ ...settings, region, maxAttempts: 6 });
+async function lookUp({ now, signal }: Subject, region: string, attribute: LookupAttribute): Promise<TrailEvent[]> {
+  const client = createClient(CloudTrail, { region }, { attempts: 6 });
   const query = { LookupAttributes: [attribute], StartTime: new Date(now.getTime() - HOURS * 3_600_000) };
   const pages = paginateLookupEvents({ client }, query);
   const events: TrailEvent[] = [];

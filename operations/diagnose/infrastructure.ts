@@ -1,6 +1,7 @@
 /** Checks what AWS creates in the background, where a failure may come after Pulumi's call has succeeded. */
 import { AutoScaling } from "@aws-sdk/client-auto-scaling";
 import { spellCommand } from "../../policy/spelling";
+import { createClient } from "../aws-client";
 import { type Finding, type Findings, passIfEmpty } from "./finding";
 import { explainLimit } from "./limits";
 import { callAws, type Subject } from "./subject";
@@ -62,8 +63,8 @@ export async function checkNetwork({ ec2, filters: Filters, plan, config }: Subj
   );
 }
 
-export async function checkWorkerGroups({ plan, settings }: Subject): Promise<Findings> {
-  const client = new AutoScaling(settings);
+export async function checkWorkerGroups({ plan }: Subject): Promise<Findings> {
+  const client = createClient(AutoScaling, plan.account);
   const findings = await Promise.all(
     plan.workers.map(async ({ name, key }): Promise<Finding | []> => {
       const { AutoScalingGroups: [group] = [] } = await callAws(

@@ -8,6 +8,7 @@ import { ISSUER_FILES } from "../../model/iam/bucket-policies";
 import { HEALTH_ALARMS } from "../../model/monitoring/health";
 import { issuerUrl } from "../../model/storage";
 import { spellCommand } from "../../policy/spelling";
+import { createClient } from "../aws-client";
 import { ignoreMissing, isFailure } from "../aws-error";
 import { listAlarms } from "../status";
 import { type Finding, type Findings, passIfEmpty } from "./finding";
@@ -27,9 +28,9 @@ function reportAbsent(what: string, { plan }: Subject): Findings {
 
 /** Without a signature, as STS reads it. */
 export async function checkIssuer(subject: Subject): Promise<Findings> {
-  const { config, plan, settings } = subject;
+  const { config, plan } = subject;
   const Bucket = plan.storage.buckets.find(({ key }) => key === "issuer")?.name;
-  const s3 = new S3({ ...settings, signer: { sign: async (request) => request } });
+  const s3 = createClient(S3, config.account, { isAnonymous: true });
   try {
     const { Body } = await callAws("s3:GetObject", s3.getObject({ Bucket, Key: ISSUER_FILES.configuration }));
     const { issuer } = JSON.parse((await Body?.transformToString()) ?? "{}") as { readonly issuer?: string };
@@ -45,8 +46,8 @@ export async function checkIssuer(subject: Subject): Promise<Findings> {
 }
 
 export async function checkNotifications(subject: Subject): Promise<Findings> {
-  const { config, plan, settings, now } = subject;
-  const cloudWatch = new CloudWatch(settings);
+  const { config, plan, now } = subject;
+  const cloudWatch = createClient(CloudWatch, config.account);
   const sum = async (MetricName: string): Promise<number> => {
     const { Datapoints = [] } = await callAws(
       "cloudwatch:GetMetricStatistics",
@@ -62,7 +63,7 @@ export async function checkNotifications(subject: Subject): Promise<Findings> {
     );
     return Datapoints.reduce((all, { Sum = 0 }) => all + Sum, 0);
   };
-  const listing = new SNS(settings).listSubscriptionsByTopic({ TopicArn: plan.audit.topic.arn });
+  const listing = createClient(SNS, config.account).listSubscriptionsByTopic({ TopicArn: plan.audit.topic.arn });
   const [topic, failed, triggered] = await Promise.all([
     callAws("sns:ListSubscriptionsByTopic", listing).catch(ignoreMissing),
     sum("FailedInvocations"),
@@ -109,7 +110,7 @@ export async function checkAlarms(subject: Subject): Promise<Findings> {
 }
 
 export async function checkNodeLogs(subject: Subject): Promise<Findings> {
-  const { config, settings, now } = subject;
+  const { config, now } = subject;
   const [newest] = await subject.listInstances("control-plane", "worker");
   if (newest === undefined) return reportAbsent("a node", subject);
   const startTime = now.getTime() - DAY_SECONDS * 1000;
@@ -118,7 +119,10 @@ export async function checkNodeLogs(subject: Subject): Promise<Findings> {
   const group = logGroupName(config, "nodes");
   const query = { logGroupName: group, startTime, limit: 1, ...(hasBooted ? { filterPattern: '"/kernel.log"' } : {}) };
   const search = async (): Promise<boolean> => {
-    for await (const { events = [] } of paginateFilterLogEvents({ client: new CloudWatchLogs(settings) }, query)) {
+    for await (const { events = [] } of paginateFilterLogEvents(
+      { client: createClient(CloudWatchLogs, config.account) },
+      query,
+    )) {
       if (events.length > 0) return true;
       subject.signal.throwIfAborted();
     }

@@ -5,7 +5,8 @@ import type { StackConfig } from "../../config/schema/schema";
 import { type ClusterStatus, parseClusterStatus } from "../../model/control-plane/cluster-target";
 import { ENVIRONMENT_TAG } from "../../model/deploy-role/grant";
 import type { Plan } from "../../model/plan";
-import { LIMITS, tagOf } from "../aws-call";
+import { tagOf } from "../aws-call";
+import { createClient } from "../aws-client";
 import { AwsError, ignoreMissing } from "../aws-error";
 import { messageOf } from "../step-error";
 import { type ConsoleReading, readConsole } from "./console";
@@ -13,7 +14,7 @@ import { type ConsoleReading, readConsole } from "./console";
 /** A node answers within two minutes of its launch, and a pod's image is pulled in less. */
 const STARTING_MINUTES = 5;
 /** The function waits for each node that doesn't answer. */
-const LOOK_MILLISECONDS = 40_000;
+const LOOK_SECONDS = 40;
 
 /** The function failed, or Lambda didn't start it. */
 export interface LookFailure {
@@ -23,8 +24,6 @@ export interface LookFailure {
 export class Subject {
   readonly config: StackConfig;
   readonly plan: Plan;
-  /** For AWS clients. */
-  readonly settings: typeof LIMITS & { readonly region: string };
   readonly ec2: EC2;
   readonly now = new Date();
   /** Aborted when no check's result is awaited any more. */
@@ -38,8 +37,7 @@ export class Subject {
     this.signal = signal;
     this.config = config;
     this.plan = plan;
-    this.settings = { ...LIMITS, region: plan.account.region };
-    this.ec2 = new EC2(this.settings);
+    this.ec2 = createClient(EC2, plan.account);
     this.filters = [{ Name: `tag:${ENVIRONMENT_TAG}`, Values: [plan.environment] }];
   }
 
@@ -82,8 +80,7 @@ export class Subject {
   }
 
   async #invokeLook(): Promise<ClusterStatus | LookFailure | undefined> {
-    const requestHandler = { ...LIMITS.requestHandler, requestTimeout: LOOK_MILLISECONDS };
-    const lambda = new Lambda({ ...this.settings, maxAttempts: 1, requestHandler });
+    const lambda = createClient(Lambda, this.plan.account, { attempts: 1, idleSeconds: LOOK_SECONDS });
     const call = lambda.invoke({ FunctionName: this.plan.reconcile.name, Payload: '{"request":"look"}' });
     const answer = await callAws("lambda:InvokeFunction", call).catch(ignoreMissing);
     if (answer === undefined) return undefined;

@@ -5,6 +5,7 @@ import type { StackConfig } from "../../config/schema/schema";
 import { ISOLATED_TAG } from "../../model/control-plane/cluster-target";
 import { baseTags } from "../../model/names";
 import { awsProblem, nameOf, tagOf } from "../aws-call";
+import { createClient, PATIENT } from "../aws-client";
 import { ExpectedError } from "../expected-error";
 import { waitFor } from "./procedure";
 
@@ -52,16 +53,8 @@ export class Machines {
 
   constructor(config: StackConfig) {
     this.config = config;
-    const requestHandler = { connectionTimeout: 5_000, socketTimeout: 30_000 };
-    this.ec2 = new EC2({ region: config.account.region, requestHandler });
-    this.ec2.middlewareStack.add(
-      (next, { commandName = "" }) =>
-        (args) =>
-          next(args).catch((error: unknown) => {
-            throw awsProblem("incident", undefined, `ec2:${commandName.replace(/Command$/, "")}`, error);
-          }),
-      { step: "initialize" },
-    );
+    const explain = (action: string, error: unknown): Error => awsProblem("incident", undefined, action, error);
+    this.ec2 = createClient(EC2, config.account, { ...PATIENT, explain });
   }
 
   /** Filters for resources of this environment. */
@@ -98,10 +91,12 @@ export class Machines {
       InstanceIds: [id],
       ShouldDecrementDesiredCapacity: false,
     });
-    await new AutoScalingClient({ region: this.config.account.region }).send(command).catch((error: Error) => {
-      if (nameOf(error) === "ValidationError" && error.message.includes("not part of")) return;
-      throw awsProblem("incident", undefined, "autoscaling:DetachInstances", error);
-    });
+    await createClient(AutoScalingClient, this.config.account, PATIENT)
+      .send(command)
+      .catch((error: Error) => {
+        if (nameOf(error) === "ValidationError" && error.message.includes("not part of")) return;
+        throw awsProblem("incident", undefined, "autoscaling:DetachInstances", error);
+      });
   }
 
   async terminate(id: string): Promise<void> {

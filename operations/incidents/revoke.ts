@@ -9,7 +9,8 @@ import { clientCertificate } from "../../pki/client-certificate";
 import { deriveJoinTokens, separateTokens, setToken } from "../../pki/join-tokens";
 import { renderTalosconfig } from "../../pki/talosconfig";
 import { spellCommand, spellDocs, spellPipedCommand } from "../../policy/spelling";
-import { asked, LIMITS, nameOf } from "../aws-call";
+import { asked, nameOf } from "../aws-call";
+import { createClient } from "../aws-client";
 import type { Deployed } from "../deployed";
 import { ExpectedError } from "../expected-error";
 import { reconcileIdentities } from "../reconcile/identities";
@@ -101,7 +102,7 @@ class Revocation {
   }
 
   static async open(deployed: Deployed, { arn, bundle }: Omit<Stored, "secrets">): Promise<Revocation> {
-    const secrets = new SecretsManager({ ...LIMITS, region: deployed.target.region });
+    const secrets = createClient(SecretsManager, deployed.target);
     const pending = await asked("incident", undefined, "secretsmanager:GetSecretValue", () =>
       secrets.getSecretValue({ SecretId: arn, VersionStage: PENDING }).catch((error: unknown) => {
         if (nameOf(error) !== "ResourceNotFoundException") throw error;

@@ -3,7 +3,8 @@ import { GetSecretValueCommand, SecretsManagerClient } from "@aws-sdk/client-sec
 import type { SecretsBundle } from "../../pki/bundle";
 import { readBundle } from "../../pki/bundle-yaml";
 import { spellCommand } from "../../policy/spelling";
-import { asked, LIMITS } from "../aws-call";
+import { asked } from "../aws-call";
+import { createClient } from "../aws-client";
 import { StepError } from "../step-error";
 
 /** Lambda logs only the message of an error, so this adds the step and what to do. */
@@ -24,7 +25,7 @@ export function variable(name: string): string {
 
 export async function bundleAt(arn: string): Promise<SecretsBundle> {
   const { SecretString = "" } = await asked("read-configuration", undefined, "secretsmanager:GetSecretValue", () =>
-    new SecretsManagerClient(LIMITS).send(new GetSecretValueCommand({ SecretId: arn })),
+    createClient(SecretsManagerClient).send(new GetSecretValueCommand({ SecretId: arn })),
   );
   const read = readBundle(SecretString, new Date());
   if ("bundle" in read) return read.bundle;

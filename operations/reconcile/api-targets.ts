@@ -7,7 +7,8 @@ import {
   RegisterTargetsCommand,
 } from "@aws-sdk/client-elastic-load-balancing-v2";
 import type { ClusterStatus, ClusterTarget } from "../../model/control-plane/cluster-target";
-import { asked, LIMITS, nameOf } from "../aws-call";
+import { asked, nameOf } from "../aws-call";
+import { createClient } from "../aws-client";
 import { StepError } from "../step-error";
 import type { ApiTargets, TargetGroup } from "./cloud";
 import type { Dependencies } from "./session";
@@ -54,7 +55,7 @@ export class AwsApiTargets implements ApiTargets {
   constructor({ region, endpoint, targetGroups = [] }: ClusterTarget) {
     this.#names = targetGroups;
     this.#port = Number(new URL(endpoint).port);
-    this.#client = new ElasticLoadBalancingV2Client({ ...LIMITS, region });
+    this.#client = createClient(ElasticLoadBalancingV2Client, { region });
   }
 
   async list(): Promise<readonly TargetGroup[]> {

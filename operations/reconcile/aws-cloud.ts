@@ -12,7 +12,8 @@ import type { ClusterTarget } from "../../model/control-plane/cluster-target";
 import { arrivalHookOf, CONFIGURATION_TAG, ISOLATED_TAG } from "../../model/control-plane/cluster-target";
 import { defined } from "../../model/defined";
 import { spellCommand } from "../../policy/spelling";
-import { asked, LIMITS, nameOf, tagOf } from "../aws-call";
+import { asked, nameOf, tagOf } from "../aws-call";
+import { createClient } from "../aws-client";
 import { retryUntilVisible } from "../aws-error";
 import { isRebuilding, isWiping } from "../incidents/rebuild-progress";
 import { type Step, StepError } from "../step-error";
@@ -35,13 +36,12 @@ export class AwsCloud implements Cloud {
   readonly #s3: S3Client;
 
   constructor(target: ClusterTarget) {
-    const options = { ...LIMITS, region: target.region };
     this.#target = target;
     this.targets = new AwsApiTargets(target);
-    this.#ec2 = new EC2Client(options);
-    this.#groups = new AutoScalingClient(options);
-    this.#secrets = new SecretsManagerClient(options);
-    this.#s3 = new S3Client(options);
+    this.#ec2 = createClient(EC2Client, target);
+    this.#groups = createClient(AutoScalingClient, target);
+    this.#secrets = createClient(SecretsManagerClient, target);
+    this.#s3 = createClient(S3Client, target);
   }
 
   async instances(): Promise<readonly Instance[]> {
@@ -73,8 +73,7 @@ export class AwsCloud implements Cloud {
   }
 
   async backUp(FunctionName: string): Promise<void> {
-    const requestHandler = { ...LIMITS.requestHandler, requestTimeout: BACKUP_SECONDS * 1000 };
-    const lambda = new LambdaClient({ region: this.#target.region, maxAttempts: 1, requestHandler });
+    const lambda = createClient(LambdaClient, this.#target, { attempts: 1, idleSeconds: BACKUP_SECONDS });
     const { FunctionError, Payload } = await asked("backup", undefined, "lambda:InvokeFunction", () =>
       retryUntilVisible(
         () => lambda.send(new InvokeCommand({ FunctionName, Payload: "{}" })),

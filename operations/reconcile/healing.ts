@@ -1,7 +1,8 @@
 /** Runs at most one repair, after each scheduled health check. */
 import { EC2Client, RebootInstancesCommand, StartInstancesCommand } from "@aws-sdk/client-ec2";
 import type { ClusterTarget } from "../../model/control-plane/cluster-target";
-import { asked, LIMITS } from "../aws-call";
+import { asked } from "../aws-call";
+import { createClient } from "../aws-client";
 import { messageOf } from "../step-error";
 import { readQuota } from "./etcd-quota";
 import { decideHealing, isHealthy } from "./healing-decision";
@@ -58,11 +59,7 @@ async function runNextRepair(session: Session, repairs: InstanceRepairs): Promis
 
 export function createEc2Repairs({ region }: ClusterTarget): InstanceRepairs {
   // Patient, because the retry of a slow call would reboot twice.
-  const ec2 = new EC2Client({
-    ...LIMITS,
-    region,
-    requestHandler: { ...LIMITS.requestHandler, requestTimeout: 60_000 },
-  });
+  const ec2 = createClient(EC2Client, { region }, { idleSeconds: 60 });
   return {
     start: (id) =>
       asked("heal", undefined, "ec2:StartInstances", () => ec2.send(new StartInstancesCommand({ InstanceIds: [id] }))),

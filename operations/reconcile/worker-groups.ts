@@ -6,7 +6,8 @@ import {
   RecordLifecycleActionHeartbeatCommand,
 } from "@aws-sdk/client-auto-scaling";
 import type { ClusterTarget } from "../../model/control-plane/cluster-target";
-import { asked, LIMITS, nameOf } from "../aws-call";
+import { asked, nameOf } from "../aws-call";
+import { createClient } from "../aws-client";
 
 export interface WorkerGroup {
   readonly name: string;
@@ -25,7 +26,7 @@ export interface WorkerGroups {
 }
 
 export function connectWorkerGroups({ region, environment }: ClusterTarget): WorkerGroups {
-  const client = new AutoScalingClient({ ...LIMITS, region });
+  const client = createClient(AutoScalingClient, { region });
   const change = async (action: string, harmless: string, call: Promise<unknown>): Promise<void> => {
     await asked("drain", undefined, `autoscaling:${action}`, () =>
       call.catch((error: unknown) => {

@@ -12,6 +12,7 @@ import { logGroupName } from "../../model/arns";
 import { VERIFY_PREFIX } from "../../model/kubernetes/namespace";
 import type { Bytes } from "../../pki/age-stream";
 import { asked } from "../aws-call";
+import { createClient, PATIENT } from "../aws-client";
 import { ask, type KubernetesApi, list } from "../kubernetes/api";
 import { KUBERNETES_PORT, type Session } from "../reconcile/session";
 
@@ -166,10 +167,7 @@ async function succeeds({ api, namespace, image, seconds }: Subject, name: strin
 /** Looks for the line about its own namespace. A SIEM can't be asked, so there the forwarders' counters must rise. */
 export async function auditLines(subject: Subject): Promise<Outcome> {
   const { config, namespace, seconds } = subject;
-  const client = new CloudWatchLogsClient({
-    region: config.account.region,
-    requestHandler: { connectionTimeout: 5_000 },
-  });
+  const client = createClient(CloudWatchLogsClient, config.account, PATIENT);
   const query = {
     logGroupName: logGroupName(config, "kubernetes-audit"),
     filterPattern: `{ $.objectRef.name = "${namespace}" }`,

@@ -8,9 +8,9 @@ import {
 } from "@aws-sdk/client-ec2";
 import type { StackConfig } from "../../config/schema/schema";
 import { keyAlias } from "../../model/arns";
-import { defined } from "../../model/defined";
 import { baseTags, clusterTags } from "../../model/names";
 import { asked, tagOf } from "../aws-call";
+import { createClient } from "../aws-client";
 import { ExpectedError } from "../expected-error";
 import { filters } from "../incidents/machines";
 import { waitFor } from "../incidents/procedure";
@@ -171,9 +171,5 @@ function filterByTags(tags: Readonly<Record<string, string>>): ReturnType<typeof
 }
 
 function connect(region: string, profile: string | undefined): EC2 {
-  return new EC2({
-    region,
-    ...defined({ profile }),
-    requestHandler: { connectionTimeout: 5_000, socketTimeout: 30_000 },
-  });
+  return createClient(EC2, { region, profile }, { attempts: 3, idleSeconds: 12 });
 }

@@ -1,7 +1,7 @@
 /** The endpoint from which Pulumi gets the deploy role's sessions. test/e2e/package has the Pulumi CLI use it. */
 
 import { type CredentialServer, serveCredentials } from "../../cli/commands/up/credential-server";
-import type { Credentials } from "../../cli/lib/aws/client";
+import type { Credentials } from "../../operations/aws-client";
 
 let server: CredentialServer;
 afterEach(() => {

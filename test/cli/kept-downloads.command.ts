@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
-import type { AddressInfo } from "node:net";
+import { type AddressInfo, Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
@@ -86,6 +86,10 @@ afterEach(async () => {
 function shortenTimeouts(): void {
   const timeout = AbortSignal.timeout.bind(AbortSignal);
   jest.spyOn(AbortSignal, "timeout").mockImplementation(() => timeout(1500));
+  const { setTimeout } = Socket.prototype;
+  jest.spyOn(Socket.prototype, "setTimeout").mockImplementation(function (this: Socket, milliseconds, callback) {
+    return setTimeout.call(this, Math.min(milliseconds, 500), callback);
+  });
 }
 
 /** The steps of `up` and of its program in a checkout. Returns the published files that it has afterwards. */

@@ -4,9 +4,10 @@ import { gunzipSync } from "node:zlib";
 import { S3, type _Object as S3Object } from "@aws-sdk/client-s3";
 import type { StackConfig } from "../../../config/schema/schema";
 import { nameStateBucket } from "../../../model/names";
+import type { Credentials } from "../../../operations/aws-client";
 import { AwsError, ignoreMissing } from "../../../operations/aws-error";
 import { spellCommand } from "../../../policy/spelling";
-import { type Credentials, connect } from "../../lib/aws/client";
+import { connect } from "../../lib/aws/client";
 import { ExpectedError } from "../../lib/exit";
 import { projectName } from "../../lib/project";
 

@@ -5,7 +5,8 @@ import { GetCallerIdentityCommand, STSClient } from "@aws-sdk/client-sts";
 import { visible } from "../../../config/read/visible-text";
 import type { StackConfig } from "../../../config/schema/schema";
 import { INCIDENTS, incidentsBucket } from "../../../model/arns";
-import { LIMITS, nameOf } from "../../../operations/aws-call";
+import { nameOf } from "../../../operations/aws-call";
+import { createClient } from "../../../operations/aws-client";
 import type { Deployed } from "../../../operations/deployed";
 import type { Procedure } from "../../../operations/incidents/procedure";
 import { type Log, lineOf } from "../../../operations/log";
@@ -94,13 +95,13 @@ export class IncidentRecord {
   private constructor(config: StackConfig, command: string, head: object) {
     const begun = new Date().toISOString();
     const name = `${begun.replaceAll(/[-:]|\.\d+/g, "")}-${command}-${randomBytes(2).toString("hex")}.json`;
-    this.#s3 = new S3Client({ ...LIMITS, region: config.account.region });
+    this.#s3 = createClient(S3Client, config.account);
     this.#place = { Bucket: incidentsBucket(config), Key: `${INCIDENTS}${name}` };
     this.#head = { version: 1, environment: config.environment, command, begun, ...head };
   }
 
   static async begin(config: StackConfig, command: string, { situation, steps }: Procedure): Promise<IncidentRecord> {
-    const sts = new STSClient({ ...LIMITS, region: config.account.region });
+    const sts = createClient(STSClient, config.account);
     const caller = await sts.send(new GetCallerIdentityCommand()).then(
       ({ Arn }) => Arn,
       () => "unknown",

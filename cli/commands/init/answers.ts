@@ -2,6 +2,7 @@
 
 import { visible } from "../../../config/read/visible-text";
 import { checkRegion } from "../../../config/schema/regions";
+import { createClient } from "../../../operations/aws-client";
 import { identifyCaller, requireCaller } from "../../../operations/aws-identity";
 import { ExpectedError } from "../../lib/exit";
 import { ask } from "../../lib/prompt";
@@ -60,7 +61,9 @@ export async function gatherAnswers(given: Questions): Promise<Answers> {
 
 function readProfileRegion(): Promise<string | undefined> {
   const { STS } = require("@aws-sdk/client-sts") as typeof import("@aws-sdk/client-sts");
-  return new STS().config.region().catch(() => process.env["AWS_DEFAULT_REGION"]);
+  return createClient(STS)
+    .config.region()
+    .catch(() => process.env["AWS_DEFAULT_REGION"]);
 }
 
 function validate(account: string | undefined, region: string | undefined): void {

@@ -4,7 +4,8 @@ import { STS } from "@aws-sdk/client-sts";
 import { roleArnOf } from "../../../model/arns";
 import { sessionPrefix } from "../../../model/talos-access";
 import { TALOS_ROLES, type TalosRole } from "../../../model/talos-roles";
-import { LIMITS, nameOf } from "../../../operations/aws-call";
+import { nameOf } from "../../../operations/aws-call";
+import { createClient } from "../../../operations/aws-client";
 import { AwsError } from "../../../operations/aws-error";
 import { requireCaller } from "../../../operations/aws-identity";
 import { proofOf } from "../../../operations/certificates/identity-proof";
@@ -93,8 +94,7 @@ async function issued(
 ): Promise<Credentials> {
   const { publicKey, key } = newClientKey();
   const purpose = purposeOf(sessionPrefix(config), publicKey);
-  const settings = { ...LIMITS, region: config.account.region };
-  const sts = new STS(settings);
+  const sts = createClient(STS, config.account);
   const { arn: Arn } = await requireCaller(config.account);
   const person = await proofOf(sts, purpose);
   const RoleArn = roleArnOf(config, `talos-${role}`);
@@ -119,7 +119,13 @@ async function issued(
     AWS_SECRET_ACCESS_KEY: Credentials?.SecretAccessKey,
     AWS_SESSION_TOKEN: Credentials?.SessionToken,
   });
-  const request: IssueRequest = { role, hours, publicKey, person, session: await proofOf(new STS(settings), purpose) };
+  const request: IssueRequest = {
+    role,
+    hours,
+    publicKey,
+    person,
+    session: await proofOf(createClient(STS, config.account), purpose),
+  };
   const { crt, authority } = (await invoke(plan, plan.talosAccess.name, request)) as Issued;
   return { authority, client: { crt, key } };
 }

@@ -1,8 +1,9 @@
 /** Stops `up` before its first change if the deploy role is older than this version of Palisade. */
 import { CloudWatch } from "@aws-sdk/client-cloudwatch";
 import type { Plan } from "../../../model/plan";
+import type { Credentials } from "../../../operations/aws-client";
 import { isFailure, retryUntilVisible } from "../../../operations/aws-error";
-import { type Credentials, connect } from "../../lib/aws/client";
+import { connect } from "../../lib/aws/client";
 import { ExpectedError } from "../../lib/exit";
 import { describeUnfinished } from "../bootstrap/backend";
 

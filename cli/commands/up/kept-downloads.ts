@@ -8,9 +8,6 @@ import type { Backend } from "../bootstrap/backend";
 import { digestOf, isThere, save } from "../charts/charts";
 import { warn } from "./warning";
 
-/** For each transfer, with its retries and its body. The largest file has 21 MiB. */
-const TIMEOUT_MILLISECONDS = 120_000;
-
 /**
  * Writes the missing files from the bucket, and returns the downloads of which it has no good copy. A failure only
  * warns, because the program downloads what is still missing.
@@ -28,8 +25,7 @@ export async function restoreDownloads(
     if (!kept?.includes(Key)) return false;
     try {
       if (isThere(file, chart)) return true;
-      const abortSignal = AbortSignal.timeout(TIMEOUT_MILLISECONDS);
-      const { Body } = await backend.s3.getObject({ ...backend.bucket, Key }, { abortSignal });
+      const { Body } = await backend.s3.getObject({ ...backend.bucket, Key });
       const bytes = Buffer.from((await Body?.transformToByteArray()) ?? []);
       if (digestOf(bytes) !== chart.digest) throw new Error(`it has the wrong SHA-256 (${digestOf(bytes)})`);
       save(file, bytes);
@@ -53,7 +49,7 @@ export async function keepDownloads(
     const file = join(root, chartFiles(chart)[0]);
     if (!isThere(file, chart)) return;
     const object = { ...backend.bucket, Key: nameKey(backend, chart), Body: readFileSync(file) };
-    await backend.s3.putObject(object, { abortSignal: AbortSignal.timeout(TIMEOUT_MILLISECONDS) });
+    await backend.s3.putObject(object);
   };
   const results = await Promise.allSettled(downloads.map(keep));
   const failed = downloads.filter((_, index) => results[index]?.status === "rejected").map(({ name }) => name);

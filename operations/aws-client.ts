@@ -1,0 +1,67 @@
+/** Creates every AWS client, so that no call waits without a limit. */
+import { defined } from "../model/defined";
+
+export interface Credentials {
+  readonly accessKeyId: string;
+  readonly secretAccessKey: string;
+  readonly sessionToken: string;
+  readonly expiration: Date;
+}
+
+/** The SDK finds what is missing in the environment, as in a Lambda function. */
+export interface Target {
+  readonly region?: string | undefined;
+  readonly credentials?: Credentials | undefined;
+  readonly profile?: string | undefined;
+}
+
+export interface ClientOptions {
+  /** The SDK backs off between attempts. */
+  readonly attempts?: number;
+  /** How long an attempt may send and receive nothing. There is no total limit, so a slow transfer completes. */
+  readonly idleSeconds?: number;
+  /** Sends requests without a signature. */
+  readonly isAnonymous?: boolean;
+  /** Returns what a failed call rejects with, instead of the SDK's error. `action` is such as "ec2:DescribeImages". */
+  readonly explain?: (action: string, error: unknown) => Error;
+}
+
+/** For searches and for changes, whose answers can take several seconds. */
+export const PATIENT = { attempts: 3, idleSeconds: 30 } as const;
+
+export interface Client {
+  readonly config: { readonly serviceId: string };
+  readonly middlewareStack: unknown;
+}
+
+/** The SDK types each client's stack by that service's inputs, which this middleware doesn't read. */
+type MiddlewareStack = import("@aws-sdk/client-sts").STS["middlewareStack"];
+
+/** IAM's prefixes, where they aren't the SDK's name of the service. */
+const PREFIXES: Readonly<Record<string, string>> = { "CloudWatch Logs": "logs", "S3 Control": "s3" };
+
+/** A call hangs if an endpoint or a route is missing. With the defaults, a Lambda function has time to report that. */
+export function createClient<T extends Client>(
+  Service: new (settings: object) => T,
+  { region, credentials, profile }: Target = {},
+  { attempts = 2, idleSeconds = 5, isAnonymous, explain }: ClientOptions = {},
+): T {
+  const client = new Service({
+    ...defined({ region, credentials, profile }),
+    ...(isAnonymous && { signer: { sign: async (request: unknown) => request } }),
+    maxAttempts: attempts,
+    requestHandler: { connectionTimeout: idleSeconds > 5 ? 5_000 : 2_000, socketTimeout: idleSeconds * 1000 },
+  });
+  if (explain === undefined) return client;
+  const { serviceId } = client.config;
+  const prefix = PREFIXES[serviceId] ?? serviceId.toLowerCase().replaceAll(" ", "");
+  (client.middlewareStack as MiddlewareStack).add(
+    (next, { commandName = "" }) =>
+      (args) =>
+        next(args).catch((error: unknown) => {
+          throw explain(`${prefix}:${commandName.replace(/Command$/, "")}`, error);
+        }),
+    { step: "initialize" },
+  );
+  return client;
+}

@@ -1,0 +1,58 @@
+/** A mock of AWS on loopback accepts each request and never answers, as a stalled proxy does. */
+import { execFile } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { generateIdentity } from "age-encryption";
+import { ROOT } from "../../cli/lib/root";
+import { awsVariables } from "../rigs/aws-api/aws-api";
+
+const folder = mkdtempSync(join(tmpdir(), "palisade-silent-"));
+const identity = join(folder, "identity.txt");
+const server = createServer(() => {});
+const COMMANDS = [
+  ...["bootstrap", "doctor", "diagnose", "kubeconfig", "status", "verify", "reconcile"].map((name) => [name]),
+  ...["backups", "volumes", "revoke", "raise-quota"].map((name) => [name]),
+  ["talosconfig", "--role", "os:reader", "-o", join(folder, "talosconfig")],
+  ["restore", "--identity", identity, "-o", join(folder, "etcd.db")],
+  ["restore-volume", "shop/data"],
+  ["restore-namespace", "shop", "--identity", identity],
+  ["shell", "--", "true"],
+  ["isolate", "a"],
+  ["rebuild", "--identity", identity],
+];
+const results = new Map<string, Promise<{ code: unknown; output: string }>>();
+
+beforeAll(async () => {
+  writeFileSync(identity, await generateIdentity(), { mode: 0o600 });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const env = { ...process.env, ...awsVariables(`http://127.0.0.1:${(server.address() as AddressInfo).port}`) };
+  // All at once, because each mostly waits.
+  for (const [name = "", ...words] of COMMANDS) {
+    const args = [join(ROOT, "cli", "start.mjs"), name, "staging", ...words];
+    const ended = new Promise<{ code: unknown; output: string }>((resolve) =>
+      execFile(process.execPath, args, { cwd: ROOT, env, timeout: 200_000 }, (error, stdout, stderr) =>
+        resolve({ code: error?.code, output: `${stdout}${stderr}` }),
+      ),
+    );
+    results.set(name, ended);
+  }
+});
+
+afterAll(() => {
+  server.close().closeAllConnections();
+  rmSync(folder, { recursive: true });
+});
+
+it.each(COMMANDS.map(([name = ""]) => name))(
+  "%s ends, and names the call that got no answer",
+  async (name) => {
+    const { code, output = "" } = (await results.get(name)) ?? {};
+    expect(output.replace(/\s+/g, " ")).toMatch(/\w+:[A-Z]\w+ .*failed \(TimeoutError\)/);
+    expect([1, 2]).toContain(code);
+  },
+  240_000,
+);
