@@ -110,6 +110,7 @@ describe("the applications of 27369fb", () => {
     const lines = comment.split("\n\n")[1]?.replaceAll("\\", "").split("\n").slice(1);
     expect(lines).toEqual(
       [
+        /K8S-23 `routes-must-use-reserved-hostnames` `web`: .*Below requirements.version 0.4.0/,
         /shop: allow.db.to selects pods in the namespace orders.*{"podLabels":{"namespace":"orders","app":"db"}}/,
         /shop: allow.export is read as pod labels.*"to":{"podLabels":{"destination":"warehouse"}}/,
         /applications.images: names ECR.* applications.ecrCredentialProvider to true .* or to false/,
@@ -119,9 +120,10 @@ describe("the applications of 27369fb", () => {
         /PodRole reader: .* only for a bucket outside eu-west-1/,
         /HTTPRoute web: blog.apps.example.com is reserved for the namespace blog/,
         /suppressions.yaml:2: accepts Helm charts without a digest/,
-        /suppressions.yaml:9: ACC-12 finds nothing/,
+        /and 1 more/,
       ].map((pattern) => expect.stringMatching(pattern)),
     );
+    expect(report.warnings.at(-1)).toMatch(/suppressions.yaml:9: ACC-12 finds nothing/);
   });
 
   it("read the key namespace as 7b8e0db does", () => {

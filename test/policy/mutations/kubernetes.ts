@@ -420,6 +420,7 @@ export const KUBERNETES_MUTATIONS: readonly Mutation[] = [
       return [
         ...mutation([SENSOR, "", [...apps, falco({})], [unheard]]).apply(draft),
         "audit-log-must-leave-the-node-over-tls environment: has no workload that sends the API's audit log off its nodes",
+        "workloads-must-stay-off-control-plane-nodes falco: spec.template.spec.tolerations.0 must not tolerate the taint of control plane nodes",
       ];
     },
   },
