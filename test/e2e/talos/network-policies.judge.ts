@@ -57,6 +57,9 @@ const pod = (namespace: string, name: string, value: string, account = "default"
   "k8s:io.cilium.k8s.policy.cluster=default",
   `k8s:io.kubernetes.pod.namespace=${namespace}`,
   `k8s:io.cilium.k8s.namespace.labels.kubernetes.io/metadata.name=${namespace}`,
+  ...(["loose", "kube-system"].includes(namespace)
+    ? []
+    : ["k8s:io.cilium.k8s.namespace.labels.app.kubernetes.io/managed-by=palisade"]),
 ];
 /** Endpoints by Cilium's labels. An address stands for itself. */
 const ENDPOINTS = {
@@ -91,9 +94,9 @@ const ENDPOINTS = {
 type Name = keyof typeof ENDPOINTS;
 type Flow = readonly [from: Name, to: Name, port: number];
 
-function verdicts(flows: readonly Flow[]): readonly boolean[] {
+function verdicts(flows: readonly Flow[], more: readonly object[]): readonly boolean[] {
   const input = JSON.stringify({
-    policies,
+    policies: [...policies, ...more],
     endpoints: ENDPOINTS,
     flows: flows.map(([from, to, port]) => ({ from, to, port, protocol: [53, 8125].includes(port) ? "UDP" : "TCP" })),
   });
@@ -105,8 +108,10 @@ function verdicts(flows: readonly Flow[]): readonly boolean[] {
   return JSON.parse(stdout) as readonly boolean[];
 }
 
-const expectAll = (flows: readonly Flow[], allowed: boolean) => {
-  const wrong = verdicts(flows).flatMap((verdict, index) => (verdict === allowed ? [] : [flows[index]?.join(" ")]));
+const expectAll = (flows: readonly Flow[], allowed: boolean, more: readonly object[] = []) => {
+  const wrong = verdicts(flows, more).flatMap((verdict, index) =>
+    verdict === allowed ? [] : [flows[index]?.join(" ")],
+  );
   expect(wrong).toEqual([]);
 };
 
@@ -214,5 +219,28 @@ test("pods without a policy of their own keep the rest of their traffic", () => 
       ["driver", "api", 6443],
     ],
     true,
+  );
+});
+
+test("a team's own policy opens no destination", () => {
+  const spec = { podSelector: {}, policyTypes: ["Egress"], egress: [{}] };
+  const metadata = { name: "everything", namespace: "team" };
+  const own = [{ apiVersion: "networking.k8s.io/v1", kind: "NetworkPolicy", metadata, spec }];
+  expectAll(
+    [
+      ["web", "erp", 1522],
+      ["stranger", "erp", 1521],
+    ],
+    false,
+    own,
+  );
+  expectAll(
+    [
+      ["web", "erp", 1521],
+      ["database", "internet", 443],
+      ["dns", "erp", 1521],
+    ],
+    true,
+    own,
   );
 });
