@@ -1,4 +1,5 @@
 /** Lookups for interrupted creations of roles, logs, alarms, documents and DNS names. */
+import { partitionOf } from "../../../model/names";
 import type { Place } from "../../offline/aws-resource-model";
 import type { PropertyMap } from "../../offline/deployment";
 import {
@@ -31,7 +32,7 @@ const streamId = joined(":", "logGroupName", "name");
 const recordId = joined("_", "zoneId", "name", "type");
 
 const arnOf = (service: string, prefix: string) => (inputs: PropertyMap, place: Place) =>
-  `arn:aws:${service}:${regionOf(inputs, place)}:${place.account}:${prefix}${named(inputs)}`;
+  `arn:${partitionOf(place.region)}:${service}:${regionOf(inputs, place)}:${place.account}:${prefix}${named(inputs)}`;
 
 const topicArn = arnOf("sns", "");
 
@@ -63,7 +64,7 @@ export const ACCOUNT_LOOKUPS: Readonly<Record<string, Lookup>> = {
     {
       identity: ["awsServiceName", "customSuffix"],
       id: (inputs, place) =>
-        `arn:aws:iam::${place.account}:role/aws-service-role/${needed(inputs, "awsServiceName")}/${serviceLinkedRole(inputs)}`,
+        `arn:${partitionOf(place.region)}:iam::${place.account}:role/aws-service-role/${needed(inputs, "awsServiceName")}/${serviceLinkedRole(inputs)}`,
     },
     (inputs) => ({
       operation: ["iam", "list-roles", "--path-prefix", `/aws-service-role/${needed(inputs, "awsServiceName")}/`],
@@ -73,7 +74,7 @@ export const ACCOUNT_LOOKUPS: Readonly<Record<string, Lookup>> = {
   "aws:iam/openIdConnectProvider:OpenIdConnectProvider": ask(
     {
       identity: ["url"],
-      id: (inputs, place) => `arn:aws:iam::${place.account}:oidc-provider/${hostOf(inputs)}`,
+      id: (inputs, place) => `arn:${partitionOf(place.region)}:iam::${place.account}:oidc-provider/${hostOf(inputs)}`,
     },
     (inputs) => ({
       operation: ["iam", "list-open-id-connect-providers"],

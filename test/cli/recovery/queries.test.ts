@@ -64,3 +64,12 @@ describe.each(Object.entries(ANSWERS))("%s", (type, { inputs, id, there, gone })
     expect(ID_FORMS[type] === undefined).toBe(lookup?.id !== undefined);
   });
 });
+
+it("expects the IDs of GovCloud in its partition", () => {
+  const place = { ...PLACE, region: "us-gov-west-1" };
+  const ids = Object.entries(ANSWERS).map(([type, { inputs }]) => {
+    const moved = JSON.parse(JSON.stringify(inputs).replaceAll("arn:aws:", "arn:aws-us-gov:"));
+    return LOOKUPS[type]?.id?.(moved, place) ?? "";
+  });
+  expect([...new Set(ids.flatMap((id) => id.match(/^arn:[^:]+/) ?? []))]).toEqual(["arn:aws-us-gov"]);
+});
