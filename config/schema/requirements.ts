@@ -1,6 +1,6 @@
 /** The version of Palisade's requirements that an environment enforces. Newer requirements only warn. */
 import { z } from "zod";
-import { key } from "./key";
+import { checked, key } from "./key";
 
 /** Oldest first. A released version never gets another requirement. */
 export const REQUIREMENTS_VERSIONS = ["0.2.0", "0.3.0", "0.4.0"] as const;
@@ -10,11 +10,21 @@ export type RequirementsVersion = (typeof REQUIREMENTS_VERSIONS)[number];
 export const DEFAULT_PIN: RequirementsVersion = "0.2.0";
 export const NEWEST_PIN: RequirementsVersion = "0.4.0";
 
+/** Not an enum, whose error would suggest the nearest spelling, which may be a lower pin. */
+const version = checked(z.string(), (value) =>
+  REQUIREMENTS_VERSIONS.some((one) => one === value)
+    ? undefined
+    : {
+        wrong: `must be one of ${REQUIREMENTS_VERSIONS.join(", ")}`,
+        fix: `use ${NEWEST_PIN} for the newest requirements of this release, or upgrade Palisade`,
+      },
+) as z.ZodType<RequirementsVersion>;
+
 export const requirementsSchema = z.strictObject({
-  version: key(z.enum(REQUIREMENTS_VERSIONS).default(DEFAULT_PIN), {
+  version: key(version.default(DEFAULT_PIN), {
     meaning:
       "The release whose [requirements](../guides/policies.md#pin-the-requirements) are enforced by policies, admission and network rules. Newer ones only warn.",
-    limits: REQUIREMENTS_VERSIONS.map((version) => `\`${version}\``).join(", "),
+    limits: REQUIREMENTS_VERSIONS.map((one) => `\`${one}\``).join(", "),
     example: NEWEST_PIN,
   }),
 });

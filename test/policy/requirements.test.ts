@@ -47,3 +47,9 @@ test.each(globSync("{.,examples/*,test/support/stack/files}/Pulumi.*.yaml", { cw
     expect(parse(read(file)).config["palisade:requirements"]).toEqual({ version: NEWEST_PIN });
   },
 );
+
+test("an unknown pin gets no suggestion of a lower one", () => {
+  expect(ofConfig.requirementsSchema.safeParse({ version: "0.5.0" }).error?.issues).toMatchObject([
+    { params: { fix: expect.stringContaining(`use ${NEWEST_PIN}`) } },
+  ]);
+});
