@@ -17,20 +17,26 @@ export function findGatewayDomain(objects: readonly KubernetesObject[]): string 
   return typeof wildcard === "string" ? wildcard.slice("*.".length) : undefined;
 }
 
+function listNames({ body }: KubernetesObject): readonly string[] | undefined {
+  const names = at(body, "metadata", "annotations", "palisade/hostnames");
+  return typeof names === "string" ? names.split(",") : undefined;
+}
+
+/** A namespace without a list reserves its own name. */
+export function listReservedHostnames(namespace: KubernetesObject, domain: string): readonly string[] {
+  const names = listNames(namespace) ?? [String(namespace.name)];
+  return names.map((name) => (name.includes(".") ? name : `${name}.${domain}`));
+}
+
 /** Warnings, not findings: a route that was created before the name was reserved keeps working. */
 export function warnOfReservedHostnames(stack: StackView): readonly string[] {
   const { objects } = kubernetesObjects(stack);
   const domain = findGatewayDomain(objects);
   if (domain === undefined) return [];
-  const listNames = ({ body }: KubernetesObject): readonly string[] | undefined => {
-    const names = at(body, "metadata", "annotations", "palisade/hostnames");
-    return typeof names === "string" ? names.split(",") : undefined;
-  };
-  const qualify = (name: string): string => (name.includes(".") ? name : `${name}.${domain}`);
   const reservations = objects
     .filter((one) => isNamespace(one) && at(one.body, "metadata", "labels", "palisade/reachable") === "true")
     .flatMap((one) =>
-      (listNames(one) ?? [String(one.name)]).map((name) => ({ owner: String(one.name), hostname: qualify(name), one })),
+      listReservedHostnames(one, domain).map((hostname) => ({ owner: String(one.name), hostname, one })),
     );
   return objects.filter(isRoute).flatMap(({ body, kind, namespace, resource }) =>
     listOf(at(body, "spec", "hostnames")).flatMap((used) => {

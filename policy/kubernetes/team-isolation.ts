@@ -19,7 +19,7 @@ import {
   part,
 } from "./kubernetes-objects";
 import { type Flow, isPods, listFlows, NETWORK_POLICY } from "./network-policies";
-import { findGatewayDomain, isRoute } from "./reserved-hostnames";
+import { findGatewayDomain, isRoute, listReservedHostnames } from "./reserved-hostnames";
 
 export const podPlacement = stackRule({
   id: "K8S-23",
@@ -129,9 +129,7 @@ export const reservedRoutes = stackRule({
       const parents = isRoute(route) ? listOf(at(route.body, "spec", "parentRefs")) : [];
       const namespace = namespaces.get(route.namespace ?? "");
       if (!domain || !namespace || !parents.some((parent) => at(parent, "namespace") === "gateway")) return [];
-      const reserved = String(at(namespace.body, "metadata", "annotations", "palisade/hostnames") ?? namespace.name)
-        .split(",")
-        .map((name) => (name.includes(".") ? name : `${name}.${domain}`));
+      const reserved = listReservedHostnames(namespace, domain);
       const { field, value } = part(route, "spec", "hostnames");
       if (hasHidden(value)) return [inconclusive(`${field} is not known`)];
       const used = listOf(value);

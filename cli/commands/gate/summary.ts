@@ -4,7 +4,7 @@ import { grouped } from "../../../model/grouped";
 import { isFromStackFile } from "../../../policy/stack/origin";
 import { failing } from "../../evaluate/verdict";
 import { resourceName, typeOf } from "../../lib/exported-state";
-import { alikeFindings, worstFirst } from "../../lib/render/findings";
+import { alikeFindings, count, worstFirst } from "../../lib/render/findings";
 import { type Difference, loweredText } from "./baseline";
 import { describeEffects, listFirst, nameResources, type Style } from "./effect-text";
 import type { Impact } from "./impact";
@@ -69,10 +69,6 @@ export function summarize(report: GateReport, difference: Difference | undefined
     sections: sections.filter(({ lines }) => lines.length > 0),
     allClear: describeAllClear(difference),
   };
-}
-
-function count(number: number, one: string, many = `${one}s`): string {
-  return `${number} ${number === 1 ? one : many}`;
 }
 
 function listRemarks({ accepted, lowered, known, impact }: Difference): string {

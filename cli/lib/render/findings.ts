@@ -60,3 +60,7 @@ export function worstFirst<Found extends Finding>(findings: readonly Found[]): r
   const rank = ({ id, severity }: Finding) => (id === "CMP-04" ? 0 : RANKS[severity]);
   return findings.toSorted((a, b) => rank(a) - rank(b));
 }
+
+export function count(number: number, one: string, many = `${one}s`): string {
+  return `${number} ${number === 1 ? one : many}`;
+}

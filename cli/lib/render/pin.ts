@@ -1,6 +1,6 @@
 import { isEnforced, NEWEST_PIN, REQUIREMENTS_VERSIONS, type RequirementsVersion } from "../../../policy/requirements";
 import type { Verdict } from "../../evaluate/verdict";
-import { firstNames } from "./findings";
+import { count, firstNames } from "./findings";
 
 /** What admission and network rules enforce from each version on. */
 const IN_CLUSTER: Readonly<Record<RequirementsVersion, readonly string[]>> = {
@@ -24,11 +24,10 @@ export function describeOlderPin({
   findings,
 }: Pick<Verdict, "requirements" | "rules" | "findings">): readonly string[] {
   if (pin === NEWEST_PIN) return [];
-  const count = (number: number, one: string, many: string): string => `${number} ${number === 1 ? one : many}`;
   const newer = rules.filter(({ deferred }) => deferred !== undefined);
   const open = findings.filter(({ deferred, suppression }) => deferred !== undefined && suppression === undefined);
   const names = firstNames([...new Set(open.map(({ policy }) => policy))]);
-  const found = open.length === 0 ? "no findings" : `${count(open.length, "finding", "findings")}: ${names}`;
+  const found = open.length === 0 ? "no findings" : `${count(open.length, "finding")}: ${names}`;
   const parts = [
     ...(newer.length === 0 ? [] : [`${count(newer.length, "more policy", "more policies")} (${found})`]),
     ...REQUIREMENTS_VERSIONS.flatMap((version) => (isEnforced(version, pin) ? [] : IN_CLUSTER[version])),
