@@ -181,7 +181,7 @@ export class ClusterWatch {
       },
       (error: Error) => {
         throw refusal(
-          `${UNCHANGED}: ${error.message} (${spellDocs("docs/guides/failed-runs.md#if-the-function-fails")})`,
+          `${UNCHANGED}: ${error.message} (${spellDocs("docs/guides/troubleshooting.md#if-the-function-fails")})`,
         );
       },
     );
@@ -256,7 +256,7 @@ export class ClusterWatch {
       else
         failAtEnd(
           refusal(
-            `${text}; repair the node, or fix or revert the last change (${spellDocs("docs/guides/failed-runs.md#while-a-node-is-down")})`,
+            `${text}; repair the node, or fix or revert the last change (${spellDocs("docs/guides/troubleshooting.md#while-a-node-is-down")})`,
           ),
         );
     }
@@ -267,7 +267,7 @@ export class ClusterWatch {
     if (this.roll.reason === undefined) return;
     pulumi.all(changes).apply((found) => {
       const lines = new Set(found.flat());
-      const next = `${this.roll.reason} (${spellDocs("docs/guides/failed-runs.md#while-a-node-is-down")})`;
+      const next = `${this.roll.reason} (${spellDocs("docs/guides/troubleshooting.md#while-a-node-is-down")})`;
       if (lines.size > 0) failAtEnd(refusal(["the stack file is not fully deployed:", ...lines, next].join("\n  ")));
     });
   }
@@ -439,7 +439,7 @@ function troubleIn(answer: Answer, environment: string, first?: ClusterStatus): 
   const others = answer.controlPlanes.filter((one) => !known.includes(one));
   // While a node still joins, the run waits for that, and a key rotation can lock out the kubelets of later nodes.
   const [about] = first !== undefined && others.every(isServing) ? others.flatMap(describeUnready) : [];
-  const next = `check it with kubectl -n kube-system get pods -o wide, and fix or revert the change. If a pod is missing, check whether an admission webhook rejects mirror pods (${spellDocs("docs/guides/failed-runs.md#if-an-upgrade-fails")})`;
+  const next = `check it with kubectl -n kube-system get pods -o wide, and fix or revert the change. If a pod is missing, check whether an admission webhook rejects mirror pods (${spellDocs("docs/guides/troubleshooting.md#if-an-upgrade-fails")})`;
   return about === undefined ? undefined : { about, text: `${about}; ${next}` };
 }
 

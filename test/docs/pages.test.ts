@@ -117,7 +117,7 @@ it("has at most 30 pages besides the references, and links each page from the RE
 });
 
 it.each([
-  ["guides, runbooks and design pages", DOCS.filter((page) => !page.startsWith("docs/reference/")), 36_000],
+  ["guides, runbooks and design pages", DOCS.filter((page) => !page.startsWith("docs/reference/")), 35_000],
   ["CONTRIBUTING.md", ["CONTRIBUTING.md"], 1000],
 ])("keeps %s short", (_, pages, words) => {
   expect(pages.map(readPage).join("\n").split(/\s+/).length).toBeLessThan(words);
