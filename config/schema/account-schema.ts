@@ -148,7 +148,7 @@ export const accountSchema = z.strictObject({
     }),
     {
       meaning:
-        "IAM roles that run Pulumi. Only they and the Lambda functions `reconcile` and `etcd-backup` may read the cluster's secrets. Pulumi needs that because its AWS provider reads back what it writes.",
+        "IAM roles that run Pulumi. Only they and the Lambda functions `reconcile`, `etcd-backup` and `talosconfig` may read the cluster's secrets. Pulumi needs that because its AWS provider reads back what it writes.",
       limits: "1 to 5, each once, of `account.id`",
       absent: "the role `palisade-<environment>-deploy`",
       example: ["arn:aws:iam::111122223333:role/palisade-staging-deploy"],

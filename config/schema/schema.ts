@@ -228,7 +228,7 @@ export const SECRETS = {
   },
   secretsBundle: {
     meaning:
-      "Talos secrets of an existing cluster, for a migration or a rebuild. In talosctl's format (secrets.yaml), plain or encrypted with age. Without it Pulumi creates new secrets. Never remove it later, because that would replace every key of the cluster.",
+      "Talos secrets of an existing cluster, for a rebuild. In talosctl's format (secrets.yaml), plain or encrypted with age. Without it Pulumi creates new secrets. Never remove it later, because that would replace every key of the cluster.",
     onChange: [
       declare("rejected", "replaces every key of the cluster", REMOVED, "restore it"),
       access("sets the cluster's keys, and up rejects it unless they are the running ones", SET),
