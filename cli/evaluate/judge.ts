@@ -20,6 +20,7 @@ import { collectWarnings } from "./warnings";
 
 /** The part of `pulumi stack export` and state.json that rules read. */
 export interface State {
+  readonly reads?: readonly string[] | undefined;
   readonly deployment: { readonly resources: readonly StateResource[] };
 }
 
@@ -56,7 +57,7 @@ export function judge(
   return verdictOf(
     pin,
     suppressions === NO_SUPPRESSIONS ? judged : [...judged, judgedBy(suppressionRule(suppressions))],
-    findNotEvaluated(stack, state.deployment.resources as readonly PricedResource[]),
+    findNotEvaluated(stack, state.deployment.resources as readonly PricedResource[], state.reads),
     assumptions,
     [...collectWarnings(stack, current, found), ...warnOfEarlierDigests(suppressions, stack).map(visible)],
   );

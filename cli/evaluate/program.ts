@@ -1,6 +1,7 @@
 /** Records the resources of the program that `pulumi up` runs, and reads its machine configurations. */
 import { gunzipSync } from "node:zlib";
 import { parseAllDocuments } from "yaml";
+import { readMockFile } from "../../config/read/mock-file";
 import { SECRET_PLACEHOLDER } from "../../config/read/secret-values";
 import type { StackFile } from "../../config/read/stack-file";
 import { defined } from "../../model/defined";
@@ -9,6 +10,7 @@ import { renderDocuments } from "../../model/user-data";
 import { renderBundle } from "../../pki/bundle-yaml";
 import { newBundle } from "../../pki/new-bundle";
 import { programFile, projectName } from "../lib/project";
+import { PROJECT_FOLDER } from "../lib/root";
 import type { Deployment } from "../offline/deployment";
 import type { RecordedStack, RecordOptions } from "../offline/recorder";
 import { inClear } from "../offline/secret-marks";
@@ -36,6 +38,7 @@ export async function recordProgram(
       config: values,
       secretKeys,
       ids,
+      mocks: readMockFile(PROJECT_FOLDER, stackFile.environment),
       ...defined({ keys, sources }),
     },
     () => require(program),

@@ -1,4 +1,5 @@
-/** Mocks of the AWS provider's functions that most programs call, and whose answers need no account. */
+/** Mocks of the provider functions that most programs call, and whose answers need no account. */
+import { parseAllDocuments } from "yaml";
 import type { PropertyMap, PropertyValue } from "../../model/state";
 
 interface Account {
@@ -31,6 +32,13 @@ export const ACCOUNT_FUNCTIONS: Readonly<Record<string, (args: PropertyMap, acco
     const json = JSON.stringify({ Version: args["version"] ?? "2012-10-17", Statement: merged });
     return { json, minifiedJson: json };
   },
+  // For yaml.ConfigFile and yaml.ConfigGroup. Kubernetes reads YAML 1.1, in which `yes` is true.
+  "kubernetes:yaml:decode": ({ text }) => ({
+    result: parseAllDocuments(String(text), { version: "1.1" }).flatMap((document) => {
+      if (document.errors.length > 0) throw new Error(`a manifest is not valid YAML (${document.errors[0]?.code})`);
+      return document.toJSON() ?? [];
+    }),
+  }),
 };
 
 function listBlocks(value: PropertyValue | undefined): readonly PropertyMap[] {

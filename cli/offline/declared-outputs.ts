@@ -25,12 +25,24 @@ interface Declared {
 
 const declarations = new Map<string, Declared>();
 
+/** Empty unless the provider's SDK is installed beside that of AWS. */
+function readDeclarations(provider: string, file: string): string {
+  const path = join(dirname(require.resolve("@pulumi/aws/package.json")), "..", provider, `${file}.d.ts`);
+  return existsSync(path) ? readFileSync(path, "utf8") : "";
+}
+
+/** `token`: "aws:route53/getZone:getZone". */
+export function listResultFields(token: string): readonly string[] {
+  const [, provider = "", file = ""] = /^([\w-]+):(?:index\/)?([\w/]+):/.exec(token) ?? [];
+  const result = /^export interface \w+Result \{$[\s\S]*?^\}$/m.exec(readDeclarations(provider, file))?.[0] ?? "";
+  return result.match(/(?<=^ {4}readonly )\w+/gm) ?? [];
+}
+
 /** `file`: "rds/instance". */
 function readDeclared(file: string): Declared {
   const known = declarations.get(file);
   if (known !== undefined) return known;
-  const path = join(dirname(require.resolve("@pulumi/aws/package.json")), `${file}.d.ts`);
-  const text = existsSync(path) ? readFileSync(path, "utf8") : "";
+  const text = readDeclarations("aws", file);
   const args = /^export interface \w+Args \{$[\s\S]*?^\}$/m.exec(text)?.[0] ?? "";
   const isInput = (name: string): boolean => new RegExp(`^ {4}${name}\\??: `, "m").test(args);
   const strings = [...text.matchAll(/^ {4}readonly (\w+): pulumi\.Output<string>;$/gm)].map(([, name = ""]) => name);

@@ -8,6 +8,8 @@ export type DeploymentResource = StateResource &
 
 export interface Deployment {
   readonly version: 3;
+  /** Not in Pulumi's format: what the program reads from outside its stack. */
+  readonly reads?: readonly string[];
   readonly deployment: {
     readonly manifest: { readonly time: string; readonly magic: string; readonly version: string };
     readonly resources: readonly DeploymentResource[];

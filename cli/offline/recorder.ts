@@ -5,14 +5,18 @@
 import { relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import * as pulumi from "@pulumi/pulumi";
+import type { Callback as Transform } from "@pulumi/pulumi/proto/callback_pb";
 import * as resourceProto from "@pulumi/pulumi/proto/resource_pb";
+import type { Mock } from "../../config/read/mock-file";
 import { type PropertyMap, type PropertyValue, readProviderUrn } from "../../model/state";
 import { computedOutputs, invokeAnswer, NOWHERE, type Place, placeOf } from "./aws-resource-model";
-import type { Deployment, DeploymentResource } from "./deployment";
+import { type Deployment, type DeploymentResource, UNKNOWN } from "./deployment";
 import { keyOutputs } from "./key-resource-model";
+import { Reads } from "./reads";
 import { withoutBookkeeping } from "./sdk-bookkeeping";
 import { inClear, marked, redacted } from "./secret-marks";
 import { ThrowAwayKeys } from "./throw-away-keys";
+import { createStruct, getStore, readStruct, transformInvoke, transformResource } from "./transforms";
 
 export interface RecordOptions {
   readonly project: string;
@@ -29,6 +33,7 @@ export interface RecordOptions {
   readonly keys?: ThrowAwayKeys;
   /** Folder of the program. If it is set, each resource has the place in the program that created it. */
   readonly sources?: string;
+  readonly mocks?: readonly Mock[];
 }
 
 export interface RecordedStack {
@@ -44,22 +49,24 @@ export interface RecordedStack {
 /** Runs `program` as the engine runs `index.ts`, and returns what it registered, in that order. Rejects with the program's own error. */
 export async function record(options: RecordOptions, program: () => unknown): Promise<RecordedStack> {
   const monitor = new RecordingMonitor(options);
-  await attach(monitor, options);
+  attach(monitor, options);
   const guarded = guard(program);
   try {
     await withRejectionsReported(() =>
       withoutBookkeeping(
         async () => {
           await pulumi.runtime.runInPulumiStack(guarded.run);
+          // If its callback server is stopped while it starts, the SDK tries to connect forever.
+          await getStore().callbacks?._target;
           await pulumi.runtime.disconnect();
         },
         { callSites: options.sources !== undefined },
       ),
     );
+    if (guarded.thrown !== undefined) throw guarded.thrown.error;
   } catch (error) {
-    throw monitor.failure ?? error;
+    throw monitor.failure ?? monitor.reads.explain(error, options.stack);
   }
-  if (guarded.thrown !== undefined) throw guarded.thrown.error;
   if (monitor.failure) throw monitor.failure;
   return monitor.recorded();
 }
@@ -80,13 +87,10 @@ function guard(program: () => unknown) {
   return guarded;
 }
 
-async function attach(monitor: RecordingMonitor, options: RecordOptions): Promise<void> {
-  const never = () => {
-    throw new Error("the recording monitor should answer every call itself");
-  };
-  // setMocks sets which engine features exist, and setMockOptions then installs our monitor.
-  await pulumi.runtime.setMocks({ call: never, newResource: never }, options.project, options.stack, true);
-  pulumi.runtime.setMockOptions(monitor, options.project, options.stack, true);
+function attach(monitor: RecordingMonitor, options: RecordOptions): void {
+  // An S3 backend has only this organization.
+  pulumi.runtime.setMockOptions(monitor, options.project, options.stack, true, "organization");
+  getStore().settings.options.rootDirectory = process.cwd();
   pulumi.runtime.setAllConfig({ ...options.config }, [...(options.secretKeys ?? [])]);
 }
 
@@ -106,9 +110,13 @@ interface ProtoStruct {
   toJavaScript(): PropertyMap;
 }
 
-interface InvokeAnswer {
-  getReturn(): ProtoStruct;
-  getFailuresList(): readonly never[];
+/** The response to a function or a method. */
+function respondWith(result: object | undefined): object {
+  return { getReturn: () => result, getFailuresList: () => [], getReturndependenciesMap: () => undefined };
+}
+
+function acknowledge(_request: object, callback: Callback<object>): void {
+  callback(null, {});
 }
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
@@ -120,6 +128,13 @@ class RecordingMonitor {
   private readonly options: RecordOptions;
   private readonly keys: ThrowAwayKeys;
   private readonly turns = new Turns();
+  /** Resources that the program only reads. They are not recorded, because the stack doesn't manage them. */
+  private readonly external = new Map<string, Pick<DeploymentResource, "id" | "outputs">>();
+  /** By URN: a resource's own transforms, then those of its ancestors. */
+  private readonly transforms = new Map<string, readonly Transform[]>();
+  private readonly stackTransforms: Transform[] = [];
+  private readonly invokeTransforms: Transform[] = [];
+  readonly reads: Reads;
   /**
    * The first error. The call itself still gets an answer: a rejected registration would reject every output of the resource, and the SDK doesn't handle
    * those promises.
@@ -128,6 +143,7 @@ class RecordingMonitor {
 
   constructor(options: RecordOptions) {
     this.options = options;
+    this.reads = new Reads(options.mocks);
     this.keys = options.keys ?? new ThrowAwayKeys();
   }
 
@@ -135,41 +151,89 @@ class RecordingMonitor {
     const resources = this.resources.map(withoutSecrets);
     const stack = resources.find((resource) => resource.type === "pulumi:pulumi:Stack");
     return {
-      deployment: deploymentOf(resources),
-      judged: deploymentOf(this.resources),
+      deployment: deploymentOf(resources, this.reads.list()),
+      judged: deploymentOf(this.resources, this.reads.list()),
       outputs: stack?.outputs ?? {},
       registrations: resources.length,
     };
   }
 
-  registerResource(request: resourceProto.RegisterResourceRequest, callback: Callback<RegisterResponse>): void {
-    const { answer, later } = this.register(request);
-    if (later === undefined) callback(null, answer({}));
-    else {
-      this.turns
-        .take(later)
-        .then((outputs) => callback(null, answer(outputs)))
-        .catch((error: unknown) => {
-          this.fail(error instanceof Error ? error.message : String(error));
-          callback(null, answer({}));
-        });
-    }
+  async registerResource(request: resourceProto.RegisterResourceRequest, callback: Callback<RegisterResponse>) {
+    const urn = this.urnOf(request.getParent(), request.getType(), request.getName());
+    const fail = (error: Error) => this.fail(`${request.getName()}: ${error.message}`);
+    // As inheritFromParent in the engine.
+    const parent = this.byUrn.get(request.getParent());
+    if (parent?.protect && !request.hasProtect()) request.setProtect(true);
+    if (parent?.retainOnDelete && !request.hasRetainondelete()) request.setRetainondelete(true);
+    if (parent?.deletedWith && !request.getDeletedwith()) request.setDeletedwith(parent.deletedWith);
+    const inherited = [...request.getTransformsList(), ...(this.transforms.get(request.getParent()) ?? [])];
+    this.transforms.set(urn, inherited);
+    const transforms = [...inherited, ...this.stackTransforms];
+    // The engine has registered the stack itself before the program runs.
+    if (transforms.length > 0 && request.getParent()) await transformResource(request, transforms).catch(fail);
+    const { answer, later } = this.register(urn, request);
+    callback(null, answer((later && (await this.turns.take(later).catch(fail))) ?? {}));
   }
 
   registerResourceOutputs(request: resourceProto.RegisterResourceOutputsRequest, callback: Callback<object>): void {
     const resource = this.byUrn.get(request.getUrn());
-    if (resource) resource.outputs = (request.getOutputs()?.toJavaScript() ?? {}) as PropertyMap;
+    if (resource) resource.outputs = readStruct(request.getOutputs());
     callback(null, {});
   }
 
-  invoke(request: resourceProto.ResourceInvokeRequest, callback: Callback<InvokeAnswer>): void {
+  async invoke(request: resourceProto.ResourceInvokeRequest, callback: Callback<object>) {
     const token = request.getTok();
-    const args = (request.getArgs()?.toJavaScript() ?? {}) as PropertyMap;
-    const answer = invokeAnswer(token, args, this.placeOf(request.getProvider()));
-    if (answer === undefined)
-      this.fail(`the offline preview has no mock of ${token}; put the value into the stack's configuration instead`);
-    callback(null, { getReturn: () => ({ toJavaScript: () => answer ?? {} }), getFailuresList: () => [] });
+    if (this.invokeTransforms.length > 0) {
+      await transformInvoke(request, this.invokeTransforms).catch((error) => this.fail(`${token}: ${error.message}`));
+    }
+    const args = readStruct(request.getArgs());
+    const answer =
+      token === "pulumi:pulumi:getResource"
+        ? this.getResource(String(args["urn"]))
+        : (invokeAnswer(token, args, this.placeOf(request.getProvider())) ?? this.reads.call(token, args));
+    callback(null, respondWith(createStruct(request.getArgs(), answer)));
   }
+
+  call(request: resourceProto.ResourceCallRequest, callback: Callback<object>): void {
+    const args = request.getArgs();
+    callback(null, respondWith(createStruct(args, this.reads.call(request.getTok(), readStruct(args)))));
+  }
+
+  /** In a preview, the SDK takes the outputs that the response lacks as unknown. */
+  readResource(request: resourceProto.ReadResourceRequest, callback: Callback<object>): void {
+    const [type, id] = [request.getType(), request.getId()];
+    const urn = this.urnOf(request.getParent(), type, request.getName());
+    const outputs =
+      type === "pulumi:pulumi:StackReference"
+        ? { name: id, outputs: this.reads.find(id === UNKNOWN ? type : id) ?? UNKNOWN }
+        : marked(this.reads.find(type, { id }) ?? {}, request.getAdditionalsecretoutputsList());
+    this.external.set(urn, { id, outputs });
+    callback(null, { getUrn: () => urn, getProperties: () => ({ toJavaScript: () => outputs }) });
+  }
+
+  existsResource(request: resourceProto.ExistsResourceRequest, callback: Callback<object>): void {
+    const isMocked = this.reads.find(request.getType(), { id: request.getId() }) !== undefined;
+    callback(null, { getExists: () => isMocked, getUnknown: () => !isMocked });
+  }
+
+  registerStackTransform(transform: Transform, callback: Callback<object>): void {
+    this.stackTransforms.push(transform);
+    callback(null, {});
+  }
+
+  registerStackInvokeTransform(transform: Transform, callback: Callback<object>): void {
+    this.invokeTransforms.push(transform);
+    callback(null, {});
+  }
+
+  registerPackage(request: resourceProto.RegisterPackageRequest, callback: Callback<object>): void {
+    callback(null, { getRef: () => request.getName() });
+  }
+
+  // Hooks never run offline: they belong to operations on real resources, and can't change inputs.
+  readonly registerResourceHook = acknowledge;
+  readonly registerErrorHook = acknowledge;
+  readonly signalAndWaitForShutdown = acknowledge;
 
   getDeploymentInfo(_request: object, callback: Callback<resourceProto.DeploymentInfo>): void {
     const feature = resourceProto.ResourceMonitorFeature;
@@ -181,24 +245,38 @@ class RecordingMonitor {
       feature.RESOURCE_MONITOR_FEATURE_ALIAS_SPECS,
       feature.RESOURCE_MONITOR_FEATURE_DELETED_WITH,
       feature.RESOURCE_MONITOR_FEATURE_REPLACE_WITH,
+      feature.RESOURCE_MONITOR_FEATURE_TRANSFORMS,
+      feature.RESOURCE_MONITOR_FEATURE_INVOKE_TRANSFORMS,
+      feature.RESOURCE_MONITOR_FEATURE_PARAMETERIZATION,
+      feature.RESOURCE_MONITOR_FEATURE_RESOURCE_HOOKS,
+      feature.RESOURCE_MONITOR_FEATURE_ERROR_HOOKS,
+      feature.RESOURCE_MONITOR_FEATURE_STATE_MIGRATIONS,
     ]);
     callback(null, info);
   }
 
   close(): void {}
 
-  private register(request: resourceProto.RegisterResourceRequest): Registration {
+  private getResource(urn: string): PropertyMap {
+    const resource = this.byUrn.get(urn) ?? this.external.get(urn);
+    if (resource === undefined) this.fail(`the program refers to '${urn}', but has not registered it`);
+    return { urn, id: resource?.id ?? "", state: resource?.outputs ?? {} };
+  }
+
+  private register(urn: string, request: resourceProto.RegisterResourceRequest): Registration {
     const type = request.getType();
     const parent = request.getParent();
-    const urn = this.urnOf(parent, type, request.getName());
     if (this.byUrn.has(urn)) this.fail(`duplicate resource URN '${urn}'; give every resource a name of its own`);
-    const inputs = (request.getObject()?.toJavaScript() ?? {}) as PropertyMap;
+    const inputs = this.reads.restoreUnknowns(readStruct(request.getObject()));
+    // A plugin creates a remote component's children. The policies know those of the Kubernetes provider.
+    const isOpaque = request.getRemote() && !type.startsWith("kubernetes:");
+    const listManaged = (urns: readonly string[]) => urns.filter((one) => !this.external.has(one)).sort();
     const custom = request.getCustom();
     const known = this.options.ids !== "unknown";
     const computed =
       custom && known
         ? computedOutputs(type, urn, inputs, this.placeOf(request.getProvider()))
-        : { id: "", outputs: {} };
+        : { id: "", outputs: isOpaque ? this.reads.find(type, inputs) : {} };
     const resource: Mutable<DeploymentResource> = {
       urn,
       custom,
@@ -209,8 +287,12 @@ class RecordingMonitor {
       ...(parent ? { parent } : {}),
       ...(request.getProtect() ? { protect: true } : {}),
       ...(request.getRetainondelete() ? { retainOnDelete: true } : {}),
-      dependencies: [...request.getDependenciesList()].sort(),
-      propertyDependencies: propertyDependencies(request),
+      dependencies: listManaged(request.getDependenciesList()),
+      propertyDependencies: Object.fromEntries(
+        [...request.getPropertydependenciesMap().entries()]
+          .map(([property, urns]) => [property, listManaged(urns.getUrnsList())] as const)
+          .filter(([, urns]) => urns.length > 0),
+      ),
       ...(request.getProvider() ? { provider: request.getProvider() } : {}),
       ...sourcePosition(request, this.options.sources),
       ...list("ignoreChanges", request.getIgnorechangesList()),
@@ -264,7 +346,7 @@ class RecordingMonitor {
     return { account: id, region };
   }
 
-  private fail(message: string): void {
+  private fail(message: string): undefined {
     this.failure ??= new Error(message);
   }
 
@@ -280,15 +362,6 @@ function readAccount(text: string | undefined): { readonly id?: string; readonly
   return text?.startsWith("{") ? JSON.parse(text) : {};
 }
 
-function propertyDependencies(request: resourceProto.RegisterResourceRequest): Record<string, readonly string[]> {
-  const dependencies: Record<string, readonly string[]> = {};
-  for (const [property, urns] of request.getPropertydependenciesMap().entries()) {
-    const list = urns.getUrnsList();
-    if (list.length > 0) dependencies[property] = [...list].sort();
-  }
-  return dependencies;
-}
-
 function list(
   key: "ignoreChanges" | "replaceOnChanges" | "replaceWith" | "additionalSecretOutputs" | "aliases",
   values: readonly string[],
@@ -302,9 +375,10 @@ interface Registration {
   readonly later: Promise<PropertyMap> | undefined;
 }
 
-function deploymentOf(resources: readonly DeploymentResource[]): Deployment {
+function deploymentOf(resources: readonly DeploymentResource[], reads: readonly string[]): Deployment {
   return {
     version: 3,
+    ...(reads.length > 0 && { reads }),
     deployment: { manifest: { time: "1970-01-01T00:00:00Z", magic: "", version: "" }, resources },
   };
 }

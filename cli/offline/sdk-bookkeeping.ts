@@ -15,7 +15,7 @@ export async function withoutBookkeeping<T>(
   { callSites = false }: { readonly callSites?: boolean } = {},
 ): Promise<T> {
   const off = BOOKKEEPING.filter(({ name }) => !(callSites && name === "callsites"));
-  const switches = [stackTraces(), ...off.map(replaced)];
+  const switches = [stackTraces(), ...[...off, ...LOGS, AWAITED_OUTPUTS].map(replaced)];
   for (const one of switches) one.off();
   try {
     return await work();
@@ -41,6 +41,20 @@ export const BOOKKEEPING: readonly Bookkeeping[] = [
   },
   { owner: pulumi.Resource, name: "callsites", replacement: () => [] },
 ];
+
+/** Without an engine, `pulumi.log.info` prints with the console, but stdout belongs to the command's result. */
+const LOGS = ["log", "info", "debug"].map((name) => ({ owner: console, name, replacement: console.error }));
+
+/** `getOutputDetails` and its kin would return undefined for an unknown output, which policies take for an unset input. */
+const AWAITED_OUTPUTS: Bookkeeping = {
+  owner: pulumi.StackReference.prototype,
+  name: "readOutputValue",
+  async replacement(this: pulumi.StackReference, _caller, name, isRequired) {
+    const output = isRequired ? this.requireOutput(String(name)) : this.getOutput(String(name));
+    const isKnown = await Reflect.get(output, "isKnown");
+    return [isKnown ? await Reflect.get(output, "promise")() : { __pulumiUnknown: true }, false];
+  },
+};
 
 function replaced({ owner, name, replacement }: Bookkeeping): Switch {
   const original: unknown = Reflect.get(owner, name);

@@ -15,6 +15,7 @@ export interface Project {
   /** Part of every URN, and the namespace of keys that have none. */
   readonly name: string;
   readonly main: string;
+  readonly backendUrl?: string;
   /** Where the CLI looks for stack files, relative to the project's folder. */
   readonly stackConfigDir: string;
   /** In the order in which the CLI applies them. */
@@ -59,7 +60,7 @@ export function readProjectFile(directory: string): Project {
 
 /** Throws ConfigError with every problem. */
 export function parseProjectFile(text: string): Project {
-  const { name, main, runtime, stackConfigDir, config } = parseRoot(text);
+  const { name, main, runtime, stackConfigDir, config, backend } = parseRoot(text);
   const project = typeof name === "string" ? name : NAMESPACE;
   const entries = Object.entries(isObject(config) ? config : {}).toSorted(([a], [b]) => (a < b ? -1 : 1));
   const problems = [
@@ -72,6 +73,7 @@ export function parseProjectFile(text: string): Project {
   return {
     name: project,
     main: typeof main === "string" ? main : ".",
+    ...(isObject(backend) && typeof backend["url"] === "string" && { backendUrl: backend["url"] }),
     stackConfigDir: folder ?? ".",
     settings: entries.flatMap(([written, entry]) => {
       const key = qualifyKey(written, project);

@@ -2,6 +2,7 @@
 import { IAM } from "@aws-sdk/client-iam";
 import { ignoreMissing } from "../../../operations/aws-error";
 import { connect } from "../../lib/aws/client";
+import { rejectOtherBackend } from "../../lib/backend-settings";
 import type { LoadedEnvironment } from "../../lib/environment";
 import { ExpectedError } from "../../lib/exit";
 import { initializeStack } from "../up/pulumi";
@@ -25,6 +26,7 @@ export async function surveyBackend(
   backend: Backend,
   file: StackText,
 ): Promise<BackendSurvey> {
+  rejectOtherBackend(config);
   const { environment, account } = config;
   const [stateKey, configKey] = [new Key(config, "state"), new Key(config, "config")];
   const [keySteps, bucketSteps, state] = await Promise.all([

@@ -55,6 +55,11 @@ export async function listDeployDocuments(
       `Warning: the deploy role has no IAM permissions for your ${uncovered.map(visible).join(", ")}, so up would be denied. Add them to account.deployPermissions in Pulumi.${config.environment}.yaml, and run bootstrap (${spellDocs("docs/guides/iam.md")}).`,
     );
   }
+  if (deployment.reads !== undefined) {
+    tell(
+      `Not evaluated: whether the deploy role may read ${deployment.reads.join(", ")} (${spellDocs("docs/guides/pulumi.md")}).`,
+    );
+  }
   return {
     policies: deployPolicies(config, [...types, ...DATA_SOURCES], { project: projectName(), ...backend }),
     ...defined({ inlinePolicy: buildInlinePolicy(config) }),

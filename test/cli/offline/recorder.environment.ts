@@ -1,7 +1,6 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import * as ec2 from "@pulumi/aws/ec2";
-import { getAvailabilityZones } from "@pulumi/aws/getAvailabilityZones";
 import * as pulumi from "@pulumi/pulumi";
 import * as tls from "@pulumi/tls";
 import { ROOT } from "../../../cli/lib/root";
@@ -117,12 +116,6 @@ describe("record", () => {
         new ec2.Vpc("twice", { cidrBlock: "10.1.0.0/16" });
       }),
     ).rejects.toThrow("duplicate resource URN");
-  });
-
-  it("refuses a data source that is not modelled", async () => {
-    await expect(record(options, async () => await getAvailabilityZones({}))).rejects.toThrow(
-      "the offline preview has no mock of aws:index/getAvailabilityZones:getAvailabilityZones",
-    );
   });
 
   it("passes configuration as the engine does", async () => {

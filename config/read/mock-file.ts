@@ -1,0 +1,34 @@
+/** Reads the values that offline commands use for stack references, `.get()` and provider functions. */
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { z } from "zod";
+import { ConfigError } from "../error";
+import { readFileText } from "./file-text";
+import { renderBelow } from "./secret-text";
+import { readStackYaml } from "./stack-yaml";
+
+const VALUES = z.record(z.string(), z.json(), "must be a map");
+const MOCK = z.strictObject(
+  { read: z.string("must be a name"), args: VALUES.optional(), outputs: VALUES },
+  "must be a map with only read, args and outputs",
+);
+
+export type Mock = z.infer<typeof MOCK>;
+
+export function nameMockFile(environment: string): string {
+  return `mocks.${environment}.yaml`;
+}
+
+/** Empty without the file. Throws ConfigError, which quotes no value: another stack's outputs may hold secrets. */
+export function readMockFile(directory: string, environment: string): readonly Mock[] {
+  const name = nameMockFile(environment);
+  if (!existsSync(join(directory, name))) return [];
+  const read = readFileText(name, "mock file", directory);
+  if ("fault" in read) throw new ConfigError(name, [{ path: name, message: read.fault.wrong, fix: read.fault.fix }]);
+  const { value, problems } = readStackYaml(name, read.text, (path) => renderBelow(name, path));
+  const { data, error } = z.array(MOCK, "must be a list").safeParse(value ?? []);
+  if (data !== undefined && problems.length === 0) return data;
+  const fix = "write each mock as - { read: NAME, outputs: { KEY: VALUE } }";
+  const issues = error?.issues.map(({ path, message }) => ({ path: renderBelow(name, path), message, fix })) ?? [];
+  throw new ConfigError(name, [...problems, ...issues]);
+}

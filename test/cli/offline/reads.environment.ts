@@ -1,0 +1,125 @@
+import { getAvailabilityZones } from "@pulumi/aws/getAvailabilityZones";
+import { getRegion } from "@pulumi/aws/getRegion";
+import { getZone, getZoneOutput } from "@pulumi/aws/route53/getZone";
+import { Bucket } from "@pulumi/aws/s3/bucket";
+import * as pulumi from "@pulumi/pulumi";
+import { ResourceMonitorService } from "@pulumi/pulumi/proto/resource_grpc_pb";
+import { UNKNOWN } from "../../../cli/offline/deployment";
+import { record } from "../../../cli/offline/recorder";
+import type { Mock } from "../../../config/read/mock-file";
+
+const [NETWORK, ZONE, BUCKET] = ["organization/network/dev", "aws:route53/getZone:getZone", "aws:s3/bucket:Bucket"];
+const reference = () => new pulumi.StackReference(NETWORK);
+
+class Thing extends pulumi.CustomResource {
+  constructor(name: string, value: unknown, options?: pulumi.CustomResourceOptions) {
+    super("test:index:Thing", name, { value }, options);
+  }
+}
+
+class Remote extends pulumi.ComponentResource {
+  declare readonly vpcId: pulumi.Output<string>;
+  constructor() {
+    super("awsx:ec2:Vpc", "remote", { vpcId: undefined }, {}, true);
+  }
+}
+
+/** Passes the value to a resource, and returns the recorded input. */
+async function evaluate(compute: () => unknown, mocks: readonly Mock[] = []) {
+  const { judged } = await record({ project: "shop", stack: "dev", mocks }, async () => {
+    new Thing("user", await compute());
+  });
+  const { resources } = judged.deployment;
+  const user = resources.find(({ urn }) => urn.endsWith("::user"));
+  expect(resources.map(({ urn }) => urn)).toEqual(expect.arrayContaining([...(user?.dependencies ?? [])]));
+  return { value: user?.inputs["value"], reads: judged.reads };
+}
+
+it("answers every call of the SDK's resource monitor", async () => {
+  const { value } = await evaluate(() =>
+    Object.keys(ResourceMonitorService).filter((call) => !(call in (pulumi.runtime.getMonitor() ?? {}))),
+  );
+  // The SDK calls it only if getDeploymentInfo is missing.
+  expect(value).toEqual(["supportsFeature"]);
+});
+
+describe.each<[string, string, () => unknown, Mock["outputs"]]>([
+  ["getOutput", NETWORK, () => reference().getOutput("vpcId"), { vpcId: "x" }],
+  ["requireOutput", NETWORK, () => reference().requireOutput("vpcId"), { vpcId: "x" }],
+  ["getOutputDetails", NETWORK, async () => (await reference().getOutputDetails("vpcId")).value, { vpcId: "x" }],
+  ["requireOutputValue", NETWORK, () => reference().requireOutputValue("vpcId"), { vpcId: "x" }],
+  ["get", BUCKET, () => Bucket.get("logs", "logs").arn, { arn: "x" }],
+  ["a function's output", ZONE, () => getZoneOutput({}).nameServers[0], { nameServers: ["x"] }],
+  ["an awaited function", ZONE, async () => (await getZone({})).zoneId, { zoneId: "x" }],
+  ["a text of an awaited function", ZONE, async () => `${(await getZone({})).zoneId}`, { zoneId: "x" }],
+  [
+    "another provider's function",
+    "a:b:c",
+    () => pulumi.runtime.invokeOutput<{ id: string }>("a:b:c", {}).id,
+    { id: "x" },
+  ],
+  ["a method", "a:b:C/d", () => pulumi.runtime.call<{ id: string }>("a:b:C/d", {}).id, { id: "x" }],
+  ["a remote component", "awsx:ec2:Vpc", () => new Remote().vpcId, { vpcId: "x" }],
+  ["exists", BUCKET, () => pulumi.runtime.existsResource(BUCKET, "logs").apply((is) => is && "x"), {}],
+])("%s", (_, read, compute, outputs) => {
+  it("is unknown and listed", async () => {
+    expect(await evaluate(compute)).toEqual({ value: UNKNOWN, reads: [read] });
+  });
+  it("gets its mock, and is still listed", async () => {
+    expect(await evaluate(compute, [{ read, outputs }])).toEqual({ value: "x", reads: [`${read} (mocked)`] });
+  });
+});
+
+it("selects a mock by its arguments", async () => {
+  const mocks = ["a", "b"].map((name) => ({ read: ZONE, args: { name }, outputs: { zoneId: name } }));
+  const lookUp = () => ["b", "c"].map((name) => getZoneOutput({ name, privateZone: true }).zoneId);
+  expect(await evaluate(lookUp, mocks)).toEqual({ value: ["b", UNKNOWN], reads: [ZONE, `${ZONE} (mocked)`] });
+});
+
+it("lists a read whose only use is an apply that doesn't run", async () => {
+  const create = jest.fn();
+  expect((await evaluate(() => void getZoneOutput({}).apply(create))).reads).toEqual([ZONE]);
+  expect(create).not.toHaveBeenCalled();
+});
+
+it("names the read and the file if the program can't go on", async () => {
+  await expect(evaluate(async () => (await getAvailabilityZones({})).names.slice(1))).rejects.toThrow(
+    /Not read offline: aws:index\/getAvailabilityZones.* mocks\.dev\.yaml/,
+  );
+});
+
+it("applies invoke transforms", async () => {
+  const found = await evaluate(async () => {
+    pulumi.runtime.registerInvokeTransform(({ opts }) => ({ args: { region: "eu-north-1" }, opts }));
+    return (await getRegion({})).region;
+  });
+  expect(found).toEqual({ value: "eu-north-1" });
+});
+
+it("fails with a transform's error", async () => {
+  const transforms = [() => Promise.reject(new Error("no owner"))];
+  await expect(evaluate(() => new Thing("one", 1, { transforms }).id)).rejects.toThrow(/^one: .*no owner/);
+});
+
+it("accepts hooks, and runs none", async () => {
+  const run = jest.fn();
+  await evaluate(() => {
+    const beforeCreate = [new pulumi.ResourceHook("before", run, { onDryRun: true })];
+    return new Thing("one", 1, { hooks: { beforeCreate, onError: [new pulumi.ErrorHook("error", run)] } }).id;
+  });
+  expect(run).not.toHaveBeenCalled();
+});
+
+it("resolves a reference to a resource", async () => {
+  const found = await evaluate(() => {
+    const { urn } = new Bucket("logs", { bucket: "logs" });
+    return urn.apply((known) => new Bucket("logs", undefined, { urn: known }).bucket);
+  });
+  expect(found).toEqual({ value: "logs" });
+});
+
+it("registers a parameterized package", async () => {
+  const base = { baseProviderName: "terraform-provider", baseProviderVersion: "1.0.0", baseProviderDownloadUrl: "" };
+  const args = { ...base, packageName: "netlify", packageVersion: "1.0.0", base64Parameter: "" };
+  expect(await evaluate(() => pulumi.runtime.registerPackage(args))).toEqual({ value: expect.any(String) });
+});

@@ -1,0 +1,67 @@
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { readMockFile } from "../../config/read/mock-file";
+import type { StackConfig } from "../../config/schema/schema";
+
+const folder = mkdtempSync(join(tmpdir(), "palisade-settings-"));
+afterAll(() => rmSync(folder, { recursive: true, force: true }));
+afterEach(() => jest.restoreAllMocks());
+
+describe("another backend", () => {
+  const tell = jest.fn();
+  jest.doMock("../../cli/lib/root", () => ({ PROJECT_FOLDER: folder }));
+  jest.doMock("../../cli/lib/terminal", () => ({ tell }));
+  const { rejectOtherBackend } =
+    require("../../cli/lib/backend-settings") as typeof import("../../cli/lib/backend-settings");
+
+  function check(url: string, variable = "", version = "0.4.0"): string {
+    tell.mockClear();
+    writeFileSync(join(folder, "Pulumi.yaml"), `name: shop\nbackend: { url: "${url}" }\n`);
+    jest.replaceProperty(process, "env", { PULUMI_BACKEND_URL: variable });
+    rejectOtherBackend({
+      environment: "dev",
+      account: { stateBucket: "ours" },
+      requirements: { version },
+    } as StackConfig);
+    return tell.mock.calls.join();
+  }
+
+  it.each(["", "s3://ours", "s3://ours/?region=eu-west-1&awssdk=v2"])("accepts %j", (url) => {
+    expect(check(url, url)).toBe("");
+  });
+
+  it.each(["file://~", "s3://ours-too", "s3://ours/folder", "s3://ours?region=a&endpoint=b"])("rejects %s", (url) => {
+    expect(() => check(url)).toThrow("backend.url in Pulumi.yaml selects another backend");
+  });
+
+  it("names both settings, and no password", () => {
+    expect(() => check("https://api.pulumi.com", "postgres://a:secret@db/state?password=secret")).toThrow(
+      "Pulumi Cloud (https://api.pulumi.com) and PULUMI_BACKEND_URL selects another backend (postgres://db/state?...)",
+    );
+  });
+
+  it("only warns a released project", () => {
+    expect(check("file://~", "", "0.3.0")).toMatch(/^Warning: backend\.url .* use only s3:\/\/ours/);
+  });
+});
+
+describe("the mock file", () => {
+  function read(text: string) {
+    writeFileSync(join(folder, "mocks.dev.yaml"), text);
+    return readMockFile(folder, "dev");
+  }
+
+  it("may be missing, empty, or saved on Windows", () => {
+    expect(readMockFile(folder, "prod")).toEqual([]);
+    expect(read("# none\n")).toEqual([]);
+    expect(read("\uFEFF- read: a\r\n  outputs: { b: [1] }\r\n")).toEqual([{ read: "a", outputs: { b: [1] } }]);
+  });
+
+  it("reports all problems with their places", () => {
+    expect(() => read("- { read: a, output: {} }\n- { outputs: {} }")).toThrow(
+      /3 problems.*\[0\]\.outputs.*\[1\]\.read/s,
+    );
+    expect(() => read("vpcId: a")).toThrow("mocks.dev.yaml: must be a list");
+  });
+});
