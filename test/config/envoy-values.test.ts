@@ -1,0 +1,22 @@
+import { checkedEnvironment } from "../../cli/lib/environment";
+import { planAddOns, releasesOf } from "../../model/add-ons/plan";
+import { planNetwork } from "../../model/network/network";
+import { changed } from "../support/stack/changed-settings";
+import { ownStackFile } from "../support/stack/own-environments";
+
+function planEnvoy(envoy: object) {
+  const gateway = { exposure: "internet", pool: "general", domain: "example.com" };
+  const stackFile = changed(ownStackFile("staging"), "applications", gateway);
+  const { config } = checkedEnvironment(changed(stackFile, "addOns", { cilium: { values: { envoy } } }));
+  return releasesOf(planAddOns(config, planNetwork(config))).find(({ name }) => name === "cilium")?.values["envoy"];
+}
+
+test("a timeout of 0 reaches the chart", () => {
+  expect(planEnvoy({ streamIdleTimeoutDurationSeconds: 0 })).toMatchObject({ streamIdleTimeoutDurationSeconds: 0 });
+});
+
+test("a team's arguments keep the raised limit for regular expressions", () => {
+  expect(planEnvoy({ extraArgs: ["--concurrency 2"] })).toMatchObject({
+    extraArgs: ["--config-yaml", expect.stringContaining("max_program_size"), "--concurrency 2"],
+  });
+});
