@@ -12,22 +12,16 @@ import { hasExistingVpc, lacksPrivateRoutes } from "./vpc";
 const LIST = ["network", "destinations"] as const;
 const KINDS = ["subnets", "cidrs", "hosts"] as const;
 
-/** Only a peer in an existing VPC. Elsewhere a destination may have this name. */
-const EXISTING_ENDPOINT = "existing-endpoint";
-
-/** Names that `palisade reach` and `allow` already give to other ends. */
-export const RESERVED_NAMES: readonly string[] = [
-  ...["admin", "control-plane", "worker", "management-function", "endpoint", "vpn-clients"],
-  ...[
-    "api-load-balancer",
-    "api-public-load-balancer",
-    "web-load-balancer",
-    "web-public-load-balancer",
-    "web-public-client",
-  ],
-  ...["admin-network", "api-client", "web-client", "internet", "other-networks", "registry-mirror", "s3", "siem"],
-  EXISTING_ENDPOINT,
-];
+/** Names that `palisade reach` and `allow` already give to other ends. A feature's peer is reserved only with it. */
+export function listReservedNames(sections: Sections): readonly string[] {
+  return [
+    ...["admin", "control-plane", "worker", "management-function", "endpoint", "vpn-clients"],
+    ...["api-load-balancer", "api-public-load-balancer", "web-load-balancer", "web-public-load-balancer"],
+    ...["admin-network", "api-client", "web-client", "internet", "other-networks", "registry-mirror", "s3", "siem"],
+    ...(hasExistingVpc(sections) ? ["existing-endpoint"] : []),
+    ...(sections.applications?.allowList === undefined ? [] : ["web-public-client"]),
+  ];
+}
 
 type Destination = NonNullable<NonNullable<NonNullable<Sections["network"]>["destinations"]>[number]>;
 type Path = readonly PropertyKey[];
@@ -77,7 +71,7 @@ const checkNames: Rule = (sections) =>
     if (name === undefined) return [];
     const first = entries.slice(0, index).find(({ destination }) => destination.name === name);
     const at = [...path, "name"];
-    const isReserved = RESERVED_NAMES.includes(name) && (name !== EXISTING_ENDPOINT || hasExistingVpc(sections));
+    const isReserved = listReservedNames(sections).includes(name);
     return [
       ...when(first !== undefined, at, `is also the name of ${renderPath(first?.path ?? [])}`, "use another name"),
       ...when(isReserved, at, "is a peer of the port matrix", "use another name"),

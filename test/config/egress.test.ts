@@ -1,5 +1,5 @@
 /** Bad input in `network.destinations`. */
-import { RESERVED_NAMES } from "../../config/rules/egress";
+import { listReservedNames } from "../../config/rules/egress";
 import { REQUIRED_MIRRORS } from "../../config/schema/schema";
 import { MATRIX } from "../../model/network/ports";
 import { type Edit, messagesAfter } from "../support/config/sample";
@@ -115,5 +115,12 @@ test("reports all problems of one file together", () => {
 });
 
 test("every peer of the port matrix is a reserved name", () => {
-  expect(RESERVED_NAMES).toEqual(expect.arrayContaining(MATRIX.flatMap(({ from, to }) => [from, to])));
+  const sections = { network: { vpcId: "" }, applications: { allowList: {} } };
+  expect(listReservedNames(sections as never)).toEqual(
+    expect.arrayContaining(MATRIX.flatMap(({ from, to }) => [from, to])),
+  );
+});
+
+test("a destination may have the name of a peer whose feature is off", () => {
+  expect(messagesAfter(declare({ ...DATABASE, name: "web-public-client" }))).toEqual([]);
 });
