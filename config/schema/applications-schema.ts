@@ -195,7 +195,12 @@ const gatewayKeys = {
   }),
 };
 
-const PUBLIC_CLIENT: CidrLimits = { widest: 8, addresses: "public", reason: "a wider block is no single network" };
+const PUBLIC_CLIENT: CidrLimits = {
+  widest: 8,
+  addresses: "public",
+  alternative: "applications.cidrs",
+  reason: "a wider block is no single network",
+};
 /** A security group has 60 ingress rules, and a block takes one for each of the two ports. The rest is for changes. */
 const MOST_CLIENTS = 25;
 

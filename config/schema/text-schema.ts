@@ -19,6 +19,8 @@ export interface CidrLimits {
   readonly addresses: "private" | "public" | "any";
   /** Why the size is limited. The message about a wrong size ends with it. */
   readonly reason: string;
+  /** For public addresses: the key that takes private ones. */
+  readonly alternative?: string;
 }
 
 function sizeFault({ prefix }: Cidr, { widest, narrowest = 32, reason }: CidrLimits): Fault | undefined {
@@ -27,7 +29,7 @@ function sizeFault({ prefix }: Cidr, { widest, narrowest = 32, reason }: CidrLim
   return prefix > narrowest ? { wrong: `is smaller than /${narrowest}`, fix } : undefined;
 }
 
-function addressFault(block: Cidr, { addresses, widest }: CidrLimits): Fault | undefined {
+function addressFault(block: Cidr, { addresses, widest, alternative = "adminCidrs" }: CidrLimits): Fault | undefined {
   // A block that is too wide may have private and public addresses. A smaller part of it may be right.
   const fits = block.prefix < widest ? holdsPrivate(block) : isPrivate(block);
   if (addresses === "private" && !fits) {
@@ -40,7 +42,7 @@ function addressFault(block: Cidr, { addresses, widest }: CidrLimits): Fault | u
   if (addresses === "public" && !isPublic(block)) {
     return {
       wrong: "must be public",
-      fix: "remove it, or use adminCidrs: private and special addresses cannot reach an internet-facing load balancer",
+      fix: `remove it, or use ${alternative}: private and special addresses cannot reach an internet-facing load balancer`,
     };
   }
   if (addresses === "any" && isSpecial(block)) {

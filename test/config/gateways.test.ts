@@ -22,7 +22,10 @@ test.each([
   [{ additionalNames: [{ name: "example.org", hostedZoneId: ZONE }] }, "additionalNames[0].hostedZoneId: needs"],
   [{ allowList: {} }, "allowList: must have either cidrs or prefixListId"],
   [{ allowList: { cidrs: [] } }, "allowList.cidrs: must name 1 to 25"],
-  [{ allowList: { cidrs: ["10.0.0.0/8"] } }, "allowList.cidrs[0]: must"],
+  [
+    { allowList: { cidrs: ["10.0.0.0/8"] } },
+    'allowList.cidrs[0]: must be public, got "10.0.0.0/8"; remove it, or use applications.cidrs',
+  ],
   [{ exposure: "networks", allowList: { cidrs: ["203.0.113.0/24"] } }, "allowList: has no effect without a public"],
 ])("rejects %j", (keys, message) => {
   expect(check(keys)).toEqual([expect.stringContaining(`palisade:applications.${message}`)]);
