@@ -1,7 +1,7 @@
 import { CloudWatchLogs } from "@aws-sdk/client-cloudwatch-logs";
 import { checkRegions } from "../../cli/commands/doctor/regions";
 import { mayContinueOnError } from "../../cli/commands/up/optional-parts";
-import { up } from "../../cli/commands/up/up";
+import { stopOnError, up } from "../../cli/commands/up/up";
 import { checkedEnvironment } from "../../cli/lib/environment";
 import { buildPlan } from "../../model/plan";
 import { AwsError } from "../../operations/aws-error";
@@ -9,13 +9,23 @@ import { ownStackFile } from "../support/stack/own-environments";
 
 afterEach(() => jest.restoreAllMocks());
 
-test.each(["--exclude", "--exclude=**", "--continue-on-error"])("up rejects %s", async (option) => {
+test.each(["--exclude", "--exclude=**"])("up rejects %s", async (option) => {
   await expect(up("absent", [option], {})).rejects.toThrow(`up: ${option.split("=")[0]} can`);
 });
 
-test.each(["PULUMI_OPTION_EXCLUDE", "PULUMI_CONTINUE_ON_ERROR"])("up rejects the variable %s", async (name) => {
-  jest.replaceProperty(process, "env", { ...process.env, [name]: "true" });
-  await expect(up("absent", [], {})).rejects.toThrow(`up: ${name} can`);
+test("up rejects the variable for --exclude", async () => {
+  jest.replaceProperty(process, "env", { ...process.env, PULUMI_OPTION_EXCLUDE: "**" });
+  await expect(up("absent", [], {})).rejects.toThrow("up: PULUMI_OPTION_EXCLUDE can");
+});
+
+test("up accepts --continue-on-error, and overrides it with a warning where nodes exist", async () => {
+  await expect(up("absent", ["--continue-on-error"], {})).rejects.toThrow("Pulumi.absent.yaml");
+  const write = jest.spyOn(process.stderr, "write").mockReturnValue(true);
+  expect(stopOnError([])).toEqual([]);
+  expect(stopOnError(["--continue-on-error"])).toEqual(["--continue-on-error=false"]);
+  jest.replaceProperty(process, "env", { ...process.env, PULUMI_CONTINUE_ON_ERROR: "true" });
+  expect(stopOnError([])).toEqual(["--continue-on-error=false"]);
+  expect(write.mock.calls.join()).toContain("PULUMI_CONTINUE_ON_ERROR is ignored");
 });
 
 test.each([

@@ -38,21 +38,6 @@ const SELECTORS = /^(?:-[dejQy]*[sC]|--(?:stack|cwd|config-file)(?:=|$))/;
 /** Also among other short options, as in -yf. */
 const SKIPS_PREVIEW = /^(?:--skip-preview(?!=false$)|-[dejQy]*f)/;
 
-/** Options that do harm, each with the variables that stand for it. */
-const HARMFUL_OPTIONS = [
-  {
-    // Pulumi checks for dependencies on a skipped creation only with --target (validateSteps in step_generator.go).
-    option: "--exclude",
-    variables: ["PULUMI_OPTION_EXCLUDE"],
-    reason: "can write an invalid state; turn the part off in palisade:disabledParts or palisade:addOns instead",
-  },
-  {
-    option: "--continue-on-error",
-    variables: ["PULUMI_OPTION_CONTINUE_ON_ERROR", "PULUMI_CONTINUE_ON_ERROR"],
-    reason: "can hang while nodes are replaced; leave it out, because up adds it to a first deployment",
-  },
-];
-
 /** The CLI takes any option that the command line lacks from PULUMI_OPTION_<NAME>. */
 const OPTION_VARIABLES = ["PULUMI_OPTION_CONFIG_FILE", "PULUMI_OPTION_CWD", "PULUMI_OPTION_SKIP_PREVIEW"];
 
@@ -67,12 +52,12 @@ export async function up(environment: string, more: readonly string[], options: 
       `up: needs the preview, or stack policies run only after the change, got ${render(skip)}; leave it out`,
     );
   }
-  const isSet = (name: string): boolean => !/^(?:|0|false)$/i.test(process.env[name] ?? "");
-  for (const { option, variables, reason } of HARMFUL_OPTIONS) {
-    const given = more.some((arg) => arg.split("=")[0] === option && arg !== `${option}=false`)
-      ? option
-      : variables.find(isSet);
-    if (given !== undefined) throw new ExpectedError(`up: ${given} ${reason}`);
+  // Pulumi checks for dependencies on a skipped creation only with --target (validateSteps in step_generator.go).
+  const exclusion = findOption(more, "--exclude", ["PULUMI_OPTION_EXCLUDE"]);
+  if (exclusion !== undefined) {
+    throw new ExpectedError(
+      `up: ${exclusion} can write an invalid state; turn the part off in palisade:disabledParts or palisade:addOns instead`,
+    );
   }
   const variables = OPTION_VARIABLES.filter(isSet);
   if (variables.length > 0) {
@@ -130,7 +115,13 @@ export async function up(environment: string, more: readonly string[], options: 
   const eventLog = resolve(ownLog ?? join(folder, "events.json"));
   let isInterrupted = false;
   const code = await runAsRole({
-    command: ["pulumi", ...args, ...(ownLog === undefined ? ["--event-log", eventLog] : []), ...more],
+    command: [
+      "pulumi",
+      ...args,
+      ...(ownLog === undefined ? ["--event-log", eventLog] : []),
+      ...more,
+      ...(continues ? [] : stopOnError(more)),
+    ],
     session,
     region: config.account.region,
     // Pulumi has --event-log only with this variable.
@@ -159,6 +150,24 @@ export async function up(environment: string, more: readonly string[], options: 
     await withProgress(importList(config, list, await session?.renew().catch(() => session.first)));
   }
   return code;
+}
+
+function isSet(variable: string): boolean {
+  return !/^(?:|0|false)$/i.test(process.env[variable] ?? "");
+}
+
+/** The option if it is on, or else a variable that stands for it. */
+function findOption(args: readonly string[], option: string, variables: readonly string[]): string | undefined {
+  return args.some((arg) => arg.split("=")[0] === option && arg !== `${option}=false`) ? option : variables.find(isSet);
+}
+
+/** Arguments to append: the last value of an option overrides earlier ones and variables. */
+export function stopOnError(args: readonly string[]): readonly string[] {
+  const variables = ["PULUMI_OPTION_CONTINUE_ON_ERROR", "PULUMI_CONTINUE_ON_ERROR"];
+  const given = findOption(args, "--continue-on-error", variables);
+  if (given === undefined) return [];
+  tell(`${given} is ignored once nodes exist, because it can hang while they are replaced.`, "Warning: ");
+  return ["--continue-on-error=false"];
 }
 
 /** Pulumi writes only one. */
