@@ -101,9 +101,10 @@ export class ClusterModel implements FunctionRunner {
     const [, certificate, key] = /^ {2}ca:\n {4}crt: (\S+)(?:\n {4}key: (\S+))?/m.exec(configuration) ?? [];
     const [, stored] = /palisade\/keys: "?([^"\n]+)/.exec(configuration) ?? [];
     return defined({
-      keys: digestKeys({ "certs.os.key": key && String(Buffer.from(key, "base64")) } as Parameters<
-        typeof digestKeys
-      >[0]),
+      // The program of 27369fb rejects fields that its own function lacks.
+      keys:
+        target.targetGroups &&
+        digestKeys({ "certs.os.key": key && String(Buffer.from(key, "base64")) } as Parameters<typeof digestKeys>[0]),
       // The mock has no Nodes, so none is behind.
       rotation: stored === undefined ? undefined : { stored, nodes: {} },
       kubernetes: findOldest(KUBERNETES_VERSIONS, ids),
