@@ -12,6 +12,7 @@ import { spreads } from "./spreads";
 const START = join(ROOT, "cli", "start.mjs");
 /** The goals: checkov's time divided by the gate's, and the gate's divided by a preview's. */
 const LEAST_SPEEDUP = 5;
+const LEAST_SPEEDUP_WITH_BASELINE = 3;
 const MOST_OVERHEAD = 1.2;
 
 export async function measureGate(runs: number): Promise<string> {
@@ -41,7 +42,9 @@ async function compare(folder: string, runs: number): Promise<string> {
   for (let round = 0; round <= runs; round++) {
     progress(`preview, gate and checkov, round ${round} of ${runs} ...`);
     previews.push(await time("preview", "staging", "--json"));
-    compared.push(await time("gate", "staging", "--baseline", baseline, "--format", "json"));
+    compared.push(
+      await time("gate", "staging", "--baseline", baseline, "--reports", join(folder, "reports"), "--format", "json"),
+    );
     states.push(await time("gate", "--state", state, "--format", "json"));
     if (version !== undefined) checkov.push(checkovRun(resources).milliseconds);
   }
@@ -53,13 +56,13 @@ async function compare(folder: string, runs: number): Promise<string> {
     heading("The gate: whole processes, start to exit, in turn (ms)"),
     spreads([
       ["preview staging", previews],
-      ["gate staging --baseline FILE", compared],
+      ["gate staging --baseline --reports", compared],
       ["gate --state FILE", states],
       ...(version === undefined ? [] : [[`checkov ${version}, same resources`, checkov] as const]),
     ]),
     `With a baseline the gate takes ${divide(compared, previews)} times a preview (goal: at most ${MOST_OVERHEAD}).`,
     version === undefined
       ? "checkov could not be installed: it needs Python 3 and PyPI."
-      : `On a state it is ${divide(checkov, states)} times as fast as checkov (goal: at least ${LEAST_SPEEDUP}).`,
+      : `With a baseline it is ${divide(checkov, compared)} times as fast as checkov (goal: at least ${LEAST_SPEEDUP_WITH_BASELINE}).\nOn a state it is ${divide(checkov, states)} times as fast as checkov (goal: at least ${LEAST_SPEEDUP}).`,
   ].join("\n")}\n`;
 }
