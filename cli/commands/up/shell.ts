@@ -2,6 +2,7 @@
 import { existsSync } from "node:fs";
 import { requireCaller } from "../../../operations/aws-identity";
 import { spellCommand } from "../../../policy/spelling";
+import { warnOfOtherBackend } from "../../lib/backend-settings";
 import { loadForOperation } from "../../lib/environment";
 import { ExpectedError } from "../../lib/exit";
 import { callersPath } from "../../lib/root";
@@ -18,6 +19,7 @@ export async function openShell(
   mfa: MfaOptions,
 ): Promise<number> {
   const { config } = loadForOperation({ environment });
+  warnOfOtherBackend(config);
   if (program === undefined && process.stdin.isTTY !== true) {
     throw new ExpectedError("shell: there is no terminal; add a command after --");
   }

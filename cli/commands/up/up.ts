@@ -10,6 +10,7 @@ import { requireCaller } from "../../../operations/aws-identity";
 import { messageOf } from "../../../operations/step-error";
 import { spellCommand } from "../../../policy/spelling";
 import { levelsFile } from "../../evaluate/policy-settings";
+import { rejectOtherBackend } from "../../lib/backend-settings";
 import { loadEnvironment } from "../../lib/environment";
 import { ExpectedError } from "../../lib/exit";
 import { PROJECT_FOLDER } from "../../lib/root";
@@ -65,6 +66,7 @@ export async function up(environment: string, more: readonly string[], options: 
   }
   const loaded = loadEnvironment({ environment });
   const { config } = loaded;
+  rejectOtherBackend(config);
   const levels = levelsFile(environment, PROJECT_FOLDER, config.requirements.version);
   const caller = await withProgress(requireCaller(config.account));
   const problem = new StackText(environment).findProblem();
