@@ -1,4 +1,4 @@
-/** Looks up everything in AWS that the stack file names. A test compares both tables with the schema. */
+/** Looks up everything in AWS that the stack file names. A test compares the table with the schema. */
 
 import { partOf } from "../../../config/read/schema-walk";
 import type { StackConfig } from "../../../config/schema/schema";
@@ -47,21 +47,6 @@ export const LOOKUPS: Readonly<Record<string, Lookup>> = {
   "applications.images[]": checkRepositories,
   "logs.trail.arn": checkTrail,
   "backups.secondAccount.keyArn": checkSecondAccount,
-};
-
-/** Keys that another check of `doctor` looks up, with that check's name. An entry covers the keys below it. */
-export const CHECKED_ELSEWHERE: Readonly<Record<string, string>> = {
-  "account.id": "identity",
-  "account.stateBucket": "backend",
-  "account.deployRoleArns": "deploy role",
-  "account.permissionsBoundaryArn": "boundaries",
-  "account.podBoundaryArn": "boundaries",
-  "account.deployBoundaryArn": "boundaries",
-  "network.vpcId": "network",
-  "network.subnets": "network",
-  "access.bastion.image": "AMIs",
-  "talos.image": "AMIs",
-  "workers[].image": "AMIs",
 };
 
 interface Found {

@@ -1,9 +1,24 @@
 /** Every key of the stack file that can name something in AWS has a lookup in `doctor`. */
 import { z } from "zod";
-import { CHECKED_ELSEWHERE, LOOKUPS } from "../../../cli/commands/doctor/references";
+import { LOOKUPS } from "../../../cli/commands/doctor/references";
 import { shapeOf, unwrapped } from "../../../config/read/schema-walk";
 import { key, keyDoc } from "../../../config/schema/key";
 import { configSchema } from "../../../config/schema/schema";
+
+/** Keys that another check of `doctor` looks up, with that check's name. An entry covers the keys below it. */
+const CHECKED_ELSEWHERE: Readonly<Record<string, string>> = {
+  "account.id": "identity",
+  "account.stateBucket": "backend",
+  "account.deployRoleArns": "deploy role",
+  "account.permissionsBoundaryArn": "boundaries",
+  "account.podBoundaryArn": "boundaries",
+  "account.deployBoundaryArn": "boundaries",
+  "network.vpcId": "network",
+  "network.subnets": "network",
+  "access.bastion.image": "AMIs",
+  "talos.image": "AMIs",
+  "workers[].image": "AMIs",
+};
 
 /** They look like references, and why they are none. */
 const NOT_IN_AWS: Readonly<Record<string, string>> = {
