@@ -33,6 +33,21 @@ export function ignoreMissing(error: unknown): undefined {
   throw error;
 }
 
+/** For `catch`: what a participant of a shared VPC, or a narrow role, may be unable to read. */
+export function ignoreHidden(error: unknown): undefined {
+  return isFailure(error, "denied") ? undefined : ignoreMissing(error);
+}
+
+/** For the option of `createClient`. */
+export function explain(action: string, error: unknown): AwsError {
+  return error instanceof AwsError ? error : new AwsError(action, error);
+}
+
+/** Rejects with AwsError, whichever client has made the call. */
+export function callAws<T>(action: string, call: Promise<T>): Promise<T> {
+  return call.catch((error: unknown) => Promise.reject(explain(action, error)));
+}
+
 /** IAM, KMS and bucket settings are eventually consistent: for some seconds they may not know of a change. */
 export async function retryUntilVisible<T>(
   call: () => Promise<T>,

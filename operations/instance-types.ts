@@ -1,7 +1,8 @@
 /** Asks EC2 about instance types whose family this release does not know. */
-import { type EC2, type InstanceTypeInfo, paginateDescribeInstanceTypes } from "@aws-sdk/client-ec2";
+import { type EC2, paginateDescribeInstanceTypes } from "@aws-sdk/client-ec2";
 import type { UnknownType } from "../model/unknown-names";
-import { AwsError } from "./aws-error";
+import { collect } from "./aws-call";
+import { callAws } from "./aws-error";
 
 /** Returns one message for each type that no node could run on. Rejects with AwsError. */
 export async function findTypeProblems(
@@ -12,13 +13,8 @@ export async function findTypeProblems(
   if (wanted.length === 0) return [];
   // With a filter, a type that doesn't exist is no error.
   const Filters = [{ Name: "instance-type", Values: [...new Set(wanted.map(({ instanceType }) => instanceType))] }];
-  const offered: InstanceTypeInfo[] = [];
-  try {
-    for await (const page of paginateDescribeInstanceTypes({ client }, { Filters }))
-      offered.push(...(page.InstanceTypes ?? []));
-  } catch (error) {
-    throw error instanceof AwsError ? error : new AwsError("ec2:DescribeInstanceTypes", error);
-  }
+  const listing = collect(paginateDescribeInstanceTypes({ client }, { Filters }), (page) => page.InstanceTypes);
+  const offered = await callAws("ec2:DescribeInstanceTypes", listing);
   return wanted.flatMap(({ key, instanceType, architecture }) => {
     const reject = (reason: string): string => `${key}: ${instanceType} ${reason}; use another type`;
     const type = offered.find(({ InstanceType }) => InstanceType === instanceType);

@@ -2,9 +2,10 @@
 import { CloudTrail, type LookupAttribute, paginateLookupEvents } from "@aws-sdk/client-cloudtrail";
 import { autoscalingRoleArn, deployRoleArns, listEventRegions } from "../../model/arns";
 import { createClient } from "../aws-client";
+import { callAws } from "../aws-error";
 import { type Findings, passIfEmpty } from "./finding";
 import { explainErrors } from "./run-errors";
-import { callAws, type Subject } from "./subject";
+import type { Subject } from "./subject";
 
 const HOURS = 3;
 /** Of 50 events each, newest first. CloudTrail answers two requests a second. */

@@ -2,9 +2,10 @@
 import { AutoScaling } from "@aws-sdk/client-auto-scaling";
 import { spellCommand } from "../../policy/spelling";
 import { createClient } from "../aws-client";
+import { explain } from "../aws-error";
 import { type Finding, type Findings, passIfEmpty } from "./finding";
 import { explainAwsError } from "./known-errors";
-import { callAws, type Subject } from "./subject";
+import type { Subject } from "./subject";
 
 export async function checkNetwork({ ec2, filters: Filters, plan, config }: Subject): Promise<Findings> {
   if (plan.network.vpcId !== undefined) {
@@ -12,15 +13,11 @@ export async function checkNetwork({ ec2, filters: Filters, plan, config }: Subj
     return [{ status: "unknown", summary: `${plan.network.vpcId} is an existing VPC`, next }];
   }
   const [{ Vpcs = [] }, { NatGateways = [] } = {}, { VpcEndpoints = [] }, attachments] = await Promise.all([
-    callAws("ec2:DescribeVpcs", ec2.describeVpcs({ Filters })),
+    ec2.describeVpcs({ Filters }),
     // The deploy role may list them only if the plan has one.
-    plan.network.natZoneKeys.length === 0
-      ? undefined
-      : callAws("ec2:DescribeNatGateways", ec2.describeNatGateways({ Filter: Filters })),
-    callAws("ec2:DescribeVpcEndpoints", ec2.describeVpcEndpoints({ Filters })),
-    config.access.transitGatewayId === undefined
-      ? undefined
-      : callAws("ec2:DescribeTransitGatewayVpcAttachments", ec2.describeTransitGatewayVpcAttachments({ Filters })),
+    plan.network.natZoneKeys.length === 0 ? undefined : ec2.describeNatGateways({ Filter: Filters }),
+    ec2.describeVpcEndpoints({ Filters }),
+    config.access.transitGatewayId === undefined ? undefined : ec2.describeTransitGatewayVpcAttachments({ Filters }),
   ]);
   const next = `Run ${spellCommand("up", plan.environment)}.`;
   if (Vpcs.length === 0) return [{ status: "pending", summary: "the VPC does not exist", next }];
@@ -64,13 +61,12 @@ export async function checkNetwork({ ec2, filters: Filters, plan, config }: Subj
 }
 
 export async function checkWorkerGroups({ plan }: Subject): Promise<Findings> {
-  const client = createClient(AutoScaling, plan.account);
+  const client = createClient(AutoScaling, plan.account, { explain });
   const findings = await Promise.all(
     plan.workers.map(async ({ name, key }): Promise<Finding | []> => {
-      const { AutoScalingGroups: [group] = [] } = await callAws(
-        "autoscaling:DescribeAutoScalingGroups",
-        client.describeAutoScalingGroups({ AutoScalingGroupNames: [name] }),
-      );
+      const { AutoScalingGroups: [group] = [] } = await client.describeAutoScalingGroups({
+        AutoScalingGroupNames: [name],
+      });
       if (group === undefined) {
         return {
           status: "pending",
@@ -80,10 +76,10 @@ export async function checkWorkerGroups({ plan }: Subject): Promise<Findings> {
       }
       const [count, desired] = [group.Instances?.length ?? 0, group.DesiredCapacity ?? 0];
       if (count >= desired) return [];
-      const { Activities = [] } = await callAws(
-        "autoscaling:DescribeScalingActivities",
-        client.describeScalingActivities({ AutoScalingGroupName: name, MaxRecords: 10 }),
-      );
+      const { Activities = [] } = await client.describeScalingActivities({
+        AutoScalingGroupName: name,
+        MaxRecords: 10,
+      });
       const summary = `${key} has ${count} of ${desired} instances`;
       const { StatusCode = "", StatusMessage = "" } = Activities.find(({ EndTime }) => EndTime !== undefined) ?? {};
       if (!["Failed", "Cancelled"].includes(StatusCode)) return { status: "pending", summary };

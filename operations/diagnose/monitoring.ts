@@ -9,10 +9,10 @@ import { HEALTH_ALARMS } from "../../model/monitoring/health";
 import { issuerUrl } from "../../model/storage";
 import { spellCommand } from "../../policy/spelling";
 import { createClient } from "../aws-client";
-import { ignoreMissing, isFailure } from "../aws-error";
+import { callAws, explain, ignoreMissing, isFailure } from "../aws-error";
 import { listAlarms } from "../status";
 import { type Finding, type Findings, passIfEmpty } from "./finding";
-import { callAws, type Subject } from "./subject";
+import type { Subject } from "./subject";
 
 const DAY_SECONDS = 86_400;
 
@@ -31,9 +31,9 @@ export async function checkIssuer(subject: Subject): Promise<Findings> {
   const { config, plan } = subject;
   if (plan.disabledParts.includes("irsa")) return [];
   const Bucket = plan.storage.buckets.find(({ key }) => key === "issuer")?.name;
-  const s3 = createClient(S3, config.account, { isAnonymous: true });
+  const s3 = createClient(S3, config.account, { isAnonymous: true, explain });
   try {
-    const { Body } = await callAws("s3:GetObject", s3.getObject({ Bucket, Key: ISSUER_FILES.configuration }));
+    const { Body } = await s3.getObject({ Bucket, Key: ISSUER_FILES.configuration });
     const { issuer } = JSON.parse((await Body?.transformToString()) ?? "{}") as { readonly issuer?: string };
     if (issuer === issuerUrl(config)) return [{ status: "pass", summary: "the discovery document is public" }];
     return warn(`the discovery document names the issuer ${issuer}`, "Run up with --refresh.");
@@ -49,25 +49,22 @@ export async function checkIssuer(subject: Subject): Promise<Findings> {
 export async function checkNotifications(subject: Subject): Promise<Findings> {
   const { config, plan, now } = subject;
   if (plan.disabledParts.includes("alarm-topic")) return [];
-  const cloudWatch = createClient(CloudWatch, config.account);
+  const cloudWatch = createClient(CloudWatch, config.account, { explain });
   const sum = async (MetricName: string): Promise<number> => {
-    const { Datapoints = [] } = await callAws(
-      "cloudwatch:GetMetricStatistics",
-      cloudWatch.getMetricStatistics({
-        Namespace: "AWS/Events",
-        MetricName,
-        Dimensions: [{ Name: "RuleName", Value: eventRuleName(config, "security-group-change") }],
-        StartTime: new Date(now.getTime() - DAY_SECONDS * 1000),
-        EndTime: now,
-        Period: DAY_SECONDS,
-        Statistics: ["Sum"],
-      }),
-    );
+    const { Datapoints = [] } = await cloudWatch.getMetricStatistics({
+      Namespace: "AWS/Events",
+      MetricName,
+      Dimensions: [{ Name: "RuleName", Value: eventRuleName(config, "security-group-change") }],
+      StartTime: new Date(now.getTime() - DAY_SECONDS * 1000),
+      EndTime: now,
+      Period: DAY_SECONDS,
+      Statistics: ["Sum"],
+    });
     return Datapoints.reduce((all, { Sum = 0 }) => all + Sum, 0);
   };
-  const listing = createClient(SNS, config.account).listSubscriptionsByTopic({ TopicArn: plan.audit.topic.arn });
+  const sns = createClient(SNS, config.account, { explain });
   const [topic, failed, triggered] = await Promise.all([
-    callAws("sns:ListSubscriptionsByTopic", listing).catch(ignoreMissing),
+    sns.listSubscriptionsByTopic({ TopicArn: plan.audit.topic.arn }).catch(ignoreMissing),
     sum("FailedInvocations"),
     sum("TriggeredRules"),
   ]);

@@ -5,9 +5,9 @@ import type { StackConfig } from "../../config/schema/schema";
 import { type ClusterStatus, parseClusterStatus } from "../../model/control-plane/cluster-target";
 import { ENVIRONMENT_TAG } from "../../model/deploy-role/grant";
 import type { Plan } from "../../model/plan";
-import { tagOf } from "../aws-call";
+import { collect, tagOf } from "../aws-call";
 import { createClient } from "../aws-client";
-import { AwsError, ignoreMissing } from "../aws-error";
+import { callAws, explain, ignoreMissing } from "../aws-error";
 import { messageOf } from "../step-error";
 import { type ConsoleReading, readConsole } from "./console";
 
@@ -37,7 +37,7 @@ export class Subject {
     this.signal = signal;
     this.config = config;
     this.plan = plan;
-    this.ec2 = createClient(EC2, plan.account);
+    this.ec2 = createClient(EC2, plan.account, { explain });
     this.filters = [{ Name: `tag:${ENVIRONMENT_TAG}`, Values: [plan.environment] }];
   }
 
@@ -47,7 +47,7 @@ export class Subject {
 
   /** Newest first. */
   async listInstances(...roles: readonly string[]): Promise<readonly Instance[]> {
-    this.#instances ??= callAws("ec2:DescribeInstances", this.#describeInstances());
+    this.#instances ??= this.#describeInstances();
     return (await this.#instances).filter((one) => roles.includes(tagOf(one, "palisade:role") ?? ""));
   }
 
@@ -60,10 +60,7 @@ export class Subject {
   /** Never rejects: a finding stands without its console. */
   async readConsole(InstanceId: string): Promise<ConsoleReading> {
     try {
-      const { Output = "" } = await callAws(
-        "ec2:GetConsoleOutput",
-        this.ec2.getConsoleOutput({ InstanceId, Latest: true }),
-      );
+      const { Output = "" } = await this.ec2.getConsoleOutput({ InstanceId, Latest: true });
       return readConsole(InstanceId, Buffer.from(Output, "base64").toString());
     } catch (error) {
       return { cause: undefined, evidence: [{ title: "The console could not be read", lines: [messageOf(error)] }] };
@@ -72,10 +69,8 @@ export class Subject {
 
   async #describeInstances(): Promise<readonly Instance[]> {
     const states = { Name: "instance-state-name", Values: ["pending", "running", "stopping", "stopped"] };
-    const instances: Instance[] = [];
-    for await (const page of paginateDescribeInstances({ client: this.ec2 }, { Filters: [...this.filters, states] })) {
-      instances.push(...(page.Reservations ?? []).flatMap(({ Instances = [] }) => Instances));
-    }
+    const pages = paginateDescribeInstances({ client: this.ec2 }, { Filters: [...this.filters, states] });
+    const instances = (await collect(pages, (page) => page.Reservations)).flatMap(({ Instances = [] }) => Instances);
     return instances.sort((a, b) => (b.LaunchTime?.getTime() ?? 0) - (a.LaunchTime?.getTime() ?? 0));
   }
 
@@ -86,14 +81,5 @@ export class Subject {
     if (answer === undefined) return undefined;
     const text = answer.Payload?.transformToString() ?? "";
     return answer.FunctionError === undefined ? parseClusterStatus(text) : { failure: text };
-  }
-}
-
-/** Rejects with AwsError. */
-export async function callAws<T>(action: string, call: Promise<T>): Promise<T> {
-  try {
-    return await call;
-  } catch (error) {
-    throw new AwsError(action, error);
   }
 }

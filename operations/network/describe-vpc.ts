@@ -20,7 +20,8 @@ import {
   type Vpc,
   type VpcEndpoint,
 } from "@aws-sdk/client-ec2";
-import { AwsError, isFailure } from "../aws-error";
+import { collect } from "../aws-call";
+import { callAws, ignoreHidden } from "../aws-error";
 
 export interface DescribedVpc {
   readonly vpc: Vpc;
@@ -49,12 +50,12 @@ export async function describeVpc(
 ): Promise<DescribedVpc | undefined> {
   // A filter finds nothing where a list of ids would fail the whole call.
   const Filters = [{ Name: "vpc-id", Values: [vpcId] }];
-  const { Vpcs: [vpc] = [] } = await call("DescribeVpcs", client.describeVpcs({ Filters }));
+  const { Vpcs: [vpc] = [] } = await callAws("ec2:DescribeVpcs", client.describeVpcs({ Filters }));
   if (vpc === undefined) return undefined;
   const readAttribute = (Attribute: "enableDnsSupport" | "enableDnsHostnames") =>
-    call("DescribeVpcAttribute", client.describeVpcAttribute({ VpcId: vpcId, Attribute })).catch(ignoreHidden);
+    callAws("ec2:DescribeVpcAttribute", client.describeVpcAttribute({ VpcId: vpcId, Attribute })).catch(ignoreHidden);
   const readOptions = (id: string) =>
-    call("DescribeDhcpOptions", client.describeDhcpOptions({ DhcpOptionsIds: [id] })).catch(ignoreHidden);
+    callAws("ec2:DescribeDhcpOptions", client.describeDhcpOptions({ DhcpOptionsIds: [id] })).catch(ignoreHidden);
   const [dhcp, support, hostnames, subnets, routeTables, networkAcls, endpoints] = await Promise.all([
     vpc.DhcpOptionsId?.startsWith("dopt-") ? readOptions(vpc.DhcpOptionsId) : undefined,
     readAttribute("enableDnsSupport"),
@@ -123,22 +124,5 @@ function list<Page, Item>(
   pages: AsyncIterable<Page>,
   pick: (page: Page) => readonly Item[] | undefined,
 ): Promise<readonly Item[]> {
-  const collect = async () => {
-    const items: Item[] = [];
-    for await (const page of pages) items.push(...(pick(page) ?? []));
-    return items;
-  };
-  return call(action, collect());
-}
-
-function call<T>(action: string, answer: Promise<T>): Promise<T> {
-  return answer.catch((error: unknown) => {
-    throw error instanceof AwsError ? error : new AwsError(`ec2:${action}`, error);
-  });
-}
-
-/** For what a participant of a shared VPC, or a narrow role, may be unable to read. */
-function ignoreHidden(error: unknown): undefined {
-  if (isFailure(error, "denied", "missing")) return undefined;
-  throw error;
+  return callAws(`ec2:${action}`, collect(pages, pick));
 }

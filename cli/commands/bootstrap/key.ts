@@ -3,7 +3,7 @@ import { type KeyMetadata, KMS, paginateListAliases, paginateListKeys } from "@a
 import type { StackConfig } from "../../../config/schema/schema";
 import { ENVIRONMENT_TAG } from "../../../model/deploy-role/grant";
 import { baseTags, physicalName } from "../../../model/names";
-import { ignoreMissing, isFailure } from "../../../operations/aws-error";
+import { ignoreHidden, ignoreMissing } from "../../../operations/aws-error";
 import { collect, connect } from "../../lib/aws/client";
 import { ExpectedError } from "../../lib/exit";
 import {
@@ -103,11 +103,8 @@ export class Key {
       collect(paginateListAliases({ client }, {}), (page) => page.Aliases),
     ]);
     for (const { KeyId } of keys.filter((key) => !aliases.some(({ TargetKeyId }) => TargetKeyId === key.KeyId))) {
-      const found = await client
-        .describeKey({ KeyId })
-        // Other keys' policies may shut out even administrators.
-        .catch((error: unknown) => (isFailure(error, "denied") ? undefined : ignoreMissing(error)));
-      const key = found?.KeyMetadata;
+      // Other keys' policies may shut out even administrators.
+      const key = (await client.describeKey({ KeyId }).catch(ignoreHidden))?.KeyMetadata;
       if (key?.Description === this.#description && key.KeyState === "Enabled") return key;
     }
     return undefined;

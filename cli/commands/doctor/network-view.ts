@@ -1,4 +1,4 @@
-/** Reads an existing VPC into the form that the policies' reachability code evaluates. */
+/** Reads an existing VPC into the form that the reachability code evaluates. Flows through what is hidden are undecided. */
 import {
   type EC2,
   type NetworkAcl,
@@ -10,7 +10,7 @@ import {
   type RouteTable,
 } from "@aws-sdk/client-ec2";
 import { ANY_CIDR } from "../../../model/network/network";
-import { isFailure } from "../../../operations/aws-error";
+import { ignoreHidden } from "../../../operations/aws-error";
 import { type DescribedVpc, findRouteTable } from "../../../operations/network/describe-vpc";
 import { NAT_GATEWAY, ROUTE_TABLE, ROUTE_TABLE_ASSOCIATION } from "../../../policy/network/routes";
 import { ACL, ACL_RULE } from "../../../policy/reachability/network-acls";
@@ -29,12 +29,6 @@ export interface RealNetwork {
 }
 
 type Part = readonly [type: string, name: string | undefined, props: object];
-
-/** For `catch`. What the caller can't see stays out of the view, so flows through it are undecided. */
-function ignoreHidden(error: unknown): undefined {
-  if (isFailure(error, "denied", "missing")) return undefined;
-  throw error;
-}
 
 /** `planned`: the stack with the declared subnets. Rejects with AwsError. */
 export async function readNetwork(
