@@ -1,4 +1,5 @@
 /** The results of `diagnose`. Their texts quote consoles, logs and AWS: the caller must sanitize them for output. */
+import { spellCommand } from "../../policy/spelling";
 
 /**
  * - `fail`: wrong, and waiting won't change that
@@ -39,4 +40,9 @@ export function passIfEmpty(findings: Findings, summary: string): Findings {
 /** What is absent or starting may only be so because of a failure, wherever that is in the order. */
 export function findFirstProblem(results: readonly CheckResult[]): CheckResult | undefined {
   return results.find(({ status }) => status === "fail") ?? results.find(({ status }) => status === "pending");
+}
+
+/** For what `up` has not created yet. */
+export function reportAbsent(what: string, { environment }: { readonly environment: string }): Findings {
+  return [{ status: "pending", summary: `${what} does not exist`, next: `Run ${spellCommand("up", environment)}.` }];
 }

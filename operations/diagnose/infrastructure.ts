@@ -3,7 +3,7 @@ import { AutoScaling } from "@aws-sdk/client-auto-scaling";
 import { spellCommand } from "../../policy/spelling";
 import { createClient } from "../aws-client";
 import { explain } from "../aws-error";
-import { type Finding, type Findings, passIfEmpty } from "./finding";
+import { type Finding, type Findings, passIfEmpty, reportAbsent } from "./finding";
 import { explainAwsError } from "./known-errors";
 import type { Subject } from "./subject";
 
@@ -20,19 +20,18 @@ export async function checkNetwork({ ec2, filters: Filters, plan, config }: Subj
     config.access.transitGatewayId === undefined ? undefined : ec2.describeTransitGatewayVpcAttachments({ Filters }),
   ]);
   const next = `Run ${spellCommand("up", plan.environment)}.`;
-  if (Vpcs.length === 0) return [{ status: "pending", summary: "the VPC does not exist", next }];
+  if (Vpcs.length === 0) return reportAbsent("the VPC", plan);
   const compare = (kind: string, planned: number, found: readonly (readonly [string?, string?])[]): Findings => {
     // AWS lists failed and deleted ones for an hour, beside their replacements.
-    const [available, others] = [true, false].map((is) =>
-      found.filter(([state = ""]) => /^available$/i.test(state) === is),
-    );
-    if ((available?.length ?? 0) >= planned) return [];
-    const lines = (others ?? []).map((parts) => parts.join(" ").trim());
+    const others = found.filter(([state = ""]) => !/^available$/i.test(state));
+    const available = found.length - others.length;
+    if (available >= planned) return [];
+    const lines = others.map((parts) => parts.join(" ").trim());
     const isUnaccepted = lines.some((line) => /^pendingAcceptance/i.test(line));
     return [
       {
         status: isUnaccepted || lines.some((line) => /^(?:fail|reject)/i.test(line)) ? "fail" : "pending",
-        summary: `${available?.length} of ${planned} ${kind} are available`,
+        summary: `${available} of ${planned} ${kind} are available`,
         evidence: [{ title: "States", lines }],
         next: isUnaccepted ? "Have the owner of the transit gateway accept the attachment, and run up again." : next,
       },
@@ -63,17 +62,11 @@ export async function checkNetwork({ ec2, filters: Filters, plan, config }: Subj
 export async function checkWorkerGroups({ plan }: Subject): Promise<Findings> {
   const client = createClient(AutoScaling, plan.account, { explain });
   const findings = await Promise.all(
-    plan.workers.map(async ({ name, key }): Promise<Finding | []> => {
+    plan.workers.map(async ({ name, key }): Promise<Finding | Findings> => {
       const { AutoScalingGroups: [group] = [] } = await client.describeAutoScalingGroups({
         AutoScalingGroupNames: [name],
       });
-      if (group === undefined) {
-        return {
-          status: "pending",
-          summary: `${key} does not exist`,
-          next: `Run ${spellCommand("up", plan.environment)}.`,
-        };
-      }
+      if (group === undefined) return reportAbsent(key, plan);
       const [count, desired] = [group.Instances?.length ?? 0, group.DesiredCapacity ?? 0];
       if (count >= desired) return [];
       const { Activities = [] } = await client.describeScalingActivities({

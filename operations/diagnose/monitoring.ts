@@ -11,7 +11,7 @@ import { spellCommand } from "../../policy/spelling";
 import { createClient } from "../aws-client";
 import { callAws, explain, ignoreMissing, isFailure } from "../aws-error";
 import { listAlarms } from "../status";
-import { type Finding, type Findings, passIfEmpty } from "./finding";
+import { type Findings, passIfEmpty, reportAbsent } from "./finding";
 import type { Subject } from "./subject";
 
 const DAY_SECONDS = 86_400;
@@ -20,15 +20,8 @@ function warn(summary: string, next: string): Findings {
   return [{ status: "warn", summary, next }];
 }
 
-function reportAbsent(what: string, { plan }: Subject): Findings {
-  return [
-    { status: "pending", summary: `${what} does not exist`, next: `Run ${spellCommand("up", plan.environment)}.` },
-  ];
-}
-
 /** Without a signature, as STS reads it. */
-export async function checkIssuer(subject: Subject): Promise<Findings> {
-  const { config, plan } = subject;
+export async function checkIssuer({ config, plan }: Subject): Promise<Findings> {
   if (plan.disabledParts.includes("irsa")) return [];
   const Bucket = plan.storage.buckets.find(({ key }) => key === "issuer")?.name;
   const s3 = createClient(S3, config.account, { isAnonymous: true, explain });
@@ -38,7 +31,7 @@ export async function checkIssuer(subject: Subject): Promise<Findings> {
     if (issuer === issuerUrl(config)) return [{ status: "pass", summary: "the discovery document is public" }];
     return warn(`the discovery document names the issuer ${issuer}`, "Run up with --refresh.");
   } catch (error) {
-    if (!isFailure(error, "denied")) return ignoreMissing(error) ?? reportAbsent("the discovery document", subject);
+    if (!isFailure(error, "denied")) return ignoreMissing(error) ?? reportAbsent("the discovery document", plan);
     return warn(
       "the discovery document is missing or not public, so no pod can assume a role",
       `If up has finished, ${spellCommand("doctor", plan.environment)} checks S3 Block Public Access.`,
@@ -46,8 +39,7 @@ export async function checkIssuer(subject: Subject): Promise<Findings> {
   }
 }
 
-export async function checkNotifications(subject: Subject): Promise<Findings> {
-  const { config, plan, now } = subject;
+export async function checkNotifications({ config, plan, now }: Subject): Promise<Findings> {
   if (plan.disabledParts.includes("alarm-topic")) return [];
   const cloudWatch = createClient(CloudWatch, config.account, { explain });
   const sum = async (MetricName: string): Promise<number> => {
@@ -68,37 +60,32 @@ export async function checkNotifications(subject: Subject): Promise<Findings> {
     sum("FailedInvocations"),
     sum("TriggeredRules"),
   ]);
-  if (topic === undefined) return reportAbsent("the SNS topic", subject);
+  if (topic === undefined) return reportAbsent("the SNS topic", plan);
   const { Subscriptions: all = [] } = topic;
   // Not the endpoints: a webhook's URL is a secret.
   const open = all.filter(({ SubscriptionArn }) => !SubscriptionArn?.startsWith("arn:")).map((one) => one.Protocol);
-  const findings: Finding[] = [];
-  if (all.length === 0) findings.push(...warn("alarms reach nobody", "Set logs.alarmEmails."));
-  if (open.length > 0) {
-    findings.push(
-      ...warn(`unconfirmed subscriptions: ${open.join(", ")}`, "Follow the link that AWS has sent to each."),
-    );
-  }
-  if (failed > 0) {
-    findings.push(
-      ...warn(`${failed} events did not reach the SNS topic`, "Run up with --refresh to restore its policy."),
-    );
-  }
-  if (triggered > 0) {
-    const next = "If only Palisade has changed them, this is a bug: please report it.";
-    findings.push(...warn(`${triggered} changes of security groups raised an alarm within a day`, next));
-  }
+  const warnOf = (count: number, summary: string, next: string) => (count > 0 ? warn(summary, next) : []);
+  const ifOwn = "If only Palisade has changed them, this is a bug: please report it.";
+  const findings = [
+    ...(all.length === 0 ? warn("alarms reach nobody", "Set logs.alarmEmails.") : []),
+    ...warnOf(
+      open.length,
+      `unconfirmed subscriptions: ${open.join(", ")}`,
+      "Follow the link that AWS has sent to each.",
+    ),
+    ...warnOf(failed, `${failed} events did not reach the SNS topic`, "Run up with --refresh to restore its policy."),
+    ...warnOf(triggered, `${triggered} changes of security groups raised an alarm within a day`, ifOwn),
+  ];
   return passIfEmpty(findings, `${all.length} of ${all.length} subscriptions are confirmed`);
 }
 
-export async function checkAlarms(subject: Subject): Promise<Findings> {
-  const { plan } = subject;
+export async function checkAlarms({ plan }: Subject): Promise<Findings> {
   if (plan.disabledParts.includes("metric-alarms")) return [];
   const names = HEALTH_ALARMS.map(({ key }) => `${plan.prefix}-${key}`);
   const alarms = (await callAws("cloudwatch:DescribeAlarms", listAlarms(plan))).filter(({ AlarmName = "" }) =>
     names.includes(AlarmName),
   );
-  if (alarms.length < names.length) return reportAbsent("a health alarm", subject);
+  if (alarms.length < names.length) return reportAbsent("a health alarm", plan);
   const others = alarms.filter(({ StateValue }) => StateValue !== "OK");
   if (others.length === 0) return [{ status: "pass", summary: `${alarms.length} health alarms are OK` }];
   return warn(
@@ -110,10 +97,10 @@ export async function checkAlarms(subject: Subject): Promise<Findings> {
 }
 
 export async function checkNodeLogs(subject: Subject): Promise<Findings> {
-  const { config, now } = subject;
-  if (subject.plan.disabledParts.includes("logs")) return [];
+  const { config, plan, now } = subject;
+  if (plan.disabledParts.includes("logs")) return [];
   const [newest] = await subject.listInstances("control-plane", "worker");
-  if (newest === undefined) return reportAbsent("a node", subject);
+  if (newest === undefined) return reportAbsent("a node", plan);
   const startTime = now.getTime() - DAY_SECONDS * 1000;
   // The kernel may be silent after its boot.
   const hasBooted = (newest.LaunchTime?.getTime() ?? 0) > startTime;
@@ -130,7 +117,7 @@ export async function checkNodeLogs(subject: Subject): Promise<Findings> {
     return false;
   };
   const isFound = await callAws("logs:FilterLogEvents", search()).catch(ignoreMissing);
-  if (isFound === undefined) return reportAbsent(group, subject);
+  if (isFound === undefined) return reportAbsent(group, plan);
   const what = hasBooted ? "kernel lines" : "lines";
   if (isFound) return [{ status: "pass", summary: `${what} arrive` }];
   return warn(`${group} has no ${what} of the last day`, "Run kubectl -n kube-system logs daemonset/log-forwarder.");

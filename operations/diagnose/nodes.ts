@@ -8,7 +8,7 @@ import { CHECK_CONNECTION } from "../aws-failure";
 import { type KubernetesApi, list } from "../kubernetes/api";
 import { TALOS_PORT } from "../talos/client";
 import type { ConsoleReading } from "./console";
-import { type Finding, type Findings, passIfEmpty } from "./finding";
+import { type Finding, type Findings, passIfEmpty, reportAbsent } from "./finding";
 import type { Subject } from "./subject";
 
 /** Nodes of one cluster mostly fail for one reason. */
@@ -24,7 +24,7 @@ export async function checkControlPlane(subject: Subject): Promise<Findings> {
   const { plan, config } = subject;
   const [status, instances] = await Promise.all([subject.look(), subject.listInstances("control-plane")]);
   const up = `Run ${spellCommand("up", plan.environment)}.`;
-  if (status === undefined) return [{ status: "pending", summary: "the reconcile function does not exist", next: up }];
+  if (status === undefined) return reportAbsent("the reconcile function", plan);
   if ("failure" in status) {
     const evidence = [{ title: "Error", lines: [status.failure] }];
     const next = `Read the log group ${logGroupName(config, "reconcile")}.`;
