@@ -2,6 +2,7 @@
  * Files encrypted with age (age-encryption.org/v1), to recipients and never with a passphrase. No message contains an
  * identity or plain text.
  */
+import { attempt } from "./attempt";
 
 /** The input is wrong, not the program. */
 export class AgeError extends Error {
@@ -186,12 +187,8 @@ function identityLines(text: string): readonly IdentityLine[] {
 function refuseEncrypted(identities: string): void {
   const bytes = Buffer.from(identities, "latin1");
   if (!isAgeFile(bytes)) return;
-  let how = "itself";
-  try {
-    if (needsPassphrase(withoutArmor(bytes))) how = "with a passphrase";
-  } catch {
-    // It's damaged as well, which shows when somebody decrypts it.
-  }
+  // If it's damaged as well, that shows when somebody decrypts it.
+  const how = attempt(() => needsPassphrase(withoutArmor(bytes))) ? "with a passphrase" : "itself";
   throw new AgeError(
     "identity",
     `is encrypted ${how}`,

@@ -1,7 +1,8 @@
 /** A CA as one text: its certificate, then its key, both as PEM. */
-import { X509Certificate } from "node:crypto";
+
+import { attempt } from "./attempt";
 import type { CertificateAndKey } from "./bundle";
-import { readPem } from "./pem";
+import { parseCertificate, readPem } from "./pem";
 import { readPrivateKey } from "./private-key";
 
 /** Undefined unless the text has a CA and its own key. */
@@ -11,12 +12,8 @@ export function readAuthority(text: string): CertificateAndKey | undefined {
   const pem = readPem(key);
   const privateKey = "fault" in pem ? pem : readPrivateKey(pem);
   if ("fault" in privateKey) return undefined;
-  try {
-    const certificate = new X509Certificate(crt);
-    return certificate.ca && certificate.checkPrivateKey(privateKey) ? { crt, key } : undefined;
-  } catch {
-    return undefined;
-  }
+  const certificate = parseCertificate(crt);
+  return attempt(() => certificate?.ca && certificate.checkPrivateKey(privateKey)) ? { crt, key } : undefined;
 }
 
 /** A line for the text: the generation of keys in which `revoke` has replaced the CA. A later rotation supersedes it. */

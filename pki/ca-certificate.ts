@@ -1,9 +1,10 @@
 /** CA certificates: whether Talos and Kubernetes can issue with one, and until when. */
-import { X509Certificate } from "node:crypto";
+import type { X509Certificate } from "node:crypto";
+import { attempt } from "./attempt";
 import { day, type Fault } from "./bundle-problem";
 import { isOneElement, signatureOid } from "./der";
 import { algorithmOf, type KeyAlgorithm } from "./key-algorithm";
-import type { PemBlock } from "./pem";
+import { type PemBlock, parseCertificate } from "./pem";
 
 export interface CertificateFacts {
   /** "O=etcd"; empty for the aggregator's CA. */
@@ -25,13 +26,9 @@ export function readCertificate({ label, der }: PemBlock): X509Certificate | { r
       fault: { message: "must be a certificate", got: `"${label}"`, fix: "use the base64 of the certificate's PEM" },
     };
   }
-  try {
-    const certificate = new X509Certificate(der);
-    // Node parses the key only when it's read, and throws if OpenSSL doesn't know it.
-    if (isOneElement(der) && certificate.publicKey.type === "public") return certificate;
-  } catch {
-    // Reported below.
-  }
+  const certificate = parseCertificate(der);
+  // Node parses the key only when it's read, and throws if OpenSSL doesn't know it.
+  if (certificate && isOneElement(der) && attempt(() => certificate.publicKey.type) === "public") return certificate;
   return {
     fault: { message: "is not an X.509 certificate with a known type of key", fix: "copy it again from the original" },
   };

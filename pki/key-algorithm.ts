@@ -1,5 +1,6 @@
 /** Key algorithms: their names, and what each may be used for. */
 import { createPublicKey, type KeyObject, sign, verify } from "node:crypto";
+import { attempt } from "./attempt";
 
 export interface KeyAlgorithm {
   readonly family: "ECDSA" | "RSA" | "Ed25519" | "other";
@@ -72,10 +73,6 @@ const PROBE = Buffer.from("palisade");
 /** Whether the public key verifies what the private key signs. False too if the private key's own halves differ. */
 export function belongTogether(privateKey: KeyObject, publicKey: KeyObject): boolean {
   const digest = privateKey.asymmetricKeyType === "ed25519" ? null : "sha256";
-  try {
-    return verify(digest, PROBE, publicKey, sign(digest, PROBE, privateKey));
-  } catch {
-    // OpenSSL refuses to sign with some damaged keys, and to verify with a key of another type.
-    return false;
-  }
+  // OpenSSL refuses to sign with some damaged keys, and to verify with a key of another type.
+  return attempt(() => verify(digest, PROBE, publicKey, sign(digest, PROBE, privateKey))) ?? false;
 }

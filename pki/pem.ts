@@ -1,4 +1,7 @@
 /** PEM as Talos joins and reads it: one block, a newline at the end, and nothing around it. */
+
+import { X509Certificate } from "node:crypto";
+import { attempt } from "./attempt";
 import { decodeBase64 } from "./base64";
 import type { Fault } from "./bundle-problem";
 
@@ -54,4 +57,8 @@ function faultOf(text: string): Fault {
     return { message: "has text around its PEM block", fix: "use the base64 of the block alone" };
   }
   return DAMAGED;
+}
+
+export function parseCertificate(data: string | Buffer): X509Certificate | undefined {
+  return attempt(() => new X509Certificate(data));
 }

@@ -1,5 +1,6 @@
 /** Private keys under the PEM headers that Talos reads (siderolabs/crypto). Each must have the structure that its header names. */
 import { createPrivateKey, type KeyObject } from "node:crypto";
+import { attempt } from "./attempt";
 import type { Fault } from "./bundle-problem";
 import { isOneElement } from "./der";
 import type { PemBlock } from "./pem";
@@ -46,9 +47,5 @@ function keyOf(der: Buffer, { type, keyType }: Header): KeyObject | undefined {
 }
 
 function load(der: Buffer, type: Header["type"]): KeyObject | undefined {
-  try {
-    return createPrivateKey({ key: der, format: "der", type });
-  } catch {
-    return undefined;
-  }
+  return attempt(() => createPrivateKey({ key: der, format: "der", type }));
 }

@@ -3,6 +3,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { attempt } from "../../pki/attempt";
 import { spellDocs } from "../../policy/spelling";
 import { ExpectedError } from "../expected-error";
 import type { Place } from "./relay";
@@ -146,10 +147,6 @@ async function endGroup(child: ChildProcess, ended: Promise<void>): Promise<void
 }
 
 function signalGroup({ pid }: ChildProcess, signal: NodeJS.Signals): void {
-  if (pid === undefined) return;
-  try {
-    process.kill(-pid, signal);
-  } catch {
-    // The group has no process left.
-  }
+  // The group may have no process left.
+  if (pid !== undefined) attempt(() => process.kill(-pid, signal));
 }

@@ -1,6 +1,6 @@
 /** The certificates that the health check can read every minute: the cluster's CAs and the gateway's. Only reads. */
-import { X509Certificate } from "node:crypto";
 import type { Reading } from "../../model/monitoring/health";
+import { parseCertificate } from "../../pki/pem";
 import { CERTIFICATE_DAYS, findCertificateProblem, listGatewayNames } from "../kubernetes/add-ons";
 import { find, type KubernetesApi } from "../kubernetes/api";
 
@@ -51,8 +51,9 @@ export function evaluateExpiries(
 ): Reading {
   const all = certificates
     .map(({ name, pem, days }) => {
-      const end = readEnd(pem);
-      if (end === undefined) return { left: 0, isDue: true, text: `${name} is not a PEM certificate` };
+      const validTo = parseCertificate(pem)?.validTo;
+      if (validTo === undefined) return { left: 0, isDue: true, text: `${name} is not a PEM certificate` };
+      const end = new Date(validTo);
       const left = end.getTime() - now.getTime();
       const text = `${name} ${left < 0 ? "expired" : "expires"} on ${end.toISOString().slice(0, 10)}`;
       return { left, isDue: left < days * DAY, text };
@@ -60,12 +61,4 @@ export function evaluateExpiries(
     .toSorted((a, b) => a.left - b.left);
   const problems = [...known, ...all.filter(({ isDue }) => isDue).map(({ text }) => text)];
   return { value: problems.length, detail: problems.join(", ") || `next, ${all[0]?.text}` };
-}
-
-function readEnd(pem: string): Date | undefined {
-  try {
-    return new Date(new X509Certificate(pem).validTo);
-  } catch {
-    return undefined;
-  }
 }

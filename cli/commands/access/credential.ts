@@ -6,6 +6,7 @@ import type { TalosRole } from "../../../model/talos-roles";
 import { AwsLookups } from "../../../operations/access/aws-lookups";
 import { type Listener, openLocalPort } from "../../../operations/access/local-port";
 import { type Operator, openAsOperator } from "../../../operations/access/operator";
+import { attempt } from "../../../pki/attempt";
 import { splitCertificates } from "../../../pki/issuer";
 import { spellCommand } from "../../../policy/spelling";
 import { type EnvironmentSelection, type LoadedEnvironment, loadForOperation } from "../../lib/environment";
@@ -49,7 +50,8 @@ export async function credential(selection: EnvironmentSelection, role?: TalosRo
   } catch (error) {
     const message = error instanceof Error ? error.message : String(error);
     log.write(message);
-    rememberRefusal(file, message);
+    // If the file can't be written, the caller still gets the refusal, and the next call finds the problem again.
+    attempt(() => writeFileSync(file, message, { mode: PRIVATE_FILE }));
     throw error;
   }
 }
@@ -95,13 +97,4 @@ function rememberedRefusal(file: string): string | undefined {
   const written = statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0;
   if (Date.now() - written > REMEMBERED_MILLISECONDS) return undefined;
   return readFileSync(file, "utf8");
-}
-
-/** If the file can't be written, the next call finds the problem again by itself. */
-function rememberRefusal(file: string, message: string): void {
-  try {
-    writeFileSync(file, message, { mode: PRIVATE_FILE });
-  } catch {
-    // Not worth a separate error: the caller gets the refusal.
-  }
 }

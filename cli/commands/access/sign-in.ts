@@ -19,6 +19,7 @@ import {
   purposeOf,
   UNREADABLE,
 } from "../../../operations/certificates/issue";
+import { attempt } from "../../../pki/attempt";
 import type { CertificateAndKey } from "../../../pki/bundle";
 import { newClientKey } from "../../../pki/client-certificate";
 import { spellCommand, spellDocs } from "../../../policy/spelling";
@@ -142,10 +143,6 @@ const sessionSchema = z.object({
 
 /** Undefined if it is missing, damaged, another user's, or has fewer minutes left. */
 function readSession(file: string, { arn }: Caller, minutes: number): Credentials | undefined {
-  try {
-    const session = sessionSchema.parse(JSON.parse(readFileSync(file, "utf8")));
-    return session.caller === arn && session.expiration.getTime() > Date.now() + minutes * 60_000 ? session : undefined;
-  } catch {
-    return undefined;
-  }
+  const session = attempt(() => sessionSchema.parse(JSON.parse(readFileSync(file, "utf8"))));
+  return session?.caller === arn && session.expiration.getTime() > Date.now() + minutes * 60_000 ? session : undefined;
 }

@@ -7,6 +7,7 @@ import type { ImageContents } from "../../../config/schema/image-contents";
 import type { Fault } from "../../../config/schema/key";
 import { EXTENSION_NAME, SCHEMATIC_ID } from "../../../config/schema/text-schema";
 import { nameOf } from "../../../operations/aws-failure";
+import { attempt } from "../../../pki/attempt";
 import { ExpectedError } from "../../lib/exit";
 import type { Source } from "./unpack";
 
@@ -44,11 +45,7 @@ export function readSchematic(text: string): Pick<Schematic, "extensions"> | Fau
 }
 
 function parseOrIgnore(text: string): unknown {
-  try {
-    return parse(text, { logLevel: "error" });
-  } catch {
-    return undefined;
-  }
+  return attempt(() => parse(text, { logLevel: "error" }));
 }
 
 /** TLS is what authenticates an image, so plain HTTP is only for this machine. */

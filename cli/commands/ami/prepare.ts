@@ -3,6 +3,7 @@ import { createHash, type X509Certificate } from "node:crypto";
 import { closeSync, createReadStream, statSync } from "node:fs";
 import { visible } from "../../../config/read/visible-text";
 import type { ImageContents } from "../../../config/schema/image-contents";
+import { parseCertificate } from "../../../pki/pem";
 import { ExpectedError } from "../../lib/exit";
 import { callersPath } from "../../lib/root";
 import { codeOf } from "../../lib/system";
@@ -13,7 +14,7 @@ import { BLOCK_BYTES, GIB } from "./disk";
 import { type Download, Factory } from "./factory";
 import { readPartitions } from "./partitions";
 import { formatMiB, trackProgress } from "./progress";
-import { parseCertificate, type Request } from "./request";
+import type { Request } from "./request";
 import { type Unpacked, unpack } from "./unpack";
 
 export interface Resolved extends Request {

@@ -1,11 +1,12 @@
 /** Validates the options of `ami`, before any download or call to AWS. */
-import { X509Certificate } from "node:crypto";
+import type { X509Certificate } from "node:crypto";
 import { accessSync, constants, statSync } from "node:fs";
 import { readFileText } from "../../../config/read/file-text";
 import { render } from "../../../config/read/secret-text";
 import { contractOf, TALOS_IMAGE_SCHEMATIC } from "../../../config/schema/contracts";
 import { ECR_EXTENSION, type ImageContents } from "../../../config/schema/image-contents";
 import { EXTENSION_NAME, SCHEMATIC_ID } from "../../../config/schema/text-schema";
+import { parseCertificate } from "../../../pki/pem";
 import { spellCommand } from "../../../policy/spelling";
 import { ExpectedError } from "../../lib/exit";
 import type { ConfigOption } from "../../lib/options";
@@ -140,12 +141,4 @@ function readCertificate(file: string, reject: Reject): X509Certificate | undefi
   const read = readFileText(callersPath(file), "PEM certificate");
   if ("fault" in read) return reject("--signing-cert", read.fault.wrong, read.fault.fix, file);
   return parseCertificate(read.text) ?? reject("--signing-cert", "is no certificate", "name one in PEM format", file);
-}
-
-export function parseCertificate(pem: string): X509Certificate | undefined {
-  try {
-    return new X509Certificate(pem);
-  } catch {
-    return undefined;
-  }
 }

@@ -14,6 +14,7 @@ import { TALOS_IMAGE_OWNER } from "../../../config/schema/contracts";
 import type { ImageContents } from "../../../config/schema/image-contents";
 import type { StackConfig } from "../../../config/schema/schema";
 import { imageContentsSchema } from "../../../config/schema/text-schema";
+import { attempt } from "../../../pki/attempt";
 import { checkedEnvironment } from "../../lib/environment";
 import { ExpectedError } from "../../lib/exit";
 import { callersPath, PROJECT_FOLDER } from "../../lib/root";
@@ -79,11 +80,7 @@ export function loadStack(environment: string, config: string | undefined): Stac
 
 /** Undefined if it is missing or no JSON, which the check of the configuration reports. */
 function readSection(stackFile: StackFile, section: string): unknown {
-  try {
-    return readValue(stackFile, [section]) ?? undefined;
-  } catch {
-    return undefined;
-  }
+  return attempt(() => readValue(stackFile, [section])) ?? undefined;
 }
 
 /** Undefined if there is no such pool. */

@@ -8,6 +8,7 @@ import { createInterface } from "node:readline";
 import { z } from "zod";
 import { defined } from "../../../model/defined";
 import type { FailedRun, RunError } from "../../../operations/diagnose/run-errors";
+import { attempt } from "../../../pki/attempt";
 import { PROJECT_FOLDER } from "../../lib/root";
 import { PRIVATE_FILE } from "../../lib/system";
 import { redact } from "./redact";
@@ -72,9 +73,5 @@ export function loadFailedRun(environment: string): FailedRun | undefined {
 
 /** A killed process leaves half a line. */
 function parseJson<T>(schema: z.ZodType<T>, text: string): T | undefined {
-  try {
-    return schema.parse(JSON.parse(text));
-  } catch {
-    return undefined;
-  }
+  return attempt(() => schema.parse(JSON.parse(text)));
 }
