@@ -173,7 +173,7 @@ describe("secrets check", () => {
     const npm = "\n> palisade@0.1.0 secrets\n> node cli/start.mjs secrets new\n\n";
     writeFileSync(join(files().folder, "redirected"), npm + readFileSync(at("good.age"), "utf8"));
     const [file = "", identity] = args();
-    const told = await refusal(secretsCheck({ file, json: false, ...(identity === undefined ? {} : { identity }) }));
+    const told = await refusal(secretsCheck(file, { identity }));
     expect(told.replace(`${files().shared}/`, "")).toBe(message);
   });
 

@@ -61,10 +61,10 @@ describe("secrets new", () => {
 
   it.each<[string, Partial<Parameters<typeof secretsNew>[0]>, string]>([
     ["no recipient", {}, "--recipient: is missing; name at least one, as age-keygen prints it"],
-    ["a wrong recipient", { recipients: ["age1abc"] }, FORM],
+    ["a wrong recipient", { recipient: ["age1abc"] }, FORM],
     [
       "plain text and a recipient",
-      { plainText: true, recipients: ["age1abc"], output: "x" },
+      { plainText: true, recipient: ["age1abc"], output: "x" },
       "--plain-text: contradicts --recipient; leave one of them out",
     ],
     ["plain text without a file", { plainText: true }, STAYS],
@@ -76,7 +76,7 @@ describe("secrets new", () => {
     ],
     ["a folder instead of a file", { plainText: true, output: "." }, `.: ${TAKEN}`],
   ])("refuses %s", async (_, options, message) => {
-    expect(await refusal(secretsNew({ recipients: [], plainText: false, ...options }))).toBe(message);
+    expect(await refusal(secretsNew(options))).toBe(message);
     expect(inFolder()).toEqual([]);
   });
 

@@ -57,11 +57,7 @@ Exit codes:
         return;
       }
       const { reconcileFromHere } = require("./reconcile") as typeof import("./reconcile");
-      process.exitCode = await reconcileFromHere({
-        ...selectionOf(environment, options),
-        seconds: look === true ? undefined : seconds,
-        json: json === true,
-      });
+      process.exitCode = await reconcileFromHere(selectionOf(environment, options), look ? undefined : seconds, json);
     });
 }
 

@@ -20,13 +20,12 @@ import { table, tell, withProgress } from "../../lib/terminal";
 import { deployedTarget } from "../access/deployed";
 import { describePause } from "./pause";
 
-export interface ReconcileOptions extends EnvironmentSelection {
-  /** Undefined means that nothing is changed. */
-  readonly seconds: number | undefined;
-  readonly json: boolean;
-}
-
-export async function reconcileFromHere({ seconds, json, ...selection }: ReconcileOptions): Promise<number> {
+/** Without `seconds`, nothing is changed. */
+export async function reconcileFromHere(
+  selection: EnvironmentSelection,
+  seconds?: number,
+  json?: true,
+): Promise<number> {
   const loaded = loadForOperation(selection);
   const target = await currentTarget(loaded.plan);
   const way = openReach(loaded);

@@ -1,8 +1,8 @@
 /** `npm run recover`: arguments, options and help. */
 import type { Command } from "commander";
-import { defined } from "../../../model/defined";
 import { spellCommand } from "../../../policy/spelling";
 import { collected, ENVIRONMENT, nonEmpty } from "../../lib/options";
+import type { RecoverOptions } from "./recover";
 
 export function recoverCommand(program: Command): void {
   program
@@ -31,26 +31,7 @@ Exit codes:
   1  something is pending
   2  the state could not be read, or an answer is missing`,
     )
-    .action(
-      async (
-        environment: string,
-        options: {
-          state?: string;
-          json?: true;
-          output?: string;
-          found?: readonly string[];
-          absent?: readonly string[];
-        },
-      ) => {
-        const { recover } = require("./recover") as typeof import("./recover");
-        const { state, output, found = [], absent = [] } = options;
-        process.exitCode = await recover({
-          environment,
-          json: options.json === true,
-          found,
-          absent,
-          ...defined({ state, output }),
-        });
-      },
-    );
+    .action(async (environment: string, options: RecoverOptions) => {
+      process.exitCode = await (require("./recover") as typeof import("./recover")).recover(environment, options);
+    });
 }

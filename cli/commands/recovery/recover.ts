@@ -9,29 +9,30 @@ import { repaired } from "./repair";
 import { renderReport } from "./report";
 import { recoverySteps } from "./steps";
 
-/** Exit codes: 0 nothing is pending, or the repaired state was written; 1 something is pending; 2 the state could not be read. */
-export async function recover(options: {
-  readonly environment: string;
+export interface RecoverOptions {
   /** An exported state; "-" for standard input. By default the Pulumi CLI exports it. */
   readonly state?: string;
-  readonly json: boolean;
+  readonly json?: boolean;
   /** A new file for the repaired state. */
   readonly output?: string;
   /** "NAME=ID". */
-  readonly found: readonly string[];
-  readonly absent: readonly string[];
-}): Promise<number> {
-  const { environment, state: file, output, json } = options;
-  if (output === undefined && (options.found.length > 0 || options.absent.length > 0)) {
+  readonly found?: readonly string[];
+  readonly absent?: readonly string[];
+}
+
+/** Exit codes: 0 nothing is pending, or the repaired state was written; 1 something is pending; 2 the state could not be read. */
+export async function recover(environment: string, options: RecoverOptions): Promise<number> {
+  const { state: file, output, json = false, absent = [] } = options;
+  if (output === undefined && (options.found !== undefined || absent.length > 0)) {
     throw new ExpectedError("-o: is missing; name a file for the repaired state, or leave out --found and --absent");
   }
   if (output !== undefined) refuseExisting(output);
-  const found = answers(options.found);
+  const found = answers(options.found ?? []);
   const state = await readState(environment, file);
   const pending = pendingOperations(state);
   if (output === undefined) return report(environment, pending, json);
   if (pending.length === 0) throw new ExpectedError("-o: nothing is pending, so there is nothing to repair");
-  const repair = repaired(state, pending, { found, absent: options.absent }, printedId);
+  const repair = repaired(state, pending, { found, absent }, printedId);
   // Secrets may be in plain text, because the state may have been exported with --show-secrets.
   writeNewFile(output, `${JSON.stringify(repair.state, null, 4)}\n`, { encrypted: false });
   const { adopted, cleared } = repair;

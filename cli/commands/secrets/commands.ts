@@ -1,8 +1,8 @@
 /** `npm run secrets -- new|check|encrypt`: arguments, options and help. */
 import type { Command } from "commander";
-import { defined } from "../../../model/defined";
 import { spellCommand, spellPipedCommand } from "../../../policy/spelling";
 import { collected, nonEmpty } from "../../lib/options";
+import type { CheckOptions, WriteOptions } from "./secrets";
 
 export function secretsCommands(program: Command): void {
   const secrets = program
@@ -23,13 +23,9 @@ Examples:
   ${spellCommand("secrets new --recipient age1... -o ../secrets.yaml.age")}
   ${spellPipedCommand("secrets new --recipient age1...")} | ssh vault 'cat > it'`,
     )
-    .action(async (options: { recipient?: readonly string[]; output?: string; plainText?: true }) => {
+    .action(async (options: WriteOptions) => {
       const { secretsNew } = require("./secrets") as typeof import("./secrets");
-      process.exitCode = await secretsNew({
-        recipients: options.recipient ?? [],
-        plainText: options.plainText === true,
-        ...defined({ output: options.output }),
-      });
+      process.exitCode = await secretsNew(options);
     });
 
   secrets
@@ -51,13 +47,9 @@ Exit codes:
   1  it has problems
   2  could not be checked`,
     )
-    .action(async (file: string, options: { identity?: string; json?: true }) => {
+    .action(async (file: string, options: CheckOptions) => {
       const { secretsCheck } = require("./secrets") as typeof import("./secrets");
-      process.exitCode = await secretsCheck({
-        file,
-        json: options.json === true,
-        ...defined({ identity: options.identity }),
-      });
+      process.exitCode = await secretsCheck(file, options);
     });
 
   secrets
@@ -72,12 +64,8 @@ Exit codes:
 Example:
   ${spellCommand("secrets encrypt secrets.yaml --recipient age1...")}`,
     )
-    .action(async (file: string, options: { recipient?: readonly string[]; output?: string }) => {
+    .action(async (file: string, options: WriteOptions) => {
       const { secretsEncrypt } = require("./secrets") as typeof import("./secrets");
-      process.exitCode = await secretsEncrypt({
-        file,
-        recipients: options.recipient ?? [],
-        ...defined({ output: options.output }),
-      });
+      process.exitCode = await secretsEncrypt(file, options);
     });
 }

@@ -3,26 +3,33 @@ import { formatProblem } from "../../../config/error";
 import { visible } from "../../../config/read/visible-text";
 import { AgeError, checkRecipients, encryptFor } from "../../../pki/age";
 import type { KeyFacts } from "../../../pki/bundle-authority";
-import { type BadBundle, type GoodBundle, readBundle, renderBundle } from "../../../pki/bundle-yaml";
+import { type BadBundle, readBundle, renderBundle } from "../../../pki/bundle-yaml";
 import { newBundle } from "../../../pki/new-bundle";
 import { spellCommand } from "../../../policy/spelling";
 import { ExitCode, ExpectedError } from "../../lib/exit";
 import { inputName, STANDARD_INPUT } from "../../lib/input-text";
 import { rememberOnlyCopy } from "../../lib/run-command";
 import { broken, paint, progress, progressDone, table } from "../../lib/terminal";
-import { type BundleText, problemList, readBundleText, readPlainBundleText } from "./bundle-file";
+import { problemList, readBundleText, readPlainBundleText } from "./bundle-file";
 import { refuseExisting, writeNewFile } from "./private-file";
 
 const STANDARD_OUTPUT = "-";
 
-/** Creates a bundle. It is written encrypted, unless the user asks for a plain file by name. */
-export async function secretsNew(options: {
-  readonly recipients: readonly string[];
-  /** A new file. "-" or undefined means standard output. */
+export interface WriteOptions {
+  readonly recipient?: readonly string[];
+  /** A new file, or "-" for standard output. */
   readonly output?: string;
-  readonly plainText: boolean;
-}): Promise<number> {
-  const { recipients, output = STANDARD_OUTPUT, plainText } = options;
+  readonly plainText?: boolean;
+}
+
+export interface CheckOptions {
+  readonly identity?: string | undefined;
+  readonly json?: true;
+}
+
+/** Creates a bundle. It is written encrypted, unless the user asks for a plain file by name. */
+export async function secretsNew(options: WriteOptions): Promise<number> {
+  const { recipient: recipients = [], output = STANDARD_OUTPUT, plainText } = options;
   if (plainText && recipients.length > 0) {
     throw new ExpectedError("--plain-text: contradicts --recipient; leave one of them out");
   }
@@ -43,29 +50,21 @@ export async function secretsNew(options: {
 }
 
 /** Checks a bundle and prints its public details. */
-export async function secretsCheck(options: {
-  readonly file: string;
-  /** age identity file, for an encrypted bundle. */
-  readonly identity?: string;
-  readonly json: boolean;
-}): Promise<number> {
-  const { file, identity, json } = options;
+export async function secretsCheck(file: string, { identity, json }: CheckOptions): Promise<number> {
   const read = await readBundleText(file, identity);
   for (const warning of read.warnings) warn(warning);
   const reading = readBundle(read.text, new Date());
   if ("problems" in reading && !reading.isBundle) throw new ExpectedError(problemList(file, reading.problems));
-  process.stdout.write(json ? `${JSON.stringify(summary(file, read, reading), null, 2)}\n` : verdict(file, reading));
-  return "problems" in reading ? ExitCode.failed : ExitCode.passed;
+  const { keys, warnings } = reading;
+  const problems = "problems" in reading ? reading.problems : [];
+  const summary = { file, encrypted: read.encrypted, passed: problems.length === 0, keys, problems, warnings };
+  process.stdout.write(json ? `${JSON.stringify(summary, null, 2)}\n` : verdict(file, summary));
+  return summary.passed ? ExitCode.passed : ExitCode.failed;
 }
 
 /** Encrypts a plain bundle if it is valid. */
-export async function secretsEncrypt(options: {
-  readonly file: string;
-  readonly recipients: readonly string[];
-  /** A new file, by default FILE.age. "-" means standard output. Required if the bundle comes from standard input. */
-  readonly output?: string;
-}): Promise<number> {
-  const { file, recipients, output = `${file}.age` } = options;
+export async function secretsEncrypt(file: string, options: WriteOptions): Promise<number> {
+  const { recipient: recipients = [], output = `${file}.age` } = options;
   if (file === STANDARD_INPUT && options.output === undefined) {
     throw new ExpectedError(
       "-o: is missing; name a file, or use - for standard output, because standard input has no name",
@@ -91,22 +90,7 @@ export async function secretsEncrypt(options: {
   return ExitCode.passed;
 }
 
-type Reading = GoodBundle | BadBundle;
-
-function summary(file: string, { encrypted }: BundleText, reading: Reading) {
-  return {
-    file,
-    encrypted,
-    passed: !("problems" in reading),
-    keys: reading.keys,
-    problems: "problems" in reading ? reading.problems : [],
-    warnings: reading.warnings,
-  };
-}
-
-function verdict(file: string, reading: Reading): string {
-  const { keys, warnings } = reading;
-  const problems = "problems" in reading ? reading.problems : [];
+function verdict(file: string, { keys, problems, warnings }: Omit<BadBundle, "isBundle">): string {
   const lines = [
     ...(keys.length === 0 ? [] : [keyTable(keys), "", fingerprintTable(keys), ""]),
     ...warnings.map((warning) => `${paint.yellow("warning")} ${formatProblem(warning)}`),
