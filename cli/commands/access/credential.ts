@@ -14,7 +14,7 @@ import { ExitCode, ExpectedError } from "../../lib/exit";
 import { PRIVATE_FILE } from "../../lib/system";
 import { tell } from "../../lib/terminal";
 import { createListener } from "./listener";
-import { AccessLog, locateFile, logFile } from "./log";
+import { locateFile, logFile } from "./log";
 
 /** client-go gives a request 32 s, and that includes this command. */
 const LONGEST_SECONDS = 20;
@@ -24,9 +24,9 @@ export async function credential(selection: EnvironmentSelection, role?: TalosRo
   const file = locateFile(environment, role, "refusal");
   const refusal = rememberedRefusal(file);
   if (refusal !== undefined) throw new ExpectedError(refusal);
-  const log = new AccessLog(environment, "credential");
+  const listener = createListener(environment);
   try {
-    const [loaded, listener] = [loadForOperation(selection), createListener(environment, log)];
+    const loaded = loadForOperation(selection);
     const { authority, client, until } = await Promise.race([
       role === undefined ? openAsOperator(loaded, listener) : openAsUser(loaded, role, listener),
       timeout(environment),
@@ -49,7 +49,7 @@ export async function credential(selection: EnvironmentSelection, role?: TalosRo
     return ExitCode.passed;
   } catch (error) {
     const message = error instanceof Error ? error.message : String(error);
-    log.write(message);
+    listener.log(message);
     // If the file can't be written, the caller still gets the refusal, and the next call finds the problem again.
     attempt(() => writeFileSync(file, message, { mode: PRIVATE_FILE }));
     throw error;

@@ -5,7 +5,7 @@ import { type Route, upstreamOf } from "../../../operations/access/routes";
 import { ExitCode } from "../../lib/exit";
 import { cleanUpOnSignal } from "../../lib/run-command";
 import { codeOf } from "../../lib/system";
-import { AccessLog } from "./log";
+import { openLog } from "./log";
 
 /** The one message that this process sends to its parent. `taken`: another process already listens on the port. */
 export type Started = { readonly state: "open" | "taken" } | { readonly state: "failed"; readonly problem: string };
@@ -14,13 +14,12 @@ const IDLE_MILLISECONDS = 60_000;
 
 /** `port`: local. The route comes from the caller, so no stack file has to be read and the connection is open sooner. */
 export async function listen(environment: string, port: number, route: Route): Promise<number> {
-  const log = new AccessLog(environment, "listen");
-  const write = (text: string) => log.write(text);
-  const upstream = upstreamOf(route, write);
+  const log = openLog(environment, "listen");
+  const upstream = upstreamOf(route, log);
   let relay: Relay;
   try {
     // Take the port first. If several start at the same time, one gets the port, and only that one opens a session.
-    relay = await Relay.listen({ port, upstream, idleMilliseconds: IDLE_MILLISECONDS, log: write });
+    relay = await Relay.listen({ port, upstream, idleMilliseconds: IDLE_MILLISECONDS, log });
   } catch (error) {
     if (codeOf(error) !== "EADDRINUSE") throw error;
     tell({ state: "taken" });

@@ -4,25 +4,19 @@ import type { Listener } from "../../../operations/access/local-port";
 import type { Route } from "../../../operations/access/routes";
 import { ExpectedError } from "../../lib/exit";
 import type { Started } from "./listen";
-import type { AccessLog } from "./log";
+import { openLog } from "./log";
 
-export function createListener(environment: string, log: AccessLog): Listener {
-  return {
-    caller: callerOf(process.env),
-    start: (port, route) => startListener(environment, port, route, log),
-    log: (text) => log.write(text),
-  };
-}
-
-/** The process that asked for the credential. cli/start.mjs runs in between, and passes its id on. */
-function callerOf(variables: NodeJS.ProcessEnv): number {
-  return Number(variables["PALISADE_CALLER"] ?? process.ppid);
+export function createListener(environment: string): Listener {
+  const log = openLog(environment, "credential");
+  // The process that asked for the credential. cli/start.mjs runs in between, and passes its id on.
+  const caller = Number(process.env["PALISADE_CALLER"] ?? process.ppid);
+  return { caller, log, start: (port, route) => startListener(environment, port, route, log) };
 }
 
 /** Resolves when the new process is connected, or when another one already listens. */
-async function startListener(environment: string, port: number, route: Route, log: AccessLog): Promise<void> {
+async function startListener(environment: string, port: number, route: Route, log: Listener["log"]): Promise<void> {
   const args = ["cluster-access", "listen", environment, "--port", String(port), ...argumentsOf(route)];
-  log.write(`starts ${args.join(" ")}`);
+  log(`starts ${args.join(" ")}`);
   const child = fork(process.argv[1] ?? "", args, {
     // In its own process group, because the engine kills the provider's group. Without output streams, because callers wait until those are closed.
     detached: true,

@@ -1,6 +1,7 @@
 /** The credential plugin's log. It exists because Pulumi's provider doesn't show the plugin's output. It holds no key and no certificate. */
 import { appendFileSync, mkdirSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { attempt } from "../../../pki/attempt";
 import { PROJECT_FOLDER } from "../../lib/root";
 import { PRIVATE_FILE, PRIVATE_FOLDER } from "../../lib/system";
 
@@ -21,25 +22,17 @@ export function locateFile(
   return join(PROJECT_FOLDER, FOLDER, [environment, role ?? [], kind].flat().join("."));
 }
 
-export class AccessLog {
-  private readonly file: string;
-  private readonly writer: string;
-
-  /** `writer`: the command that writes, because several write at the same time. */
-  constructor(environment: string, writer: "credential" | "listen") {
-    this.file = join(PROJECT_FOLDER, logFile(environment));
-    this.writer = `${writer} ${process.pid}`;
-  }
-
-  /** Never throws: a log that can't be written must not block access to the API. */
-  write(text: string): void {
-    try {
+/**
+ * `writer`: the command that writes, because several write at the same time. The result never throws: a log that can't
+ * be written must not block access to the API, standard output belongs to the caller, and few callers show standard error.
+ */
+export function openLog(environment: string, writer: "credential" | "listen"): (text: string) => void {
+  const file = join(PROJECT_FOLDER, logFile(environment));
+  return (text) =>
+    attempt(() => {
       mkdirSync(join(PROJECT_FOLDER, FOLDER), { recursive: true, mode: PRIVATE_FOLDER });
-      if ((statSync(this.file, { throwIfNoEntry: false })?.size ?? 0) > MOST_BYTES) rmSync(this.file);
-      const line = `${new Date().toISOString()} ${this.writer}: ${text.trim().replaceAll("\n", "\n  ")}\n`;
-      appendFileSync(this.file, line, { mode: PRIVATE_FILE });
-    } catch {
-      // There is no place to report it: standard output belongs to the caller, and few callers show standard error.
-    }
-  }
+      if ((statSync(file, { throwIfNoEntry: false })?.size ?? 0) > MOST_BYTES) rmSync(file);
+      const line = `${new Date().toISOString()} ${writer} ${process.pid}: ${text.trim().replaceAll("\n", "\n  ")}\n`;
+      appendFileSync(file, line, { mode: PRIVATE_FILE });
+    });
 }

@@ -4,7 +4,6 @@ import { checkAccess, waitForApi } from "../../../operations/access/readiness";
 import { type EnvironmentSelection, loadEnvironment } from "../../lib/environment";
 import { ExitCode } from "../../lib/exit";
 import { createListener } from "./listener";
-import { AccessLog } from "./log";
 
 export async function check(selection: EnvironmentSelection): Promise<number> {
   const { config, plan } = loadEnvironment(selection);
@@ -13,7 +12,7 @@ export async function check(selection: EnvironmentSelection): Promise<number> {
 }
 
 export async function wait(selection: EnvironmentSelection, minutes: number): Promise<number> {
-  const listener = createListener(selection.environment, new AccessLog(selection.environment, "credential"));
+  const listener = createListener(selection.environment);
   await waitForApi(() => openAsOperator(loadEnvironment(selection), listener), minutes, print);
   return ExitCode.passed;
 }
