@@ -1,11 +1,9 @@
 /** A local port that forwards to the API for as long as a caller may need it. */
 import { createServer, connect as dial, type Server, type Socket } from "node:net";
 import { isRunning } from "../processes";
+import type { HostAndPort } from "../reach";
 
-export interface Place {
-  readonly host: string;
-  readonly port: number;
-}
+export type Place = HostAndPort;
 
 /** The connection that a relay forwards to. */
 export interface Upstream {

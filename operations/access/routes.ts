@@ -58,7 +58,8 @@ export function waysBesidesBastion({ access, facts }: Plan): readonly string[] {
 }
 
 export function upstreamOf(route: Route, log: (text: string) => void): Upstream {
-  return "direct" in route ? new DirectUpstream(route.direct) : new BastionUpstream(route.session, log);
+  if ("session" in route) return connectThroughBastion(route.session, log);
+  return { place: async () => route.direct, lost: async () => {}, close: async () => {} };
 }
 
 /** The session that reaches a name or an address of the environment through its bastion. */
@@ -68,68 +69,32 @@ export function tunnelTo(plan: Plan, bastions: readonly string[], host: string, 
   return { region: plan.account.region, bastions, document: document.name, host, port };
 }
 
-class DirectUpstream implements Upstream {
-  private readonly target: Place;
-
-  constructor(target: Place) {
-    this.target = target;
-  }
-
-  async place(): Promise<Place> {
-    return this.target;
-  }
-
-  async lost(): Promise<void> {}
-
-  async close(): Promise<void> {}
-}
-
 /** One session for all connections. It is opened for the first one, and again when it breaks. */
-class BastionUpstream implements Upstream {
-  private readonly target: SessionTarget;
-  private readonly log: (text: string) => void;
-  private session: Promise<Session> | undefined;
-
-  constructor(target: SessionTarget, log: (text: string) => void) {
-    this.target = target;
-    this.log = log;
-  }
-
-  async place(): Promise<Place> {
-    const former = this.session;
-    const isOpen = await former?.then(
-      (session) => session.isOpen,
-      () => false,
-    );
-    if (former !== undefined && isOpen === false) this.forget(former);
-    this.session ??= this.open();
-    return (await this.session).place;
-  }
-
-  async lost(place: Place): Promise<void> {
-    const session = this.session;
-    // Another connection may already have opened a new session.
-    if (session === undefined || (await session).place !== place) return;
-    this.forget(session);
-    await (await session).close();
-  }
-
-  async close(): Promise<void> {
-    // A session that failed to open has already ended.
-    await this.session?.then(
-      (session) => session.close(),
-      () => {},
-    );
-  }
-
-  private forget(session: Promise<Session>): void {
-    if (this.session === session) this.session = undefined;
-  }
-
-  private async open(): Promise<Session> {
-    this.log(`opening a session through ${this.target.bastions.join(" or ")}`);
-    const session = await Session.open(this.target);
-    this.log(`session open on port ${session.place.port}`);
+function connectThroughBastion(target: SessionTarget, log: (text: string) => void): Upstream {
+  let current: Promise<Session> | undefined;
+  const open = async (): Promise<Session> => {
+    log(`opening a session through ${target.bastions.join(" or ")}`);
+    const session = await Session.open(target);
+    log(`session open on port ${session.place.port}`);
     return session;
-  }
+  };
+  return {
+    async place() {
+      const former = current;
+      const session = await former?.catch(() => undefined);
+      if (!session?.isOpen && current === former) current = undefined;
+      current ??= open();
+      return (await current).place;
+    },
+    async lost(place) {
+      const former = current;
+      const session = await former;
+      // Another connection may already have opened a new session.
+      if (session?.place !== place) return;
+      if (current === former) current = undefined;
+      await session.close();
+    },
+    // A session that failed to open has already ended.
+    close: async () => (await current?.catch(() => undefined))?.close(),
+  };
 }
