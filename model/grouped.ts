@@ -1,6 +1,8 @@
+type Group<Value> = [Value, ...Value[]];
+
 /** Groups values by key, in the order in which the keys first appear. Map.groupBy does the same, but Node 20 doesn't have it and may run the program. */
-export function grouped<Value, Key>(values: readonly Value[], keyOf: (value: Value) => Key): Map<Key, Value[]> {
-  const groups = new Map<Key, Value[]>();
+export function grouped<Value, Key>(values: readonly Value[], keyOf: (value: Value) => Key): Map<Key, Group<Value>> {
+  const groups = new Map<Key, Group<Value>>();
   for (const value of values) {
     const key = keyOf(value);
     const group = groups.get(key);

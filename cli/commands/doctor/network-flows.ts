@@ -166,9 +166,8 @@ function describeUnseen(stack: StackView, { what, resource, isAssumed }: Gate): 
   return `the gateway or firewall that ${findTable(stack, resource)} leads to`;
 }
 
-function describeObstacles(same: readonly Obstacle[]): readonly Result[] {
+function describeObstacles(same: readonly [Obstacle, ...Obstacle[]]): readonly Result[] {
   const [first] = same;
-  if (first === undefined) return [];
   const flows = [...grouped(same, ({ pair }) => `${nameOf(pair.from)} to ${nameOf(pair.to)}`)]
     .map(([ends, own]) => `${ends} (${trafficText(own.map(({ traffic }) => traffic).reduce(union, NONE))})`)
     .join(", ");

@@ -86,9 +86,7 @@ function saidOf({ outcome, message, suppression }: ReportedFinding): string {
   return JSON.stringify([outcome, message, suppression]);
 }
 
-function messageOf(finding: ReportedFinding | undefined): Content {
-  if (finding === undefined) return "";
-  const { outcome, message, suppression } = finding;
+function messageOf({ outcome, message, suppression }: ReportedFinding): Content {
   const text = outcome === "fail" ? message : `could not be decided: ${message}`;
   if (suppression === undefined) return text;
   const { expires, owner, reason } = suppression;

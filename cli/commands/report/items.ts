@@ -130,18 +130,5 @@ export function suppressionsOf(findings: readonly ReportedFinding[]): readonly F
 /** How many items have each result. */
 export function countsOf(items: readonly Pick<ReportedItem, "result">[]): Readonly<Record<ItemResult, number>> {
   const count = (result: ItemResult) => items.filter((item) => item.result === result).length;
-  return {
-    failed: count("failed"),
-    undecided: count("undecided"),
-    open: count("open"),
-    lowered: count("lowered"),
-    deferred: count("deferred"),
-    advice: count("advice"),
-    unsupported: count("unsupported"),
-    "no-rule": count("no-rule"),
-    "no-subject": count("no-subject"),
-    assumed: count("assumed"),
-    evidence: count("evidence"),
-    passed: count("passed"),
-  };
+  return Object.fromEntries(RESULTS.map((result) => [result, count(result)])) as Record<ItemResult, number>;
 }

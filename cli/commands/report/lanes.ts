@@ -14,29 +14,17 @@ export interface Lane {
 /** Combines flows with the same ends, in the order of the matrix. */
 export function lanesOf(flows: readonly Flow[]): readonly Lane[] {
   const destinations = [...grouped(flows, ({ service, to }) => `${service} ${to}`).values()].map((same) => ({
+    flow: same[0],
     from: same.map(({ from }) => from),
-    to: same.slice(0, 1).map(({ to }) => to),
-    services: same.slice(0, 1),
   }));
-  const services = joined(
-    destinations,
-    ({ services: [own], from }) => `${own?.service} ${endsOf(from)}`,
-    (lane, same) => ({ ...lane, to: same.flatMap(({ to }) => to) }),
+  const services = [...grouped(destinations, ({ flow, from }) => `${flow.service} ${endsOf(from)}`).values()].map(
+    (same) => ({ ...same[0], to: same.map(({ flow }) => flow.to) }),
   );
-  return joined(
-    services,
-    ({ from, to }) => `${endsOf(from)} > ${endsOf(to)}`,
-    (lane, same) => ({ ...lane, services: same.flatMap((own) => own.services) }),
-  );
-}
-
-/** Combines lanes with the same key. `join` gets the first of them, and all of them. */
-function joined(
-  lanes: readonly Lane[],
-  keyOf: (lane: Lane) => string,
-  join: (first: Lane, same: readonly Lane[]) => Lane,
-): readonly Lane[] {
-  return [...grouped(lanes, keyOf).values()].flatMap((same) => same.slice(0, 1).map((first) => join(first, same)));
+  return [...grouped(services, ({ from, to }) => `${endsOf(from)} > ${endsOf(to)}`).values()].map((same) => ({
+    from: same[0].from,
+    to: same[0].to,
+    services: same.map(({ flow }) => flow),
+  }));
 }
 
 function endsOf(peers: readonly Peer[]): string {

@@ -19,11 +19,10 @@ export function alikeFindings<Found extends Finding>(findings: readonly Found[])
   const groups = grouped(findings, ({ policy, outcome, message, remediation }) =>
     JSON.stringify([policy, outcome, partOf(message).what, remediation]),
   );
-  return [...groups.values()].flatMap((group) => {
+  return [...groups.values()].map((group) => {
     const [first] = group;
-    if (first === undefined) return [];
     const names = [...new Set(group.map(({ urn, message }) => nameSubject(urn, partOf(message).part)))];
-    return [{ first, findings: group, what: partOf(first.message).what, names }];
+    return { first, findings: group, what: partOf(first.message).what, names };
   });
 }
 

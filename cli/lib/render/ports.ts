@@ -34,11 +34,9 @@ function flowTable(flows: readonly Flow[]): string {
 
 /** One row for each service of a destination, with all its sources. */
 function services(flows: readonly Flow[]): readonly (readonly string[])[] {
-  return [...grouped(flows, ({ service }) => service)].flatMap(([service, same]) => {
-    const [first] = same;
-    if (first === undefined) return [];
-    const { fromPort, toPort, protocol } = first;
+  return [...grouped(flows, ({ service }) => service)].map(([service, same]) => {
+    const { fromPort, toPort, protocol } = same[0];
     const ports = fromPort === toPort ? fromPort : `${fromPort}-${toPort}`;
-    return [[`  ${ports}/${protocol}`, service, same.map(({ from }) => from).join(", ")]];
+    return [`  ${ports}/${protocol}`, service, same.map(({ from }) => from).join(", ")];
   });
 }

@@ -1,4 +1,6 @@
 /** Prints the resource tree: a line for each component, and the number of its resources by type. */
+
+import { grouped } from "../../../model/grouped";
 import { resourceName } from "../../../model/state";
 import type { DeploymentResource } from "../../offline/deployment";
 import { paint, WIDTH } from "../terminal";
@@ -6,12 +8,7 @@ import { paint, WIDTH } from "../terminal";
 const INDENT = 2;
 
 export function renderTree(resources: readonly DeploymentResource[]): string {
-  const children = new Map<string, DeploymentResource[]>();
-  for (const resource of resources) {
-    const siblings = children.get(resource.parent ?? "") ?? [];
-    siblings.push(resource);
-    children.set(resource.parent ?? "", siblings);
-  }
+  const children = grouped(resources, ({ parent }) => parent ?? "");
   const lines: string[] = [];
   const visit = (resource: DeploymentResource, depth: number) => {
     const below = children.get(resource.urn) ?? [];
@@ -29,12 +26,7 @@ export function renderTree(resources: readonly DeploymentResource[]): string {
 }
 
 function countsByType(resources: readonly DeploymentResource[]): readonly string[] {
-  const counts = new Map<string, number>();
-  for (const resource of resources) {
-    const type = resource.type.split(":").at(-1) ?? resource.type;
-    counts.set(type, (counts.get(type) ?? 0) + 1);
-  }
-  return [...counts].map(([type, count]) => `${count} ${type}`);
+  return [...grouped(resources, ({ type }) => type.split(":").at(-1))].map(([type, all]) => `${all.length} ${type}`);
 }
 
 function wrap(words: readonly string[], width: number): readonly string[] {
