@@ -33,13 +33,9 @@ export function table(columns: readonly Column[], rows: readonly (readonly strin
 export function groupedTable(
   columns: readonly Column[],
   groups: readonly (readonly [title: string, rows: readonly (readonly string[])[]])[],
-  width = WIDTH,
 ): string {
-  const fitted = grown(
-    columns,
-    groups.flatMap(([, rows]) => rows),
-    width - NARROW,
-  );
+  const all = groups.flatMap(([, rows]) => rows);
+  const fitted = grown(columns, all, WIDTH - NARROW);
   const head = paint.dim(drawn(fitted, [columns.map(({ title }) => title)]));
   return [head, ...groups.flatMap(([title, rows]) => [paint.bold(title), drawn(fitted, rows)])].join("\n");
 }
@@ -104,11 +100,16 @@ export function broken(text: string, width: number): string {
 
 /** Wraps text into lines of at most `width` columns. Longer words are broken. */
 export function wrapped(text: string, width: number): readonly string[] {
+  return fillLines(text.match(/\S+/g) ?? [], width, " ", (word) => broken(word, width).split("\n"));
+}
+
+/** Joins as many words as fit on each line. `begin` returns the lines for a word that starts one. */
+export function fillLines(words: readonly string[], width: number, gap: string, begin = (word: string) => [word]) {
   const lines: string[] = [];
-  for (const word of text.split(/\s+/).filter((part) => part !== "")) {
+  for (const word of words) {
     const last = lines.at(-1);
-    if (last !== undefined && last.length + 1 + word.length <= width) lines[lines.length - 1] = `${last} ${word}`;
-    else lines.push(...broken(word, width).split("\n"));
+    if (last !== undefined && (last + gap + word).length <= width) lines[lines.length - 1] = last + gap + word;
+    else lines.push(...begin(word));
   }
   return lines;
 }

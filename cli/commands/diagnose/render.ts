@@ -43,7 +43,7 @@ function wrap(text: string, lead: string, indent = " ".repeat(lead.length)): str
   return lead + lines.join(`\n${indent}`);
 }
 
-function renderRow({ check, status, summary }: CheckResult): string {
+export function renderRow({ check, status, summary }: CheckResult): string {
   return wrap(summary, COLORS[status](status.padEnd(STATUS)) + check.padEnd(CHECK), " ".repeat(STATUS + CHECK));
 }
 

@@ -8,11 +8,12 @@ import { spellCommand } from "../../../policy/spelling";
 import { recordWithoutIds } from "../../evaluate/program";
 import { loadEnvironment } from "../../lib/environment";
 import { ExitCode } from "../../lib/exit";
-import { paint, progress, WIDTH, withProgress } from "../../lib/terminal";
+import { progress, withProgress } from "../../lib/terminal";
 import { Backend } from "../bootstrap/backend";
 import { preparePolicies } from "../bootstrap/documents";
 import { StackText } from "../bootstrap/stack-text";
 import { surveyBackend } from "../bootstrap/survey";
+import { renderRow } from "../diagnose/render";
 import { checkGuardDuty, checkNames, checkPublicAccess } from "./account";
 import { checkBoundaries } from "./boundaries";
 import { checkDns } from "./dns";
@@ -77,9 +78,8 @@ export async function doctor(environment: string, json: boolean): Promise<number
   const summary = ready
     ? `Ready. Next: ${spellCommand("up", environment)}`
     : `Not ready: ${count("fail")} failed, ${count("unknown")} unknown`;
-  const lines = json
-    ? [JSON.stringify({ environment, ready, results }, null, 2)]
-    : [...results.map(renderRow), "", summary];
+  const rows = results.map(({ message, ...one }) => renderRow({ ...one, summary: visible(message) }));
+  const lines = json ? [JSON.stringify({ environment, ready, results }, null, 2)] : [...rows, "", summary];
   process.stdout.write(`${lines.join("\n")}\n`);
   if (ready) return ExitCode.passed;
   return count("fail") > 0 ? ExitCode.failed : ExitCode.notJudged;
@@ -88,14 +88,4 @@ export async function doctor(environment: string, json: boolean): Promise<number
 function memoize<T>(load: () => Promise<T>): () => Promise<T> {
   let loaded: Promise<T> | undefined;
   return () => (loaded ??= load());
-}
-
-const COLORS = { pass: paint.green, warn: paint.yellow, fail: paint.red, unknown: paint.yellow };
-const [STATUS, CHECK] = [8, 15];
-
-function renderRow({ check, status, message }: Result & { readonly check: string }): string {
-  // A long URL or ARN stays whole, so that it can be copied.
-  const lines = visible(message).match(new RegExp(`\\S.{0,${WIDTH - STATUS - CHECK - 1}}(?= |$)|\\S+`, "g")) ?? [];
-  const text = lines.join(`\n${" ".repeat(STATUS + CHECK)}`);
-  return `${COLORS[status](status.padEnd(STATUS))}${check.padEnd(CHECK)}${text}`;
 }

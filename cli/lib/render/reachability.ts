@@ -64,12 +64,8 @@ const STATES: Readonly<Record<Step["state"], (text: string) => string>> = {
 export function renderSteps(steps: readonly Step[]): string {
   return steps
     .map((step) => {
-      const [first = "", ...more] = wrapped(stepText(step), WIDTH - 11);
-      const lines = [
-        `${STATES[step.state](step.state.padEnd(9))}  ${first}`,
-        ...more.map((line) => `${" ".repeat(11)}${line}`),
-      ];
-      return lines.join("\n");
+      const text = wrapped(stepText(step), WIDTH - 11).join(`\n${" ".repeat(11)}`);
+      return `${STATES[step.state](step.state.padEnd(9))}  ${text}`;
     })
     .join("\n");
 }

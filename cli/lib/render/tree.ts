@@ -3,7 +3,7 @@
 import { grouped } from "../../../model/grouped";
 import { resourceName } from "../../../model/state";
 import type { DeploymentResource } from "../../offline/deployment";
-import { paint, WIDTH } from "../terminal";
+import { fillLines, paint, WIDTH } from "../terminal";
 
 const INDENT = 2;
 
@@ -16,7 +16,7 @@ export function renderTree(resources: readonly DeploymentResource[]): string {
     const indent = " ".repeat(depth * INDENT);
     const name = resourceName(resource.urn);
     lines.push(`${indent}${paint.bold(name)}  ${paint.dim(resource.type)}${own.length > 0 ? `  ${own.length}` : ""}`);
-    for (const line of wrap(countsByType(own), WIDTH - indent.length - INDENT)) {
+    for (const line of fillLines(countsByType(own), WIDTH - indent.length - INDENT, ", ")) {
       lines.push(`${indent}${" ".repeat(INDENT)}${line}`);
     }
     for (const child of below.filter((candidate) => !candidate.custom)) visit(child, depth + 1);
@@ -27,14 +27,4 @@ export function renderTree(resources: readonly DeploymentResource[]): string {
 
 function countsByType(resources: readonly DeploymentResource[]): readonly string[] {
   return [...grouped(resources, ({ type }) => type.split(":").at(-1))].map(([type, all]) => `${all.length} ${type}`);
-}
-
-function wrap(words: readonly string[], width: number): readonly string[] {
-  const lines: string[] = [];
-  for (const word of words) {
-    const last = lines.at(-1);
-    if (last !== undefined && last.length + 2 + word.length <= width) lines[lines.length - 1] = `${last}, ${word}`;
-    else lines.push(word);
-  }
-  return lines;
 }

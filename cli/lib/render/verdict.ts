@@ -13,7 +13,7 @@ import {
   tallyText,
   type Verdict,
 } from "../../evaluate/verdict";
-import { paint, table, WIDTH, wrapped } from "../terminal";
+import { fillLines, paint, table, WIDTH, wrapped } from "../terminal";
 import { type AlikeFindings, alikeFindings, firstNames, worstFirst } from "./findings";
 
 const OUTCOMES: Readonly<Record<RuleResult["outcome"], string>> = {
@@ -106,13 +106,7 @@ function namesIn(urns: readonly string[]): readonly string[] {
 
 /** Wraps words to the terminal's width, indented by two columns. */
 function indented(words: readonly string[]): readonly string[] {
-  const lines: string[] = [];
-  for (const word of words) {
-    const last = lines.at(-1);
-    if (last !== undefined && last.length + 1 + word.length <= WIDTH) lines[lines.length - 1] = `${last} ${word}`;
-    else lines.push(`  ${word}`);
-  }
-  return lines;
+  return fillLines(words, WIDTH, " ", (word) => [`  ${word}`]);
 }
 
 /** Prints a finding once for all its resources. The JSON formats have each of them. */
