@@ -9,30 +9,10 @@ import {
   type UnreadyWorkload,
 } from "../kubernetes/add-ons";
 import { ask, type KubernetesApi, list } from "../kubernetes/api";
+import type { ContainerStatus, Pod } from "../kubernetes/pods";
 import { messageOf } from "../step-error";
 import { type Evidence, type Finding, type Findings, passIfEmpty } from "./finding";
 import type { Subject } from "./subject";
-
-interface ContainerStatus {
-  readonly name: string;
-  readonly image: string;
-  readonly ready: boolean;
-  readonly restartCount: number;
-  readonly state?: {
-    readonly waiting?: { readonly reason?: string };
-    readonly running?: { readonly startedAt: string };
-  };
-  readonly lastState?: { readonly terminated?: { readonly reason?: string; readonly exitCode: number } };
-}
-
-interface Pod {
-  readonly metadata: { readonly name: string; readonly creationTimestamp: string };
-  readonly spec?: { readonly nodeName?: string };
-  readonly status?: {
-    readonly initContainerStatuses?: readonly ContainerStatus[];
-    readonly containerStatuses?: readonly ContainerStatus[];
-  };
-}
 
 interface KubernetesEvent {
   readonly type?: string;

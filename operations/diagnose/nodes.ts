@@ -5,7 +5,7 @@ import { type ClusterStatus, type ControlPlaneStatus, ISOLATED_TAG } from "../..
 import { spellCommand, spellDocs } from "../../policy/spelling";
 import { tagOf } from "../aws-call";
 import { CHECK_CONNECTION } from "../aws-failure";
-import { type KubernetesApi, list } from "../kubernetes/api";
+import { allNodes, type KubernetesApi } from "../kubernetes/api";
 import { TALOS_PORT } from "../talos/client";
 import type { ConsoleReading } from "./console";
 import { type Finding, type Findings, passIfEmpty, reportAbsent } from "./finding";
@@ -141,18 +141,8 @@ async function explainNode(
   };
 }
 
-interface KubernetesNode {
-  readonly status?: {
-    readonly addresses?: readonly { readonly address: string }[];
-    readonly conditions?: readonly { readonly type: string; readonly status: string; readonly message?: string }[];
-  };
-}
-
 export async function checkNodes(subject: Subject, api: KubernetesApi): Promise<Findings> {
-  const [nodes, all] = await Promise.all([
-    list<KubernetesNode>(api, "/api/v1/nodes"),
-    subject.listInstances("control-plane", "worker"),
-  ]);
+  const [nodes, all] = await Promise.all([allNodes(api), subject.listInstances("control-plane", "worker")]);
   // The oldest first, because they have had the most time.
   const instances = all.filter((one) => tagOf(one, ISOLATED_TAG) === undefined).reverse();
   const unready = instances.flatMap((instance) => {

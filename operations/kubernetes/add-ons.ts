@@ -2,7 +2,7 @@
 import type { AddOnWorkload } from "../../model/add-ons/catalog";
 // Not the add-ons' modules: with their pins in the functions' bundle, a chart update would redeploy the functions.
 import { WORKLOAD_NAMES } from "../../model/add-ons/workload-names";
-import { find, type KubernetesApi, list } from "./api";
+import { type Condition, type Conditioned, find, type KubernetesApi, list } from "./api";
 
 /** Without a readiness probe a pod is Ready whenever it runs, also between two crashes. */
 export const SETTLING_SECONDS = 60;
@@ -17,17 +17,6 @@ export interface UnreadyWorkload extends WorkloadName {
   readonly desired: number;
   /** Label selector of its pods. */
   readonly selector: string;
-}
-
-interface Condition {
-  readonly type: string;
-  readonly status: string;
-  readonly message?: string;
-  readonly lastTransitionTime?: string;
-}
-
-interface Conditioned {
-  readonly status?: { readonly conditions?: readonly Condition[] };
 }
 
 interface Workload {

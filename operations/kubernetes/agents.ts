@@ -1,6 +1,6 @@
 /** Finds nodes on which the log forwarder or Falco doesn't run. */
 import { LOG_FORWARDER, WORKER_LOG_FORWARDER } from "../../model/add-ons/accounts";
-import { isReady, type KubernetesApi, list } from "./api";
+import { type Conditioned, isReady, type KubernetesApi, list, type Metadata } from "./api";
 
 const LABEL = "app.kubernetes.io/name";
 const AGENTS = ["falco", LOG_FORWARDER.name];
@@ -13,14 +13,8 @@ const NEW_POD_MINUTES = 2;
 const NEW_CLUSTER_MINUTES = 60;
 
 interface Listed {
-  readonly metadata: {
-    readonly name: string;
-    readonly creationTimestamp: string;
-    readonly labels?: Readonly<Record<string, string>>;
-  };
-  readonly status?: { readonly nodeInfo?: { readonly osImage: string; readonly kubeletVersion: string } } & Parameters<
-    typeof isReady
-  >[0]["status"];
+  readonly metadata: Metadata;
+  readonly status?: Conditioned["status"] & { readonly nodeInfo?: Record<"osImage" | "kubeletVersion", string> };
   readonly spec?: { readonly providerID?: string; readonly nodeName?: string; readonly unschedulable?: boolean };
 }
 

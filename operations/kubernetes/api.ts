@@ -18,19 +18,30 @@ const BUSY_RETRIES = 3;
 
 class NoAnswerError extends Error {}
 
+export interface Metadata {
+  readonly name: string;
+  readonly creationTimestamp: string;
+  readonly deletionTimestamp?: string;
+  readonly labels?: Readonly<Record<string, string>>;
+  readonly annotations?: Readonly<Record<string, string>>;
+}
+
+export interface Condition {
+  readonly type: string;
+  readonly status: string;
+  readonly message?: string;
+  readonly lastTransitionTime?: string;
+}
+
+export interface Conditioned {
+  readonly status?: { readonly conditions?: readonly Condition[] };
+}
+
 export interface KubernetesNode {
-  readonly metadata: {
-    readonly name: string;
-    readonly creationTimestamp: string;
-    readonly annotations?: Readonly<Record<string, string>>;
-  };
+  readonly metadata: Metadata;
   readonly spec?: { readonly providerID?: string; readonly taints?: readonly { readonly key: string }[] };
   readonly status?: {
-    readonly conditions?: readonly {
-      readonly type: string;
-      readonly status: string;
-      readonly lastTransitionTime?: string;
-    }[];
+    readonly conditions?: readonly Condition[];
     readonly nodeInfo?: { readonly systemUUID: string };
     readonly addresses?: readonly { readonly type: string; readonly address: string }[];
   };
@@ -134,7 +145,7 @@ export function addressOfNode({ status }: KubernetesNode): string | undefined {
   return status?.addresses?.find(({ type }) => type === "InternalIP")?.address;
 }
 
-export function isReady({ status }: KubernetesNode): boolean {
+export function isReady({ status }: Conditioned): boolean {
   return status?.conditions?.find(({ type }) => type === "Ready")?.status === "True";
 }
 

@@ -1,18 +1,6 @@
 /** Moves the pods of a node elsewhere, as `kubectl drain` does. */
 import { ask, type KubernetesApi, nodePath, nodesAt, remove } from "./api";
-
-interface Pod {
-  readonly metadata: {
-    readonly name: string;
-    readonly namespace: string;
-    readonly annotations?: Readonly<Record<string, string>>;
-    readonly ownerReferences?: readonly { readonly kind: string }[];
-    readonly creationTimestamp: string;
-    readonly deletionTimestamp?: string;
-  };
-  readonly spec: { readonly tolerations?: readonly { readonly key?: string }[] };
-  readonly status: { readonly phase: string };
-}
+import type { Pod } from "./pods";
 
 const PAUSE_MILLISECONDS = 1_000;
 /** A disruption budget allows no eviction now. */

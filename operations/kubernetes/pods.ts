@@ -1,11 +1,21 @@
 /** The pods that have not ended. */
-import { type KubernetesApi, listPages } from "./api";
+import { type KubernetesApi, listPages, type Metadata } from "./api";
+
+export interface ContainerStatus {
+  readonly name: string;
+  readonly image: string;
+  readonly ready: boolean;
+  readonly restartCount: number;
+  readonly state?: {
+    readonly waiting?: { readonly reason?: string };
+    readonly running?: { readonly startedAt: string };
+  };
+  readonly lastState?: { readonly terminated?: { readonly reason?: string; readonly exitCode: number } };
+}
 
 export interface Pod {
-  readonly metadata: {
-    readonly name: string;
+  readonly metadata: Metadata & {
     readonly namespace: string;
-    readonly labels?: Readonly<Record<string, string>>;
     readonly ownerReferences?: readonly {
       readonly kind: string;
       readonly name: string;
@@ -13,11 +23,15 @@ export interface Pod {
     }[];
   };
   readonly spec: {
+    readonly nodeName?: string;
+    readonly tolerations?: readonly { readonly key?: string }[];
     readonly containers: readonly { readonly volumeMounts?: readonly { readonly mountPath: string }[] }[];
   };
-  readonly status?: {
+  readonly status: {
+    readonly phase: string;
     readonly hostIP?: string;
-    readonly containerStatuses?: readonly { readonly state?: { readonly running?: { readonly startedAt: string } } }[];
+    readonly initContainerStatuses?: readonly ContainerStatus[];
+    readonly containerStatuses?: readonly ContainerStatus[];
   };
 }
 

@@ -6,7 +6,7 @@ import { spellCommand, spellDocs } from "../../policy/spelling";
 import type { Deployed } from "../deployed";
 import { ExpectedError } from "../expected-error";
 import { type Procedure, type ProcedureStep, waitFor } from "../incidents/procedure";
-import { ask, type KubernetesApi, list } from "../kubernetes/api";
+import { ask, type KubernetesApi, list, type Metadata } from "../kubernetes/api";
 import {
   findVolumeSource,
   importSnapshot,
@@ -38,12 +38,7 @@ interface VolumeSettings {
 
 /** A PersistentVolume or a PVC. */
 interface StorageObject {
-  readonly metadata: {
-    readonly name: string;
-    readonly resourceVersion: string;
-    readonly deletionTimestamp?: string;
-    readonly annotations?: Readonly<Record<string, string>>;
-  };
+  readonly metadata: Metadata & { readonly resourceVersion: string };
   readonly spec: VolumeSettings & {
     readonly capacity?: { readonly storage: string };
     readonly csi?: { readonly volumeHandle: string };
