@@ -1,5 +1,5 @@
 /** Checks the keys and certificates of a bundle: each by itself, in pairs, and all together. */
-import type { KeyObject, X509Certificate } from "node:crypto";
+import type { KeyObject } from "node:crypto";
 import { decodeBase64 } from "./base64";
 import type { Part } from "./bundle-parts";
 import { at, type BundleProblem, type Fault } from "./bundle-problem";
@@ -53,111 +53,63 @@ export interface CheckedKeys {
 
 /** `texts` is the base64 of each part's PEM. Missing parts have been reported already. */
 export function checkKeys(texts: ReadonlyMap<Part, string>, now: Date): CheckedKeys {
-  const check = new KeyCheck(texts, now);
-  for (const place of PLACES) check.place(place);
-  return check;
-}
-
-class KeyCheck implements CheckedKeys {
-  readonly pem = new Map<Part, string>();
-  readonly facts: KeyFacts[] = [];
-  readonly problems: BundleProblem[] = [];
-  readonly warnings: BundleProblem[] = [];
-  readonly #texts: ReadonlyMap<Part, string>;
-  readonly #now: Date;
+  const pem = new Map<Part, string>();
+  const facts: KeyFacts[] = [];
+  const problems: BundleProblem[] = [];
+  const warnings: BundleProblem[] = [];
   /** The first place with a public key, by the DER of the key. */
-  readonly #owners = new Map<string, string>();
+  const owners = new Map<string, string>();
+  const report = (part: Part, fault: Fault): undefined => void problems.push(at(part, fault));
 
-  constructor(texts: ReadonlyMap<Part, string>, now: Date) {
-    this.#texts = texts;
-    this.#now = now;
-  }
-
-  place({ crt, key: keyPart, purpose, uses }: Place): void {
-    const certificate = crt && this.#read(crt, readCertificate);
-    const key = this.#read(keyPart, readPrivateKey);
-    if (crt !== undefined && certificate !== undefined) this.#authority(crt, certificate, uses);
-    const publicKey = certificate?.publicKey ?? key;
-    if (publicKey === undefined) return;
-    const place = keyPart.replace(/\.key$/, "");
-    const reported = crt !== undefined && certificate !== undefined ? crt : keyPart;
-    this.#algorithm(reported, publicKey, purpose);
-    this.#own(reported, publicKey, place);
-    this.facts.push({
-      place,
-      algorithm: algorithmOf(publicKey).name,
-      ...(certificate === undefined ? {} : { certificate: certificateFacts(certificate, this.#now) }),
-    });
-    if (key !== undefined) this.#pair(keyPart, key, place, crt, certificate);
-  }
-
-  #authority(part: Part, certificate: X509Certificate, uses: readonly Use[]): void {
-    this.#report(part, ...authorityFaults(certificate, uses, this.#now));
-    const warnings = authorityWarnings(certificateFacts(certificate, this.#now));
-    this.warnings.push(...warnings.map((fault) => at(part, fault)));
-  }
-
-  #algorithm(part: Part, key: KeyObject, purpose: Purpose): void {
-    const algorithm = algorithmOf(key);
-    if (accepts(purpose, algorithm)) return;
-    this.#report(part, {
-      message: `must have a key of ${ACCEPTED[purpose].text}`,
-      got: algorithm.name,
-      fix: purpose === "serviceAccount" ? "use another key" : "use another CA",
-    });
-  }
-
-  #pair(
+  function read<T extends object>(
     part: Part,
-    key: KeyObject,
-    place: string,
-    crt: Part | undefined,
-    certificate: X509Certificate | undefined,
-  ): void {
-    if (crt === undefined) {
-      if (!belongTogether(key, key)) this.#report(part, DAMAGED_KEY);
-    } else if (certificate !== undefined && !belongTogether(key, certificate.publicKey)) {
-      this.#report(part, { message: `is not the key of ${crt}`, fix: "use the two that belong together" });
-      this.#own(part, key, place);
-    }
-  }
-
-  /** Every CA, and the service accounts, must have a key of their own. */
-  #own(part: Part, key: KeyObject, place: string): void {
-    const der = publicDer(key).toString("base64");
-    const owner = this.#owners.get(der);
-    if (owner === undefined) this.#owners.set(der, place);
-    else if (owner !== place) {
-      this.#report(part, {
-        message: `has the same key as ${owner}: anyone who can issue for one can issue for both`,
-        fix: "give each a key of its own",
-      });
-    }
-  }
-
-  #read<T extends object>(part: Part, read: (block: PemBlock) => T | { readonly fault: Fault }): T | undefined {
-    const text = this.#texts.get(part);
+    parse: (block: PemBlock) => T | { readonly fault: Fault },
+  ): T | undefined {
+    const text = texts.get(part);
     if (text === undefined) return undefined;
-    if (text === REDACTED) return this.#report(part, REDACTED_PART);
-    const bytes = decodeBase64(text);
-    if (bytes === undefined) return this.#report(part, NO_BASE64);
-    const pem = bytes.toString("latin1");
-    const block = readPem(pem);
-    if ("fault" in block) return this.#report(part, block.fault);
-    const value = read(block);
-    if (isFault(value)) return this.#report(part, value.fault);
-    this.pem.set(part, pem);
+    if (text === REDACTED) return report(part, REDACTED_PART);
+    const decoded = decodeBase64(text)?.toString("latin1");
+    if (decoded === undefined) return report(part, NO_BASE64);
+    const block = readPem(decoded);
+    const value = "fault" in block ? block : parse(block);
+    if ("fault" in value) return report(part, value.fault);
+    pem.set(part, decoded);
     return value;
   }
 
-  #report(part: Part, ...faults: readonly Fault[]): undefined {
-    this.problems.push(...faults.map((fault) => at(part, fault)));
-    return undefined;
+  /** Every CA, and the service accounts, must have a key of their own. */
+  function claim(part: Part, key: KeyObject, place: string): void {
+    const der = publicDer(key).toString("base64");
+    const owner = owners.get(der) ?? place;
+    owners.set(der, owner);
+    const message = `has the same key as ${owner}: anyone who can issue for one can issue for both`;
+    if (owner !== place) report(part, { message, fix: "give each a key of its own" });
   }
-}
 
-function isFault(value: object): value is { readonly fault: Fault } {
-  return "fault" in value;
+  for (const { crt, key: keyPart, purpose, uses } of PLACES) {
+    const certificate = crt && read(crt, readCertificate);
+    const key = read(keyPart, readPrivateKey);
+    const publicKey = certificate?.publicKey ?? key;
+    if (publicKey === undefined) continue;
+    const place = keyPart.replace(/\.key$/, "");
+    const reported = crt && certificate ? crt : keyPart;
+    const algorithm = algorithmOf(publicKey);
+    const about = certificate && certificateFacts(certificate, now);
+    facts.push({ place, algorithm: algorithm.name, ...(about && { certificate: about }) });
+    if (certificate) for (const fault of authorityFaults(certificate, uses, now)) report(reported, fault);
+    if (about) warnings.push(...authorityWarnings(about).map((fault) => at(reported, fault)));
+    if (!accepts(purpose, algorithm)) {
+      const fix = purpose === "serviceAccount" ? "use another key" : "use another CA";
+      report(reported, { message: `must have a key of ${ACCEPTED[purpose].text}`, got: algorithm.name, fix });
+    }
+    claim(reported, publicKey, place);
+    if (key && crt === undefined && !belongTogether(key, key)) report(keyPart, DAMAGED_KEY);
+    if (key && certificate && !belongTogether(key, publicKey)) {
+      report(keyPart, { message: `is not the key of ${crt}`, fix: "use the two that belong together" });
+      claim(keyPart, key, place);
+    }
+  }
+  return { pem, facts, problems, warnings };
 }
 
 /** What talosctl writes in place of a hidden key. */
