@@ -40,13 +40,8 @@ const LARGEST = 1024 * 1024;
 
 /** `noBundle` if the text is something else entirely. */
 export function readParts(text: string): ReadParts | { readonly noBundle: readonly BundleProblem[] } {
-  if (text.length > LARGEST) {
-    return {
-      noBundle: [
-        at("the text", { message: "is larger than 1 MiB", fix: "use a secrets bundle, which has about 9 kilobytes" }),
-      ],
-    };
-  }
+  const reject = (message: string, fix: string) => ({ noBundle: [at("the text", { message, fix })] });
+  if (text.length > LARGEST) return reject("is larger than 1 MiB", "use a secrets bundle, which has about 9 kilobytes");
   const lineCounter = new LineCounter();
   // The failsafe schema keeps every scalar as text, as talosctl does: a token of digits doesn't become a number. The
   // walk finds duplicate keys, because the library would compare each key with every other.
@@ -55,21 +50,15 @@ export function readParts(text: string): ReadParts | { readonly noBundle: readon
   if (errors.length > 0) return { noBundle: syntaxProblems(errors, lineCounter) };
   // The block `sops` has the data key. Advice to remove it, as for any unknown part, would lose the secrets.
   if (isMap(document.get("sops")) && text.includes("ENC[")) {
-    const fix = "decrypt it with sops -d, and pass the output instead";
-    return { noBundle: [at("the text", { message: "is encrypted with SOPS", fix })] };
+    return reject("is encrypted with SOPS", "decrypt it with sops -d, and pass the output instead");
   }
   const walk = new Walk();
   walk.node(document.contents, "");
-  return walk.begun
-    ? { texts: walk.texts, problems: [...walk.problems, ...walk.missing()] }
-    : {
-        noBundle: [
-          at("the text", {
-            message: "has none of the parts of a secrets bundle (cluster, secrets, trustdinfo, certs)",
-            fix: "use what Palisade's command secrets new or talosctl gen secrets wrote",
-          }),
-        ],
-      };
+  if (walk.begun) return { texts: walk.texts, problems: [...walk.problems, ...walk.missing()] };
+  return reject(
+    "has none of the parts of a secrets bundle (cluster, secrets, trustdinfo, certs)",
+    "use what Palisade's command secrets new or talosctl gen secrets wrote",
+  );
 }
 
 /** One problem per line. The library's messages may quote a line, which may be a secret, so only its error codes are shown. */

@@ -3,7 +3,7 @@ import type { X509Certificate } from "node:crypto";
 import { attempt } from "./attempt";
 import { day, type Fault } from "./bundle-problem";
 import { isOneElement, signatureOid } from "./der";
-import { algorithmOf, type KeyAlgorithm } from "./key-algorithm";
+import { algorithmOf } from "./key-algorithm";
 import { type PemBlock, parseCertificate } from "./pem";
 
 export interface CertificateFacts {
@@ -49,59 +49,21 @@ export function certificateFacts(certificate: X509Certificate, now: Date): Certi
   };
 }
 
-/** Everything that keeps a certificate from being a CA of the cluster. */
-export function authorityFaults(certificate: X509Certificate, uses: readonly Use[], now: Date): readonly Fault[] {
-  return [
-    ...caFaults(certificate),
-    ...useFaults(certificate, uses),
-    ...signatureFaults(certificate),
-    ...validityFaults(certificate, now),
-  ];
-}
-
-function caFaults(certificate: X509Certificate): readonly Fault[] {
-  // OpenSSL's answer covers both the CA flag and, if there is a key usage, certSign.
-  if (certificate.ca) return [];
-  return [
-    {
-      message: "must be the certificate of a CA (CA:TRUE, key usage certSign)",
-      fix: "use the CA's own certificate, not one that it issued",
-    },
-  ];
-}
-
 const ANY_USE = "2.5.29.37.0";
 const USES: Readonly<Record<Use, string>> = {
   serverAuth: "1.3.6.1.5.5.7.3.1",
   clientAuth: "1.3.6.1.5.5.7.3.2",
 };
 
-/** If a certificate in a chain lists extended key usages, Go expects the one that it needs among them. That applies to CAs too. */
-function useFaults(certificate: X509Certificate, uses: readonly Use[]): readonly Fault[] {
-  const given = (certificate.keyUsage as string[] | undefined) ?? [];
-  if (given.length === 0 || given.includes(ANY_USE)) return [];
-  return uses
-    .filter((use) => !given.includes(USES[use]))
-    .map((use) => ({
-      message: `has extended key usages without ${use}, so no certificate it issues can be used for that`,
-      fix: `use a CA with ${uses.join(" and ")}, or without extended key usages`,
-    }));
-}
-
-interface Signature {
-  readonly family: KeyAlgorithm["family"];
-  readonly name: string;
-}
-
-/** The signatures that siderolabs/crypto can issue with (keypair.go of v0.6.5). */
-const SIGNATURES: ReadonlyMap<string, Signature> = new Map<string, Signature>([
-  ["2a864886f70d01010b", { family: "RSA", name: "RSA-SHA256" }],
-  ["2a864886f70d01010c", { family: "RSA", name: "RSA-SHA384" }],
-  ["2a864886f70d01010d", { family: "RSA", name: "RSA-SHA512" }],
-  ["2a8648ce3d040302", { family: "ECDSA", name: "ECDSA-SHA256" }],
-  ["2a8648ce3d040303", { family: "ECDSA", name: "ECDSA-SHA384" }],
-  ["2a8648ce3d040304", { family: "ECDSA", name: "ECDSA-SHA512" }],
-  ["2b6570", { family: "Ed25519", name: "Ed25519" }],
+/** The signatures that siderolabs/crypto can issue with (keypair.go of v0.6.5). A name starts with its key's family. */
+const SIGNATURES: ReadonlyMap<string, string> = new Map([
+  ["2a864886f70d01010b", "RSA-SHA256"],
+  ["2a864886f70d01010c", "RSA-SHA384"],
+  ["2a864886f70d01010d", "RSA-SHA512"],
+  ["2a8648ce3d040302", "ECDSA-SHA256"],
+  ["2a8648ce3d040303", "ECDSA-SHA384"],
+  ["2a8648ce3d040304", "ECDSA-SHA512"],
+  ["2b6570", "Ed25519"],
 ]);
 
 const OTHER_SIGNATURES: ReadonlyMap<string, string> = new Map([
@@ -111,44 +73,55 @@ const OTHER_SIGNATURES: ReadonlyMap<string, string> = new Map([
   ["2a8648ce3d040301", "ECDSA-SHA224"],
 ]);
 
-/** Talos signs a new certificate with the same algorithm that the CA itself is signed with. */
-function signatureFaults(certificate: X509Certificate): readonly Fault[] {
-  const oid = signatureOid(certificate.raw) ?? "";
-  const signature = SIGNATURES.get(oid);
-  if (signature === undefined) {
-    return [
-      {
-        message: "must be signed with RSA or ECDSA (SHA-256, SHA-384, SHA-512) or Ed25519: Talos supports no other",
-        got: OTHER_SIGNATURES.get(oid) ?? "an unknown algorithm",
-        fix: "use a CA that is signed with one of them",
-      },
-    ];
-  }
-  const key = algorithmOf(certificate.publicKey);
-  if (key.family === signature.family) return [];
-  return [
-    {
-      message: `must be signed with the algorithm of its own key (${key.name}): Talos issues certificates with the algorithm of the CA's own signature`,
-      got: signature.name,
-      fix: "use a self-signed CA",
-    },
-  ];
-}
-
 export const EXPIRED = "has expired";
 
-function validityFaults(certificate: X509Certificate, now: Date): readonly Fault[] {
+/** Everything that keeps a certificate from being a CA of the cluster. */
+export function* authorityFaults(certificate: X509Certificate, uses: readonly Use[], now: Date): Iterable<Fault> {
+  // OpenSSL's answer covers both the CA flag and, if there is a key usage, certSign.
+  if (!certificate.ca) {
+    yield {
+      message: "must be the certificate of a CA (CA:TRUE, key usage certSign)",
+      fix: "use the CA's own certificate, not one that it issued",
+    };
+  }
+
+  // If a certificate in a chain lists extended key usages, Go expects the one that it needs among them. That applies to CAs too.
+  const given = (certificate.keyUsage as string[] | undefined) ?? [];
+  for (const use of uses) {
+    if (given.length === 0 || given.includes(ANY_USE) || given.includes(USES[use])) continue;
+    yield {
+      message: `has extended key usages without ${use}, so no certificate it issues can be used for that`,
+      fix: `use a CA with ${uses.join(" and ")}, or without extended key usages`,
+    };
+  }
+
+  // Talos signs a new certificate with the same algorithm that the CA itself is signed with.
+  const oid = signatureOid(certificate.raw) ?? "";
+  const signature = SIGNATURES.get(oid);
+  const key = algorithmOf(certificate.publicKey);
+  if (signature === undefined) {
+    yield {
+      message: "must be signed with RSA or ECDSA (SHA-256, SHA-384, SHA-512) or Ed25519: Talos supports no other",
+      got: OTHER_SIGNATURES.get(oid) ?? "an unknown algorithm",
+      fix: "use a CA that is signed with one of them",
+    };
+  } else if (!signature.startsWith(key.family)) {
+    yield {
+      message: `must be signed with the algorithm of its own key (${key.name}): Talos issues certificates with the algorithm of the CA's own signature`,
+      got: signature,
+      fix: "use a self-signed CA",
+    };
+  }
+
   const { notBefore, notAfter } = certificateFacts(certificate, now);
-  const fix = "rotate this CA, or create a new bundle";
-  if (now > notAfter) return [{ message: EXPIRED, got: day(notAfter), fix }];
-  if (now >= notBefore) return [];
-  return [
-    {
+  if (now > notAfter) yield { message: EXPIRED, got: day(notAfter), fix: "rotate this CA, or create a new bundle" };
+  else if (!(now >= notBefore)) {
+    yield {
       message: "is not valid yet",
       got: `from ${notBefore.toISOString()}`,
       fix: "correct this machine's clock, or wait until then",
-    },
-  ];
+    };
+  }
 }
 
 const SOON_DAYS = 365;
