@@ -3,6 +3,7 @@
  * identity or plain text.
  */
 import { attempt } from "./attempt";
+import type { Fault } from "./bundle-problem";
 
 /** The input is wrong, not the program. */
 export class AgeError extends Error {
@@ -117,7 +118,7 @@ export function encrypterFor(recipients: readonly string[]): Encrypter {
     throw new AgeError("recipient", "is missing", "name at least one, as age-keygen prints it");
   const encrypter = new (loadAge().Encrypter)();
   for (const [index, recipient] of [...new Set(recipients)].entries()) {
-    const fault = recipientFault(recipient) ?? added(encrypter, recipient);
+    const fault = addRecipient(encrypter, recipient);
     const which = recipients.length === 1 ? "" : `number ${index + 1} `;
     if (fault !== undefined) throw new AgeError("recipient", `${which}${fault.message}`, fault.fix);
   }
@@ -131,35 +132,26 @@ export function encrypterFor(recipients: readonly string[]): Encrypter {
   return encrypter;
 }
 
-function added(encrypter: Encrypter, recipient: string): ReturnType<typeof recipientFault> {
-  try {
-    encrypter.addRecipient(recipient);
-    return undefined;
-  } catch {
-    return { message: "has a wrong character: its checksum does not match", fix: "copy it again from its owner" };
-  }
-}
-
-function recipientFault(text: string): { readonly message: string; readonly fix: string } | undefined {
+/** Returns what is wrong with one that cannot be added. */
+function addRecipient(encrypter: Encrypter, text: string): Fault | undefined {
   if (/^AGE-(?:SECRET-KEY|PLUGIN)-/i.test(text)) {
     return {
       message: "is an identity: a secret, which is now in the history of your shell",
       fix: "create another one with age-keygen, and use the recipient that it prints (age1...)",
     };
   }
-  if (RECIPIENT.test(text)) return undefined;
+  try {
+    if (RECIPIENT.test(text)) return void encrypter.addRecipient(text);
+  } catch {
+    return { message: "has a wrong character: its checksum does not match", fix: "copy it again from its owner" };
+  }
   return {
     message: "must be an age recipient (age1... or age1pq1...)",
     fix: "use one that age-keygen prints; keys for SSH and plugins are not supported",
   };
 }
 
-interface IdentityLine {
-  readonly line: number;
-  readonly text: string;
-}
-
-function identityLines(text: string): readonly IdentityLine[] {
+function identityLines(text: string): readonly { readonly line: number; readonly text: string }[] {
   refuseEncrypted(text);
   const lines = text
     .split("\n")

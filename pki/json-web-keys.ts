@@ -1,5 +1,6 @@
 /** The public part of the key that signs service account tokens, as OpenID Connect publishes it. */
 import { createHash, createPublicKey } from "node:crypto";
+import { publicDer } from "./key-algorithm";
 
 /** The key set (RFC 7517), as the API server has it at /openid/v1/jwks. */
 export function jsonWebKeys(...privateKeyPems: readonly string[]): string {
@@ -10,8 +11,6 @@ export function describeKey(privateKeyPem: string): Readonly<Record<string, stri
   const key = createPublicKey(privateKeyPem);
   const { kty, n, e } = key.export({ format: "jwk" });
   // Kubernetes names the key in each token by this digest (keyIDFromPublicKey in pkg/serviceaccount/jwt.go).
-  const kid = createHash("sha256")
-    .update(key.export({ type: "spki", format: "der" }))
-    .digest("base64url");
+  const kid = createHash("sha256").update(publicDer(key)).digest("base64url");
   return { use: "sig", kty, kid, alg: "RS256", n, e };
 }
