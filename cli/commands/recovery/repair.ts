@@ -10,7 +10,7 @@ import { ExpectedError } from "../../lib/exit";
 import { shellLine } from "../../lib/terminal";
 import type { PendingOperation } from "./pending";
 import { ID_PLACEHOLDER } from "./steps";
-import { TakenIds } from "./taken-ids";
+import { rejectTakenId } from "./taken-ids";
 
 export interface Answers {
   /** The id that the AWS command printed, by label or URN. */
@@ -34,13 +34,11 @@ export function repaired(
 ): Repair {
   refuseStrangers(pending, answers);
   const ids = new Map<string, string>();
-  const taken = new TakenIds(state);
   for (const operation of pending.filter(({ operation }) => operation === "creating")) {
     const id = answered(operation, answers, idOf);
     if (id === undefined) continue;
-    if (operation.meaning === "unknown") taken.refuse(operation, id);
+    if (operation.meaning === "unknown") rejectTakenId(state, ids, operation, id);
     ids.set(operation.urn, id);
-    taken.add(operation, id);
   }
   const adopted = withComponents(state, ids);
   const { pending_operations: _, ...deployment } = state.deployment;
