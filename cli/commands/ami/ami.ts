@@ -1,7 +1,6 @@
 /** `palisade ami`: finds or creates the AMI of an input, and prints or pins it. */
 import { createHash } from "node:crypto";
 import { closeSync } from "node:fs";
-import { EBS } from "@aws-sdk/client-ebs";
 import { EC2 } from "@aws-sdk/client-ec2";
 import { KMS } from "@aws-sdk/client-kms";
 import { stringify } from "yaml";
@@ -20,10 +19,8 @@ import { cleanUpOnSignal } from "../../lib/run-command";
 import { heading, progressDone, tell } from "../../lib/terminal";
 import { renderList } from "../upgrade/render";
 import { save } from "../upgrade/upgrade";
-import { BLOCK_BYTES } from "./disk";
 import { buildAmiPolicy, DEFAULT_KEY } from "./policy";
 import { type Prepared, prepareDisk, type Resolved, resolveRequest } from "./prepare";
-import { trackProgress } from "./progress";
 import { findOwnImage, Publication } from "./publication";
 import { type AmiOptions, readRequest } from "./request";
 import { editStack, listMisfits, loadStack, type PinnedImage, PLACEHOLDER_ID, type Stack, type Target } from "./stack";
@@ -136,21 +133,16 @@ async function publish(
   };
   const excess = Object.keys(tags).length - MAX_TAGS;
   if (excess > 0) throw new ExpectedError(`tags: an AMI can have ${MAX_TAGS} with Palisade's own; remove ${excess}`);
-  const show = trackProgress("Uploading", blocks.length * BLOCK_BYTES);
-  const publication = new Publication(
-    { ebs: connect(EBS, plan.account), ec2: connect(EC2, plan.account) },
-    {
-      name,
-      contents,
-      tags,
-      keyArn,
-      disk,
-      blocks,
-      bootMode: boot.hasBiosLoader && certificate === undefined ? "uefi-preferred" : "uefi",
-      uefiData: certificate && createUefiData(certificate),
-    },
-    { onBlock: (done) => show(done * BLOCK_BYTES), onMessage: tell },
-  );
+  const publication = new Publication(plan.account, {
+    name,
+    contents,
+    tags,
+    keyArn,
+    disk,
+    blocks,
+    bootMode: boot.hasBiosLoader && certificate === undefined ? "uefi-preferred" : "uefi",
+    uefiData: certificate && createUefiData(certificate),
+  });
   const forget = cleanUpOnSignal(() => publication.cancel());
   const id = await publication.result.finally(forget);
   tell(`Registered ${id} (${name}).`);

@@ -56,7 +56,8 @@ export async function prepareDisk(request: Resolved): Promise<Prepared> {
   const factory = "file" in source ? undefined : new Factory(request.factory);
   if (factory !== undefined) tell(`Requesting the image from ${request.factory}, which may have to build it first`);
   const published = await factory?.getChecksum(contents);
-  const { name, chunks, bytes } = "file" in source ? openFile(source.file) : await download(request);
+  const { name, chunks, bytes } =
+    "file" in source ? openFile(source.file) : await new Factory(request.factory).download(contents);
   const show = trackProgress(factory === undefined ? "Reading" : "Downloading", bytes);
   // Hashing takes most of the time for a raw file.
   const hash = (factory ?? request.sha256) === undefined ? undefined : createHash("sha256");
@@ -95,10 +96,6 @@ export async function prepareDisk(request: Resolved): Promise<Prepared> {
     closeSync(disk.descriptor);
     throw error;
   }
-}
-
-function download({ factory, contents }: Resolved): Promise<Download> {
-  return new Factory(factory).download(contents);
 }
 
 function openFile(file: string): Download {

@@ -1,14 +1,17 @@
 /** Uploads a disk through the EBS direct APIs, registers it as an AMI, and removes both unless that succeeds. */
 import { createHash } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { EBS } from "@aws-sdk/client-ebs";
-import type { Image as Ami, BootModeValues, EC2 } from "@aws-sdk/client-ec2";
+import { EBS } from "@aws-sdk/client-ebs";
+import { type Image as Ami, type BootModeValues, EC2 } from "@aws-sdk/client-ec2";
 import { visible } from "../../../config/read/visible-text";
 import type { ImageContents } from "../../../config/schema/image-contents";
 import { ignoreMissing } from "../../../operations/aws-error";
 import { messageOf } from "../../../operations/step-error";
+import { connect } from "../../lib/aws/client";
 import { ExpectedError } from "../../lib/exit";
+import { tell } from "../../lib/terminal";
 import { BLOCK_BYTES, type Disk, GIB, readDisk } from "./disk";
+import { trackProgress } from "./progress";
 
 export interface Publish {
   readonly name: string;
@@ -20,11 +23,6 @@ export interface Publish {
   readonly disk: Disk;
   /** Indexes in ascending order. */
   readonly blocks: readonly number[];
-}
-
-export interface Listener {
-  onBlock(done: number): void;
-  onMessage(text: string): void;
 }
 
 /** Blocks in flight, which are all that is in memory. */
@@ -45,18 +43,16 @@ export class Publication {
   readonly #ebs: EBS;
   readonly #ec2: EC2;
   readonly #request: Publish;
-  readonly #listener: Listener;
   readonly #stop = new AbortController();
   #snapshotId: string | undefined;
   #imageId: string | undefined;
   readonly result: Promise<string>;
 
   /** Starts at once. `result` is the AMI's ID, and rejects only after the cleanup. */
-  constructor(clients: { readonly ebs: EBS; readonly ec2: EC2 }, request: Publish, listener: Listener) {
-    this.#ebs = clients.ebs;
-    this.#ec2 = clients.ec2;
+  constructor(account: { readonly region: string }, request: Publish) {
+    this.#ebs = connect(EBS, account);
+    this.#ec2 = connect(EC2, account);
     this.#request = request;
-    this.#listener = listener;
     this.result = this.#publish().catch(async (error: unknown) => {
       await this.#remove();
       throw this.#stop.signal.aborted ? new ExpectedError("interrupted; no AMI was created") : error;
@@ -88,7 +84,7 @@ export class Publication {
       ChecksumAlgorithm: "SHA256",
       ChecksumAggregationMethod: "LINEAR",
     });
-    this.#listener.onMessage(`Waiting for the snapshot ${SnapshotId}`);
+    tell(`Waiting for the snapshot ${SnapshotId}`);
     await this.#await(SnapshotId, "completed", async () => {
       const [snapshot] = (await this.#ec2.describeSnapshots({ SnapshotIds: [SnapshotId] })).Snapshots ?? [];
       return [snapshot?.State, snapshot?.StateMessage];
@@ -104,6 +100,7 @@ export class Publication {
   /** Returns the SHA-256 of the blocks' SHA-256s, with which EBS verifies that it has them all. */
   async #upload(SnapshotId: string): Promise<string> {
     const { disk, blocks } = this.#request;
+    const show = trackProgress("Uploading", blocks.length * BLOCK_BYTES);
     const failed = new AbortController();
     const total = createHash("sha256");
     let [next, done] = [0, 0];
@@ -128,7 +125,7 @@ export class Publication {
           },
           { abortSignal: AbortSignal.any([this.#stop.signal, failed.signal]) },
         );
-        this.#listener.onBlock(++done);
+        show(++done * BLOCK_BYTES);
       }
     };
     await Promise.all(Array.from({ length: CONCURRENCY }, () => work().catch((error) => failed.abort(error))));
@@ -189,12 +186,10 @@ export class Publication {
     const attempt = async (id: string, command: string, call: () => Promise<unknown>): Promise<void> => {
       try {
         await call();
-        this.#listener.onMessage(`Removed ${id}`);
+        tell(`Removed ${id}`);
       } catch (error) {
         const region = await this.#ec2.config.region();
-        this.#listener.onMessage(
-          `${id} is left: ${messageOf(error)}. Remove it with aws ec2 ${command} ${id} --region ${region}`,
-        );
+        tell(`${id} is left: ${messageOf(error)}. Remove it with aws ec2 ${command} ${id} --region ${region}`);
       }
     };
     if (ImageId) await attempt(ImageId, "deregister-image --image-id", () => this.#ec2.deregisterImage({ ImageId }));
