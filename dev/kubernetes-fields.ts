@@ -47,7 +47,9 @@ export function renderFields(): string {
     const rows = proto.root.lookupType(message).fieldsArray.map((field) => {
       const { json, isKept } = readTag(struct, field);
       const type =
-        json === "status" ? "skipped" : (SCALARS.exec(field.type)?.[1] ?? qualify(field.type, proto.package));
+        json === "status" || isUnread(name, json)
+          ? "skipped"
+          : (SCALARS.exec(field.type)?.[1] ?? qualify(field.type, proto.package));
       if (type.includes(".")) wanted.add(type);
       const shape = field instanceof MapField ? "map" : field.repeated ? "list" : isKept ? "kept" : "plain";
       return `\n ${field.id} ${json || "-"} ${shape} ${shorten(type)}`;
@@ -60,6 +62,11 @@ export function renderFields(): string {
  */
 export const FIELDS: string = \`${messages.toSorted().join("\n\n")}\`;
 `;
+}
+
+/** A PersistentVolume is never exported. Of its sources, `restore-namespace` reads only those of EBS. */
+function isUnread(message: string | undefined, field: string): boolean {
+  return message === "PersistentVolumeSource" && !["csi", "awsElasticBlockStore"].includes(field);
 }
 
 function qualify(type: string, own: string | undefined): string {

@@ -268,12 +268,6 @@ core.v1.AzureDiskVolumeSource
  5 readOnly kept bool
  6 kind kept string
 
-core.v1.AzureFilePersistentVolumeSource
- 1 secretName kept string
- 2 shareName kept string
- 3 readOnly plain bool
- 4 secretNamespace kept string
-
 core.v1.AzureFileVolumeSource
  1 secretName kept string
  2 shareName kept string
@@ -302,14 +296,6 @@ core.v1.Capabilities
  1 add list string
  2 drop list string
 
-core.v1.CephFSPersistentVolumeSource
- 1 monitors list string
- 2 path plain string
- 3 user plain string
- 4 secretFile plain string
- 5 secretRef kept core.v1.SecretReference
- 6 readOnly plain bool
-
 core.v1.CephFSVolumeSource
  1 monitors list string
  2 path plain string
@@ -317,12 +303,6 @@ core.v1.CephFSVolumeSource
  4 secretFile plain string
  5 secretRef kept core.v1.LocalObjectReference
  6 readOnly plain bool
-
-core.v1.CinderPersistentVolumeSource
- 1 volumeID kept string
- 2 fsType plain string
- 3 readOnly plain bool
- 4 secretRef kept core.v1.SecretReference
 
 core.v1.CinderVolumeSource
  1 volumeID kept string
@@ -505,13 +485,6 @@ core.v1.FileKeySelector
  3 key kept string
  4 optional kept bool
 
-core.v1.FlexPersistentVolumeSource
- 1 driver kept string
- 2 fsType plain string
- 3 secretRef kept core.v1.SecretReference
- 4 readOnly plain bool
- 5 options map string
-
 core.v1.FlexVolumeSource
  1 driver kept string
  2 fsType plain string
@@ -539,12 +512,6 @@ core.v1.GitRepoVolumeSource
  2 revision plain string
  3 directory plain string
 
-core.v1.GlusterfsPersistentVolumeSource
- 1 endpoints kept string
- 2 path kept string
- 3 readOnly plain bool
- 4 endpointsNamespace kept string
-
 core.v1.GlusterfsVolumeSource
  1 endpoints kept string
  2 path kept string
@@ -569,19 +536,6 @@ core.v1.HostAlias
 core.v1.HostPathVolumeSource
  1 path kept string
  2 type kept string
-
-core.v1.ISCSIPersistentVolumeSource
- 1 targetPortal kept string
- 2 iqn kept string
- 3 lun kept int32
- 4 iscsiInterface plain string
- 5 fsType plain string
- 6 readOnly plain bool
- 7 portals list string
- 8 chapAuthDiscovery plain bool
- 11 chapAuthSession plain bool
- 10 secretRef kept core.v1.SecretReference
- 12 initiatorName kept string
 
 core.v1.ISCSIVolumeSource
  1 targetPortal kept string
@@ -634,10 +588,6 @@ core.v1.LimitRangeSpec
 
 core.v1.LocalObjectReference
  1 name plain string
-
-core.v1.LocalVolumeSource
- 1 path kept string
- 2 fsType kept string
 
 core.v1.NFSVolumeSource
  1 server kept string
@@ -703,27 +653,27 @@ core.v1.PersistentVolumeClaimVolumeSource
  2 readOnly plain bool
 
 core.v1.PersistentVolumeSource
- 1 gcePersistentDisk kept core.v1.GCEPersistentDiskVolumeSource
+ 1 gcePersistentDisk kept skipped
  2 awsElasticBlockStore kept core.v1.AWSElasticBlockStoreVolumeSource
- 3 hostPath kept core.v1.HostPathVolumeSource
- 4 glusterfs kept core.v1.GlusterfsPersistentVolumeSource
- 5 nfs kept core.v1.NFSVolumeSource
- 6 rbd kept core.v1.RBDPersistentVolumeSource
- 7 iscsi kept core.v1.ISCSIPersistentVolumeSource
- 8 cinder kept core.v1.CinderPersistentVolumeSource
- 9 cephfs kept core.v1.CephFSPersistentVolumeSource
- 10 fc kept core.v1.FCVolumeSource
- 11 flocker kept core.v1.FlockerVolumeSource
- 12 flexVolume kept core.v1.FlexPersistentVolumeSource
- 13 azureFile kept core.v1.AzureFilePersistentVolumeSource
- 14 vsphereVolume kept core.v1.VsphereVirtualDiskVolumeSource
- 15 quobyte kept core.v1.QuobyteVolumeSource
- 16 azureDisk kept core.v1.AzureDiskVolumeSource
- 17 photonPersistentDisk kept core.v1.PhotonPersistentDiskVolumeSource
- 18 portworxVolume kept core.v1.PortworxVolumeSource
- 19 scaleIO kept core.v1.ScaleIOPersistentVolumeSource
- 20 local kept core.v1.LocalVolumeSource
- 21 storageos kept core.v1.StorageOSPersistentVolumeSource
+ 3 hostPath kept skipped
+ 4 glusterfs kept skipped
+ 5 nfs kept skipped
+ 6 rbd kept skipped
+ 7 iscsi kept skipped
+ 8 cinder kept skipped
+ 9 cephfs kept skipped
+ 10 fc kept skipped
+ 11 flocker kept skipped
+ 12 flexVolume kept skipped
+ 13 azureFile kept skipped
+ 14 vsphereVolume kept skipped
+ 15 quobyte kept skipped
+ 16 azureDisk kept skipped
+ 17 photonPersistentDisk kept skipped
+ 18 portworxVolume kept skipped
+ 19 scaleIO kept skipped
+ 20 local kept skipped
+ 21 storageos kept skipped
  22 csi kept core.v1.CSIPersistentVolumeSource
 
 core.v1.PersistentVolumeSpec
@@ -899,16 +849,6 @@ core.v1.QuobyteVolumeSource
  5 group plain string
  6 tenant plain string
 
-core.v1.RBDPersistentVolumeSource
- 1 monitors list string
- 2 image kept string
- 3 fsType plain string
- 4 pool plain string
- 5 user plain string
- 6 keyring plain string
- 7 secretRef kept core.v1.SecretReference
- 8 readOnly plain bool
-
 core.v1.RBDVolumeSource
  1 monitors list string
  2 image kept string
@@ -959,18 +899,6 @@ core.v1.SELinuxOptions
  2 role plain string
  3 type plain string
  4 level plain string
-
-core.v1.ScaleIOPersistentVolumeSource
- 1 gateway kept string
- 2 system kept string
- 3 secretRef kept core.v1.SecretReference
- 4 sslEnabled plain bool
- 5 protectionDomain plain string
- 6 storagePool plain string
- 7 storageMode plain string
- 8 volumeName plain string
- 9 fsType plain string
- 10 readOnly plain bool
 
 core.v1.ScaleIOVolumeSource
  1 gateway kept string
@@ -1094,13 +1022,6 @@ core.v1.SessionAffinityConfig
 
 core.v1.SleepAction
  1 seconds kept int64
-
-core.v1.StorageOSPersistentVolumeSource
- 1 volumeName plain string
- 2 volumeNamespace plain string
- 3 fsType plain string
- 4 readOnly plain bool
- 5 secretRef kept core.v1.ObjectReference
 
 core.v1.StorageOSVolumeSource
  1 volumeName plain string

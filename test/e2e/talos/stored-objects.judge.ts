@@ -14,6 +14,12 @@ test("the table of fields is that of the pinned k8s.io/api", () => {
 
 /** Kubernetes has removed `workloadRef`, a field of 1.35, so it is reported as unknown. */
 const DROPPED = ["status", "workloadRef"];
+/** Of a PersistentVolume, which is read only for its EBS volume. */
+const OTHER_SOURCES = [
+  ...["azureDisk", "azureFile", "cephfs", "cinder", "fc", "flexVolume", "flocker", "gcePersistentDisk", "glusterfs"],
+  ...["hostPath", "iscsi", "local", "nfs", "photonPersistentDisk", "portworxVolume", "quobyte", "rbd", "scaleIO"],
+  ...["storageos", "vsphereVolume"],
+];
 const TESTDATA = join(moduleSources("lab", "k8s.io/api"), "testdata");
 
 test.each(readdirSync(TESTDATA).filter((name) => /^(?:HEAD|v1\.)/.test(name)))(
@@ -29,6 +35,7 @@ test.each(readdirSync(TESTDATA).filter((name) => /^(?:HEAD|v1\.)/.test(name)))(
       .filter(({ json }) => isConvertible(json));
     expect(samples.length).toBeGreaterThan(20);
     for (const { name, json } of samples) {
+      if (json.kind === "PersistentVolume") for (const source of OTHER_SOURCES) delete json.spec[source];
       const stored = decodeStoredObject(name, read(name.replace(/json$/, "pb")), "");
       const unknownFields = read(name).includes('"workloadRef"') ? ["core.v1.PodSpec field 42"] : [];
       expect(convertToJson(stored)).toEqual({ json, unknownFields });
