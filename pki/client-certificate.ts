@@ -1,5 +1,6 @@
 /** Client certificates, signed by a CA of the cluster for minutes or hours. Each has a key of its own. */
 import { generateKeyPairSync, webcrypto } from "node:crypto";
+import type { X509CertificateCreateWithKeyParams } from "@peculiar/x509";
 import type { CertificateAndKey } from "./bundle";
 import { pemOf, readPem } from "./pem";
 import { readPrivateKey } from "./private-key";
@@ -51,29 +52,33 @@ export async function certify(
 ): Promise<string> {
   const x509 = loadX509();
   const start = request.now.getTime();
-  const certificate = await x509.X509CertificateGenerator.create(
-    {
-      // As an object the name stays text. In a string, the library gives some signs a meaning.
-      subject: new x509.Name([
-        { CN: [{ utf8String: request.commonName }] },
-        ...request.organizations.map((name) => ({ O: [name] })),
-      ]),
-      // Copied from the CA, because Go compares the bytes of the two names.
-      issuer: new x509.X509Certificate(signer.crt).subjectName,
-      notBefore: new Date(start - CLOCK_SKEW_MINUTES * MINUTE),
-      notAfter: new Date(start + request.hours * 60 * MINUTE),
-      publicKey: new x509.PublicKey(publicKey),
-      signingKey: signer.key,
-      signingAlgorithm: { name: signer.key.algorithm.name, hash: signer.hash },
-      extensions: [
-        new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
-        new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.clientAuth]),
-        new x509.BasicConstraintsExtension(false, undefined, true),
-      ],
-    },
-    signer.crypto ?? webcrypto,
-  );
-  return pemOf("CERTIFICATE", Buffer.from(certificate.rawData));
+  return await signCertificate(signer, {
+    // As an object the name stays text. In a string, the library gives some signs a meaning.
+    subject: new x509.Name([
+      { CN: [{ utf8String: request.commonName }] },
+      ...request.organizations.map((name) => ({ O: [name] })),
+    ]),
+    notBefore: new Date(start - CLOCK_SKEW_MINUTES * MINUTE),
+    notAfter: new Date(start + request.hours * 60 * MINUTE),
+    publicKey: new x509.PublicKey(publicKey),
+    extensions: [
+      new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
+      new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.clientAuth]),
+      new x509.BasicConstraintsExtension(false, undefined, true),
+    ],
+  });
+}
+
+/** Returns PEM. */
+export async function signCertificate(
+  { crt, key, hash, crypto = webcrypto }: Signer,
+  fields: Omit<X509CertificateCreateWithKeyParams, "signingKey">,
+): Promise<string> {
+  const x509 = loadX509();
+  // Copied from the CA, because Go compares the bytes of the two names.
+  const issuer = new x509.X509Certificate(crt).subjectName;
+  const request = { ...fields, issuer, signingKey: key, signingAlgorithm: { name: key.algorithm.name, hash } };
+  return pemOf("CERTIFICATE", Buffer.from((await x509.X509CertificateGenerator.create(request, crypto)).rawData));
 }
 
 const EC_HASHES: Readonly<Record<string, string>> = { "P-256": "SHA-256", "P-384": "SHA-384", "P-521": "SHA-512" };

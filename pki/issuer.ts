@@ -2,9 +2,8 @@
 
 import { createHash, webcrypto, X509Certificate } from "node:crypto";
 import { type CertificateAndKey, joinTrusted, type SecretsBundle } from "./bundle";
-import { type Signer, signerOf } from "./client-certificate";
+import { type Signer, signCertificate, signerOf } from "./client-certificate";
 import { publicDer } from "./key-algorithm";
-import { pemOf } from "./pem";
 import { loadX509 } from "./x509-library";
 
 /**
@@ -13,30 +12,20 @@ import { loadX509 } from "./x509-library";
  */
 export async function issuerCertificate(root: CertificateAndKey, publicKey: string): Promise<string> {
   const x509 = loadX509();
-  const [{ subjectName, notBefore, notAfter }, { key, hash }] = [
-    new x509.X509Certificate(root.crt),
-    await signerOf(root),
-  ];
+  const { notBefore, notAfter } = new x509.X509Certificate(root.crt);
   const digest = createHash("sha256").update(root.crt).update(publicKey).digest("hex").slice(0, 30);
-  const certificate = await x509.X509CertificateGenerator.create(
-    {
-      serialNumber: `01${digest}`,
-      subject: [{ CN: [`palisade-issuer-${digest}`] }],
-      issuer: subjectName,
-      notBefore,
-      notAfter,
-      publicKey: new x509.PublicKey(publicKey),
-      signingKey: key,
-      signingAlgorithm: { name: key.algorithm.name, hash },
-      extensions: [
-        new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign, true),
-        new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.clientAuth]),
-        new x509.BasicConstraintsExtension(true, 0, true),
-      ],
-    },
-    webcrypto,
-  );
-  return pemOf("CERTIFICATE", Buffer.from(certificate.rawData));
+  return await signCertificate(await signerOf(root), {
+    serialNumber: `01${digest}`,
+    subject: [{ CN: [`palisade-issuer-${digest}`] }],
+    notBefore,
+    notAfter,
+    publicKey: new x509.PublicKey(publicKey),
+    extensions: [
+      new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign, true),
+      new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.clientAuth]),
+      new x509.BasicConstraintsExtension(true, 0, true),
+    ],
+  });
 }
 
 /** `sign` returns an ECDSA signature with P-256 and SHA-256, in DER. The library gets it in the place of Web Crypto. */

@@ -1,8 +1,8 @@
 /** Signs CAs again with a later expiry. Key, subject and key ID stay, so all that a CA has signed stays valid. */
 import { createHash, webcrypto, X509Certificate } from "node:crypto";
 import { AUTHORITY_NAMES, CA_HOURS, type CertificateAndKey, type SecretsBundle } from "./bundle";
-import { signerOf } from "./client-certificate";
-import { pemOf, readPem } from "./pem";
+import { signCertificate, signerOf } from "./client-certificate";
+import { readPem } from "./pem";
 import { readPrivateKey } from "./private-key";
 import { loadX509 } from "./x509-library";
 
@@ -27,23 +27,17 @@ async function renew(authority: CertificateAndKey, notBefore: Date): Promise<Cer
   if (new Date(old.validTo) >= notAfter || !old.verify(old.publicKey)) return authority;
   const x509 = loadX509();
   const { subjectName, publicKey, extensions } = new x509.X509Certificate(authority.crt);
-  const { key, hash } = await signerOf(authority);
+  const signer = { ...(await signerOf(authority)), crypto: selectDeterministicCrypto(authority.key) };
   const digest = createHash("sha256").update(publicKey.toString()).update(notBefore.toISOString()).digest("hex");
-  const certificate = await x509.X509CertificateGenerator.create(
-    {
-      serialNumber: `01${digest.slice(0, 30)}`,
-      subject: subjectName,
-      issuer: subjectName,
-      notBefore,
-      notAfter,
-      publicKey,
-      signingKey: key,
-      signingAlgorithm: { name: key.algorithm.name, hash },
-      extensions: extensions.filter(({ type }) => type !== AUTHORITY_KEY_IDENTIFIER),
-    },
-    selectDeterministicCrypto(authority.key),
-  );
-  return { ...authority, crt: pemOf("CERTIFICATE", Buffer.from(certificate.rawData)) };
+  const crt = await signCertificate(signer, {
+    serialNumber: `01${digest.slice(0, 30)}`,
+    subject: subjectName,
+    notBefore,
+    notAfter,
+    publicKey,
+    extensions: extensions.filter(({ type }) => type !== AUTHORITY_KEY_IDENTIFIER),
+  });
+  return { ...authority, crt };
 }
 
 /** RSA and Ed25519 signatures are deterministic. Node has no deterministic ECDSA (RFC 6979). */
