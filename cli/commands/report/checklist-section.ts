@@ -4,11 +4,12 @@ import { grouped } from "../../../model/grouped";
 import { resourceName } from "../../../model/state";
 import { describeAssumptions } from "../../../policy/assumptions";
 import { cisNumbers, cisReference, LATEST_CIS_BENCHMARK } from "../../../policy/checklist/cis-controls";
+import { count, firstNames } from "../../lib/render/findings";
 import type { ReportedFinding } from "../gate/report";
 import type { ReportedGroup, ReportedItem, ReportedRule } from "./items";
 import { type Content, html, type Markup } from "./markup";
 import { evidenceText } from "./proof-section";
-import { badge, counted, type Section, table } from "./section";
+import { badge, type Section, table } from "./section";
 
 /** How many findings of a rule are shown. The others are only counted. */
 const SHOWN = 20;
@@ -36,7 +37,7 @@ function said({ rules, evidence, unsupported }: ReportedItem): Content {
     ...rules.map((rule) => ruleText(rule, rules.length > 1 || evidence !== undefined)),
     ...(evidence === undefined
       ? []
-      : [html`<p class="rule">${evidenceText(evidence)}, at most ${counted(evidence.longestDays, "day")} old</p>`]),
+      : [html`<p class="rule">${evidenceText(evidence)}, at most ${count(evidence.longestDays, "day")} old</p>`]),
   ];
 }
 
@@ -45,7 +46,7 @@ function ruleText(
   { policy, checked, result, findings, references, assumptions }: ReportedRule,
   apart: boolean,
 ): Markup {
-  const looked = checked === 0 ? "nothing to check" : `${counted(checked, "resource")} checked`;
+  const looked = checked === 0 ? "nothing to check" : `${count(checked, "resource")} checked`;
   return html`<p class="rule"><code>${policy}</code> ${looked}${apart && result !== "passed" ? html`: ${badge(result)}` : ""}${referenceText(references)}</p>${result === "advice" ? adviceText(findings) : findingList(findings)}${describeAssumptions(assumptions).map((text) => html`<p class="remedy">Assumed: ${text}.</p>`)}`;
 }
 
@@ -68,7 +69,7 @@ function referenceText(references: readonly string[]): Content {
 /** Shows a rule's advice once for all its resources. */
 function adviceText(findings: readonly ReportedFinding[]): Markup {
   const names = [...new Set(findings.map(({ urn }) => resourceName(urn)))];
-  return html`<p class="remedy">${findings[0]?.remediation ?? ""} This applies to ${names.slice(0, SHOWN).join(", ")}${names.length > SHOWN ? ` and ${names.length - SHOWN} more` : ""}.</p>`;
+  return html`<p class="remedy">${findings[0]?.remediation ?? ""} This applies to ${firstNames(names, SHOWN)}.</p>`;
 }
 
 function findingList(findings: readonly ReportedFinding[]): Content {

@@ -77,13 +77,7 @@ export function reportedGroups(
   return CHECKLIST.map(({ id, title, items }) => ({
     id,
     title,
-    items: items.map((item) =>
-      reportedItem(
-        item,
-        rules.filter((rule) => rule.id === item.id),
-        findEvidence(item, report.stack),
-      ),
-    ),
+    items: items.map((item) => reportedItem(item, rules, report.stack)),
   }));
 }
 
@@ -94,11 +88,9 @@ function findEvidence(item: ChecklistItem, environment: string): Evidence | unde
   return { ...evidence, command: spellCommand(name, environment, ...options) };
 }
 
-function reportedItem(
-  item: ChecklistItem,
-  rules: readonly ReportedRule[],
-  evidence: Evidence | undefined,
-): ReportedItem {
+function reportedItem(item: ChecklistItem, all: readonly ReportedRule[], environment: string): ReportedItem {
+  const rules = all.filter(({ id }) => id === item.id);
+  const evidence = findEvidence(item, environment);
   const unsupported = UNSUPPORTED[item.id];
   if (unsupported !== undefined) return { ...item, result: "unsupported", rules, unsupported };
   const judged = [...rules.map(({ result }) => result), ...(evidence === undefined ? [] : ["evidence" as const])];

@@ -17,8 +17,6 @@ export function html(parts: TemplateStringsArray, ...values: readonly Content[])
   return new Markup(parts.map((part, place) => part + textOf(values[place] ?? "")).join(""));
 }
 
-export const NOTHING = new Markup("");
-
 function textOf(value: Content): string {
   if (value instanceof Markup) return value.text;
   if (typeof value === "string") return visible(value).replace(/[&<>"']/g, (character) => ENTITIES[character] ?? "");

@@ -6,9 +6,10 @@ import { createHash } from "node:crypto";
 import { describeAssumptions } from "../../../policy/assumptions";
 import { describeNotEvaluated } from "../../evaluate/not-evaluated";
 import type { FindingSuppression } from "../../evaluate/verdict";
+import { count } from "../../lib/render/findings";
 import { type ReportedItem, type ReportedRule, reportedGroups, suppressionsOf } from "./items";
 import type { ReportSubject } from "./section";
-import { counted, describePin, OWN_CHECKLIST, RESULT_NAMES } from "./section";
+import { describePin, OWN_CHECKLIST, RESULT_NAMES } from "./section";
 
 const OSCAL_VERSION = "1.1.3";
 
@@ -49,7 +50,7 @@ export function assessmentResults({ report, made }: ReportSubject, version: stri
         {
           uuid: id("result", time),
           title: `Result for ${line(stack)}`,
-          description: `${line(from)} with ${counted(Object.keys(report.resources).length, "resource")}, evaluated by Palisade's policies. The gate ${report.passed ? "passed" : "failed"}. ${describePin(report)} ${OWN_CHECKLIST}${left.join("")}`,
+          description: `${line(from)} with ${count(Object.keys(report.resources).length, "resource")}, evaluated by Palisade's policies. The gate ${report.passed ? "passed" : "failed"}. ${describePin(report)} ${OWN_CHECKLIST}${left.join("")}`,
           props: [{ name: "requirements-version", ns: `urn:uuid:${NAMESPACE}`, value: report.requirements }],
           start: time,
           end: time,
@@ -78,11 +79,11 @@ export function assessmentResults({ report, made }: ReportSubject, version: stri
             rules.map((rule) => ({
               uuid: id("observation", rule.policy, time),
               title: rule.policy,
-              description: `${rule.statement}: ${RESULT_NAMES[rule.result]}, ${counted(rule.checked, "resource")} checked.`,
+              description: `${rule.statement}: ${RESULT_NAMES[rule.result]}, ${count(rule.checked, "resource")} checked.`,
               methods: ["TEST"],
               origins,
               collected: time,
-              ...remarks(saidBy(rule)),
+              ...filled("remarks", saidBy(rule)),
             })),
           ),
           ...filled(
@@ -168,7 +169,7 @@ function reasonOf({ result, rules, evidence, unsupported }: ReportedItem): strin
     ...(evidence === undefined
       ? []
       : [
-          `Needs evidence, at most ${counted(evidence.longestDays, "day")} old: ${evidence.what}${evidence.command === undefined ? "" : ` (${line(evidence.command)})`}.`,
+          `Needs evidence, at most ${count(evidence.longestDays, "day")} old: ${evidence.what}${evidence.command === undefined ? "" : ` (${line(evidence.command)})`}.`,
         ]),
     ...(result === "no-rule" ? ["There is no rule for it yet."] : []),
   ].join(" ");
@@ -181,12 +182,8 @@ function saidBy({ findings }: ReportedRule): string {
 }
 
 /** The schema allows no empty lists and no empty texts. */
-function filled<Name extends string, Value>(name: Name, values: readonly Value[]): object {
+function filled(name: string, values: string | readonly unknown[]): object {
   return values.length === 0 ? {} : { [name]: values };
-}
-
-function remarks(text: string): object {
-  return text === "" ? {} : { remarks: text };
 }
 
 /** Titles must be a single line. */

@@ -1,9 +1,10 @@
 /** The section about what people still have to prove: evidence with its age limit, and accepted findings. */
 import { describeAssumptions } from "../../../policy/assumptions";
 import type { Evidence } from "../../../policy/checklist/evidence";
+import { count } from "../../lib/render/findings";
 import { type ReportedGroup, type ReportedItem, suppressionsOf } from "./items";
 import { type Content, html, type Markup } from "./markup";
-import { badge, counted, type Section, table } from "./section";
+import { badge, type Section, table } from "./section";
 
 export function proofSection(groups: readonly ReportedGroup[]): Section {
   const items = groups.flatMap((group) => group.items);
@@ -24,7 +25,7 @@ function listAssumed(items: readonly ReportedItem[]): Content {
 
 function evidenceTable(items: readonly ReportedItem[]): Content {
   const rows = items.flatMap(({ id, evidence }): readonly (readonly Content[])[] =>
-    evidence === undefined ? [] : [[id, evidenceText(evidence), `within ${counted(evidence.longestDays, "day")}`]],
+    evidence === undefined ? [] : [[id, evidenceText(evidence), `within ${count(evidence.longestDays, "day")}`]],
   );
   return table("checklist", "Evidence that a stack does not have", ["Item", "Evidence", "Dated"], [["", rows]]);
 }

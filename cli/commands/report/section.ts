@@ -86,8 +86,3 @@ ${
 `,
 )}</table>`;
 }
-
-/** "1 resource", "5 resources". */
-export function counted(count: number, thing: string): string {
-  return `${count} ${thing}${count === 1 ? "" : "s"}`;
-}

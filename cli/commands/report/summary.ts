@@ -2,11 +2,12 @@
 
 import { describeNotEvaluated } from "../../evaluate/not-evaluated";
 import { tallyOf } from "../../evaluate/verdict";
+import { count } from "../../lib/render/findings";
 import type { GateReport } from "../gate/report";
 import { countsOf, type ItemResult, RESULTS, type ReportedGroup } from "./items";
-import { html, type Markup, NOTHING } from "./markup";
+import { html, type Markup } from "./markup";
 import type { ReportSubject } from "./section";
-import { COUNTED_NAMES, counted, describePin, OWN_CHECKLIST, type Section } from "./section";
+import { COUNTED_NAMES, describePin, OWN_CHECKLIST, type Section } from "./section";
 
 export function summary(
   { report, plan, made }: ReportSubject,
@@ -16,7 +17,7 @@ export function summary(
   const items = groups.flatMap((group) => group.items);
   const { passed } = countsOf(items);
   const facts: readonly (readonly [string, string])[] = [
-    ["Evaluated", `${report.from}, ${counted(Object.keys(report.resources).length, "resource")}`],
+    ["Evaluated", `${report.from}, ${count(Object.keys(report.resources).length, "resource")}`],
     ["Created", `${made.toISOString().slice(0, 16).replace("T", " ")} UTC`],
     ...(plan === undefined
       ? []
@@ -35,7 +36,7 @@ export function summary(
 <p>${OWN_CHECKLIST}</p>
 <p>${describePin(report)}</p>
 ${report.warnings.map((text) => html`<p class="warning">Warning: ${text}</p>`)}${describeNotEvaluated(report.notEvaluated).map((text) => html`<p class="warning">Not evaluated: ${text}.</p>`)}
-${plan?.facts.disposable ? html`<p class="warning">Disposable: nothing in this environment is protected from deletion.</p>` : NOTHING}
+${plan?.facts.disposable ? html`<p class="warning">Disposable: nothing in this environment is protected from deletion.</p>` : ""}
 <dl class="facts">${facts.map(([name, value]) => html`<div><dt>${name}</dt><dd>${value}</dd></div>`)}</dl>
 <table role="table" class="groups">
 <caption><h2>Checklist by group</h2></caption>
