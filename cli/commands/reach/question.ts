@@ -42,21 +42,12 @@ export function findDeclaredTraffic({ matrix }: Proof, name: string): Traffic | 
   return destination && listTraffic(destination);
 }
 
-const ENDS = { from: sources, to: destinations } as const;
-
-/** The names of all sources and destinations, sorted. */
-export function endNames({ network, matrix }: Proof): {
-  readonly from: readonly string[];
-  readonly to: readonly string[];
-} {
-  const names = (ends: readonly End[], more: readonly string[] = []) =>
-    [...new Set([...ends.map(nameOf), ...more])].sort();
-  const declared = matrix?.destinations?.map(({ name }) => name);
-  return { from: names(sources(network)), to: names(destinations(network), declared) };
-}
-
-export function isKnown(proof: Proof, side: "from" | "to", name: string): boolean {
-  return ENDS[side](proof.network).some(matchEnds(proof, name));
+/** Undefined if an end has the name. Otherwise the names of all sources or destinations, sorted. */
+export function suggestNames(proof: Proof, side: "source" | "destination", name: string): string[] | undefined {
+  const ends: readonly End[] = (side === "source" ? sources : destinations)(proof.network);
+  if (ends.some(matchEnds(proof, name))) return undefined;
+  const declared = side === "source" ? [] : (proof.matrix?.destinations ?? []);
+  return [...new Set([...ends.map(nameOf), ...declared.map((one) => one.name)])].sort();
 }
 
 /** The answer is "reachable" if any of the traffic gets from any end with the first name to any with the second. */

@@ -16,7 +16,7 @@ import { renderFlows, renderSteps } from "../../lib/render/reachability";
 import { PROJECT_FOLDER } from "../../lib/root";
 import { interruptible } from "../../lib/run-command";
 import { paint, progress, progressDone, WIDTH, wrapped } from "../../lib/terminal";
-import { type Answer, answer, endNames, findDeclaredTraffic, isKnown } from "./question";
+import { type Answer, answer, findDeclaredTraffic, suggestNames } from "./question";
 
 export interface ReachArgs {
   readonly source: StackSource;
@@ -80,18 +80,13 @@ async function stateOf(source: StackSource): Promise<State> {
 }
 
 function refuseUnknown(proof: Proof, from: string, to: string): void {
-  const names = endNames(proof);
-  const problems = [
-    ...(isKnown(proof, "from", from)
-      ? []
-      : [`from: no source is named ${JSON.stringify(from)}; ${namesFix(names.from)}`]),
-    ...(isKnown(proof, "to", to) ? [] : [`to: no destination is named ${JSON.stringify(to)}; ${namesFix(names.to)}`]),
-  ];
+  const check = (argument: string, side: "source" | "destination", name: string) => {
+    const names = suggestNames(proof, side, name);
+    const fix = names?.length ? `use one of ${names.join(", ")}` : "the stack has no network";
+    return names ? [`${argument}: no ${side} is named ${JSON.stringify(name)}; ${fix}`] : [];
+  };
+  const problems = [...check("from", "source", from), ...check("to", "destination", to)];
   if (problems.length > 0) throw new ExpectedError(problems.join("\n"));
-}
-
-function namesFix(names: readonly string[]): string {
-  return names.length === 0 ? "the stack has no network" : `use one of ${names.join(", ")}`;
 }
 
 /** "50000", "2379-2380", "8472/udp", "icmp". */
