@@ -1,5 +1,6 @@
 /** A tunnel through the bastion by `aws ssm start-session`, which needs the AWS CLI and its session-manager-plugin. */
 import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -42,14 +43,14 @@ const ENDING_MILLISECONDS = 3_000;
 export class Session {
   /** On this machine. */
   readonly place: Place;
+  readonly close: () => Promise<void>;
   private readonly child: ChildProcess;
-  private readonly ended: Promise<void>;
 
-  private constructor(port: number, child: ChildProcess, ended: Promise<void>) {
+  private constructor(port: number, child: ChildProcess, ended: Promise<unknown>) {
     // The plugin listens on "localhost", which may be IPv4 or IPv6.
     this.place = { host: "localhost", port };
     this.child = child;
-    this.ended = ended;
+    this.close = () => endGroup(child, ended);
   }
 
   get isOpen(): boolean {
@@ -84,10 +85,7 @@ export class Session {
       // In its own process group, so that the CLI and the plugin that it starts can be ended together. Jest replaces process.env, so it is passed on.
       { env: process.env, stdio: ["ignore", "pipe", "pipe"], detached: true },
     );
-    const ended = new Promise<void>((resolve) => {
-      child.once("exit", () => resolve());
-      child.once("error", () => resolve());
-    });
+    const ended = once(child, "exit").catch(() => undefined);
     try {
       const port = await openedPort(child, decided.signal);
       decided.signal.throwIfAborted();
@@ -97,10 +95,6 @@ export class Session {
       await endGroup(child, ended);
       throw error;
     }
-  }
-
-  async close(): Promise<void> {
-    await endGroup(this.child, this.ended);
   }
 }
 
@@ -137,7 +131,7 @@ function openedPort(child: ChildProcess, signal: AbortSignal): Promise<number> {
 }
 
 /** Interrupts first, so that the plugin can close the session in AWS, and kills what still runs after that. */
-async function endGroup(child: ChildProcess, ended: Promise<void>): Promise<void> {
+async function endGroup(child: ChildProcess, ended: Promise<unknown>): Promise<void> {
   signalGroup(child, "SIGINT");
   const timer = setTimeout(() => signalGroup(child, "SIGKILL"), ENDING_MILLISECONDS);
   await ended;

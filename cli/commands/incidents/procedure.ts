@@ -2,12 +2,12 @@
 
 import { randomBytes } from "node:crypto";
 import { PutObjectCommand, S3Client } from "@aws-sdk/client-s3";
-import { GetCallerIdentityCommand, STSClient } from "@aws-sdk/client-sts";
 import { visible } from "../../../config/read/visible-text";
 import type { StackConfig } from "../../../config/schema/schema";
 import { INCIDENTS, incidentsBucket } from "../../../model/arns";
 import { nameOf } from "../../../operations/aws-call";
 import { createClient } from "../../../operations/aws-client";
+import { identifyCaller } from "../../../operations/aws-identity";
 import type { Deployed } from "../../../operations/deployed";
 import type { Procedure } from "../../../operations/incidents/procedure";
 import { type Log, lineOf } from "../../../operations/log";
@@ -103,11 +103,7 @@ export class IncidentRecord {
   }
 
   static async begin(config: StackConfig, command: string, { situation, steps }: Procedure): Promise<IncidentRecord> {
-    const sts = createClient(STSClient, config.account);
-    const caller = await sts.send(new GetCallerIdentityCommand()).then(
-      ({ Arn }) => Arn,
-      () => "unknown",
-    );
+    const caller = (await identifyCaller(config.account).catch(() => undefined))?.arn ?? "unknown";
     const record = new IncidentRecord(config, command, { caller, situation, planned: steps.map(({ text }) => text) });
     await record.#write();
     return record;
