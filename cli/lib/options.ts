@@ -8,13 +8,12 @@ import type { EnvironmentSelection } from "./environment";
 import { ExpectedError } from "./exit";
 import { PROJECT_FOLDER } from "./root";
 
-/** The environment of commands that get none: staging, or the first one of a project without staging. */
-export const DEFAULT_ENVIRONMENT = defaultOf(readdirSync(PROJECT_FOLDER));
+export const ENVIRONMENTS = readdirSync(PROJECT_FOLDER)
+  .flatMap((name) => /^Pulumi\.(.+)\.yaml$/.exec(name)?.[1] ?? [])
+  .sort();
 
-function defaultOf(files: readonly string[]): string {
-  const environments = files.flatMap((name) => /^Pulumi\.(.+)\.yaml$/.exec(name)?.[1] ?? []).sort();
-  return environments.includes("staging") ? "staging" : (environments[0] ?? "staging");
-}
+/** The environment of commands that get none: staging, or the first one of a project without staging. */
+export const DEFAULT_ENVIRONMENT = ENVIRONMENTS.includes("staging") ? "staging" : (ENVIRONMENTS[0] ?? "staging");
 
 const STACK_NAME = "name of the stack: Pulumi.<environment>.yaml";
 

@@ -83,7 +83,10 @@ export function environmentProblems(environment: string): readonly Problem[] {
       path: "stack",
       message: "must be a name of 1 to 12 characters",
       got: render(environment),
-      fix: "use lower-case letters, digits and dashes, a letter first and no dash at the end",
+      fix:
+        environment.length > 12
+          ? "shorten it, as in prod-euw1: it is part of load balancer names, which AWS limits to 32"
+          : "use lower-case letters, digits and dashes, a letter first and no dash at the end",
     },
   ];
 }

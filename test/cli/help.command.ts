@@ -16,7 +16,7 @@ const PRINT_HELPS = `
     command.outputHelp();
     for (const below of command.commands) visit(below, name);
   };
-  visit(commands(), []);
+  visit(commands().setOptionValue("all", true), []);
   console.log(JSON.stringify(helps));`;
 
 function allHelps(): Readonly<Record<string, string>> {

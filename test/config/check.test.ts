@@ -67,7 +67,13 @@ test.each([
   expect(messagesOf({ ...flat(sample()), [`palisade:${name}`]: "hunter2" })).toEqual([told]);
 });
 
-test.each(["", "1st", "a-", "-a", "a_b", "abcdefghijklm"])("the stack name %j is refused", (name) => {
+test.each(["abcdefghijklm", "prod-eu-west-1"])("the stack name %j is too long", (name) => {
+  expect(messagesOf(flat(sample()), [], name)).toEqual([
+    expect.stringMatching(/1 to 12 .*shorten it, as in prod-euw1/),
+  ]);
+});
+
+test.each(["", "1st", "a-", "-a", "a_b"])("the stack name %j is refused", (name) => {
   expect(messagesOf(flat(sample()), [], name)).toEqual([
     `stack: must be a name of 1 to 12 characters, got ${JSON.stringify(name)}; use lower-case letters, digits and dashes, a letter first and no dash at the end`,
   ]);

@@ -3,8 +3,7 @@ import type { Command } from "commander";
 import { defined } from "../../../model/defined";
 import { spellCommand } from "../../../policy/spelling";
 import { ExpectedError } from "../../lib/exit";
-import { CONFIG, DEFAULT_ENVIRONMENT, type SourceOptions, STATE, sourceOf } from "../../lib/options";
-import { PROJECT_FOLDER } from "../../lib/root";
+import { CONFIG, DEFAULT_ENVIRONMENT, ENVIRONMENTS, type SourceOptions, STATE, sourceOf } from "../../lib/options";
 
 export function reachCommand(program: Command): void {
   program
@@ -57,12 +56,8 @@ Exit codes:
 /** If the environment is left out, the first word is `from`. Throws ExpectedError with the right command. */
 function refuseMissing(words: readonly string[]): void {
   const [environment = ""] = words;
-  const { environmentsIn } =
-    require("../../../config/read/stack-file") as typeof import("../../../config/read/stack-file");
-  const known = environmentsIn(PROJECT_FOLDER);
-  const [first] = known.includes(DEFAULT_ENVIRONMENT) ? [DEFAULT_ENVIRONMENT] : known;
-  if (known.includes(environment) || first === undefined) return;
+  if (ENVIRONMENTS.includes(environment) || ENVIRONMENTS.length === 0) return;
   throw new ExpectedError(
-    `reach: the first word must be an environment, and there is no stack file for ${JSON.stringify(environment)}; write: ${spellCommand("reach", [first, ...words].join(" "))}`,
+    `reach: the first word must be an environment, and there is no stack file for ${JSON.stringify(environment)}; write: ${spellCommand("reach", [DEFAULT_ENVIRONMENT, ...words].join(" "))}`,
   );
 }

@@ -259,7 +259,7 @@ describe("bootstrap", () => {
     const role = await account.signIn(`arn:aws:iam::${ID}:role/palisade-dev-deploy`);
     expectEnd(await palisade("up dev", { PATH, ...role }), 7, "got up --stack dev --policy-pack policy");
     expect(account.listWrites()).toEqual([]);
-    expectEnd(await palisade("up dev --stack=prod"), 2, "selects the stack itself");
+    expectEnd(await palisade("up dev --stack=prod"), 2, "is given twice");
     expectEnd(await palisade("up dev -ys prod"), 2, "selects the stack itself");
     const otherFile = { PULUMI_OPTION_CONFIG_FILE: "other.yaml" };
     expectEnd(await palisade("up dev", otherFile), 2, "unset PULUMI_OPTION_CONFIG_FILE");

@@ -44,7 +44,7 @@ describe("messages", () => {
   beforeAll(() => {
     texts = listTexts();
     spelling = require(join(dist, "policy", "spelling.js"));
-    commands = done(run(team, ["npx", "palisade", "--help"])).match(/(?<=^ {2})[a-z-]+(?= {2})/gm) ?? [];
+    commands = done(run(team, ["npx", "palisade", "--help", "--all"])).match(/(?<=^ {2})[a-z-]+(?= {2})/gm) ?? [];
   });
 
   it("name pages by their path in the project", () => {

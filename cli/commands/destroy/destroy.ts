@@ -1,0 +1,150 @@
+/** `palisade destroy`. Pulumi stops only when it reaches an obstacle, so this looks for them before anything is gone. */
+import { EC2, paginateDescribeSnapshots, paginateDescribeVolumes } from "@aws-sdk/client-ec2";
+import type { StackConfig } from "../../../config/schema/schema";
+import { ENVIRONMENT_TAG, keyRegions } from "../../../model/deploy-role/grant";
+import { clusterTags } from "../../../model/names";
+import { type ExportedState, resourceName, type StateResource } from "../../../model/state";
+import { tagOf } from "../../../operations/aws-call";
+import { requireCaller } from "../../../operations/aws-identity";
+import { exportState } from "../../../operations/state";
+import { messageOf } from "../../../operations/step-error";
+import { spellCommand, spellDocs } from "../../../policy/spelling";
+import { ENVIRONMENT } from "../../../policy/stack/environment";
+import { collect, connect } from "../../lib/aws/client";
+import { rejectOtherBackend } from "../../lib/backend-settings";
+import { loadForOperation } from "../../lib/environment";
+import { ExitCode } from "../../lib/exit";
+import { confirm } from "../../lib/prompt";
+import { firstNames } from "../../lib/render/findings";
+import { tell, withProgress } from "../../lib/terminal";
+import { Backend } from "../bootstrap/backend";
+import { buildPulumiVariables, requirePulumi } from "../up/pulumi";
+import { runAsRole } from "../up/role-process";
+import { assumeDeployRole, isDeployRole, type MfaOptions } from "../up/role-session";
+
+export type DestroyOptions = MfaOptions & Readonly<Partial<Record<"yes" | "previewOnly" | "runProgram", true>>>;
+
+const GUIDE = spellDocs("docs/guides/removal.md");
+const DELETION_PROTECTION = /^(?:disableApiTermination|enableDeletionProtection|deletionProtection(?:Enabled)?)$/;
+
+export async function destroy(environment: string, options: DestroyOptions): Promise<number> {
+  const { config } = loadForOperation({ environment });
+  if (!config.protection.disposable) return reject([`${environment} is protected: protection.disposable is not true`]);
+  rejectOtherBackend(config);
+  const { id, region } = config.account;
+  const regions = keyRegions(config);
+  // Pulumi takes any option from such a variable, and would check or delete something else than was confirmed.
+  for (const name of Object.keys(process.env)) if (name.startsWith("PULUMI_OPTION_")) delete process.env[name];
+  const caller = await withProgress(requireCaller(config.account));
+  await requirePulumi();
+  const session = isDeployRole(config, caller) ? undefined : await assumeDeployRole(config, caller, options);
+  const backend = new Backend(config, session?.first);
+  const { Bucket } = backend.bucket;
+  const checked = await withProgress(backend.findStateObject());
+  if (checked === undefined) return reject([`${Bucket} has no stack ${environment}; check account.stateBucket`]);
+  if (await backend.isLocked()) {
+    return reject([`Pulumi is running, or was killed; wait, or run ${spellCommand("recover", environment)}`]);
+  }
+  const env = { AWS_REGION: region, ...(await buildPulumiVariables(backend)) };
+  const { deployment } = await withProgress(exportState({ stack: environment, env }));
+  const { resources = [] } = deployment;
+  const hasGuard = resources.some(({ type }) => type === "palisade:aws:VolumeGuard");
+  const pvcs = hasGuard ? await listPvcs(config, connect(EC2, { region, credentials: session?.first })) : [];
+  const obstacles = listObstacles(environment, deployment, pvcs);
+  if (obstacles.length > 0) return reject(obstacles);
+
+  if (resources.length > 0) {
+    const subject = `${resources.length} resources in account ${id}, ${region}`;
+    tell(`${environment} has ${subject}. A destroy deletes them with their data and backups, and cannot be undone.`);
+    if (!options.yes && !options.previewOnly) await confirm(environment);
+    if ((await backend.findStateObject())?.ETag !== checked.ETag) return reject(["the stack has changed; try again"]);
+    const flags = [options.previewOnly ? "--preview-only" : "--yes", ...(options.runProgram ? ["--run-program"] : [])];
+    const command = ["pulumi", "destroy", "--stack", environment, ...flags] as const;
+    const code = await runAsRole({ command, session, region, variables: backend.variables });
+    if (options.previewOnly) return code;
+    if (code !== 0) {
+      tell(`What is left of ${environment} still costs money. To continue: ${spellCommand("destroy", environment)}`);
+      return code;
+    }
+  }
+  tell(`${environment} has no resources left in its stack. These still cost money:`);
+  const credentials = await session?.renew().catch(() => session.first);
+  const lookups = regions.map((one) =>
+    describeStorage(config, connect(EC2, { region: one, credentials }), one).catch((error: unknown) => [
+      `EBS volumes and snapshots in ${one}, if any. They cannot be listed: ${messageOf(error)}`,
+    ]),
+  );
+  const kept = resources.filter(({ type, retainOnDelete }) => retainOnDelete && !type.startsWith("kubernetes:"));
+  const outputs = resources.map((one) => one.outputs ?? {});
+  const lines = [
+    `the state bucket ${Bucket} and its two KMS keys`,
+    ...(await withProgress(Promise.all(lookups))).flat(),
+    ...kept.map(({ type, urn }) => `${type} ${resourceName(urn)}, which has retainOnDelete`),
+    ...outputs.flatMap(({ finalSnapshotIdentifier: name, skipFinalSnapshot, backupCopy }) => [
+      ...(typeof name === "string" && name !== "" && !skipFinalSnapshot ? [`the final snapshot ${name}`] : []),
+      ...(backupCopy ? ["the copies of the backups in the second account"] : []),
+    ]),
+  ];
+  for (const line of lines) tell(line, "- ");
+  tell(`To delete them, see ${GUIDE}.`);
+  return ExitCode.passed;
+}
+
+function reject(obstacles: readonly string[]): number {
+  tell("Nothing was deleted:");
+  for (const obstacle of obstacles) tell(obstacle, "- ");
+  tell(`See ${GUIDE}.`);
+  return ExitCode.notJudged;
+}
+
+function listObstacles(environment: string, state: ExportedState["deployment"], pvcs: readonly string[]): string[] {
+  const { resources = [], pending_operations: pending = [] } = state;
+  // After a failed first deployment the output is missing, and `protect` decides.
+  if (resources.some(({ type, outputs }) => type === ENVIRONMENT && outputs?.["disposable"] === false)) {
+    return [`${environment} is deployed as protected, although its stack file has protection.disposable`];
+  }
+  const findNames = (matches: (resource: StateResource) => unknown) =>
+    resources.filter(matches).map(({ urn }) => resourceName(urn));
+  const isLocked = ({ custom, external, retainOnDelete, outputs = {} }: StateResource) =>
+    custom &&
+    !(external || retainOnDelete) &&
+    Object.entries(outputs).some(([name, value]) => value === true && DELETION_PROTECTION.test(name));
+  const creating = pending.filter(({ type }) => type === "creating").map(({ resource }) => resourceName(resource.urn));
+  const run = (command: string) => spellCommand(command, environment);
+  const kinds = [
+    ["protected", findNames(({ protect }) => protect), `remove the option protect, and run ${run("up")}`],
+    ["deletion protection", findNames(isLocked), `set deletionProtection to false, and run ${run("up")}`],
+    ["possibly created, but not in the state", creating, `run ${run("recover")}`],
+    ["PVCs with EBS volumes", pvcs, `delete them and their pods with kubectl in ${run("shell")}`],
+  ] as const;
+  return kinds.flatMap(([what, names, fix]) => (names.length === 0 ? [] : `${what}: ${firstNames(names, 10)}; ${fix}`));
+}
+
+/** What the EBS driver creates has the cluster's tag, and all else the environment's. */
+function listQueries(config: StackConfig) {
+  const tags = Object.entries({ ...clusterTags(config), [ENVIRONMENT_TAG]: config.environment });
+  return tags.map(([key, value]) => ({ Filters: [{ Name: `tag:${key}`, Values: [value] }] }));
+}
+
+/** Those for which the volume guard would stop the destroy. */
+async function listPvcs(config: StackConfig, client: EC2): Promise<readonly string[]> {
+  const volumes = await collect(
+    paginateDescribeVolumes({ client }, { ...listQueries(config)[0] }),
+    (page) => page.Volumes,
+  );
+  return volumes.flatMap((volume) => {
+    const pvc = ["namespace", "name"].map((key) => tagOf(volume, `kubernetes.io/created-for/pvc/${key}`) ?? "?");
+    return tagOf(volume, "ebs.csi.aws.com/cluster") === undefined ? [] : `${pvc.join("/")} (${volume.VolumeId})`;
+  });
+}
+
+async function describeStorage(config: StackConfig, client: EC2, region: string): Promise<readonly string[]> {
+  const lookups = listQueries(config).flatMap((query) => [
+    collect(paginateDescribeVolumes({ client }, { ...query }), (page) => page.Volumes?.map((one) => one.VolumeId)),
+    collect(paginateDescribeSnapshots({ client }, { ...query, OwnerIds: ["self"] }), (page) =>
+      page.Snapshots?.map((one) => one.SnapshotId),
+    ),
+  ]);
+  const ids = [...new Set((await Promise.all(lookups)).flat())].sort();
+  return ids.length === 0 ? [] : [`EBS volumes and snapshots, also of AMIs, in ${region}: ${ids.join(", ")}`];
+}

@@ -1,0 +1,60 @@
+/** Accepts a stack as the Pulumi CLI does: after -s or --stack, and by its qualified name. */
+import { Command, type ParseOptionsResult } from "commander";
+import { visible } from "../../config/read/visible-text";
+import { spellCommand, spellDocs } from "../../policy/spelling";
+import { ENVIRONMENTS, nonEmpty } from "./options";
+import { projectName } from "./project";
+import { NARROW, wrapped } from "./terminal";
+
+const PULUMI_COMMANDS = ["cancel", "config", "import", "refresh", "stack", "state"];
+
+export class CommandLine extends Command {
+  override createCommand(name?: string): Command {
+    return new CommandLine(name);
+  }
+
+  override action(run: Parameters<Command["action"]>[0]): this {
+    if (this.#takesStack()) this.option("-s, --stack <name>", "the environment, as for pulumi", nonEmpty);
+    return super.action(run);
+  }
+
+  override parseOptions(args: string[]): ParseOptionsResult {
+    const parsed = super.parseOptions(args.join(" ") === "help --all" ? ["--help", "--all"] : args);
+    const { operands } = parsed;
+    const [first = ""] = operands;
+    if (this.parent === null && PULUMI_COMMANDS.includes(first) && !this.commands.some((one) => one.name() === first)) {
+      this.#reject(`${first} is a command of Pulumi; run ${spellCommand("shell ENVIRONMENT -- pulumi", first)}`);
+    }
+    if (!this.#takesStack()) return parsed;
+    const { stack, state } = this.opts<{ stack?: string; state?: string }>();
+    const required = this.registeredArguments.filter((argument) => argument.required).length;
+    if (stack !== undefined) {
+      if (operands.length >= required && ENVIRONMENTS.includes(first)) {
+        this.#reject(`the environment is given twice, got ${first} and --stack ${stack}; keep one`);
+      }
+      operands.unshift(this.#unqualify(stack));
+    } else if (first !== "" && operands.length >= required && state === undefined) operands[0] = this.#unqualify(first);
+    return parsed;
+  }
+
+  #takesStack(): boolean {
+    return /[<[]environment[>\]]/.test(this.usage());
+  }
+
+  /** In a state bucket, the organization is always "organization". */
+  #unqualify(name: string): string {
+    const [, organization, project, stack] = /^([\w-]+)\/(?:([\w.-]+)\/)?([\w-]+)$/.exec(name) ?? [];
+    if (stack === undefined) return name;
+    if (organization !== "organization") {
+      this.#reject(
+        `${name} names the Pulumi Cloud organization ${organization}, but Palisade keeps the state in S3; use ${stack} (${spellDocs("docs/guides/pulumi.md")})`,
+      );
+    }
+    if (project === undefined || project === projectName()) return stack;
+    return this.#reject(`${name} is not a stack of this project, ${projectName()}; change the folder, or use ${stack}`);
+  }
+
+  #reject(message: string): never {
+    return this.error(wrapped(visible(`error: ${message}`), NARROW).join("\n"));
+  }
+}

@@ -1,0 +1,183 @@
+/** The guards of `destroy`, with the AWS SDK on a loopback mock and a script as Pulumi. five-commands.package.ts has the real CLI. */
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { delimiter, join } from "node:path";
+import { type DestroyOptions, destroy } from "../../cli/commands/destroy/destroy";
+import type { StateResource } from "../../model/state";
+import { AwsApi, type Call, nest, type Reply, reject } from "../rigs/aws-api/aws-api";
+
+jest.mock("../../cli/lib/environment", () => ({
+  loadForOperation: () =>
+    jest.requireActual("../../cli/lib/environment").loadForOperation({ environment: "dev", file: given.file }),
+}));
+jest.mock("node:readline/promises", () => ({
+  createInterface: () => ({ question: async () => given.answer?.(), close: () => {} }),
+}));
+
+const folder = mkdtempSync(join(tmpdir(), "palisade-destroy-"));
+const PULUMI = `#!/bin/sh
+cd "$(dirname "$0")"
+case $1 in
+  version) echo v3.259.0 ;;
+  stack) cat state.json ;;
+  *) echo "$* $PULUMI_BACKEND_URL$PULUMI_OPTION_TARGET" > ran; exit $CODE ;;
+esac`;
+
+function create(type: string, name: string, more: Partial<StateResource> = {}): StateResource {
+  return { type, urn: `urn:pulumi:dev::palisade::${type}::${name}`, custom: type.startsWith("aws:"), ...more };
+}
+const createEnvironment = (outputs = {}) => create("palisade:index:Environment", "environment", { outputs });
+const createBucket = (more = {}) => create("aws:s3/bucket:Bucket", "uploads", more);
+const createDatabase = (more = {}) => create("aws:rds/instance:Instance", "orders", more);
+const DEPLOYED = [createEnvironment({ disposable: true }), create("palisade:aws:VolumeGuard", "volume-guard")];
+const TAGS = Object.entries({
+  "ebs.csi.aws.com/cluster": "true",
+  "kubernetes.io/created-for/pvc/namespace": "shop",
+  "kubernetes.io/created-for/pvc/name": "data",
+}).map(([key, value]) => nest("item", nest("key", key) + nest("value", value)));
+const PVC = nest("item", nest("volumeId", "vol-1") + nest("tagSet", TAGS.join("")));
+
+const DEFAULTS = {
+  file: "test/e2e/released/2c7d39eb-init/Pulumi.dev.yaml",
+  account: "111122223333",
+  resources: DEPLOYED,
+  pending: [] as object[],
+  /** Folders of the state bucket that have an object. */
+  folders: ["stacks"],
+  etag: "1",
+  volumes: "",
+  snapshots: nest("Response snapshotSet item snapshotId", "snap-1") as Reply,
+  code: 0,
+  options: { yes: true } as DestroyOptions,
+  /** Undefined without a terminal. */
+  answer: undefined as (() => string | Promise<string>) | undefined,
+};
+type Given = Partial<typeof DEFAULTS>;
+let given = DEFAULTS;
+let server: AwsApi;
+const { isTTY } = process.stdin;
+
+function listObjects({ parameters }: Call): Reply {
+  const prefix = parameters.get("prefix") ?? "";
+  const exists = given.folders.some((name) => prefix.startsWith(`.pulumi/${name}/`));
+  return nest("ListBucketResult", exists ? nest("Contents", nest("Key", prefix) + nest("ETag", given.etag)) : "");
+}
+
+beforeAll(async () => {
+  writeFileSync(join(folder, "pulumi"), PULUMI, { mode: 0o700 });
+  server = await AwsApi.start({
+    sts: () =>
+      nest("Response GetCallerIdentityResult Arn", `arn:aws:sts::${given.account}:assumed-role/palisade-dev-deploy/me`),
+    s3: listObjects,
+    "ec2:DescribeVolumes": () => nest("Response volumeSet", given.volumes),
+    "ec2:DescribeSnapshots": () => given.snapshots,
+  });
+});
+afterEach(() => jest.restoreAllMocks());
+afterAll(async () => {
+  process.stdin.isTTY = isTTY;
+  await server.stop();
+  rmSync(folder, { recursive: true });
+});
+
+async function run(change: Given): Promise<{ code: number; said: string; ran: string | undefined }> {
+  given = { ...DEFAULTS, ...change };
+  const ran = join(folder, "ran");
+  rmSync(ran, { force: true });
+  const deployment = { resources: given.resources, pending_operations: given.pending };
+  writeFileSync(join(folder, "state.json"), JSON.stringify({ version: 3, deployment }));
+  const PATH = folder + delimiter + process.env["PATH"];
+  jest.replaceProperty(process, "env", { ...server.variables, PATH, CODE: `${given.code}`, PULUMI_OPTION_TARGET: "x" });
+  process.stdin.isTTY = given.answer !== undefined;
+  let said = "";
+  jest.spyOn(process.stderr, "write").mockImplementation((text) => {
+    said += String(text);
+    return true;
+  });
+  const code = await destroy("dev", given.options).catch(({ message }: Error) => {
+    said += message;
+    return 2;
+  });
+  return { code, said: said.replaceAll(/\s+/g, " "), ran: existsSync(ran) ? readFileSync(ran, "utf8") : undefined };
+}
+
+function deployMeanwhile(): string {
+  given.etag = "2";
+  return "dev";
+}
+
+it.each<[string, Given, RegExp]>([
+  ["a protected stack file", { file: "test/support/stack/files/Pulumi.prod.yaml" }, /is protected.*removal.md/],
+  ["an edit that is not deployed", { resources: [createEnvironment({ disposable: false })] }, /deployed as protected/],
+  [
+    "half a protected deployment",
+    { resources: [createEnvironment(), createBucket({ protect: true })] },
+    /protected: uploads/,
+  ],
+  [
+    "several obstacles",
+    {
+      resources: [
+        ...DEPLOYED,
+        createBucket({ protect: true }),
+        createDatabase({ outputs: { deletionProtection: true } }),
+      ],
+      volumes: PVC,
+    },
+    /protected: uploads.*deletion protection: orders.*shop\/data \(vol-1\)/,
+  ],
+  ["a pending creation", { pending: [{ type: "creating", resource: createBucket() }] }, /uploads; run .*recover/],
+  ["a lock", { folders: ["stacks", "locks"] }, /Pulumi is running/],
+  ["no stack", { folders: [] }, /has no stack dev/],
+  ["another account", { account: "999999999999" }, /999999999999/],
+  ["no terminal", { options: {} }, /add --yes/],
+  ["the answer yes", { options: {}, answer: () => "yes" }, /Nothing was changed/],
+  [
+    "Ctrl-C at the question",
+    { options: {}, answer: () => Promise.reject(new Error("aborted")) },
+    /Nothing was changed/,
+  ],
+  ["a deployment during the question", { options: {}, answer: deployMeanwhile }, /has changed/],
+])("deletes nothing with %s", async (_, change, said) => {
+  expect(await run(change)).toEqual({ code: 2, said: expect.stringMatching(said), ran: undefined });
+});
+
+it.each<[string, Given, RegExp]>([
+  ["the typed name", { options: {}, answer: () => "dev" }, /palisade-state-dev-111122223333 .* eu-west-1: snap-1 To/],
+  ["half a deployment", { resources: [createEnvironment(), createBucket()] }, /no resources left/],
+  ["a pending deletion", { pending: [{ type: "deleting", resource: createBucket() }] }, /no resources left/],
+  [
+    "a database that is only read",
+    { resources: [createDatabase({ external: true, outputs: { deletionProtection: true } })] },
+    /no resources left/,
+  ],
+  [
+    "resources that stay",
+    {
+      resources: [
+        createBucket({ retainOnDelete: true }),
+        createDatabase({ outputs: { finalSnapshotIdentifier: "last" } }),
+      ],
+    },
+    /uploads, which has retainOnDelete - the final snapshot last/,
+  ],
+  ["a denied lookup", { snapshots: reject(403, "UnauthorizedOperation") }, /cannot be listed/],
+  ["a failure of Pulumi", { code: 255 }, /still costs money. To continue: .*dev $/],
+])("destroys with %s", async (_, change, said) => {
+  const ran = "destroy --stack dev --yes s3://palisade-state-dev-111122223333?region=eu-west-1\n";
+  expect(await run(change)).toEqual({ code: change.code ?? 0, said: expect.stringMatching(said), ran });
+});
+
+it("only lists the costs the second time", async () => {
+  expect(await run({ resources: [], volumes: PVC, options: {} })).toEqual({
+    code: 0,
+    said: expect.stringContaining("snap-1, vol-1"),
+    ran: undefined,
+  });
+});
+
+it("only previews, also with --yes", async () => {
+  const { ran, said } = await run({ options: { previewOnly: true, yes: true } });
+  expect(ran).toMatch(/^destroy --stack dev --preview-only s3:/);
+  expect(said).not.toContain("no resources left");
+});
