@@ -53,6 +53,8 @@ function makePackage() {
   require("../cli/loader.cjs");
   const bundle = require("../operations/bundle.ts").functionsBundle(DEFINED);
   write(join(DIST, "operations", "functions.bundle.js"), bundle);
+  const schema = require("./stack-schema.ts").generateStackSchema();
+  write(join(DIST, "stack.schema.json"), JSON.stringify(schema, null, 2));
 }
 
 function sourcesIn(folder) {

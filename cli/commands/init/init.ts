@@ -1,7 +1,7 @@
 /** `palisade init`: creates the files of a team's project, all of them or none. */
 
 import { existsSync, lstatSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { dirname, join, relative, resolve } from "node:path";
+import { dirname, join, relative, resolve, sep } from "node:path";
 import { ConfigError, formatProblem } from "../../../config/error";
 import { environmentProblems } from "../../../config/read/check";
 import { readFileText } from "../../../config/read/file-text";
@@ -58,7 +58,7 @@ export async function init(options: InitOptions, folder: string): Promise<number
   const [snapshots, secrets] = await Promise.all([newIdentity(), newIdentity()]);
   const facts = { ...options, ...answers, production, vpcCidr, identities: { snapshots, secrets } };
   const files = { ...(isProject(folder) ? {} : newProject(folder)), ...environmentFiles(facts) };
-  let text = files[name] ?? "";
+  let text = `# yaml-language-server: $schema=${locateSchema(folder)}\n${files[name]}`;
   const project = readProjectFile(folder);
   const check = () => checkedEnvironment(parseStackFile(name, environment, text, project));
   const vpcNotes: string[] = [];
@@ -90,6 +90,13 @@ export async function init(options: InitOptions, folder: string): Promise<number
   ];
   process.stdout.write(`${nextSteps(environment, Object.keys(files), notes)}\n`);
   return ExitCode.passed;
+}
+
+/** Relative to the folder. An npm workspace has its packages in a folder above. */
+function locateSchema(folder: string): string {
+  const file = "node_modules/palisade/dist/stack.schema.json";
+  const paths = folder.split(sep).map((_, depth) => "../".repeat(depth) + file);
+  return paths.find((path) => existsSync(join(folder, path))) ?? file;
 }
 
 function requireVpcOptions({ vpc, lookUp, subnets, endpointCidr, hostedZone, dnsZone }: InitOptions): void {

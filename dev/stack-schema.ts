@@ -1,0 +1,88 @@
+/**
+ * The JSON Schema of a stack file, for editors. It has names, types and documentation, and accepts every valid file.
+ * Formats and rules across keys are left to the preview.
+ */
+import { z } from "zod";
+import { NAMESPACE } from "../config/read/namespace";
+import type { KeyDoc } from "../config/schema/key";
+import { configSchema, SECRET_KEYS, SECRETS } from "../config/schema/schema";
+
+type Schema = Record<string, unknown>;
+
+const SECURE = {
+  type: "object",
+  properties: { secure: { type: "string", description: "Written by `pulumi config set --secret`." } },
+  required: ["secure"],
+  additionalProperties: false,
+};
+
+export function generateStackSchema(): Schema {
+  const { properties = {} } = z.toJSONSchema(configSchema, {
+    target: "draft-7",
+    io: "input",
+    unrepresentable: "any",
+    override: ({ zodSchema, jsonSchema }) => adapt(jsonSchema, zodSchema._zod.def),
+  });
+  const sections = Object.entries(properties as Readonly<Record<string, Schema>>).map(([name, section]) => [
+    `${NAMESPACE}:${name}`,
+    // `pulumi config set` without --path writes JSON in a string.
+    {
+      ...section,
+      type: [section["type"], "string"],
+      pattern: String.raw`^\s*[\[{]`,
+      patternErrorMessage: `Expected ${section["type"]}.`,
+    },
+  ]);
+  const secrets = SECRET_KEYS.map((name) => [
+    `${NAMESPACE}:${name}`,
+    {
+      ...describe(SECRETS[name]),
+      ...(name === "registryPasswords"
+        ? { anyOf: [{ type: "object", additionalProperties: SECURE }, SECURE] }
+        : SECURE),
+    },
+  ]);
+  return {
+    $schema: "http://json-schema.org/draft-07/schema#",
+    title: "Palisade stack file",
+    type: "object",
+    properties: {
+      config: {
+        type: "object",
+        properties: Object.fromEntries([...sections, ...secrets]),
+        // Other namespaces, and Pulumi's other spellings of a key.
+        patternProperties: { [`^(?!${NAMESPACE}:[^:]*$)`]: {} },
+        additionalProperties: false,
+      },
+    },
+    // Pulumi's own keys. A key with a namespace belongs below config.
+    patternProperties: { "^[^:]*$": {} },
+    additionalProperties: false,
+  };
+}
+
+function adapt(schema: Schema, definition: object): void {
+  const doc = schema["key"] as KeyDoc | undefined;
+  if (doc !== undefined) Object.assign(schema, describe(doc));
+  if ("coerce" in definition && definition.coerce === true) schema["type"] = ["string", "number"];
+  // No key is required, because Pulumi.yaml can supply any. So a map may match several forms.
+  if ("oneOf" in schema) schema["anyOf"] = schema["oneOf"];
+  for (const name of ["key", "onChange", "required", "oneOf"]) delete schema[name];
+  // Completion would insert it, with the defaults of all keys below.
+  if (typeof schema["default"] === "object") delete schema["default"];
+}
+
+function describe({ meaning, limits, absent, example }: KeyDoc): Schema {
+  const parts = [
+    meaning,
+    limits && `Limits: ${limits}.`,
+    absent && `Default: ${absent}.`,
+    example !== undefined && `Example: \`${JSON.stringify(example)}\``,
+  ];
+  // Links are relative to the manual.
+  const description = parts
+    .filter(Boolean)
+    .join("\n\n")
+    .replaceAll(/\[([^\]]+)\]\([^)]+\)/g, "$1");
+  return { description, markdownDescription: description };
+}
