@@ -12,6 +12,7 @@ import type { GatewayOutputs } from "../components/network/web-load-balancer";
 import { prepareDeployment, watchCluster } from "../components/run/preparation";
 import { ReadyCluster } from "../components/run/ready-cluster";
 import { failIfUnfinished } from "../components/run/unfinished";
+import { watchBuckets } from "../components/storage/team-buckets";
 import { ConfigError } from "../config/error";
 import { loadConfig, pulumiConfigSource } from "../config/load";
 import { surroundingsOf } from "../model/add-ons/plan";
@@ -180,6 +181,10 @@ async function makeCluster(): Promise<Cluster> {
       },
       addsRoles: hasMutations(config),
       endpoints: plan.endpoints,
+      buckets: watchBuckets(provider, plan.account.region),
+      deployPermissions: config.account.deployPermissions,
+      // The S3 endpoint of an existing VPC has its owner's policy.
+      ...(config.network.vpcId === undefined && { requirements: config.requirements.version }),
       ...selectPodBoundary(config),
     },
   };

@@ -2,7 +2,7 @@ import * as iam from "@pulumi/aws/iam";
 import * as pulumi from "@pulumi/pulumi";
 import { defined } from "../../model/defined";
 import { IAM_LIMITS } from "../../model/iam/iam-document";
-import { findPodRoleProblems, findPodRoleWarnings } from "../../model/iam/pod-role-problems";
+import { describeMissingEntries, findPodRoleProblems, findPodRoleWarnings } from "../../model/iam/pod-role-problems";
 import { AWS_ROLE } from "../../model/kubernetes/admission";
 import { type PodIdentity, podIdentityFor } from "../../model/kubernetes/aws-identity";
 import { OURS } from "../../model/kubernetes/object";
@@ -64,8 +64,9 @@ export class PodRole extends Component {
     const check = (given: string | object, isSecret: boolean): string => {
       const text = toText(given);
       const problems = findPodRoleProblems(text, isSecret, cluster.applications);
-      if (problems.length > 0) throw refusal(problems.map((problem) => `PodRole ${name}: ${problem}`).join("\n"));
-      return text;
+      if (problems.length === 0) return text;
+      const entries = isSecret ? [] : describeMissingEntries(text, cluster.applications);
+      throw refusal([...problems.map((problem) => `PodRole ${name}: ${problem}`), ...entries].join("\n"));
     };
     // Before anything is registered, if the policy is known already.
     if (isPlain(policy)) check(policy, false);

@@ -1,12 +1,25 @@
 /** Finds what would deny the calls of a `PodRole`. IAM accepts such a policy, so only the running pod would show it. */
 
+import { DEFAULT_PIN, isEnforced, type RequirementsVersion } from "../../config/schema/requirements";
+import type { StackConfig } from "../../config/schema/schema";
 import { spellDocs } from "../../policy/spelling";
 import { findUncovered, matches, type PodBoundary, readList } from "../deploy-role/pod-boundary";
+import { grouped } from "../grouped";
 import type { EndpointsPlan } from "../network/endpoints";
 import { IAM_LIMITS, measurePolicy, type Statement } from "./iam-document";
 
+/** A bucket that the program creates. */
+export interface TeamBucket {
+  readonly name: string;
+  readonly isInHomeRegion?: boolean;
+  readonly lacksProvider?: boolean;
+}
+
 export interface PodLimits extends PodBoundary {
   readonly region: string;
+  readonly buckets?: readonly TeamBucket[];
+  readonly deployPermissions?: StackConfig["account"]["deployPermissions"];
+  readonly requirements?: RequirementsVersion;
   readonly endpoints?: EndpointsPlan;
   readonly surroundings?: { readonly isolated?: boolean };
 }
@@ -23,7 +36,7 @@ export function findPodRoleProblems(text: string, isSecret: boolean, limits: Pod
       ? []
       : [`${who} does not allow ${isSecret ? "all of its secret policy" : denied.join(", ")}; ${fix}`];
   const { knownBoundary } = limits;
-  const blocked = findBlocked(policy, limits).filter((one) => !mayBypassEndpoint(one, limits));
+  const blocked = findBlocked(policy, limits).filter((one) => !onlyWarns(one, limits));
   const listBlocked = (isWanted: (action: string, resource: string) => boolean): readonly string[] =>
     blocked
       .filter(({ action, resource }) => isWanted(action, resource))
@@ -38,7 +51,7 @@ export function findPodRoleProblems(text: string, isSecret: boolean, limits: Pod
     ...describe(
       "the policy of the VPC's S3 endpoint",
       listBlocked((action, resource) => isS3(action) && resource.includes(":::")),
-      "give the bucket a fixed name, and add that to network.workloadBuckets",
+      "add the bucket's fixed name to network.workloadBuckets",
     ),
     ...describe(
       "the policy of the VPC's S3 endpoint",
@@ -53,14 +66,72 @@ export function findPodRoleProblems(text: string, isSecret: boolean, limits: Pod
   ];
 }
 
-/** Permissions that work only if their bucket is in another region. */
+/** What may work all the same: a bucket may be in another region, and the deploy role may have other policies. */
 export function findPodRoleWarnings(text: string, isSecret: boolean, limits: PodLimits): readonly string[] {
-  const doubtful = findBlocked(parsePolicy(text) ?? {}, limits).filter((one) => mayBypassEndpoint(one, limits));
-  if (doubtful.length === 0) return [];
+  const doubtful = findBlocked(parsePolicy(text), limits).filter((one) => onlyWarns(one, limits));
   const denied = doubtful.map(({ action, resource }) => `${action} on ${resource}`).join(", ");
+  const blocked = `the policy of the VPC's S3 endpoint does not allow ${isSecret ? "all of its secret policy" : denied}, so calls work only for a bucket outside ${limits.region}; add the bucket's name to network.workloadBuckets`;
+  const undeployable = (isSecret ? [] : listUndeployable(parsePolicy(text), limits)).map(
+    (arn) =>
+      `the deploy role may not create its bucket; add { actions: ["s3:*"], resources: ["${arn}"] } to account.deployPermissions, and run bootstrap`,
+  );
+  return [...(doubtful.length === 0 ? [] : [blocked]), ...undeployable];
+}
+
+/** Lines with every entry of the stack file that the role and its buckets lack, as YAML. Not for a secret policy. */
+export function describeMissingEntries(text: string, limits: PodLimits): readonly string[] {
+  const policy = parsePolicy(text);
+  const { knownBoundary: boundary, permissionsBoundary } = limits;
+  const uncovered = boundary === undefined ? [] : findUncovered(policy, boundary);
+  // A new pod boundary starts empty.
+  const isNew = boundary?.isShared === true && uncovered.length > 0;
+  const permissions = listPermissions(policy);
+  const missing = permissions.filter(({ action, resource }) => isNew || uncovered.includes(`${action} on ${resource}`));
+  const blocked = findBlocked(policy, limits).map(({ resource }) => resource);
+  const nest = (key: string, lines: readonly string[]) =>
+    lines.length === 0 ? [] : [`${key}:`, ...lines.map((line) => `  ${line}`)];
+  const list = (pattern: RegExp) =>
+    [...new Set(blocked.flatMap((arn) => pattern.exec(arn)?.[1] ?? []))].map((one) => `- "${one}"`);
+  const allow = (all: readonly Permission[]) =>
+    [...grouped(all, ({ resource }) => resource)].flatMap(([resource, same]) => [
+      `- actions: [${same.map(({ action }) => JSON.stringify(action)).join(", ")}]`,
+      `  resources: [${JSON.stringify(resource)}]`,
+    ]);
+  const toDeploy = listUndeployable(policy, limits).map((resource) => ({ action: "s3:*", resource }));
+  const account = nest("palisade:account", [
+    ...(isNew ? [`podBoundaryArn: ${permissionsBoundary?.replace(/boundary$/, "pod-boundary")}`] : []),
+    ...nest("deployPermissions", allow(toDeploy)),
+    ...nest("podPermissions", allow(missing)),
+  ]);
+  const network = nest("palisade:network", [
+    ...nest("workloadBuckets", list(BUCKET)),
+    ...nest("workloadAccounts", list(/^arn:[^:]+:(?!s3:)[^:]+:[^:]*:(\d{12}):/)),
+  ]);
+  const yaml = nest("config", [...account, ...network]);
+  const lacksProvider = permissions.some(({ resource }) => findBucket(resource, limits)?.lacksProvider);
+  // It may be declared after the role, or be named by an output.
+  const hasUnknown = blocked.some((arn) => BUCKET.test(arn) && !findBucket(arn, limits));
   return [
-    `the policy of the VPC's S3 endpoint does not allow ${isSecret ? "all of its secret policy" : denied}, so calls work only for a bucket outside ${limits.region}; add the bucket's name to network.workloadBuckets`,
+    ...(hasUnknown ? ["If the program creates the bucket, allow s3:* on it in deployPermissions too."] : []),
+    ...(lacksProvider ? ["Create the bucket with the option { provider: cluster.aws }."] : []),
+    ...(yaml.length === 0
+      ? []
+      : ["Review these entries, and merge them into the sections of the stack file:", "", ...yaml]),
+    ...(account.length === 0 ? [] : ["", "Then an administrator runs bootstrap."]),
   ];
+}
+
+const BUCKET = /^arn:[^:]+:s3:::([a-z0-9.-]+)(?:\/|$)/;
+
+function findBucket(arn: string, { buckets }: PodLimits): TeamBucket | undefined {
+  return buckets?.find(({ name }) => name === BUCKET.exec(arn)?.[1]);
+}
+
+/** ARNs of the policy's buckets that the program creates without an entry in account.deployPermissions. */
+function listUndeployable(policy: unknown, limits: PodLimits): readonly string[] {
+  const entries = limits.deployPermissions?.filter(({ actions }) => matches(actions, "s3:CreateBucket", "i")) ?? [];
+  const arns = new Set(listPermissions(policy).map(({ resource }) => resource.replace(/\/.*/, "")));
+  return [...arns].filter((arn) => findBucket(arn, limits) && !entries.some((one) => matches(one.resources, arn, "")));
 }
 
 function parsePolicy(text: string): unknown {
@@ -72,26 +143,30 @@ function parsePolicy(text: string): unknown {
 }
 
 /** A bucket's ARN has no region, and calls to other regions leave through the NAT gateway instead of the endpoint. */
-function mayBypassEndpoint({ resource }: Permission, { surroundings }: PodLimits): boolean {
+function onlyWarns({ resource }: Permission, limits: PodLimits): boolean {
+  const { surroundings, requirements = DEFAULT_PIN } = limits;
+  if (findBucket(resource, limits)?.isInHomeRegion && isEnforced("0.4.0", requirements)) return false;
   return surroundings?.isolated !== true && /^arn:[^:]+:s3::/.test(resource);
 }
 
 interface Permission {
   readonly action: string;
   readonly resource: string;
+  /** A service that uses a key for the caller does not go through the caller's VPC. */
+  readonly isIndirect?: boolean;
 }
 
 /** Permissions of which an endpoint lets no call through. One with a wildcard passes if some call does. */
 function findBlocked(policy: unknown, limits: PodLimits): readonly Permission[] {
+  return listPermissions(policy).filter((permission) => !permission.isIndirect && isBlocked(permission, limits));
+}
+
+function listPermissions(policy: unknown): readonly Permission[] {
   return readList(policy, "Statement").flatMap((statement) => {
-    // A service that uses a key for the caller does not go through the caller's VPC.
+    const read = (name: string) => readList(statement, name).map(String);
     const isIndirect = /kms:ViaService/i.test(JSON.stringify(readList(statement, "Condition")));
-    if (isIndirect || !readList(statement, "Effect").includes("Allow")) return [];
-    return readList(statement, "Action")
-      .flatMap((action) =>
-        readList(statement, "Resource").map((resource) => ({ action: String(action), resource: String(resource) })),
-      )
-      .filter((permission) => isBlocked(permission, limits));
+    if (!read("Effect").includes("Allow")) return [];
+    return read("Action").flatMap((action) => read("Resource").map((resource) => ({ action, resource, isIndirect })));
   });
 }
 

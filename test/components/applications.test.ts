@@ -1,10 +1,13 @@
 /** What application teams get from the program: a namespace, and AWS rights for its pods. */
 import { Provider as Aws } from "@pulumi/aws/provider";
+import * as s3 from "@pulumi/aws/s3";
 import { Provider } from "@pulumi/kubernetes/provider";
 import * as pulumi from "@pulumi/pulumi";
+import { parse } from "yaml";
 import type { ApplicationHome } from "../../components/kubernetes/application-home";
 import { ApplicationNamespace } from "../../components/kubernetes/application-namespace";
 import { PodRole } from "../../components/kubernetes/pod-role";
+import { watchBuckets } from "../../components/storage/team-buckets";
 import { listGateways } from "../../config/schema/gateways";
 import { selectPodBoundary } from "../../model/deploy-role/pod-boundary";
 import { podTrust } from "../../model/iam/pod-identity";
@@ -187,5 +190,76 @@ describe("a PodRole with a boundary", () => {
       new PodRole("uploads", { cluster, namespace: "shop", serviceAccount: "web", policy: { Statement } });
     });
     await expect(recording).rejects.toThrow(/^PodRole uploads: .* on arn:aws:s3:::shop\/\*; .*workloadBuckets$/);
+  });
+});
+
+describe("a PodRole for a bucket of the program", () => {
+  const ARN = "arn:aws:s3:::shop";
+  const policy = { Statement: [{ Effect: "Allow", Action: ["s3:GetObject", "s3:PutObject"], Resource: `${ARN}/*` }] };
+  const podBoundaryArn = "arn:aws:iam::111122223333:policy/palisade-test-pod-boundary";
+  const podPermissions = [{ actions: ["s3:GetObject", "s3:PutObject"], resources: [`${ARN}/*`] }];
+  const deployPermissions = [{ actions: ["s3:*"], resources: [ARN] }];
+  const network = { workloadBuckets: ["shop"] };
+
+  interface Case {
+    readonly account?: object;
+    readonly network?: object;
+    readonly requirements?: "0.3.0";
+    readonly bucket?: s3.BucketArgs;
+    readonly lacksProvider?: true;
+  }
+
+  /** Returns the warnings. */
+  async function create(given: Case): Promise<unknown> {
+    const account = { ...config.account, podBoundaryArn, ...given.account };
+    const changed = { ...config, account, network: { ...config.network, ...given.network } };
+    const made = await Recording.of(() => {
+      const base = home(true);
+      const applications = {
+        ...base.applications,
+        ...selectPodBoundary(changed),
+        endpoints: planEndpoints(changed),
+        buckets: watchBuckets(base.aws, account.region),
+        deployPermissions: account.deployPermissions,
+        requirements: given.requirements ?? ("0.4.0" as const),
+      };
+      const args = { cluster: { ...base, applications }, namespace: "shop", serviceAccount: "web" };
+      new s3.Bucket("shop", { bucket: "shop", ...given.bucket }, given.lacksProvider ? {} : { provider: base.aws });
+      new PodRole("web", { ...args, policy });
+    });
+    return made.one("palisade:kubernetes:PodRole", "web").outputs["warnings"];
+  }
+  const readError = (given: Case): Promise<string> =>
+    create(given).then(
+      () => "",
+      ({ message }: Error) => message,
+    );
+
+  it("gets all missing entries in one message, and passes with them", async () => {
+    const message = await readError({ lacksProvider: true });
+    const account = { deployPermissions, podPermissions };
+    expect(message).toContain("{ provider: cluster.aws }");
+    expect(parse(message.split("\n\n")[1] ?? "").config).toEqual({
+      "palisade:account": account,
+      "palisade:network": network,
+    });
+    expect(await create({ account, network })).toBeUndefined();
+  });
+
+  it("fails for the endpoint only in the home region, and from the pin 0.4.0", async () => {
+    const account = { deployPermissions, podPermissions };
+    expect(await readError({ account })).toContain("workloadBuckets:");
+    expect(await create({ account, requirements: "0.3.0" })).toHaveLength(1);
+    expect(await create({ account, bucket: { region: "us-east-1" } })).toHaveLength(1);
+  });
+
+  it("only warns of the deploy role", async () => {
+    expect(await create({ account: { podPermissions }, network })).toEqual([expect.stringContaining(`["${ARN}"]`)]);
+  });
+
+  it("gives the deploy role no entry for a bucket that the program may not create", async () => {
+    const message = await readError({ bucket: { bucket: "other" } });
+    expect(message).toContain("If the program creates the bucket");
+    expect(message).not.toContain("deployPermissions:");
   });
 });

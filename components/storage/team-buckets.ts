@@ -1,0 +1,15 @@
+import * as pulumi from "@pulumi/pulumi";
+import type { TeamBucket } from "../../model/iam/pod-role-problems";
+
+/** Collects the buckets with a literal name that the program creates from now on. `provider` is that of `homeRegion`. */
+export function watchBuckets(provider: pulumi.ProviderResource, homeRegion: string): readonly TeamBucket[] {
+  const buckets: TeamBucket[] = [];
+  pulumi.runtime.registerStackTransformation(({ type, props: { bucket: name, region = homeRegion }, opts }) => {
+    if (!/^aws:s3\/bucket(?:V2)?:/.test(type) || typeof name !== "string" || opts.id !== undefined) return;
+    const own = opts.provider ?? opts.parent?.getProvider(type);
+    if (own === provider) buckets.push({ name, isInHomeRegion: region === homeRegion });
+    if (own === undefined) buckets.push({ name, lacksProvider: true });
+    return undefined;
+  });
+  return buckets;
+}
