@@ -190,6 +190,14 @@ test.each<[string, string, Aws, string[], string, RegExp]>([
   ["a single node", SINGLE, {}, [], SINGLE.replace("1.35.12", "1.36.8"), /controlPlane.count to 3.*restarts the only/],
   ["a failed refresh", OLD, { refresh: "Failed" }, [], toTalos14(OLD), /general-a, general-b did not finish/],
   ["no function", OLD, { errors: { lambda: "ResourceNotFoundException" } }, [], toTalos14(OLD), /does not exist yet/],
+  [
+    "a single node that was never deployed",
+    SINGLE,
+    { errors: { lambda: "ResourceNotFoundException" } },
+    ["--talos", "v1.14.1"],
+    toTalos14(SINGLE),
+    /creates the cluster.*acceptedChanges/,
+  ],
   ["no etcd", OLD, runs("v1.13.1", "v1.35.1", { cluster: "none" }), [], toTalos14(OLD), /does not exist yet/],
   ["expired credentials", OLD, { errors: { sts: "ExpiredToken" } }, [], toTalos14(OLD), /have expired.*not looked up/],
 ])("it goes on with %s", async (_, before, change, args, after, words) => {

@@ -20,7 +20,7 @@ export interface Observation {
 }
 
 export const OFFLINE: Observation = { isSignedIn: false, reason: "--offline", refreshes: [] };
-const NO_CLUSTER: Observation = { isSignedIn: true, reason: "the cluster does not exist yet", refreshes: [] };
+export const NO_CLUSTER: Observation = { isSignedIn: true, reason: "the cluster does not exist yet", refreshes: [] };
 
 /** Rejects if a cluster may exist, and the credentials don't get an answer from it. */
 export async function observeCluster(plan: Plan): Promise<Observation> {
@@ -32,7 +32,8 @@ export async function observeCluster(plan: Plan): Promise<Observation> {
   }
   try {
     const status = parseClusterStatus(JSON.stringify(await invoke(plan, plan.reconcile.name, { request: "look" })));
-    if (status.cluster === "none") return NO_CLUSTER;
+    // The nodes may exist, so `up` still compares with them.
+    if (status.cluster === "none") return { ...NO_CLUSTER, reason: "etcd does not exist yet" };
     const refreshes = await listRefreshes(plan).catch((error: unknown) => {
       throw new AwsError("autoscaling:DescribeInstanceRefreshes", error);
     });

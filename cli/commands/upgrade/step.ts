@@ -17,6 +17,8 @@ import { applyEdits, type Edit, type Edited, isSameValue, readValue } from "./st
 export interface StackSource extends LoadedEnvironment {
   readonly name: string;
   readonly text: string;
+  /** Nothing is deployed, so every valid change is possible. */
+  readonly isNew?: boolean;
 }
 
 export interface Step extends Edited {
@@ -68,7 +70,7 @@ export function prepareStep(
   }
   const [before, after] = [describe(source), describe(result)];
   const problems = listRejections(before, after, process.env[SKIP_BACKUP] === "true" ? ["backups"] : []);
-  if (problems.length > 0) return { problems };
+  if (problems.length > 0 && !source.isNew) return { problems };
   return {
     ...edited,
     changes: listChanges(before.settings, after.settings),

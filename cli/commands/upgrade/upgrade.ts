@@ -23,7 +23,7 @@ import { writeOutputFile } from "../../lib/output-files";
 import { callersPath, PROJECT_FOLDER } from "../../lib/root";
 import { waitingSignals } from "../../lib/run-command";
 import { heading, withProgress } from "../../lib/terminal";
-import { type Observation, OFFLINE, observeCluster } from "./cluster";
+import { NO_CLUSTER, type Observation, OFFLINE, observeCluster } from "./cluster";
 import { chooseImage, findFamily, listCommonReleases, listImageUses } from "./images";
 import { type Request, readRequest, type UpgradeOptions } from "./options";
 import { describeChange, renderList, renderParagraph, renderVersions } from "./render";
@@ -51,7 +51,8 @@ export async function upgrade(environment: string, options: UpgradeOptions): Pro
   const unfinished = listWaits(seen, current, environment);
   if (unfinished.length > 0) return fail(source, unfinished);
 
-  const isSingle = config.controlPlane.count === 1;
+  const isNew = seen === NO_CLUSTER;
+  const isSingle = config.controlPlane.count === 1 && !isNew;
   const target = chooseTarget(current, available, request, isSingle);
   const hasNewTalos = target.talos !== current.talos;
   if (!hasNewTalos && request.images.size > 0) {
@@ -74,7 +75,7 @@ export async function upgrade(environment: string, options: UpgradeOptions): Pro
     return ExitCode.passed;
   }
   const rejections = checkVersions(source, target);
-  if (rejections.length > 0) return fail(source, rejections);
+  if (rejections.length > 0 && !isNew) return fail(source, rejections);
 
   const lookups = (hasNewTalos ? families : []).map((family) =>
     chooseImage(ec2, family, target.talos, config, request.images.get(family.key)),
@@ -82,7 +83,7 @@ export async function upgrade(environment: string, options: UpgradeOptions): Pro
   const images = await withProgress(Promise.all(lookups));
   const missing = images.filter((image) => typeof image === "string");
   if (missing.length > 0) return fail(source, missing);
-  const step = prepareStep(source, [
+  const step = prepareStep({ ...source, isNew }, [
     ...(["talos", "kubernetes"] as const)
       .filter((product) => target[product] !== current[product])
       .map((product): Edit => ({ path: [product, "version"], value: target[product] })),
@@ -91,14 +92,15 @@ export async function upgrade(environment: string, options: UpgradeOptions): Pro
   if ("problems" in step) return fail(source, step.problems);
 
   if (!options.dryRun) await save(file, source, step.text);
+  const none = "None: up accepts a revert of a patch release.";
   const points = listPointsOfNoReturn(current, target, isSingle);
   print([
     ...renderList(`${options.dryRun ? "Would write" : "Written"} to ${source.name}`, step.changes.map(describeChange)),
     ...renderList(
       "The deployment",
-      step.effects.map(({ text }) => text),
+      isNew ? ["creates the cluster with these versions"] : step.effects.map(({ text }) => text),
     ),
-    ...renderList("Point of no return", points.length > 0 ? points : ["None: up accepts a revert of a patch release."]),
+    ...(isNew ? [] : renderList("Point of no return", points.length > 0 ? points : [none])),
     ...renderList("Warnings", [
       ...(hasNewTalos && ec2 === undefined
         ? [`The AMIs were not looked up: run ${spellCommand("doctor", environment)}.`]
@@ -106,6 +108,7 @@ export async function upgrade(environment: string, options: UpgradeOptions): Pro
       ...step.overridden.map(
         (key) => `${key} now overrides ${PROJECT_FILE}, so that other environments stay as they are.`,
       ),
+      ...(rejections.length > 0 ? ["In a pull request, the gate needs an entry in protection.acceptedChanges."] : []),
       ...step.warnings,
     ]),
     heading("Next"),
