@@ -10,6 +10,7 @@ import { LEVELS_FOLDER } from "../../../policy/levels";
 import type { Proof } from "../../../policy/reachability/proof";
 import { spellCommand } from "../../../policy/spelling";
 import type { ReachableFlow } from "../../evaluate/flows";
+import { describeReads } from "../../evaluate/not-evaluated";
 import { failing, isAdvice, type Verdict } from "../../evaluate/verdict";
 import type { Cost } from "../../lib/cost/cost";
 import { costAdvice } from "../../lib/cost/cost";
@@ -54,7 +55,11 @@ export function renderFirstScreen(screen: FirstScreen): string {
     ["Cost", costLine(cost, account.region, firstNames)],
     ["Warnings", ...few(verdict.warnings, 3)],
     ["Assumed", ...summarizeAssumptions(plan.network)],
-    ["Unchecked", ...describeUncoveredTypes(verdict.notEvaluated, (types) => firstNames(types, 4))],
+    [
+      "Unchecked",
+      ...describeReads(verdict.notEvaluated),
+      ...describeUncoveredTypes(verdict.notEvaluated, (types) => firstNames(types, 4)),
+    ],
     // If the stack fails, the failures are enough to read.
     ...(verdict.passed ? [["Advice", ...few([...costAdvice(plan), ...advice(verdict)], 3)] as const] : []),
     ["Pin", ...describeOlderPin(verdict)],
@@ -215,8 +220,12 @@ function servicesOf(flows: readonly ReachableFlow[]): string {
   return [...new Set(named)].join(", ");
 }
 
+/** Every new project gets this advice, so only --full has it. */
+const OPTIONAL_HARDENING = ["volume-keys-must-not-follow-from-the-node", "images-must-be-signed-by-somebody-known"];
+
 function advice({ rules, findings }: Verdict): readonly string[] {
-  return rules.filter(isAdvice).map(({ policy }) => {
+  const shown = rules.filter((rule) => isAdvice(rule) && !OPTIONAL_HARDENING.includes(rule.policy));
+  return shown.map(({ policy }) => {
     const about = findings.find((finding) => finding.policy === policy);
     return `${policy}: ${about?.remediation ?? ""}`;
   });

@@ -7,6 +7,7 @@ import { judge, stackOf } from "../../evaluate/judge";
 import { acceptedFindings, environmentLevels } from "../../evaluate/policy-settings";
 import { recordedConfigs, recordProgram } from "../../evaluate/program";
 import type { Verdict } from "../../evaluate/verdict";
+import { warnOfOtherBackend } from "../../lib/backend-settings";
 import { type Cost, costOf } from "../../lib/cost/cost";
 import { type EnvironmentSelection, type LoadedEnvironment, loadEnvironment } from "../../lib/environment";
 import { ExitCode } from "../../lib/exit";
@@ -65,6 +66,7 @@ async function run(selection: EnvironmentSelection & { readonly keys: ThrowAwayK
   const start = performance.now();
   progress("planning ...");
   const loaded = timed(() => loadEnvironment(selection));
+  warnOfOtherBackend(loaded.value.config);
   const { environment, facts } = loaded.value.plan;
   const levels = environmentLevels(environment, PROJECT_FOLDER, facts.requirements);
   progress("recording the program's resources ...");
