@@ -189,7 +189,7 @@ describe("a PodRole with a boundary", () => {
       const Statement = [{ Effect: "Allow", Action: "s3:PutObject", Resource: "arn:aws:s3:::shop/*" }];
       new PodRole("uploads", { cluster, namespace: "shop", serviceAccount: "web", policy: { Statement } });
     });
-    await expect(recording).rejects.toThrow(/^PodRole uploads: .* on arn:aws:s3:::shop\/\*; .*workloadBuckets$/);
+    await expect(recording).rejects.toThrow(/^PodRole uploads: .* on arn:aws:s3:::shop\/\*; .*workloadBuckets\n/);
   });
 });
 

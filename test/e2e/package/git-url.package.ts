@@ -2,7 +2,8 @@ import { existsSync, mkdtempSync, readdirSync, realpathSync, rmSync } from "node
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ROOT } from "../../../cli/lib/root";
-import { done, INIT, run } from "./team";
+import { describeShop, HELM } from "./shop";
+import { done, INIT, pack, run } from "./team";
 
 const team = realpathSync(mkdtempSync(join(tmpdir(), "palisade-package-")));
 afterAll(() => rmSync(team, { recursive: true, force: true }));
@@ -24,4 +25,15 @@ it("is built when a team installs it from a git URL", () => {
   ]);
   done(run(team, INIT));
   expect(done(run(team, ["npx", "palisade", "preview", "dev"]))).toContain("PASSED dev");
+});
+
+describeShop(team, async (line) => {
+  const { code, stdout, stderr } = run(team, line.split(" "), HELM);
+  return { code, stdout, output: stdout + stderr, text: (stdout + stderr).replaceAll(/\s+/g, " ") };
+});
+
+// So up and destroy in five-commands.package.ts hold for both. It needs all changes to be committed.
+it("has the same code as the tarball", () => {
+  done(run(team, ["tar", "-xf", pack(team)]));
+  done(run(team, ["diff", "-rq", "package/dist", "node_modules/palisade/dist"]));
 });
