@@ -20,6 +20,7 @@ const ENTRY_POINTS = ["program/deploy.ts", "program/components.ts", "policy/star
 /** Files that are used without compiling them. */
 const COPIED = [
   "cli/guard.cjs",
+  "cli/commands/gate/replacing-inputs.txt",
   "cli/commands/init/workflows",
   "cli/node-binary.mjs",
   "cli/commands/report/page.css",

@@ -91,10 +91,8 @@ const postBuildSchema = z.strictObject({
   }),
 });
 
-const SOURCE = [
-  access("changes whose commits Flux applies"),
-  data("lets Flux delete what the new source lacks, including PVCs", ALWAYS),
-];
+const REVISION = [data("lets Flux delete what the new source lacks, including PVCs", ALWAYS)];
+const SOURCE = [access("changes whose commits Flux applies"), ...REVISION];
 
 const SMALLER: Condition = {
   label: "if lower",
@@ -150,18 +148,18 @@ const repositorySchema = z.strictObject({
   tag: key(text(GIT_TAG, "must be the name of a tag", 'write for example "v1.2.0"').optional(), {
     meaning: "Git or OCI tag that is applied.",
     example: "v1.2.0",
-    onChange: SOURCE,
+    onChange: REVISION,
   }),
   semver: key(checked(z.string(), checkRange).optional(), {
     meaning: "Range of versions. The highest tag in it is applied.",
     example: "1.x",
-    onChange: SOURCE,
+    onChange: REVISION,
   }),
   commit: key(text(/^[0-9a-f]{40}$/, "must be a full commit ID", "write all 40 hexadecimal digits").optional(), {
     meaning: "Git commit that is applied.",
     limits: "40 hexadecimal digits",
     example: "0a1b2c3d".repeat(5),
-    onChange: SOURCE,
+    onChange: REVISION,
   }),
   digest: key(
     text(/^sha256:[0-9a-f]{64}$/, "must be a digest", 'write "sha256:" and 64 hexadecimal digits').optional(),
@@ -169,7 +167,7 @@ const repositorySchema = z.strictObject({
       meaning: "Digest of the OCI artifact that is applied.",
       limits: '"sha256:" and 64 hexadecimal digits',
       example: `sha256:${"0a1b2c3d".repeat(8)}`,
-      onChange: SOURCE,
+      onChange: REVISION,
     },
   ),
   path: key(
@@ -182,7 +180,7 @@ const repositorySchema = z.strictObject({
       meaning: "Folder with the manifests, or with a kustomization.yaml.",
       limits: 'begins with "./"; no ".."',
       example: "./deploy",
-      onChange: SOURCE,
+      onChange: REVISION,
     },
   ),
   signIn: key(

@@ -54,7 +54,6 @@ const TYPES: AwsTypes = {
       command: "autoscaling describe-lifecycle-hooks --auto-scaling-group-name {autoscalingGroupName}",
       query: ({ name }, id) => ifAny("LifecycleHooks", id, equal("LifecycleHookName", name())),
     },
-    data: "none",
   },
 };
 

@@ -89,7 +89,6 @@ function describeSecurityGroupRule(direction: "Ingress" | "Egress"): AwsType {
           equal("ReferencedGroupInfo.GroupId", optional("referencedSecurityGroupId")),
         ),
     },
-    data: "none",
   };
 }
 
@@ -110,7 +109,6 @@ const NETWORK: AwsTypes = {
       defaultSecurityGroupId: id.replace("vpc-", "sg-"),
     }),
     lookup: findByFilters("describe-vpcs", "Vpcs", "VpcId", { cidr: "{cidrBlock}", ...NAMED }),
-    data: "none",
   },
   "aws:ec2/subnet:Subnet": {
     calls: {
@@ -121,7 +119,6 @@ const NETWORK: AwsTypes = {
     },
     ...assignId("subnet", "subnet"),
     lookup: findByFilters("describe-subnets", "Subnets", "SubnetId", { ...IN_VPC, "cidr-block": "{cidrBlock}" }),
-    data: "none",
   },
   "aws:ec2/internetGateway:InternetGateway": {
     calls: {
@@ -136,7 +133,6 @@ const NETWORK: AwsTypes = {
       ...findByFilters("describe-internet-gateways", "InternetGateways", "InternetGatewayId", NAMED),
       note: "if it exists but is not attached, the next run attaches it",
     },
-    data: "none",
   },
   "aws:ec2/eip:Eip": {
     calls: {
@@ -148,7 +144,6 @@ const NETWORK: AwsTypes = {
     ...assignId("eipalloc"),
     outputs: (_, id) => ({ allocationId: id, publicIp: "192.0.2.1" }),
     lookup: findByFilters("describe-addresses", "Addresses", "AllocationId", NAMED),
-    data: "none",
     price: () => [pricePublicAddresses(1)],
   },
   "aws:ec2/natGateway:NatGateway": {
@@ -166,7 +161,6 @@ const NETWORK: AwsTypes = {
       query: ({ input }) =>
         column("NatGateways", "NatGatewayId", `NatGatewayAddresses[?AllocationId==${raw(input("allocationId"))}]`),
     },
-    data: "none",
     price: (_, { hour }) => [chargeHourly("NAT gateways", hour.natGateway)],
   },
   "aws:ec2/routeTable:RouteTable": {
@@ -178,7 +172,6 @@ const NETWORK: AwsTypes = {
     },
     ...assignId("rtb", "route-table"),
     lookup: findByFilters("describe-route-tables", "RouteTables", "RouteTableId", { ...IN_VPC, ...NAMED }),
-    data: "none",
   },
   "aws:ec2/defaultRouteTable:DefaultRouteTable": {
     calls: { create: "CreateTags", read: "DescribeRouteTables", update: `DeleteRoute ${TAGS}` },
@@ -191,7 +184,6 @@ const NETWORK: AwsTypes = {
       query: column("RouteTables", "VpcId"),
       note: BELONGS_TO_VPC,
     },
-    data: "none",
   },
   "aws:ec2/route:Route": {
     calls: { create: "CreateRoute", read: "DescribeRouteTables", update: "ReplaceRoute", delete: "DeleteRoute" },
@@ -203,7 +195,6 @@ const NETWORK: AwsTypes = {
       query: ({ input }, id) =>
         ifAny("RouteTables[].Routes[] | ", id, equal("DestinationCidrBlock", input("destinationCidrBlock"))),
     },
-    data: "none",
   },
   "aws:ec2/routeTableAssociation:RouteTableAssociation": {
     calls: {
@@ -219,7 +210,6 @@ const NETWORK: AwsTypes = {
       command: "ec2 describe-route-tables --route-table-ids {routeTableId}",
       query: ({ input }, id) => ifAny("RouteTables[].Associations[] | ", id, equal("SubnetId", input("subnetId"))),
     },
-    data: "none",
   },
   "aws:ec2/networkAcl:NetworkAcl": {
     calls: {
@@ -230,7 +220,6 @@ const NETWORK: AwsTypes = {
     },
     ...assignId("acl", "network-acl"),
     lookup: findByFilters("describe-network-acls", "NetworkAcls", "NetworkAclId", { ...IN_VPC, ...NAMED }),
-    data: "none",
   },
   "aws:ec2/defaultNetworkAcl:DefaultNetworkAcl": {
     calls: {
@@ -245,7 +234,6 @@ const NETWORK: AwsTypes = {
       query: column("NetworkAcls", "NetworkAclId"),
       note: BELONGS_TO_VPC,
     },
-    data: "none",
   },
   "aws:ec2/networkAclRule:NetworkAclRule": {
     calls: { create: "CreateNetworkAclEntry", read: "DescribeNetworkAcls", delete: "DeleteNetworkAclEntry" },
@@ -263,7 +251,6 @@ const NETWORK: AwsTypes = {
           same("Egress", input("egress")),
         ),
     },
-    data: "none",
   },
   // AWS gives each new group a rule that allows all outgoing traffic. The provider removes it.
   "aws:ec2/securityGroup:SecurityGroup": {
@@ -278,7 +265,6 @@ const NETWORK: AwsTypes = {
       ...IN_VPC,
       "group-name": "{name}",
     }),
-    data: "none",
   },
   "aws:ec2/defaultSecurityGroup:DefaultSecurityGroup": {
     calls: {
@@ -293,7 +279,6 @@ const NETWORK: AwsTypes = {
       ...findByFilters("describe-security-groups", "SecurityGroups", "GroupId", { ...IN_VPC, "group-name": "default" }),
       note: BELONGS_TO_VPC,
     },
-    data: "none",
   },
   "aws:vpc/securityGroupIngressRule:SecurityGroupIngressRule": describeSecurityGroupRule("Ingress"),
   "aws:vpc/securityGroupEgressRule:SecurityGroupEgressRule": describeSecurityGroupRule("Egress"),
@@ -314,7 +299,6 @@ const NETWORK: AwsTypes = {
       "service-name": "{serviceName}",
       "vpc-endpoint-state": "pending,available",
     }),
-    data: "none",
     price: ({ vpcEndpointType, subnetIds }, { hour }) => {
       const zones = vpcEndpointType === "Interface" ? countItems(subnetIds) : 0;
       return [chargeHourly("interface endpoints, for each zone", hour.interfaceEndpoint, zones)];
@@ -333,7 +317,6 @@ const NETWORK: AwsTypes = {
       command: "ec2 describe-flow-logs --filter Name=resource-id,Values={vpcId} Name=tag:Name,Values={tags.Name}",
       query: column("FlowLogs", "FlowLogId"),
     },
-    data: "none",
   },
   "aws:ec2/getPrefixList:getPrefixList": {
     calls: { read: "DescribePrefixLists" },
@@ -360,7 +343,6 @@ const WAYS_IN: AwsTypes = {
         state: "initiating,pending,pendingAcceptance,modifying,available",
       },
     ),
-    data: "none",
     price: (_, { hour }) => [chargeHourly("Transit Gateway attachments", hour.transitAttachment)],
   },
   "aws:ec2clientvpn/endpoint:Endpoint": {
@@ -381,7 +363,6 @@ const WAYS_IN: AwsTypes = {
       query: (one) =>
         column("ClientVpnEndpoints", "ClientVpnEndpointId", nameTag(one), noneOf("Status.Code", "deleting", "deleted")),
     },
-    data: "none",
   },
   "aws:ec2clientvpn/networkAssociation:NetworkAssociation": {
     calls: {
@@ -405,7 +386,6 @@ const WAYS_IN: AwsTypes = {
           noneOf("Status.Code", "association-failed", "disassociating", "disassociated"),
         ),
     },
-    data: "none",
     price: (_, { hour }) => [chargeHourly("Client VPN, for each zone", hour.clientVpnSubnet)],
   },
   "aws:ec2clientvpn/authorizationRule:AuthorizationRule": {
@@ -428,7 +408,6 @@ const WAYS_IN: AwsTypes = {
           noneOf("Status.Code", "failed", "revoking"),
         ),
     },
-    data: "none",
   },
 };
 
@@ -445,7 +424,6 @@ const MACHINES: AwsTypes = {
       "subnet-id": "{subnetId}",
       "addresses.private-ip-address": "{privateIps.0}",
     }),
-    data: "none",
   },
   "aws:ec2/instance:Instance": {
     calls: {
@@ -460,20 +438,6 @@ const MACHINES: AwsTypes = {
       ...NAMED,
       "instance-state-name": "pending,running,stopping,stopped",
     }),
-    // A change that stops the instance erases its instance store.
-    data: {
-      replacedBy: [
-        ...["ami", "associatePublicIpAddress", "availabilityZone", "ebsOptimized", "enclaveOptions", "hibernation"],
-        ...["hostId", "instanceMarketOptions", "keyName", "networkInterfaces", "placementGroup", "placementGroupId"],
-        ...["placementPartitionNumber", "primaryNetworkInterface", "privateIp", "rootBlockDevice.encrypted"],
-        ...["rootBlockDevice.kmsKeyId", "securityGroups", "subnetId", "tenancy"],
-      ],
-      atRisk: [
-        ...["capacityReservationSpecification", "cpuOptions", "ebsBlockDevices", "enablePrimaryIpv6"],
-        ...["ephemeralBlockDevices", "hostResourceGroupArn", "instanceType", "ipv6AddressCount", "ipv6Addresses"],
-        ...["launchTemplate", "privateDnsNameOptions", "secondaryNetworkInterfaces", "userData", "userDataBase64"],
-      ],
-    },
     price: (inputs, prices) => [
       ...priceInstance(inputs["instanceType"], inputs["monitoring"] === true, prices),
       ...priceVolume(readBlock(inputs, "rootBlockDevice"), prices),
@@ -491,7 +455,6 @@ const MACHINES: AwsTypes = {
     lookup: findByFilters("describe-launch-templates", "LaunchTemplates", "LaunchTemplateId", {
       "launch-template-name": "{name}",
     }),
-    data: "none",
   },
   "aws:ec2/getAmi:getAmi": {
     calls: { read: "DescribeImages" },

@@ -44,11 +44,6 @@ const TYPES: AwsTypes = {
       idOf: (line) => line.replace(/^arn:.*:key\//, ""),
       note: "a key with a scheduled deletion does not count (aws kms describe-key --key-id ID shows it)",
     },
-    // What it has encrypted becomes unreadable.
-    data: {
-      replacedBy: ["customKeyStoreId", "customerMasterKeySpec", "keyUsage", "multiRegion", "xksKeyId"],
-      atRisk: [],
-    },
     price: () => [KEY_FEE],
   },
   "aws:kms/alias:Alias": {
@@ -56,7 +51,6 @@ const TYPES: AwsTypes = {
     id: ({ name }) => name("name", "alias/recorded"),
     outputs: outputArn("kms", ""),
     lookup: findByName("kms list-aliases", "Aliases", "AliasName"),
-    data: "none",
   },
   "aws:kms/getPublicKey:getPublicKey": { calls: { read: "GetPublicKey" }, answer: mockPublicKey },
 };

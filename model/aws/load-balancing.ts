@@ -32,7 +32,6 @@ const TYPES: AwsTypes = {
       zoneId: "Z3F0SRJ5LGBH90",
     }),
     lookup: findByName("elbv2 describe-load-balancers", "LoadBalancers", "LoadBalancerName", "LoadBalancerArn"),
-    data: "none",
     price: ({ internal, subnets }, { hour }) => [
       chargeHourly("load balancers", hour.loadBalancer),
       pricePublicAddresses(internal === true ? 0 : countItems(subnets)),
@@ -49,7 +48,6 @@ const TYPES: AwsTypes = {
     mockId: ({ arn, input, hex }) => arn(SERVICE, `targetgroup/${input("name", "recorded")}/${hex.slice(0, 16)}`),
     outputs: (_, id) => ({ arn: id, arnSuffix: id.split(":").at(-1) ?? "" }),
     lookup: findByName("elbv2 describe-target-groups", "TargetGroups", "TargetGroupName", "TargetGroupArn"),
-    data: "none",
   },
   "aws:lb/targetGroupAttachment:TargetGroupAttachment": {
     calls: { create: "RegisterTargets", read: "DescribeTargetHealth", delete: "DeregisterTargets" },
@@ -66,7 +64,6 @@ const TYPES: AwsTypes = {
           same("Target.Port", input("port")),
         ),
     },
-    data: "none",
   },
   "aws:lb/listener:Listener": {
     calls: {
@@ -88,7 +85,6 @@ const TYPES: AwsTypes = {
       command: "elbv2 describe-listeners --load-balancer-arn {loadBalancerArn}",
       query: ({ input }) => column("Listeners", "ListenerArn", same("Port", input("port"))),
     },
-    data: "none",
   },
 };
 

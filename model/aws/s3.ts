@@ -63,21 +63,9 @@ const BUCKET_TYPES: AwsTypes = {
       bucketRegionalDomainName: `${id}.s3.${region}.amazonaws.com`,
     }),
     lookup: findByName("s3api list-buckets", "Buckets", "Name", "Name", "bucket"),
-    data: {
-      replacedBy: ["bucket", "bucketNamespace", "bucketPrefix", "objectLockEnabled"],
-      atRisk: [
-        ...[
-          "lifecycleRules",
-          "objectLockConfiguration",
-          "serverSideEncryptionConfiguration.rule.blockedEncryptionTypes",
-        ],
-        "versioning",
-      ],
-    },
   },
   "aws:s3/bucketVersioning:BucketVersioning": {
     ...describeSetting("BucketVersioning", "get-bucket-versioning", "Status"),
-    data: "rules",
   },
   "aws:s3/bucketPublicAccessBlock:BucketPublicAccessBlock": {
     ...describeSetting(
@@ -86,11 +74,9 @@ const BUCKET_TYPES: AwsTypes = {
       "PublicAccessBlockConfiguration",
       FROM_THE_START,
     ),
-    data: "none",
   },
   "aws:s3/bucketOwnershipControls:BucketOwnershipControls": {
     ...describeSetting("BucketOwnershipControls", "get-bucket-ownership-controls", "OwnershipControls", FROM_THE_START),
-    data: "none",
   },
   "aws:s3/bucketPolicy:BucketPolicy": {
     ...describeSetting("BucketPolicy", "get-bucket-policy", "Policy"),
@@ -100,7 +86,6 @@ const BUCKET_TYPES: AwsTypes = {
       update: "PutBucketPolicy",
       delete: "DeleteBucketPolicy",
     },
-    data: "none",
   },
   "aws:s3/bucketServerSideEncryptionConfiguration:BucketServerSideEncryptionConfiguration": {
     ...describeSetting(
@@ -109,7 +94,6 @@ const BUCKET_TYPES: AwsTypes = {
       "ServerSideEncryptionConfiguration",
       FROM_THE_START,
     ),
-    data: "none",
   },
   "aws:s3/bucketObjectLockConfiguration:BucketObjectLockConfiguration": describeSetting(
     "BucketObjectLockConfiguration",
@@ -118,7 +102,6 @@ const BUCKET_TYPES: AwsTypes = {
   ),
   "aws:s3/bucketLifecycleConfiguration:BucketLifecycleConfiguration": {
     ...describeSetting("LifecycleConfiguration", "get-bucket-lifecycle-configuration", "Rules"),
-    data: "rules",
   },
   "aws:s3/bucketReplicationConfig:BucketReplicationConfig": {
     ...describeSetting("ReplicationConfiguration", "get-bucket-replication", "ReplicationConfiguration"),

@@ -31,7 +31,6 @@ const TYPES: AwsTypes = {
       command: "secretsmanager list-secrets --filters Key=name,Values={namePrefix}",
       query: (one) => column("SecretList", "ARN", nameTag(one)),
     },
-    data: { replacedBy: ["name", "namePrefix"], atRisk: ["forceOverwriteReplicaSecret", "replicas", "type"] },
     price: ({ replicas }) => [chargeMonthly("secrets in Secrets Manager", 0.4, 1 + countItems(replicas))],
   },
   "aws:secretsmanager/secretPolicy:SecretPolicy": {
@@ -47,7 +46,6 @@ const TYPES: AwsTypes = {
       command: "secretsmanager get-resource-policy --secret-id {secretArn}",
       query: (_, id) => ifThere("ResourcePolicy", id),
     },
-    data: "none",
   },
   "aws:secretsmanager/secretVersion:SecretVersion": {
     calls: {

@@ -30,11 +30,6 @@ export interface AwsType {
   readonly answer?: (args: Inputs) => Outputs;
   /** Without one, `recover` tells the user to look for the resource by hand. */
   readonly lookup?: Lookup;
-  /**
-   * For the gate. "none": no change deletes stored data. "rules": it can expire the data of other resources. `onlyWith`: it
-   * holds data only with that input. Without this, the gate assumes that it may hold data.
-   */
-  readonly data?: "none" | "rules" | { readonly onlyWith: string } | StoreType;
   /** Its hourly or monthly fees, if it has any. `templates`: the inputs of the stack's launch templates, by ID. */
   readonly price?: (inputs: Inputs, prices: RegionalPrices, templates: ReadonlyMap<string, Inputs>) => readonly Fee[];
 }
@@ -84,17 +79,6 @@ export interface Lookup {
   readonly idOf?: (line: string) => string;
   /** A note for the person who runs the command. */
   readonly note?: string;
-}
-
-/**
- * A type that holds data. `region` replaces each. Any other input updates the resource in place and keeps its data. A dot
- * leads into an object, not into a list. `npm run test:providers -- change-tables` checks it.
- */
-export interface StoreType {
-  /** Inputs whose every change replaces the resource, except the removal of a value that AWS fills in. */
-  readonly replacedBy: readonly string[];
-  /** Inputs for which some changes replace the resource, or delete or expire data in place. */
-  readonly atRisk: readonly string[];
 }
 
 export function locateResource(ownRegion: string, ownAccount: string): Pick<Resource, "region" | "arn"> {

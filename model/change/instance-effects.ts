@@ -87,12 +87,14 @@ export function compareControlPlane(comparison: Comparison): readonly Effect[] {
   };
   // With an unknown image the node may be replaced, and a new one can have any size.
   const staying = pairs.filter(({ now }) => now.image !== undefined && !steps.some(isNewDisk(now.name)));
+  const sizes = staying.length > 0 || steps.length === 0 ? [] : comparison.findChange("controlPlane.volume.sizeGiB");
   return [
     ...(before.some(({ name, isLocked }) => isLocked && isDeleted(name)) ? [locked] : []),
     ...(after.length === 1
       ? pairs.flatMap((pair) => rejectNewDisk(comparison, pair, "deploy it before you lower controlPlane.count"))
       : rejectSmallerVolume(comparison, staying, "or lower it in a change that replaces the nodes")),
     ...(steps.length === 0 ? [] : [{ kind: "nodes" as const, causes, text, steps }]),
+    ...sizes.map((size): Effect => ({ kind: "nodes", causes: [size], text: "applies to the new nodes" })),
   ];
 }
 

@@ -7,6 +7,7 @@ import { grouped } from "../../../model/grouped";
 import { spellCommand } from "../../../policy/spelling";
 import { isFromStackFile } from "../../../policy/stack/origin";
 import { failing } from "../../evaluate/verdict";
+import { chartSchema, expandCharts } from "./charts";
 import { assessImpact, type Impact } from "./impact";
 import { followAliases, lifecycleSchema } from "./lifecycle";
 import { type MachineDifference, machineDifference } from "./machine-fields";
@@ -45,6 +46,9 @@ const baselineSchema = z.object({
   flows: z.array(z.string()).optional(),
   machines: z.record(z.string(), z.record(z.string(), z.string())).optional(),
   lifecycles: z.record(z.string(), lifecycleSchema).optional(),
+  charts: z.record(z.string(), chartSchema).optional(),
+  release: z.string().optional(),
+  notEvaluated: z.object({ values: z.array(z.string()).readonly().optional() }).optional(),
   warnings: z.array(z.string()).optional(),
   secrets: z.string().optional(),
   encryption: z.record(z.string(), z.string()).optional(),
@@ -154,14 +158,16 @@ export function differenceOf(
   worsened.push(...unreviewed.map(({ suppression: _, ...finding }) => finding));
   const { flows, machines, properties, lifecycles } = baseline;
   const moved = report.lifecycles ?? {};
-  const base = {
+  const renamed = {
     ...baseline,
     resources: followAliases(baseline.resources, moved),
     properties: properties && followAliases(properties, moved),
     lifecycles: lifecycles && followAliases(lifecycles, moved),
+    charts: followAliases(baseline.charts ?? {}, moved),
   };
+  const [current, base] = [expandCharts(report, renamed), expandCharts(renamed, report)];
   const changes = {
-    resources: resourceDifference(report, base),
+    resources: resourceDifference(current, base),
     ...defined({
       flows: flows && flowsOf(report.flows, flows),
       machines: machines && machineDifference(report.machines, machines),
@@ -188,7 +194,7 @@ export function differenceOf(
     advice: report.findings.filter((finding) => finding.level === "advisory" && !advised.has(identify(finding))),
     warnings: report.warnings.filter((warning) => baseline.warnings?.includes(warning) !== true),
     ...changes,
-    impact: assessImpact(report, base, changes),
+    impact: assessImpact(current, base, changes),
   };
 }
 

@@ -10,6 +10,8 @@ import type { State } from "../../evaluate/judge";
 import { outputsView } from "../../evaluate/state-view";
 import { costOf, type PricedResource } from "../../lib/cost/cost";
 import type { LoadedEnvironment } from "../../lib/environment";
+import { palisadeVersion } from "../../lib/project";
+import { collectCharts } from "./charts";
 import { collectLifecycles } from "./lifecycle";
 import { machineFields } from "./machine-fields";
 import type { Contents } from "./report";
@@ -24,6 +26,8 @@ export function contentsOf(state: State, secrets: "kept" | "throw-away", inClear
     flows: reachableFlows(stack).map(flowText),
     machines: machineFields(state, secrets),
     lifecycles: collectLifecycles(resources, secrets === "throw-away" ? inClear?.deployment.resources : []),
+    charts: collectCharts(inClear ?? state),
+    release: palisadeVersion(),
     monthlyCost: Math.round(costOf(resources as readonly PricedResource[], region).monthly),
     nodeCosts: priceNodes(resources as readonly PricedResource[], region),
   };

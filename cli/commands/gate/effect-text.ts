@@ -6,6 +6,7 @@ import { grouped } from "../../../model/grouped";
 import { resourceName, typeOf } from "../../../model/state";
 import { shortType } from "./resource-changes";
 import type { ResourceEffect } from "./resource-effects";
+import { isWithin } from "./values";
 
 /** Marks up what comes from the project, so that it stays text. */
 export interface Style {
@@ -36,7 +37,8 @@ function listEntries(value: Setting, above = ""): readonly string[] {
 }
 
 export function describeChange({ key, before, after }: SettingChange, style: Style): string {
-  const show = (value: string): string => {
+  const show = (full: string): string => {
+    const value = full.replace(/(?<=@sha256:\w{12})\w+/, "...");
     const short = value.length > LENGTH ? `${value.slice(0, LENGTH)}...` : value;
     // GitHub turns a host name that begins with www into a link.
     return /^(?!www)[\w./-]+$/.test(short) ? style.text(short) : style.code(short);
@@ -72,17 +74,9 @@ function nameType(urn: string): string {
   return module === undefined ? shortType(urn) : `${module}.${shortType(urn)}`;
 }
 
-export function nameResources(urns: readonly string[], { code, text }: Style): string {
-  const types = [...grouped(urns, nameType)];
-  return listFirst(
-    types.map(
-      ([type, same]) =>
-        `${text(type)} ${listFirst(
-          same.map((urn) => code(resourceName(urn))),
-          4,
-        )}`,
-    ),
-  );
+export function nameResources(urns: readonly string[], { code, text }: Style, name = resourceName): string {
+  const show = (urn: string): string => code(name(urn));
+  return listFirst([...grouped(urns, nameType)].map(([type, all]) => `${text(type)} ${listFirst(all.map(show), 4)}`));
 }
 
 function isAboutResource(effect: Effect): effect is ResourceEffect {
@@ -104,7 +98,8 @@ export function describeEffects(
     (effect) => listFirst(describeCauses(effect)),
   );
   const ofResources = grouped(effects.filter(isAboutResource), (effect) => {
-    const causes = effect.causes.length > 0 ? describeCauses(effect) : effect.inputs.map(style.code);
+    const others = effect.inputs.filter((input) => !effect.causes.some(({ key }) => isWithin(key, input)));
+    const causes = [...describeCauses(effect), ...others.map(style.code)];
     return `${causes.length === 0 ? "" : ` (${listFirst(causes)})`}: ${withFix(effect)}`;
   });
   return [
@@ -113,12 +108,9 @@ export function describeEffects(
       if (causes === "") return `${text.charAt(0).toUpperCase()}${text.slice(1)}`;
       return text === "" ? causes : `${causes}: ${text}`;
     }),
-    ...[...ofResources].map(
-      ([rest, same]) =>
-        nameResources(
-          same.map(({ urn }) => urn),
-          style,
-        ) + rest,
-    ),
+    ...[...ofResources].map(([rest, same]) => {
+      const names = new Map(same.map(({ urn, name }) => [urn, name]));
+      return nameResources([...names.keys()], style, (urn) => names.get(urn) ?? resourceName(urn)) + rest;
+    }),
   ];
 }

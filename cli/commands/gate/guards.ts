@@ -1,10 +1,9 @@
-/** Inputs that are compared by value: numbers, Booleans, quantities and versions. A report stores these values. */
-import { isObject } from "../../../config/read/schema-walk";
+/** What the direction of a changed value means. */
 import type { SettingChange } from "../../../config/schema/change";
 import { parseQuantity } from "../../../config/schema/quantity";
 import type { Effect } from "../../../model/change/effect";
-
-export type Guards = Readonly<Record<string, number | boolean | string>>;
+import { shortenType } from "./resource-types";
+import type { Values } from "./values";
 
 interface Guard {
   /** Of the input. The providers name most of these alike for all types. */
@@ -12,7 +11,7 @@ interface Guard {
   readonly type?: RegExp;
   readonly kind: Effect["kind"];
   /** Undefined if the change is harmless. */
-  describe(change: SettingChange, type: string, now: Guards): string | undefined;
+  describe(change: SettingChange, type: string, now: Values): string | undefined;
   readonly fix?: string;
 }
 
@@ -34,23 +33,29 @@ function describeRetention(change: SettingChange, type: string): string | undefi
   return isLower(change) ? "older data expires" : undefined;
 }
 
+/** "16" and "6.x" stand for several versions, so only the numbers that both have are compared. */
+function compareVersions({ before, after }: SettingChange, parts = Infinity): number {
+  const [old = [], now = []] = [before, after].map((version) => String(version).match(/\d+/g) ?? []);
+  return now.slice(0, parts).reduce((order, part, index) => order || Number(part) - Number(old[index] ?? part), 0);
+}
+
+const isOlder = (change: SettingChange): boolean => compareVersions(change) < 0;
+
 /** PostgreSQL's major version has one part since version 10. That of the other engines has two. */
-function describeEngineVersion({ before, after }: SettingChange, _: string, now: Guards): string | undefined {
-  if (before === null || after === null) return undefined;
-  const parts = String(now["engine"]).includes("postgres") ? 1 : 2;
-  const [old = "", current = ""] = [before, after].map((version) => String(version).split(".", parts).join("."));
-  const order = current.localeCompare(old, "en", { numeric: true });
-  // "16" stands for any 16.x, so only versions of the same precision are compared.
-  const isAsPrecise = String(before).split(".").length === String(after).split(".").length;
-  const isOlder = isAsPrecise && String(after).localeCompare(String(before), "en", { numeric: true }) < 0;
-  if (order < 0 || isOlder) return "RDS cannot return to an earlier version";
-  return order > 0 && now["allowMajorVersionUpgrade"] !== true ? "RDS needs allowMajorVersionUpgrade" : undefined;
+function isMajorUpgrade(change: SettingChange, { engine }: Values): boolean {
+  return compareVersions(change, String(engine).includes("postgres") ? 1 : 2) > 0;
+}
+
+function describeEngineVersion(change: SettingChange, _: string, now: Values): string | undefined {
+  if (isOlder(change)) return "RDS cannot return to an earlier version";
+  const isAllowed = !isMajorUpgrade(change, now) || now["allowMajorVersionUpgrade"];
+  return isAllowed ? undefined : "RDS needs allowMajorVersionUpgrade";
 }
 
 const weaker = (isWeaker: boolean): string | undefined => (isWeaker ? "less protected" : undefined);
 
 const GUARDS: readonly Guard[] = [
-  { path: /^(?!performanceInsights).*retention/i, kind: "data", describe: describeRetention },
+  { path: /^(?!performanceInsights)(?:\w+\.)?\w*retention\w*(?:\.\w+)?$/i, kind: "data", describe: describeRetention },
   { path: BLOCKS_DELETION, kind: "protection", describe: ({ before }) => weaker(before === true) },
   {
     path: /^(?:pointInTimeRecovery\.enabled|versioning\.enabled|multiAz(?:Enabled)?|automaticFailoverEnabled|skipDestroy|finalSnapshot)$/,
@@ -73,6 +78,15 @@ const GUARDS: readonly Guard[] = [
   },
   { path: /^engineVersion$/, type: RDS, kind: "rejected", describe: describeEngineVersion, fix: "correct it" },
   {
+    path: /^(?:engineVersion|instanceClass|instanceType|nodeType)$/,
+    type: /^aws:.*(?:Instance|Cluster|ReplicationGroup|Domain|Broker)$/,
+    kind: "capacity",
+    describe: (change, type, now) =>
+      RDS.test(type) && change.key === "engineVersion" && isMajorUpgrade(change, now)
+        ? "down during this major upgrade"
+        : "may restart",
+  },
+  {
     path: /^spec\.replicas$/,
     type: /^kubernetes:apps\//,
     kind: "capacity",
@@ -86,42 +100,43 @@ const GUARDS: readonly Guard[] = [
   },
 ];
 
-/** These only decide what another input's change does. */
-const CONTEXT = /^(?:engine|allowMajorVersionUpgrade|maxAllocatedStorage)$/;
-
-function findGuard(type: string, path: string): Guard | undefined {
-  return GUARDS.find((guard) => guard.path.test(path) && guard.type?.test(type) !== false);
-}
-
-/** Text is kept only for quantities and versions, which the guard's type vouches for. A secret is an object. */
-export function readGuards(type: string, inputs: unknown, above = ""): Guards {
-  const entries = Object.entries(isObject(inputs) ? inputs : {}).flatMap(([name, given]) => {
-    // Cognito writes its deletion protection as a word.
-    const [path, value] = [above + name, given === "ACTIVE" || given];
-    if (isObject(value)) {
-      const isNear = above === "" ? name !== "tags" : /^spec\.(?:hard|resources(?:\.requests)?)$/.test(path);
-      return isNear ? Object.entries(readGuards(type, value, `${path}.`)) : [];
-    }
-    const guard = findGuard(type, path);
-    const isContext = RDS.test(type) && CONTEXT.test(path);
-    const isText = typeof value === "string" && (isContext || guard?.type !== undefined);
-    const isKept = isText || typeof value === "number" || typeof value === "boolean";
-    return isKept && (isContext || guard !== undefined) ? [[path, value] as const] : [];
-  });
-  return Object.fromEntries(entries);
-}
-
 /** The input with which AWS rejects the deletion of the resource, if it is on. */
-export function findDeletionBlock(guards: Guards = {}): string | undefined {
+export function findDeletionBlock(guards: Values = {}): string | undefined {
   return Object.keys(guards).find((path) => guards[path] === true && BLOCKS_DELETION.test(path));
 }
 
-export function compareGuards(type: string, before: Guards = {}, now: Guards = {}): readonly Effect[] {
-  return Object.keys({ ...before, ...now }).flatMap((key) => {
-    const change = { key, before: before[key] ?? null, after: now[key] ?? null };
-    const guard = findGuard(type, key);
-    const text = change.before === change.after ? undefined : guard?.describe(change, type, now);
-    if (guard === undefined || text === undefined) return [];
-    return [{ kind: guard.kind, causes: [change], text, ...(guard.fix && { fix: guard.fix }) }];
+export function applyGuards(type: string, change: SettingChange, now: Values = {}): readonly Effect[] {
+  return GUARDS.filter((guard) => guard.path.test(change.key) && guard.type?.test(type) !== false).flatMap((guard) => {
+    const text = guard.describe(change, type, now);
+    return text === undefined
+      ? []
+      : [{ kind: guard.kind, causes: [change], text, ...(guard.fix && { fix: guard.fix }) }];
   });
+}
+
+/** The provider's conditions. `npm run test:providers -- change-tables` plans each in both directions. */
+export const REPLACES_IF: Readonly<Record<string, (change: SettingChange, now: Values) => boolean | undefined>> = {
+  "ec2:Instance enablePrimaryIpv6": ({ after }) => !after,
+  "elasticache:Cluster engineVersion": isOlder,
+  "elasticache:Cluster nodeType": (_, { engine }) => engine === "memcached",
+  "elasticache:ReplicationGroup engine": ({ after }) => after === "redis",
+  "elasticache:ReplicationGroup engineVersion": isOlder,
+  "elasticache:ServerlessCache engine": ({ before, after }) => before !== "redis" || after !== "valkey",
+  "elasticache:ServerlessCache majorEngineVersion": isOlder,
+  "fsx:LustreFileSystem fileSystemTypeVersion": isOlder,
+  "fsx:LustreFileSystem storageCapacity": (change, now) =>
+    isLower(change) || (now["deploymentType"] ?? "SCRATCH_1") === "SCRATCH_1",
+  "msk:Cluster kafkaVersion": isOlder,
+  "opensearch:Domain advancedSecurityOptions.enabled": ({ after }) => !after,
+  "opensearch:Domain encryptAtRest.enabled": ({ after }) => !after || undefined,
+  "opensearch:Domain ipAddressType": ({ before }) => before === "dualstack",
+  "opensearch:Domain nodeToNodeEncryption.enabled": ({ after }) => !after || undefined,
+  "rds:Cluster storageType": (_, { engine }) => !String(engine).startsWith("aurora"),
+  "ssm:Parameter tier": ({ before, after }) => before === "Advanced" && after === "Standard",
+};
+
+/** Undefined if that depends on what the program doesn't say. */
+export function isReplacedBy(type: string, change: SettingChange | undefined, now: Values = {}): boolean | undefined {
+  if (change === undefined || change.before === null || change.after === null) return undefined;
+  return REPLACES_IF[`${shortenType(type)} ${change.key}`]?.(change, now);
 }

@@ -5,10 +5,11 @@ import type { Configuration } from "../../../model/change/configuration";
 import { type Effect, listWords, type Step } from "../../../model/change/effect";
 import { defined } from "../../../model/defined";
 import { ownerOf, resourceName, typeOf } from "../../../model/state";
+import { spellCommand } from "../../../policy/spelling";
 import { isFromStackFile } from "../../../policy/stack/origin";
 import { findOpened } from "./opened-ports";
 import { type Comparison, listTouchedNodes, type Side } from "./replacements";
-import { findResourceEffects, keepsTeamsData, type ResourceEffect } from "./resource-effects";
+import { findResourceEffects, type ResourceEffect } from "./resource-effects";
 
 export interface Impact {
   /** Of the stack file's keys, and of resources if they have a URN. */
@@ -22,7 +23,11 @@ export interface Impact {
   readonly isComplete: boolean;
   /** Palisade's resources that change although no key does. What that does is unknown. */
   readonly unexplained: readonly string[];
-  /** False also without an effect on data, if a change of a team's store is not known to be harmless. */
+  /** What a revert of the change would be rejected for. */
+  readonly irreversible: readonly Effect[];
+  /** What either side could not evaluate offline. Resources that depend on it may be missing. */
+  readonly unknown: readonly string[];
+  /** Only known if none of the team's resources changes. */
   readonly keepsData: boolean;
   /** Flows that were not possible before, those from the internet first. Missing if the baseline has no flows. */
   readonly opened?: readonly string[];
@@ -36,7 +41,9 @@ export interface ReportSide extends Side {
   readonly flows?: readonly string[] | undefined;
   readonly monthlyCost?: number | undefined;
   readonly nodeCosts?: Readonly<Record<string, number>> | undefined;
-  readonly notEvaluated?: { readonly costs: readonly string[] };
+  readonly notEvaluated?:
+    | { readonly costs?: readonly string[]; readonly values?: readonly string[] | undefined }
+    | undefined;
 }
 
 export interface Changes extends Pick<Comparison, "resources" | "machines"> {
@@ -54,6 +61,7 @@ export function assessImpact(now: ReportSide, before: ReportSide, changes: Chang
     ...renamed,
     ...compareEncryption(now, before),
     ...(declared ?? []),
+    ...compareReleases(now, before),
     ...resourceEffects.filter(({ urn, kind }) => !isFromStackFile(urn) || !(kinds.has(kind) || kinds.has("rejected"))),
     ...(kinds.has("rejected") || renamed.length > 0 ? [] : findUnexplainedNodes(comparison, declared ?? [])),
   ];
@@ -62,11 +70,17 @@ export function assessImpact(now: ReportSide, before: ReportSide, changes: Chang
   );
   const { added, changed, removed, properties } = changes.resources;
   const resized = changed.filter((urn) => properties[urn]?.every((input) => /^(?:tags$|option )/.test(input)) !== true);
-  const hasNewDefaultTags = changed.some((urn) => properties[urn]?.includes("defaultTags"));
+  const unknown = [...new Set([before, now].flatMap(({ notEvaluated }) => notEvaluated?.values ?? []))];
+  // Lifecycle and backup rules select by tags, and a secret can be any input.
+  const isInherited = now.secrets !== before.secrets || changed.some((urn) => properties[urn]?.includes("defaultTags"));
+  const touched = isInherited ? Object.keys(now.resources).filter((urn) => typeOf(urn).includes("/")) : [];
+  const isOwn = [...touched, ...resourceEffects.map(({ urn }) => urn)].every(isFromStackFile);
   return {
     effects,
     resourceEffects,
-    keepsData: keepsTeamsData(comparison, hasNewDefaultTags) && effects.every(({ kind }) => kind !== "data"),
+    irreversible: reasons.length > 0 || effects.length === 0 ? [] : findIrreversible(now, before, changes),
+    unknown,
+    keepsData: isOwn && unknown.length === 0 && effects.every(({ kind }) => kind !== "data"),
     unexplained:
       declared?.some(({ causes }) => causes.length > 0) === false
         ? [...added, ...resized, ...removed].filter(isFromStackFile)
@@ -79,9 +93,34 @@ export function assessImpact(now: ReportSide, before: ReportSide, changes: Chang
     ...defined({ opened: changes.flows && findOpened(changes.flows.added, before.flows ?? []) }),
     cost: {
       ...defined({ before: before.monthlyCost, after: estimateCost(now, before) }),
-      unpriced: [...added, ...resized].filter((urn) => now.notEvaluated?.costs.includes(typeOf(urn))),
+      unpriced: [...added, ...resized].filter((urn) => now.notEvaluated?.costs?.includes(typeOf(urn))),
     },
   };
+}
+
+/** Compares in the other direction. A new resource doesn't count: its protection can be turned off. */
+function findIrreversible(now: ReportSide, before: ReportSide, { resources }: Changes): readonly Effect[] {
+  const [from, to] = [now, before].map(({ configuration }) => configuration && { ...configuration, permissions: [] });
+  const changed = Object.entries(before.resources).filter(
+    ([urn]) => urn in resources.properties && !isFromStackFile(urn),
+  );
+  const reverted = { ...before, resources: Object.fromEntries(changed) };
+  const effects = [
+    ...(from && to ? compareConfigurations(from, to) : []),
+    ...findResourceEffects({ now: reverted, before: now, resources: { ...resources, added: [], removed: [] } }),
+  ];
+  return effects.flatMap(({ fix: _, ...effect }) => {
+    const causes = effect.causes.map((cause) => ({ ...cause, before: cause.after, after: cause.before }));
+    const text = `a revert is rejected (${"urn" in effect ? "" : "it "}${effect.text})`;
+    return effect.kind === "rejected" ? [{ ...effect, causes, text }] : [];
+  });
+}
+
+function compareReleases({ release, configuration }: ReportSide, before: ReportSide): readonly Effect[] {
+  if (release === before.release || configuration === undefined) return [];
+  const step = `moves Palisade from ${before.release ?? "an earlier release"} to ${release}`;
+  const text = `${step}: read its changelog, and have an administrator run ${spellCommand("bootstrap")} first`;
+  return [{ kind: "bootstrap", causes: [], text }];
 }
 
 /** The project's name is in every URN, and in the path of the state. */

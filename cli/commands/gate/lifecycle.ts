@@ -7,14 +7,17 @@ import { readProviderUrn, resourceName, typeOf } from "../../../model/state";
 import { isFromStackFile } from "../../../policy/stack/origin";
 import type { StateResource } from "../../evaluate/state-view";
 import { SECRET_SIGNATURE, SIGNATURE_KEY, UNKNOWN } from "../../offline/deployment";
-import { findStoreType, holdsNoData } from "./data-stores";
-import { readGuards } from "./guards";
 import { digest, propertyDigests } from "./resource-changes";
+import { EXPIRES_DATA, findReplacing, isStateless, isStore } from "./resource-types";
+import { readValues } from "./values";
 
 export const lifecycleSchema = z.object({
   /** Digests of replacing inputs that are inside another input, by path: "metadata.name". */
   nested: z.record(z.string(), z.string()).optional(),
+  /** See values.ts. */
   guards: z.record(z.string(), z.union([z.number(), z.boolean(), z.string()])).optional(),
+  /** Of a rule that expires data: a digest of its inputs without periods and counts. */
+  scope: z.string().optional(),
   /** Its option `replaceOnChanges`, and a digest of `replacementTrigger`. */
   replacedOn: z.array(z.string()).readonly().optional(),
   trigger: z.string().optional(),
@@ -43,18 +46,6 @@ export type Lifecycles = Readonly<Record<string, Lifecycle>>;
 /** The nested inputs that replace an instance. The tag has the digest of a control plane node's configuration. */
 export const INSTANCE_PATHS = [`tags.${CONFIGURATION_TAG}`, "rootBlockDevice.encrypted", "rootBlockDevice.kmsKeyId"];
 
-/** The types that answer requests, or lead to what does. */
-export const SERVES =
-  /^kubernetes:.*:(?:Deployment|DaemonSet|StatefulSet|Service|Ingress|\w+Route)$|^aws:(?:a?lb\/(?:loadBalancer|listener)|route53\/record|cloudfront\/distribution|lambda\/function|apigateway\w*\/(?:api|restApi|stage)):/;
-/** A new value creates a workload again, or sends a Service's requests elsewhere. */
-export const IDENTITY = [
-  "metadata.name",
-  "metadata.namespace",
-  "spec.selector",
-  "spec.serviceName",
-  "spec.volumeClaimTemplates",
-];
-
 /** A control plane node or a bastion. */
 export function isInstance(urn: string): boolean {
   return isFromStackFile(urn) && typeOf(urn) === "aws:ec2/instance:Instance";
@@ -62,7 +53,7 @@ export function isInstance(urn: string): boolean {
 
 /** The type of a provider's resource has a module. A component's own data is in its children. */
 export function mayHoldData(urn: string, lifecycle?: Lifecycle): boolean {
-  return lifecycle?.mayHoldData ?? (typeOf(urn).includes("/") && !holdsNoData(typeOf(urn)));
+  return lifecycle?.mayHoldData ?? (typeOf(urn).includes("/") && !isStateless(typeOf(urn)));
 }
 
 /** The resource options that the policies don't read. */
@@ -86,14 +77,12 @@ export function collectLifecycles(
   return Object.fromEntries(
     resources.flatMap((resource) => {
       const { urn, type, inputs, parent, provider = "" } = resource;
-      const store = findStoreType(urn);
-      const replacing = isInstance(urn) ? INSTANCE_PATHS : [store?.replacedBy ?? [], store?.atRisk ?? []].flat();
       const isTeams = !isFromStackFile(urn);
-      const identity = isTeams && type.startsWith("kubernetes:") && SERVES.test(type) ? IDENTITY : [];
+      const replacing = isTeams && resource.custom ? Object.values(findReplacing(type)).flat() : [];
       const replacedOn = isTeams ? resource.replaceOnChanges : undefined;
-      const paths = [...replacing, ...identity, ...(replacedOn ?? [])].filter((path) =>
-        /^\w+(?:\.[\w:]+)+$/.test(path),
-      );
+      const selector = isTeams && type.endsWith("/v1:Service") ? ["spec.selector"] : [];
+      const compared = isInstance(urn) ? INSTANCE_PATHS : [...replacing, ...selector, ...(replacedOn ?? [])];
+      const paths = compared.filter((path) => /^\w+(?:\.[\w:]+)+$/.test(path));
       const former = [
         ...(resource.aliases ?? []),
         ...(aliases.get(parent) ?? []).map((alias) => inheritAlias(urn, parent ?? "", alias)),
@@ -101,12 +90,13 @@ export function collectLifecycles(
       aliases.set(urn, former);
       // A component without children is one that a provider expands, such as a Helm chart.
       const isOpaque = !parents.has(urn) && !/^(?:palisade|pulumi):/.test(type);
-      // Ignored data is written by something else than the program.
-      const isWritten = resource.ignoreChanges?.some((path) => /^(?:\*$|data|binaryData)/.test(path)) === true;
-      // The PVC of a generic ephemeral volume is deleted with its pod.
-      const hasClaims = type.startsWith("kubernetes:") && JSON.stringify(inputs).includes('"volumeClaimTemplate":');
-      const holdsData = resource.custom === true ? isWritten || hasClaims || !holdsNoData(type, inputs) : isOpaque;
-      const guards = isTeams || store ? readGuards(type, inputs) : {};
+      const lacksClaims =
+        type.endsWith(":StatefulSet") &&
+        readPath(inputs, "spec.template") !== undefined &&
+        !readPath(inputs, "spec.volumeClaimTemplates");
+      const holdsData = resource.custom === true ? !isStateless(type) && !lacksClaims : isOpaque;
+      const guards = isTeams || isStore(urn) ? readValues(inputs) : {};
+      const isRule = isTeams && EXPIRES_DATA.test(type);
       const trigger = isTeams ? resource.replacementTrigger : undefined;
       const lifecycle = defined({
         nested:
@@ -114,6 +104,7 @@ export function collectLifecycles(
             ? undefined
             : propertyDigests(Object.fromEntries(paths.map((path) => [path, readPath(inputs, path) ?? null]))),
         guards: Object.keys(guards).length === 0 ? undefined : guards,
+        scope: isRule ? digest(JSON.stringify(inputs).replace(PERIODS, ""), 8) : undefined,
         replacedOn,
         secretInputs: isTeams ? digestSecretInputs(clear.get(urn)) : undefined,
         isImported: resource.importID ? true : undefined,
@@ -122,22 +113,15 @@ export function collectLifecycles(
         aliases: former.length === 0 ? undefined : former,
         mayHoldData: holdsData === mayHoldData(urn) ? undefined : holdsData,
         provider: isTeams ? describeProvider(byUrn.get(readProviderUrn(provider)), resources) : undefined,
-        ...(isTeams && holdsData ? describeSources(resource, store && replacing) : {}),
+        ...(isTeams && (holdsData || isRule) ? describeSources(resource, replacing) : {}),
       });
       return Object.keys(lifecycle).length === 0 ? [] : [[urn, lifecycle]];
     }),
   );
 }
 
-const TARGET_SETTINGS = [
-  "allowedAccountIds",
-  "assumeRole",
-  "assumeRoles",
-  "profile",
-  "cluster",
-  "context",
-  "namespace",
-];
+const PERIODS = /(?<=(?:days|count|countNumber|versions|deleteAfter)\\?": ?)[1-9]\d*/gi;
+const TARGET_SETTINGS = ["allowedAccountIds", "assumeRole", "assumeRoles", "profile", "cluster", "context"];
 
 /** A resource without a provider uses the default one, which `palisade up` starts in the cluster's region. */
 function describeProvider(
@@ -147,7 +131,7 @@ function describeProvider(
   const home = resources.find(({ type }) => type === "pulumi:providers:aws");
   const isOther = provider !== undefined && provider !== home && !isFromStackFile(provider.urn);
   const inputs: Readonly<Record<string, unknown>> = isOther ? provider.inputs : {};
-  const target = [...TARGET_SETTINGS, "kubeconfig"].map((name) => inputs[name]);
+  const target = [...TARGET_SETTINGS, "namespace", "kubeconfig"].map((name) => inputs[name]);
   return { region: digest(inputs["region"] ?? home?.inputs["region"] ?? null, 8), target: digest(target, 8) };
 }
 
@@ -166,12 +150,11 @@ function digestSecretInputs(resource: StateResource | undefined): Lifecycle["sec
   return secrets.length === 0 ? undefined : propertyDigests(Object.fromEntries(secrets));
 }
 
-/** `replacing` is undefined if any input could replace the resource. */
 function describeSources(
   { inputs, propertyDependencies = {}, replaceWith = [] }: StateResource & Options,
-  replacing: readonly string[] | undefined,
+  replacing: readonly string[],
 ): Pick<Lifecycle, "sources" | "hasHiddenInput"> {
-  const paths = replacing ?? Object.keys(inputs);
+  const paths = replacing.includes("*") ? Object.keys(inputs) : replacing;
   const sources = [
     ...new Set([...paths.flatMap((path) => propertyDependencies[path.split(".")[0] ?? ""] ?? []), ...replaceWith]),
   ];

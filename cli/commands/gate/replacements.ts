@@ -1,17 +1,23 @@
 /** Tells from the digests in two reports whether a resource is replaced. */
 
+import type { SettingChange } from "../../../config/schema/change";
 import { resourceName, typeOf } from "../../../model/state";
 import { isFromStackFile } from "../../../policy/stack/origin";
-import { findStoreType } from "./data-stores";
+import type { Charts } from "./charts";
+import { isReplacedBy } from "./guards";
 import { INSTANCE_PATHS, isInstance, type Lifecycles } from "./lifecycle";
 import type { MachineDifference } from "./machine-fields";
 import { listDiffering, type Properties, propertyDigests, type ResourceDifference } from "./resource-changes";
+import { findReplacing } from "./resource-types";
+import { HIDDEN, isWithin } from "./values";
 
 /** One side of a comparison. An older baseline lacks some of it. */
 export interface Side {
   readonly resources: Readonly<Record<string, string>>;
   readonly properties?: Properties | undefined;
   readonly lifecycles?: Lifecycles | undefined;
+  readonly charts?: Charts | undefined;
+  readonly release?: string | undefined;
   /** Digest of the ciphertexts of the stack file's secrets in other namespaces. */
   readonly secrets?: string | undefined;
 }
@@ -39,8 +45,28 @@ export function listChangedInputs({ now, before, resources }: Comparison, urn: s
   return named.filter((input) => !isIgnored(now, urn, input));
 }
 
-export function isIgnored(side: Side, urn: string, path: string): boolean {
-  return side.lifecycles?.[urn]?.ignored?.some((one) => one === "*" || `${path}.`.startsWith(`${one}.`)) === true;
+function isIgnored(side: Side, urn: string, path: string): boolean {
+  return side.lifecycles?.[urn]?.ignored?.some((one) => isWithin(path, one)) === true;
+}
+
+function isHidden({ before, now }: Comparison, urn: string, path: string): boolean {
+  const paths = path.split(".").map((_, index, parts) => parts.slice(0, index + 1).join("."));
+  return [before, now].some((side) => paths.some((one) => side.lifecycles?.[urn]?.guards?.[one] === HIDDEN));
+}
+
+/** A report without `release` kept fewer values, so a missing one is only unset if its input is. */
+export function listChangedValues(comparison: Comparison, urn: string): readonly SettingChange[] {
+  const sides = [comparison.before, comparison.now];
+  const [old, current] = sides.map((side) => side.lifecycles?.[urn]?.guards ?? {});
+  return listDiffering(old, current).flatMap((key) => {
+    const [before, after] = sides.map(({ lifecycles, properties, release }) => {
+      const value = lifecycles?.[urn]?.guards?.[key];
+      if (typeof value === "string" && value.endsWith("\n")) return value.trim().split("\n");
+      return value ?? (release === undefined && properties?.[urn]?.[key.replace(/\..*/, "")] ? undefined : null);
+    });
+    if (before === undefined || after === undefined || isHidden(comparison, urn, key)) return [];
+    return comparePath(comparison, urn, key) === "same" ? [] : [{ key, before, after }];
+  });
 }
 
 /** `unknown` for a nested path of which one side has no digest. */
@@ -73,10 +99,8 @@ function isRegional({ now }: Comparison, urn: string): boolean {
   return !hasOwn && /^aws:(?!(?:iam|cloudfront|route53|globalaccelerator|budgets|organizations)\/)/.test(typeOf(urn));
 }
 
-/** Scaling a StatefulSet deletes PVCs only by its retention policy. */
-export function mayDeleteClaims(side: Side, urn: string): boolean {
-  return (side.lifecycles?.[urn]?.nested?.["spec.persistentVolumeClaimRetentionPolicy"] ?? UNSET) !== UNSET;
-}
+/** What replaces a release whose objects are compared one by one. */
+const RENDERED = { always: ["name", "namespace"], sometimes: [] };
 
 export function findReplacement(
   comparison: Comparison,
@@ -85,8 +109,21 @@ export function findReplacement(
 ): Replacement {
   const { now, before } = comparison;
   const [old, current] = [before.lifecycles?.[urn], now.lifecycles?.[urn]];
-  const store = findStoreType(urn);
   const changed = listChangedInputs(comparison, urn).filter((input) => input !== "tags");
+  const isRendered = before.charts?.[urn]?.objects && now.charts?.[urn]?.objects;
+  const { always, sometimes } = isRendered || changed.length === 0 ? RENDERED : findReplacing(typeOf(urn));
+  const values = new Map(listChangedValues(comparison, urn).map((change) => [change.key, change]));
+  const decide = (path: string): boolean | undefined => {
+    // Scaling a StatefulSet deletes PVCs only by its retention policy.
+    const keepsClaims = current?.nested?.["spec.persistentVolumeClaimRetentionPolicy"] === UNSET;
+    if (compare(path) === "same" || (path === "spec.replicas" && keepsClaims)) return false;
+    if (!always.includes(path)) return isReplacedBy(typeOf(urn), values.get(path), current?.guards);
+    return (
+      (compare(path) === "differs" && !mayBeDefault(comparison, urn, path) && !isHidden(comparison, urn, path)) ||
+      undefined
+    );
+  };
+  const risky: readonly string[] = [...always, ...sometimes];
   const compare = (path: string): string => comparePath(comparison, urn, path);
   const isMoved = (part: "region" | "target"): boolean =>
     old?.provider !== undefined && current?.provider !== undefined && old.provider[part] !== current.provider[part];
@@ -101,13 +138,10 @@ export function findReplacement(
       .filter((path) => isPlain(path) && compare(path) === "differs")
       .map((path) => `${path}, by replaceOnChanges`),
     ...(isTriggered ? ["replacementTrigger"] : []),
-    ...(store?.replacedBy ?? []).filter((path) => compare(path) === "differs" && !mayBeDefault(comparison, urn, path)),
+    ...risky.filter(decide),
     ...(isMoved("region") && isRegional(comparison, urn) ? ["the provider's region"] : []),
   ];
   if (certain.length > 0) return { is: "certain", inputs: certain };
-  const risky =
-    store &&
-    [...store.replacedBy, ...store.atRisk].filter((path) => path !== "spec.replicas" || mayDeleteClaims(now, urn));
   // An ignored input may have any value in AWS, which the run now overwrites.
   const unignored = (old?.ignored ?? []).filter((path) => !isIgnored(now, urn, path) && !path.startsWith("tags"));
   const sources = (current?.sources ?? []).filter((source) => {
@@ -119,7 +153,7 @@ export function findReplacement(
     return replacement.is !== "none" || (current?.hasHiddenInput && listChangedInputs(comparison, source).length > 0);
   });
   const possible = [
-    ...(risky === undefined || changed.includes("inputs") ? changed : risky.filter((path) => compare(path) !== "same")),
+    ...(risky.includes("*") || changed.includes("inputs") ? changed : risky.filter((path) => decide(path) !== false)),
     ...forced.filter((path) => compare(isPlain(path) ? path : (/^\w+/.exec(path)?.[0] ?? "")) !== "same"),
     ...(isMoved("target") ? ["the provider"] : []),
     ...unignored.map((path) => `${path} (no longer ignored)`),
@@ -131,15 +165,7 @@ export function findReplacement(
 
 const WORKER_TEMPLATE = "$palisade:aws:Workers$aws:ec2/launchTemplate:LaunchTemplate::";
 /** The inputs of a group that the stack file's keys set, and whose effects those declare. */
-const GROUP_KEYS = [
-  "capacityRebalance",
-  "desiredCapacity",
-  "maxSize",
-  "minSize",
-  "mixedInstancesPolicy",
-  "tags",
-  "targetGroupArns",
-];
+const GROUP_KEYS = /^(?:capacityRebalance|desiredCapacity|m(?:ax|in)Size|mixedInstancesPolicy|tags|targetGroupArns)$/;
 /** Any other input may stop or replace an instance. */
 const KEEPS_INSTANCE = ["disableApiTermination", "forceDestroy", "monitoring", "tags"];
 
@@ -157,7 +183,7 @@ export function listTouchedNodes(comparison: Comparison): readonly string[] {
       comparison,
       urn.replace("ec2/launchTemplate:LaunchTemplate", "autoscaling/group:Group"),
     );
-    if (group.some((input) => !GROUP_KEYS.includes(input))) return true;
+    if (group.some((input) => !GROUP_KEYS.test(input))) return true;
     const configuration = resourceName(urn).replace(/^workers-(.+)-[^-]+$/, "worker-$1");
     return changed.some((input) => input !== "tags") || configurations.has(configuration);
   };

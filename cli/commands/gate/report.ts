@@ -1,10 +1,11 @@
-/** The gate's report on a stack, as `--format json` writes it. A later run can be compared with it. It has the stack file's values, but none of resources' inputs, except retention periods and switches against deletion. */
+/** The gate's report on a stack, as `--format json` writes it. A later run can be compared with it. It has the stack file's values, and those of resources that values.ts selects. */
 
 import type { Configuration } from "../../../model/change/configuration";
 import { defined } from "../../../model/defined";
 import { isFromStackFile } from "../../../policy/stack/origin";
 import type { State } from "../../evaluate/judge";
 import type { Finding, RuleResult, Verdict } from "../../evaluate/verdict";
+import type { Charts } from "./charts";
 import type { Lifecycles } from "./lifecycle";
 import type { MachineFields } from "./machine-fields";
 import { digest, type Properties, propertyDigests } from "./resource-changes";
@@ -25,7 +26,7 @@ export interface ReportedFinding extends Finding {
   readonly source?: Source;
 }
 
-export interface GateReport {
+export interface GateReport extends Contents {
   readonly reportVersion: typeof REPORT_VERSION;
   /** Name of the stack. */
   readonly stack: string;
@@ -43,10 +44,17 @@ export interface GateReport {
   readonly resources: Readonly<Record<string, string>>;
   /** Short digests of each input and option, to find out which ones differ. */
   readonly properties: Properties;
+}
+
+/** The part of a report that is only needed for comparisons. */
+export interface Contents {
   /** The possible connections, one text for each, sorted. */
   readonly flows: readonly string[];
   readonly machines: MachineFields;
   readonly lifecycles?: Lifecycles;
+  readonly charts?: Charts;
+  /** Palisade's version. */
+  readonly release?: string;
   /** USD, without `notEvaluated.costs`. */
   readonly monthlyCost?: number;
   /** USD a month for one node of each Auto Scaling group. */
@@ -63,20 +71,6 @@ export interface GateReport {
 
 /** Hexadecimal digits of the digests for findings and for resources' inputs. */
 const DIGITS = 32;
-
-/** The part of a report that is only needed for comparisons. */
-export type Contents = Pick<
-  GateReport,
-  | "flows"
-  | "machines"
-  | "lifecycles"
-  | "monthlyCost"
-  | "nodeCosts"
-  | "configuration"
-  | "secrets"
-  | "encryption"
-  | "commit"
->;
 
 export function gateReport(
   stack: string,

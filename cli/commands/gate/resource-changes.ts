@@ -48,8 +48,8 @@ export function resourceDifference(now: Resources, before: Resources): ResourceD
 }
 
 export function listDiffering(
-  now: Properties[string] | undefined,
-  before: Properties[string] | undefined,
+  now: Readonly<Record<string, unknown>> | undefined,
+  before: Readonly<Record<string, unknown>> | undefined,
 ): readonly string[] {
   if (now === undefined || before === undefined) return [];
   return [...new Set([...Object.keys(now), ...Object.keys(before)])].filter((name) => now[name] !== before[name]);

@@ -8,25 +8,23 @@ import { grouped } from "../../../model/grouped";
 import { resourceName, typeOf } from "../../../model/state";
 import { spellDocs } from "../../../policy/spelling";
 import { isFromStackFile } from "../../../policy/stack/origin";
-import { deletesDataByRule, findStoreType } from "./data-stores";
-import { compareGuards, findDeletionBlock } from "./guards";
-import { IDENTITY, mayHoldData, SERVES } from "./lifecycle";
-import {
-  type Comparison,
-  comparePath,
-  findReplacement,
-  isIgnored,
-  listChangedInputs,
-  mayDeleteClaims,
-  type Replacement,
-  type Side,
-} from "./replacements";
+import { applyGuards, findDeletionBlock } from "./guards";
+import { mayHoldData } from "./lifecycle";
+import type { Comparison, Replacement, Side } from "./replacements";
+import { comparePath, findReplacement, listChangedInputs, listChangedValues } from "./replacements";
+import { shortType } from "./resource-changes";
+import { EXPIRES_DATA, isStore } from "./resource-types";
+import { HIDDEN, isWithin } from "./values";
 
 export interface ResourceEffect extends Effect {
   readonly urn: string;
   /** The inputs that cause it. */
   readonly inputs: readonly string[];
   readonly action?: "deleted" | "replaced" | "expires sooner" | "unknown";
+  /** The deployment may fail. */
+  readonly isWarning?: true;
+  /** A namespace's name in the cluster. */
+  readonly name?: string;
 }
 
 const NAMESPACE = "kubernetes:core/v1:Namespace";
@@ -36,26 +34,40 @@ const DELETED: Readonly<Record<string, string>> = {
   "kubernetes:apps/v1:StatefulSet": "deleted; its PVCs stay unless its retention policy deletes them",
 };
 
+/** Each of a team's resources that changes has at least one. */
 export function findResourceEffects(comparison: Comparison): readonly ResourceEffect[] {
   const { now, before, resources } = comparison;
   const replacements = new Map<string, Replacement>();
   // In the order of registration, so a resource's sources come first.
-  for (const urn of Object.keys(now.resources).filter((one) => one in before.resources)) {
-    replacements.set(urn, findReplacement(comparison, urn, replacements));
-  }
-  return [
-    ...resources.removed.flatMap((urn) => describeRemoval(comparison, urn)),
-    ...[...replacements].flatMap(([urn, replacement]) => [
-      ...describeReplacement(comparison, urn, replacement),
-      ...describeGuards(comparison, urn, replacement),
-    ]),
-    ...[...resources.added, ...resources.changed, ...resources.removed]
-      .filter((urn) => !isFromStackFile(urn))
-      .flatMap((urn) => [
-        ...describeRules(comparison, urn),
-        ...(urn in before.resources ? describeServing(comparison, urn) : []),
-      ]),
-  ];
+  return [...resources.removed, ...Object.keys(now.resources)].flatMap((urn) => {
+    // The stack file's keys describe how Palisade's other resources change.
+    if (isFromStackFile(urn) && !isStore(urn) && urn in now.resources) return describeGuards(comparison, urn);
+    const effects = urn in now.resources ? [] : [...describeRemoval(comparison, urn)];
+    const isKept = urn in now.resources && urn in before.resources;
+    const values = isKept ? listChangedValues(comparison, urn) : [];
+    if (isKept) {
+      const replacement = findReplacement(comparison, urn, replacements);
+      replacements.set(urn, replacement);
+      effects.push(
+        ...describeReplacement(comparison, urn, replacement),
+        ...describeGuards(comparison, urn, replacement),
+      );
+    }
+    // A component's changes are those of its children.
+    if (!isFromStackFile(urn) && (typeOf(urn).includes("/") || holdsData(now, urn) || holdsData(before, urn))) {
+      effects.push(...describeRest(comparison, urn, effects));
+    }
+    const name =
+      typeOf(urn) === NAMESPACE && (before.lifecycles?.[urn] ?? now.lifecycles?.[urn])?.guards?.["metadata.name"];
+    return effects.map((effect) => {
+      const causes = values.filter(({ key }) => effect.inputs.some((input) => isWithin(key, input)));
+      return {
+        ...effect,
+        ...(effect.causes.length === 0 && { causes }),
+        ...(name && name !== HIDDEN && { name: String(name) }),
+      };
+    });
+  });
 }
 
 function create(urn: string, kind: Effect["kind"], text: string, more: Partial<ResourceEffect> = {}): ResourceEffect {
@@ -68,77 +80,88 @@ function hasOption(side: Side, urn: string, option: string): boolean {
 
 /** Of Palisade's resources only the known stores have data that it cannot create again. */
 function holdsData(side: Side, urn: string): boolean {
-  if (!isFromStackFile(urn)) return mayHoldData(urn, side.lifecycles?.[urn]);
-  return findStoreType(urn) !== undefined || typeOf(urn) === NAMESPACE;
+  return isFromStackFile(urn) ? isStore(urn) || typeOf(urn) === NAMESPACE : mayHoldData(urn, side.lifecycles?.[urn]);
 }
 
 function findBlock(side: Side, urn: string): string | undefined {
   return isFromStackFile(urn) ? undefined : findDeletionBlock(side.lifecycles?.[urn]?.guards);
 }
 
-function reject(urn: string, verb: string, guard: string, inputs: readonly string[] = []): ResourceEffect {
+function reject(urn: string, verb: string, guard: string, inputs: readonly string[], hint = ""): ResourceEffect {
   const fix = isFromStackFile(urn)
     ? `first unprotect it in the state (${spellDocs("docs/guides/removal.md#remove-a-protected-resource")})`
-    : `first turn ${guard} off, and deploy that${verb === "deleted" ? "; to rename it, give it an alias" : ""}`;
+    : `${hint}to have it ${verb}, first turn ${guard} off, and deploy that`;
   return create(urn, "rejected", `would be ${verb}, which ${guard} prevents`, { key: resourceName(urn), fix, inputs });
 }
+
+const isInRelease = (urn: string): boolean => urn.includes("helm.sh/v3:Release$");
 
 function describeRemoval({ before, resources }: Comparison, urn: string): readonly ResourceEffect[] {
   const isRetained = hasOption(before, urn, "retainOnDelete");
   const guard = hasOption(before, urn, "protect") ? "protect" : isRetained ? undefined : findBlock(before, urn);
-  const rejections = guard === undefined ? [] : [reject(urn, "deleted", guard)];
+  const mayBeRenamed = !/helm\.sh\/v\d:\w+\$/.test(urn) && resources.added.some((one) => typeOf(one) === typeOf(urn));
+  const hint = mayBeRenamed ? "If it is renamed, add an alias" : "";
+  const rejections = guard === undefined ? [] : [reject(urn, "deleted", guard, [], hint && `${hint}; `)];
   if (!holdsData(before, urn)) return rejections;
   if (isRetained) return [...rejections, create(urn, "protection", "no longer managed; the data stays")];
-  const text = DELETED[typeOf(urn)] ?? (findStoreType(urn) ? "deleted, with all data" : "deleted; may hold data");
-  const hint = resources.added.some((other) => typeOf(other) === typeOf(urn)) ? ". If it is renamed, add an alias" : "";
-  return [...rejections, create(urn, "data", text + hint, { action: "deleted" })];
+  const text = DELETED[typeOf(urn)] ?? (isStore(urn) ? "deleted, with all data" : "deleted; may hold data");
+  return [...rejections, create(urn, "data", text + (hint && `. ${hint}`), { action: "deleted" })];
 }
 
-function describeReplacement(
-  comparison: Comparison,
-  urn: string,
-  { is, inputs }: Replacement,
-): readonly ResourceEffect[] {
-  const { now, before } = comparison;
-  if (is === "none") return [];
+/** Pulumi gives a replacement a new name, unless the program sets one. */
+function keepsName({ before, now }: Comparison, urn: string): boolean {
+  const naming = new RegExp(`^(?:name|identifier|${shortType(urn).replace(/\W/g, "")}(?:Name|Id|Identifier)?)$`, "i");
+  const names = Object.entries(now.properties?.[urn] ?? {}).filter(
+    ([input]) => input !== "policy" && naming.test(input),
+  );
+  return names.length > 0 && names.every(([input, value]) => before.properties?.[urn]?.[input] === value);
+}
+
+function describeReplacement(comparison: Comparison, urn: string, replacement: Replacement): readonly ResourceEffect[] {
+  const [{ now, before }, { is, inputs }] = [comparison, replacement];
+  const hasData = (holdsData(before, urn) || holdsData(now, urn)) && !EXPIRES_DATA.test(typeOf(urn));
+  if (is === "none" || (!hasData && !typeOf(urn).includes("/"))) return [];
+  const warn = (text: string): ResourceEffect => create(urn, "capacity", text, { inputs, isWarning: true });
+  if (is === "certain" && isInRelease(urn)) return [warn("Helm doesn't replace objects, so the upgrade may fail")];
   // The engine replaces a resource whose protection is removed in the same run.
   const isProtected = hasOption(before, urn, "protect") && hasOption(now, urn, "protect");
-  const hasData = holdsData(before, urn) || holdsData(now, urn);
-  if (is === "possible") {
-    if (isFromStackFile(urn) && findStoreType(urn) === undefined) return [];
-    const failure = "protected, so the deployment fails if this needs a replacement";
-    if (!hasData) return isProtected ? [create(urn, "in-place", failure, { inputs })] : [];
-    if (deletesDataByRule(typeOf(urn))) return [];
-    const text = findStoreType(urn) ? "may be replaced, or lose data" : "may hold data, and may be replaced";
-    return [create(urn, "data", isProtected ? `may lose data; ${failure}` : text, { inputs, action: "unknown" })];
-  }
   const isRetained = hasOption(before, urn, "retainOnDelete");
   const guard = isProtected ? "protect" : isRetained ? undefined : findBlock(before, urn);
-  const text = isRetained
-    ? "replaced by an empty one; the old one stays, no longer managed"
-    : findStoreType(urn)
-      ? "replaced, without the data"
-      : "replaced; may hold data";
-  return [
-    ...(guard === undefined ? [] : [reject(urn, "replaced", guard, inputs)]),
-    ...(hasData ? [create(urn, "data", text, { inputs, action: "replaced" })] : []),
-  ];
+  const verb = is === "certain" ? "replaced" : "may be replaced";
+  const effects: ResourceEffect[] = [];
+  if (guard !== undefined && is === "certain") effects.push(reject(urn, verb, guard, inputs));
+  else if (!isFromStackFile(urn)) {
+    const isNamed =
+      typeOf(urn).startsWith("aws:") && keepsName(comparison, urn) && !inputs.some((one) => one.endsWith("region"));
+    if (guard !== undefined) effects.push(warn(`up fails if this needs a replacement, which ${guard} prevents`));
+    else if (isNamed && (is === "certain" || !hasData)) {
+      effects.push(
+        warn(`${verb} under a fixed name: up fails if the old one is in use or not deleted first. Change the name too`),
+      );
+    } else if (!hasData && !EXPIRES_DATA.test(typeOf(urn)))
+      effects.push(create(urn, SERVES.test(typeOf(urn)) ? "capacity" : "in-place", verb, { inputs }));
+  }
+  if (!hasData) return effects;
+  if (is === "possible" || typeOf(urn).endsWith(":StatefulSet")) {
+    const text = isStore(urn) ? `${verb}, and may lose data` : "may hold data, and may be replaced";
+    return [...effects, create(urn, "data", text, { inputs, action: "unknown" })];
+  }
+  const loss = isStore(urn) ? "replaced, without the data" : "replaced; may hold data";
+  const text = isRetained ? "replaced by an empty one; the old one stays, no longer managed" : loss;
+  return [...effects, create(urn, "data", text, { inputs, action: "replaced" })];
 }
 
-function describeGuards(comparison: Comparison, urn: string, replacement: Replacement): readonly ResourceEffect[] {
+function describeGuards(comparison: Comparison, urn: string, replacement?: Replacement): readonly ResourceEffect[] {
   const { now, before } = comparison;
-  const changed = listChangedInputs(comparison, urn);
   const lostOptions = ["protect", "retainOnDelete"]
     .filter((option) => hasOption(before, urn, option) && !hasOption(now, urn, option))
     .map(
       (key): Effect => ({ kind: "protection", causes: [{ key, before: true, after: false }], text: "less protected" }),
     );
-  const effects = compareGuards(typeOf(urn), before.lifecycles?.[urn]?.guards, now.lifecycles?.[urn]?.guards)
-    .filter(({ causes }) =>
-      causes.every(({ key }) => changed.includes(key.split(".")[0] ?? "") && !isIgnored(now, urn, key)),
-    )
+  const effects = listChangedValues(comparison, urn)
+    .flatMap((change) => applyGuards(typeOf(urn), change, now.lifecycles?.[urn]?.guards))
     // A new resource can have any size and version.
-    .filter(({ kind }) => kind !== "rejected" || replacement.is !== "certain");
+    .filter(({ kind }) => (kind !== "rejected" && kind !== "capacity") || replacement?.is !== "certain");
   return [...grouped([...lostOptions, ...effects], ({ text }) => text).values()].flatMap((same) =>
     same.slice(0, 1).map((first) => {
       const causes = same.flatMap((effect) => effect.causes);
@@ -149,115 +172,55 @@ function describeGuards(comparison: Comparison, urn: string, replacement: Replac
   );
 }
 
-const RESTARTS_STORE = ["engineVersion", "instanceClass", "instanceType", "nodeType"];
-
-function describeServing(comparison: Comparison, urn: string): readonly ResourceEffect[] {
-  const resizing = listChangedInputs(comparison, urn).filter((input) => RESTARTS_STORE.includes(input));
-  if (findStoreType(urn) && resizing.length > 0 && urn in comparison.now.resources) {
-    return [create(urn, "capacity", "may restart", { inputs: resizing })];
-  }
-  if (!SERVES.test(typeOf(urn))) return [];
-  if (!(urn in comparison.now.resources)) return [create(urn, "capacity", "removed")];
-  const inputs = IDENTITY.filter((path) => comparePath(comparison, urn, path) === "differs");
-  return inputs.length === 0 ? [] : [create(urn, "capacity", "may interrupt requests", { inputs })];
-}
-
+/** The types that answer requests, or lead to what does. */
+const SERVES =
+  /^kubernetes:.*:(?:Deployment|DaemonSet|StatefulSet|Service|Ingress|\w+Route)$|^aws:(?:a?lb\/(?:loadBalancer|listener)|route53\/record|cloudfront\/distribution|lambda\/function|apigateway\w*\/(?:api|restApi|stage)):/;
 const CONTROLS_ACCESS =
   /^aws:(?:iam|cognito|ssoadmin|ram|wafv2)\/|^aws:.*(?<!Lifecycle|Backup|Redrive|Cache|scaling\/policy:)(?:Policy|Permission|Grant|Acl)$|^kubernetes:(?:rbac|gateway|admissionregistration)\.|NetworkPolicy$|:Ingress$/;
 
 const CARRIES_DATA =
   /SecurityGroup(?:Ingress|Egress)?Rule$|:(?:SecurityGroup|TopicSubscription|LogSubscriptionFilter|BucketReplicationConfig|VpcPeeringConnection)$/;
-const SCALES_PODS = /:(?:HorizontalPodAutoscaler|ScaledObject)$/;
 const MOVES_NODES = /^aws:autoscaling\/(?:schedule|policy):|:InstanceState$|^kubernetes:core\/v1:Node(?:Patch)?$/;
-const WRITES_DATA = /:(?:BucketObject(?:v2)?|ObjectCopy|TableItem|SecretVersion|Invocation|Statement)$|^command:/;
 
-const FILTERS = ["filterCriteria", "filterPolicy"];
-
-/** A resource of an unknown type that patches an object, or that names a store of the baseline. */
-function actsOnStore({ before, now }: Comparison, urn: string): boolean {
-  if (!holdsData(now, urn) || findStoreType(urn) !== undefined) return false;
-  const isStore = (source: string): boolean =>
-    source in before.resources && findStoreType(source) !== undefined && !typeOf(source).startsWith("aws:kms/");
-  return typeOf(urn).endsWith("Patch") || (now.lifecycles?.[urn]?.sources ?? []).some(isStore);
-}
-
-/** Resources whose effect is on others. */
-function describeRules(comparison: Comparison, urn: string): readonly ResourceEffect[] {
-  const type = typeOf(urn);
-  const isKept = urn in comparison.before.resources && urn in comparison.now.resources;
-  const inputs = isKept ? listChangedInputs(comparison, urn).filter((input) => input !== "tags") : [];
-  if (isKept && inputs.length === 0) return [];
-  const isNew = !(urn in comparison.before.resources);
-  const mayExist = comparison.now.lifecycles?.[urn]?.isImported || comparison.now.properties?.[urn]?.["overwrite"];
-  if (isNew && mayExist && holdsData(comparison.now, urn)) {
-    return [
-      create(urn, "data", "imported or overwritten; its inputs may expire or replace what exists", {
-        action: "unknown",
-      }),
-    ];
+/** What `found` doesn't say about a team's resource. Its type chooses the section of the comment. */
+function describeRest(
+  comparison: Comparison,
+  urn: string,
+  found: readonly ResourceEffect[],
+): readonly ResourceEffect[] {
+  const { before, now, resources } = comparison;
+  const [type, old, current] = [typeOf(urn), before.lifecycles?.[urn], now.lifecycles?.[urn]];
+  const verb = urn in now.resources ? (urn in before.resources ? "changed" : "added") : "removed";
+  const named = found.flatMap((effect) => effect.inputs);
+  const changed = verb === "changed" ? listChangedInputs(comparison, urn) : [];
+  const inputs = changed.filter((input) => !named.includes(input));
+  const say = (kind: Effect["kind"], text: string, more = {}) => [create(urn, kind, text, { inputs, ...more })];
+  if (verb === "changed" ? changed.length === 0 : found.length > 0) return [];
+  const others = { added: resources.removed, removed: resources.added, changed: [] }[verb];
+  if (others.some((other) => typeOf(other) === type && resourceName(other) === resourceName(urn))) {
+    const text = "moved without an alias: up deletes the old one, or fails because it exists";
+    return verb === "added" ? [] : say("capacity", text, { isWarning: true });
   }
-  if (MOVES_NODES.test(type) && urn in comparison.now.resources)
-    return [create(urn, "nodes", "may terminate or drain nodes")];
-  const { now } = comparison;
+  if (changed.join() === "tags") return say("in-place", verb);
+  if (verb !== "removed" && MOVES_NODES.test(type)) return say("nodes", "may terminate or drain nodes");
+  // A rule for a store that the same change creates has nothing to delete yet.
   if (
-    SCALES_PODS.test(type) &&
-    urn in now.resources &&
-    Object.keys(now.resources).some((one) => mayDeleteClaims(now, one))
+    verb !== "removed" &&
+    EXPIRES_DATA.test(type) &&
+    current?.sources?.some((one) => one in before.resources) !== false
   ) {
-    return [create(urn, "data", "may scale down a StatefulSet that deletes its PVCs", { inputs, action: "unknown" })];
+    const rises = listChangedValues(comparison, urn).map((value) => Number(value.after) > Number(value.before));
+    const keepsMore = old?.scope === current?.scope && rises.length > 0 && rises.every(Boolean);
+    return keepsMore
+      ? say("in-place", "keeps more data")
+      : say("data", "may expire existing data", { action: "unknown" });
   }
-  const dropsMessages = (isKept ? inputs : Object.keys(now.properties?.[urn] ?? {})).filter((input) =>
-    FILTERS.includes(input),
-  );
-  if (dropsMessages.length > 0) {
-    return [create(urn, "data", "drops the messages that don't match", { inputs: dropsMessages, action: "unknown" })];
+  if (CONTROLS_ACCESS.test(type) || CARRIES_DATA.test(type) || inputs.includes("policy"))
+    return say("access", verb, { inputs: changed });
+  if (verb === "removed") return say(SERVES.test(type) ? "capacity" : "in-place", verb);
+  if (verb === "added") return say("in-place", current?.isImported ? "imported" : verb);
+  if (type.endsWith(":Service") && comparePath(comparison, urn, "spec.selector") === "differs") {
+    return say("capacity", "may interrupt requests", { inputs: ["spec.selector"] });
   }
-  if (isNew && !deletesDataByRule(type) && !WRITES_DATA.test(type) && actsOnStore(comparison, urn)) {
-    return [create(urn, "data", "acts on an existing resource that may hold data", { action: "unknown" })];
-  }
-  if (deletesDataByRule(type) || (isNew && WRITES_DATA.test(type))) {
-    // A rule for a store that the same change creates has nothing to delete yet.
-    const sources = comparison.now.lifecycles?.[urn]?.sources ?? [];
-    const isForNewStore = sources.length > 0 && sources.every((source) => !(source in comparison.before.resources));
-    if (isForNewStore || !(urn in comparison.now.resources)) return [];
-    return [
-      create(urn, "data", `may ${WRITES_DATA.test(type) ? "overwrite" : "expire"} existing data`, {
-        inputs,
-        action: "unknown",
-      }),
-    ];
-  }
-  const verb = isKept ? "changed" : urn in comparison.now.resources ? "added" : "removed";
-  return CONTROLS_ACCESS.test(type) || CARRIES_DATA.test(type) || inputs.includes("policy")
-    ? [create(urn, "access", verb, { inputs })]
-    : [];
-}
-
-/** Sizes, placement in the network, maintenance, and what `compareGuards` evaluates. */
-const KEEPS_DATA =
-  /^(?:tags|policy|instanceClass|instanceType|nodeType|(?:max)?[aA]llocatedStorage|size|iops|throughput|multiAz|publiclyAccessible|(?:vpcS|s)ecurityGroupIds|applyImmediately|visibilityTimeoutSeconds)$|Window$|etention|eletionProtection/;
-const CARRIES_MESSAGES =
-  /:(?:EventSourceMapping|FunctionEventInvokeConfig|TopicSubscription|Redrive\w*Policy|Event(?:Rule|Target))$/;
-
-/**
- * Whether a team's changes are all known to keep data. Most other updates in place do too, so they raise no alarm, but
- * one can overwrite a value or let messages expire.
- */
-export function keepsTeamsData(comparison: Comparison, hasNewDefaultTags: boolean): boolean {
-  const { before, now } = comparison;
-  // Lifecycle and backup rules select by tags, and so does the EBS driver.
-  const hasRules = Object.keys(now.resources).some((urn) => !isFromStackFile(urn) && deletesDataByRule(typeOf(urn)));
-  const isUnknown = (urn: string): boolean => holdsData(now, urn) && findStoreType(urn) === undefined;
-  if (comparison.resources.added.some((urn) => !isFromStackFile(urn) && isUnknown(urn))) return false;
-  return Object.keys(before.resources)
-    .filter((urn) => !isFromStackFile(urn))
-    .every((urn) => {
-      const inherited = hasNewDefaultTags ? ["tags"] : [];
-      const inputs = urn in now.resources ? [...listChangedInputs(comparison, urn), ...inherited] : ["removed"];
-      if (CARRIES_MESSAGES.test(typeOf(urn))) return inputs.every((input) => input === "tags");
-      // Kubernetes objects are compared by their nested paths.
-      if (!holdsData(before, urn) || !(urn in now.resources) || typeOf(urn).startsWith("kubernetes:")) return true;
-      if (inputs.includes("tags") && (hasRules || typeOf(urn).startsWith("aws:ebs/"))) return false;
-      return inputs.every((input) => KEEPS_DATA.test(input));
-    });
+  return inputs.every((input) => named.some((path) => isWithin(path, input))) ? [] : say("in-place", verb);
 }

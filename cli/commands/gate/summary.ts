@@ -4,8 +4,9 @@ import type { SettingChange } from "../../../config/schema/change";
 import type { EffectKind } from "../../../config/schema/effects";
 import { listWords } from "../../../model/change/effect";
 import { grouped } from "../../../model/grouped";
-import { resourceName, typeOf } from "../../../model/state";
+import { resourceName } from "../../../model/state";
 import { isFromStackFile } from "../../../policy/stack/origin";
+import { describeReads } from "../../evaluate/not-evaluated";
 import { failing } from "../../evaluate/verdict";
 import { alikeFindings, count, worstFirst } from "../../lib/render/findings";
 import { type Difference, loweredText } from "./baseline";
@@ -29,19 +30,24 @@ export interface Summary {
 export function summarize(report: GateReport, difference: Difference | undefined, style: Style): Summary {
   const { assumed } = report.counts;
   const proviso = assumed === 0 ? "" : ` (${count(assumed, "policy", "policies")} assumed of the network, not checked)`;
+  const describeUnknown = (values: readonly string[] = []): readonly string[] =>
+    values.length === 0 ? [] : describeReads({ ...report.notEvaluated, values }).map(style.text);
   if (difference === undefined) {
     const deferred = report.findings.filter((one) => one.deferred !== undefined && one.suppression === undefined);
     const sections = [
       { title: "Findings", lines: describeFindings(failing(report), style) },
       { title: "Warnings", lines: [...describeFindings(deferred, style), ...report.warnings.map(style.text)] },
+      { title: "Not evaluated", lines: describeUnknown(report.notEvaluated.values) },
     ];
     const remarks = `${proviso}, not compared with a baseline: nodes, data, access and ports are unknown`;
     return { remarks, sections: sections.filter(({ lines }) => lines.length > 0), allClear: "" };
   }
   const { fresh, worsened, repeated, advice, impact, warnings } = difference;
+  const risks = impact.effects.filter((effect) => "isWarning" in effect);
+  const warned = [...describeEffects(risks, style), ...describeFindings(advice, style), ...warnings.map(style.text)];
   const shown = new Set<SettingChange>();
   const select = (...kinds: readonly EffectKind[]): readonly string[] => {
-    const effects = impact.effects.filter(({ kind }) => kinds.includes(kind));
+    const effects = impact.effects.filter((effect) => kinds.includes(effect.kind) && !risks.includes(effect));
     const lines = describeEffects(effects, style, shown);
     for (const cause of effects.flatMap(({ causes }) => causes)) shown.add(cause);
     return lines;
@@ -55,7 +61,8 @@ export function summarize(report: GateReport, difference: Difference | undefined
       lines: describeFindings([...fresh, ...worsened.filter((one) => !repeated.includes(one))], style),
     },
     { title: "Suppressed or lowered", lines: describeConcessions(difference, style) },
-    { title: "Warnings", lines: [...describeFindings(advice, style), ...warnings.map(style.text)] },
+    { title: "Warnings", lines: warned },
+    { title: "Cannot be undone", lines: describeEffects(impact.irreversible, style) },
     { title: "Data", lines: select("data") },
     { title: "Access and protections", lines: select("access", "protection") },
     ...(isPossible
@@ -66,6 +73,7 @@ export function summarize(report: GateReport, difference: Difference | undefined
           { title: "Other changes", lines: describeOthers(difference, style) },
         ]
       : []),
+    { title: "Not evaluated", lines: describeUnknown(impact.unknown) },
   ];
   return {
     remarks: `${proviso}${listRemarks(difference)}`,
@@ -84,35 +92,30 @@ function listRemarks({ accepted, lowered, known, impact }: Difference): string {
   ];
   const parts = counts.flatMap(([number, ...words]) => (number === 0 ? [] : [count(number, ...words)]));
   const unknown = ", compared only in part (with an earlier release, or a state): nodes, data and access are unknown";
-  return `${parts.length === 0 ? "" : ` with ${listWords(parts)}`}${impact.isComplete ? "" : unknown}`;
+  const risk = impact.rejected.length === 0 && impact.effects.some((one) => "isWarning" in one) ? "; up may fail" : "";
+  return `${parts.length === 0 ? "" : ` with ${listWords(parts)}`}${risk}${impact.isComplete ? "" : unknown}`;
 }
 
 /**
  * The flows cover neither pods nor the interfaces that a managed service creates. A label, a prefix list or another
  * security group can open those, so nothing is known about ports once a team's resource changes.
  */
-function mayOpenPorts({ added, changed, removed, properties }: Difference["resources"]): boolean {
-  const edited = changed.filter((urn) => properties[urn]?.every((input) => input === "tags") !== true);
-  return [...added, ...edited, ...removed].some((urn) =>
-    isFromStackFile(urn)
-      ? /kubernetes:[^$]*(?:NetworkPolicy::|:Gateway::)/.test(urn)
-      : !/^p(?:alisade|ulumi):/.test(typeOf(urn)),
-  );
+function mayOpenPorts({ resources: { added, changed, removed }, impact }: Difference): boolean {
+  if (impact.resourceEffects.some(({ urn }) => !isFromStackFile(urn))) return true;
+  return [...added, ...changed, ...removed].some((urn) => /kubernetes:[^$]*(?:NetworkPolicy::|:Gateway::)/.test(urn));
 }
 
-function describeAllClear({
-  impact: { effects, isComplete, keepsData, opened, unexplained },
-  resources,
-}: Difference): string {
+function describeAllClear(difference: Difference): string {
+  const { effects, isComplete, keepsData, opened, unexplained, unknown } = difference.impact;
   const lacks = (kind: EffectKind): boolean => effects.every((effect) => effect.kind !== kind);
   const keepsNodes = lacks("nodes") && effects.every((effect) => effect.kind !== "capacity" || "urn" in effect);
-  if (!isComplete || !lacks("rejected") || unexplained.length > 0) return "";
+  if (!isComplete || !lacks("rejected") || unexplained.length + unknown.length > 0) return "";
   // Helm values can do whatever the chart can.
   const hasNewValues = effects.some(({ causes }) => causes.some(({ key }) => /^addOns\..*\.values$/.test(key)));
   const sentence = new Intl.ListFormat("en").format([
     ...(keepsNodes ? ["no node is replaced"] : []),
     ...(keepsData ? ["no data is deleted"] : []),
-    ...(opened?.length === 0 && !hasNewValues && !mayOpenPorts(resources) ? ["no port is opened"] : []),
+    ...(opened?.length === 0 && !hasNewValues && !mayOpenPorts(difference) ? ["no port is opened"] : []),
   ]);
   return sentence === "" ? "" : `${sentence.charAt(0).toUpperCase()}${sentence.slice(1)}.`;
 }
@@ -172,7 +175,7 @@ function describeCost({ cost: { before, after, unpriced } }: Impact, style: Styl
   return parts.length === 0 ? [] : [parts.join("; ")];
 }
 
-function describeOthers({ impact, resources }: Difference, style: Style): readonly string[] {
+function describeOthers({ impact }: Difference, style: Style): readonly string[] {
   const bootstrap = impact.effects.filter(({ kind }) => kind === "bootstrap");
   const inPlace = impact.effects.filter(
     ({ kind, causes }) => kind === "in-place" && causes[0]?.key !== "protection.acceptedChanges",
@@ -181,13 +184,6 @@ function describeOthers({ impact, resources }: Difference, style: Style): readon
     inPlace.filter(({ text }) => text === ""),
     style,
   );
-  const named = new Set(impact.effects.map((effect) => ("urn" in effect ? effect.urn : "")));
-  const own = (["added", "changed", "removed"] as const).flatMap((verb) => {
-    const urns = resources[verb].filter(
-      (urn) => !isFromStackFile(urn) && !named.has(urn) && !/^p(?:alisade|ulumi):/.test(typeOf(urn)),
-    );
-    return urns.length === 0 ? [] : [`${verb} ${nameResources(urns, style)}`];
-  });
   return [
     ...bootstrap.map(({ text }) => `The change ${style.text(text)}`),
     ...describeEffects(
@@ -198,6 +194,5 @@ function describeOthers({ impact, resources }: Difference, style: Style): readon
     ...(impact.unexplained.length === 0
       ? []
       : [`The program or Palisade changes ${nameResources(impact.unexplained, style)}`]),
-    ...(own.length === 0 ? [] : [`Your resources: ${own.join("; ")}`]),
   ];
 }

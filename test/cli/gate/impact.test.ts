@@ -8,7 +8,7 @@ import { createLocator } from "../../../cli/commands/gate/locations";
 import { stabilizeInputs } from "../../../cli/commands/gate/stable-inputs";
 import { summarize } from "../../../cli/commands/gate/summary";
 import type { StateResource } from "../../../cli/evaluate/state-view";
-import { SIGNATURE_KEY } from "../../../cli/offline/deployment";
+import { SECRET_SIGNATURE, SIGNATURE_KEY, UNKNOWN } from "../../../cli/offline/deployment";
 import { type Inputs, resource } from "../../support/policy/fixture";
 import { one, reportOf } from "./reports";
 
@@ -54,13 +54,13 @@ describe("data", () => {
       "an encrypted database",
       database(),
       database({ storageEncrypted: true }),
-      `${ORDERS} (storageEncrypted): replaced, without the data`,
+      `${ORDERS} (storageEncrypted unset → true): replaced, without the data`,
     ],
     [
       "a default that is written out",
       database(),
       database({ timezone: "UTC" }),
-      `${ORDERS} (timezone): may be replaced, or lose data`,
+      `${ORDERS} (timezone): may be replaced, and may lose data`,
     ],
     ["a larger database", database(), database({ instanceClass: "db.m7g.large" }), undefined],
     ["an ignored change", database(), database({ dbName: "x" }, ignoring), undefined],
@@ -68,7 +68,7 @@ describe("data", () => {
       "a change that is no longer ignored",
       database({}, ignoring),
       database(),
-      `${ORDERS} (dbName (no longer ignored)): may be replaced, or lose data`,
+      `${ORDERS} (dbName (no longer ignored)): may be replaced, and may lose data`,
     ],
     ["a retained database", database({}, { retainOnDelete: true }), undefined, undefined],
     [
@@ -109,7 +109,7 @@ describe("data", () => {
       "a changed one",
       unknown(),
       unknown({ name: "b" }),
-      "qldb.Ledger books (name): may hold data, and may be replaced",
+      "qldb.Ledger books (name unset → b): may hold data, and may be replaced",
     ],
     ["only its tags", unknown(), unknown({ tags: { a: "b" } }), undefined],
     [
@@ -130,19 +130,7 @@ describe("data", () => {
       database({}, { replacementTrigger: 2 }),
       `${ORDERS} (replacementTrigger): replaced, without the data`,
     ],
-    [
-      "a ConfigMap that the application writes",
-      create("kubernetes:core/v1:ConfigMap", "a", {}, { ignoreChanges: ["data"] }),
-      undefined,
-      "ConfigMap a: deleted; may hold data",
-    ],
     ["a hosted zone", create("aws:route53/zone:Zone", "a"), undefined, "route53.Zone a: deleted; may hold data"],
-    [
-      "a workload with ephemeral PVCs",
-      create("kubernetes:apps/v1:Deployment", "a", { spec: { ephemeral: { volumeClaimTemplate: {} } } }),
-      undefined,
-      "Deployment a: deleted; may hold data",
-    ],
     ["a resource without data", create("aws:cloudwatch/metricAlarm:MetricAlarm", "a"), undefined, undefined],
   ])("%s", (_, before, now, line) => {
     expect(compare([before], now === undefined ? [] : [now], "Data")).toEqual(line === undefined ? [] : [line]);
@@ -165,7 +153,7 @@ describe("data", () => {
       return [key, database({ kmsKeyId: "arn" }, { propertyDependencies: { kmsKeyId: [key.urn] } })];
     };
     expect(compare(stack("a"), stack("b"), "Data")).toContain(
-      `${ORDERS} (an output of orders): may be replaced, or lose data`,
+      `${ORDERS} (an output of orders): may be replaced, and may lose data`,
     );
   });
 
@@ -245,7 +233,7 @@ it.each<[string, StateResource, StateResource | undefined, boolean]>([
   ["a minor version changes", database({ engineVersion: "16.4" }), database({ engineVersion: "16.10" }), false],
   ["one with deletion protection is removed", database({ deletionProtection: true }), undefined, true],
 ])("decides whether a deployment fails if %s", (_, before, now, isRejected) => {
-  expect(compare([before], now === undefined ? [] : [now], "Cannot").length > 0).toBe(isRejected);
+  expect(compare([before], now === undefined ? [] : [now], "Cannot be deployed").length > 0).toBe(isRejected);
 });
 
 it("names what interrupts a team's application", () => {
@@ -256,7 +244,7 @@ it("names what interrupts a team's application", () => {
   const changes = [[], [web({ selector: { app: "shop" } })], [web({ replicas: 0 })], [web({ replicas: 5 })]];
   expect(changes.map((now) => compare([web({})], now, "Nodes").join())).toEqual([
     "Deployment web: removed",
-    "Deployment web (spec.selector): may interrupt requests",
+    "Deployment web (spec.selector): replaced",
     "Deployment web (spec.replicas unset → 0): all pods stop",
     "",
   ]);
@@ -265,18 +253,7 @@ it("names what interrupts a team's application", () => {
 });
 
 it.each([
-  ["aws:cloudwatch/logGroup:LogGroup", { importID: "legacy" }, "Data", "imported"],
-  ["aws:s3/bucketObjectv2:BucketObjectv2", {}, "Data", "may overwrite existing data"],
-  ["kubernetes:apps/v1:StatefulSetPatch", {}, "Data", "acts on an existing resource"],
-  [
-    "aws:lambda/eventSourceMapping:EventSourceMapping",
-    { inputs: { filterCriteria: {} } },
-    "Data",
-    "drops the messages",
-  ],
-  ["aws:ssm/parameter:Parameter", { inputs: { overwrite: true } }, "Data", "overwritten"],
-  ["aws:route53/recordsExclusive:RecordsExclusive", {}, "Data", "may expire existing data"],
-  ["aws:ec2/tag:Tag", {}, "Data", "may expire existing data"],
+  ["aws:cloudwatch/logGroup:LogGroup", { importID: "legacy" }, "Other", "imported"],
   ["aws:autoscaling/schedule:Schedule", {}, "Nodes", "may terminate or drain nodes"],
   ["aws:sns/topicSubscription:TopicSubscription", {}, "Access", "added"],
 ])("names a new %s that acts on what exists", (type, options, section, text) => {
@@ -306,46 +283,121 @@ it.each([
   );
 });
 
-it("knows that an autoscaler can delete the PVCs of a StatefulSet", () => {
-  const scaler = create("kubernetes:autoscaling/v2:HorizontalPodAutoscaler", "a");
-  const count = (spec: Inputs) => {
-    const set = create("kubernetes:apps/v1:StatefulSet", "a", { spec });
-    return compare([set], [set, scaler], "Data").length;
-  };
-  expect([count({}), count({ persistentVolumeClaimRetentionPolicy: { whenScaled: "Delete" } })]).toEqual([0, 1]);
-});
-
-it.each([
-  ["aws:rds/instance:Instance", "instanceClass", true],
-  ["aws:sqs/queue:Queue", "tags", true],
-  ["aws:ebs/volume:Volume", "tags", false],
-  ["aws:sqs/queue:Queue", "redrivePolicy", false],
-  ["aws:ssm/parameter:Parameter", "description", false],
-  ["aws:lambda/eventSourceMapping:EventSourceMapping", "functionResponseTypes", false],
-  ["aws:cloudwatch/metricAlarm:MetricAlarm", "threshold", true],
-])("knows whether a %s keeps its data with a new %s", (type, input, keepsData) => {
-  const baseline = readBaseline(JSON.stringify(reportOf([create(type, "a", { [input]: "a" })])), "test");
-  if ("wrong" in baseline) throw new Error(baseline.wrong);
-  const { impact } = differenceOf(reportOf([create(type, "a", { [input]: "b" })]), baseline);
-  expect([impact.keepsData, impact.effects.some(({ kind }) => kind === "data")]).toEqual([keepsData, false]);
-});
-
-it("doesn't know what a new resource of an unknown type, or an inherited tag, does to data", () => {
-  const keepsData = (before: readonly StateResource[], now: readonly StateResource[]) => {
-    const baseline = readBaseline(JSON.stringify(reportOf(before)), "test");
-    if ("wrong" in baseline) throw new Error(baseline.wrong);
-    return differenceOf(reportOf(now), baseline).impact.keepsData;
-  };
+it("says that no data is deleted only if none of the team's resources changes", () => {
+  const keepsData = (before: readonly StateResource[], now: readonly StateResource[]) =>
+    differenceOf(reportOf(now), JSON.parse(JSON.stringify(reportOf(before)))).impact.keepsData;
   const tagged = (tag: string) => [
     create("pulumi:providers:aws", "aws", { defaultTags: { tags: { tag } } }),
-    create("aws:ebs/volume:Volume", "a"),
+    database(),
   ];
-  const stop = create("aws:ec2transitgateway/instanceState:InstanceState", "a");
-  expect([keepsData([], [database()]), keepsData([], [stop]), keepsData(tagged("a"), tagged("b"))]).toEqual([
-    true,
-    false,
-    false,
+  expect(keepsData(tagged("a"), tagged("a"))).toBe(true);
+  expect(keepsData(tagged("a"), tagged("b"))).toBe(false);
+  for (const type of [
+    "aws:ec2/tag:Tag",
+    "kubernetes:autoscaling/v2:HorizontalPodAutoscaler",
+    "command:local:Command",
+  ]) {
+    const [first, second] = [[create(type, "a", { b: "1" })], [create(type, "a", { b: "2" })]];
+    expect([keepsData([], first), keepsData(first, second), keepsData(first, [])]).toEqual([false, false, false]);
+  }
+});
+
+describe("a replacement", () => {
+  const group = (family: string, more: Inputs = {}) => [
+    create("aws:rds/parameterGroup:ParameterGroup", "a", { family, ...more }),
+  ];
+  const cache = (engine: string) => [
+    create("aws:elasticache/replicationGroup:ReplicationGroup", "a", { engine }, { protect: true }),
+  ];
+
+  it("is named for a type without data, and is a warning under a fixed name", () => {
+    const line = "rds.ParameterGroup a (family pg16 → pg17): replaced";
+    expect(compare(group("pg16"), group("pg17"), "Other")).toEqual([line]);
+    const warn = (name: string) => compare(group("pg16", { name: "a" }), group("pg17", { name }), "Warnings");
+    expect([warn("a"), warn("b")]).toEqual([[expect.stringContaining(`${line} under a fixed name`)], []]);
+  });
+
+  it("can depend on the direction", () => {
+    expect(compare(cache("valkey"), cache("redis"), "Cannot be deployed")[0]).toContain("valkey → redis");
+    expect(compare(cache("redis"), cache("valkey"), "Data")).toEqual([]);
+    expect(compare(cache("redis"), cache("valkey"), "Cannot be undone")).toHaveLength(1);
+  });
+
+  it("is only possible if a value is unknown", () => {
+    expect(compare(group("pg16"), group(UNKNOWN), "Other")).toEqual(["rds.ParameterGroup a (family): may be replaced"]);
+  });
+});
+
+it("says that a database's upgrade cannot be undone", () => {
+  const before = [database({ engineVersion: "16.8" })];
+  const now = [database({ engineVersion: "17.4", allowMajorVersionUpgrade: true })];
+  expect(compare(before, now, "Cannot be undone")).toEqual([
+    `${ORDERS} (engineVersion 16.8 → 17.4): a revert is rejected (RDS cannot return to an earlier version)`,
   ]);
+  expect(compare(before, now, "Nodes").join()).toContain("down during this major upgrade");
+});
+
+describe("values", () => {
+  const role = (...Action: readonly string[]) => {
+    const Statement = [{ Effect: "Allow", Action, Resource: "*", Condition: { StringEquals: { id: "hunter2" } } }];
+    return [create("aws:iam/rolePolicy:RolePolicy", "web", { policy: JSON.stringify({ Statement }) })];
+  };
+
+  it("name the actions that a policy gains and loses", () => {
+    expect(compare(role("s3:Get", "s3:Put"), role("s3:Get", "s3:Delete"), "Access").join()).toMatch(
+      /adds s3:Delete on \* .*; drops s3:Put on/,
+    );
+  });
+
+  it("tell a rule that keeps less from one that keeps more of the same", () => {
+    const keep = (countNumber: number, tagStatus = "untagged") => [
+      create("aws:ecr/lifecyclePolicy:LifecyclePolicy", "web", { policy: JSON.stringify({ countNumber, tagStatus }) }),
+    ];
+    expect(compare(keep(100), keep(20), "Data").join()).toContain("100 → 20): may expire");
+    expect(compare(keep(100), keep(200), "Data")).toEqual([]);
+    expect(compare(keep(100), keep(200, "any"), "Data")).toHaveLength(1);
+  });
+
+  it("are never secrets or free text", () => {
+    const hide = (value: string | number) => ({ [SIGNATURE_KEY]: SECRET_SIGNATURE, plaintext: JSON.stringify(value) });
+    const inputs = { name: hide("hunter2"), port: hide(987654321), password: 987654321, description: "hunter2" };
+    const report = reportOf([...role("a"), database({ ...inputs, values: { a: 987654321 } })]);
+    expect(JSON.stringify(report)).not.toMatch(/hunter2|987654321/);
+  });
+
+  it("are not called unset if an earlier release didn't keep them", () => {
+    const baseline = { ...reportOf([database({ iops: 1 })]), release: undefined, lifecycles: {} };
+    const { impact } = differenceOf(reportOf([database({ iops: 2 })]), JSON.parse(JSON.stringify(baseline)));
+    expect(impact.effects).toMatchObject([{ inputs: ["iops"], causes: [] }]);
+  });
+});
+
+it("advises an alias before turning protect off", () => {
+  const bucket = (name: string) => [create(BUCKET, name, {}, { protect: true })];
+  expect(compare(bucket("a"), bucket("b"), "Cannot be deployed")[0]).toMatch(/add an alias.*turn protect off/);
+});
+
+it("names a moved namespace as the cluster does, and its objects once", () => {
+  const under = (parent: string) =>
+    ["kubernetes:core/v1:Namespace", "kubernetes:networking.k8s.io/v1:NetworkPolicy"].map((type) =>
+      create(parent + type, "shop-shop", { metadata: { name: "shop" } }, { type }),
+    );
+  expect(["Data", "Warnings", "Access"].map((title) => compare(under(""), under("a:b:C$"), title))).toEqual([
+    [expect.stringContaining("Namespace shop: deleted")],
+    [expect.stringContaining("moved without an alias")],
+    [],
+  ]);
+});
+
+it("sees a change in the file that a manifest names", () => {
+  const file = join(folder, "objects.yaml");
+  const write = (text: string) => {
+    writeFileSync(file, text);
+    return reportOf([resource("kubernetes:yaml/v2:ConfigFile", "a", { file })]);
+  };
+  const baseline = JSON.parse(JSON.stringify(write("a")));
+  expect(differenceOf(write("a"), baseline).impact.effects).toEqual([]);
+  expect(differenceOf(write("b"), baseline).impact.effects).toMatchObject([{ kind: "data", inputs: ["local files"] }]);
 });
 
 it("rejects a renamed project once", () => {

@@ -87,6 +87,7 @@ it("an upgrade names its versions, in 15 lines", async () => {
   expect([passed, shown.split("\n").length <= 15]).toEqual([true, true]);
   expect(section("Nodes")).toMatch(/^- Talos v1\.13\.\d+ → v1\.14\.1, .*: replaces all \d control plane nodes/m);
   expect(section("Nodes")).toContain("workload isolation");
+  expect(section("Cannot be undone")).toContain("→ v1.14.1: a revert is rejected");
   expect(shown).toMatch(NO_DATA);
 });
 
@@ -139,7 +140,14 @@ it.each<[readonly string[], Commit]>([
     { program: createStores({ tableRegion: "eu-west-1" }) },
   ],
   [
-    ["`customers`", "`warehouse`", "`metrics`", "`media`", "`events` (`name`)", "`backupRetentionPeriod` 7 → 0"],
+    [
+      "`customers`",
+      "`warehouse`",
+      "`metrics`",
+      "`media`",
+      "`events` (`name` events → v2)",
+      "`backupRetentionPeriod` 7 → 0",
+    ],
     { program: createStores({ withoutOthers: true, stream: "v2", database: { backupRetentionPeriod: 0 } }) },
   ],
 ])("names lost data: %j", async (names, change) => {
@@ -204,8 +212,8 @@ it("follows the bounds of a pool, for nodes and for cost", async () => {
 
 it("names a team's resources that change in place", async () => {
   const { shown, section } = await openPullRequest({ program: createStores({ database: { multiAz: true } }) }, STORES);
-  expect(section("Other changes")).toContain("Your resources: changed rds.Instance `orders`");
-  expect(shown).toContain("No node is replaced and no data is deleted.");
+  expect(section("Other changes")).toContain("rds.Instance `orders` (`multiAz` unset → true): changed");
+  expect(shown).toContain("No node is replaced.");
 });
 
 it("doesn't call ports closed if a network policy changes", async () => {
@@ -282,10 +290,12 @@ it("counts one mistake in a patch once, and names the nodes by their pools", asy
 });
 
 it("gives no all-clear beside the baseline of an earlier release", async () => {
-  const strip = (json: string) => JSON.stringify({ ...JSON.parse(json), configuration: undefined, secrets: undefined });
+  const strip = (json: string) =>
+    JSON.stringify({ ...JSON.parse(json), release: undefined, configuration: undefined, secrets: undefined });
   const { shown, judged } = await openPullRequest({ keys: { "kubernetes.version": "1.36.3" } }, undefined, strip);
   expect(shown.split("\n")[0]).toMatch(/earlier release.* unknown/);
   expect(shown).toMatch(/may replace .*control-plane-a/);
+  expect(shown).toMatch(/moves Palisade from .*bootstrap first/);
   expect(shown).not.toMatch(/no (?:data|node|port) is/i);
   expect(JSON.parse(formOf("json", judged)).difference.impact).toMatchObject({
     nodes: [
@@ -298,4 +308,18 @@ it("gives no all-clear beside the baseline of an earlier release", async () => {
     data: [],
     opened: [],
   });
+});
+
+it("gives no all-clear if a value was unknown offline", async () => {
+  const edit = (json: string) => JSON.stringify({ ...JSON.parse(json), notEvaluated: { values: ["getZone"] } });
+  const { shown, section } = await openPullRequest({}, undefined, edit);
+  expect(section("Not evaluated")).toContain("getZone");
+  expect(shown).not.toMatch(/no (?:data|node|port) is/i);
+});
+
+it("a patch release can be undone, and a smaller volume comes with its new nodes", async () => {
+  const keys = { "kubernetes.version": "1.36.3", "controlPlane.volume.sizeGiB": 100 };
+  const { shown, section } = await openPullRequest({ keys });
+  expect(section("Nodes")).toContain("200 → 100: applies to the new nodes");
+  expect(shown).not.toMatch(/In place|undone/);
 });

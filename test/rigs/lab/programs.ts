@@ -22,7 +22,16 @@ export function builtProgram(name: string): string {
 }
 
 /** A folder of dev/tools/ with a go.mod. */
-type ToolModule = "add-ons" | "cilium" | "kinds" | "kubernetes" | "kubernetes-1.35" | "lab" | "lab-1.13";
+type ToolModule =
+  | "add-ons"
+  | "bridge"
+  | "kubernetes-provider"
+  | "cilium"
+  | "kinds"
+  | "kubernetes"
+  | "kubernetes-1.35"
+  | "lab"
+  | "lab-1.13";
 
 /** Version of a module that the lab is built from, such as "v1.36.2". */
 export function pinnedVersion(tool: ToolModule, module: string): string {

@@ -1,7 +1,7 @@
 /** Maps a Terraform provider's types and attributes to Pulumi's, from the type declarations of Pulumi's package. */
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { AWS_STORES } from "../../../cli/commands/gate/aws-stores";
+import { STORES } from "../../../cli/commands/gate/resource-types";
 import { ROOT } from "../../../cli/lib/root";
 import { KEY_TYPES } from "../../../cli/offline/key-resource-model";
 import { AWS_TYPES } from "../../../model/aws/services";
@@ -15,10 +15,10 @@ interface Attribute {
 export type TerraformSchema = Readonly<Record<"provider" | "resources" | "dataSources", Attribute>>;
 
 /** TypeScript types by property name. */
-type Shape = ReadonlyMap<string, string>;
+export type Shape = ReadonlyMap<string, string>;
 
 /** Types whose Terraform name does not follow from their token. */
-const RENAMED_TYPES: Readonly<Record<string, string>> = {
+export const RENAMED_TYPES: Readonly<Record<string, string>> = {
   "lb/loadBalancer": "lb",
   "cloudtrail/trail": "cloudtrail",
   "rds/instance": "db_instance",
@@ -35,7 +35,7 @@ const EXAMPLE_TYPES = [
   "aws:rds/subnetGroup:SubnetGroup",
 ];
 
-const RENAMED_ATTRIBUTES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+export const RENAMED_ATTRIBUTES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   aws_lambda_function: { function_name: "name", filename: "code" },
   aws_lambda_permission: { function_name: "function" },
   aws_dynamodb_table: {
@@ -46,6 +46,15 @@ const RENAMED_ATTRIBUTES: Readonly<Record<string, Readonly<Record<string, string
   aws_sns_topic_subscription: { topic_arn: "topic" },
 };
 
+/** "aws:sqs/queue:Queue" for "sqs:Queue". */
+export function expandType(short: string): string {
+  return `aws:${short.replace(/:(.)(.*)/, (all, first: string, rest) => `/${first.toLowerCase()}${rest}${all}`)}`;
+}
+
+export function listStoreTypes(): readonly string[] {
+  return STORES.filter((short) => !/^(?:core|apps):|V2$/.test(short)).map(expandType);
+}
+
 export function readPackageVersion(provider: string): string {
   return (JSON.parse(readPackageFile(provider, "package.json")) as { readonly version: string }).version;
 }
@@ -55,7 +64,7 @@ export function mapNames(provider: string, schema: TerraformSchema): object {
   const shapes = parseInterfaces(readPackageFile(provider, "types/output.d.ts"));
   const resources: Record<string, object> = {};
   const dataSources: Record<string, object> = {};
-  for (const token of [...Object.keys(AWS_TYPES), ...KEY_TYPES, ...EXAMPLE_TYPES, ...Object.keys(AWS_STORES)]) {
+  for (const token of [...Object.keys(AWS_TYPES), ...KEY_TYPES, ...EXAMPLE_TYPES, ...listStoreTypes()]) {
     const [owner, path = ""] = token.split(":");
     if (owner !== provider) continue;
     if (path.includes("/get")) {
@@ -114,7 +123,7 @@ function mapFields(
 }
 
 /** The file is generated, with one declaration a line. */
-function parseInterfaces(text: string): ReadonlyMap<string, Shape> {
+export function parseInterfaces(text: string): ReadonlyMap<string, Shape> {
   const shapes = new Map<string, Shape>();
   let prefix = "";
   let shape = new Map<string, string>();
@@ -130,12 +139,12 @@ function parseInterfaces(text: string): ReadonlyMap<string, Shape> {
   return shapes;
 }
 
-function flatten(name: string): string {
+export function flatten(name: string): string {
   return name.replaceAll(/[_/]/g, "").toLowerCase();
 }
 
 /** Empty for a missing file: @pulumi/random has no nested types. */
-function readPackageFile(provider: string, path: string): string {
+export function readPackageFile(provider: string, path: string): string {
   const file = join(ROOT, "node_modules", "@pulumi", provider, path);
   return existsSync(file) ? readFileSync(file, "utf8") : "";
 }

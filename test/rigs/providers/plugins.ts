@@ -51,7 +51,7 @@ export function writeRealPlugins(folder: string, { real = [], awsEndpoint }: Pro
 }
 
 /** The emulator is also the proxy, for clients that change the endpoint's host name, as S3 Control does. */
-function confineTo(endpoint: string | undefined): readonly string[] {
+export function confineTo(endpoint: string | undefined): readonly string[] {
   if (endpoint === undefined) throw new Error("the real AWS provider needs an emulator; set awsEndpoint");
   return [
     ...["AWS_ENDPOINT_URL", "HTTP_PROXY", "HTTPS_PROXY"].map((name) => `${name}=${endpoint}`),
@@ -82,7 +82,7 @@ function findPlugin(name: ProviderName): Plugin {
 }
 
 /** Returns the provider's path without its version suffix, as the bridge takes it. */
-function installTerraformProvider(name: keyof typeof TERRAFORM_VERSIONS): string {
+export function installTerraformProvider(name: keyof typeof TERRAFORM_VERSIONS): string {
   const program = `terraform-provider-${name}`;
   const version = TERRAFORM_VERSIONS[name];
   const prefix = join(TOOLS, `${program}-${version}`);

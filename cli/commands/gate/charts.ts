@@ -1,0 +1,78 @@
+/** A team's charts and manifests. Their inputs name files, which can change while the names stay. */
+import { existsSync } from "node:fs";
+import { resolve } from "node:path";
+import { z } from "zod";
+import { resourceName, typeOf } from "../../../model/state";
+import { computeDigest, hashChart } from "../../../policy/kubernetes/helm-digest";
+import { kubernetesObjects } from "../../../policy/kubernetes/kubernetes-objects";
+import { isFromStackFile } from "../../../policy/stack/origin";
+import { at, isHidden } from "../../../policy/stack/value";
+import { type State, stackOf } from "../../evaluate/judge";
+import { PROJECT_FOLDER } from "../../lib/root";
+import { SECRET_SIGNATURE, UNKNOWN } from "../../offline/deployment";
+import { collectLifecycles, lifecycleSchema } from "./lifecycle";
+import type { Side } from "./replacements";
+import { digest, listDiffering, propertyDigests } from "./resource-changes";
+import { stabilizeInputs } from "./stable-inputs";
+import { HIDDEN } from "./values";
+
+const objectSchema = z.object({ properties: z.record(z.string(), z.string()), lifecycle: lifecycleSchema });
+/** `files`: a digest. `objects`: by "TYPE::NAMESPACE/NAME", if the policies have rendered the chart. */
+export const chartSchema = z.object({ files: z.string(), objects: z.record(z.string(), objectSchema).optional() });
+export type Charts = Readonly<Record<string, z.infer<typeof chartSchema>>>;
+
+const SECRET_TEXTS = new RegExp(String.raw`(?<=${SECRET_SIGNATURE}","\w+":"(?:\\")?)[^"\\]+`, "g");
+
+export function collectCharts(state: State): Charts {
+  const { resources } = state.deployment;
+  const charts = resources.flatMap(({ urn, type, inputs }) => {
+    if (!/^kubernetes:(?:helm\.sh|yaml|kustomize)\//.test(type) || isFromStackFile(urn)) return [];
+    if (resources.some(({ parent }) => parent === urn)) return [];
+    const names = ["chart", "directory", "file", "files"].flatMap((input) => inputs[input] || []);
+    const paths = names.map((name) => resolve(PROJECT_FOLDER, String(name))).filter(existsSync);
+    const files = computeDigest(paths.map(hashChart));
+    const { objects, sources } = kubernetesObjects(stackOf(state));
+    const isRendered = sources.some(({ resource, unseen }) => resource.urn === urn && unseen.length === 0);
+    if (!isRendered || !type.includes("helm")) return [[urn, { files }]];
+    // A template can copy a secret into any field.
+    const hasSecret = JSON.stringify(inputs).includes(SECRET_SIGNATURE);
+    const secrets = JSON.stringify(inputs).match(SECRET_TEXTS) ?? [];
+    const mask = (name: string): string => (secrets.some((text) => name.includes(text)) ? digest(name, 4) : name);
+    const rendered = objects.flatMap(({ resource, body, name, namespace }) => {
+      const read = (key: string) => at(body, "metadata", "annotations", `helm.sh/${key}`);
+      // Helm neither updates nor deletes a hook with the release.
+      if (resource.parent !== urn || read("hook")) return [];
+      const own = stabilizeInputs(JSON.parse(JSON.stringify(body, (_, part) => (isHidden(part) ? UNKNOWN : part))));
+      const object = { urn: resource.urn, type: resource.type, custom: true, inputs: own, outputs: {} };
+      const { guards, nested, mayHoldData } = collectLifecycles([object])[object.urn] ?? {};
+      const options = read("resource-policy") === "keep" ? { "option retainOnDelete": true } : {};
+      const hidden = Object.fromEntries(Object.keys(own).map((input) => [input, HIDDEN]));
+      const lifecycle = { nested, mayHoldData, guards: hasSecret ? hidden : guards };
+      const parts = [namespace, name].filter((part) => typeof part === "string");
+      const key = `${typeOf(object.urn)}::${parts.map(mask).join("/")}`;
+      return [[key, { properties: propertyDigests({ ...own, ...options }), lifecycle }]];
+    });
+    return [[urn, { files, objects: Object.fromEntries(rendered) }]];
+  });
+  return Object.fromEntries(charts);
+}
+
+/** Adds the objects of changed charts as resources. An unchanged chart may still render random values. */
+export function expandCharts<One extends Side>(side: One, other: Side): One {
+  const [resources, properties, lifecycles] = [{ ...side.resources }, { ...side.properties }, { ...side.lifecycles }];
+  for (const [urn, { files, objects = {} }] of Object.entries(side.charts ?? {})) {
+    const twin = other.charts?.[urn];
+    properties[urn] = { ...properties[urn], "local files": files };
+    const secrets = listDiffering(lifecycles[urn]?.secretInputs, other.lifecycles?.[urn]?.secretInputs);
+    const isSame = files === twin?.files && resources[urn] === other.resources[urn] && secrets.length === 0;
+    if (isSame || (urn in other.resources && twin?.objects === undefined)) continue;
+    if (!(urn in other.resources) && "option retainOnDelete" in properties[urn]) continue;
+    for (const [key, object] of Object.entries(objects)) {
+      const child = `${urn.split("::", 3).join("::")}$${key.replace("::", () => `::${resourceName(urn)}:`)}`;
+      resources[child] = digest(object.properties, 8);
+      properties[child] = object.properties;
+      lifecycles[child] = object.lifecycle;
+    }
+  }
+  return { ...side, resources, properties, lifecycles };
+}

@@ -1,0 +1,91 @@
+/** What the gate knows about resource types: which inputs replace them, and which hold data. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { typeOf } from "../../../model/state";
+import { isFromStackFile } from "../../../policy/stack/origin";
+import { ROOT } from "../../lib/root";
+import { isWithin } from "./values";
+
+/** By module: "aws:sqs Queue=name,other? ...;aws:ssm ...". With "?", a change may replace. "*" is every input. */
+export const TABLE_FILE = join(ROOT, "cli", "commands", "gate", "replacing-inputs.txt");
+let table: readonly string[] | undefined;
+
+/** "rds:Instance", "apps:StatefulSet". */
+export function shortenType(type: string): string {
+  return type.replace(/^(?:aws|kubernetes):([^/]+)\/[^:]+/, "$1");
+}
+
+/** Inputs that can delete data in place, or that replace a store only for values that the table's plans don't try. */
+const AT_RISK: Readonly<Record<string, string>> = {
+  "apps:StatefulSet": "spec.ordinals spec.persistentVolumeClaimRetentionPolicy spec.replicas",
+  "core:PersistentVolume": "spec.claimRef spec.persistentVolumeReclaimPolicy",
+  "core:Secret": "data stringData",
+  "docdb:Cluster": "serverlessV2ScalingConfiguration",
+  "dynamodb:Table":
+    "importTable pointInTimeRecovery replicas restoreBackupArn restoreDateTime restoreSourceName restoreSourceTableArn restoreToLatestTime streamEnabled streamViewType ttl warmThroughput",
+  "ec2:Instance":
+    "capacityReservationSpecification cpuOptions hostResourceGroupArn instanceType ipv6AddressCount ipv6Addresses launchTemplate userData userDataBase64",
+  "efs:FileSystem": "protection",
+  "elasticache:Cluster": "engineVersion nodeType numCacheNodes",
+  "elasticache:ReplicationGroup": "engine engineVersion nodeGroupConfigurations transitEncryptionEnabled",
+  "elasticache:ServerlessCache": "cacheUsageLimits engine majorEngineVersion",
+  "fsx:LustreFileSystem": "autoImportPolicy fileSystemTypeVersion metadataConfiguration storageCapacity",
+  "fsx:OntapFileSystem": "haPairs throughputCapacityPerHaPair",
+  "mq:Broker": "dataReplicationMode ldapServerMetadata",
+  "msk:Cluster": "configurationInfo kafkaVersion storageMode",
+  "opensearch:Domain":
+    "encryptAtRest.enabled encryptAtRest.kmsKeyId engineVersion ipAddressType nodeToNodeEncryption.enabled",
+  "rds:Cluster": "backtrackWindow storageType",
+  "redshift:Cluster": "aquaConfigurationStatus",
+  "s3:Bucket": "lifecycleRules objectLockConfiguration serverSideEncryptionConfiguration versioning",
+  "s3:BucketV2": "lifecycleRules objectLockConfiguration versionings",
+  "secretsmanager:Secret": "forceOverwriteReplicaSecret replicas",
+  "ssm:Parameter": "tier",
+  "timestreamwrite:Table": "schema",
+};
+const OTHER_STORES = [
+  ...["backup:Vault", "cloudwatch:LogGroup", "cognito:UserPool", "core:Namespace", "core:PersistentVolumeClaim"],
+  ...["ebs:Volume", "ecr:Repository", "fsx:OpenZfsFileSystem", "fsx:WindowsFileSystem", "kinesis:Stream", "kms:Key"],
+  ...["memorydb:Cluster", "neptune:Cluster", "rds:Instance", "redshiftserverless:Namespace"],
+  ...["sqs:Queue", "timestreamwrite:Database"],
+];
+export const STORES = [...Object.keys(AT_RISK), ...OTHER_STORES];
+
+export function findReplacing(type: string): Readonly<Record<"always" | "sometimes", readonly string[]>> {
+  table ??= readFileSync(TABLE_FILE, "utf8").split(/;|\r?\n/);
+  const [module, name] = [`${type.split("/")[0]} `, `${type.split(":").at(-1)}=`];
+  const rows = table.find((line) => line.startsWith(module))?.split(" ");
+  const listed = rows?.find((row) => row.startsWith(name))?.slice(name.length);
+  const isObject = /^kubernetes:(?!helm\.sh|yaml|kustomize[/:])/.test(type);
+  const entries = (isObject ? `metadata.name,metadata.namespace,${listed ?? ""}` : (listed ?? "*?")).split(",");
+  const atRisk = AT_RISK[shortenType(type)]?.split(" ") ?? [];
+  return {
+    always: entries.filter((entry) => /\w$/.test(entry) && !atRisk.some((path) => isWithin(path, entry))),
+    sometimes: [
+      ...new Set([...entries.flatMap((entry) => (entry.endsWith("?") ? entry.slice(0, -1) : [])), ...atRisk]),
+    ],
+  };
+}
+
+/** Palisade's own resources of these types hold nothing that it cannot create again. */
+const TEAM_ONLY = /:(?:ec2\/instance:Instance|Parameter|Secret|StatefulSet|v1:Namespace)$/;
+
+export function isStore(urn: string): boolean {
+  return STORES.includes(shortenType(typeOf(urn))) && !(TEAM_ONLY.test(typeOf(urn)) && isFromStackFile(urn));
+}
+
+/** Types whose removal gets no warning about data. No all-clear depends on this list. */
+const STATELESS = [
+  /^(?:acm|a?lb|apigateway\w*|(?:app)?autoscaling|iam|lambda|pulumi|scheduler|sns|vpc|wafv2):/,
+  /^(?:cloudfront:(?!Key)|cloudwatch:(?!EventArchive|Log(?:Group|Stream))|ec2:(?!Ami|.*Instance)|route53:(?!Zone$))/,
+  /^\w+:\w*(?:(?:Parameter|Subnet)Group|Policy|Alias|Grant|Subscription|MountTarget)$|^s3:Bucket(?!$|V2|Object)/,
+  /^(?:apps:(?!StatefulSet)|core:(?!Namespace|Persistent|Secret)|(?:batch|policy|cert-manager\.io|cilium\.io):)/,
+  /^(?!apiextensions|snapshot)[\w.]+\.k8s\.io:|^monitoring\.coreos\.com:\w+(?:Monitor|Rule|Config)$/,
+];
+
+export function isStateless(type: string): boolean {
+  return STATELESS.some((pattern) => pattern.test(shortenType(type)));
+}
+
+/** Types that set how long another resource keeps its data. */
+export const EXPIRES_DATA = /^aws:.*(?:Lifecycle(?:Policy|Configuration)|BucketVersioning|BackupPolicy|backup\/plan:)/;

@@ -1,0 +1,62 @@
+/** The values of inputs that a report keeps, and that the comment shows. Free text may be a secret, and is left out. */
+import { isObject } from "../../../config/read/schema-walk";
+import { SIGNATURE_KEY, UNKNOWN } from "../../offline/deployment";
+
+/** By path. */
+export type Values = Readonly<Record<string, number | boolean | string>>;
+
+/** Stands for a secret, an asset, or a value that is unknown offline. */
+export const HIDDEN = "(hidden)";
+const SHOWN_TEXT =
+  /^(?:(?:metadata\.)?name|engine|family|tier|type|version|\w+(?:Version|Class|Type))$|^spec\.(?:hard\.|storageClassName$|.*\.(?:image|(?:limits|requests)\.\w+)$)/;
+/** Even a number in these may be a secret that nobody has marked. */
+const FREE_FORM =
+  /^(?:(?:string|binary)?data|env|environment|values?|tags|labels|annotations|pin)$|passw|secret|token/i;
+const DEPTH = 8;
+
+function parsePolicy(name: string, value: unknown): unknown {
+  try {
+    return /policy(?:Document)?$/i.test(name) && typeof value === "string" ? JSON.parse(value) : value;
+  } catch {
+    return value;
+  }
+}
+
+/** An IAM policy's permissions, each on a line. Conditions can hold a secret, such as an external ID. */
+function listPermissions(statements: unknown): string {
+  const list = (value: unknown): readonly unknown[] =>
+    isObject(value) ? (SIGNATURE_KEY in value ? [HIDDEN] : Object.values(value).flatMap(list)) : [value ?? []].flat();
+  const lines = [statements]
+    .flat()
+    .filter(isObject)
+    .flatMap((one) => {
+      const read = (key: string, word: string): readonly string[] => {
+        const names = one[`Not${key}`] ? [`all but ${list(one[`Not${key}`]).join(" ")}`] : list(one[key]);
+        return names.length === 0 ? [""] : names.map((name) => `${word}${name}`);
+      };
+      const targets = read("Resource", " on ").flatMap((on) => read("Principal", " for ").map((who) => on + who));
+      return read("Action", one["Effect"] === "Deny" ? "deny " : "").flatMap((action) =>
+        targets.map((target) => `${action}${target}${one["Condition"] ? " with a condition" : ""}\n`),
+      );
+    });
+  return [...new Set(lines)].sort().join("");
+}
+
+export function readValues(inputs: object, above: readonly string[] = []): Values {
+  const entries = Object.entries(inputs).flatMap(([name, given]): readonly (readonly [string, Values[string]])[] => {
+    // Cognito writes its deletion protection as a word.
+    const value = (name === "deletionProtection" && given === "ACTIVE") || parsePolicy(name, given);
+    const path = [...above, name].join(".");
+    if (FREE_FORM.test(name) || above.length === DEPTH) return [];
+    if (value === UNKNOWN || (isObject(value) && SIGNATURE_KEY in value)) return [[path, HIDDEN]];
+    if (isObject(value) && "Statement" in value) return [[path, listPermissions(value["Statement"])]];
+    if (typeof value === "object") return Object.entries(readValues(value ?? {}, [...above, name]));
+    if (typeof value === "string") return SHOWN_TEXT.test(path) ? [[path, value]] : [];
+    return typeof value === "number" || typeof value === "boolean" ? [[path, value]] : [];
+  });
+  return Object.fromEntries(entries);
+}
+
+export function isWithin(path: string, outer: string): boolean {
+  return outer === "*" || `${path}.`.startsWith(`${outer}.`);
+}
