@@ -11,7 +11,10 @@ export function readExport(file: string): ExportedState {
 
 /** `file`: "-" for standard input. Throws ExpectedError. */
 export function readState(file: string): State {
-  return judgedState(readExport(file));
+  const state = readExport(file);
+  // Only in the file that the offline preview writes.
+  const reads: unknown = Reflect.get(state, "reads");
+  return { ...judgedState(state), ...(Array.isArray(reads) && { reads: reads.map(String) }) };
 }
 
 /** The resources that policies judge: without those that were replaced or deleted. */

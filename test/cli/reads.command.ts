@@ -1,0 +1,61 @@
+/** A team's program with Pulumi's usual constructs, in a process of its own: Jest can't serialize a dynamic provider. */
+import { spawnSync } from "node:child_process";
+import { copyFileSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { ROOT } from "../../cli/lib/root";
+
+const PROGRAM = `
+import * as aws from "@pulumi/aws";
+import * as k8s from "@pulumi/kubernetes";
+import * as pulumi from "@pulumi/pulumi";
+import { deploy } from ${JSON.stringify(join(ROOT, "program/deploy"))};
+export = async () => {
+  pulumi.runtime.registerResourceTransform(({ name, props, opts }) => ({
+    props: name === "jobs" ? { ...props, name: "transformed" } : props, opts,
+  }));
+  const cluster = await deploy();
+  const options = { provider: cluster.aws };
+  pulumi.log.info("not on stdout");
+  const network = new pulumi.StackReference("organization/network/staging");
+  const zone = await aws.route53.getZone({ name: "example.com" }, options);
+  new aws.route53.Record("www", { zoneId: zone.zoneId, name: "www", type: "A", records: [network.requireOutput("ip")] }, options);
+  new aws.sqs.Queue("jobs", { sqsManagedSseEnabled: true }, options);
+  new pulumi.dynamic.Resource({ create: async () => ({ id: "one" }) }, "dynamic", {});
+  const yaml = "{ apiVersion: v1, kind: ConfigMap, metadata: { name: decoded, namespace: default } }";
+  new k8s.yaml.ConfigGroup("manifests", { yaml }, { provider: cluster.kubernetes.provider });
+  return { ...cluster.outputs, logs: aws.s3.Bucket.get("logs", "example-logs", undefined, options).arn };
+};`;
+const READS = ["aws:route53/getZone:getZone (mocked)", "aws:s3/bucket:Bucket", "organization/network/staging"];
+const STATE = ".palisade/staging/state.json";
+
+const cwd = mkdtempSync(join(tmpdir(), "palisade-reads-"));
+afterAll(() => rmSync(cwd, { recursive: true, force: true }));
+beforeAll(() => {
+  writeFileSync(join(cwd, "index.ts"), PROGRAM);
+  writeFileSync(join(cwd, "Pulumi.yaml"), "name: shop\nruntime: nodejs\nmain: index.ts\n");
+  writeFileSync(join(cwd, "mocks.staging.yaml"), "- read: aws:route53/getZone:getZone\n  outputs: { zoneId: Z1 }\n");
+  copyFileSync(join(ROOT, "test/support/stack/files/Pulumi.staging.yaml"), join(cwd, "Pulumi.staging.yaml"));
+  symlinkSync(join(ROOT, "node_modules"), join(cwd, "node_modules"));
+});
+
+function run(line: string) {
+  const args = ["--require", join(ROOT, "cli/loader.cjs"), join(ROOT, "cli/main.ts"), ...line.split(" ")];
+  const env = { ...process.env, INIT_CWD: cwd };
+  const ended = spawnSync(process.execPath, args, { cwd, env, encoding: "utf8", maxBuffer: 2 ** 26, timeout: 120_000 });
+  if (ended.status !== 0) throw new Error(ended.stderr + ended.stdout.slice(-3000));
+  return ended;
+}
+
+it("previews, and lists the reads also for the saved state", () => {
+  expect(JSON.parse(run("preview staging --json").stdout).notEvaluated.values).toEqual(READS);
+  const state = readFileSync(join(cwd, STATE), "utf8");
+  expect(['"transformed"', '"Z1"', "ConfigMap::default/decoded"].filter((one) => !state.includes(one))).toEqual([]);
+  expect(run(`gate --state ${STATE}`).stdout).toContain("Not read offline");
+});
+
+it("derives the deploy role, as bootstrap and doctor do", () => {
+  const key = "arn:aws:kms:eu-central-1:111122223333:key/00000000-0000-0000-0000-00000000000";
+  const { stderr } = run(`deploy-role staging --state-bucket state --state-key ${key}1 --config-key ${key}2`);
+  expect(stderr).toContain("whether the deploy role may read");
+});
