@@ -128,7 +128,7 @@ class RecordingMonitor {
   private readonly options: RecordOptions;
   private readonly keys: ThrowAwayKeys;
   private readonly turns = new Turns();
-  /** Resources that the program only reads. They are not recorded, because the stack doesn't manage them. */
+  /** Resources that the program only reads. Those of `.get()` are not recorded, because their settings are unknown. */
   private readonly external = new Map<string, Pick<DeploymentResource, "id" | "outputs">>();
   /** By URN: a resource's own transforms, then those of its ancestors. */
   private readonly transforms = new Map<string, readonly Transform[]>();
@@ -203,10 +203,18 @@ class RecordingMonitor {
   readResource(request: resourceProto.ReadResourceRequest, callback: Callback<object>): void {
     const [type, id] = [request.getType(), request.getId()];
     const urn = this.urnOf(request.getParent(), type, request.getName());
-    const outputs =
-      type === "pulumi:pulumi:StackReference"
-        ? { name: id, outputs: this.reads.find(id === UNKNOWN ? type : id) ?? UNKNOWN }
-        : marked(this.reads.find(type, { id }) ?? {}, request.getAdditionalsecretoutputsList());
+    const isStack = type === "pulumi:pulumi:StackReference";
+    if (isStack) {
+      // A policy checks which stack it names.
+      const [inputs, links] = [
+        { name: id },
+        { parent: request.getParent(), dependencies: [], propertyDependencies: {} },
+      ];
+      this.resources.push({ urn, type, id, custom: true, external: true, inputs, outputs: inputs, ...links });
+    }
+    const outputs = isStack
+      ? { name: id, outputs: this.reads.find(id === UNKNOWN ? type : id) ?? UNKNOWN }
+      : marked(this.reads.find(type, { id }) ?? {}, request.getAdditionalsecretoutputsList());
     this.external.set(urn, { id, outputs });
     callback(null, { getUrn: () => urn, getProperties: () => ({ toJavaScript: () => outputs }) });
   }

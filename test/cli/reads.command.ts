@@ -3,6 +3,7 @@ import { spawnSync } from "node:child_process";
 import { copyFileSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { failing, type Verdict } from "../../cli/evaluate/verdict";
 import { ROOT } from "../../cli/lib/root";
 
 const PROGRAM = `
@@ -17,7 +18,7 @@ export = async () => {
   const cluster = await deploy();
   const options = { provider: cluster.aws };
   pulumi.log.info("not on stdout");
-  const network = new pulumi.StackReference("organization/network/staging");
+  const network = new pulumi.StackReference("organization/network/prod");
   const zone = await aws.route53.getZone({ name: "example.com" }, options);
   new aws.route53.Record("www", { zoneId: zone.zoneId, name: "www", type: "A", records: [network.requireOutput("ip")] }, options);
   new aws.sqs.Queue("jobs", { sqsManagedSseEnabled: true }, options);
@@ -26,7 +27,7 @@ export = async () => {
   new k8s.yaml.ConfigGroup("manifests", { yaml }, { provider: cluster.kubernetes.provider });
   return { ...cluster.outputs, logs: aws.s3.Bucket.get("logs", "example-logs", undefined, options).arn };
 };`;
-const READS = ["aws:route53/getZone:getZone (mocked)", "aws:s3/bucket:Bucket", "organization/network/staging"];
+const READS = ["aws:route53/getZone:getZone (mocked)", "aws:s3/bucket:Bucket", "organization/network/prod"];
 const STATE = ".palisade/staging/state.json";
 
 const cwd = mkdtempSync(join(tmpdir(), "palisade-reads-"));
@@ -39,19 +40,22 @@ beforeAll(() => {
   symlinkSync(join(ROOT, "node_modules"), join(cwd, "node_modules"));
 });
 
-function run(line: string) {
+function run(line: string, status = 0) {
   const args = ["--require", join(ROOT, "cli/loader.cjs"), join(ROOT, "cli/main.ts"), ...line.split(" ")];
   const env = { ...process.env, INIT_CWD: cwd };
   const ended = spawnSync(process.execPath, args, { cwd, env, encoding: "utf8", maxBuffer: 2 ** 26, timeout: 120_000 });
-  if (ended.status !== 0) throw new Error(ended.stderr + ended.stdout.slice(-3000));
+  if (ended.status !== status) throw new Error(ended.stderr + ended.stdout.slice(-3000));
   return ended;
 }
 
 it("previews, and lists the reads also for the saved state", () => {
-  expect(JSON.parse(run("preview staging --json").stdout).notEvaluated.values).toEqual(READS);
+  const { notEvaluated, findings }: Verdict = JSON.parse(run("preview staging --json", 1).stdout);
+  expect(notEvaluated.values).toEqual(READS);
+  // Of the dynamic resource, the reference to another environment, and the decoded manifest.
+  expect(failing({ findings }).map(({ id }) => id)).toEqual(["INF-03", "ACC-11", "K8S-14"]);
   const state = readFileSync(join(cwd, STATE), "utf8");
   expect(['"transformed"', '"Z1"', "ConfigMap::default/decoded"].filter((one) => !state.includes(one))).toEqual([]);
-  expect(run(`gate --state ${STATE}`).stdout).toContain("Not read offline");
+  expect(run(`gate --state ${STATE}`, 1).stdout).toContain("Not read offline");
 });
 
 it("derives the deploy role, as bootstrap and doctor do", () => {
