@@ -3,11 +3,11 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { ExitCode } from "../cli/lib/exit";
 import { ROOT } from "../cli/lib/root";
-import { portMatrixDocument } from "../model/network/port-table";
 import { renderApiReference } from "./api-docs";
 import { renderChecklist } from "./checklist-docs";
 import { renderCommands } from "./command-docs";
 import { generate as configurationDocument } from "./config-docs";
+import { portMatrixDocument } from "./port-docs";
 import { wrapProse } from "./wrap-prose";
 
 const PAGES: readonly (readonly [string, () => string])[] = [

@@ -1,6 +1,6 @@
 import fc from "fast-check";
+import { portMatrixDocument } from "../../dev/port-docs";
 import { isRole } from "../../model/network/peers";
-import { portMatrixDocument } from "../../model/network/port-table";
 import { MATRIX, planFlows } from "../../model/network/ports";
 import { PLAIN, stackConfig, switches } from "../support/model/stack-config";
 

@@ -1,5 +1,5 @@
 /** The port matrix as a page: docs/reference/port-matrix.md. */
-import { conditionsOf, MATRIX, type MatrixRow, POD_ROWS, PORT_CONDITIONS } from "./ports";
+import { conditionsOf, MATRIX, type MatrixRow, POD_ROWS, PORT_CONDITIONS } from "../model/network/ports";
 
 /** The whole text of docs/reference/port-matrix.md. */
 export function portMatrixDocument(): string {
