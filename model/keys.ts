@@ -5,8 +5,7 @@ import type { PolicyDocument } from "./iam/iam-document";
 import {
   alarmsKeyPolicy,
   backupsKeyPolicy,
-  buildVolumeCopyKeyPolicy,
-  forensicsKeyPolicy,
+  buildSnapshotKeyPolicy,
   logsKeyPolicy,
   machineConfigsKeyPolicy,
   replicaKeyPolicy,
@@ -50,7 +49,8 @@ function plan(config: StackConfig, purpose: KeyPurpose, policy: PolicyDocument, 
 
 export function planVolumeCopyKey(config: StackConfig, region: string): KeyPlan {
   const description = `palisade ${config.environment}: Copies of volume snapshots in ${region}`;
-  return { ...plan(config, "volumes", buildVolumeCopyKeyPolicy(config, region)), description };
+  // IAM decides who restores the copies, so that this needs no old role.
+  return { ...plan(config, "volumes", buildSnapshotKeyPolicy(config, region)), description };
 }
 
 /** Keys of the home region. */
@@ -66,7 +66,7 @@ export function planKeys(config: StackConfig): readonly KeyPlan[] {
     plan(config, "logs", logsKeyPolicy(config)),
     plan(config, "backups", backupsKeyPolicy(config, bucketName(config, "backups"))),
     plan(config, "alarms", alarmsKeyPolicy(config)),
-    plan(config, "forensics", forensicsKeyPolicy(config)),
+    plan(config, "forensics", buildSnapshotKeyPolicy(config)),
   ];
 }
 

@@ -1,7 +1,7 @@
 /** Secrets Manager: the cluster's secrets bundle and the configuration of each control plane, with the roles that may read them. */
 import type { StackConfig } from "../config/schema/schema";
 import { deployRoleArns, type KeyPurpose, roleArnOf } from "./arns";
-import type { PolicyDocument } from "./iam/iam-document";
+import { deny, type PolicyDocument, policy } from "./iam/iam-document";
 import { pathName } from "./names";
 import { planNetwork } from "./network/network";
 import { planControlPlane } from "./nodes";
@@ -88,33 +88,9 @@ function secret(
  */
 function secretPolicy(config: StackConfig, readers: readonly string[]): PolicyDocument {
   const reading = ["secretsmanager:BatchGetSecretValue", "secretsmanager:GetSecretValue"];
-  return {
-    Version: "2012-10-17",
-    Statement: [
-      {
-        Sid: "NamedReadersOnly",
-        Effect: "Deny",
-        Principal: "*",
-        Action: reading,
-        Resource: "*",
-        Condition: { ArnNotEquals: { "aws:PrincipalArn": readers } },
-      },
-      {
-        Sid: "OwnAccountOnly",
-        Effect: "Deny",
-        Principal: "*",
-        Action: "secretsmanager:*",
-        Resource: "*",
-        Condition: { StringNotEquals: { "aws:PrincipalAccount": config.account.id } },
-      },
-      {
-        Sid: "TlsOnly",
-        Effect: "Deny",
-        Principal: "*",
-        Action: "secretsmanager:*",
-        Resource: "*",
-        Condition: { Bool: { "aws:SecureTransport": "false" } },
-      },
-    ],
-  };
+  return policy(
+    deny("NamedReadersOnly", reading, "*", { ArnNotEquals: { "aws:PrincipalArn": readers } }),
+    deny("OwnAccountOnly", "secretsmanager:*", "*", { StringNotEquals: { "aws:PrincipalAccount": config.account.id } }),
+    deny("TlsOnly", "secretsmanager:*", "*", { Bool: { "aws:SecureTransport": "false" } }),
+  );
 }

@@ -6,9 +6,7 @@
 import { arnPartition } from "../../config/schema/regions";
 import type { StackConfig } from "../../config/schema/schema";
 import { roleArnOf } from "../arns";
-import { deny } from "../iam/bucket-policies";
-import type { PolicyDocument, Statement } from "../iam/iam-document";
-import { allow, policy } from "../iam/role-policies";
+import { allow, deny, type PolicyDocument, policy, type Statement } from "../iam/iam-document";
 import { bucketArn, rootArn } from "../names";
 import { backupsBucket } from "../storage";
 import { nameCopyBucket } from "./second-account";

@@ -5,8 +5,8 @@ import type { StackConfig } from "../../config/schema/schema";
 import { BACKUPS, keyAlias, RESTORE_TEST_CONDITION, viaService } from "../arns";
 import { arn, bucketArn, bucketName, clusterTags } from "../names";
 import { RESTORE_TEST_RECORD } from "./bucket-policies";
-import type { PolicyDocument, Statement } from "./iam-document";
-import { allow, keyOfBuckets, policy } from "./role-policies";
+import { allow, type PolicyDocument, policy, type Statement } from "./iam-document";
+import { keyOfBuckets } from "./role-policies";
 
 /** Neither reads nor deletes. S3 asks for kms:Decrypt in a multipart upload, and without s3:GetObject it opens nothing. */
 export function backupWriting(config: StackConfig): PolicyDocument {

@@ -3,31 +3,14 @@
 import { isEnabled } from "../../config/schema/add-ons-schema";
 import type { StackConfig } from "../../config/schema/schema";
 import { BACKUPS, deployRoleArns, roleArnOf, trailArn } from "../arns";
-import { defined } from "../defined";
 import { bucketArn, bucketName } from "../names";
-import type { ConditionBlock, PolicyDocument, Statement } from "./iam-document";
+import { allowFor, deny, type PolicyDocument, policy, type Statement } from "./iam-document";
 
 /** Paths of the issuer's two files. Clients expect the first, and find the second in it. */
 export const ISSUER_FILES = { configuration: ".well-known/openid-configuration", keys: "openid/v1/jwks" } as const;
 
 /** The outcome of the last restore test, in the backups bucket. */
 export const RESTORE_TEST_RECORD = `${BACKUPS}restore-test.json`;
-
-export function deny(
-  sid: string,
-  action: string | readonly string[],
-  resource: string | readonly string[],
-  condition?: ConditionBlock,
-): Statement {
-  return {
-    Sid: sid,
-    Effect: "Deny",
-    Principal: "*",
-    Action: action,
-    Resource: resource,
-    ...defined({ Condition: condition }),
-  };
-}
 
 /** `ownOnly`: what other accounts are always denied. */
 function baseline(
@@ -56,33 +39,18 @@ export function auditBucketPolicy(config: StackConfig, bucket: string): PolicyDo
   const cloudTrail = { Service: "cloudtrail.amazonaws.com" };
   const notTrail = { "aws:PrincipalServiceName": cloudTrail.Service };
   const fromTrail = { "aws:SourceArn": trailArn(config) };
-  return {
-    Version: "2012-10-17",
-    Statement: [
-      ...baseline(config, bucket),
-      deny("TrailWritesOnly", "s3:PutObject", `${arn}/AWSLogs/*`, { StringNotEquals: notTrail }),
-      deny("NamedWritersOnly", "s3:PutObject", `${arn}/*`, {
-        StringNotEquals: notTrail,
-        ArnNotEquals: { "aws:PrincipalArn": deployRoleArns(config) },
-      }),
-      {
-        Sid: "TrailChecksBucket",
-        Effect: "Allow",
-        Principal: cloudTrail,
-        Action: "s3:GetBucketAcl",
-        Resource: arn,
-        Condition: { StringEquals: fromTrail },
-      },
-      {
-        Sid: "TrailWrites",
-        Effect: "Allow",
-        Principal: cloudTrail,
-        Action: "s3:PutObject",
-        Resource: `${arn}/AWSLogs/${config.account.id}/*`,
-        Condition: { StringEquals: { ...fromTrail, "s3:x-amz-acl": "bucket-owner-full-control" } },
-      },
-    ],
-  };
+  return policy(
+    ...baseline(config, bucket),
+    deny("TrailWritesOnly", "s3:PutObject", `${arn}/AWSLogs/*`, { StringNotEquals: notTrail }),
+    deny("NamedWritersOnly", "s3:PutObject", `${arn}/*`, {
+      StringNotEquals: notTrail,
+      ArnNotEquals: { "aws:PrincipalArn": deployRoleArns(config) },
+    }),
+    allowFor("TrailChecksBucket", cloudTrail, "s3:GetBucketAcl", arn, { StringEquals: fromTrail }),
+    allowFor("TrailWrites", cloudTrail, "s3:PutObject", `${arn}/AWSLogs/${config.account.id}/*`, {
+      StringEquals: { ...fromTrail, "s3:x-amz-acl": "bucket-owner-full-control" },
+    }),
+  );
 }
 
 /**
@@ -93,21 +61,18 @@ export function auditBucketPolicy(config: StackConfig, bucket: string): PolicyDo
  */
 export function backupsBucketPolicy(config: StackConfig, bucket: string): PolicyDocument {
   const objects = `${bucketArn(config, bucket)}/*`;
-  return {
-    Version: "2012-10-17",
-    Statement: [
-      ...baseline(config, bucket),
-      ...restrictBackupWriters(config, bucket),
-      deny("DefaultEncryptionOnly", "s3:PutObject", objects, {
-        Null: { "s3:x-amz-server-side-encryption": "false" },
-        // Replication names the replica's key, and its role may use no other.
-        ArnNotEquals: { "aws:PrincipalArn": roleArnOf(config, "backup-replication") },
-      }),
-      deny("NoCustomerProvidedKeys", "s3:PutObject", objects, {
-        Null: { "s3:x-amz-server-side-encryption-customer-algorithm": "false" },
-      }),
-    ],
-  };
+  return policy(
+    ...baseline(config, bucket),
+    ...restrictBackupWriters(config, bucket),
+    deny("DefaultEncryptionOnly", "s3:PutObject", objects, {
+      Null: { "s3:x-amz-server-side-encryption": "false" },
+      // Replication names the replica's key, and its role may use no other.
+      ArnNotEquals: { "aws:PrincipalArn": roleArnOf(config, "backup-replication") },
+    }),
+    deny("NoCustomerProvidedKeys", "s3:PutObject", objects, {
+      Null: { "s3:x-amz-server-side-encryption-customer-algorithm": "false" },
+    }),
+  );
 }
 
 /** Replication has its own actions, so a rule for s3:PutObject alone would let any other bucket replicate into this one. */
@@ -132,18 +97,14 @@ function restrictBackupWriters(config: StackConfig, bucket: string): readonly St
  */
 export function issuerBucketPolicy(config: StackConfig, bucket: string): PolicyDocument {
   const arn = bucketArn(config, bucket);
-  if (!isEnabled(config, "irsa")) return { Version: "2012-10-17", Statement: baseline(config, bucket) };
-  return {
-    Version: "2012-10-17",
-    Statement: [
-      ...baseline(config, bucket, [arn]),
-      {
-        Sid: "PublicFiles",
-        Effect: "Allow",
-        Principal: "*",
-        Action: "s3:GetObject",
-        Resource: Object.values(ISSUER_FILES).map((path) => `${arn}/${path}`),
-      },
-    ],
-  };
+  if (!isEnabled(config, "irsa")) return policy(...baseline(config, bucket));
+  return policy(
+    ...baseline(config, bucket, [arn]),
+    allowFor(
+      "PublicFiles",
+      "*",
+      "s3:GetObject",
+      Object.values(ISSUER_FILES).map((path) => `${arn}/${path}`),
+    ),
+  );
 }

@@ -3,8 +3,7 @@ import type { StackConfig } from "../../config/schema/schema";
 import { keyAlias, viaService } from "../arns";
 import { ISOLATED_TAG } from "../control-plane/cluster-target";
 import { arn } from "../names";
-import type { Statement } from "./iam-document";
-import { allow } from "./role-policies";
+import { allow, type Statement } from "./iam-document";
 
 export function listHealingStatements(config: StackConfig): readonly Statement[] {
   const { autoHeal, count } = config.controlPlane;

@@ -1,3 +1,5 @@
+import { defined } from "../defined";
+
 /**
  * The structure of an AWS policy document, as plain data. ARNs and account IDs come from the plan, so every document is
  * known in a preview.
@@ -24,3 +26,28 @@ export const IAM_LIMITS = { managed: 6144, inline: 10_240, trust: 2048, roleName
 export function measurePolicy(document: object | string): number {
   return (typeof document === "string" ? document : JSON.stringify(document)).replace(/\s/g, "").length;
 }
+
+export function policy(...statements: readonly Statement[]): PolicyDocument {
+  return { Version: "2012-10-17", Statement: statements };
+}
+
+export function allow(Sid: string, Action: readonly string[], Resource: Names, Condition?: ConditionBlock): Statement {
+  return { Sid, Effect: "Allow", Action, Resource, ...defined({ Condition }) };
+}
+
+export function deny(Sid: string, Action: Names, Resource: Names, Condition?: ConditionBlock): Statement {
+  return { ...allowFor(Sid, "*", Action, Resource, Condition), Effect: "Deny" };
+}
+
+/** For resource policies, which name the principal. */
+export function allowFor(
+  Sid: string,
+  Principal: NonNullable<Statement["Principal"]>,
+  Action: Names,
+  Resource: Names,
+  Condition?: ConditionBlock,
+): Statement {
+  return { Sid, Effect: "Allow", Principal, Action, Resource, ...defined({ Condition }) };
+}
+
+type Names = Statement["Action" | "Resource"];

@@ -18,7 +18,7 @@ import {
   viaService,
 } from "../arns";
 import { arn, bucketArn, pathName, rootArn } from "../names";
-import type { PolicyDocument, Statement } from "./iam-document";
+import { allowFor, type ConditionBlock, type PolicyDocument, policy, type Statement } from "./iam-document";
 
 /**
  * What IAM administrators of the account may do with every key: manage its whole life, but never use it. Without this,
@@ -64,19 +64,12 @@ function accountAndProgram(config: StackConfig): NonNullable<Statement["Principa
 }
 
 /** For use that `up` itself needs, such as volumes or secrets with a new key. */
-function forProgramToo(config: StackConfig, statement: Statement): Statement {
-  return { ...statement, Principal: accountAndProgram(config) };
+function forProgramToo(config: StackConfig, sid: string, actions: readonly string[], when: ConditionBlock): Statement {
+  return { ...forAccount(config, sid, actions, when), Principal: accountAndProgram(config) };
 }
 
 function keyPolicy(config: StackConfig, use: readonly Statement[]): PolicyDocument {
-  const administration: Statement = {
-    Sid: "Administration",
-    Effect: "Allow",
-    Principal: accountAndProgram(config),
-    Action: KEY_ADMINISTRATION,
-    Resource: THIS_KEY,
-  };
-  return { Version: "2012-10-17", Statement: [administration, ...use] };
+  return policy(allowFor("Administration", accountAndProgram(config), KEY_ADMINISTRATION, THIS_KEY), ...use);
 }
 
 /** Principals of the account, limited by their own IAM policies. The account root as principal delegates to IAM. */
@@ -84,29 +77,23 @@ function forAccount(
   config: StackConfig,
   sid: string,
   actions: readonly string[],
-  condition: Omit<NonNullable<Statement["Condition"]>, "StringEquals"> & {
-    readonly StringEquals?: Readonly<Record<string, string | readonly string[]>>;
-  },
+  condition: ConditionBlock,
 ): Statement {
-  return {
-    Sid: sid,
-    Effect: "Allow",
-    Principal: { AWS: rootArn(config) },
-    Action: actions,
-    Resource: THIS_KEY,
-    Condition: { ...condition, StringEquals: { "kms:CallerAccount": config.account.id, ...condition.StringEquals } },
-  };
+  return allowFor(sid, { AWS: rootArn(config) }, actions, THIS_KEY, {
+    ...condition,
+    StringEquals: { "kms:CallerAccount": config.account.id, ...condition["StringEquals"] },
+  });
 }
 
 function ec2Use(config: StackConfig, region: string = config.account.region): readonly Statement[] {
   const throughEc2 = { "kms:ViaService": viaService(config, "ec2", region) };
   return [
-    forAccount(config, "UseThroughEc2", VOLUME_USE, { StringEquals: throughEc2 }),
-    forAccount(config, "GrantThroughEc2", ["kms:CreateGrant"], {
+    forProgramToo(config, "UseThroughEc2", VOLUME_USE, { StringEquals: throughEc2 }),
+    forProgramToo(config, "GrantThroughEc2", ["kms:CreateGrant"], {
       StringEquals: throughEc2,
       Bool: { "kms:GrantIsForAWSResource": "true" },
     }),
-  ].map((statement) => forProgramToo(config, statement));
+  ];
 }
 
 /** Signs certificates for the Talos API. Only two functions may, and the program reads its public half. */
@@ -114,17 +101,12 @@ export function signingKeyPolicy(config: StackConfig): PolicyDocument {
   const signers = (["talosconfig", "certificate-monitor"] as const).map((key) => roleArnOf(config, key));
   return keyPolicy(config, [
     forAccount(config, "Sign", ["kms:Sign"], { ArnEquals: { "aws:PrincipalArn": signers } }),
-    forProgramToo(config, forAccount(config, "PublicKey", ["kms:GetPublicKey"], {})),
+    forProgramToo(config, "PublicKey", ["kms:GetPublicKey"], {}),
   ]);
 }
 
-/** Snapshots of isolated nodes. No role of the cluster may use it: IAM decides who investigates. */
-export function forensicsKeyPolicy(config: StackConfig): PolicyDocument {
-  return keyPolicy(config, ec2Use(config));
-}
-
-/** Copies of volume snapshots in a backup region. IAM decides who restores them, so that this needs no old role. */
-export function buildVolumeCopyKeyPolicy(config: StackConfig, region: string): PolicyDocument {
+/** Copies in a backup region, and snapshots of isolated nodes. No cluster role may use those: IAM decides who does. */
+export function buildSnapshotKeyPolicy(config: StackConfig, region?: string): PolicyDocument {
   return keyPolicy(config, ec2Use(config, region));
 }
 
@@ -133,25 +115,13 @@ export function volumesKeyPolicy(config: StackConfig): PolicyDocument {
   const autoscaling = { AWS: autoscalingRoleArn(config) };
   return keyPolicy(config, [
     ...ec2Use(config),
-    {
-      Sid: "UseByAutoScaling",
-      Effect: "Allow",
-      Principal: autoscaling,
-      Action: VOLUME_USE,
-      Resource: THIS_KEY,
-      Condition: { StringEquals: { "kms:CallerAccount": config.account.id } },
-    },
-    {
-      Sid: "GrantByAutoScaling",
-      Effect: "Allow",
-      Principal: autoscaling,
-      Action: "kms:CreateGrant",
-      Resource: THIS_KEY,
-      Condition: {
-        StringEquals: { "kms:CallerAccount": config.account.id },
-        Bool: { "kms:GrantIsForAWSResource": "true" },
-      },
-    },
+    allowFor("UseByAutoScaling", autoscaling, VOLUME_USE, THIS_KEY, {
+      StringEquals: { "kms:CallerAccount": config.account.id },
+    }),
+    allowFor("GrantByAutoScaling", autoscaling, "kms:CreateGrant", THIS_KEY, {
+      StringEquals: { "kms:CallerAccount": config.account.id },
+      Bool: { "kms:GrantIsForAWSResource": "true" },
+    }),
   ]);
 }
 
@@ -180,34 +150,25 @@ export function machineConfigsKeyPolicy(
   const byRoles = { ArnEquals: { "aws:PrincipalArn": [...roleArns, ...jobs.map((key) => roleArnOf(config, key))] } };
   return keyPolicy(config, [
     secretUse(config, secret, roleArns),
-    forProgramToo(
-      config,
-      forAccount(config, "VariablesThroughLambda", ["kms:Decrypt", "kms:Encrypt"], {
-        StringEquals: {
-          ...throughLambda,
-          "kms:EncryptionContext:aws:lambda:FunctionArn": (["reconcile", ...jobs] as const).map((key) =>
-            functionArn(config, key),
-          ),
-        },
-        ...byRoles,
-      }),
-    ),
-    forProgramToo(
-      config,
-      forAccount(config, "GrantThroughLambda", ["kms:CreateGrant"], { StringEquals: throughLambda, ...byRoles }),
-    ),
+    forProgramToo(config, "VariablesThroughLambda", ["kms:Decrypt", "kms:Encrypt"], {
+      StringEquals: {
+        ...throughLambda,
+        "kms:EncryptionContext:aws:lambda:FunctionArn": (["reconcile", ...jobs] as const).map((key) =>
+          functionArn(config, key),
+        ),
+      },
+      ...byRoles,
+    }),
+    forProgramToo(config, "GrantThroughLambda", ["kms:CreateGrant"], { StringEquals: throughLambda, ...byRoles }),
   ]);
 }
 
 function secretUse(config: StackConfig, secret: string, roleArns: readonly string[]): Statement {
-  return forProgramToo(
-    config,
-    forAccount(config, "UseThroughSecretsManager", ["kms:Decrypt", "kms:GenerateDataKey"], {
-      StringEquals: { "kms:ViaService": viaService(config, "secretsmanager") },
-      StringLike: { "kms:EncryptionContext:SecretARN": [secretArnPattern(config, secret), KEY_TEST] },
-      ArnEquals: { "aws:PrincipalArn": roleArns },
-    }),
-  );
+  return forProgramToo(config, "UseThroughSecretsManager", ["kms:Decrypt", "kms:GenerateDataKey"], {
+    StringEquals: { "kms:ViaService": viaService(config, "secretsmanager") },
+    StringLike: { "kms:EncryptionContext:SecretARN": [secretArnPattern(config, secret), KEY_TEST] },
+    ArnEquals: { "aws:PrincipalArn": roleArns },
+  });
 }
 
 /** Log groups, the trail's files, and the data of SSM sessions. */
@@ -217,14 +178,7 @@ export function logsKeyPolicy(config: StackConfig): PolicyDocument {
     "kms:EncryptionContext:aws:logs:arn": arn(config, "logs", `log-group:${pathName(config, "*")}`),
   };
   return keyPolicy(config, [
-    {
-      Sid: "LogGroups",
-      Effect: "Allow",
-      Principal: { Service: viaService(config, "logs") },
-      Action: use,
-      Resource: THIS_KEY,
-      Condition: { ArnLike: ofLogGroups },
-    },
+    allowFor("LogGroups", { Service: viaService(config, "logs") }, use, THIS_KEY, { ArnLike: ofLogGroups }),
     // CloudWatch Logs also uses the key as its caller ("Encrypt log data in CloudWatch Logs", step 2). As in the policy
     // of an AWS managed key, every principal of the account is allowed that, so its permissions for logs alone decide.
     {
@@ -244,22 +198,10 @@ function trailStatements(config: StackConfig): readonly Statement[] {
   const cloudTrail = { Service: "cloudtrail.amazonaws.com" };
   const fromTrail = { "aws:SourceArn": trailArn(config) };
   return [
-    {
-      Sid: "TrailEncrypt",
-      Effect: "Allow",
-      Principal: cloudTrail,
-      Action: "kms:GenerateDataKey*",
-      Resource: THIS_KEY,
-      Condition: { StringEquals: { ...fromTrail, "kms:EncryptionContext:aws:cloudtrail:arn": trailArn(config) } },
-    },
-    {
-      Sid: "TrailDescribeKey",
-      Effect: "Allow",
-      Principal: cloudTrail,
-      Action: "kms:DescribeKey",
-      Resource: THIS_KEY,
-      Condition: { StringEquals: fromTrail },
-    },
+    allowFor("TrailEncrypt", cloudTrail, "kms:GenerateDataKey*", THIS_KEY, {
+      StringEquals: { ...fromTrail, "kms:EncryptionContext:aws:cloudtrail:arn": trailArn(config) },
+    }),
+    allowFor("TrailDescribeKey", cloudTrail, "kms:DescribeKey", THIS_KEY, { StringEquals: fromTrail }),
     forAccount(config, "IncidentsThroughS3", ["kms:GenerateDataKey"], {
       StringEquals: { "kms:ViaService": viaService(config, "s3") },
       ArnEquals: { "aws:PrincipalArn": deployRoleArns(config) },
@@ -340,22 +282,10 @@ export function alarmsKeyPolicy(config: StackConfig): PolicyDocument {
   const use = ["kms:Decrypt", "kms:GenerateDataKey*"];
   const ofTopic = { "kms:EncryptionContext:aws:sns:topicArn": topicArn(config) };
   return keyPolicy(config, [
-    {
-      Sid: "EventBridge",
-      Effect: "Allow",
-      Principal: { Service: "events.amazonaws.com" },
-      Action: use,
-      Resource: THIS_KEY,
-      Condition: { StringEquals: ofTopic },
-    },
-    {
-      Sid: "CloudWatchAlarms",
-      Effect: "Allow",
-      Principal: { Service: "cloudwatch.amazonaws.com" },
-      Action: use,
-      Resource: THIS_KEY,
-      Condition: { StringEquals: { ...ofTopic, "aws:SourceAccount": config.account.id } },
-    },
+    allowFor("EventBridge", { Service: "events.amazonaws.com" }, use, THIS_KEY, { StringEquals: ofTopic }),
+    allowFor("CloudWatchAlarms", { Service: "cloudwatch.amazonaws.com" }, use, THIS_KEY, {
+      StringEquals: { ...ofTopic, "aws:SourceAccount": config.account.id },
+    }),
     forAccount(config, "PublishThroughSns", use, {
       StringEquals: { ...ofTopic, "kms:ViaService": viaService(config, "sns") },
     }),

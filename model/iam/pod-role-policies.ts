@@ -5,8 +5,7 @@ import { arnPartition } from "../../config/schema/regions";
 import type { StackConfig } from "../../config/schema/schema";
 import { ALERTS, keyAlias, type LogGroupKey, logGroupArn, viaService } from "../arns";
 import { arn, clusterTags, physicalName } from "../names";
-import type { PolicyDocument } from "./iam-document";
-import { allow, policy } from "./role-policies";
+import { allow, type PolicyDocument, policy } from "./iam-document";
 
 /** Volumes and snapshots that the driver made, attached to this cluster's nodes only. */
 export function volumeDriverPolicy(config: StackConfig): PolicyDocument {

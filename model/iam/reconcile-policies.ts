@@ -5,8 +5,8 @@ import { listGatewayTargetGroups } from "../control-plane/cluster-target";
 import { arn, bucketArn, bucketName, physicalName } from "../names";
 import { planApiLoadBalancers } from "../network/api-load-balancer";
 import { listHealingStatements } from "./healing-policy";
-import type { PolicyDocument, Statement } from "./iam-document";
-import { allow, keyOfBuckets, policy } from "./role-policies";
+import { allow, type PolicyDocument, policy, type Statement } from "./iam-document";
+import { keyOfBuckets } from "./role-policies";
 
 /** Finds this environment's control planes, reads their consoles and repairs them. AWS can't limit the first to a resource. */
 export function controlPlaneReading(config: StackConfig): PolicyDocument {

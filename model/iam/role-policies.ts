@@ -7,7 +7,7 @@ import { planForwardings } from "../monitoring/event-rules";
 import { arn, bucketArn, bucketName } from "../names";
 import { ECR_PULL_ACTIONS } from "../registries";
 import { BUNDLE_SECRET, MACHINE_CONFIG_SECRET } from "../secrets";
-import type { ConditionBlock, PolicyDocument, Statement } from "./iam-document";
+import { allow, type ConditionBlock, type PolicyDocument, policy, type Statement } from "./iam-document";
 
 /** Actions that AWS can't limit to a resource, with the reason why each is needed. Only these may have Resource "*". */
 export const UNSCOPED_ACTIONS: Readonly<Record<string, string>> = {
@@ -51,25 +51,6 @@ export const NODE_SECRETS_READS = [
   "ec2:DescribeLaunchTemplateVersions",
   "ec2:GetConsoleOutput",
 ] as const;
-
-export function policy(...statements: readonly Statement[]): PolicyDocument {
-  return { Version: "2012-10-17", Statement: statements };
-}
-
-export function allow(
-  sid: string,
-  actions: readonly string[],
-  resources: string | readonly string[],
-  condition?: ConditionBlock,
-): Statement {
-  return {
-    Sid: sid,
-    Effect: "Allow",
-    Action: actions,
-    Resource: resources,
-    ...defined({ Condition: condition }),
-  };
-}
 
 /** Says who may assume a role. A trust policy has no Resource: IAM refuses one. */
 export interface TrustDocument {

@@ -1,9 +1,8 @@
 /** VPC endpoints: which AWS services are reached privately, and what each endpoint allows. */
 
-import { arnPartition } from "../../config/schema/regions";
 import type { StackConfig } from "../../config/schema/schema";
 import { hasOwnTrail } from "../arns";
-import type { ConditionBlock, PolicyDocument, Statement } from "../iam/iam-document";
+import { allowFor, type ConditionBlock, type PolicyDocument, policy, type Statement } from "../iam/iam-document";
 import { bucketArn, bucketName } from "../names";
 import { ECR_PULL_ACTIONS, listEcrRepositories } from "../registries";
 
@@ -74,43 +73,26 @@ export function listEndpointServices(config: StackConfig): readonly InterfaceSer
 export function planEndpoints(config: StackConfig): EndpointsPlan {
   const { region } = config.account;
   const services = config.network.vpcId === undefined ? listEndpointServices(config) : [];
-  const pull: Statement = {
-    Sid: "ListedRepositories",
-    Effect: "Allow",
-    Principal: "*",
-    Action: ECR_PULL_ACTIONS,
-    Resource: listEcrRepositories(config),
-    Condition: limitAccounts(config.account.id, false),
-  };
+  const byOwnAccount = limitAccounts(config.account.id, false);
+  const pull = allowFor("ListedRepositories", "*", ECR_PULL_ACTIONS, listEcrRepositories(config), byOwnAccount);
   return {
     interfaces: services.map(({ service, actions, reason, ownResources }) => ({
       service,
       serviceName: `com.amazonaws.${region}.${service}`,
       reason,
-      policy: document([
-        {
-          Sid: "OwnAccount",
-          Effect: "Allow",
-          Principal: "*",
-          Action: `${actions}:*`,
-          Resource: "*",
-          Condition: limitAccounts(listAccounts(config), ownResources),
-        },
+      policy: policy(
+        allowFor("OwnAccount", "*", `${actions}:*`, "*", limitAccounts(listAccounts(config), ownResources)),
         ...(service === "sts" ? [assumeRole(config)] : []),
         // They may belong to other accounts.
         ...(actions === "ecr" ? [pull] : []),
-      ]),
+      ),
     })),
-    s3: { serviceName: `com.amazonaws.${region}.s3`, policy: document(s3Statements(config)) },
+    s3: { serviceName: `com.amazonaws.${region}.s3`, policy: policy(...s3Statements(config)) },
   };
 }
 
 function listAccounts({ account, network }: StackConfig): string | readonly string[] {
   return network.workloadAccounts?.length ? [...new Set([account.id, ...network.workloadAccounts])] : account.id;
-}
-
-function document(statements: readonly Statement[]): PolicyDocument {
-  return { Version: "2012-10-17", Statement: statements };
 }
 
 /**
@@ -130,14 +112,8 @@ function limitAccounts(id: string | readonly string[], ownResources: boolean): C
  * role's own trust policy decides.
  */
 function assumeRole(config: StackConfig): Statement {
-  return {
-    Sid: "AssumeOwnRoles",
-    Effect: "Allow",
-    Principal: "*",
-    Action: ["sts:AssumeRole", "sts:AssumeRoleWithSAML", "sts:AssumeRoleWithWebIdentity"],
-    Resource: "*",
-    Condition: { StringEquals: { "aws:ResourceAccount": config.account.id } },
-  };
+  const actions = ["sts:AssumeRole", "sts:AssumeRoleWithSAML", "sts:AssumeRoleWithWebIdentity"];
+  return allowFor("AssumeOwnRoles", "*", actions, "*", { StringEquals: { "aws:ResourceAccount": config.account.id } });
 }
 
 /**
@@ -150,19 +126,18 @@ function s3Statements(config: StackConfig): readonly Statement[] {
   const { region } = config.account;
   const purposes = [...(hasOwnTrail(config) ? ["audit"] : []), "backups"];
   const own = purposes.map((purpose) => bucketArn(config, bucketName(config, purpose)));
-  const publicRead = (sid: string, buckets: readonly string[]): Statement => ({
-    Sid: sid,
-    Effect: "Allow",
-    Principal: "*",
-    Action: "s3:GetObject",
-    Resource: buckets.map((bucket) => `arn:${arnPartition(region)}:s3:::${bucket}/*`),
-  });
+  const publicRead = (sid: string, buckets: readonly string[]): Statement =>
+    allowFor(
+      sid,
+      "*",
+      "s3:GetObject",
+      buckets.map((bucket) => `${bucketArn(config, bucket)}/*`),
+    );
   return [
-    {
-      Sid: "OwnBuckets",
-      Effect: "Allow",
-      Principal: "*",
-      Action: [
+    allowFor(
+      "OwnBuckets",
+      "*",
+      [
         "s3:AbortMultipartUpload",
         "s3:GetBucketLocation",
         "s3:GetObject",
@@ -174,9 +149,9 @@ function s3Statements(config: StackConfig): readonly Statement[] {
         "s3:PutObject",
         "s3:PutObjectRetention",
       ],
-      Resource: own.flatMap((bucketArn) => [bucketArn, `${bucketArn}/*`]),
-      Condition: limitAccounts(config.account.id, true),
-    },
+      own.flatMap((bucketArn) => [bucketArn, `${bucketArn}/*`]),
+      limitAccounts(config.account.id, true),
+    ),
     ...workloads(config),
     // ECR answers a pull with a signed URL for an AWS bucket. This applies in both modes, because ECR may be reached
     // through another network's endpoints.
@@ -214,14 +189,7 @@ function workloads(config: StackConfig): readonly Statement[] {
   if (buckets.length === 0) return [];
   const objects = buckets.map((bucket) => `${bucket}/*`);
   return [
-    {
-      Sid: "WorkloadBuckets",
-      Effect: "Allow",
-      Principal: "*",
-      Action: "s3:*",
-      Resource: [...buckets, ...objects],
-      Condition: limitAccounts(listAccounts(config), false),
-    },
-    { Sid: "WorkloadReads", Effect: "Allow", Principal: "*", Action: "s3:GetObject", Resource: objects },
+    allowFor("WorkloadBuckets", "*", "s3:*", [...buckets, ...objects], limitAccounts(listAccounts(config), false)),
+    allowFor("WorkloadReads", "*", "s3:GetObject", objects),
   ];
 }
