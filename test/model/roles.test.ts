@@ -1,10 +1,11 @@
 import type { StackConfig } from "../../config/schema/schema";
 import type { RoleKey } from "../../model/arns";
 import { autoscalingRoleArn } from "../../model/arns";
-import { NODE_SECRETS_READS, UNSCOPED_ACTIONS } from "../../model/iam/role-policies";
+import { NODE_SECRETS_READS } from "../../model/iam/role-policies";
 import { planRoles, type RolePlan } from "../../model/iam/roles";
 import { disposable, prod, staging } from "../support/model/environments";
 import { type Decision, decide, type Request } from "../support/model/iam-evaluator";
+import { UNSCOPED_ACTIONS } from "../support/model/unscoped-actions";
 
 const worker = { name: "general", instanceType: "m7i.large", spot: 0, size: 1, min: 1, max: 3, labels: {}, taints: [] };
 /** With every role: its pools change their size, and its applications have certificates and images in ECR. */
