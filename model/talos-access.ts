@@ -74,17 +74,14 @@ export function talosRoleTrust(config: StackConfig, role: TalosRole): TrustDocum
             Condition: { ArnLike: { "aws:PrincipalArn": names }, ...more },
           },
         ];
-  return {
-    Version: "2012-10-17",
-    Statement: [
-      ...statement("WithMfa", named.filter(needsMfa), { Bool: { "aws:MultiFactorAuthPresent": "true" } }),
-      ...statement(
-        "Named",
-        named.filter((name) => !needsMfa(name)),
-        {},
-      ),
-    ],
-  };
+  return policy(
+    ...statement("WithMfa", named.filter(needsMfa), { Bool: { "aws:MultiFactorAuthPresent": "true" } }),
+    ...statement(
+      "Named",
+      named.filter((name) => !needsMfa(name)),
+      {},
+    ),
+  );
 }
 
 /** Asks for a certificate, and reaches nodes through the bastion. */

@@ -15,9 +15,9 @@ export interface Statement {
   readonly Condition?: ConditionBlock;
 }
 
-export interface PolicyDocument {
+export interface PolicyDocument<Entry = Statement> {
   readonly Version: "2012-10-17";
-  readonly Statement: readonly Statement[];
+  readonly Statement: readonly Entry[];
 }
 
 /** IAM's default quotas, in characters without white space. `inline` is for all inline policies of a role together. */
@@ -27,7 +27,7 @@ export function measurePolicy(document: object | string): number {
   return (typeof document === "string" ? document : JSON.stringify(document)).replace(/\s/g, "").length;
 }
 
-export function policy(...statements: readonly Statement[]): PolicyDocument {
+export function policy<Entry = Statement>(...statements: readonly Entry[]): PolicyDocument<Entry> {
   return { Version: "2012-10-17", Statement: statements };
 }
 

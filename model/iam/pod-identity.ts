@@ -8,6 +8,7 @@ import { type PodIdentity, podIdentityFor, TOKEN_AUDIENCE } from "../kubernetes/
 import { arn } from "../names";
 import { issuerUrl } from "../storage";
 import { ISSUER_FILES } from "./bucket-policies";
+import { policy } from "./iam-document";
 import type { TrustDocument } from "./role-policies";
 
 /** What the API server says at the same path. */
@@ -29,23 +30,18 @@ export function identityProviderArn(config: StackConfig): string {
 /** Lets exactly one service account assume the role. */
 export function podTrust(config: StackConfig, namespace: string, serviceAccount: string): TrustDocument {
   const issuer = issuerUrl(config).replace("https://", "");
-  return {
-    Version: "2012-10-17",
-    Statement: [
-      {
-        Sid: "Assume",
-        Effect: "Allow",
-        Principal: { Federated: identityProviderArn(config) },
-        Action: "sts:AssumeRoleWithWebIdentity",
-        Condition: {
-          StringEquals: {
-            [`${issuer}:aud`]: TOKEN_AUDIENCE,
-            [`${issuer}:sub`]: `system:serviceaccount:${namespace}:${serviceAccount}`,
-          },
-        },
+  return policy({
+    Sid: "Assume",
+    Effect: "Allow",
+    Principal: { Federated: identityProviderArn(config) },
+    Action: "sts:AssumeRoleWithWebIdentity",
+    Condition: {
+      StringEquals: {
+        [`${issuer}:aud`]: TOKEN_AUDIENCE,
+        [`${issuer}:sub`]: `system:serviceaccount:${namespace}:${serviceAccount}`,
       },
-    ],
-  };
+    },
+  });
 }
 
 export function podIdentity(config: StackConfig, role: RoleKey): PodIdentity {

@@ -1,9 +1,15 @@
 /** Trust policies and permissions of the environment's IAM roles. */
 import type { StackConfig } from "../../config/schema/schema";
-import { type KeyPurpose, keyAlias, type LogGroupKey, logGroupArn, secretArnPattern, viaService } from "../arns";
+import {
+  type KeyPurpose,
+  keyAlias,
+  type LogGroupKey,
+  logGroupArn,
+  type RoleKey,
+  secretArnPattern,
+  viaService,
+} from "../arns";
 import { planSecondAccount } from "../backups/second-account";
-import { defined } from "../defined";
-import { planForwardings } from "../monitoring/event-rules";
 import { arn, bucketArn, bucketName } from "../names";
 import { ECR_PULL_ACTIONS } from "../registries";
 import { BUNDLE_SECRET, MACHINE_CONFIG_SECRET } from "../secrets";
@@ -26,34 +32,21 @@ export const NODE_SECRETS_READS = [
 ] as const;
 
 /** Says who may assume a role. A trust policy has no Resource: IAM refuses one. */
-export interface TrustDocument {
-  readonly Version: "2012-10-17";
-  readonly Statement: readonly Omit<Statement, "Resource">[];
-}
+export type TrustDocument = PolicyDocument<Omit<Statement, "Resource">>;
 
 /**
  * It is assumed that EC2, S3 replication and CloudTrail's delivery to CloudWatch Logs pass no aws:SourceArn or
  * aws:SourceAccount when they assume a role, so that a condition on them would refuse the service itself (general
  * knowledge, not run).
  */
-export function trust(service: string, condition?: ConditionBlock): TrustDocument {
-  return {
-    Version: "2012-10-17",
-    Statement: [
-      {
-        Sid: "Assume",
-        Effect: "Allow",
-        Principal: { Service: service },
-        Action: "sts:AssumeRole",
-        ...defined({ Condition: condition }),
-      },
-    ],
-  };
-}
-
-/** Source conditions against the confused deputy problem. */
-function sourcedFrom(config: StackConfig, sourceArn: string | readonly string[]): ConditionBlock {
-  return { StringEquals: { "aws:SourceAccount": config.account.id }, ArnLike: { "aws:SourceArn": sourceArn } };
+export function trustService(config: StackConfig, key: RoleKey, sourceArn?: string | readonly string[]): TrustDocument {
+  const Service = PASSED_TO[key];
+  if (Service === undefined) throw new Error(`no service assumes the role ${key}`);
+  const assume = { Sid: "Assume", Effect: "Allow", Principal: { Service }, Action: "sts:AssumeRole" } as const;
+  if (sourceArn === undefined) return policy(assume);
+  // Source conditions against the confused deputy problem.
+  const StringEquals = { "aws:SourceAccount": config.account.id };
+  return policy({ ...assume, Condition: { StringEquals, ArnLike: { "aws:SourceArn": sourceArn } } });
 }
 
 export function cloudControllerPolicy(): PolicyDocument {
@@ -192,19 +185,31 @@ export function keyOfBuckets(
   };
 }
 
-export function flowLogTrust(config: StackConfig): TrustDocument {
-  return trust("vpc-flow-logs.amazonaws.com", sourcedFrom(config, arn(config, "ec2", "vpc-flow-log/*")));
-}
-
-export function volumeSnapshotTrust(config: StackConfig): TrustDocument {
-  return trust("dlm.amazonaws.com", sourcedFrom(config, arn(config, "dlm", "policy/*")));
-}
-
-export function forwardingTrust(config: StackConfig): TrustDocument {
-  const rules = planForwardings(config).map(({ region, rule }) => arn(config, "events", `rule/${rule.name}`, region));
-  return trust("events.amazonaws.com", sourcedFrom(config, rules));
-}
-
 export function forwardingPolicy(config: StackConfig): PolicyDocument {
   return policy(allow("Forward", ["events:PutEvents"], arn(config, "events", "event-bus/default")));
 }
+
+/** The service that a role is passed to; undefined if no resource of the program passes it. */
+export const PASSED_TO: Readonly<Record<RoleKey, string | undefined>> = {
+  "control-plane": "ec2.amazonaws.com",
+  worker: "ec2.amazonaws.com",
+  bastion: "ec2.amazonaws.com",
+  "flow-logs": "vpc-flow-logs.amazonaws.com",
+  trail: "cloudtrail.amazonaws.com",
+  "backup-replication": "s3.amazonaws.com",
+  "event-forwarding": "events.amazonaws.com",
+  provisioning: "lambda.amazonaws.com",
+  "etcd-backup": "lambda.amazonaws.com",
+  "restore-test": "lambda.amazonaws.com",
+  "volume-snapshots": "dlm.amazonaws.com",
+  "certificate-monitor": "lambda.amazonaws.com",
+  talosconfig: "lambda.amazonaws.com",
+  "talos-admin": undefined,
+  "talos-operator": undefined,
+  "talos-reader": undefined,
+  "pod-logs": undefined,
+  "pod-log-forwarder-worker": undefined,
+  "pod-autoscaler": undefined,
+  "pod-certificates": undefined,
+  "pod-volumes": undefined,
+};

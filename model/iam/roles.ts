@@ -12,6 +12,7 @@ import {
 import { hasOwnTrail, hasReplicas, type JobKey, type RoleKey, roleArnOf, roleNameOf } from "../arns";
 import { defined } from "../defined";
 import { planForwardings } from "../monitoring/event-rules";
+import { arn } from "../names";
 import { scales } from "../nodes";
 import { listEcrRepositories } from "../registries";
 import {
@@ -39,17 +40,15 @@ import {
   bundleReading,
   cloudControllerPolicy,
   flowLogPolicy,
-  flowLogTrust,
   forwardingPolicy,
-  forwardingTrust,
   machineConfigReading,
   nodeSecretsDeny,
+  PASSED_TO,
   replicationPolicy,
   sessionAgentPolicy,
   type TrustDocument,
   trailDeliveryPolicy,
-  trust,
-  volumeSnapshotTrust,
+  trustService,
 } from "./role-policies";
 
 export interface RolePlan {
@@ -69,7 +68,10 @@ export interface RolePlan {
 
 interface RoleParts {
   readonly description: string;
-  readonly trust: TrustDocument;
+  /** By default, the role's service, with a condition on `sourceArn` if that is set. */
+  readonly trust?: TrustDocument;
+  readonly sourceArn?: string | readonly string[];
+
   /** Documents by inline policy name. */
   readonly policies: Readonly<Record<string, PolicyDocument>>;
 }
@@ -81,21 +83,17 @@ function role(config: StackConfig, key: RoleKey, parts: RoleParts): RolePlan {
     name: roleNameOf(config, key),
     arn: roleArnOf(config, key),
     description: parts.description,
-    trust: parts.trust,
+    trust: parts.trust ?? trustService(config, key, parts.sourceArn),
     policies: Object.entries(parts.policies).map(([name, document]) => ({ name, document })),
     ...defined({ permissionsBoundary: boundary }),
+    ...(PASSED_TO[key] === "ec2.amazonaws.com" && { instanceProfile: roleNameOf(config, key) }),
   };
-}
-
-function instanceRole(config: StackConfig, key: RoleKey, parts: Omit<RoleParts, "trust">): RolePlan {
-  const plan = role(config, key, { ...parts, trust: trust("ec2.amazonaws.com") });
-  return { ...plan, instanceProfile: plan.name };
 }
 
 export function planWorkerRole(config: StackConfig): RolePlan {
   const repositories = listEcrRepositories(config);
   const pulls = repositories.length > 0;
-  return instanceRole(config, "worker", {
+  return role(config, "worker", {
     description: pulls ? "Workers: pull images from ECR" : "Workers: no permission at all",
     policies: { "node-secrets": nodeSecretsDeny(), ...(pulls && { images: allowImagePulls(repositories) }) },
   });
@@ -103,59 +101,42 @@ export function planWorkerRole(config: StackConfig): RolePlan {
 
 /** Only the roles that this configuration uses. */
 export function planRoles(config: StackConfig): readonly RolePlan[] {
+  const forwardings = planForwardings(config);
   return [
-    instanceRole(config, "control-plane", {
+    role(config, "control-plane", {
       description: "Control planes: what the AWS cloud controller reads, nothing that changes",
       policies: { "cloud-controller": cloudControllerPolicy(), "node-secrets": nodeSecretsDeny() },
     }),
     planWorkerRole(config),
-    ...(config.access.bastion === undefined
-      ? []
-      : [
-          instanceRole(config, "bastion", {
-            description: "Bastion: the SSM agent and its session log",
-            policies: { "session-agent": sessionAgentPolicy(config), "node-secrets": nodeSecretsDeny() },
-          }),
-        ]),
-    ...(config.network.vpcId === undefined
-      ? [
-          role(config, "flow-logs", {
-            description: "VPC flow logs to their log group",
-            trust: flowLogTrust(config),
-            policies: { deliver: flowLogPolicy(config) },
-          }),
-        ]
-      : []),
-    ...(hasOwnTrail(config)
-      ? [
-          role(config, "trail", {
-            description: "CloudTrail to its log group",
-            trust: trust("cloudtrail.amazonaws.com"),
-            policies: { deliver: trailDeliveryPolicy(config) },
-          }),
-        ]
-      : []),
-    ...(hasReplicas(config)
-      ? [
-          role(config, "backup-replication", {
-            description: "S3 replication of backups to the other regions",
-            trust: trust("s3.amazonaws.com"),
-            policies: { replicate: replicationPolicy(config) },
-          }),
-        ]
-      : []),
-    ...(planForwardings(config).length > 0
-      ? [
-          role(config, "event-forwarding", {
-            description: "Events of other regions to the home region: root use, and keys of replicas",
-            trust: forwardingTrust(config),
-            policies: { forward: forwardingPolicy(config) },
-          }),
-        ]
-      : []),
+    config.access.bastion !== undefined &&
+      role(config, "bastion", {
+        description: "Bastion: the SSM agent and its session log",
+        policies: { "session-agent": sessionAgentPolicy(config), "node-secrets": nodeSecretsDeny() },
+      }),
+    config.network.vpcId === undefined &&
+      role(config, "flow-logs", {
+        description: "VPC flow logs to their log group",
+        sourceArn: arn(config, "ec2", "vpc-flow-log/*"),
+        policies: { deliver: flowLogPolicy(config) },
+      }),
+    hasOwnTrail(config) &&
+      role(config, "trail", {
+        description: "CloudTrail to its log group",
+        policies: { deliver: trailDeliveryPolicy(config) },
+      }),
+    hasReplicas(config) &&
+      role(config, "backup-replication", {
+        description: "S3 replication of backups to the other regions",
+        policies: { replicate: replicationPolicy(config) },
+      }),
+    forwardings.length > 0 &&
+      role(config, "event-forwarding", {
+        description: "Events of other regions to the home region: root use, and keys of replicas",
+        sourceArn: forwardings.map(({ region, rule }) => arn(config, "events", `rule/${rule.name}`, region)),
+        policies: { forward: forwardingPolicy(config) },
+      }),
     role(config, "provisioning", {
       description: "The function that configures control planes and drains workers",
-      trust: trust("lambda.amazonaws.com"),
       policies: {
         "machine-configs": machineConfigReading(config),
         "control-planes": controlPlaneReading(config),
@@ -168,7 +149,7 @@ export function planRoles(config: StackConfig): readonly RolePlan[] {
     ...(config.backups === undefined ? [] : backupRoles(config)),
     ...talosAccessRoles(config),
     ...podRoles(config),
-  ];
+  ].filter((one) => one !== false);
 }
 
 function jobRole(
@@ -178,7 +159,7 @@ function jobRole(
   policies: RoleParts["policies"],
 ): RolePlan {
   const runtime = lambdaRuntime(config, key);
-  return role(config, key, { description, trust: trust("lambda.amazonaws.com"), policies: { ...policies, runtime } });
+  return role(config, key, { description, policies: { ...policies, runtime } });
 }
 
 function backupRoles(config: StackConfig): readonly RolePlan[] {
@@ -190,7 +171,7 @@ function backupRoles(config: StackConfig): readonly RolePlan[] {
     jobRole(config, "restore-test", "The function that tests a restore", { read: restoreTesting(config) }),
     role(config, "volume-snapshots", {
       description: "Data Lifecycle Manager: daily snapshots of the volumes of claims",
-      trust: volumeSnapshotTrust(config),
+      sourceArn: arn(config, "dlm", "policy/*"),
       policies: { snapshots: volumeSnapshotting(config) },
     }),
   ];
@@ -241,23 +222,17 @@ function podRoles(config: StackConfig): readonly RolePlan[] {
       trust: podTrust(config, namespace, name),
       policies: { volumes: volumeDriverPolicy(config) },
     }),
-    ...(scales(config)
-      ? [
-          role(config, "pod-autoscaler", {
-            description: "Pods of the cluster autoscaler: sizes of worker groups",
-            trust: podTrust(config, CLUSTER_AUTOSCALER.namespace, CLUSTER_AUTOSCALER.name),
-            policies: { scale: autoscalerPolicy(config) },
-          }),
-        ]
-      : []),
-    ...(listHostedNames(config.applications).length === 0
-      ? []
-      : [
-          role(config, "pod-certificates", {
-            description: "Pods of cert-manager: proves that the domain of applications is ours",
-            trust: podTrust(config, CERT_MANAGER.namespace, CERT_MANAGER.name),
-            policies: { prove: certificatePolicy(config) },
-          }),
-        ]),
-  ];
+    scales(config) &&
+      role(config, "pod-autoscaler", {
+        description: "Pods of the cluster autoscaler: sizes of worker groups",
+        trust: podTrust(config, CLUSTER_AUTOSCALER.namespace, CLUSTER_AUTOSCALER.name),
+        policies: { scale: autoscalerPolicy(config) },
+      }),
+    listHostedNames(config.applications).length > 0 &&
+      role(config, "pod-certificates", {
+        description: "Pods of cert-manager: proves that the domain of applications is ours",
+        trust: podTrust(config, CERT_MANAGER.namespace, CERT_MANAGER.name),
+        policies: { prove: certificatePolicy(config) },
+      }),
+  ].filter((one) => one !== false);
 }
