@@ -3,102 +3,72 @@
 import { arnPartition } from "../../config/schema/regions";
 import type { StackConfig } from "../../config/schema/schema";
 import type { Tier } from "../../config/schema/vpc-schema";
-import { defined } from "../defined";
-import { actions, calledIn, ENVIRONMENT_TAG, type Grant, keepsTag, made, own, staysOwn } from "../deploy-role/grant";
+import { calledIn, ENVIRONMENT_TAG, type Grant, grantCalls, keepsTag, made, own, staysOwn } from "../deploy-role/grant";
 import type { ConditionBlock } from "../iam/iam-document";
 import { arn } from "../names";
 
-const READS = actions(
-  "ec2",
-  "DescribeAccountAttributes DescribeAddresses DescribeAddressesAttribute DescribeAvailabilityZones DescribeClientVpnEndpoints DescribeFlowLogs DescribeIamInstanceProfileAssociations DescribeImages DescribeInstanceCreditSpecifications DescribeInstanceTypes DescribeInstances DescribeInternetGateways DescribeLaunchTemplateVersions DescribeLaunchTemplates DescribeNatGateways DescribeNetworkAcls DescribeNetworkInterfaces DescribePrefixLists DescribeRouteTables DescribeSecurityGroupRules DescribeSecurityGroups DescribeSubnets DescribeTags DescribeTransitGatewayVpcAttachments DescribeTransitGateways DescribeVolumes DescribeVolumesModifications DescribeVpcEndpoints DescribeVpcPeeringConnections DescribeVpcs GetTransitGatewayRouteTableAssociations GetTransitGatewayRouteTablePropagations",
-);
-
-interface Making {
-  readonly sid: string;
-  /** What is created, by the action that creates it. */
-  readonly made: Readonly<Record<string, string>>;
-}
+const READS =
+  "DescribeAccountAttributes DescribeAddresses DescribeAddressesAttribute DescribeAvailabilityZones DescribeClientVpnEndpoints DescribeFlowLogs DescribeIamInstanceProfileAssociations DescribeImages DescribeInstanceCreditSpecifications DescribeInstanceTypes DescribeInstances DescribeInternetGateways DescribeLaunchTemplateVersions DescribeLaunchTemplates DescribeNatGateways DescribeNetworkAcls DescribeNetworkInterfaces DescribePrefixLists DescribeRouteTables DescribeSecurityGroupRules DescribeSecurityGroups DescribeSubnets DescribeTags DescribeTransitGatewayVpcAttachments DescribeTransitGateways DescribeVolumes DescribeVolumesModifications DescribeVpcEndpoints DescribeVpcPeeringConnections DescribeVpcs GetTransitGatewayRouteTableAssociations GetTransitGatewayRouteTablePropagations";
 
 /**
  * AWS also checks a creating action against the resource that the new one is created in, which needs the environment's
  * tag (`ON_OWN`). Each group leaves out the types that its own actions create resources in. So a tag in the request can
  * never replace a missing tag on the resource.
  */
-const MAKING: readonly Making[] = [
-  {
-    sid: "MakeRoots",
-    made: {
-      CreateVpc: "vpc",
-      CreateInternetGateway: "internet-gateway",
-      AllocateAddress: "elastic-ip",
-      CreateLaunchTemplate: "launch-template",
-    },
+const MAKING: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  // By statement ID: what is created, by the action that creates it.
+  MakeRoots: {
+    CreateVpc: "vpc",
+    CreateInternetGateway: "internet-gateway",
+    AllocateAddress: "elastic-ip",
+    CreateLaunchTemplate: "launch-template",
   },
-  {
-    sid: "MakeInVpc",
-    made: {
-      CreateSubnet: "subnet",
-      CreateSecurityGroup: "security-group",
-      CreateRouteTable: "route-table",
-      CreateNetworkAcl: "network-acl",
-    },
+  MakeInVpc: {
+    CreateSubnet: "subnet",
+    CreateSecurityGroup: "security-group",
+    CreateRouteTable: "route-table",
+    CreateNetworkAcl: "network-acl",
   },
-  {
-    sid: "MakeInSubnets",
-    made: {
-      CreateNatGateway: "natgateway",
-      CreateVpcEndpoint: "vpc-endpoint",
-      CreateTransitGatewayVpcAttachment: "transit-gateway-attachment",
-      CreateClientVpnEndpoint: "client-vpn-endpoint",
-      CreateNetworkInterface: "network-interface",
-      AuthorizeSecurityGroupIngress: "security-group-rule",
-      AuthorizeSecurityGroupEgress: "security-group-rule",
-    },
+  MakeInSubnets: {
+    CreateNatGateway: "natgateway",
+    CreateVpcEndpoint: "vpc-endpoint",
+    CreateTransitGatewayVpcAttachment: "transit-gateway-attachment",
+    CreateClientVpnEndpoint: "client-vpn-endpoint",
+    CreateNetworkInterface: "network-interface",
+    AuthorizeSecurityGroupIngress: "security-group-rule",
+    AuthorizeSecurityGroupEgress: "security-group-rule",
   },
-  { sid: "MakeFlowLogs", made: { CreateFlowLogs: "vpc-flow-log" } },
-  { sid: "MakeInstances", made: { RunInstances: "instance" } },
-];
+  MakeFlowLogs: { CreateFlowLogs: "vpc-flow-log" },
+  MakeInstances: { RunInstances: "instance" },
+};
 
 /** First the creations that refer to an existing resource, then everything that changes or deletes one. */
-const ON_OWN = actions(
-  "ec2",
-  "CreateSubnet CreateSecurityGroup CreateRouteTable CreateNetworkAcl CreateNatGateway CreateVpcEndpoint CreateTransitGatewayVpcAttachment CreateClientVpnEndpoint CreateNetworkInterface CreateFlowLogs RunInstances AuthorizeSecurityGroupIngress AuthorizeSecurityGroupEgress AssignPrivateIpAddresses AssociateClientVpnTargetNetwork AssociateIamInstanceProfile AssociateRouteTable AssociateTransitGatewayRouteTable AttachInternetGateway AuthorizeClientVpnIngress CreateLaunchTemplateVersion CreateNetworkAclEntry CreateRoute DeleteClientVpnEndpoint DeleteFlowLogs DeleteInternetGateway DeleteLaunchTemplate DeleteNatGateway DeleteNetworkAcl DeleteNetworkAclEntry DeleteNetworkInterface DeleteRoute DeleteRouteTable DeleteSecurityGroup DeleteSubnet DeleteTransitGatewayVpcAttachment DeleteVpc DeleteVpcEndpoints DescribeClientVpnAuthorizationRules DescribeClientVpnTargetNetworks DescribeInstanceAttribute DescribeVpcAttribute DetachInternetGateway DetachNetworkInterface DisassociateAddress DisassociateClientVpnTargetNetwork DisassociateIamInstanceProfile DisassociateRouteTable EnableTransitGatewayRouteTablePropagation GetSecurityGroupsForVpc ModifyClientVpnEndpoint ModifyInstanceAttribute ModifyInstanceMetadataOptions ModifyLaunchTemplate ModifyNetworkInterfaceAttribute ModifySecurityGroupRules ModifySubnetAttribute ModifyTransitGatewayVpcAttachment ModifyVolume ModifyVpcAttribute ModifyVpcEndpoint MonitorInstances ReleaseAddress ReplaceIamInstanceProfileAssociation ReplaceNetworkAclAssociation ReplaceRoute ReplaceRouteTableAssociation RevokeClientVpnIngress RevokeSecurityGroupEgress RevokeSecurityGroupIngress StartInstances StopInstances TerminateInstances UnassignPrivateIpAddresses UnmonitorInstances",
-);
+const ON_OWN =
+  "CreateSubnet CreateSecurityGroup CreateRouteTable CreateNetworkAcl CreateNatGateway CreateVpcEndpoint CreateTransitGatewayVpcAttachment CreateClientVpnEndpoint CreateNetworkInterface CreateFlowLogs RunInstances AuthorizeSecurityGroupIngress AuthorizeSecurityGroupEgress AssignPrivateIpAddresses AssociateClientVpnTargetNetwork AssociateIamInstanceProfile AssociateRouteTable AssociateTransitGatewayRouteTable AttachInternetGateway AuthorizeClientVpnIngress CreateLaunchTemplateVersion CreateNetworkAclEntry CreateRoute DeleteClientVpnEndpoint DeleteFlowLogs DeleteInternetGateway DeleteLaunchTemplate DeleteNatGateway DeleteNetworkAcl DeleteNetworkAclEntry DeleteNetworkInterface DeleteRoute DeleteRouteTable DeleteSecurityGroup DeleteSubnet DeleteTransitGatewayVpcAttachment DeleteVpc DeleteVpcEndpoints DescribeClientVpnAuthorizationRules DescribeClientVpnTargetNetworks DescribeInstanceAttribute DescribeVpcAttribute DetachInternetGateway DetachNetworkInterface DisassociateAddress DisassociateClientVpnTargetNetwork DisassociateIamInstanceProfile DisassociateRouteTable EnableTransitGatewayRouteTablePropagation GetSecurityGroupsForVpc ModifyClientVpnEndpoint ModifyInstanceAttribute ModifyInstanceMetadataOptions ModifyLaunchTemplate ModifyNetworkInterfaceAttribute ModifySecurityGroupRules ModifySubnetAttribute ModifyTransitGatewayVpcAttachment ModifyVolume ModifyVpcAttribute ModifyVpcEndpoint MonitorInstances ReleaseAddress ReplaceIamInstanceProfileAssociation ReplaceNetworkAclAssociation ReplaceRoute ReplaceRouteTableAssociation RevokeClientVpnIngress RevokeSecurityGroupEgress RevokeSecurityGroupIngress StartInstances StopInstances TerminateInstances UnassignPrivateIpAddresses UnmonitorInstances";
 
 /** These exist without tags at first: a VPC's defaults, and the root volumes of instances, which the provider tags afterwards. */
 const TAGGED_LATER = ["network-acl", "route-table", "security-group", "volume"] as const;
 const UNTAGGED = { Null: { [`aws:ResourceTag/${ENVIRONMENT_TAG}`]: "true" } } as const;
 
-function ec2(
-  sid: string,
-  words: string | readonly string[],
-  resources: Grant["resources"],
-  condition?: Grant["condition"],
-): Grant {
-  return {
-    subject: "ec2-new",
-    sid,
-    actions: typeof words === "string" ? actions("ec2", words) : words,
-    resources,
-    ...defined({ condition }),
-  };
-}
+const ec2 = grantCalls("ec2-new", "ec2");
+const onOwn = grantCalls("ec2-own", "ec2");
 
 export function ec2Grants(config: StackConfig): readonly Grant[] {
   const { vpcId } = config.network;
+  const { transitGatewayId } = config.access;
   const of = (type: string) => arn(config, "ec2", `${type}/*`);
   // Not "*/*": evaluators disagree on whether the resource type of an ARN can be a wildcard.
   const anyType = arn(config, "ec2", "*");
   const orUntagged = { StringEqualsIfExists: { [`aws:RequestTag/${ENVIRONMENT_TAG}`]: config.environment } };
-  const making = MAKING.flatMap(({ made: types }) => Object.keys(types));
+  const making = Object.values(MAKING).flatMap((types) => Object.keys(types));
   return [
-    { ...ec2("Read", READS, "*", calledIn([config.account.region])), subject: "ec2-own" },
-    ...MAKING.map(({ sid, made: types }) =>
-      ec2(sid, actions("ec2", Object.keys(types).join(" ")), [...new Set(Object.values(types))].map(of), made(config)),
+    onOwn("Read", READS, "*", calledIn([config.account.region])),
+    ...Object.entries(MAKING).map(([sid, types]) =>
+      ec2(sid, Object.keys(types).join(" "), [...new Set(Object.values(types))].map(of), made(config)),
     ),
-    { ...ec2("Own", ON_OWN, anyType, own(config)), subject: "ec2-own" },
+    onOwn("Own", ON_OWN, anyType, own(config)),
     // What a launch needs besides the environment's own resources: the image, and a volume and an interface that don't exist yet.
-    ...launchSources(config).map((grant): Grant => ({ ...grant, subject: "ec2-own" })),
+    ...launchSources(config),
     ec2("LaunchWithNew", "RunInstances", [of("network-interface"), of("volume")], {
       ...UNTAGGED,
       ...orUntagged,
@@ -143,12 +113,13 @@ export function ec2Grants(config: StackConfig): readonly Grant[] {
         "ec2:Vpc": "true",
       },
     }),
-    ...transitGateway(config).map((resource) => ec2("Attach", "CreateTransitGatewayVpcAttachment", resource)),
-    // The gateway's own route tables. Only an attachment of the environment can be entered there (`Own`).
-    ...(config.access.transitGatewayId === undefined
+    ...(transitGatewayId === undefined
       ? []
       : [
+          // It may belong to another account and be shared with this one.
+          ec2("Attach", "CreateTransitGatewayVpcAttachment", nameShared(config, `transit-gateway/${transitGatewayId}`)),
           ec2(
+            // The gateway's own route tables. Only an attachment of the environment can be entered there (`Own`).
             "AttachToRoutes",
             "AssociateTransitGatewayRouteTable EnableTransitGatewayRouteTablePropagation",
             of("transit-gateway-route-table"),
@@ -203,7 +174,7 @@ function launchSources(config: StackConfig): readonly Grant[] {
   const { id: account, region } = config.account;
   const source = (type: string, id = "*") => `arn:${arnPartition(region)}:ec2:${region}::${type}/${id}`;
   const run = (sid: string, resources: Grant["resources"], condition?: Grant["condition"]) =>
-    ec2(sid, "RunInstances", resources, condition);
+    onOwn(sid, "RunInstances", resources, condition);
   const images = [config.talos, config.access.bastion, ...config.workers].flatMap((part) => part?.image ?? []);
   const named = new Set(images.flatMap((image) => ("id" in image ? [source("image", image.id)] : [])));
   const owners = new Set(images.flatMap((image) => ("id" in image || image.owner === account ? [] : [image.owner])));
@@ -216,11 +187,4 @@ function launchSources(config: StackConfig): readonly Grant[] {
     run("LaunchFromOthers", source("snapshot"), { StringNotEquals: { "ec2:Owner": account } }),
     run("LaunchFromOwn", [source("image"), source("snapshot")], own(config)),
   ];
-}
-
-/** It may belong to another account and be shared with this one. */
-function transitGateway(config: StackConfig): readonly string[] {
-  const id = config.access.transitGatewayId;
-  const { region } = config.account;
-  return id === undefined ? [] : [`arn:${arnPartition(region)}:ec2:${region}:*:transit-gateway/${id}`];
 }

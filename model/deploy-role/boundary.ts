@@ -2,7 +2,8 @@
 
 import { arnPartition } from "../../config/schema/regions";
 import type { StackConfig } from "../../config/schema/schema";
-import type { Statement } from "../iam/iam-document";
+import { grouped } from "../grouped";
+import { policy, type Statement } from "../iam/iam-document";
 import { planRoles, type RolePlan } from "../iam/roles";
 import { arn, bucketArn, bucketName, pathName, physicalName, roleArn } from "../names";
 import { compactStatements } from "./compaction";
@@ -20,7 +21,7 @@ export function boundaryPolicy(config: StackConfig): BoundaryPolicy {
   const { Statement } = exact.document;
   const compact = (statements: readonly Unnamed[]): BoundaryPolicy => ({
     ...exact,
-    document: { ...exact.document, Statement: compactStatements(statements) },
+    document: policy(...compactStatements(statements)),
   });
   return (
     [exact, compact(Statement)].find(({ document }) => JSON.stringify(document).length <= POLICY_LIMITS.characters) ??
@@ -38,8 +39,7 @@ export function buildExactBoundary(config: StackConfig): BoundaryPolicy {
     ),
     ofPods(config, roles.filter(isForPods)),
   ];
-  const document = { Version: "2012-10-17", Statement: statements } as const;
-  return { name: physicalName(config, "boundary"), document };
+  return { name: physicalName(config, "boundary"), document: policy(...statements) };
 }
 
 /** A statement doesn't need a Sid, and a managed policy has little room. */
@@ -65,23 +65,18 @@ function ofPods(config: StackConfig, roles: readonly RolePlan[]): Unnamed {
 
 /** Merges statements that differ only in their resources or only in their actions. */
 function merged(config: StackConfig, roles: readonly RolePlan[]): readonly Unnamed[] {
-  const byPlace = new Map<string, Unnamed>();
-  for (const statement of withAllResources(roles).map((one) => shortened(config, one))) {
-    const place = JSON.stringify([[statement.Resource].flat().sort(), statement.Condition]);
-    const same = byPlace.get(place);
-    byPlace.set(
-      place,
-      same === undefined ? statement : { ...same, Action: [...new Set([same.Action, statement.Action].flat())] },
-    );
-  }
-  const statements = [...byPlace.values()];
+  const allowed = roles
+    .flatMap(({ policies }) => policies.flatMap(({ document }) => document.Statement))
+    .filter(({ Effect }) => Effect !== "Deny")
+    .map(({ Sid: _, ...statement }) => statement);
+  const widened = unite(allowed, "Resource", "Action").map((one) => shortened(config, one));
+  const statements = unite(widened, "Action", "Resource");
   return statements.filter((statement) => !statements.some((other) => supersedes(other, statement)));
 }
 
 /** Whether `wide` allows without a condition all that `narrow` allows with one. */
 function supersedes(wide: Unnamed, narrow: Unnamed): boolean {
-  const includes = (part: "Action" | "Resource"): boolean =>
-    [narrow[part]].flat().every((entry) => [wide[part]].flat().includes(entry));
+  const includes = (part: Part): boolean => [narrow[part]].flat().every((entry) => [wide[part]].flat().includes(entry));
   return wide.Condition === undefined && narrow.Condition !== undefined && includes("Action") && includes("Resource");
 }
 
@@ -118,20 +113,11 @@ function widenResources(config: StackConfig, statement: Unnamed): Unnamed {
   return statement;
 }
 
-function withAllResources(roles: readonly RolePlan[]): readonly Unnamed[] {
-  const byMeaning = new Map<string, Unnamed>();
-  for (const { policies } of roles) {
-    for (const { Sid: _, ...statement } of policies.flatMap(({ document }) => document.Statement)) {
-      if (statement.Effect === "Deny") continue;
-      const meaning = JSON.stringify([[statement.Action].flat().sort(), statement.Condition]);
-      const same = byMeaning.get(meaning);
-      byMeaning.set(
-        meaning,
-        same === undefined
-          ? statement
-          : { ...same, Resource: [...new Set([same.Resource, statement.Resource].flat())] },
-      );
-    }
-  }
-  return [...byMeaning.values()];
+/** Merges the `part` of statements that have the same condition and `shared` part. */
+function unite(statements: readonly Unnamed[], part: Part, shared: Part): readonly Unnamed[] {
+  const groups = grouped(statements, (one) => JSON.stringify([[one[shared]].flat().sort(), one.Condition]));
+  const join = (one: Unnamed, other: Unnamed) => ({ ...one, [part]: [...new Set([one[part], other[part]].flat())] });
+  return [...groups.values()].map((group) => group.reduce(join));
 }
+
+type Part = "Action" | "Resource";

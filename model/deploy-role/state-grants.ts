@@ -1,8 +1,7 @@
 /** Pulumi's own state and secrets: what `pulumi` itself reads and writes, whatever the program creates. */
 import type { StackConfig } from "../../config/schema/schema";
-import { defined } from "../defined";
 import { bucketArn, PROJECT } from "../names";
-import { actions, type Grant } from "./grant";
+import { type Grant, granting } from "./grant";
 
 export interface StateBackend {
   /** Bucket of `pulumi login s3://<bucket>`. */
@@ -26,29 +25,19 @@ export function stateGrants(config: StackConfig, backend: StateBackend): readonl
   const bucket = bucketArn(config, backend.bucket);
   const stack = `${backend.project ?? PROJECT}/${config.environment}`;
   const region = backend.stateKeyArn.split(":")[3] ?? "";
-  const state = (
-    sid: string,
-    words: readonly string[],
-    resources: Grant["resources"],
-    condition?: Grant["condition"],
-  ): Grant => ({
-    subject: "state",
-    sid,
-    actions: words,
-    resources,
-    ...defined({ condition }),
-  });
+  const state = granting("state");
   return [
     // Also without a prefix: S3 reports a missing object as missing, not as forbidden, only if the caller has this
     // right, which it checks without a prefix.
-    state("StateList", actions("s3", "ListBucket"), bucket, {
+    state("StateList", "s3", "ListBucket", bucket, {
       StringLikeIfExists: { "s3:prefix": [FOLDER, `${FOLDER}/*`] },
     }),
     // Read only. Pulumi would create the file if it were missing, and a wrong one would stop every environment in the bucket.
-    state("StateLayout", actions("s3", "GetObject"), `${bucket}/${FOLDER}/meta.yaml`),
+    state("StateLayout", "s3", "GetObject", `${bucket}/${FOLDER}/meta.yaml`),
     state(
       "State",
-      actions("s3", "DeleteObject GetObject PutObject"),
+      "s3",
+      "DeleteObject GetObject PutObject",
       [
         `stacks/${stack}.json*`,
         `stacks/${stack}.pulumi-tags`,
@@ -57,15 +46,15 @@ export function stateGrants(config: StackConfig, backend: StateBackend): readonl
         `locks/organization/${stack}/*`,
       ].map((path) => `${bucket}/${FOLDER}/${path}`),
     ),
-    state("StateKey", actions("kms", "Decrypt GenerateDataKey"), backend.stateKeyArn, {
+    state("StateKey", "kms", "Decrypt GenerateDataKey", backend.stateKeyArn, {
       StringEquals: { "kms:ViaService": `s3.${region}.amazonaws.com` },
     }),
-    state("ConfigKey", actions("kms", "Decrypt Encrypt"), backend.configKeyArn, {
+    state("ConfigKey", "kms", "Decrypt Encrypt", backend.configKeyArn, {
       StringEquals: { "kms:EncryptionContext:stack": config.environment },
     }),
     // Applies whatever tags these keys get: losing one means losing the state, or every secret in it.
     {
-      ...state("NeverTheirKeys", actions("kms", KEY_CHANGES), [backend.stateKeyArn, backend.configKeyArn]),
+      ...state("NeverTheirKeys", "kms", KEY_CHANGES, [backend.stateKeyArn, backend.configKeyArn]),
       effect: "Deny",
     },
   ];

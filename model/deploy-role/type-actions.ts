@@ -2,16 +2,10 @@
 import { AWS_SERVICES } from "../aws/services";
 
 /** Actions as "<service>:<Action>", without duplicates. */
-export interface TypeActions {
-  readonly create: readonly string[];
-  readonly read: readonly string[];
-  readonly update: readonly string[];
-  readonly delete: readonly string[];
-}
+export type TypeActions = Readonly<Record<Operation, readonly string[]>>;
 
-export type Operation = keyof TypeActions;
-
-export const OPERATIONS: readonly Operation[] = ["create", "read", "update", "delete"];
+export const OPERATIONS = ["create", "read", "update", "delete"] as const;
+export type Operation = (typeof OPERATIONS)[number];
 
 function actionsOf(service: string, words: string | undefined): readonly string[] {
   const actions = (words ?? "").split(" ").filter((word) => word !== "");
