@@ -4,8 +4,7 @@ import { type Gateway, listGateways } from "../config/schema/gateways";
 import type { StackConfig, WorkerPool } from "../config/schema/schema";
 import { GATEWAY_BALANCERS } from "./control-plane/cluster-target";
 import { physicalName } from "./names";
-import { ROLE_SEGMENTS } from "./network/peers";
-import { findPort, type Role } from "./network/ports";
+import { findPort, ROLE_SEGMENTS, type Role } from "./network/ports";
 import type { SegmentName } from "./network/segments";
 
 export interface GatewayPlan extends Gateway {

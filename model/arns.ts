@@ -9,7 +9,16 @@ import { arn, bucketName, pathName, physicalName, roleArn } from "./names";
 import type { TalosRole } from "./talos-roles";
 
 /** `secrets`: the cluster's secrets bundle. `machine-configs`: configurations of control planes, which another role reads. */
-export type KeyPurpose = "volumes" | "secrets" | "machine-configs" | "logs" | "backups" | "alarms" | "forensics";
+export type KeyPurpose = (typeof KEY_PURPOSES)[number];
+export const KEY_PURPOSES = [
+  "volumes",
+  "secrets",
+  "machine-configs",
+  "logs",
+  "backups",
+  "alarms",
+  "forensics",
+] as const;
 
 export type LogGroupKey =
   | "flow-logs"
@@ -53,19 +62,7 @@ export type RoleKey =
   | "pod-volumes";
 
 /** Event rules of the environment, by key. The audit plan describes the alarm that each one raises. */
-export type EventRuleKey =
-  | "root-use"
-  | "console-sign-in-without-mfa"
-  | "key-change"
-  | "security-group-change"
-  | "trail-change"
-  | "secret-read"
-  | "bundle-read"
-  | "threat-finding"
-  | "refresh-failed"
-  | "account-sign-in-forwarding"
-  | "key-change-forwarding"
-  | "snapshots-stopped";
+export type EventRuleKey = (typeof HOME_RULES)[number] | "account-sign-in-forwarding" | "key-change-forwarding";
 
 /** Prefix of the objects in the backups bucket that record, once per cluster, that its etcd was started. */
 export const CLUSTER_MARKERS = "cluster/";
@@ -193,3 +190,17 @@ export function hasOwnTrail(config: StackConfig): boolean {
 export function hasReplicas(config: StackConfig): boolean {
   return config.account.backupRegions.length > 0 || config.backups?.secondAccount !== undefined;
 }
+
+/** Rules of the home region. Rules that forward events are in the regions that the events come from. */
+export const HOME_RULES = [
+  "root-use",
+  "console-sign-in-without-mfa",
+  "key-change",
+  "security-group-change",
+  "trail-change",
+  "secret-read",
+  "bundle-read",
+  "threat-finding",
+  "refresh-failed",
+  "snapshots-stopped",
+] as const;

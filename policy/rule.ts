@@ -97,11 +97,7 @@ export function judgedIf({ urn }: ResourceView, checks: readonly Check[] | undef
   return checks === undefined ? [] : judged(urn, checks);
 }
 
-export interface Check {
-  readonly outcome: Outcome;
-  readonly message: string;
-  readonly digest?: Judgement["digest"];
-}
+export type Check = Omit<Judgement, "urn">;
 
 /** One resource's judgements from several checks: everything that is wrong or undecided, or one pass. */
 export function judged(urn: string, checks: readonly Check[]): readonly Judgement[] {

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { isMap, isScalar, isSeq, LineCounter, parseDocument } from "yaml";
 import { z } from "zod";
 import { findDeclarationObstacle, findDeclarationProblems } from "./exposure/declared-public";
-import { findEarlierFinding } from "./kubernetes/earlier-chart-findings";
+import { findEarlierFinding, type PolicyFinding } from "./kubernetes/earlier-chart-findings";
 import { DEFAULT_PIN } from "./requirements";
 import { fail, judged, type RuleFacts, type StackRule, stackRule } from "./rule";
 import { spellDocs } from "./spelling";
@@ -55,10 +55,7 @@ export interface SuppressionProblem {
   readonly message: string;
 }
 
-interface Found {
-  readonly id: RuleFacts["id"];
-  readonly policy: string;
-  readonly urn: string;
+interface Found extends PolicyFinding {
   readonly digest?: string | undefined;
   readonly severity?: RuleFacts["severity"];
   /** Of a failure. An undecided finding has none, because a preview knows fewer values than the state. */

@@ -8,10 +8,12 @@ import type { Foundation } from "../foundation";
 
 type Tags = Readonly<Record<string, string>>;
 
-interface Placement {
+export interface Placement {
   readonly vpcId: pulumi.Input<string>;
+  /** Subnets of the plan's segment, one per zone. */
   readonly subnetIds: readonly pulumi.Input<string>[];
   readonly securityGroupId: pulumi.Input<string>;
+  /** What must exist first: the internet gateway, if the load balancer is internet-facing. */
   readonly after: readonly pulumi.Resource[];
 }
 

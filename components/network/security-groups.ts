@@ -91,7 +91,7 @@ export class SecurityGroups extends Component {
     else new vpc.SecurityGroupEgressRule(logicalName, inputs, this.child());
   }
 
-  private peer(peer: RulePeer, args: SecurityGroupsArgs): RulePeerInputs {
+  private peer(peer: RulePeer, args: SecurityGroupsArgs): Partial<vpc.SecurityGroupIngressRuleArgs> {
     switch (peer.kind) {
       case "security-group":
         return { referencedSecurityGroupId: this.id(peer.role) };
@@ -104,11 +104,6 @@ export class SecurityGroups extends Component {
     }
   }
 }
-
-type RulePeerInputs =
-  | { readonly referencedSecurityGroupId: pulumi.Input<string> }
-  | { readonly cidrIpv4: string }
-  | { readonly prefixListId: pulumi.Input<string> };
 
 export function createSecurityGroups(
   { securityGroups: groups, tags, clusterTags }: Plan,

@@ -4,18 +4,12 @@ import type * as pulumi from "@pulumi/pulumi";
 import { GATEWAY_TARGETS, type GatewayPlan } from "../../model/applications";
 import { Component, tagged } from "../component";
 import type { Foundation } from "../foundation";
-import { createBalancer, createTcpListener, placeBalancer } from "./network-load-balancer";
+import { createBalancer, createTcpListener, type Placement, placeBalancer } from "./network-load-balancer";
 
 export type GatewayOutputs = Readonly<Record<"dnsName" | "zoneId" | "arn", pulumi.Output<string>>>;
 
-export interface WebLoadBalancerArgs {
+export interface WebLoadBalancerArgs extends Placement {
   readonly applications: GatewayPlan;
-  readonly vpcId: pulumi.Input<string>;
-  /** Subnets of the plan's segment, one per zone. */
-  readonly subnetIds: readonly pulumi.Input<string>[];
-  readonly securityGroupId: pulumi.Input<string>;
-  /** What must exist first: the internet gateway, if the load balancer is internet-facing. */
-  readonly after: readonly pulumi.Resource[];
   readonly tags: Readonly<Record<string, string>>;
 }
 

@@ -1,6 +1,6 @@
 import * as kms from "@pulumi/aws/kms";
 import type * as pulumi from "@pulumi/pulumi";
-import type { KeyPurpose } from "../../model/arns";
+import { KEY_PURPOSES, type KeyPurpose } from "../../model/arns";
 import type { KeyPlan } from "../../model/keys";
 import type { Plan } from "../../model/plan";
 import type { Roles } from "../access/roles";
@@ -25,15 +25,7 @@ export class Keys extends Component {
   constructor(name: string, args: KeysArgs, opts?: pulumi.ComponentResourceOptions) {
     super("palisade:aws:Keys", name, opts);
     const make = (purpose: KeyPurpose) => this.key(planOf(args.keys, purpose), args);
-    this.arns = {
-      volumes: make("volumes"),
-      secrets: make("secrets"),
-      "machine-configs": make("machine-configs"),
-      logs: make("logs"),
-      backups: make("backups"),
-      alarms: make("alarms"),
-      forensics: make("forensics"),
-    };
+    this.arns = Object.fromEntries(KEY_PURPOSES.map((purpose) => [purpose, make(purpose)])) as Keys["arns"];
     this.registerOutputs({ arns: this.arns });
   }
 

@@ -1,8 +1,7 @@
 /** Network load balancers for the Kubernetes API: always an internal one, plus an internet-facing one if there is an allow-list. */
 import type { StackConfig } from "../../config/schema/schema";
 import { physicalName } from "../names";
-import { ROLE_SEGMENTS } from "./peers";
-import type { Role } from "./ports";
+import { ROLE_SEGMENTS, type Role } from "./ports";
 import type { SegmentName } from "./segments";
 
 export interface ApiLoadBalancerPlan {

@@ -5,8 +5,8 @@
 import type { StackConfig } from "../../config/schema/schema";
 import { isPrivateCidr } from "./cidr";
 import { isBehindTransitGateway, type NetworkPlan, segmentOf } from "./network";
-import { isRole, peerCidrs, preservedClientFlows, ROLE_SEGMENTS } from "./peers";
-import { type Flow, findPort, type Role } from "./ports";
+import { isRole, peerCidrs, preservedClientFlows } from "./peers";
+import { type Flow, findPort, ROLE_SEGMENTS, type Role } from "./ports";
 import type { SegmentName } from "./segments";
 
 type Outside = Exclude<Flow["to"], Role>;

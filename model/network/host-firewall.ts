@@ -21,10 +21,7 @@ export interface NetworkRuleConfig {
 
 export type HostFirewallDocument = NetworkDefaultActionConfig | NetworkRuleConfig;
 
-export interface HostFirewallPlan {
-  readonly "control-plane": readonly HostFirewallDocument[];
-  readonly worker: readonly HostFirewallDocument[];
-}
+export type HostFirewallPlan = Readonly<Record<"control-plane" | "worker", readonly HostFirewallDocument[]>>;
 
 /**
  * One rule per service. Sources are address blocks, so a rule is only as precise as a segment. Even in block mode,

@@ -19,16 +19,11 @@ import { ANY_CIDR, type NetworkPlan } from "./network";
 import type { Flow } from "./ports";
 import type { SegmentName } from "./segments";
 
-export interface NetworkAclEntry {
+export interface NetworkAclEntry extends Omit<BorderOpening, "exact"> {
   /** Stable within its ACL and direction, e.g. "tcp-10-8-0-0-16-6443-50000"; part of logical names. */
   readonly key: string;
-  readonly direction: "ingress" | "egress";
   readonly ruleNumber: number;
   readonly action: "allow" | "deny";
-  readonly protocol: "tcp" | "udp";
-  readonly cidr: string;
-  readonly fromPort: number;
-  readonly toPort: number;
 }
 
 export interface NetworkAclPlan {

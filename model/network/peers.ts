@@ -7,21 +7,7 @@ import { type DestinationPeer, planDestinations, toPeer } from "./destinations";
 import { hasInterfaceEndpoints } from "./endpoints";
 import { listEndpointCidrs } from "./existing-vpc";
 import { ANY_CIDR, type NetworkPlan, segmentOf } from "./network";
-import type { ExternalPeer, Flow, Role } from "./ports";
-import type { SegmentName } from "./segments";
-
-/** The segment whose subnets contain a role's network interfaces. */
-export const ROLE_SEGMENTS: Readonly<Record<Role, SegmentName>> = {
-  admin: "management",
-  "api-load-balancer": "endpoints",
-  "api-public-load-balancer": "public",
-  "web-load-balancer": "endpoints",
-  "web-public-load-balancer": "public",
-  "control-plane": "control-plane",
-  worker: "worker",
-  "management-function": "management",
-  endpoint: "endpoints",
-};
+import { type ExternalPeer, type Flow, ROLE_SEGMENTS, type Role } from "./ports";
 
 export function isRole(peer: Flow["to"]): peer is Role {
   return peer in ROLE_SEGMENTS;
@@ -43,17 +29,6 @@ export function activeRoles(config: StackConfig): readonly Role[] {
   const roles = Object.keys(ROLE_SEGMENTS).filter((name): name is Role => name in ROLE_SEGMENTS);
   return roles.filter((role) => exists[role] ?? true);
 }
-
-/** Outside peers whose address blocks come from the configuration. The internet is everywhere, and AWS chooses the addresses of S3. */
-export const NAMED_NETWORKS = [
-  "admin-network",
-  "api-client",
-  "web-client",
-  "web-public-client",
-  "siem",
-  "registry-mirror",
-  "existing-endpoint",
-] as const;
 
 /**
  * Address blocks of a peer outside the VPC, without overlaps. S3 has public addresses that AWS changes. Security groups

@@ -23,30 +23,13 @@ import type { StackConfig } from "../../config/schema/schema";
 import { defined } from "../defined";
 import { type DestinationPeer, type DestinationPlan, planDestinations, toPeer } from "./destinations";
 import { DNS_PORT, listDnsServers } from "./dns";
+import type { SegmentName } from "./segments";
 
 /** Roles with a security group of their own. `admin`: people inside the VPC, through the SSM bastion or Client VPN. */
-export type Role =
-  | "admin"
-  | "api-load-balancer"
-  | "api-public-load-balancer"
-  | "web-load-balancer"
-  | "web-public-load-balancer"
-  | "control-plane"
-  | "worker"
-  | "management-function"
-  | "endpoint";
+export type Role = keyof typeof ROLE_SEGMENTS;
 
 /** Peers outside the VPC's security groups. */
-export type ExternalPeer =
-  | "admin-network"
-  | "api-client"
-  | "existing-endpoint"
-  | "internet"
-  | "registry-mirror"
-  | "s3"
-  | "siem"
-  | "web-client"
-  | "web-public-client";
+export type ExternalPeer = (typeof NAMED_NETWORKS)[number] | "internet" | "s3";
 
 export interface Flow {
   /** Stable key, e.g. "worker-to-control-plane-trustd": logical names are built from it. */
@@ -66,24 +49,7 @@ export interface Flow {
 }
 
 /** The setting that opens a row that isn't always open. */
-export type PortCondition =
-  | "admin-networks"
-  | "allow-list"
-  | "applications-internet"
-  | "applications-networks"
-  | "bastion-egress"
-  | "existing-endpoints"
-  | "function-egress"
-  | `gateway-${"internal" | "issuer" | "listed" | "open"}`
-  | `${"redirect" | "second"}-${GatewayKind}`
-  | "interface-endpoints"
-  | "kubespan"
-  | "public-egress"
-  | "registry-mirrors"
-  | "scraper"
-  | `scraper-${ScrapedComponent}`
-  | "siem"
-  | "wireguard";
+export type PortCondition = keyof typeof PORT_CONDITIONS;
 
 interface Condition {
   readonly meaning: string;
@@ -115,7 +81,7 @@ function requireSecond(kind: GatewayKind): Condition {
   };
 }
 
-export const PORT_CONDITIONS: Readonly<Record<PortCondition, Condition>> = {
+export const PORT_CONDITIONS = {
   "admin-networks": {
     meaning: "access.adminCidrs names a network",
     holds: (config) => config.access.adminCidrs.length > 0,
@@ -189,7 +155,7 @@ export const PORT_CONDITIONS: Readonly<Record<PortCondition, Condition>> = {
   "second-public": requireSecond("public"),
   siem: { meaning: "logs.siem is set", holds: (config) => config.logs.siem !== undefined },
   wireguard: { meaning: "encryption.wireGuard is true", holds: (config) => config.encryption.wireGuard },
-};
+} satisfies Readonly<Record<string, Condition>>;
 
 export interface MatrixRow {
   readonly from: Role | ExternalPeer;
@@ -326,12 +292,9 @@ export const MATRIX: readonly MatrixRow[] = [
 ];
 
 /** What a pod calls at the address of its own node. */
-export interface PodRow {
+export interface PodRow extends Pick<MatrixRow, "service" | "protocol" | "reason"> {
   readonly to: "control-plane" | "worker";
-  readonly service: string;
-  readonly protocol: "tcp" | "udp";
   readonly ports: readonly [number, number];
-  readonly reason: string;
   readonly when?: PortCondition;
 }
 
@@ -430,3 +393,27 @@ function siemPort(config: StackConfig): number {
 function mirrorPort(endpoint: string): number {
   return Number(/^https:\/\/[^/:]+:(\d+)/.exec(endpoint)?.[1] ?? 443);
 }
+
+/** Outside peers whose address blocks come from the configuration. The internet is everywhere, and AWS chooses the addresses of S3. */
+export const NAMED_NETWORKS = [
+  "admin-network",
+  "api-client",
+  "web-client",
+  "web-public-client",
+  "siem",
+  "registry-mirror",
+  "existing-endpoint",
+] as const;
+
+/** The segment whose subnets contain a role's network interfaces. */
+export const ROLE_SEGMENTS = {
+  admin: "management",
+  "api-load-balancer": "endpoints",
+  "api-public-load-balancer": "public",
+  "web-load-balancer": "endpoints",
+  "web-public-load-balancer": "public",
+  "control-plane": "control-plane",
+  worker: "worker",
+  "management-function": "management",
+  endpoint: "endpoints",
+} as const satisfies Readonly<Record<string, SegmentName>>;

@@ -5,7 +5,7 @@ import { HELM_CHART, HELM_RELEASE } from "./helm-render";
 import { visibleObjects } from "./kubernetes-judgement";
 import { kubernetesObjects } from "./kubernetes-objects";
 
-interface Found {
+export interface PolicyFinding {
   readonly id: RuleFacts["id"];
   readonly policy: string;
   readonly urn: string;
@@ -27,7 +27,7 @@ const listRenderedUrns = oncePerStack((stack): ReadonlySet<string> => {
  * The finding, without a digest, that took the place of this one. One on the stack stood for all Releases and what they
  * install. One on a Chart stood only for the missing preview: the engine evaluated its objects.
  */
-export function findEarlierFinding(stack: StackView, { policy, urn }: Found): Found | undefined {
+export function findEarlierFinding(stack: StackView, { policy, urn }: PolicyFinding): PolicyFinding | undefined {
   const { id, name } = visibleObjects;
   const isUnchecked = (type: string): boolean => policy === name && stack.ofType(type).some((one) => one.urn === urn);
   if (isUnchecked(HELM_CHART)) return { id, policy: name, urn };

@@ -2,8 +2,8 @@ import fc from "fast-check";
 import { cidrContains } from "../../model/network/cidr";
 import { planBootFirewall, planHostFirewall } from "../../model/network/host-firewall";
 import { planNetwork, segmentOf } from "../../model/network/network";
-import { peerCidrs, ROLE_SEGMENTS } from "../../model/network/peers";
-import { planFlows } from "../../model/network/ports";
+import { peerCidrs } from "../../model/network/peers";
+import { planFlows, ROLE_SEGMENTS } from "../../model/network/ports";
 import { stackConfig, switches } from "../support/model/stack-config";
 import { hostAllows, interestingPorts, matrixAllows, packets, parties } from "./packets";
 

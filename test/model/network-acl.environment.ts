@@ -4,8 +4,8 @@ import type { StackConfig } from "../../config/schema/schema";
 import { cidrContains, isPrivateCidr } from "../../model/network/cidr";
 import { planNetwork } from "../../model/network/network";
 import { networkAclProblems, PATH_MTU_RULE, planNetworkAcls } from "../../model/network/network-acl";
-import { isRole, ROLE_SEGMENTS } from "../../model/network/peers";
-import { planFlows } from "../../model/network/ports";
+import { isRole } from "../../model/network/peers";
+import { planFlows, ROLE_SEGMENTS } from "../../model/network/ports";
 import { ADMIN_POOL, CLIENT_POOL, stackConfig, switches } from "../support/model/stack-config";
 import { aclAllows, matrixAllows, type Packet, type Party, packets, parties, STRANGER } from "./packets";
 

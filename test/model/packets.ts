@@ -4,8 +4,8 @@ import { addressAt, cidrContains } from "../../model/network/cidr";
 import type { HostFirewallDocument } from "../../model/network/host-firewall";
 import type { NetworkPlan } from "../../model/network/network";
 import type { NetworkAclEntry, NetworkAclPlan } from "../../model/network/network-acl";
-import { activeRoles, isDestination, isRole, ROLE_SEGMENTS } from "../../model/network/peers";
-import type { ExternalPeer, Flow, Role } from "../../model/network/ports";
+import { activeRoles, isDestination, isRole } from "../../model/network/peers";
+import { type ExternalPeer, type Flow, ROLE_SEGMENTS, type Role } from "../../model/network/ports";
 import type { SecurityGroupPlan, SecurityGroupRulePlan } from "../../model/network/security-groups";
 
 /** An interface, or a machine outside the VPC: its address, and its role or its service (for S3, which security groups know by prefix list). */

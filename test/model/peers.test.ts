@@ -1,6 +1,6 @@
 import { planNetwork } from "../../model/network/network";
-import { activeRoles, externalCidrs, peerCidrs, preservedClientFlows, ROLE_SEGMENTS } from "../../model/network/peers";
-import { planFlows } from "../../model/network/ports";
+import { activeRoles, externalCidrs, peerCidrs, preservedClientFlows } from "../../model/network/peers";
+import { planFlows, ROLE_SEGMENTS } from "../../model/network/ports";
 import { stackConfig } from "../support/model/stack-config";
 
 test("the segment of each role", () => {

@@ -2,8 +2,7 @@
 
 import { grouped } from "../../../model/grouped";
 import { hasCentralEgress } from "../../../model/network/central-egress";
-import { ROLE_SEGMENTS } from "../../../model/network/peers";
-import type { Role } from "../../../model/network/ports";
+import { ROLE_SEGMENTS, type Role } from "../../../model/network/ports";
 import type { SegmentName } from "../../../model/network/segments";
 import type { Plan } from "../../../model/plan";
 import type { Peer } from "./lanes";
