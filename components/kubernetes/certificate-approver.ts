@@ -3,10 +3,15 @@ import { ServiceAccount } from "@pulumi/kubernetes/core/v1";
 import { ClusterRole, ClusterRoleBinding, Role, RoleBinding } from "@pulumi/kubernetes/rbac/v1";
 import type * as pulumi from "@pulumi/pulumi";
 import { APPROVER_REQUESTS, type CertificateApproverPlan } from "../../model/add-ons/certificate-approver";
-import { API_ON_LOOPBACK, FROM_THE_START, ON_CONTROL_PLANES } from "../../model/add-ons/placement";
+import {
+  API_ON_LOOPBACK,
+  FROM_THE_START,
+  ON_CONTROL_PLANES,
+  RESTRICTED_CONTAINER,
+} from "../../model/add-ons/placement";
+import { RBAC } from "../../model/kubernetes/object";
 import { Component } from "../component";
 
-const RBAC = "rbac.authorization.k8s.io";
 /** On the node's loopback interface only. */
 const HEALTH = { host: "127.0.0.1", port: 8081 } as const;
 
@@ -40,7 +45,7 @@ export class CertificateApprover extends Component {
 
   /** Kubelet serving certificates only: the API server refuses its approval for any other signer. */
   private approval(): readonly pulumi.Resource[] {
-    const { name, namespace } = this.plan;
+    const { name } = this.plan;
     const group = "certificates.k8s.io";
     const role = new ClusterRole(
       this.name,
@@ -59,21 +64,11 @@ export class CertificateApprover extends Component {
       },
       this.options,
     );
-    const binding = new ClusterRoleBinding(
-      this.name,
-      {
-        metadata: { name },
-        roleRef: { apiGroup: RBAC, kind: "ClusterRole", name },
-        subjects: [{ kind: "ServiceAccount", name, namespace }],
-      },
-      this.options,
-    );
-    return [role, binding];
+    return [role, new ClusterRoleBinding(this.name, { metadata: { name }, ...this.bind("ClusterRole") }, this.options)];
   }
 
   /** The replicas elect a leader with a lease, and only the leader works. */
   private election(): readonly pulumi.Resource[] {
-    const { name, namespace } = this.plan;
     const role = new Role(
       this.name,
       {
@@ -85,16 +80,12 @@ export class CertificateApprover extends Component {
       },
       this.options,
     );
-    const binding = new RoleBinding(
-      this.name,
-      {
-        metadata: this.metadata(),
-        roleRef: { apiGroup: RBAC, kind: "Role", name },
-        subjects: [{ kind: "ServiceAccount", name, namespace }],
-      },
-      this.options,
-    );
-    return [role, binding];
+    return [role, new RoleBinding(this.name, { metadata: this.metadata(), ...this.bind("Role") }, this.options)];
+  }
+
+  private bind(kind: "ClusterRole" | "Role") {
+    const { name, namespace } = this.plan;
+    return { roleRef: { apiGroup: RBAC, kind, name }, subjects: [{ kind: "ServiceAccount", name, namespace }] };
   }
 
   private pods(options: pulumi.CustomResourceOptions): Deployment {
@@ -144,11 +135,7 @@ export class CertificateApprover extends Component {
                   livenessProbe: { httpGet: { path: "/healthz", ...HEALTH } },
                   readinessProbe: { httpGet: { path: "/healthz", ...HEALTH } },
                   resources: { requests: { ...APPROVER_REQUESTS }, limits: { memory: "128Mi" } },
-                  securityContext: {
-                    allowPrivilegeEscalation: false,
-                    readOnlyRootFilesystem: true,
-                    capabilities: { drop: ["ALL"] },
-                  },
+                  securityContext: { ...RESTRICTED_CONTAINER, capabilities: { drop: ["ALL"] } },
                 },
               ],
             },

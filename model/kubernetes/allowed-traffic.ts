@@ -102,7 +102,7 @@ function connectPods(
   if (!isLocal(to)) return [egress(metadata, from, [selectPeer(to)], ports)];
   const spec = { podSelector: selector(to), policyTypes: ["Ingress"], ingress: [{ from: [selectPeer(from)], ports }] };
   return [
-    { apiVersion: "networking.k8s.io/v1", kind: "NetworkPolicy", metadata, spec },
+    buildNetworkPolicy(metadata, spec),
     ...(isLocal(from) ? [egress({ ...metadata, name: `${metadata.name}-out` }, from, [selectPeer(to)], ports)] : []),
   ];
 }
@@ -141,12 +141,11 @@ const DNS_SERVERS = {
 };
 
 function egress(metadata: Metadata, pods: Pods, to: readonly object[], ports: readonly object[]): KubernetesObject {
-  return {
-    apiVersion: "networking.k8s.io/v1",
-    kind: "NetworkPolicy",
-    metadata,
-    spec: { podSelector: selector(pods), policyTypes: ["Egress"], egress: [{ to, ports }] },
-  };
+  return buildNetworkPolicy(metadata, {
+    podSelector: selector(pods),
+    policyTypes: ["Egress"],
+    egress: [{ to, ports }],
+  });
 }
 
 function cilium(metadata: Metadata, pods: Pods, rules: object): KubernetesObject {
@@ -170,4 +169,8 @@ function port(number: number, protocol: "TCP" | "UDP" = "TCP"): object {
 /** A string is the name of a container port. */
 export function ciliumPorts(ports: readonly (number | string)[], protocol: "TCP" | "UDP" = "TCP"): readonly object[] {
   return [{ ports: ports.map((number) => ({ port: String(number), protocol })) }];
+}
+
+export function buildNetworkPolicy(metadata: Metadata, spec: object): KubernetesObject {
+  return { apiVersion: "networking.k8s.io/v1", kind: "NetworkPolicy", metadata, spec };
 }

@@ -7,9 +7,7 @@ import type { Surroundings } from "./allowed-traffic";
 import { POD_NETWORK } from "./cluster-dns";
 import { confineHelm, HELM_KINDS, OWN_SOURCE } from "./helm-admission";
 import { namespaceObjects } from "./namespace";
-import { type KubernetesObject, type ObjectGroup, OURS } from "./object";
-
-const RBAC = "rbac.authorization.k8s.io";
+import { bindRole, type KubernetesObject, type ObjectGroup, OURS, RBAC } from "./object";
 
 export function gitOpsSystem({ gitOps }: StackConfig, surroundings: Surroundings): ObjectGroup {
   const source = { app: "source-controller" };
@@ -49,13 +47,10 @@ export function gitOpsNamespaces({ gitOps }: StackConfig, surroundings: Surround
  */
 function rights({ namespace }: Repository, hasHelm: boolean): readonly KubernetesObject[] {
   const metadata = (name: string) => ({ name, namespace, labels: OURS });
-  const binding = (name: string, kind: "ClusterRole" | "Role") => ({
-    apiVersion: `${RBAC}/v1`,
-    kind: "RoleBinding",
-    metadata: metadata(`${FLUX_ACCOUNT}-${name}`),
-    roleRef: { apiGroup: RBAC, kind, name },
-    subjects: [{ kind: "ServiceAccount", name: FLUX_ACCOUNT, namespace }],
-  });
+  const binding = (name: string, kind: "ClusterRole" | "Role") =>
+    bindRole(metadata(`${FLUX_ACCOUNT}-${name}`), { kind, name }, [
+      { kind: "ServiceAccount", name: FLUX_ACCOUNT, namespace },
+    ]);
   const grant = (name: string, group: string, resources: readonly string[]): readonly KubernetesObject[] => {
     const verbs = ["get", "list", "watch", "create", "update", "patch", "delete"];
     const rules = [{ apiGroups: [group], resources, verbs }];

@@ -8,7 +8,7 @@ import { checkNamespaceArgs, warnOfHostnames } from "../../config/schema/namespa
 import { DEFAULT_QUOTA, PINNED_QUOTA, type Quota } from "../../config/schema/quota-schema";
 import { DEFAULT_PIN, isEnforced } from "../../config/schema/requirements";
 import { defined } from "../defined";
-import { allowGateway, allowObjects, type Surroundings } from "./allowed-traffic";
+import { allowGateway, allowObjects, buildNetworkPolicy, type Surroundings } from "./allowed-traffic";
 import { denyDestinations } from "./destination-denials";
 import { type KubernetesObject, OURS } from "./object";
 
@@ -133,12 +133,7 @@ export function namespaceObjects(options: NamespaceOptions, surroundings: Surrou
         ],
       },
     },
-    {
-      apiVersion: "networking.k8s.io/v1",
-      kind: "NetworkPolicy",
-      metadata: named("default-deny"),
-      spec: { podSelector: {}, policyTypes: ["Ingress", "Egress"] },
-    },
+    buildNetworkPolicy(named("default-deny"), { podSelector: {}, policyTypes: ["Ingress", "Egress"] }),
     ...Object.entries({ dns: { to: "dns" } as const, ...allow }).flatMap(([name, allowed]) =>
       allowObjects(namespace, `allow-${name}`, allowed, surroundings),
     ),

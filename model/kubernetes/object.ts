@@ -36,3 +36,11 @@ export const PATCH_FORCE = "pulumi.com/patchForce";
 export function getResourceKind({ kind, metadata }: KubernetesObject): string {
   return [PATCH_MANAGER, PATCH_FORCE].some((key) => metadata.annotations?.[key]) ? `${kind}Patch` : kind;
 }
+
+export const RBAC = "rbac.authorization.k8s.io";
+
+export function bindRole(place: KubernetesObject["metadata"], role: object, subjects: object[]): KubernetesObject {
+  const kind = place.namespace === undefined ? "ClusterRoleBinding" : "RoleBinding";
+  const metadata = { ...place, labels: OURS };
+  return { apiVersion: `${RBAC}/v1`, kind, metadata, roleRef: { apiGroup: RBAC, ...role }, subjects };
+}

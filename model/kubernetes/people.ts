@@ -4,9 +4,7 @@
  */
 import { isOciUrl } from "../../config/schema/git-ops-schema";
 import type { StackConfig } from "../../config/schema/schema";
-import { type KubernetesObject, type ObjectGroup, OURS } from "./object";
-
-const RBAC = "rbac.authorization.k8s.io";
+import { bindRole, type KubernetesObject, type ObjectGroup, OURS, RBAC } from "./object";
 
 export type People = "administrators" | "sre" | "developers" | "backup" | "monitoring";
 
@@ -144,11 +142,6 @@ function role(name: string, rules: readonly Rule[]): KubernetesObject {
 }
 
 function binding(name: string, roleName: string, groups: readonly string[]): KubernetesObject {
-  return {
-    apiVersion: `${RBAC}/v1`,
-    kind: "ClusterRoleBinding",
-    metadata: { name, labels: OURS },
-    roleRef: { apiGroup: RBAC, kind: "ClusterRole", name: roleName },
-    subjects: groups.map((group) => ({ apiGroup: RBAC, kind: "Group", name: group })),
-  };
+  const subjects = groups.map((group) => ({ apiGroup: RBAC, kind: "Group", name: group }));
+  return bindRole({ name }, { kind: "ClusterRole", name: roleName }, subjects);
 }

@@ -1,7 +1,7 @@
 /** What `applications.scraper` may read. model/kubernetes/pod-isolation.ts exempts it from the denials. */
 import type { StackConfig } from "../../config/schema/schema";
 import { ciliumPorts, KUBERNETES_API_PORT, POD_NAMESPACE } from "./allowed-traffic";
-import { type KubernetesObject, OURS } from "./object";
+import { bindRole, type KubernetesObject, OURS } from "./object";
 
 export type Scraper = NonNullable<StackConfig["applications"]["scraper"]>;
 
@@ -10,7 +10,6 @@ export const NODE_EXPORTER_PORT = 9100;
 /** Cilium's label for a pod's service account. It drops a pod's own label with this key. */
 export const POD_ACCOUNT = "k8s:io.cilium.k8s.policy.serviceaccount";
 const METRICS_PORTS = ciliumPorts(["metrics", "http-metrics"]);
-const RBAC = "rbac.authorization.k8s.io";
 
 /** `componentPorts`: the node ports of its `components`. */
 export function allowScraper(
@@ -40,12 +39,8 @@ export function allowScraper(
         { endpointSelector: everyPod, enableDefaultDeny, ingress },
       ],
     },
-    {
-      apiVersion: `${RBAC}/v1`,
-      kind: "ClusterRoleBinding",
-      metadata: { name: "palisade:scraper", labels: OURS },
-      roleRef: { apiGroup: RBAC, kind: "ClusterRole", name: "palisade:monitoring" },
-      subjects: [{ kind: "ServiceAccount", name: serviceAccount, namespace }],
-    },
+    bindRole({ name: "palisade:scraper" }, { kind: "ClusterRole", name: "palisade:monitoring" }, [
+      { kind: "ServiceAccount", name: serviceAccount, namespace },
+    ]),
   ];
 }

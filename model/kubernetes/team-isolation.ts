@@ -13,6 +13,7 @@ import {
   POD_SPEC,
   ROUTES,
   refusal,
+  restrictPods,
   rules,
   WORKLOADS,
 } from "./admission";
@@ -97,8 +98,7 @@ function restrictAntiAffinity(actions: readonly string[]): readonly KubernetesOb
     expression: `${terms}.all(t, !has(t.namespaceSelector) && t.?namespaces.orValue([]).all(n, n == request.namespace))`,
     message: "required pod anti-affinity must stay in the pod's namespace; remove namespaceSelector and namespaces",
   };
-  const spec = { matchConditions: [NEW_PODS], variables: [POD_SPEC], validations: [validation] };
-  return refusal("anti-affinity-stays-in-its-namespace", WORKLOADS, spec, actions);
+  return restrictPods("anti-affinity-stays-in-its-namespace", [], validation, actions);
 }
 
 /** A public listener for `*.example.com` also matches `admin.corp.example.com`, which any client can send as its Host. */
