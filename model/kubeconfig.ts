@@ -29,34 +29,19 @@ export function credentialCommand(environment: string, commands = "cli/start.mjs
 
 /** In JSON, which is valid YAML, so every client can read it. */
 export function kubeconfig({ cluster, access, authority, credential }: KubeconfigArgs): string {
-  return JSON.stringify({
-    ...head(cluster),
-    clusters: [
-      {
-        name: cluster,
-        cluster: {
-          server: `https://127.0.0.1:${access.localPort}`,
-          "tls-server-name": access.serverName,
-          "certificate-authority-data": Buffer.from(authority, "utf8").toString("base64"),
-        },
-      },
-    ],
-    users: [
-      {
-        name: USER,
-        user: {
-          exec: {
-            apiVersion: "client.authentication.k8s.io/v1",
-            ...credential,
-            // `pulumi up` can't ask anyone a question while it runs.
-            interactiveMode: "Never",
-            provideClusterInfo: credential.provideClusterInfo ?? false,
-          },
-        },
-      },
-    ],
-    contexts: [{ name: cluster, context: { cluster, user: USER } }],
-  });
+  const server = {
+    server: `https://127.0.0.1:${access.localPort}`,
+    "tls-server-name": access.serverName,
+    "certificate-authority-data": Buffer.from(authority, "utf8").toString("base64"),
+  };
+  const exec = {
+    apiVersion: "client.authentication.k8s.io/v1",
+    ...credential,
+    // `pulumi up` can't ask anyone a question while it runs.
+    interactiveMode: "Never",
+    provideClusterInfo: credential.provideClusterInfo ?? false,
+  };
+  return renderKubeconfig(cluster, server, USER, { exec });
 }
 
 /** Nothing listens there: ordinary programs can't use this port. */
@@ -67,14 +52,16 @@ const CLOSED_PORT = 1;
  * objects would be missing from the preview and the policies. A known one that leads nowhere avoids that.
  */
 export function unreachableKubeconfig(cluster: string): string {
-  return JSON.stringify({
-    ...head(cluster),
-    clusters: [{ name: cluster, cluster: { server: `https://127.0.0.1:${CLOSED_PORT}` } }],
-    users: [{ name: USER, user: {} }],
-    contexts: [{ name: cluster, context: { cluster, user: USER } }],
-  });
+  return renderKubeconfig(cluster, { server: `https://127.0.0.1:${CLOSED_PORT}` }, USER, {});
 }
 
-function head(cluster: string) {
-  return { apiVersion: "v1", kind: "Config", "current-context": cluster };
+export function renderKubeconfig(cluster: string, server: object, user: string, credentials: object): string {
+  return JSON.stringify({
+    apiVersion: "v1",
+    kind: "Config",
+    "current-context": cluster,
+    clusters: [{ name: cluster, cluster: server }],
+    users: [{ name: user, user: credentials }],
+    contexts: [{ name: cluster, context: { cluster, user } }],
+  });
 }

@@ -1,5 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import * as tls from "@pulumi/tls";
+import { renderKubeconfig } from "../../model/kubeconfig";
 import { joinTrusted, type SecretsBundle } from "../../pki/bundle";
 import { Component } from "../component";
 
@@ -86,17 +87,7 @@ function kubeconfigOf(
   key: string,
 ): string {
   const data = (pem: string) => Buffer.from(pem, "utf8").toString("base64");
-  return JSON.stringify({
-    apiVersion: "v1",
-    kind: "Config",
-    "current-context": cluster,
-    clusters: [{ name: cluster, cluster: { server: endpoint, "certificate-authority-data": data(authority) } }],
-    users: [
-      {
-        name: "palisade-deployment",
-        user: { "client-certificate-data": data(certificate), "client-key-data": data(key) },
-      },
-    ],
-    contexts: [{ name: cluster, context: { cluster, user: "palisade-deployment" } }],
-  });
+  const server = { server: endpoint, "certificate-authority-data": data(authority) };
+  const credentials = { "client-certificate-data": data(certificate), "client-key-data": data(key) };
+  return renderKubeconfig(cluster, server, "palisade-deployment", credentials);
 }
