@@ -11,6 +11,7 @@ import type { SegmentName } from "./segments";
 
 type Outside = Exclude<Flow["to"], Role>;
 type Range = readonly [number, number];
+type Direction = BorderOpening["direction"];
 /** Packets that may cross a segment's border. `cidr` is the far side, and the ports are the destination's. */
 export interface BorderOpening {
   readonly direction: "ingress" | "egress";
@@ -23,7 +24,7 @@ export interface BorderOpening {
 }
 
 /** The client chooses the port that replies go to. NAT gateways, load balancers and clients of any system stay within this range. */
-const REPLY_PORTS: Range = [1024, 65535];
+const REPLY_PORTS: readonly Range[] = [[1024, 65535]];
 
 /**
  * Ports for replies from outside the VPC to nodes, without those of etcd, the Kubernetes API, kubelets and Talos. Linux
@@ -78,10 +79,9 @@ export function borderOpenings(
     if (!isRole(flow.from)) return;
     const segment = ROLE_SEGMENTS[flow.from];
     for (const cidr of peerCidrs(config, network, flow.to)) {
-      open(segment, "egress", flow.protocol, cidr, portsOf(flow));
       const node = segment === "control-plane" || segment === "worker";
       const toNode = flow.protocol === "udp" ? NODE_UDP_REPLY_PORTS : findNodeReplyPorts(segment);
-      replies(flow, segment, "ingress", cidr, node && !isRole(flow.to) ? toNode : [REPLY_PORTS]);
+      open(flow, segment, "egress", cidr, node && !isRole(flow.to) ? toNode : REPLY_PORTS);
     }
   }
 
@@ -90,8 +90,7 @@ export function borderOpenings(
     if (segment === undefined) return;
     // Only the security group has room for the public gateway's allow-list.
     for (const cidr of peerCidrs(config, network, flow.from === "web-public-client" ? "internet" : flow.from)) {
-      open(segment, "ingress", flow.protocol, cidr, portsOf(flow));
-      replies(flow, segment, "egress", cidr, [REPLY_PORTS]);
+      open(flow, segment, "ingress", cidr);
     }
   }
 
@@ -100,10 +99,8 @@ export function borderOpenings(
     const segment = flow.destination?.segment;
     if (segment === undefined) return;
     for (const cidr of segmentOf(network, segment).cidrs) {
-      for (const direction of ["ingress", "egress"] as const) {
-        open(segment, direction, flow.protocol, cidr, portsOf(flow));
-        replies(flow, segment, direction, cidr, [REPLY_PORTS]);
-      }
+      open(flow, segment, "ingress", cidr);
+      open(flow, segment, "egress", cidr);
     }
   }
 
@@ -120,44 +117,24 @@ export function borderOpenings(
       const transit = network.transitGateway;
       if (transit === undefined) return;
       // For an attachment's subnet, AWS applies only these two: ingress by source from the VPC, and egress by destination into the VPC.
-      if (requests === "leave") {
-        open(transit.segment, "ingress", flow.protocol, own.cidr, portsOf(flow));
-        replies(flow, transit.segment, "egress", own.cidr, [REPLY_PORTS]);
-      } else {
-        open(transit.segment, "egress", flow.protocol, own.cidr, portsOf(flow));
-        replies(flow, transit.segment, "ingress", own.cidr, [REPLY_PORTS]);
-      }
+      open(flow, transit.segment, requests === "leave" ? "ingress" : "egress", own.cidr);
     } else if (gateway === "nat" && network.natZoneKeys.length > 0) {
-      open("public", "ingress", flow.protocol, own.cidr, portsOf(flow));
-      open("public", "egress", flow.protocol, cidr, portsOf(flow));
-      replies(flow, "public", "ingress", cidr, [REPLY_PORTS]);
-      replies(flow, "public", "egress", own.cidr, [REPLY_PORTS]);
+      open(flow, "public", "ingress", own.cidr);
+      open(flow, "public", "egress", cidr);
     }
   }
 
-  /** UDP between nodes uses the same ports in both directions (a test checks that), so each direction has a flow of its own. */
-  function replies(
-    flow: Flow,
-    segment: SegmentName,
-    direction: BorderOpening["direction"],
-    cidr: string,
-    ranges: readonly Range[],
-  ): void {
-    if (flow.protocol === "udp" && flow.destination === undefined) return;
-    for (const range of ranges) open(segment, direction, flow.protocol, cidr, range, ranges.length > 1);
-  }
-
-  function open(
-    segment: SegmentName,
-    direction: BorderOpening["direction"],
-    protocol: BorderOpening["protocol"],
-    cidr: string,
-    [fromPort, toPort]: Range,
-    exact = false,
-  ): void {
+  /** Opens `direction` for the requests, and the other one for their replies. */
+  function open(flow: Flow, segment: SegmentName, direction: Direction, cidr: string, replies = REPLY_PORTS): void {
+    const { protocol, fromPort, toPort } = flow;
     const list = openings.get(segment) ?? [];
-    list.push({ direction, protocol, cidr, fromPort, toPort, exact });
     openings.set(segment, list);
+    list.push({ direction, protocol, cidr, fromPort, toPort, exact: false });
+    // UDP between nodes uses the same ports in both directions (a test checks that), so each direction has a flow of its own.
+    if (flow.protocol === "udp" && flow.destination === undefined) return;
+    const back = direction === "ingress" ? "egress" : "ingress";
+    for (const [from, to] of replies)
+      list.push({ direction: back, protocol, cidr, fromPort: from, toPort: to, exact: replies.length > 1 });
   }
 }
 
@@ -183,8 +160,4 @@ function gatewayTo(
       if (isBehindTransitGateway(config, cidr)) return "transit";
       return isPrivateCidr(cidr) ? undefined : "nat";
   }
-}
-
-function portsOf(flow: Flow): Range {
-  return [flow.fromPort, flow.toPort];
 }
