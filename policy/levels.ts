@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { DEFAULT_PIN, isEnforced, type RequirementsVersion } from "./requirements";
 import type { Rule, RuleFacts } from "./rule";
 import { spellDocs } from "./spelling";
-import { isObject, type Value } from "./stack/value";
+import { isObject, parseJson } from "./stack/value";
 import { NO_SUPPRESSIONS, suppressionRule } from "./suppressions";
 
 /** Below the folder that holds the team's stack files: one file for each environment. */
@@ -74,12 +74,8 @@ export function problemsIn(folder: string, rules: readonly Rule[]): readonly str
  * @returns the levels, or every problem: what is wrong, the value that was given, what to do.
  */
 export function readLevels(text: string, rules: readonly Rule[], pin = DEFAULT_PIN): LevelsOrProblems {
-  let json: Value;
-  try {
-    json = JSON.parse(text);
-  } catch {
-    return { problems: ['is not JSON; write {"<policy>": "<level>"}'] };
-  }
+  const json = parseJson(text);
+  if (json === undefined) return { problems: ['is not JSON; write {"<policy>": "<level>"}'] };
   if (!isObject(json)) return { problems: ['is no JSON object; write {"<policy>": "<level>"}'] };
   const known = new Map([...rules, suppressionRule(NO_SUPPRESSIONS)].map((rule) => [rule.name, rule]));
   const policies = new Map<string, Level>();

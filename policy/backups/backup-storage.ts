@@ -36,9 +36,9 @@ export const backupRetention = stackRule({
   remediation:
     "Give the bucket a public access block and an object lock with a default retention, and expire the objects of each generation (prefix) with a lifecycle rule of its own.",
   judge: (stack) => {
-    const { home, copies } = backupBuckets(stack);
+    const { home, all } = backupBuckets(stack);
     return [
-      ...[...home, ...copies].flatMap((bucket) =>
+      ...all.flatMap((bucket) =>
         judged(bucket.urn, [
           mustBePrivate(stack, bucket),
           mustKeepVersions(stack, bucket),

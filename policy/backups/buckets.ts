@@ -164,5 +164,6 @@ export const backupBuckets = oncePerStack((stack) => {
       .flatMap((bucket) => copiesOf(stack, bucket) ?? [])
       .flatMap(({ on, path }) => bucketsAt(stack, { on, path: [...path, "destination", "bucket"] }).resources),
   );
-  return { home: [...named].filter((bucket) => !copies.has(bucket)), copies: [...copies] };
+  const home = [...named].filter((bucket) => !copies.has(bucket));
+  return { home, copies: [...copies], all: [...home, ...copies] };
 });

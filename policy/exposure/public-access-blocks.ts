@@ -64,8 +64,7 @@ function checkBucketBlock(stack: StackView, block: ResourceView): Check {
 
 /** MON-03 and BCK-05 require the block of these buckets. Other policies evaluate a bucket that is public. */
 function isEvaluatedElsewhere(stack: StackView, bucket: ResourceView): boolean {
-  const { home, copies } = backupBuckets(stack);
-  if ([...home, ...copies, ...auditBuckets(stack)].includes(bucket)) return true;
+  if ([...backupBuckets(stack).all, ...auditBuckets(stack)].includes(bucket)) return true;
   return hasPublicPolicy(stack, bucket) || hasPublicAcl(stack, bucket);
 }
 

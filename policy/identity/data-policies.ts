@@ -84,8 +84,9 @@ function checkStore(stack: StackView, store: ResourceView): readonly Check[] {
 }
 
 function isForCluster(stack: StackView, store: ResourceView): boolean {
-  const { home, copies } = backupBuckets(stack);
-  return tagOf(store, "palisade:role") !== undefined || [...home, ...copies, ...auditBuckets(stack)].includes(store);
+  return (
+    tagOf(store, "palisade:role") !== undefined || [...backupBuckets(stack).all, ...auditBuckets(stack)].includes(store)
+  );
 }
 
 /** By default a bucket or secret admits only its own account, so an application's store needs no policy. */

@@ -2,7 +2,7 @@
 import { accountOf } from "../stack/accounts";
 import { BUCKET, KEY, QUEUE, SECRET, TOPIC } from "../stack/aws-types";
 import type { ResourceView, StackView } from "../stack/stack";
-import { at, hasHidden, isHidden, listOf, type Value } from "../stack/value";
+import { at, hasHidden, isHidden, listOf, parseJson, type Value } from "../stack/value";
 import { matchesWildcard } from "../stack/wildcard";
 
 export interface Statement {
@@ -44,7 +44,7 @@ export function allowStatements(document: Value | undefined): readonly Statement
 /** Every statement of a document, text or object; undefined where it is not known or not a policy document. */
 export function statementsOf(document: Value | undefined): readonly Statement[] | undefined {
   if (document === undefined || isHidden(document)) return undefined;
-  const parsed = typeof document === "string" ? parse(document) : document;
+  const parsed = typeof document === "string" ? parseJson(document) : document;
   const statements = listOf(member(parsed, "Statement"));
   // A value that is not shown may be "*".
   const isWhole = (one: Value) => typeof one === "object" && one !== null && !hasHidden(one);
@@ -77,14 +77,6 @@ export function statementsOf(document: Value | undefined): readonly Statement[] 
 
 function entriesOf(value: Value | undefined): readonly (readonly [string, Value])[] {
   return typeof value === "object" && value !== null ? Object.entries(value) : [];
-}
-
-function parse(text: string): Value | undefined {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }
 
 /** IAM reads the names of elements without regard to case. */

@@ -1,11 +1,12 @@
 /** Who may do what in the Talos API: roles are enforced, and each client configuration of the stack has one. */
-import { X509Certificate } from "node:crypto";
+
+import { parseCertificate } from "../keys/certificates";
 import { mustBe, truth } from "../machine-config/machine-config";
 import { machineRule } from "../machine-config/machine-config-judgement";
 import { type Check, fail, inconclusive, type Judgement, judged, must, stackRule } from "../rule";
 import { clusterOf } from "../stack/cluster";
 import type { ResourceView } from "../stack/stack";
-import { at, isObject, type Value } from "../stack/value";
+import { at, isObject, listStrings } from "../stack/value";
 import { yamlDocuments } from "../stack/yaml-documents";
 
 const ADMIN = "os:admin";
@@ -44,7 +45,7 @@ function checkRoles(roles: readonly string[] | undefined, what: string, isAdmin:
 function judgeTexts({ urn, type, props }: ResourceView, isCluster: boolean): readonly Judgement[] {
   const checks = Object.entries(props).flatMap(([name, value]) => {
     const shared = `${name} holds a talosconfig with the role ${ADMIN}, which everybody who reads it shares`;
-    const found = textsIn(value).flatMap(talosconfigRoles);
+    const found = listStrings(value).flatMap(talosconfigRoles);
     const certificate = type.startsWith("talos:") ? at(value, "clientCertificate") : undefined;
     return [
       ...found.map((roles) => checkRoles(roles, `the talosconfig in ${name}`, shared)),
@@ -55,11 +56,6 @@ function judgeTexts({ urn, type, props }: ResourceView, isCluster: boolean): rea
     ];
   });
   return checks.length === 0 && !isCluster ? [] : judged(urn, checks);
-}
-
-function textsIn(value: Value): readonly string[] {
-  if (typeof value === "string") return value.includes("contexts") ? [value] : [];
-  return typeof value === "object" && value !== null ? Object.values(value).flatMap(textsIn) : [];
 }
 
 /** Roles of each context of a talosconfig; nothing for any other text. A kubeconfig has a list of contexts, and no `crt`. */
@@ -76,12 +72,8 @@ function talosconfigRoles(text: string): readonly (readonly string[] | undefined
 
 /** Organizations of a certificate, in PEM or in base64 of it; undefined where it cannot be read. */
 function rolesOf(certificate: string): readonly string[] | undefined {
-  try {
-    const isClear = certificate.includes("-----BEGIN");
-    const { subject } = new X509Certificate(isClear ? certificate : Buffer.from(certificate, "base64"));
-    // Go writes several as one part of the name, which OpenSSL prints on one line.
-    return subject.split(/\n| \+ /).flatMap((line) => (line.startsWith("O=") ? [line.slice(2)] : []));
-  } catch {
-    return undefined;
-  }
+  const isClear = certificate.includes("-----BEGIN");
+  const subject = parseCertificate(isClear ? certificate : Buffer.from(certificate, "base64"))?.subject;
+  // Go writes several as one part of the name, which OpenSSL prints on one line.
+  return subject?.split(/\n| \+ /).flatMap((line) => (line.startsWith("O=") ? [line.slice(2)] : []));
 }

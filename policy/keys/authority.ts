@@ -9,7 +9,7 @@ import {
   type Statement,
 } from "../identity/iam";
 import { asksSecondFactor } from "../identity/role-trust";
-import { alarmOn, rulesFor, silences } from "../monitoring/security-alarms";
+import { alarmOn, rulesFor, silences, worst } from "../monitoring/security-alarms";
 import { OWN, readsOf } from "../monitoring/security-events";
 import { isLogging, recordsManagement } from "../monitoring/trail";
 import { type Check, fail, inconclusive, judged, must, PASS, stackRule } from "../rule";
@@ -89,7 +89,7 @@ function alarmOnReads(stack: StackView, { props }: ResourceView, rules: ReturnTy
     const near = alarmOn(stack, event, own);
     return near.outcome === "pass" ? near : alarmOn(stack, event, rules);
   });
-  return checks.find(({ outcome }) => outcome === "fail") ?? checks.find(({ outcome }) => outcome !== "pass") ?? PASS;
+  return worst(checks);
 }
 
 /** Reading a batch of secrets needs the right to read each. */

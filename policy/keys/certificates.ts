@@ -26,7 +26,7 @@ function inClear(text: string): string {
 }
 
 /** Undefined: cannot be read. OpenSSL's own message would quote the text. */
-function parsed(pem: string): X509Certificate | undefined {
+export function parseCertificate(pem: string | Buffer): X509Certificate | undefined {
   try {
     return new X509Certificate(pem);
   } catch {
@@ -51,7 +51,7 @@ function ofAuthorities(check: (certificate: X509Certificate, field: string) => C
     ];
     return sections.flatMap(({ field, value }) =>
       (typeof value === "string" ? (inClear(value).match(CERTIFICATE) ?? []) : []).map((pem) => {
-        const certificate = parsed(pem);
+        const certificate = parseCertificate(pem);
         return certificate === undefined
           ? inconclusive(`${field} has a certificate that cannot be read`)
           : check(certificate, field);

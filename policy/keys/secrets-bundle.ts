@@ -37,8 +37,7 @@ export const bundleSeparation = stackRule({
   severity: "high",
   remediation: "Keep the bundle in Secrets Manager under a key of its own, not the key of the backups.",
   judge: (stack) => {
-    const { home, copies } = backupBuckets(stack);
-    const backups = [...home, ...copies];
+    const backups = backupBuckets(stack).all;
     const secrets = bundleSecrets(stack);
     const cluster = clusterOf(stack);
     if (secrets.length === 0 && cluster !== undefined)

@@ -3,7 +3,7 @@ import { type Check, fail, inconclusive, type Judgement, judged, stackRule } fro
 import { spellDocs } from "../spelling";
 import { environmentOf, policyFactsOf } from "../stack/environment";
 import type { ResourceView, StackView } from "../stack/stack";
-import { at, isObject, type Value } from "../stack/value";
+import { at, isObject, parseJson, type Value } from "../stack/value";
 import { computeDigest } from "./helm-digest";
 import { findReviewedChart, REVIEWED_CHARTS } from "./reviewed-charts";
 
@@ -34,7 +34,8 @@ export const addOnValues = stackRule({
 function judgeRelease(release: ResourceView): readonly Judgement[] {
   const chart = findReviewedChart(release);
   if (chart === undefined) return [];
-  const overrides = parseOverrides(at(release.props, "values", "global", "palisadeOverrides"));
+  const text = at(release.props, "values", "global", "palisadeOverrides") ?? "{}";
+  const overrides = typeof text === "string" ? parseJson(text) : undefined;
   if (overrides === undefined) return judged(release.urn, [inconclusive("its values are not known")]);
   const file = String(release.props["chart"]);
   const unreviewed = listLeaves(overrides).filter(([path, value]) => !isTuning(chart, path, value));
@@ -61,15 +62,6 @@ function reportPin(key: string, pin: string): Check {
 function evaluateOtherPins(stack: StackView): readonly Judgement[] {
   const checks = Object.entries(policyFactsOf(stack).pins ?? {}).map(([key, pin]) => reportPin(key, pin));
   return checks.length === 0 ? [] : judged(environmentOf(stack)?.urn ?? "", checks);
-}
-
-function parseOverrides(text: Value | undefined): Value | undefined {
-  if (text === undefined) return {};
-  try {
-    return typeof text === "string" ? (JSON.parse(text) as Value) : undefined;
-  } catch {
-    return undefined;
-  }
 }
 
 function listLeaves(value: Value, path: Path = []): readonly (readonly [Path, Value])[] {

@@ -7,8 +7,8 @@ import { NO_WAY, ports } from "../reachability/traffic";
 import { type Check, fail, PASS, stackRule } from "../rule";
 import { cached, type StackView } from "../stack/stack";
 import { at, UNKNOWN } from "../stack/value";
-import { judgeFound } from "./kubernetes-judgement";
-import { byNamespace, isKind, type KubernetesObject, kubernetesObjects } from "./kubernetes-objects";
+import { judgeFound, listObjects } from "./kubernetes-judgement";
+import { byNamespace, isKind, type KubernetesObject } from "./kubernetes-objects";
 import { CILIUM_POLICIES, denies, type Flow, isPods, listFlows, mayAllow, NETWORK_POLICY } from "./network-policies";
 
 export const blockedTraffic = stackRule({
@@ -19,8 +19,7 @@ export const blockedTraffic = stackRule({
   severity: "medium",
   remediation: "Open the hop that the message names, or remove the entry from allow.",
   judge: (stack) => {
-    const policies = kubernetesObjects(stack).objects.filter((one) => isKind(one, NETWORK_POLICY, ...CILIUM_POLICIES));
-    const policiesIn = byNamespace(policies);
+    const policiesIn = byNamespace(listObjects(stack, NETWORK_POLICY, ...CILIUM_POLICIES));
     const traced = new Map<string, string | undefined>();
     const check = (flow: Flow): Check => {
       const { peer, port, protocol, destination } = flow;

@@ -4,7 +4,7 @@ import { opens, ports } from "../reachability/traffic";
 import { type Check, type Judgement, judged, must, stackRule } from "../rule";
 import { environmentOf, type PolicyFacts, policyFactsOf } from "../stack/environment";
 import type { StackView } from "../stack/stack";
-import { isKind, kubernetesObjects } from "./kubernetes-objects";
+import { listObjects } from "./kubernetes-judgement";
 import { denies, type Pods } from "./network-policies";
 
 type Scraper = NonNullable<PolicyFacts["componentScraper"]>;
@@ -40,9 +40,7 @@ export const componentMetrics = stackRule({
 });
 
 function checkDenial(stack: StackView, { namespace, serviceAccount }: Scraper, port: number): Check {
-  const policies = kubernetesObjects(stack).objects.filter((one) =>
-    isKind(one, "cilium.io/CiliumClusterwideNetworkPolicy"),
-  );
+  const policies = listObjects(stack, "cilium.io/CiliumClusterwideNetworkPolicy");
   const others = [
     [ANY_OTHER, serviceAccount],
     [namespace, ANY_OTHER],

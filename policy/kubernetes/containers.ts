@@ -4,17 +4,8 @@ import { type Check, fail, inconclusive, judged, must, PASS, stackRule } from ".
 import { ENVIRONMENT, policyFactsOf } from "../stack/environment";
 import { hasDigest, isListed, repositoryOf } from "../stack/image-references";
 import { at, isHidden, type Value } from "../stack/value";
-import { judgePods, podRule } from "./kubernetes-judgement";
-import {
-  byNamespace,
-  HELM_RELEASE,
-  isKind,
-  type KubernetesObject,
-  kubernetesObjects,
-  listed,
-  type Pod,
-  part,
-} from "./kubernetes-objects";
+import { judgePods, listObjects, podRule } from "./kubernetes-judgement";
+import { byNamespace, HELM_RELEASE, type KubernetesObject, listed, type Pod, part } from "./kubernetes-objects";
 
 export const containerImages = stackRule({
   id: "K8S-11",
@@ -55,7 +46,7 @@ export const containerResources = stackRule({
   severity: "medium",
   remediation: "Set resources.requests and resources.limits.memory, or give the namespace a LimitRange with defaults.",
   judge: (stack) => {
-    const rangesIn = byNamespace(kubernetesObjects(stack).objects.filter((object) => isKind(object, "/LimitRange")));
+    const rangesIn = byNamespace(listObjects(stack, "/LimitRange"));
     return judgePods(stack, (pod) =>
       pod.object.partial
         ? []

@@ -9,7 +9,17 @@ import { dirname, join, resolve } from "node:path";
 import { parse } from "yaml";
 import { policyFactsOf } from "../stack/environment";
 import type { ResourceView, StackView } from "../stack/stack";
-import { at, hasHidden, isHidden, isObject, listOf, type Properties, properties, type Value } from "../stack/value";
+import {
+  at,
+  hasHidden,
+  isHidden,
+  isObject,
+  listOf,
+  listStrings,
+  type Properties,
+  properties,
+  type Value,
+} from "../stack/value";
 import { yamlDocuments } from "../stack/yaml-documents";
 import { computeDigest, hashChart, listPlainStrings, removeStrings } from "./helm-digest";
 
@@ -171,9 +181,4 @@ function summarizeError(stderr: string, values: Properties): string {
     .replace(/[\s\p{Cc}]+/gu, " ")
     .trim()
     .slice(0, 400);
-}
-
-function listStrings(value: Value): readonly string[] {
-  if (typeof value === "string") return [value];
-  return typeof value === "object" && value !== null ? Object.values(value).flatMap(listStrings) : [];
 }

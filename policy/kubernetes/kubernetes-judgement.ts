@@ -3,7 +3,7 @@ import { type Check, fail, type GivenFacts, type Judgement, judged, PASS, type S
 import { spellDocs } from "../spelling";
 import { ENVIRONMENT } from "../stack/environment";
 import { push, type StackView } from "../stack/stack";
-import { type KubernetesObject, kubernetesObjects, type Pod, podOf } from "./kubernetes-objects";
+import { isKind, type KubernetesObject, kubernetesObjects, type Pod, podOf } from "./kubernetes-objects";
 
 /** One judgement for each resource that has such objects; `check` gives nothing for an object that the rule does not look at. */
 export function judgeFound(
@@ -68,3 +68,7 @@ export const visibleObjects = stackRule({
     ...missingAddOns(stack),
   ],
 });
+
+export function listObjects(stack: StackView, ...kinds: readonly string[]): readonly KubernetesObject[] {
+  return kubernetesObjects(stack).objects.filter((one) => isKind(one, ...kinds));
+}

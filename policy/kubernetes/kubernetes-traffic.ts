@@ -4,14 +4,13 @@ import { isInternet } from "../exposure/public-network";
 import { type Section, texts, truth, within } from "../machine-config/machine-config";
 import { parseBlock } from "../network/block";
 import { type Check, fail, inconclusive, must, PASS, stackRule } from "../rule";
-import { at, hasHidden, isHidden, isObject, UNKNOWN, type Value } from "../stack/value";
-import { judgeFound, judgeObjects } from "./kubernetes-judgement";
+import { at, hasHidden, isHidden, isObject, listItems, UNKNOWN, type Value } from "../stack/value";
+import { judgeFound, judgeObjects, listObjects } from "./kubernetes-judgement";
 import {
   byNamespace,
   isKind,
   isNamespace,
   type KubernetesObject,
-  kubernetesObjects,
   listed,
   part,
   wholeNumber,
@@ -77,10 +76,7 @@ export const namespaceIsolation = stackRule({
   references: ["CIS Kubernetes: Ensure that all Namespaces have NetworkPolicies defined"],
   remediation: "Add a NetworkPolicy with an empty podSelector for both directions, and one for each flow needed.",
   judge: (stack) => {
-    const policies = kubernetesObjects(stack).objects.filter((object) =>
-      isKind(object, NETWORK_POLICY, ...CILIUM_POLICIES),
-    );
-    const policiesIn = byNamespace(policies);
+    const policiesIn = byNamespace(listObjects(stack, NETWORK_POLICY, ...CILIUM_POLICIES));
     return judgeObjects(stack, (object) => {
       if (isNamespace(object))
         return object.partial
@@ -106,7 +102,7 @@ function isolation({ name }: KubernetesObject, policies: readonly KubernetesObje
 /** Directions in which the policy denies every pod of its namespace what no policy allows. Undefined: not known. */
 function refusedBy(policy: KubernetesObject): readonly Direction[] | undefined {
   if (policy.partial) return [];
-  const specs = isKind(policy, NETWORK_POLICY) ? [part(policy, "spec")] : specsOf(policy);
+  const specs = specsOf(policy);
   if (policy.namespace === UNKNOWN || specs.some(({ value }) => hasHidden(value, 1))) return undefined;
   return DIRECTIONS.filter((direction) =>
     specs.some(({ value }) => {
@@ -131,14 +127,14 @@ function refusedBy(policy: KubernetesObject): readonly Direction[] | undefined {
 
 /** One object of Cilium holds one policy or several. */
 function specsOf(policy: KubernetesObject): readonly Section[] {
+  if (isKind(policy, NETWORK_POLICY)) return [part(policy, "spec")];
   return [part(policy, "spec"), ...listed(part(policy, "specs"))].filter(({ value }) => value !== undefined);
 }
 
 /** Policies add up: a rule that allows everything cancels every default deny. */
 function openness(policy: KubernetesObject): readonly Check[] {
   const isOfKubernetes = isKind(policy, NETWORK_POLICY);
-  const specs = isOfKubernetes ? [part(policy, "spec")] : specsOf(policy);
-  return specs.flatMap((spec) =>
+  return specsOf(policy).flatMap((spec) =>
     DIRECTIONS.flatMap((direction) =>
       listed(within(spec, direction)).map((rule) => {
         const isOpen = isOfKubernetes ? isOpenRule(rule.value, direction) : isOpenCiliumRule(rule.value, policy);
@@ -154,25 +150,25 @@ function isOpenRule(rule: Value | undefined, direction: Direction): boolean {
   const peers = at(rule, direction === "ingress" ? "from" : "to");
   const ports = at(rule, "ports");
   if (isHidden(rule) || !isEmpty(ports)) return false;
-  return isEmpty(peers) || listOf(peers).some(isEverybody);
+  return isEmpty(peers) || listItems(peers).some(isEverybody);
 }
 
 function isEverybody(peer: Value): boolean {
   const block = at(peer, "ipBlock");
   const namespaces = at(peer, "namespaceSelector");
-  if (isEveryAddress(at(block, "cidr"), listOf(at(block, "except")))) return true;
+  if (isEveryAddress(at(block, "cidr"), listItems(at(block, "except")))) return true;
   return isObject(namespaces) && isEmptySelector(namespaces) && isEmptySelector(at(peer, "podSelector"));
 }
 
 /** A rule without a peer allows nothing here. An empty selector is the policy's own namespace, or the cluster where the policy has none. */
 function isOpenCiliumRule(rule: Value | undefined, { namespace }: KubernetesObject): boolean {
-  const peers = (name: string) => ["from", "to"].flatMap((way) => listOf(at(rule, `${way}${name}`)));
+  const peers = (name: string) => ["from", "to"].flatMap((way) => listItems(at(rule, `${way}${name}`)));
   return (
     !isHidden(rule) &&
     isEmpty(at(rule, "toPorts")) &&
     (peers("Entities").some((entity) => entity === "all" || entity === "cluster") ||
       peers("CIDR").some((cidr) => isEveryAddress(cidr, [])) ||
-      peers("CIDRSet").some((set) => isEveryAddress(at(set, "cidr"), listOf(at(set, "except")))) ||
+      peers("CIDRSet").some((set) => isEveryAddress(at(set, "cidr"), listItems(at(set, "except")))) ||
       (namespace === undefined && peers("Endpoints").some(isEmptySelector)))
   );
 }
@@ -184,12 +180,8 @@ function isEveryAddress(cidr: Value | undefined, except: readonly Value[]): bool
   return block !== undefined && block.prefix <= 1 && !except.some(isNetwork);
 }
 
-function listOf(value: Value | undefined): readonly Value[] {
-  return Array.isArray(value) ? (value as readonly Value[]) : [];
-}
-
 function isEmpty(value: Value | undefined): boolean {
-  return !isHidden(value) && listOf(value).length === 0;
+  return !isHidden(value) && listItems(value).length === 0;
 }
 
 function isEmptySelector(selector: Value | undefined): boolean {

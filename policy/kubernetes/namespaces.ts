@@ -1,7 +1,7 @@
 /** What a namespace must have, Pod Security labels and a quota, and the one that nothing should be in. */
 import { type Check, fail, inconclusive, must, PASS, stackRule } from "../rule";
 import { at, isHidden, isObject, type Properties, UNKNOWN } from "../stack/value";
-import { judgeObjects, objectRule } from "./kubernetes-judgement";
+import { judgeObjects, listObjects, objectRule } from "./kubernetes-judgement";
 import {
   byNamespace,
   DEFAULT_NAMESPACE,
@@ -103,7 +103,7 @@ export const namespaceQuotas = stackRule({
   severity: "medium",
   remediation: "Add a ResourceQuota with spec.hard to the namespace.",
   judge: (stack) => {
-    const quotasIn = byNamespace(kubernetesObjects(stack).objects.filter((object) => isKind(object, "/ResourceQuota")));
+    const quotasIn = byNamespace(listObjects(stack, "/ResourceQuota"));
     return judgeObjects(stack, (object) => {
       if (!isNamespace(object) || object.partial) return [];
       // What a node needs to be one is not limited.

@@ -2,7 +2,15 @@
  * The Pod Security Standards for Linux pods (k8s.io/pod-security-admission v0.35.3, package policy), without what hardly anybody sets: the admission plugin of the
  * cluster checks AppArmor, sysctls, procMount and the hosts of probes.
  */
-import { mustBe, mustBeOff, mustBeOn, type Section, truth, within } from "../machine-config/machine-config";
+import {
+  mustBe,
+  mustBeFalse,
+  mustBeOff,
+  mustBeOn,
+  type Section,
+  truth,
+  within,
+} from "../machine-config/machine-config";
 import { type Check, fail, inconclusive, must, PASS, stackRule } from "../rule";
 import { at, elements, isHidden, isObject, type Value } from "../stack/value";
 import { judgePods } from "./kubernetes-judgement";
@@ -132,9 +140,7 @@ function restricted(pod: Pod): readonly Check[] {
     ...containers.flatMap((container) => {
       const context = within(container, "securityContext");
       return [
-        unlessPatch(within(context, "allowPrivilegeEscalation"), (section) =>
-          mustBe(section, "false", (value) => truth(value) === false),
-        ),
+        unlessPatch(within(context, "allowPrivilegeEscalation"), mustBeFalse),
         unlessPatch(within(context, "capabilities", "drop"), (section) =>
           inList(section, 'have "ALL"', (list) => list.includes("ALL")),
         ),

@@ -1,6 +1,7 @@
 /** Where each role of the stack applies: its bindings decide that, also through the roles that aggregate it. */
 import { cached, oncePerStack, push, type StackView } from "../stack/stack";
 import { at, isObject, listOf, type Value } from "../stack/value";
+import { listObjects } from "./kubernetes-judgement";
 import { isKind, type KubernetesObject, kubernetesObjects } from "./kubernetes-objects";
 import { isPrivileged } from "./restricted-workloads";
 
@@ -36,7 +37,7 @@ function formatKey(kind: unknown, namespace: unknown, name: unknown): string {
 
 const indexRoles = oncePerStack((stack): ReadonlyMap<string, readonly KubernetesObject[]> => {
   const index = new Map<string, KubernetesObject[]>();
-  for (const role of kubernetesObjects(stack).objects.filter((object) => isKind(object, ...ROLES))) {
+  for (const role of listObjects(stack, ...ROLES)) {
     push(index, formatKey(role.kind, role.namespace, role.name), role);
   }
   return index;

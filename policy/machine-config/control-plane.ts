@@ -1,7 +1,7 @@
 /** How the API server and the other components of the control plane are started. */
 import { type Check, fail, must, PASS } from "../rule";
 import type { ClusterFacts } from "../stack/environment";
-import { at, isObject, type Value } from "../stack/value";
+import { at, isObject, listItems, type Value } from "../stack/value";
 import {
   type Component,
   componentArguments,
@@ -11,7 +11,7 @@ import {
   oneOf,
   STRONG_SUITES,
 } from "./component-arguments";
-import { decimal, items, type MachineConfig, mustBe, type Section, texts, truth, within } from "./machine-config";
+import { decimal, items, type MachineConfig, mustBe, mustBeFalse, type Section, texts, within } from "./machine-config";
 import { machineRule } from "./machine-config-judgement";
 
 const apiServer = (config: MachineConfig) => componentArguments(config, "kube-apiserver");
@@ -266,16 +266,11 @@ function isFor(rule: Value | undefined, but: readonly string[]): boolean {
   return CONDITIONS.every((name) => but.includes(name) || Object.keys(at(rule, name) ?? {}).length === 0);
 }
 
-function resourcesOf(rule: Value | undefined): readonly Value[] {
-  const resources = at(rule, "resources");
-  return Array.isArray(resources) ? (resources as readonly Value[]) : [];
-}
-
 function isAbout(rule: Value | undefined, { group, resource }: (typeof CREDENTIALS)[number]): boolean {
   if (texts(at(rule, "nonResourceURLs")).length > 0) return false;
   const [base, part] = resource.split("/");
   const names = ["*", resource, `${base}/*`, `*/${part}`];
-  const resources = resourcesOf(rule);
+  const resources = listItems(at(rule, "resources"));
   return (
     resources.length === 0 ||
     resources.some((item) => {
@@ -288,7 +283,7 @@ function isAbout(rule: Value | undefined, { group, resource }: (typeof CREDENTIA
 function isRoutine(rule: Value | undefined): boolean {
   const paths = texts(at(rule, "nonResourceURLs"));
   if (paths.length > 0) return paths.every((path) => HEALTH.test(path));
-  const named = resourcesOf(rule).map((item) => texts(at(item, "resources")));
+  const named = listItems(at(rule, "resources")).map((item) => texts(at(item, "resources")));
   const isOnly = (pattern: RegExp) =>
     named.length > 0 && named.every((names) => names.length > 0 && names.every((name) => pattern.test(name)));
   if (isOnly(/^events$/)) return true;
@@ -339,11 +334,7 @@ export const controlPlaneComponents = machineRule({
     // Talos gives the switch a second time, without a value: where it is taken away here, it is still on.
     controllerManager(config).allows("use-service-account-credentials", oneOf("true")),
     // The scheduler ignores the argument that Talos sets: its file decides, and there profiling is on by default (cmd/kube-scheduler/app/options).
-    mustBe(
-      within(componentSection(config, "kube-scheduler"), "config", "enableProfiling"),
-      "false",
-      (value) => truth(value) === false,
-    ),
+    mustBeFalse(within(componentSection(config, "kube-scheduler"), "config", "enableProfiling")),
   ],
 });
 
@@ -391,10 +382,8 @@ function checkPlugin(configuration: Section, minor: number): readonly Check[] {
   };
   return [
     ...Object.entries(LEVELS).flatMap(([mode, levels]) => {
-      const [level, version] = [mode, `${mode}-version`].map((name) => within(configuration, "defaults", name)) as [
-        Section,
-        Section,
-      ];
+      const level = within(configuration, "defaults", mode);
+      const version = within(configuration, "defaults", `${mode}-version`);
       const named = Number(/^v1\.(\d+)$/.exec(String(version.value))?.[1] ?? Number.NaN);
       return [
         must(levels.includes(String(level.value)), `${level.field} must be ${levels.join(" or ")}`),

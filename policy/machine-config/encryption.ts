@@ -156,9 +156,9 @@ function checkEncryption(volume: SystemVolume): readonly Check[] {
   const { name, encryption } = volume;
   if (!isObject(encryption.value))
     return [must(false, `${encryption.field} must be set: ${name ? `volume ${name}` : "the volume"} is not encrypted`)];
-  const [provider, cipher, size] = (["provider", "cipher", "keySize"] as const).map((key) =>
-    within(encryption, key),
-  ) as [Section, Section, Section];
+  const provider = within(encryption, "provider");
+  const cipher = within(encryption, "cipher");
+  const size = within(encryption, "keySize");
   const keys = volumeKeys(volume);
   return [
     must(provider.value === "luks2", `${provider.field} must be luks2`),

@@ -119,6 +119,8 @@ export function mustBe({ field, value }: Section, wanted: string, holds: (value:
 export const mustBeOn = (section: Section, why = ""): Check =>
   mustBe(section, `true${why}`, (value) => truth(value) === true);
 
+export const mustBeFalse = (section: Section): Check => mustBe(section, "false", (value) => truth(value) === false);
+
 /** One that may be left out. */
 export const mustBeOff = (section: Section, why = ""): Check =>
   mustBe(section, `false${why}`, (value) => (truth(value) ?? false) === false);

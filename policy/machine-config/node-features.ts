@@ -1,4 +1,6 @@
 /** What is installed on a node, and which features of Talos and the kernel are on. */
+
+import { CONTROL_PLANE } from "../kubernetes/kubernetes-objects";
 import { type Check, must } from "../rule";
 import { at, isObject } from "../stack/value";
 import { COMPONENTS, componentSection } from "./component-arguments";
@@ -77,8 +79,6 @@ function installerOf(config: MachineConfig): Section {
     ? within(config.document(document), "installer", "image")
     : config.main("machine", "install", "image");
 }
-
-const CONTROL_PLANE = "node-role.kubernetes.io/control-plane";
 
 /** Looks at documents without a v1alpha1 document too: a node applies them while it waits for the rest. */
 export const unusedFeatures = machineRule({

@@ -12,7 +12,7 @@ import { type Check, fail, judged, must, PASS, stackRule } from "../rule";
 import { clusterOf } from "../stack/cluster";
 import { hasDigest, repositoryOf } from "../stack/image-references";
 import type { StackView } from "../stack/stack";
-import { at, type Value } from "../stack/value";
+import { at, listStrings } from "../stack/value";
 
 /** Ends of repositories: a mirror keeps them. */
 const SENSORS = /\/(?:falcosecurity\/falco(?:-no-driver|-driverless)?|cilium\/tetragon(?:-ci)?)$/;
@@ -121,12 +121,9 @@ function textsOf(stack: StackView, pod: Pod | undefined): readonly string[] {
   const maps = kubernetesObjects(stack).objects.filter(
     (one) => one.kind === "ConfigMap" && one.namespace === pod.object.namespace && mounted.includes(one.name),
   );
-  return [...pod.containers.map(({ value }) => value), ...maps.map(({ body }) => at(body, "data"))].flatMap(textsIn);
-}
-
-function textsIn(value: Value | undefined): readonly string[] {
-  if (typeof value === "string") return [value];
-  return typeof value === "object" && value !== null ? Object.values(value).flatMap(textsIn) : [];
+  return [...pod.containers.map(({ value }) => value), ...maps.map(({ body }) => at(body, "data"))].flatMap(
+    listStrings,
+  );
 }
 
 /** An address with TLS in it, and switches of Fluent Bit, Vector and Fluentd: `tls on`, `tls.enabled: true`. */

@@ -35,7 +35,7 @@ export const securityAlarms = stackRule({
   },
 });
 
-function worst(checks: readonly Check[]): Check {
+export function worst(checks: readonly Check[]): Check {
   const order = ["fail", "inconclusive", "pass"];
   return checks.toSorted((a, b) => order.indexOf(a.outcome) - order.indexOf(b.outcome))[0] ?? PASS;
 }

@@ -1,11 +1,13 @@
 import { items, type MachineConfig, within } from "../machine-config/machine-config";
 import { carriersOf } from "../machine-config/machine-config-judgement";
+import { cidrOf } from "../reachability/network";
 import { type Check, judged, must, stackRule } from "../rule";
 import { FUNCTION, SUBNET, VPC } from "../stack/aws-types";
 import { policyFactsOf } from "../stack/environment";
-import { type ResourceView, type StackView, tagOf } from "../stack/stack";
-import { type Block, blockContains, blocksIn, parseBlock } from "./block";
+import { type StackView, tagOf } from "../stack/stack";
+import { blockContains, blocksIn, parseBlock } from "./block";
 import { interfacesOf } from "./interfaces";
+import { roleOf } from "./security-group-rules";
 
 /**
  * A node in maintenance mode accepts a configuration from any client, which then controls the console that the reconcile
@@ -21,7 +23,9 @@ export const maintenanceMode = stackRule({
   remediation:
     "Admit only the provisioning subnets in the user data, and put nothing but the reconcile function there. If a subnet of your own is in their block, move them with network.provisioningCidr.",
   judge: (stack) => {
-    const nodes = new Map(stack.resources.filter((one) => hasRole(one, "control-plane")).map((one) => [one.urn, one]));
+    const nodes = new Map(
+      stack.resources.filter((one) => roleOf(one) === "control-plane").map((one) => [one.urn, one]),
+    );
     return carriersOf(stack)
       .filter(({ urn }) => nodes.has(urn))
       .flatMap(({ urn, configs }) => {
@@ -40,17 +44,17 @@ export const maintenanceMode = stackRule({
 function checkSources(stack: StackView, config: MachineConfig, isKept: boolean): readonly Check[] {
   const shared = new Set(
     interfacesOf(stack)
-      .filter(({ resources }) => !resources.some((one) => one.type === FUNCTION && hasRole(one, "provisioning")))
+      .filter(({ resources }) => !resources.some((one) => one.type === FUNCTION && roleOf(one) === "provisioning"))
       .flatMap(({ subnets }) => subnets.resources),
   );
   // The rest of an existing VPC has hosts that the stack doesn't show.
   const declared = policyFactsOf(stack).existingVpc?.provisioningCidrs;
-  const own = declared === undefined ? stack.ofType(VPC).flatMap(readBlock) : (blocksIn(declared) ?? []);
+  const own = declared === undefined ? stack.ofType(VPC).flatMap(cidrOf) : (blocksIn(declared) ?? []);
   const foreign = stack
     .ofType(SUBNET)
     .filter((subnet) => !isKept || tagOf(subnet, "palisade:segment") !== "management")
-    .filter((subnet) => shared.has(subnet) || !hasRole(subnet, "provisioning"))
-    .flatMap(readBlock);
+    .filter((subnet) => shared.has(subnet) || roleOf(subnet) !== "provisioning")
+    .flatMap(cidrOf);
   return config
     .all("NetworkRuleConfig")
     .flatMap((rule) => items(within(rule, "ingress")))
@@ -64,13 +68,4 @@ function checkSources(stack: StackView, config: MachineConfig, isKept: boolean):
         `${field} must admit only subnets that the provisioning function has to itself`,
       );
     });
-}
-
-function hasRole(resource: ResourceView, role: string): boolean {
-  return tagOf(resource, "palisade:role") === role;
-}
-
-function readBlock({ props }: ResourceView): readonly Block[] {
-  const block = parseBlock(props["cidrBlock"]);
-  return block === undefined ? [] : [block];
 }

@@ -4,7 +4,7 @@ import { PREFIX_LIST, VPC } from "../stack/aws-types";
 import { policyFactsOf } from "../stack/environment";
 import { isInTier } from "../stack/existing-vpc";
 import { cached, oncePerStack, type Path, push, type ResourceView, type StackView } from "../stack/stack";
-import { at, elements, isHidden, type Value } from "../stack/value";
+import { at, elements, isHidden, isSet, type Value } from "../stack/value";
 import { type Block, blocksIn, EVERY_ADDRESS } from "./block";
 import { listedBlocks } from "./security-group-rules";
 
@@ -110,9 +110,9 @@ export class Routes {
   private read(from: ResourceView, path: Path): Route {
     const value = (key: string) => at(from.props, ...path, key);
     const list = value("destinationPrefixListId");
-    const [by, exit] = Object.entries(GATEWAYS).find(([key]) => isGiven(value(key))) ?? ELSEWHERE;
+    const [by, exit] = Object.entries(GATEWAYS).find(([key]) => isSet(value(key))) ?? ELSEWHERE;
     const [gateway] = by === "" ? [] : this.stack.refer(from, [...path, by], ...GATEWAY_TYPES).resources;
-    const texts = ["destinationCidrBlock", "cidrBlock"].map(value).filter(isGiven);
+    const texts = ["destinationCidrBlock", "cidrBlock"].map(value).filter(isSet);
     const lists = this.stack.refer(from, [...path, "destinationPrefixListId"], PREFIX_LIST).resources;
     const isCentral = by === "transitGatewayId" && texts.includes(EVERY_ADDRESS.text);
     const target = by === "gatewayId" ? gatewayExit(value(by), gateway, from) : exit;
@@ -122,7 +122,7 @@ export class Routes {
       gateway,
       by,
       isAssumed: isCentral && policyFactsOf(this.stack).hasCentralEgress === true,
-      blocks: isGiven(list) ? listedBlocks(this.stack, lists[0]) : blocksIn(texts),
+      blocks: isSet(list) ? listedBlocks(this.stack, lists[0]) : blocksIn(texts),
     };
   }
 
@@ -219,10 +219,6 @@ export class Routes {
 }
 
 export const routesOf = oncePerStack((stack) => new Routes(stack));
-
-function isGiven(value: Value | undefined): boolean {
-  return value !== undefined && value !== null && value !== "";
-}
 
 /** An internet gateway and a VPN gateway share a property; an id that is not of the stack still tells its kind. */
 function gatewayExit(value: Value | undefined, gateway: ResourceView | undefined, table: ResourceView): Exit {

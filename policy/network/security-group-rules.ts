@@ -1,5 +1,6 @@
 /** Rules of security groups in one form, whether they are inline, a SecurityGroupRule or a vpc.SecurityGroup*Rule. */
 
+import type { Direction } from "../kubernetes/network-policies";
 import { type Passage, passageOf } from "../reachability/traffic";
 import { PREFIX_LIST, SECURITY_GROUP_TYPES, VPC_ENDPOINT } from "../stack/aws-types";
 import { eachOf, oncePerStack, type Path, type ResourceView, type StackView, tagOf } from "../stack/stack";
@@ -20,8 +21,6 @@ export type Peer =
   /** A gateway endpoint, whose service has a list of addresses, or a list of the stack; undefined: neither. */
   | { readonly kind: "prefix-list"; readonly list: ResourceView | undefined }
   | { readonly kind: "unknown" };
-
-export type Direction = "ingress" | "egress";
 
 export interface GroupRule {
   /** The resource that holds the rule. */

@@ -1,6 +1,7 @@
 /** What network ACLs let in and out of subnets. They are stateless, so answers are judged like requests. */
+
+import type { Direction } from "../kubernetes/network-policies";
 import { type Block, blocksIn } from "../network/block";
-import type { Direction } from "../network/security-group-rules";
 import { VPC } from "../stack/aws-types";
 import { cached, push, type ResourceView, type StackView } from "../stack/stack";
 import { at, elements, flag, isHidden, UNKNOWN, type Value } from "../stack/value";

@@ -1,6 +1,8 @@
 /** What security groups let in and out. They are stateful, so answers need no rule. */
+
+import type { Direction } from "../kubernetes/network-policies";
 import type { Block } from "../network/block";
-import { type Direction, type GroupRule, groupRules, listedBlocks, type Peer } from "../network/security-group-rules";
+import { type GroupRule, groupRules, listedBlocks, type Peer } from "../network/security-group-rules";
 import { SECURITY_GROUP_TYPES, VPC_ENDPOINT } from "../stack/aws-types";
 import { cached, push, type ResourceView, type StackView } from "../stack/stack";
 import type { Addresses, Kind } from "./addresses";

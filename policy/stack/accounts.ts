@@ -2,7 +2,7 @@
 import { type Check, fail, inconclusive, PASS } from "../rule";
 import { AWS_PROVIDER } from "./aws-types";
 import { oncePerStack, type ResourceView, type StackView } from "./stack";
-import { isHidden, properties, type Value } from "./value";
+import { isHidden, parseJson, properties, type Value } from "./value";
 
 /** Twelve digits: of an ARN, or of an account that is a principal itself. */
 export function accountOf(name: string): string | undefined {
@@ -39,11 +39,8 @@ export function allowedAccounts({ props }: ResourceView): readonly string[] | un
 /** The engine keeps a provider's inputs as JSON, unless they are texts. */
 export function decoded(value: Value | undefined): Value | undefined {
   if (typeof value !== "string") return value;
-  try {
-    return properties({ value: JSON.parse(value) })["value"];
-  } catch {
-    return undefined;
-  }
+  const parsed = parseJson(value);
+  return parsed === undefined ? undefined : properties({ parsed })["parsed"];
 }
 
 /** Region of a resource: its own, that of its ARN, or that of the stack's only provider; undefined: not known. */

@@ -3,6 +3,7 @@
  * of its group, table or role. A refresh doesn't report that (pulumi/pulumi#16072).
  */
 import { createHash } from "node:crypto";
+import { DIRECTIONS } from "../kubernetes/network-policies";
 import { eachRule, must } from "../rule";
 import { ROLE, SECURITY_GROUP } from "./aws-types";
 import { allOf, anyOf, at, isHidden, listOf, UNKNOWN, type Value } from "./value";
@@ -17,7 +18,6 @@ interface Container {
   readonly members: readonly (readonly [type: string, property: string, list: (props: Value) => readonly Entry[]])[];
 }
 
-const DIRECTIONS = ["ingress", "egress"];
 const PROTOCOLS: Readonly<Record<string, string>> = { "-1": "all", 1: "icmp", 6: "tcp", 17: "udp", 58: "icmpv6" };
 const PEERS = `cidrBlocks ipv6CidrBlocks prefixListIds securityGroups sourceSecurityGroupId
   cidrIpv4 cidrIpv6 prefixListId referencedSecurityGroupId`;

@@ -6,7 +6,7 @@ import { type Check, fail, inconclusive, isTrue, judged, must, PASS, property, r
 import { findRegionalSettings, isEbsEncryptedByDefault } from "./account-defaults";
 import { INSTANCE, LAUNCH_TEMPLATE, SCALING_GROUP } from "./aws-types";
 import { eachOf, type Path, type ResourceView, type StackView } from "./stack";
-import { at, isHidden, type Value } from "./value";
+import { at, isHidden, isSet, type Value } from "./value";
 
 const METADATA_DEFAULTS = "aws:ec2/instanceMetadataDefaults:InstanceMetadataDefaults";
 
@@ -59,13 +59,9 @@ export const manualChanges = resourceRule({
   check: (resource) => {
     const tool = TOOLS[resource.type];
     if (tool !== undefined) return [fail(tool)];
-    return [property(resource, "keyName", isAbsent, "be left out: nobody signs in to it by SSH")];
+    return [property(resource, "keyName", (name) => !isSet(name), "be left out: nobody signs in to it by SSH")];
   },
 });
-
-function isAbsent(value: Value | undefined): boolean {
-  return value === undefined || value === "";
-}
 
 /** A parameter that is read at each launch, unless it names a fixed version. */
 const PARAMETER = /^resolve:ssm:(?!.+:\d+$)/;
@@ -176,7 +172,7 @@ export const volumeEncryption = stackRule({
 
 function checkVolume(stack: StackView, resource: ResourceView, path: Path): readonly Check[] {
   const key = [...path, "kmsKeyId"];
-  const inherited = isAbsent(at(resource.props, ...key)) ? checkDefaultKey(stack, resource) : undefined;
+  const inherited = !isSet(at(resource.props, ...key)) ? checkDefaultKey(stack, resource) : undefined;
   return [
     isEbsEncryptedByDefault(stack, resource) ? PASS : property(resource, [...path, "encrypted"], isTrue, "be true"),
     inherited ?? customerKey(stack, { on: resource, path: key }, key.join(".")),

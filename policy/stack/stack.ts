@@ -1,5 +1,5 @@
 /** A stack as rules see it, whether it comes from the engine, from a state file or from an offline preview. */
-import { at, elements, isHidden, type Properties, UNKNOWN, type Value } from "./value";
+import { at, elements, isHidden, listOf, listStrings, type Properties, UNKNOWN, type Value } from "./value";
 
 export interface ResourceView {
   readonly urn: string;
@@ -98,7 +98,7 @@ export class StackView {
    */
   refer(from: ResourceView, path: Path, ...types: readonly string[]): Reference {
     const value = at(from.props, ...path);
-    const values: readonly Value[] = Array.isArray(value) ? value : value === undefined ? [] : [value];
+    const values = listOf(value);
     const resources = new Set<ResourceView>();
     const externalIds = new Set<string>();
     let external = false;
@@ -119,7 +119,8 @@ export class StackView {
     for (const resource of candidates) resources.add(resource);
     // Pulumi gives the dependencies of a whole property: other values below it have theirs among them.
     const others = dependencies.filter(
-      ({ type, props }) => !types.includes(type) && !containsText(from.props[property], props["id"]),
+      ({ type, props }) =>
+        !types.includes(type) && !listStrings(from.props[property]).some((text) => text === props["id"]),
     ).length;
     const unknown = hidden > candidates.length || others > hiddenIn(from.props[property]) - hidden;
     return { resources: [...resources], external, externalIds: [...externalIds], unknown };
@@ -169,11 +170,6 @@ export function cached<Key, Result>(
 export function oncePerStack<Result>(compute: (stack: StackView) => Result): (stack: StackView) => Result {
   const known = new WeakMap<StackView, Result>();
   return (stack) => cached(known, stack, () => compute(stack));
-}
-
-function containsText(value: Value | undefined, text: Value | undefined): boolean {
-  if (typeof value !== "object" || value === null) return typeof value === "string" && value === text;
-  return Object.values(value).some((item) => containsText(item, text));
 }
 
 function hiddenIn(value: Value | undefined): number {

@@ -5,7 +5,7 @@
  * A known output wins, so drift and real defaults are evaluated. A hidden output gives way to the input. An unknown or
  * zero value that the program did not state counts as not set.
  */
-import { isHidden, isObject, type Properties, SECRET, UNKNOWN, type Value } from "./value";
+import { hasHidden, isHidden, isObject, type Properties, SECRET, UNKNOWN, type Value } from "./value";
 
 export function mergeStated(type: string, inputs: Properties, outputs: Properties): Properties {
   // The outputs of a patch are the whole object, which belongs to somebody else.
@@ -42,7 +42,7 @@ function mergeList(inputs: readonly Value[], outputs: readonly Value[], hasZeroV
     return index < 0 ? output : merge(unpaired.splice(index, 1)[0] ?? null, output, hasZeroValues);
   };
   // The less is known of an element, the more inputs it matches, so it gets one that is left over.
-  const ranks = outputs.map((output) => Number(containsHidden(output)) + Number(isHidden(output)));
+  const ranks = outputs.map((output) => Number(hasHidden(output)) + Number(isHidden(output)));
   const merged = [0, 1, 2].reduce(
     (list, rank) => list.map((output, index) => (ranks[index] === rank ? pair(output) : output)),
     outputs,
@@ -50,10 +50,6 @@ function mergeList(inputs: readonly Value[], outputs: readonly Value[], hasZeroV
   // Pairing is a guess, and must not lose an input that a hidden element may stand for.
   const hidden = outputs.filter((_, index) => ranks[index] !== 0);
   return [...merged, ...unpaired.filter((input) => hidden.some((output) => matches(input, output)))];
-}
-
-function containsHidden(value: Value): boolean {
-  return isHidden(value) || (typeof value === "object" && Object.values(value ?? {}).some(containsHidden));
 }
 
 /** Whether the output has everything that the input states, as far as it is known. */

@@ -111,13 +111,9 @@ function readMember(source: Readonly<Record<string, unknown>>, key: string): Val
 function secretValue(source: Readonly<Record<string, unknown>>): Value {
   if ("value" in source) return readMember(source, "value");
   const { plaintext } = source;
-  if (typeof plaintext !== "string") return SECRET;
-  try {
-    return readValue(JSON.parse(plaintext));
-  } catch {
-    // The parser's own message would quote the secret.
-    return SECRET;
-  }
+  // The parser's own message would quote the secret.
+  const parsed = typeof plaintext === "string" ? parseJson(plaintext) : undefined;
+  return parsed === undefined ? SECRET : readValue(parsed);
 }
 
 /**
@@ -159,4 +155,25 @@ export function flag(value: Value | undefined): boolean | undefined | typeof UNK
   if (isHidden(value)) return value;
   if (value === true || value === "true") return true;
   return value === false || value === "false" ? false : undefined;
+}
+
+export function listStrings(value: Value | undefined): readonly string[] {
+  if (typeof value === "string") return [value];
+  return typeof value === "object" && value !== null ? Object.values(value).flatMap(listStrings) : [];
+}
+
+export function parseJson(text: string): Value | undefined {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}
+
+export function listItems(value: Value | undefined): readonly Value[] {
+  return Array.isArray(value) ? (value as readonly Value[]) : [];
+}
+
+export function isSet(value: Value | undefined): boolean {
+  return (value ?? "") !== "";
 }
