@@ -93,8 +93,12 @@ export function eachRule({ types, check, ...facts }: Given<[stack: StackView]>):
   return stackRule({ ...facts, judge });
 }
 
-export function judgedIf({ urn }: ResourceView, checks: readonly Check[] | undefined): readonly Judgement[] {
-  return checks === undefined ? [] : judged(urn, checks);
+export function judgedIf(on: ResourceView | undefined, checks: readonly Check[] | undefined): readonly Judgement[] {
+  return on === undefined || checks === undefined ? [] : judged(on.urn, checks);
+}
+
+export function judgeEach(resources: readonly ResourceView[], check: Given<[]>["check"]): readonly Judgement[] {
+  return resources.flatMap((one) => judgedIf(one, check(one)));
 }
 
 export type Check = Omit<Judgement, "urn">;

@@ -2,7 +2,7 @@
 
 import { customerKey, keysAt } from "../keys/kms-keys";
 import { bundleSecrets } from "../keys/secrets-bundle";
-import { type Check, fail, inconclusive, judged, must, PASS, stackRule } from "../rule";
+import { type Check, fail, inconclusive, judged, judgeEach, must, PASS, stackRule } from "../rule";
 import { regionIn, regionOf } from "../stack/accounts";
 import { clusterOf } from "../stack/cluster";
 import { isProduction } from "../stack/environment";
@@ -38,14 +38,12 @@ export const backupRetention = stackRule({
   judge: (stack) => {
     const { home, all } = backupBuckets(stack);
     return [
-      ...all.flatMap((bucket) =>
-        judged(bucket.urn, [
-          mustBePrivate(stack, bucket),
-          mustKeepVersions(stack, bucket),
-          must(isLockable(stack, bucket), "must have object lock"),
-          ...checkExpiry(stack, bucket),
-        ]),
-      ),
+      ...judgeEach(all, (bucket) => [
+        mustBePrivate(stack, bucket),
+        mustKeepVersions(stack, bucket),
+        must(isLockable(stack, bucket), "must have object lock"),
+        ...checkExpiry(stack, bucket),
+      ]),
       ...home.flatMap((bucket) => {
         const days = lockedDays(stack, bucket);
         // A missing lock is the cluster's finding, a short one the bucket's.

@@ -1,6 +1,6 @@
 /** Scheduled jobs and their purpose: functions that EventBridge rules and EventBridge Scheduler start. */
 import { actionsOf, EVENT_RULE, hasListener, isOn, nearest, targetsOf } from "../monitoring/security-alarms";
-import { best, type Check, fail, inconclusive, type Judgement, judged, must, PASS } from "../rule";
+import { best, type Check, fail, inconclusive, type Judgement, judged, judgedIf, must, PASS } from "../rule";
 import { FUNCTION, ROLE, TOPIC } from "../stack/aws-types";
 import { clusterOf } from "../stack/cluster";
 import { oncePerStack, type Path, type ResourceView, type StackView, tagOf } from "../stack/stack";
@@ -126,9 +126,8 @@ export function judgeSchedule(
   hours: number,
   check: (job: Job) => readonly Check[] = () => [],
 ): readonly Judgement[] {
-  const cluster = clusterOf(stack);
   if (jobsFor(stack, purpose).length === 0)
-    return cluster === undefined ? [] : judged(cluster.urn, [fail(`has no scheduled ${NAMES[purpose]}`)]);
+    return judgedIf(clusterOf(stack), [fail(`has no scheduled ${NAMES[purpose]}`)]);
   return judgeBest(stack, purpose, (job) => [
     job.enabled === UNKNOWN
       ? inconclusive("it is not known whether it is on")

@@ -7,7 +7,7 @@ import { type Check, isTrue, type Judgement, judged, PASS, property, stackRule }
 import { isEbsEncryptedByDefault } from "../stack/account-defaults";
 import { isGiven, type ResourceView, type StackView } from "../stack/stack";
 import { at, type Properties } from "../stack/value";
-import { type AwsResource, checkSettings, listAwsResources, requireSetting, type Unsafe } from "./settings";
+import { type AwsResource, checkSettings, judgeSettings, requireSetting, type Unsafe } from "./settings";
 
 export const ENCRYPTION_SETTINGS: readonly Unsafe[] = [
   [/(?:^|\.)(?:(?:e|storageE|cacheDataE)ncrypted|(?:atRest|\w+Volume)EncryptionEnabled)$/, /^false$/],
@@ -69,13 +69,7 @@ export const encryptionAtRest = stackRule({
   severity: "high",
   references: ["AWS FSBP RDS.3", "AWS FSBP EFS.1", "AWS FSBP ElastiCache.4", "AWS FSBP Kinesis.1"],
   remediation: "Turn the setting on. Most services replace an existing resource for that, so migrate its data first.",
-  judge: (stack) => [
-    ...judgeStorageClasses(stack),
-    ...listAwsResources(stack).flatMap((one) => {
-      const checks = checkResource(stack, one);
-      return checks.length === 0 ? [] : judged(one.resource.urn, checks);
-    }),
-  ],
+  judge: (stack) => [...judgeStorageClasses(stack), ...judgeSettings(stack, checkResource)],
 });
 
 /** The EBS CSI driver creates unencrypted volumes unless the StorageClass or the account says otherwise. */

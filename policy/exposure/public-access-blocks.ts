@@ -1,13 +1,13 @@
 /** The settings with which AWS keeps resources from becoming public, also those that are created outside the stack. */
 import { auditBuckets, backupBuckets, bucketsAt } from "../backups/buckets";
 import { admitsEverybody, policyOn } from "../identity/iam";
-import { type Check, fail, inconclusive, judged, PASS, stackRule } from "../rule";
+import { type Check, fail, inconclusive, PASS, stackRule } from "../rule";
 import { isBlockedInAccount } from "../stack/account-defaults";
 import { BUCKET } from "../stack/aws-types";
 import type { ResourceView, StackView } from "../stack/stack";
 import { flag, isHidden } from "../stack/value";
 import { PUBLIC_SETTINGS } from "./public-access";
-import { type AwsResource, checkSettings, listAwsResources, type Unsafe } from "./settings";
+import { type AwsResource, checkSettings, judgeSettings, listAwsResources, type Unsafe } from "./settings";
 
 const ACL_BLOCKS = ["blockPublicAcls", "ignorePublicAcls"];
 const S3_BLOCKS = [...ACL_BLOCKS, "blockPublicPolicy", "restrictPublicBuckets"];
@@ -32,11 +32,7 @@ export const publicAccessBlocks = stackRule({
   severity: "high",
   references: ["AWS FSBP S3.1", "AWS FSBP S3.8", "AWS FSBP S3.19", "AWS FSBP EMR.2"],
   remediation: "Turn the block on. S3's four settings are false unless you set them to true.",
-  judge: (stack) =>
-    listAwsResources(stack).flatMap((one) => {
-      const checks = checkResource(stack, one);
-      return checks.length === 0 ? [] : judged(one.resource.urn, checks);
-    }),
+  judge: (stack) => judgeSettings(stack, checkResource),
 });
 
 function checkResource(stack: StackView, { resource, kind, settings }: AwsResource): readonly Check[] {

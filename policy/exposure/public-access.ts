@@ -11,7 +11,7 @@ import { isBlockedInAccount } from "../stack/account-defaults";
 import { isFromStackFile } from "../stack/origin";
 import type { ResourceView, StackView } from "../stack/stack";
 import { at, isHidden } from "../stack/value";
-import { type AwsResource, checkSettings, listAwsResources, requireSetting, type Unsafe } from "./settings";
+import { type AwsResource, checkSettings, judgeSettings, requireSetting, type Unsafe } from "./settings";
 
 const ON = /^(?:true|enabled)$/i;
 
@@ -72,15 +72,7 @@ export const publicAccess = stackRule({
   severity: "high",
   references: ["AWS FSBP RDS.1", "AWS FSBP RDS.2", "AWS FSBP Redshift.1", "AWS FSBP EKS.1", "AWS FSBP ECS.2"],
   remediation: `Make the resource private. If it is meant to be public, declare that in policy/suppressions.yaml (${spellDocs("docs/guides/policies.md#declare-a-resource-public")}).`,
-  judge: (stack) => [
-    ...judgeServices(stack),
-    ...listAwsResources(stack)
-      .filter(({ kind }) => !HAS_OWN_POLICY.test(kind))
-      .flatMap((one) => {
-        const checks = checkResource(stack, one);
-        return checks.length === 0 ? [] : judged(one.resource.urn, checks);
-      }),
-  ],
+  judge: (stack) => [...judgeServices(stack), ...judgeSettings(stack, checkResource)],
 });
 
 function judgeServices(stack: StackView): readonly Judgement[] {
@@ -107,6 +99,7 @@ function hasPublicLoadBalancer(object: KubernetesObject): boolean {
 
 function checkResource(stack: StackView, one: AwsResource): readonly Check[] {
   const { resource, kind, settings } = one;
+  if (HAS_OWN_POLICY.test(kind)) return [];
   // The stack file decides which of the cluster's load balancers are public, and INF-08 checks what they admit.
   if (kind === "lb/loadBalancer" && isFromStackFile(resource.urn)) return [PASS];
   // A Gateway Load Balancer has no public form.

@@ -9,7 +9,7 @@ import { spellDocs } from "../spelling";
 import { SUBNET } from "../stack/aws-types";
 import { isFromStackFile } from "../stack/origin";
 import type { Path, ResourceView, StackView } from "../stack/stack";
-import { listAwsResources } from "./settings";
+import { judgeSettings } from "./settings";
 
 export const SUBNET_SETTINGS = /(?:^|\.)(?:\w*[sS]ubnet(?:Ids?|Arns?)|(?:vpcS|clientS|s)ubnets)$/;
 
@@ -29,7 +29,7 @@ export const privateSubnets = stackRule({
     const ofInstances = new Set(
       interfacesOf(stack).flatMap(({ resources }) => (resources.length > 1 ? resources : [])),
     );
-    return listAwsResources(stack).flatMap(({ resource, kind, settings }) => {
+    return judgeSettings(stack, (_, { resource, kind, settings }) => {
       if (NOT_PLACED.test(kind) || ofInstances.has(resource)) return [];
       // The engine names the subnets of a whole list, not of its elements.
       const lists = new Map(
@@ -38,8 +38,7 @@ export const privateSubnets = stackRule({
           .map(({ path }) => (typeof path.at(-1) === "number" ? path.slice(0, -1) : path))
           .map((path) => [path.join("."), path]),
       );
-      const checks = [...lists.values()].map((path) => checkSubnets(stack, resource, path));
-      return checks.length === 0 ? [] : judged(resource.urn, checks);
+      return [...lists.values()].map((path) => checkSubnets(stack, resource, path));
     });
   },
 });

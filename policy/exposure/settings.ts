@@ -1,6 +1,6 @@
 /** Finds the settings of AWS resources by their names, so that one policy covers every service. */
-import { type Check, fail, inconclusive, PASS } from "../rule";
-import { oncePerStack, type Path, type ResourceView } from "../stack/stack";
+import { type Check, fail, inconclusive, judged, PASS } from "../rule";
+import { oncePerStack, type Path, type ResourceView, type StackView } from "../stack/stack";
 import { isHidden, type Value } from "../stack/value";
 
 export interface Setting {
@@ -62,4 +62,12 @@ export function requireSetting(settings: readonly Setting[], name: string, messa
   if (settings.some((setting) => setting.name === name)) return PASS;
   const block = settings.find((setting) => isHidden(setting.value) && name.startsWith(`${setting.name}.`));
   return block === undefined ? fail(message) : inconclusive(`${block.path.join(".")} is not known`);
+}
+
+/** A resource without checks gets no result. */
+export function judgeSettings(stack: StackView, check: (stack: StackView, one: AwsResource) => readonly Check[]) {
+  return listAwsResources(stack).flatMap((one) => {
+    const checks = check(stack, one);
+    return checks.length === 0 ? [] : judged(one.resource.urn, checks);
+  });
 }

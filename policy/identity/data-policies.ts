@@ -1,5 +1,5 @@
 import { auditBuckets, backupBuckets } from "../backups/buckets";
-import { type Check, fail, inconclusive, type Judgement, judged, must, PASS, stackRule } from "../rule";
+import { type Check, fail, inconclusive, type Judgement, judged, judgeEach, must, PASS, stackRule } from "../rule";
 import { isBlockedInAccount } from "../stack/account-defaults";
 import { accountOf, accountsOf } from "../stack/accounts";
 import { BUCKET, KEY_TYPES, QUEUE, SECRET, TOPIC } from "../stack/aws-types";
@@ -28,8 +28,8 @@ export const dataPolicies = stackRule({
   remediation:
     "Remove statements that allow everybody or another account. The cluster's stores also need two Deny statements: one where aws:SecureTransport is false, one where aws:PrincipalAccount is not the environment's account.",
   judge: (stack) => [
-    ...stack.ofType(BUCKET, SECRET).flatMap((store) => judged(store.urn, checkStore(stack, store))),
-    ...stack.ofType(...KEY_TYPES, TOPIC, QUEUE).flatMap((one) => judged(one.urn, [checkNamed(stack, one)])),
+    ...judgeEach(stack.ofType(BUCKET, SECRET), (store) => checkStore(stack, store)),
+    ...judgeEach(stack.ofType(...KEY_TYPES, TOPIC, QUEUE), (one) => [checkNamed(stack, one)]),
     ...judgeExternalPolicies(stack),
   ],
 });

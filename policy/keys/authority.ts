@@ -12,7 +12,7 @@ import { asksSecondFactor } from "../identity/role-trust";
 import { alarmOn, rulesFor, silences, worst } from "../monitoring/security-alarms";
 import { OWN, readsOf } from "../monitoring/security-events";
 import { isLogging, recordsManagement } from "../monitoring/trail";
-import { type Check, fail, inconclusive, judged, must, PASS, stackRule } from "../rule";
+import { type Check, fail, inconclusive, judged, judgeEach, must, PASS, stackRule } from "../rule";
 import { ROLE, SECRET, SECRET_VERSION, TRAIL } from "../stack/aws-types";
 import { clusterOf } from "../stack/cluster";
 import { oncePerStack, type ResourceView, type StackView, tagOf } from "../stack/stack";
@@ -106,9 +106,7 @@ export const authorityReaders = stackRule({
   remediation:
     "Deny secretsmanager:GetSecretValue unless aws:PrincipalArn is one of the listed roles. In the key's policy let only these roles decrypt, and leave administration to the account root.",
   judge: (stack) =>
-    authoritySecrets(stack).flatMap((secret) =>
-      judged(secret.urn, [...checkReaders(stack, secret), ...checkKeyOf(stack, secret)]),
-    ),
+    judgeEach(authoritySecrets(stack), (secret) => [...checkReaders(stack, secret), ...checkKeyOf(stack, secret)]),
 });
 
 function checkReaders(stack: StackView, secret: ResourceView): readonly Check[] {

@@ -5,9 +5,10 @@ import { judgeMachineConfigs, machineRule } from "../machine-config/machine-conf
 import { addressBlock, blockContains } from "../network/block";
 import {
   type Check,
+  eachRule,
   fail,
   inconclusive,
-  judged,
+  judgeEach,
   must,
   PASS,
   property,
@@ -125,15 +126,10 @@ export const authorityEnd = stackRule({
   severity: "medium",
   remediation: "Lower validityPeriodHours, or rotate the CA.",
   judge: (stack) => [
-    ...stack
-      .ofType(SELF_SIGNED, LOCALLY_SIGNED)
-      .filter(isAuthority)
-      .flatMap((certificate) => {
-        const isShort = (hours: Value | undefined) => Number(hours) <= MOST_YEARS * YEAR_HOURS;
-        return judged(certificate.urn, [
-          property(certificate, "validityPeriodHours", isShort, `be ${MOST_YEARS} years or less`),
-        ]);
-      }),
+    ...judgeEach(stack.ofType(SELF_SIGNED, LOCALLY_SIGNED).filter(isAuthority), (certificate) => {
+      const isShort = (hours: Value | undefined) => Number(hours) <= MOST_YEARS * YEAR_HOURS;
+      return [property(certificate, "validityPeriodHours", isShort, `be ${MOST_YEARS} years or less`)];
+    }),
     ...judgeMachineConfigs(stack, {
       of: "complete",
       check: ofAuthorities(({ validFrom, validTo }, field) => {
@@ -156,18 +152,15 @@ const MOST_HOURS: readonly (readonly [name: string, hours: number])[] = [
   ["os:reader", 2160],
 ];
 
-export const certificateLifetimes = stackRule({
+export const certificateLifetimes = eachRule({
   id: "CRT-06",
   name: "certificates-must-be-short-lived",
   since: "0.2.0",
   statement: "Client certificates expire: os:admin after a week, most others after a year",
   severity: "high",
   remediation: "Lower validityPeriodHours, and renew certificates before they expire.",
-  judge: (stack) =>
-    stack
-      .ofType(LOCALLY_SIGNED, SELF_SIGNED)
-      .filter((certificate) => !isAuthority(certificate))
-      .flatMap((certificate) => judged(certificate.urn, [checkLifetime(stack, certificate)])),
+  types: [LOCALLY_SIGNED, SELF_SIGNED],
+  check: (certificate, stack) => (isAuthority(certificate) ? undefined : [checkLifetime(stack, certificate)]),
 });
 
 /** A request that answers in the stack has the names; without one, the certificate may be for anything that lasts a year. */

@@ -1,6 +1,6 @@
 /** Where secrets are stored, above all the cluster's secrets bundle (talosctl's secrets.yaml), which gives full control of the cluster. */
 import { backupBuckets, encryptionKeyOf } from "../backups/buckets";
-import { type Check, fail, inconclusive, type Judgement, judged, must, PASS, stackRule } from "../rule";
+import { type Check, fail, inconclusive, type Judgement, judged, judgeEach, must, PASS, stackRule } from "../rule";
 import { spellCommand } from "../spelling";
 import { SECRET, SECRET_VERSION } from "../stack/aws-types";
 import { clusterOf } from "../stack/cluster";
@@ -42,12 +42,7 @@ export const bundleSeparation = stackRule({
     const cluster = clusterOf(stack);
     if (secrets.length === 0 && cluster !== undefined)
       return judged(cluster.urn, [fail("has no secret that keeps its secrets bundle")]);
-    return secrets.flatMap((secret) =>
-      judged(
-        secret.urn,
-        backups.map((bucket) => checkKeys(stack, secret, bucket)),
-      ),
-    );
+    return judgeEach(secrets, (secret) => backups.map((bucket) => checkKeys(stack, secret, bucket)));
   },
 });
 
@@ -75,13 +70,10 @@ export const secretStorage = stackRule({
   references: ["AWS FSBP S3.17"],
   remediation: `Set kmsKeyId (keyId of a parameter) to the environment's secrets key; encrypt the bundle with ${spellCommand("secrets encrypt")} before it is stored elsewhere.`,
   judge: (stack) => [
-    ...stack.ofType(SECRET).flatMap((secret) => {
+    ...judgeEach(stack.ofType(SECRET), (secret) => {
       const replicas = elements(at(secret.props, "replicas"));
       const keys = isHidden(replicas) ? [["replicas"]] : replicas.map((_, index) => ["replicas", index, "kmsKeyId"]);
-      return judged(
-        secret.urn,
-        [["kmsKeyId"], ...keys].map((path) => customerKey(stack, { on: secret, path }, path.join("."))),
-      );
+      return [["kmsKeyId"], ...keys].map((path) => customerKey(stack, { on: secret, path }, path.join(".")));
     }),
     ...stack.ofType("aws:ssm/parameter:Parameter").flatMap((parameter) => judgeParameter(stack, parameter)),
   ],

@@ -6,7 +6,7 @@ import {
   eachRule,
   fail,
   inconclusive,
-  judged,
+  judgeEach,
   must,
   PASS,
   property,
@@ -56,12 +56,12 @@ export const functionCallers = stackRule({
   references: ["AWS FSBP Lambda.1"],
   remediation: "Set kmsKeyArn on functions with sensitive variables, and sourceArn on permissions of services.",
   judge: (stack) => [
-    ...stack.ofType(FUNCTION).flatMap((one) => judged(one.urn, [environment(one)])),
-    ...stack.ofType("aws:lambda/permission:Permission").flatMap((one) => {
+    ...judgeEach(stack.ofType(FUNCTION), (one) => [environment(one)]),
+    ...judgeEach(stack.ofType("aws:lambda/permission:Permission"), (one) => {
       // Members of an organisation are no strangers.
       const names = isGiven(one, "principalOrgId") === true ? [] : ["principal", "sourceArn", "sourceAccount"];
       const own = accountsOf(stack);
-      return judged(one.urn, [permission(one), ...names.map((name) => checkOwner(at(one.props, name), name, own))]);
+      return [permission(one), ...names.map((name) => checkOwner(at(one.props, name), name, own))];
     }),
   ],
 });

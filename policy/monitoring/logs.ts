@@ -1,18 +1,7 @@
 /** Logs: flow logs of each VPC, log groups that are encrypted and kept long enough, and the API's audit log off the node. */
 import { bucketsAt, settingOf } from "../backups/buckets";
 import { customerKey } from "../keys/kms-keys";
-import {
-  best,
-  type Check,
-  eachRule,
-  fail,
-  inconclusive,
-  judged,
-  must,
-  property,
-  resourceRule,
-  stackRule,
-} from "../rule";
+import { best, type Check, eachRule, fail, inconclusive, must, property, resourceRule } from "../rule";
 import { LOG_GROUP, VPC } from "../stack/aws-types";
 import { isProduction } from "../stack/environment";
 import { isGiven, type ResourceView, type StackView } from "../stack/stack";
@@ -104,15 +93,13 @@ export const logRetention = resourceRule({
       : [],
 });
 
-export const logEncryption = stackRule({
+export const logEncryption = eachRule({
   id: "MON-04",
   name: "log-groups-must-be-encrypted-with-own-key",
   since: "0.2.0",
   statement: "Log groups are encrypted with a customer-managed key",
   severity: "medium",
   remediation: "Set kmsKeyId to a key whose policy allows CloudWatch Logs of the region.",
-  judge: (stack) =>
-    stack
-      .ofType(LOG_GROUP)
-      .flatMap((group) => judged(group.urn, [customerKey(stack, { on: group, path: ["kmsKeyId"] }, "kmsKeyId")])),
+  types: [LOG_GROUP],
+  check: (group, stack) => [customerKey(stack, { on: group, path: ["kmsKeyId"] }, "kmsKeyId")],
 });

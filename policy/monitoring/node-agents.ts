@@ -8,7 +8,7 @@ import {
   runsOnControlPlanes,
 } from "../kubernetes/kubernetes-objects";
 import { type Section, within } from "../machine-config/machine-config";
-import { type Check, fail, judged, must, PASS, stackRule } from "../rule";
+import { type Check, fail, judged, judgedIf, must, PASS, stackRule } from "../rule";
 import { clusterOf } from "../stack/cluster";
 import { hasDigest, repositoryOf } from "../stack/image-references";
 import type { StackView } from "../stack/stack";
@@ -34,10 +34,7 @@ export const runtimeSensor = stackRule({
     const whole = sensors.filter(({ checks }) => checks.every(({ outcome }) => outcome === "pass"));
     const told = whole.length > 0 ? whole : sensors;
     if (told.length > 0) return told.flatMap(({ urn, checks }) => judged(urn, checks));
-    const cluster = clusterOf(stack);
-    return cluster === undefined
-      ? []
-      : judged(cluster.urn, [fail("the cluster has no runtime sensor (Falco or Tetragon)")]);
+    return judgedIf(clusterOf(stack), [fail("the cluster has no runtime sensor (Falco or Tetragon)")]);
   },
 });
 
@@ -92,10 +89,7 @@ export const auditShipping = stackRule({
     const shippers = logShippers(stack);
     if (shippers.length > 0)
       return shippers.flatMap((pod) => judged(pod.object.resource.urn, checkShipper(stack, pod)));
-    const cluster = clusterOf(stack);
-    return cluster === undefined
-      ? []
-      : judged(cluster.urn, [fail("has no workload that sends the API's audit log off its nodes")]);
+    return judgedIf(clusterOf(stack), [fail("has no workload that sends the API's audit log off its nodes")]);
   },
 });
 

@@ -9,7 +9,19 @@ import {
   settingOf,
 } from "../backups/buckets";
 import { customerKey } from "../keys/kms-keys";
-import { best, type Check, fail, inconclusive, isTrue, judged, must, PASS, property, stackRule } from "../rule";
+import {
+  best,
+  type Check,
+  fail,
+  inconclusive,
+  isTrue,
+  judged,
+  judgedIf,
+  must,
+  PASS,
+  property,
+  stackRule,
+} from "../rule";
 import { TRAIL } from "../stack/aws-types";
 import { clusterOf } from "../stack/cluster";
 import { policyFactsOf } from "../stack/environment";
@@ -97,13 +109,10 @@ export const trail = stackRule({
     "Add an aws.cloudtrail.Trail with isMultiRegionTrail, enableLogFileValidation, kmsKeyId and cloudWatchLogsGroupArn, and selectors for all management events and for the objects of the backups.",
   judge: (stack) => {
     const trails = stack.ofType(TRAIL).filter((candidate) => isLogging(candidate) !== false);
-    const cluster = clusterOf(stack);
     if (trails.length === 0) {
       // The configuration may say that another stack has the trail, the organisation's for example. Nothing here can check it.
       const isElsewhere = policyFactsOf(stack).trail === "existing";
-      return cluster === undefined || isElsewhere
-        ? []
-        : judged(cluster.urn, [fail("has no trail that is switched on")]);
+      return isElsewhere ? [] : judgedIf(clusterOf(stack), [fail("has no trail that is switched on")]);
     }
     const judgements = trails.map((one) => ({ urn: one.urn, checks: checkTrail(stack, one, trails) }));
     // Others may record less.

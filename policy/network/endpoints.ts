@@ -6,7 +6,7 @@ import {
   matchesWholeService,
   type Statement,
 } from "../identity/iam";
-import { type Check, fail, inconclusive, judged, must, PASS, stackRule } from "../rule";
+import { type Check, eachRule, fail, inconclusive, judgeEach, must, PASS, stackRule } from "../rule";
 import { VPC, VPC_ENDPOINT } from "../stack/aws-types";
 import type { ResourceView, StackView } from "../stack/stack";
 import { at, flag, isHidden } from "../stack/value";
@@ -31,14 +31,8 @@ export const serviceEndpoints = stackRule({
     const subnets = [...new Set(nodes.flatMap((node) => node.subnets.resources))];
     const services = subnets.every((subnet) => routesOf(stack).hasEgress(subnet)) ? ALWAYS : WITHOUT_NAT;
     const vpcs = new Set(subnets.flatMap((subnet) => stack.refer(subnet, ["vpcId"], VPC).resources));
-    return [...vpcs]
-      .filter(({ isExisting }) => !isExisting)
-      .flatMap((vpc) =>
-        judged(
-          vpc.urn,
-          services.map((service) => checkService(stack, vpc, service)),
-        ),
-      );
+    const own = [...vpcs].filter(({ isExisting }) => !isExisting);
+    return judgeEach(own, (vpc) => services.map((service) => checkService(stack, vpc, service)));
   },
 });
 
@@ -65,22 +59,20 @@ const WITHOUT_POLICY = /^com\.amazonaws\.vpce\./;
 /** Conditions on who calls or whose resources are reached; others, as on transport, let every account through. */
 const NARROWING = /^aws:(?:principal(?:account|arn|org)|resource(?:account|org))/;
 
-export const endpointPolicies = stackRule({
+export const endpointPolicies = eachRule({
   id: "INF-21",
   name: "endpoint-must-have-a-narrow-policy",
   since: "0.2.0",
   statement: "Each VPC endpoint has a policy that does not let everybody do everything",
   severity: "medium",
   remediation: "Name actions and resources in its policy, or conditions on the accounts of principal and resource.",
-  judge: (stack) =>
-    stack
-      .ofType(VPC_ENDPOINT)
-      .filter(({ props, isExisting }) => !isExisting && !WITHOUT_POLICY.test(String(at(props, "serviceName"))))
-      .flatMap((endpoint) => {
-        const separate = stack.referrers(endpoint, "aws:ec2/vpcEndpointPolicy:VpcEndpointPolicy", "vpcEndpointId");
-        // A policy that is a resource of its own replaces whatever the endpoint had.
-        return judged(endpoint.urn, [checkPolicy(separate.resources[0] ?? endpoint)]);
-      }),
+  types: [VPC_ENDPOINT],
+  check: (endpoint, stack) => {
+    if (WITHOUT_POLICY.test(String(at(endpoint.props, "serviceName")))) return undefined;
+    const separate = stack.referrers(endpoint, "aws:ec2/vpcEndpointPolicy:VpcEndpointPolicy", "vpcEndpointId");
+    // A policy that is a resource of its own replaces whatever the endpoint had.
+    return [checkPolicy(separate.resources[0] ?? endpoint)];
+  },
 });
 
 function checkPolicy({ props }: ResourceView): Check {

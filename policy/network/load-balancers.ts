@@ -1,7 +1,18 @@
 /** Load balancers: what their listeners hear and where they send it, and the rules about them. */
 
 import { ports } from "../reachability/traffic";
-import { type Check, fail, inconclusive, isTrue, judged, PASS, property, resourceRule, stackRule } from "../rule";
+import {
+  type Check,
+  fail,
+  inconclusive,
+  isTrue,
+  judged,
+  judgeEach,
+  PASS,
+  property,
+  resourceRule,
+  stackRule,
+} from "../rule";
 import {
   LISTENER,
   LISTENER_RULE,
@@ -161,9 +172,9 @@ export const loadBalancerProtection = stackRule({
               deletable ? PASS : property(balancer, "enableDeletionProtection", isTrue, "be true"),
             ]),
       ),
-      ...stack.ofType(TARGET_GROUP).flatMap((group) => {
+      ...judgeEach(stack.ofType(TARGET_GROUP), (group) => {
         const isNotOff = (across: Value | undefined) => !/^false$/.test(String(across));
-        return judged(group.urn, [property(group, "loadBalancingCrossZoneEnabled", isNotOff, "not be false")]);
+        return [property(group, "loadBalancingCrossZoneEnabled", isNotOff, "not be false")];
       }),
     ];
   },

@@ -10,6 +10,7 @@ import {
   isTrue,
   type Judgement,
   judged,
+  judgeEach,
   must,
   PASS,
   property,
@@ -132,9 +133,7 @@ export const narrowAccess = stackRule({
   judge: (stack) => {
     const rules = groupRules(stack).filter(({ direction }) => direction === "ingress");
     return [
-      ...stack
-        .ofType(VPN_AUTHORIZATION)
-        .flatMap((rule) => judged(rule.urn, [checkNetwork(stack, rule), checkPeople(stack, rule)])),
+      ...judgeEach(stack.ofType(VPN_AUTHORIZATION), (rule) => [checkNetwork(stack, rule), checkPeople(stack, rule)]),
       ...bastions(stack, rules),
       ...rules.flatMap((rule) => judged(rule.resource.urn, checkLogins(rule))),
     ];

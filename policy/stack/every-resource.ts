@@ -1,6 +1,7 @@
 /** What holds for resources of any service: tags, protection from deletion, and a form that rules can read. */
 import {
   type Check,
+  eachRule,
   fail,
   inconclusive,
   isNotTrue,
@@ -97,24 +98,23 @@ const STATEFUL = [
   "aws:backup/vault:Vault",
 ];
 
-export const deletionProtection = stackRule({
+export const deletionProtection = eachRule({
   id: "BCK-08",
   name: "stateful-resources-must-be-protected-from-deletion",
   since: "0.2.0",
   statement: "Keys, buckets, secrets and data stores are protected from deletion, unless the environment is disposable",
   severity: "high",
   remediation: "Set the resource option protect: true, and forceDestroy: false on buckets.",
-  judge: (stack) => {
+  types: STATEFUL,
+  check: (resource, stack) => {
     // Only an environment that says so is disposable.
-    if (environmentFacts(stack)?.disposable === true) return [];
-    return stack.ofType(...STATEFUL).flatMap((resource) =>
-      judged(resource.urn, [
-        protection(stack, resource),
-        property(resource, "forceDestroy", isNotTrue, "be false: it deletes what the bucket holds"),
-        // Secrets Manager keeps a deleted secret for a month, unless it is told not to.
-        property(resource, "recoveryWindowInDays", (days) => days !== 0, "not be 0: the secret would be gone at once"),
-      ]),
-    );
+    if (environmentFacts(stack)?.disposable === true) return undefined;
+    return [
+      protection(stack, resource),
+      property(resource, "forceDestroy", isNotTrue, "be false: it deletes what the bucket holds"),
+      // Secrets Manager keeps a deleted secret for a month, unless it is told not to.
+      property(resource, "recoveryWindowInDays", (days) => days !== 0, "not be 0: the secret would be gone at once"),
+    ];
   },
 });
 

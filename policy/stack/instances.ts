@@ -2,7 +2,19 @@
 
 import { customerKey } from "../keys/kms-keys";
 import { templatePaths } from "../network/interfaces";
-import { type Check, fail, inconclusive, isTrue, judged, must, PASS, property, resourceRule, stackRule } from "../rule";
+import {
+  type Check,
+  eachRule,
+  fail,
+  inconclusive,
+  isTrue,
+  judgeEach,
+  must,
+  PASS,
+  property,
+  resourceRule,
+  stackRule,
+} from "../rule";
 import { findRegionalSettings, isEbsEncryptedByDefault } from "./account-defaults";
 import { INSTANCE, LAUNCH_TEMPLATE, SCALING_GROUP } from "./aws-types";
 import { eachOf, type Path, type ResourceView, type StackView } from "./stack";
@@ -67,23 +79,20 @@ export const manualChanges = resourceRule({
 const PARAMETER = /^resolve:ssm:(?!.+:\d+$)/;
 
 /** A stack doesn't show how the program found the image's id (getAmi by owner and name, or the newest): a new image changes the id. */
-export const pinnedImages = stackRule({
+export const pinnedImages = eachRule({
   id: "INF-22",
   name: "image-must-be-pinned",
   since: "0.2.0",
   statement: "Instances and templates name one image by its id",
   severity: "medium",
   remediation: "Name the image by its id, or look it up by its owner and exact name.",
-  judge: (stack) => [
-    ...stack
-      .ofType(INSTANCE)
-      // Without an image of its own an instance has that of its template.
-      .filter(({ props }) => at(props, "ami") !== undefined || at(props, "launchTemplate") === undefined)
-      .flatMap((instance) => judged(instance.urn, [checkImage(stack, instance, "ami")])),
-    ...stack
-      .ofType(LAUNCH_TEMPLATE)
-      .flatMap((template) => judged(template.urn, [checkImage(stack, template, "imageId")])),
-  ],
+  types: [INSTANCE, LAUNCH_TEMPLATE],
+  check: (one, stack) => {
+    if (one.type === LAUNCH_TEMPLATE) return [checkImage(stack, one, "imageId")];
+    // Without an image of its own an instance has that of its template.
+    const isFromTemplate = at(one.props, "ami") === undefined && at(one.props, "launchTemplate") !== undefined;
+    return isFromTemplate ? undefined : [checkImage(stack, one, "ami")];
+  },
 });
 
 function checkImage(stack: StackView, resource: ResourceView, name: string): Check {
@@ -104,22 +113,18 @@ export const nodeReplacement = stackRule({
   severity: "medium",
   remediation: "Set userDataReplaceOnChange; give scaling groups the template's latestVersion and an instanceRefresh.",
   judge: (stack) => [
-    ...stack.ofType(INSTANCE).flatMap((instance) => {
+    ...judgeEach(stack.ofType(INSTANCE), (instance) => {
       const hasUserData = ["userData", "userDataBase64"].some((name) => at(instance.props, name) !== undefined);
       const wanted = "be true: a running instance doesn't read changed user data";
-      return judged(instance.urn, [hasUserData ? property(instance, "userDataReplaceOnChange", isTrue, wanted) : PASS]);
+      return [hasUserData ? property(instance, "userDataReplaceOnChange", isTrue, wanted) : PASS];
     }),
-    ...stack
-      .ofType(SCALING_GROUP)
-      .flatMap((group) =>
-        judged(group.urn, [
-          ...templatePaths(group).map((path) => checkVersion(stack, group, [...path, "version"])),
-          must(
-            at(group.props, "instanceRefresh") !== undefined,
-            "must have an instanceRefresh: without it only new instances get a changed template",
-          ),
-        ]),
+    ...judgeEach(stack.ofType(SCALING_GROUP), (group) => [
+      ...templatePaths(group).map((path) => checkVersion(stack, group, [...path, "version"])),
+      must(
+        at(group.props, "instanceRefresh") !== undefined,
+        "must have an instanceRefresh: without it only new instances get a changed template",
       ),
+    ]),
   ],
 });
 
@@ -147,26 +152,26 @@ export const volumeEncryption = stackRule({
   references: ["AWS FSBP EC2.3", "AWS FSBP EC2.7"],
   remediation: "Set encrypted: true and kmsKeyId to the environment's volumes key, for the root device too.",
   judge: (stack) => [
-    ...stack.ofType(INSTANCE).flatMap((instance) => {
+    ...judgeEach(stack.ofType(INSTANCE), (instance) => {
       const hasRoot = at(instance.props, "rootBlockDevice") !== undefined;
-      return judged(instance.urn, [
+      return [
         ...(hasRoot ? checkVolume(stack, instance, ["rootBlockDevice"]) : checkUnnamedRoot(stack, instance)),
         ...eachOf(instance, "ebsBlockDevices").flatMap((path) => checkVolume(stack, instance, path)),
-      ]);
+      ];
     }),
-    ...stack.ofType(LAUNCH_TEMPLATE).flatMap((template) => {
+    ...judgeEach(stack.ofType(LAUNCH_TEMPLATE), (template) => {
       // A mapping without a volume removes a device, or names instance storage, which ends with the instance.
       const volumes = eachOf(template, "blockDeviceMappings").filter(
         (path) => at(template.props, ...path, "ebs") !== undefined,
       );
       const names = volumes.map((path) => at(template.props, ...path, "deviceName"));
       const hasRoot = names.some((name) => isHidden(name) || ROOT_DEVICES.includes(name));
-      return judged(template.urn, [
+      return [
         ...volumes.flatMap((path) => checkVolume(stack, template, [...path, "ebs"])),
         ...(hasRoot ? [] : checkUnnamedRoot(stack, template)),
-      ]);
+      ];
     }),
-    ...stack.ofType("aws:ebs/volume:Volume").flatMap((volume) => judged(volume.urn, checkVolume(stack, volume, []))),
+    ...judgeEach(stack.ofType("aws:ebs/volume:Volume"), (volume) => checkVolume(stack, volume, [])),
   ],
 });
 

@@ -4,18 +4,11 @@ import { spellCommand, spellDocs } from "../spelling";
 import { environmentOf, type PolicyFacts, policyFactsOf } from "./environment";
 
 /** `check` returns undefined if a fact is missing, as in the state of an earlier release. */
-function createFactRule(
-  rule: GivenFacts,
-  check: (facts: Partial<PolicyFacts>) => readonly Check[] | undefined,
-): StackRule {
-  return stackRule({
-    ...rule,
-    judge: (stack) => {
-      const environment = environmentOf(stack);
-      return environment === undefined ? [] : judgedIf(environment, check(policyFactsOf(stack)));
-    },
-  });
+export function createFactRule({ check, ...rule }: GivenFacts & { readonly check: CheckFacts }): StackRule {
+  return stackRule({ ...rule, judge: (stack) => judgedIf(environmentOf(stack), check(policyFactsOf(stack))) });
 }
+
+type CheckFacts = (facts: Partial<PolicyFacts>) => readonly Check[] | undefined;
 
 /** From Talos' sources: services/kubelet.go and network/nftables_chain.go. v1.14.0 has both fixes. */
 const KNOWN_BUGS = [
@@ -23,71 +16,63 @@ const KNOWN_BUGS = [
   { minor: "v1.13", fixedIn: 9, effect: "nodes with many firewall rules never finish booting" },
 ];
 
-export const talosBugs = createFactRule(
-  {
-    id: "K8S-20",
-    name: "talos-release-must-not-have-known-bugs",
-    since: "0.2.0",
-    statement: "Nodes run a Talos release without known bugs that stop a cluster",
-    severity: "high",
-    remediation:
-      "Set talos.version and talos.image to a later release, which replaces the nodes. Until then, suppress the finding in policy/suppressions.yaml.",
-  },
-  ({ talosVersion }) => {
+export const talosBugs = createFactRule({
+  id: "K8S-20",
+  name: "talos-release-must-not-have-known-bugs",
+  since: "0.2.0",
+  statement: "Nodes run a Talos release without known bugs that stop a cluster",
+  severity: "high",
+  remediation:
+    "Set talos.version and talos.image to a later release, which replaces the nodes. Until then, suppress the finding in policy/suppressions.yaml.",
+  check: ({ talosVersion }) => {
     if (talosVersion === undefined) return undefined;
     return KNOWN_BUGS.filter(({ minor }) => talosVersion.startsWith(`${minor}.`)).map(({ minor, fixedIn, effect }) =>
       must(Number(talosVersion.split(".")[2]) >= fixedIn, `before Talos ${minor}.${fixedIn}, ${effect}`),
     );
   },
-);
+});
 
-export const imageSchematic = createFactRule(
-  {
-    id: "K8S-20",
-    name: "schematic-must-match-the-image",
-    since: "0.2.0",
-    statement: "A stack with the official AMI names no other schematic, whose extensions its nodes would lack",
-    severity: "low",
-    level: "advisory",
-    remediation: `Remove talos.schematic: it changes no node. For system extensions, run ${spellCommand("ami")} with --schematic and --pin (${spellDocs("docs/guides/nodes.md")}).`,
-  },
-  ({ nodeImages }) =>
+export const imageSchematic = createFactRule({
+  id: "K8S-20",
+  name: "schematic-must-match-the-image",
+  since: "0.2.0",
+  statement: "A stack with the official AMI names no other schematic, whose extensions its nodes would lack",
+  severity: "low",
+  level: "advisory",
+  remediation: `Remove talos.schematic: it changes no node. For system extensions, run ${spellCommand("ami")} with --schematic and --pin (${spellDocs("docs/guides/nodes.md")}).`,
+  check: ({ nodeImages }) =>
     nodeImages && [
       must(
         !(nodeImages.hasCustomSchematic && nodeImages.official.includes("talos.image")),
         "talos.image is an official AMI, which is not built from talos.schematic",
       ),
     ],
-);
+});
 
 /** Talos' hack/cloud-image-uploader/aws.go registers the official AMIs without TpmSupport. */
-export const imageTpm = createFactRule(
-  {
-    id: "K8S-18",
-    name: "image-must-support-the-disk-key",
-    since: "0.2.0",
-    statement: "Nodes that seal their disk keys with a TPM do not use the official AMI, which has none",
-    severity: "high",
-    remediation: `Set encryption.diskKey to node-id, or run ${spellCommand("ami")} with --pin for an AMI with NitroTPM and Secure Boot (${spellDocs("docs/guides/nodes.md")}).`,
-  },
-  ({ nodeImages }) =>
+export const imageTpm = createFactRule({
+  id: "K8S-18",
+  name: "image-must-support-the-disk-key",
+  since: "0.2.0",
+  statement: "Nodes that seal their disk keys with a TPM do not use the official AMI, which has none",
+  severity: "high",
+  remediation: `Set encryption.diskKey to node-id, or run ${spellCommand("ami")} with --pin for an AMI with NitroTPM and Secure Boot (${spellDocs("docs/guides/nodes.md")}).`,
+  check: ({ nodeImages }) =>
     nodeImages?.official.map((key) =>
       must(!nodeImages.needsTpm, `${key} is an official AMI without NitroTPM, so its nodes cannot encrypt their disks`),
     ),
-);
+});
 
-export const imageGpu = createFactRule(
-  {
-    id: "K8S-20",
-    name: "image-must-have-drivers-for-the-gpu",
-    since: "0.2.0",
-    statement: "Pools with a GPU or another accelerator do not use an AMI that has no driver for it",
-    severity: "medium",
-    level: "advisory",
-    remediation: `Run ${spellCommand("ami")} with --pool, --pin and the driver's system extensions, and load its kernel modules in workers[].patches (${spellDocs("docs/guides/nodes.md")}).`,
-  },
-  ({ nodeImages }) =>
+export const imageGpu = createFactRule({
+  id: "K8S-20",
+  name: "image-must-have-drivers-for-the-gpu",
+  since: "0.2.0",
+  statement: "Pools with a GPU or another accelerator do not use an AMI that has no driver for it",
+  severity: "medium",
+  level: "advisory",
+  remediation: `Run ${spellCommand("ami")} with --pool, --pin and the driver's system extensions, and load its kernel modules in workers[].patches (${spellDocs("docs/guides/nodes.md")}).`,
+  check: ({ nodeImages }) =>
     nodeImages?.gpuPools?.map((pool) =>
       must(false, `pool ${pool} has a GPU or another accelerator, but its AMI has no driver, so pods cannot use it`),
     ),
-);
+});

@@ -1,7 +1,7 @@
-import { fail, judged, PASS, stackRule } from "../rule";
-import { environmentOf, policyFactsOf } from "./environment";
+import { fail } from "../rule";
+import { createFactRule } from "./node-images";
 
-export const optionalParts = stackRule({
+export const optionalParts = createFactRule({
   id: "CMP-11",
   name: "optional-parts-must-be-enabled",
   since: "0.4.0",
@@ -9,9 +9,5 @@ export const optionalParts = stackRule({
   severity: "low",
   level: "advisory",
   remediation: "Turn the part on in palisade:disabledParts or palisade:addOns, or suppress the finding.",
-  judge: (stack) => {
-    const environment = environmentOf(stack);
-    const findings = policyFactsOf(stack).disabledParts?.map((name) => fail(`${name} is turned off`));
-    return environment === undefined ? [] : judged(environment.urn, findings ?? [PASS]);
-  },
+  check: ({ disabledParts = [] }) => disabledParts.map((name) => fail(`${name} is turned off`)),
 });

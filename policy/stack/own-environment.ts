@@ -1,5 +1,16 @@
 /** Environments share nothing: each has its own account, stack, network, secrets, keys and buckets. */
-import { type Check, fail, inconclusive, judged, must, PASS, property, resourceRule, stackRule } from "../rule";
+import {
+  type Check,
+  fail,
+  inconclusive,
+  judged,
+  judgeEach,
+  must,
+  PASS,
+  property,
+  resourceRule,
+  stackRule,
+} from "../rule";
 import { accountOf, accountsOf, allowedAccounts } from "./accounts";
 import { AWS_PROVIDER, SUBNET, VPC } from "./aws-types";
 import { clusterOf } from "./cluster";
@@ -70,15 +81,11 @@ export const separateEnvironments = stackRule({
       ...tagged.flatMap(({ urn, named }) =>
         judged(urn, [must(named === environment, "has the tag of another environment")]),
       ),
-      ...stack
-        .ofType(SUBNET)
-        .flatMap((subnet) =>
-          judged(subnet.urn, [
-            stack.refer(subnet, ["vpcId"], VPC).resources.length > 0
-              ? PASS
-              : inconclusive("is in a VPC that the stack does not create, so others may be in it"),
-          ]),
-        ),
+      ...judgeEach(stack.ofType(SUBNET), (subnet) => [
+        stack.refer(subnet, ["vpcId"], VPC).resources.length > 0
+          ? PASS
+          : inconclusive("is in a VPC that the stack does not create, so others may be in it"),
+      ]),
       ...stack.ofType("pulumi:pulumi:StackReference").flatMap(({ urn, props }) => {
         const name = at(props, "name");
         const read = String(name).split("/").at(-1) ?? "";
@@ -107,17 +114,12 @@ export const ownSecrets = stackRule({
         return fail(`${path} names a ${kind} of another account`);
       return must(!isOfAnother(own, name), `${path} names a ${kind} of another environment`);
     };
-    return stack.resources
-      .filter(({ type }) => !/^(?:pulumi|palisade):/.test(type))
-      .flatMap((resource) => {
-        const things = Object.entries(resource.props).flatMap(([name, value]) => thingsIn(resource, value, [name]));
-        return things.length === 0
-          ? []
-          : judged(
-              resource.urn,
-              things.map((thing) => (isBackupCopy(stack, resource, thing) ? PASS : check(thing))),
-            );
-      });
+    const resources = stack.resources.filter(({ type }) => !/^(?:pulumi|palisade):/.test(type));
+    return judgeEach(resources, (resource) => {
+      const things = Object.entries(resource.props).flatMap(([name, value]) => thingsIn(resource, value, [name]));
+      if (things.length === 0) return undefined;
+      return things.map((thing) => (isBackupCopy(stack, resource, thing) ? PASS : check(thing)));
+    });
   },
 });
 
