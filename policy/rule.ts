@@ -81,9 +81,9 @@ interface Given<Rest extends readonly unknown[]> extends GivenFacts {
   readonly check: (resource: ResourceView, ...rest: Rest) => readonly Check[] | undefined;
 }
 
-export function resourceRule({ types, check, ...facts }: Given<[]>): ResourceRule {
+export function resourceRule({ types, check, ...facts }: Omit<Given<[]>, "types"> & Partial<Given<[]>>): ResourceRule {
   const judge = (resource: ResourceView) => judgedIf(resource, check(resource));
-  return { level: "mandatory", references: [], ...facts, scope: "resource", types, judge };
+  return { level: "mandatory", references: [], ...facts, scope: "resource", ...(types && { types }), judge };
 }
 
 /** The same for a rule that has to see the other resources, or what a resource was given by AWS. */

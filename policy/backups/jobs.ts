@@ -1,6 +1,6 @@
 /** Scheduled jobs and their purpose: functions that EventBridge rules and EventBridge Scheduler start. */
 import { actionsOf, EVENT_RULE, hasListener, isOn, nearest, targetsOf } from "../monitoring/security-alarms";
-import { best, type Check, fail, inconclusive, type Judgement, judged, judgedIf, must, PASS } from "../rule";
+import { best, type Check, fail, inconclusive, type Judgement, judged, judgedIf, must } from "../rule";
 import { FUNCTION, ROLE, TOPIC } from "../stack/aws-types";
 import { clusterOf } from "../stack/cluster";
 import { oncePerStack, type Path, type ResourceView, type StackView, tagOf } from "../stack/stack";
@@ -129,11 +129,7 @@ export function judgeSchedule(
   if (jobsFor(stack, purpose).length === 0)
     return judgedIf(clusterOf(stack), [fail(`has no scheduled ${NAMES[purpose]}`)]);
   return judgeBest(stack, purpose, (job) => [
-    job.enabled === UNKNOWN
-      ? inconclusive("it is not known whether it is on")
-      : job.enabled
-        ? PASS
-        : fail("is switched off"),
+    job.enabled === UNKNOWN ? inconclusive("it is not known whether it is on") : must(job.enabled, "is switched off"),
     must(job.work.length > 0, "has no target, so it runs nothing"),
     job.hours === undefined
       ? inconclusive("its schedule cannot be read")

@@ -91,9 +91,8 @@ export const backupTalosconfig = stackRule({
     judgeBackups(stack, (work) => {
       const roles = valuesOf(work).flatMap((text) => text.match(/\bos:[a-z:]+/g) ?? []);
       if (roles.length === 0) return [inconclusive("its role in the Talos API is not known")];
-      return roles.every((role) => role === BACKUP_ROLE)
-        ? [PASS]
-        : [fail(`its role in the Talos API must be ${BACKUP_ROLE} alone`)];
+      const isAlone = roles.every((role) => role === BACKUP_ROLE);
+      return [must(isAlone, `its role in the Talos API must be ${BACKUP_ROLE} alone`)];
     }),
 });
 

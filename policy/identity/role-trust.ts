@@ -48,9 +48,8 @@ export const identities = resourceRule({
     const statements = allowStatements(at(resource.props, "assumeRolePolicy"));
     if (statements === undefined) return [NOT_KNOWN];
     const names = statements.flatMap(({ principals }) => principals).map(({ name }) => name);
-    return names.some((name) => /^arn:[^:]*:iam::\d{12}:user\//.test(name))
-      ? [fail("assumeRolePolicy names an IAM user; let users sign in through IAM Identity Center")]
-      : [PASS];
+    const hasUser = names.some((name) => /^arn:[^:]*:iam::\d{12}:user\//.test(name));
+    return [must(!hasUser, "assumeRolePolicy names an IAM user; let users sign in through IAM Identity Center")];
   },
 });
 

@@ -156,13 +156,9 @@ function checkKeyOf(stack: StackView, secret: ResourceView): readonly Check[] {
   if (key === undefined)
     return [inconclusive(isHidden(given) ? "kmsKeyId is not known" : "kmsKeyId names no key of the stack")];
   const statements = policyOn(stack, key);
-  return [
-    statements === "unknown"
-      ? inconclusive(`the policy of its key ${key.name} is not known`)
-      : statements !== "absent" && statements.every(isForNamedRoles)
-        ? PASS
-        : fail(`its key ${key.name} lets more than named roles decrypt`),
-  ];
+  if (statements === "unknown") return [inconclusive(`the policy of its key ${key.name} is not known`)];
+  const isNamed = statements !== "absent" && statements.every(isForNamedRoles);
+  return [must(isNamed, `its key ${key.name} lets more than named roles decrypt`)];
 }
 
 /** Decrypts nothing, or for roles by name, or for a part of the account that a condition narrows to them. */

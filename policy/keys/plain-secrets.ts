@@ -1,16 +1,7 @@
 /** Private keys, access keys and passwords in plain text, also inside base64 and gzip, as in user data and Talos secrets. */
 import { isUtf8 } from "node:buffer";
 import { gunzipSync } from "node:zlib";
-import {
-  type Check,
-  fail,
-  inconclusive,
-  type Judgement,
-  judged,
-  type ResourceRule,
-  type RuleFacts,
-  stackRule,
-} from "../rule";
+import { type Check, fail, type GivenFacts, inconclusive, judgeEach, resourceRule, stackRule } from "../rule";
 import { SECRET_VERSION } from "../stack/aws-types";
 import type { ResourceView } from "../stack/stack";
 import { at, isHidden, UNKNOWN, type Value } from "../stack/value";
@@ -106,24 +97,21 @@ const EXPOSED = new Set(
  */
 const KNOWN_LATER = new Set(["environment", "userData", "userDataBase64"]);
 
-const FACTS: Omit<RuleFacts, "name" | "since" | "statement"> = {
+const FACTS: Omit<GivenFacts, "name" | "since" | "statement"> = {
   id: "CRT-01",
   severity: "critical",
-  level: "mandatory",
-  references: [],
   needsNoSubject: true,
   remediation: "Keep private keys in Secrets Manager, and replace the one found here: others may have read it.",
 };
 
 /** Inputs, before the resource is made. */
-export const plainPrivateKeyInput: ResourceRule = {
+export const plainPrivateKeyInput = resourceRule({
   ...FACTS,
   name: "private-key-must-not-be-in-inputs",
   since: "0.2.0",
   statement: "No resource has a private key in its inputs (user data, variables, documents, parameters, objects)",
-  scope: "resource",
-  judge: judgeKeys,
-};
+  check: checkKeys,
+});
 
 /** These include stack outputs, which the state has in plain text. */
 export const plainPrivateKeyOutput = stackRule({
@@ -131,11 +119,11 @@ export const plainPrivateKeyOutput = stackRule({
   name: "private-key-must-not-be-in-outputs",
   since: "0.2.0",
   statement: "No resource or component has a private key in its outputs",
-  judge: (stack) => stack.resources.flatMap(judgeKeys),
+  judge: (stack) => judgeEach(stack.resources, checkKeys),
 });
 
-function judgeKeys(resource: ResourceView): readonly Judgement[] {
-  if (KEY_MAKERS.test(resource.type)) return [];
+function checkKeys(resource: ResourceView): readonly Check[] | undefined {
+  if (KEY_MAKERS.test(resource.type)) return undefined;
   const checks: Check[] = [];
   for (const { path, text, hidden } of textsOf(resource)) {
     if (hidden !== undefined) {
@@ -158,7 +146,7 @@ function judgeKeys(resource: ResourceView): readonly Judgement[] {
     checks.push(
       inconclusive("source is a file, which is not searched for a private key; give the object's text as content"),
     );
-  return judged(resource.urn, checks);
+  return checks;
 }
 
 /** A ConfigMap or Secret with an output, unless its name or the resource that it comes from suggests a key. */
@@ -173,21 +161,19 @@ const IN_KUBERNETES = /^(?:data|values)\.|\.env\.\d+\.value$/;
 const KUBERNETES_SECRET = /^kubernetes:core\/v1:Secret/;
 
 /** Texts that everybody who may describe the resource can read. */
-export const plainCredentials: ResourceRule = {
+export const plainCredentials = resourceRule({
   id: "CRT-02",
   name: "credentials-must-not-be-in-plain-text",
   since: "0.2.0",
   statement: "No AWS access key or password is in user data, variables, parameters, ConfigMaps or Helm values",
   severity: "high",
-  level: "mandatory",
   references: ["CIS Kubernetes: Consider external secret storage"],
   needsNoSubject: true,
   remediation:
     "Let the program read it from Secrets Manager with its role, from a SecureString parameter, or from a Secret that is mounted as a file. Replace the one found here.",
-  scope: "resource",
-  judge: (resource) => {
+  check: (resource) => {
     const { type, props } = resource;
-    if (KEY_MAKERS.test(type) || KUBERNETES_SECRET.test(type) || props["type"] === "SecureString") return [];
+    if (KEY_MAKERS.test(type) || KUBERNETES_SECRET.test(type) || props["type"] === "SecureString") return undefined;
     const isRead = (path: string) =>
       type.startsWith("kubernetes:")
         ? IN_KUBERNETES.test(path)
@@ -202,9 +188,9 @@ export const plainCredentials: ResourceRule = {
           ...(found.has("password") ? [fail(`${path} holds a password`)] : []),
         ];
       });
-    return judged(resource.urn, [...checks, ...checkParameter(resource)]);
+    return [...checks, ...checkParameter(resource)];
   },
-};
+});
 
 /** The last words of a parameter's name. "secret" alone is left out, because it often holds the name of one. */
 const CREDENTIAL_NAME =

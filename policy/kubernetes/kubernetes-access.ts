@@ -197,14 +197,14 @@ function checkRule(rule: Section, excepted: string | undefined): readonly Check[
   const wild = parts.filter((one) => textsOf(one).some((text) => /^\/?\*(?:\/|$)/.test(text)));
   if (wild.length > 0) return [...hidden, ...wild.map(({ field }) => fail(`${field} must have no wildcard`))];
   const rights = [
-    ...VERBS.filter(([pattern]) => verbs.some((verb) => pattern.test(verb))),
+    ...VERBS.filter(([pattern]) => verbs.some((verb) => pattern.test(verb))).map(([, what]) => what),
     ...RIGHTS.filter(
       (right) =>
         groups.includes(right.group) &&
         resources.some((resource) => right.resources.test(resource)) &&
         (right.verbs === undefined || right.verbs.some((verb) => verbs.includes(verb))),
-    ).map(({ what }) => [undefined, what] as const),
-  ].map(([, what]) => what);
+    ).map(({ what }) => what),
+  ];
   return [
     ...hidden,
     ...rights.filter((what) => what !== excepted).map((what) => fail(`${rule.field} must not allow to ${what}`)),

@@ -155,9 +155,7 @@ export function judgeMachineConfigs(
     const told = new Set<MachineConfig>();
     const looked = configs.filter(looksAt).filter((carried) => {
       if (!("config" in carried)) return true;
-      const isFirst = !told.has(carried.config);
-      told.add(carried.config);
-      return isFirst;
+      return !told.has(carried.config) && told.add(carried.config);
     });
     if (looked.length === 0) return [];
     const checks = looked.flatMap((carried) =>

@@ -9,19 +9,7 @@ import {
   settingOf,
 } from "../backups/buckets";
 import { customerKey } from "../keys/kms-keys";
-import {
-  best,
-  type Check,
-  fail,
-  inconclusive,
-  isTrue,
-  judged,
-  judgedIf,
-  must,
-  PASS,
-  property,
-  stackRule,
-} from "../rule";
+import { best, type Check, fail, inconclusive, isTrue, judged, judgedIf, must, property, stackRule } from "../rule";
 import { TRAIL } from "../stack/aws-types";
 import { clusterOf } from "../stack/cluster";
 import { policyFactsOf } from "../stack/environment";
@@ -169,9 +157,7 @@ function checkBucket(stack: StackView, bucket: ResourceView): readonly Check[] {
     mustKeepVersions(stack, bucket),
     days === UNKNOWN
       ? inconclusive("its object lock is not known")
-      : (days ?? 0) > 0
-        ? PASS
-        : fail("must lock its objects by default (object lock with a default retention)"),
+      : must((days ?? 0) > 0, "must lock its objects by default (object lock with a default retention)"),
     must(
       anyOf([
         settingOf(stack, bucket, "logging") !== undefined,

@@ -4,6 +4,7 @@ import {
   matchesEveryAction,
   matchesEveryResource,
   matchesWholeService,
+  namesEverybody,
   type Statement,
 } from "../identity/iam";
 import { type Check, eachRule, fail, inconclusive, judgeEach, must, PASS, stackRule } from "../rule";
@@ -84,14 +85,14 @@ function checkPolicy({ props }: ResourceView): Check {
 }
 
 function allowsEverything(statement: Statement): boolean {
-  const { principals, allPrincipalsBut, actions, allBut, resources, allResourcesBut, conditions } = statement;
+  const { principals, actions, allBut, resources, allResourcesBut, conditions } = statement;
   const isNarrowed = conditions.some(
     ({ operator, key, values }) =>
       NARROWING.test(key) && !operator.includes("not") && !values.some((value) => /^[*?]+$/.test(value)),
   );
   return (
     !isNarrowed &&
-    (allPrincipalsBut || principals.length === 0 || principals.some(({ name }) => name === "*")) &&
+    (principals.length === 0 || namesEverybody(statement)) &&
     (allBut || actions.some((action) => matchesEveryAction(action) || matchesWholeService(action))) &&
     (allResourcesBut || resources.some(matchesEveryResource))
   );

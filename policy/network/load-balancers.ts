@@ -7,6 +7,7 @@ import {
   inconclusive,
   isTrue,
   judged,
+  judgedIf,
   judgeEach,
   PASS,
   property,
@@ -161,16 +162,17 @@ export const loadBalancerProtection = stackRule({
     const balancers = interfacesOf(stack).filter(({ kind }) => kind === "balancer");
     return [
       ...balancers.flatMap(({ resources: [balancer], subnets }) =>
-        balancer === undefined
-          ? []
-          : judged(balancer.urn, [
-              checkZones(stack, balancer, subnets),
-              // An application load balancer always balances across zones.
-              (at(balancer.props, "loadBalancerType") ?? "application") === "application"
-                ? PASS
-                : property(balancer, "enableCrossZoneLoadBalancing", isTrue, "be true"),
-              deletable ? PASS : property(balancer, "enableDeletionProtection", isTrue, "be true"),
-            ]),
+        judgedIf(
+          balancer,
+          balancer && [
+            checkZones(stack, balancer, subnets),
+            // An application load balancer always balances across zones.
+            (at(balancer.props, "loadBalancerType") ?? "application") === "application"
+              ? PASS
+              : property(balancer, "enableCrossZoneLoadBalancing", isTrue, "be true"),
+            deletable ? PASS : property(balancer, "enableDeletionProtection", isTrue, "be true"),
+          ],
+        ),
       ),
       ...judgeEach(stack.ofType(TARGET_GROUP), (group) => {
         const isNotOff = (across: Value | undefined) => !/^false$/.test(String(across));

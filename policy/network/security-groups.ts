@@ -201,17 +201,14 @@ const WIDEST_LISTED = 16;
 type PortFacts = Pick<GivenFacts, "id" | "name" | "since" | "severity" | "references">;
 
 /** One judgement for each rule that opens the port to anybody. */
-function portRule({ id, name, since, severity, references = [], ...port }: PortFacts & GuardedPort): StackRule {
-  const where = port.destination === undefined ? "" : `, on the group of role ${port.destination}`;
+function portRule(facts: PortFacts & GuardedPort): StackRule {
+  const { title, traffic, allowed, roles, isScraped, destination, blocks, ...own } = facts;
+  const where = destination === undefined ? "" : `, on the group of role ${destination}`;
   return stackRule({
-    id,
-    name,
-    since,
-    severity,
-    references,
-    statement: `Only ${port.allowed} may reach ${port.title}`,
-    remediation: `Remove the rule, or make its source the security group of ${port.roles.join(" or ")}${where}${port.blocks === undefined ? "" : ", or a network that the configuration lists below access"}.`,
-    judge: (stack) => groupRules(stack).flatMap((rule) => judgedIf(rule.resource, portChecks(stack, rule, port))),
+    ...own,
+    statement: `Only ${allowed} may reach ${title}`,
+    remediation: `Remove the rule, or make its source the security group of ${roles.join(" or ")}${where}${blocks === undefined ? "" : ", or a network that the configuration lists below access"}.`,
+    judge: (stack) => groupRules(stack).flatMap((rule) => judgedIf(rule.resource, portChecks(stack, rule, facts))),
   });
 }
 

@@ -142,10 +142,10 @@ export const environmentFacts = oncePerStack((stack): EnvironmentFacts | undefin
 export interface ClusterFacts {
   readonly contract?: Contract;
   readonly apiName?: string;
-  readonly vpcBlock?: Block;
-  readonly isolated?: boolean;
+  readonly vpcBlock?: Block | undefined;
+  readonly isolated?: boolean | undefined;
   /** applications.scraper.components. */
-  readonly scraped?: readonly string[];
+  readonly scraped?: readonly string[] | undefined;
   readonly shown?: { readonly urn: string; readonly names: readonly string[] };
 }
 
@@ -154,16 +154,14 @@ const DOCUMENTS_SINCE = 14;
 
 export const clusterFacts = oncePerStack((stack): ClusterFacts => {
   const { talosVersion = "", apiEndpoint = "", vpcCidr = "", machineConfigNames, isolated } = policyFactsOf(stack);
-  const scraped = policyFactsOf(stack).componentScraper?.components;
   const minor = /^v?1\.(\d+)\./.exec(talosVersion)?.[1];
-  const vpcBlock = parseBlock(vpcCidr);
   const environment = environmentOf(stack);
   return {
     ...(minor === undefined ? {} : { contract: Number(minor) < DOCUMENTS_SINCE ? "1.13" : "1.14" }),
     ...(URL.canParse(apiEndpoint) ? { apiName: new URL(apiEndpoint).hostname } : {}),
-    ...(vpcBlock === undefined ? {} : { vpcBlock }),
-    ...(isolated === undefined ? {} : { isolated }),
-    ...(scraped === undefined ? {} : { scraped }),
+    vpcBlock: parseBlock(vpcCidr),
+    isolated,
+    scraped: policyFactsOf(stack).componentScraper?.components,
     ...(machineConfigNames === undefined || environment === undefined
       ? {}
       : { shown: { urn: environment.urn, names: machineConfigNames } }),

@@ -9,7 +9,7 @@ import {
   must,
   PASS,
   property,
-  type ResourceRule,
+  resourceRule,
   stackRule,
 } from "../rule";
 import { decoded } from "./accounts";
@@ -141,21 +141,18 @@ const WAYS_IN =
   /^aws:(?:apigateway(?:v2)?\/vpcLink|ec2\/(?:networkInterfaceSecurityGroupAttachment|vpcEndpointService|vpcIpv4CidrBlockAssociation|vpnGatewayRoutePropagation)|ec2transitgateway\/instanceConnectEndpoint|elb\/loadBalancer|globalaccelerator\/endpointGroup|ram\/resourceAssociation):/;
 
 /** Says it once, so that no other rule has to repeat what it could not see. */
-export const unreadResources: ResourceRule = {
+export const unreadResources = resourceRule({
   id: "INF-03",
   name: "resources-must-be-in-a-form-that-rules-read",
   since: "0.2.0",
   statement: "Nothing opens the network in a form that policies cannot read: a template, a command, a second provider",
   severity: "high",
-  level: "mandatory",
-  references: [],
   remediation: "Declare it with the AWS provider's own type; or review what it does, and suppress the finding.",
-  scope: "resource",
-  judge: ({ urn, type, props }) => {
+  check: ({ type, props }) => {
     const hasIpv6 =
       (type === VPC || type === SUBNET) &&
       ["ipv6CidrBlock", "assignGeneratedIpv6CidrBlock"].some((name) => (props[name] ?? false) !== false);
     const problem = UNREAD.test(type) ? ELSEWHERE : hasIpv6 ? IPV6 : WAYS_IN.test(type) ? WAY_IN : undefined;
-    return problem === undefined ? [] : judged(urn, [inconclusive(problem)]);
+    return problem === undefined ? undefined : [inconclusive(problem)];
   },
-};
+});

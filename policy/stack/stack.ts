@@ -129,16 +129,12 @@ export class StackView {
   /** Resources of `type` whose value at `path` names `target`. Indexed: with a search for each target, time would grow with the square. */
   referrers(target: ResourceView, type: string, ...path: Path): Referrers {
     const key = [target.type, type, ...path].join(" ");
-    let index = this.referring.get(key);
-    if (index === undefined) {
-      index = { to: new Map(), unknown: false };
-      this.referring.set(key, index);
-      for (const from of this.ofType(type)) {
-        const { resources, unknown } = this.refer(from, path, target.type);
-        for (const resource of resources) push(index.to, resource, from);
-        index.unknown ||= unknown;
-      }
-    }
+    const index = cached(this.referring, key, () => {
+      const references = this.ofType(type).map((from) => ({ from, ...this.refer(from, path, target.type) }));
+      const to = new Map<ResourceView, ResourceView[]>();
+      for (const { from, resources } of references) for (const resource of resources) push(to, resource, from);
+      return { to, unknown: references.some(({ unknown }) => unknown) };
+    });
     return { resources: index.to.get(target) ?? NOBODY, unknown: index.unknown };
   }
 
