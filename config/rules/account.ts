@@ -1,6 +1,6 @@
 /** Checks that region, zones and ARNs match. */
 import { arnPartition, isKnownRegion, suggestRegion, zonesOf } from "../schema/regions";
-import { type Finding, type Rule, when } from "./rule";
+import { type Finding, type Rule, type Sections, when } from "./rule";
 
 const zones: Rule = ({ account, protection }) => {
   const region = account?.region;
@@ -73,12 +73,8 @@ const secondAccount: Rule = ({ account, backups }) => {
 };
 
 /** `arn:<partition>:<service>:<region>:<account>:...`; an empty region or account is not compared. */
-function foreign(
-  path: readonly PropertyKey[],
-  arn: string | undefined,
-  region: string | undefined,
-  account: string | undefined,
-): readonly Finding[] {
+function foreign(path: Finding["path"], arn: string | undefined, own: Sections["account"]): readonly Finding[] {
+  const { region, id: account } = own ?? {};
   const [, partition, , arnRegion, arnAccount] = arn?.split(":") ?? [];
   if (arn === undefined) return [];
   return [
@@ -109,24 +105,14 @@ const arns: Rule = ({ access, account, logs }) => {
   const trailArn = trail?.mode === "existing" ? trail.arn : undefined;
   return [
     ...(account?.deployRoleArns ?? []).flatMap((role, index) =>
-      foreign(["account", "deployRoleArns", index], role, account?.region, account?.id),
+      foreign(["account", "deployRoleArns", index], role, account),
     ),
-    ...foreign(["account", "permissionsBoundaryArn"], account?.permissionsBoundaryArn, account?.region, account?.id),
-    ...foreign(["account", "deployBoundaryArn"], account?.deployBoundaryArn, account?.region, account?.id),
-    ...foreign(["account", "podBoundaryArn"], account?.podBoundaryArn, account?.region, account?.id),
-    ...foreign(
-      ["access", "clientVpn", "serverCertificateArn"],
-      vpn?.serverCertificateArn,
-      account?.region,
-      account?.id,
-    ),
-    ...foreign(
-      ["access", "clientVpn", "clientCaCertificateArn"],
-      vpn?.clientCaCertificateArn,
-      account?.region,
-      account?.id,
-    ),
-    ...foreign(["access", "clientVpn", "samlProviderArn"], vpn?.samlProviderArn, account?.region, account?.id),
+    ...foreign(["account", "permissionsBoundaryArn"], account?.permissionsBoundaryArn, account),
+    ...foreign(["account", "deployBoundaryArn"], account?.deployBoundaryArn, account),
+    ...foreign(["account", "podBoundaryArn"], account?.podBoundaryArn, account),
+    ...foreign(["access", "clientVpn", "serverCertificateArn"], vpn?.serverCertificateArn, account),
+    ...foreign(["access", "clientVpn", "clientCaCertificateArn"], vpn?.clientCaCertificateArn, account),
+    ...foreign(["access", "clientVpn", "samlProviderArn"], vpn?.samlProviderArn, account),
     ...when(
       trailArn !== undefined &&
         account?.region !== undefined &&

@@ -114,41 +114,39 @@ const knownPool: Rule = ({ applications, workers }) => {
   return when(!names.includes(pool), [...PATH, "pool"], "is not a worker pool", `use one of ${names.join(", ")}`);
 };
 
-const isolated: Rule = ({ access, applications, gitOps, network }) =>
-  network?.mode !== "isolated"
-    ? []
-    : [
-        ...when(
-          access?.singleSignOn !== undefined,
-          ["access", "singleSignOn"],
-          "cannot be used when network.mode is isolated",
-          "remove it: the API server cannot reach the identity provider",
-        ),
-        ...when(
-          (gitOps?.repositories?.length ?? 0) > 0,
-          ["gitOps", "repositories"],
-          "cannot be used when network.mode is isolated",
-          "remove them: Flux cannot reach Git hosts",
-        ),
-        ...when(
-          applications?.exposure === "internet",
-          [...PATH, "exposure"],
-          "cannot be internet when network.mode is isolated",
-          'use "networks": there is no internet gateway',
-        ),
-        ...when(
-          applications?.secondGateway !== undefined,
-          [...PATH, "secondGateway"],
-          "cannot be used when network.mode is isolated",
-          "remove it: one of two gateways is public, and there is no internet gateway",
-        ),
-        ...when(
-          applications?.hostedZoneId !== undefined,
-          [...PATH, "hostedZoneId"],
-          "cannot be used when network.mode is isolated",
-          "remove it, and put a certificate into the cluster: neither Route 53 nor Let's Encrypt can be reached",
-        ),
-      ];
+const isolated: Rule = ({ access, applications, gitOps, network }) => {
+  if (network?.mode !== "isolated") return [];
+  const reject = (isSet: boolean, path: Finding["path"], fix: string): readonly Finding[] =>
+    when(isSet, path, "cannot be used when network.mode is isolated", fix);
+  return [
+    ...reject(
+      access?.singleSignOn !== undefined,
+      ["access", "singleSignOn"],
+      "remove it: the API server cannot reach the identity provider",
+    ),
+    ...reject(
+      (gitOps?.repositories?.length ?? 0) > 0,
+      ["gitOps", "repositories"],
+      "remove them: Flux cannot reach Git hosts",
+    ),
+    ...when(
+      applications?.exposure === "internet",
+      [...PATH, "exposure"],
+      "cannot be internet when network.mode is isolated",
+      'use "networks": there is no internet gateway',
+    ),
+    ...reject(
+      applications?.secondGateway !== undefined,
+      [...PATH, "secondGateway"],
+      "remove it: one of two gateways is public, and there is no internet gateway",
+    ),
+    ...reject(
+      applications?.hostedZoneId !== undefined,
+      [...PATH, "hostedZoneId"],
+      "remove it, and put a certificate into the cluster: neither Route 53 nor Let's Encrypt can be reached",
+    ),
+  ];
+};
 
 const checkRepositories: Rule = ({ applications = {}, gitOps, network }) => {
   const declared = network !== undefined && !("destinations" in network) ? [] : network?.destinations;

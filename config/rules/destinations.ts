@@ -4,32 +4,24 @@ import { renderPath } from "../read/secret-text";
 import { type Cidr, contains, formatAddress, isPrivate, overlaps, parseCidr } from "../schema/cidr";
 import { isEcrHost } from "../schema/ecr";
 import { addressOf, hostOf, portOf } from "../schema/host-schema";
-import { type Finding, type Rule, type Sections, when } from "./rule";
+import { type Finding, type KeyBlock, listClusterBlocks, type Rule, readBlocks, type Sections, when } from "./rule";
 import { lacksPrivateRoutes } from "./vpc";
 
 type Blocks = readonly (string | undefined)[] | undefined;
 
-export interface Destination {
-  readonly path: readonly PropertyKey[];
-  readonly block: Cidr;
-}
-
 /** Valid networks of the log collector and of registry mirrors. */
-export function destinations({ logs, registryMirrors }: Sections): readonly Destination[] {
-  const of = (path: readonly PropertyKey[], cidrs: Blocks) =>
-    (cidrs ?? []).flatMap((text, index) => {
-      const block = text === undefined ? undefined : parseCidr(text);
-      return block === undefined ? [] : [{ path: [...path, index], block }];
-    });
+export function destinations({ logs, registryMirrors }: Sections): readonly KeyBlock[] {
   return [
-    ...of(["logs", "siem", "cidrs"], logs?.siem?.cidrs),
-    ...(registryMirrors ?? []).flatMap((mirror, index) => of(["registryMirrors", index, "cidrs"], mirror?.cidrs)),
+    ...readBlocks(["logs", "siem", "cidrs"], logs?.siem?.cidrs),
+    ...(registryMirrors ?? []).flatMap((mirror, index) =>
+      readBlocks(["registryMirrors", index, "cidrs"], mirror?.cidrs),
+    ),
   ];
 }
 
 /** Undefined if the VPC's own block is not valid. */
 export function isBehindTransitGateway({ network }: Sections, block: Cidr): boolean | undefined {
-  const vpc = network?.vpcCidr === undefined ? undefined : parseCidr(network.vpcCidr);
+  const vpc = parseCidr(network?.vpcCidr);
   return vpc === undefined ? undefined : isPrivate(block) && !contains(vpc, block);
 }
 
@@ -50,23 +42,16 @@ const routes: Rule = (sections) =>
   ]);
 
 const disjoint: Rule = (sections) => {
-  const { access, network } = sections;
-  const own: readonly (readonly [readonly PropertyKey[], string | undefined])[] = [
-    [["network", "podCidr"], network?.podCidr],
-    [["network", "serviceCidr"], network?.serviceCidr],
-    [["access", "clientVpn", "clientCidr"], access?.clientVpn?.clientCidr],
-  ];
-  const vpc = network?.vpcCidr === undefined ? undefined : parseCidr(network.vpcCidr);
+  const vpc = parseCidr(sections.network?.vpcCidr);
   return destinations(sections).flatMap(({ path, block }): readonly Finding[] => [
-    ...own.flatMap(([ownPath, text]) => {
-      const ownBlock = text === undefined ? undefined : parseCidr(text);
-      return when(
-        ownBlock !== undefined && overlaps(ownBlock, block),
+    ...listClusterBlocks(sections).flatMap((own) =>
+      when(
+        overlaps(own.block, block),
         path,
-        `overlaps ${renderPath(ownPath)} (${text})`,
+        `overlaps ${renderPath(own.path)} (${own.block.text})`,
         "use a network that does not overlap those of the cluster",
-      );
-    }),
+      ),
+    ),
     ...when(
       vpc !== undefined && overlaps(vpc, block) && !contains(vpc, block),
       path,
@@ -115,7 +100,7 @@ const literalAddresses: Rule = ({ logs, network, registryMirrors }) => {
   ];
   return hosts.flatMap(([path, endpoint, cidrs]) => {
     const address = endpoint === undefined ? undefined : addressOf(hostOf(endpoint));
-    const blocks = cidrs?.map((text) => (text === undefined ? undefined : parseCidr(text)));
+    const blocks = cidrs?.map(parseCidr);
     if (address === undefined || blocks === undefined || blocks.includes(undefined)) return [];
     const cidrsPath = [...path, "cidrs"];
     return [

@@ -1,39 +1,19 @@
 /** Checks that networks don't overlap, that the private zone hides no name, and that there are addresses for every node. */
 
 import { renderPath } from "../read/secret-text";
-import { type Cidr, overlaps, parseCidr } from "../schema/cidr";
+import { overlaps, parseCidr } from "../schema/cidr";
 import { MAX_NODES } from "../schema/node-schema";
 import { REQUIRED_MIRRORS } from "../schema/registry-schema";
 import { EGRESS_RULES } from "./egress";
 import { PRIVATE_ZONE_RULES } from "./private-zone";
-import { type Rule, type Sections, when } from "./rule";
+import { listClusterBlocks, type Rule, readBlock, readBlocks, when } from "./rule";
 import { hasExistingVpc, VPC_RULES } from "./vpc";
 
-interface Named {
-  readonly path: readonly PropertyKey[];
-  readonly block: Cidr;
-}
-
-function named(path: readonly PropertyKey[], text: string | undefined): readonly Named[] {
-  const block = text === undefined ? undefined : parseCidr(text);
-  return block === undefined ? [] : [{ path, block }];
-}
-
-/** The networks of the cluster itself. Networks outside are compared with each other in their schema. */
-function networks({ network, access }: Sections): readonly Named[] {
-  return [
-    ...named(["network", "vpcCidr"], network?.vpcCidr),
-    ...named(["network", "podCidr"], network?.podCidr),
-    ...named(["network", "serviceCidr"], network?.serviceCidr),
-    ...named(["access", "clientVpn", "clientCidr"], access?.clientVpn?.clientCidr),
-  ];
-}
-
 const disjoint: Rule = (sections) => {
-  const own = networks(sections);
+  const own = [...readBlock(["network", "vpcCidr"], sections.network?.vpcCidr), ...listClusterBlocks(sections)];
   const outside = [
-    ...(sections.access?.adminCidrs ?? []).flatMap((text, index) => named(["access", "adminCidrs", index], text)),
-    ...(sections.applications?.cidrs ?? []).flatMap((text, index) => named(["applications", "cidrs", index], text)),
+    ...readBlocks(["access", "adminCidrs"], sections.access?.adminCidrs),
+    ...readBlocks(["applications", "cidrs"], sections.applications?.cidrs),
   ];
   // Builds texts only for overlaps, and compares no pairs of outside networks, because their lists may be as long as a file.
   return [...own, ...outside].flatMap((right, index) =>
@@ -53,8 +33,8 @@ const disjoint: Rule = (sections) => {
 /** Only checked if every pool is valid, because a sum with a missing part would be wrong. */
 const room: Rule = (sections) => {
   const { account, network, controlPlane, workers } = sections;
-  const pod = network?.podCidr === undefined ? undefined : parseCidr(network.podCidr);
-  const vpc = network?.vpcCidr === undefined ? undefined : parseCidr(network.vpcCidr);
+  const pod = parseCidr(network?.podCidr);
+  const vpc = parseCidr(network?.vpcCidr);
   const largest = (workers ?? []).map((pool) => pool?.max);
   if (workers === undefined || controlPlane?.count === undefined || largest.includes(undefined)) return [];
   const workerNodes = largest.reduce<number>((sum, max) => sum + (max ?? 0), 0);
