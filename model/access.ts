@@ -10,8 +10,6 @@ import { planDns } from "./network/dns";
 import { type NetworkPlan, segmentOf } from "./network/network";
 import { planSessionDocuments, type SessionDocumentPlan } from "./session-documents";
 
-export type { SessionDocumentPlan } from "./session-documents";
-
 export interface BastionPlan {
   readonly name: string;
   /** Zone of its management subnet: the environment's first zone. */

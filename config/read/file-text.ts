@@ -1,16 +1,11 @@
 /** Reads a stack file or patch file that the user names. It must be a regular file, because reading a pipe or a device might never end. */
 import { readFileSync, statSync } from "node:fs";
 import { resolve } from "node:path";
+import type { Fault } from "../schema/key";
 
 const LARGEST = 1024 * 1024;
 
-export interface FileFault {
-  /** "cannot be read (EACCES)". */
-  readonly wrong: string;
-  readonly fix: string;
-}
-
-function faultOf(error: unknown, noun: string): FileFault {
+function faultOf(error: unknown, noun: string): Fault {
   const code = typeof error === "object" && error !== null && "code" in error ? String(error.code) : "unknown error";
   const wrong = `cannot be read (${code})`;
   if (code === "ENOENT") return { wrong, fix: `name an existing ${noun}` };
@@ -23,7 +18,7 @@ export function readFileText(
   file: string,
   noun = "stack file",
   directory = "",
-): { readonly text: string } | { readonly fault: FileFault } {
+): { readonly text: string } | { readonly fault: Fault } {
   const path = resolve(directory, file);
   let bytes: Buffer;
   try {

@@ -196,8 +196,6 @@ function allowedNameFix(value: string, names: readonly string[]): string {
 
 function knownKeys(schema: z.ZodType | undefined, value: unknown): readonly string[] {
   const inner = schema === undefined ? undefined : unwrapped(schema);
-  if (inner instanceof z.ZodObject) return [...shapeOf(inner).keys()];
-  if (!(inner instanceof z.ZodUnion)) return [];
-  const option = optionFor(inner, value);
-  return option === undefined ? [] : [...shapeOf(option).keys()];
+  const object = inner instanceof z.ZodUnion ? optionFor(inner, value) : inner;
+  return sectionsOf(object).map(([name]) => name);
 }

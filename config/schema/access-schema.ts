@@ -17,6 +17,7 @@ import {
   instanceTypeSchema,
   text,
 } from "./text-schema";
+import { matchEc2Id } from "./vpc-schema";
 
 const CLIENT_VPN: CidrLimits = {
   widest: 12,
@@ -199,21 +200,14 @@ export const accessSchema = z.strictObject({
     example: ["10.200.10.0/24"],
     onChange: [access("changes which networks reach the Kubernetes and Talos APIs"), ...NODES, BOOTSTRAP],
   }),
-  transitGatewayId: key(
-    text(
-      /^tgw-[0-9a-f]{8}(?:[0-9a-f]{9})?$/,
-      "must be a transit gateway id",
-      'write "tgw-" and 8 or 17 hexadecimal digits',
-    ).optional(),
-    {
-      meaning:
-        "Transit gateway that connects the VPC with `adminCidrs`, and with private networks of `network.destinations`, of the log collector and of registry mirrors. It must be shared with the account, and accept attachments automatically.",
-      limits: '"tgw-" and 8 or 17 hexadecimal digits; needs one of these networks, or `network.nat: transit-gateway`',
-      absent: "no attachment",
-      example: "tgw-0a1b2c3d4e5f60718",
-      onChange: [access("changes the network that the VPC is attached to"), BOOTSTRAP],
-    },
-  ),
+  transitGatewayId: key(matchEc2Id("tgw", "a transit gateway id").optional(), {
+    meaning:
+      "Transit gateway that connects the VPC with `adminCidrs`, and with private networks of `network.destinations`, of the log collector and of registry mirrors. It must be shared with the account, and accept attachments automatically.",
+    limits: '"tgw-" and 8 or 17 hexadecimal digits; needs one of these networks, or `network.nat: transit-gateway`',
+    absent: "no attachment",
+    example: "tgw-0a1b2c3d4e5f60718",
+    onChange: [access("changes the network that the VPC is attached to"), BOOTSTRAP],
+  }),
   api: key(apiAccessSchema.default({ exposure: "private" }), { meaning: "Who may reach the Kubernetes API." }),
   talos: key(withDefaults(talosAccessSchema), {
     meaning: "Who gets a short-lived talosconfig, by role.",

@@ -3,6 +3,7 @@ import { z } from "zod";
 import { access, IN_PLACE } from "./effects";
 import { checked, type Fault, key, repeated } from "./key";
 import { type CidrLimits, cidr, cidrLimits, DNS_NAME, text, whole } from "./text-schema";
+import { matchEc2Id } from "./vpc-schema";
 
 const NETWORK: CidrLimits = {
   widest: 8,
@@ -88,20 +89,13 @@ const destinationSchema = z.strictObject({
     example: ["10.50.0.0/24"],
     onChange: DESTINATION,
   }),
-  peeringConnectionId: key(
-    text(
-      /^pcx-[0-9a-f]{8}(?:[0-9a-f]{9})?$/,
-      "must be the ID of a VPC peering connection",
-      'write "pcx-" and 8 or 17 hexadecimal digits',
-    ).optional(),
-    {
-      meaning: "Active VPC peering connection that leads to `cidrs`.",
-      limits: '"pcx-" and 8 or 17 hexadecimal digits; only with private `cidrs`',
-      absent: "the transit gateway",
-      example: "pcx-0a1b2c3d4e5f60718",
-      onChange: DESTINATION,
-    },
-  ),
+  peeringConnectionId: key(matchEc2Id("pcx", "the ID of a VPC peering connection").optional(), {
+    meaning: "Active VPC peering connection that leads to `cidrs`.",
+    limits: '"pcx-" and 8 or 17 hexadecimal digits; only with private `cidrs`',
+    absent: "the transit gateway",
+    example: "pcx-0a1b2c3d4e5f60718",
+    onChange: DESTINATION,
+  }),
   hosts: key(limitList(host, "host").optional(), {
     meaning:
       "DNS names on the internet. Only network policies filter by name: security groups and network ACLs open the ports to every address.",

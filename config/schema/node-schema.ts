@@ -16,6 +16,7 @@ import {
   protection,
   WORKERS,
 } from "./effects";
+import { isWithin } from "./host-schema";
 import { isTiny } from "./instance-type";
 import { checked, type Fault, key, repeated } from "./key";
 import { DNS_LABEL, flag, imageSchema, instanceTypeSchema, text, whole } from "./text-schema";
@@ -32,15 +33,11 @@ function domainOf(name: string): string {
   return name.includes("/") ? (name.split("/")[0] ?? "") : "";
 }
 
-function within(domain: string, parent: string): boolean {
-  return domain === parent || domain.endsWith(`.${parent}`);
-}
-
 /** The admission plugin NodeRestriction doesn't let a kubelet use Kubernetes' own domains, except those in `open`. */
 function reservedFault(name: string, open: readonly string[]): Fault | undefined {
   const domain = domainOf(name);
-  const reserved = ["kubernetes.io", "k8s.io"].some((parent) => within(domain, parent));
-  if (!reserved || open.some((parent) => within(domain, parent))) return undefined;
+  const reserved = ["kubernetes.io", "k8s.io"].some((parent) => isWithin(domain, parent));
+  if (!reserved || open.some((parent) => isWithin(domain, parent))) return undefined;
   return {
     wrong: `is in the reserved domain ${domain}`,
     fix: "use your own domain: NodeRestriction does not let a kubelet use this one",

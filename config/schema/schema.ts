@@ -38,17 +38,6 @@ import { tagsSchema } from "./tag-schema";
 import { flag, type imageSchema } from "./text-schema";
 import { kubernetesSchema, talosSchema } from "./version-schema";
 
-export { accessSchema, apiAccessSchema, bastionSchema, clientVpnSchema } from "./access-schema";
-export { accountSchema } from "./account-schema";
-export { applicationsSchema } from "./applications-schema";
-export { gitOpsSchema } from "./git-ops-schema";
-export { logsSchema, siemSchema } from "./logs-schema";
-export { networkSchema } from "./network-schema";
-export { controlPlaneSchema, taintSchema, workerPoolSchema } from "./node-schema";
-export { mirrorSchema, REQUIRED_MIRRORS } from "./registry-schema";
-export { imageSchema } from "./text-schema";
-export { talosSchema } from "./version-schema";
-
 export const encryptionSchema = z.strictObject({
   kubeSpan: flag(false, {
     meaning:

@@ -44,11 +44,7 @@ const SUBNET: CidrLimits = {
   reason: "AWS allows no other size for a subnet",
 };
 
-export const vpcIdSchema = text(
-  /^vpc-[0-9a-f]{8}(?:[0-9a-f]{9})?$/,
-  "must be a VPC ID",
-  'write "vpc-" and 8 or 17 hexadecimal digits',
-);
+export const vpcIdSchema = matchEc2Id("vpc", "a VPC ID");
 
 const subnetSchema = z.strictObject({
   tier: key(z.enum(TIER_NAMES), {
@@ -61,14 +57,11 @@ const subnetSchema = z.strictObject({
     limits: "a zone of `account.region`",
     example: "eu-central-1a",
   }),
-  id: key(
-    text(
-      /^subnet-[0-9a-f]{8}(?:[0-9a-f]{9})?$/,
-      "must be a subnet ID",
-      'write "subnet-" and 8 or 17 hexadecimal digits',
-    ),
-    { meaning: "ID of the subnet.", limits: '"subnet-" and 8 or 17 hexadecimal digits', example: "subnet-0a1b2c3d" },
-  ),
+  id: key(matchEc2Id("subnet", "a subnet ID"), {
+    meaning: "ID of the subnet.",
+    limits: '"subnet-" and 8 or 17 hexadecimal digits',
+    example: "subnet-0a1b2c3d",
+  }),
   cidr: key(cidr(SUBNET), {
     meaning: "CIDR block of the subnet. Host firewalls are built from it, so `up` rejects one that differs in AWS.",
     limits: `${cidrLimits(SUBNET)}; in \`network.vpcCidr\`; at least /27 for load balancers`,
@@ -83,3 +76,8 @@ export const subnetsSchema = checked(z.array(subnetSchema), (subnets) =>
 );
 
 export type ExistingSubnet = z.infer<typeof subnetSchema>;
+
+export function matchEc2Id(prefix: string, noun: string): z.ZodString {
+  const fix = `write "${prefix}-" and 8 or 17 hexadecimal digits`;
+  return text(new RegExp(`^${prefix}-[0-9a-f]{8}(?:[0-9a-f]{9})?$`), `must be ${noun}`, fix);
+}

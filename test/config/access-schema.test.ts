@@ -1,4 +1,4 @@
-import { REQUIRED_MIRRORS } from "../../config/schema/schema";
+import { REQUIRED_MIRRORS } from "../../config/schema/registry-schema";
 import { type Edit, messagesAfter } from "../support/config/sample";
 
 const MIRRORS = REQUIRED_MIRRORS.map((registry) => ({

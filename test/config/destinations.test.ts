@@ -1,5 +1,6 @@
 /** Networks that nodes send to: the log collector's and the registry mirrors'. */
-import { REQUIRED_MIRRORS } from "../../config/schema/schema";
+
+import { REQUIRED_MIRRORS } from "../../config/schema/registry-schema";
 import { type Edit, messagesAfter } from "../support/config/sample";
 
 const SIEM = { endpoint: "tls://siem.example.com:6514" };

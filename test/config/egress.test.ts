@@ -1,6 +1,6 @@
 /** Bad input in `network.destinations`. */
 import { listReservedNames } from "../../config/rules/egress";
-import { REQUIRED_MIRRORS } from "../../config/schema/schema";
+import { REQUIRED_MIRRORS } from "../../config/schema/registry-schema";
 import { MATRIX } from "../../model/network/ports";
 import { type Edit, messagesAfter } from "../support/config/sample";
 

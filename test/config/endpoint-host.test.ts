@@ -1,5 +1,6 @@
 /** Hosts and ports of the log collector and of mirrors: such that nodes can reach them. */
-import { REQUIRED_MIRRORS } from "../../config/schema/schema";
+
+import { REQUIRED_MIRRORS } from "../../config/schema/registry-schema";
 import { type Edit, messagesAfter } from "../support/config/sample";
 
 const siem = (endpoint: string, ...cidrs: readonly string[]): readonly Edit[] => [

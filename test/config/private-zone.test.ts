@@ -1,5 +1,6 @@
 /** The VPC's own zone answers for every name at and below it: none that nodes look up may be there. */
-import { REQUIRED_MIRRORS } from "../../config/schema/schema";
+
+import { REQUIRED_MIRRORS } from "../../config/schema/registry-schema";
 import { type Edit, messagesAfter } from "../support/config/sample";
 
 const FIX =

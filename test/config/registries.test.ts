@@ -2,7 +2,7 @@
 import { randomBytes } from "node:crypto";
 import { stringify } from "yaml";
 import { parseStackFile } from "../../config/read/stack-file";
-import { REQUIRED_MIRRORS } from "../../config/schema/schema";
+import { REQUIRED_MIRRORS } from "../../config/schema/registry-schema";
 import { flat } from "../support/config/arbitrary";
 import { type Edit, edited, messagesAfter, messagesOf } from "../support/config/sample";
 

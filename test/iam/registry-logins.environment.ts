@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { judge } from "../../cli/evaluate/judge";
 import { ROOT } from "../../cli/lib/root";
 import { SECRET_PLACEHOLDER } from "../../config/read/secret-values";
-import { REQUIRED_MIRRORS } from "../../config/schema/schema";
+import { REQUIRED_MIRRORS } from "../../config/schema/registry-schema";
 import { RULES } from "../../policy/catalogue";
 import { readSuppressions } from "../../policy/suppressions";
 import { changed } from "../support/stack/changed-settings";

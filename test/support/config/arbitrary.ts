@@ -2,7 +2,8 @@
 import fc from "fast-check";
 import type { z } from "zod";
 import { arnPartition, REGIONS, zonesOf } from "../../../config/schema/regions";
-import { type configSchema, REQUIRED_MIRRORS } from "../../../config/schema/schema";
+import { REQUIRED_MIRRORS } from "../../../config/schema/registry-schema";
+import type { configSchema } from "../../../config/schema/schema";
 import { type NodeBasis, nodes } from "./arbitrary-nodes";
 
 /** What stands in a stack file, before defaults. */

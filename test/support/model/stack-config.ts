@@ -1,15 +1,12 @@
 /** Simple configurations for tests of the model: a fixed one, and an arbitrary for every setting that affects the network. */
 import fc from "fast-check";
 import type { z } from "zod";
-import {
-  applicationsSchema,
-  configSchema,
-  gitOpsSchema,
-  mirrorSchema,
-  type StackConfig,
-  siemSchema,
-  workerPoolSchema,
-} from "../../../config/schema/schema";
+import { applicationsSchema } from "../../../config/schema/applications-schema";
+import { gitOpsSchema } from "../../../config/schema/git-ops-schema";
+import { siemSchema } from "../../../config/schema/logs-schema";
+import { workerPoolSchema } from "../../../config/schema/node-schema";
+import { mirrorSchema } from "../../../config/schema/registry-schema";
+import { configSchema, type StackConfig } from "../../../config/schema/schema";
 
 export const ADMIN_POOL = ["10.200.0.0/16", "10.201.0.0/16", "172.20.0.0/14", "192.168.8.0/24"];
 export const CLIENT_POOL = ["198.51.100.0/24", "203.0.113.0/25", "192.0.2.7/32", "203.0.113.128/28"];
