@@ -61,13 +61,8 @@ const NONCURRENT_DAYS = 30;
 const NONCURRENT_BACKUP_DAYS = 90;
 
 function auditBucket(config: StackConfig): BucketPlan {
-  const name = bucketName(config, "audit");
   return {
-    key: "audit",
-    name,
-    arn: bucketArn(config, name),
-    region: config.account.region,
-    policy: auditBucketPolicy(config, name),
+    ...nameBucket(config, "audit", config.account.region, auditBucketPolicy),
     bucketKey: false,
     lockDays: config.logs.retentionDays,
     lifecycle: {
@@ -82,18 +77,13 @@ function auditBucket(config: StackConfig): BucketPlan {
 const BACKUP_LOCK_DAYS = 30;
 
 export function backupsBucket(config: StackConfig, region: string): BucketPlan {
-  const name = bucketName(config, "backups", region);
   const { backups } = config;
   const generations = backups && {
     [`${BACKUPS}recent/`]: backups.keepDays,
     [`${BACKUPS}monthly/`]: backups.keepMonths * 31,
   };
   return {
-    key: "backups",
-    name,
-    arn: bucketArn(config, name),
-    region,
-    policy: backupsBucketPolicy(config, name),
+    ...nameBucket(config, "backups", region, backupsBucketPolicy),
     bucketKey: true,
     lockDays: BACKUP_LOCK_DAYS,
     lifecycle: {
@@ -110,13 +100,8 @@ export function backupsBucket(config: StackConfig, region: string): BucketPlan {
  * outside the cluster needs to check a token.
  */
 function issuerBucket(config: StackConfig): BucketPlan {
-  const name = bucketName(config, ISSUER);
   return {
-    key: ISSUER,
-    name,
-    arn: bucketArn(config, name),
-    region: config.account.region,
-    policy: issuerBucketPolicy(config, name),
+    ...nameBucket(config, ISSUER, config.account.region, issuerBucketPolicy),
     // Without IRSA the bucket stays, so that nobody else can take the name that tokens have as their issuer.
     ...(isEnabled(config, "irsa") && { isPublic: true }),
     bucketKey: false,
@@ -145,4 +130,9 @@ export function planStorage(config: StackConfig): StoragePlan {
     ...defined({ secondAccount: planSecondAccount(config) }),
     protect: !config.protection.disposable,
   };
+}
+
+function nameBucket(config: StackConfig, key: BucketPlan["key"], region: string, build: typeof auditBucketPolicy) {
+  const name = bucketName(config, key, region);
+  return { key, name, arn: bucketArn(config, name), region, policy: build(config, name) };
 }

@@ -53,3 +53,5 @@ export function replicasOf({ controlPlane }: StackConfig): number {
 export function countMostNodes({ controlPlane, workers }: StackConfig): number {
   return workers.reduce<number>((sum, { max }) => sum + max, controlPlane.count);
 }
+
+export const CONTROLLER_PLACEMENT = { nodeSelector: ON_CONTROL_PLANES, tolerations: TOLERATES_CONTROL_PLANES } as const;

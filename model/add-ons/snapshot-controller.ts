@@ -3,15 +3,8 @@ import { OFF } from "../../config/schema/change";
 import { data } from "../../config/schema/effects";
 import type { StackConfig } from "../../config/schema/schema";
 import { overrideImage } from "../registries";
-import { type AddOn, CONTROLLER, listContainers } from "./add-on";
-import {
-  ON_CONTROL_PLANES,
-  RESTRICTED_CONTAINER,
-  RESTRICTED_POD,
-  replicasOf,
-  TOLERATES_CONTROL_PLANES,
-  WORKING_NODES,
-} from "./placement";
+import { type AddOn, CONTROLLER, describeRelease, listContainers } from "./add-on";
+import { CONTROLLER_PLACEMENT, RESTRICTED_CONTAINER, RESTRICTED_POD, replicasOf } from "./placement";
 import { type ReleasePlan, tagOf } from "./release";
 import { count, resources } from "./value-formats";
 
@@ -40,18 +33,13 @@ export const SNAPSHOT_CONTROLLER = {
 export function planSnapshotController(config: StackConfig): ReleasePlan {
   const image = overrideImage(config, SNAPSHOT_CONTROLLER.image);
   return {
-    name: SNAPSHOT_CONTROLLER.name,
-    namespace: "kube-system",
-    after: WORKING_NODES,
-    purpose: "snapshots of volumes",
-    chart: SNAPSHOT_CONTROLLER.chart,
+    ...describeRelease(SNAPSHOT_CONTROLLER, "snapshots of volumes"),
     images: [image],
     values: {
       controller: {
         replicaCount: replicasOf(config),
         image: { tag: tagOf(image) },
-        nodeSelector: ON_CONTROL_PLANES,
-        tolerations: TOLERATES_CONTROL_PLANES,
+        ...CONTROLLER_PLACEMENT,
         podSecurityContext: RESTRICTED_POD,
         securityContext: RESTRICTED_CONTAINER,
         resources: { requests: { cpu: "10m", memory: "32Mi" }, limits: { memory: "128Mi" } },

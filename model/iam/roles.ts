@@ -71,7 +71,6 @@ interface RoleParts {
   /** By default, the role's service, with a condition on `sourceArn` if that is set. */
   readonly trust?: TrustDocument;
   readonly sourceArn?: string | readonly string[];
-
   /** Documents by inline policy name. */
   readonly policies: Readonly<Record<string, PolicyDocument>>;
 }
@@ -204,35 +203,36 @@ function talosAccessRoles(config: StackConfig): readonly RolePlan[] {
 
 /** Roles of add-ons: each for one service account. */
 function podRoles(config: StackConfig): readonly RolePlan[] {
-  const { namespace, name } = VOLUME_DRIVER;
+  type Account = Readonly<Record<"namespace" | "name", string>>;
+  const podRole = (key: RoleKey, { namespace, name }: Account, description: string, policies: RoleParts["policies"]) =>
+    role(config, key, { description, trust: podTrust(config, namespace, name), policies });
   return [
-    role(config, "pod-logs", {
-      description: "Pods of the log forwarder: they add to logs, and can neither read nor delete them",
-      trust: podTrust(config, LOG_FORWARDER.namespace, LOG_FORWARDER.name),
-      policies: { write: logForwarderPolicy(config, ["nodes", "kubernetes-audit"]) },
-    }),
+    podRole(
+      "pod-logs",
+      LOG_FORWARDER,
+      "Pods of the log forwarder: they add to logs, and can neither read nor delete them",
+      { write: logForwarderPolicy(config, ["nodes", "kubernetes-audit"]) },
+    ),
     // Named after its DaemonSet, because a PodRole of an existing program may have any ordinary name.
-    role(config, "pod-log-forwarder-worker", {
-      description: "Pods of the log forwarder on workers: they add to node logs, but not to the Kubernetes audit log",
-      trust: podTrust(config, WORKER_LOG_FORWARDER.namespace, WORKER_LOG_FORWARDER.name),
-      policies: { write: logForwarderPolicy(config, ["nodes", "gateway"]) },
-    }),
-    role(config, "pod-volumes", {
-      description: "Pods of the EBS driver: volumes and snapshots of this cluster",
-      trust: podTrust(config, namespace, name),
-      policies: { volumes: volumeDriverPolicy(config) },
+    podRole(
+      "pod-log-forwarder-worker",
+      WORKER_LOG_FORWARDER,
+      "Pods of the log forwarder on workers: they add to node logs, but not to the Kubernetes audit log",
+      { write: logForwarderPolicy(config, ["nodes", "gateway"]) },
+    ),
+    podRole("pod-volumes", VOLUME_DRIVER, "Pods of the EBS driver: volumes and snapshots of this cluster", {
+      volumes: volumeDriverPolicy(config),
     }),
     scales(config) &&
-      role(config, "pod-autoscaler", {
-        description: "Pods of the cluster autoscaler: sizes of worker groups",
-        trust: podTrust(config, CLUSTER_AUTOSCALER.namespace, CLUSTER_AUTOSCALER.name),
-        policies: { scale: autoscalerPolicy(config) },
+      podRole("pod-autoscaler", CLUSTER_AUTOSCALER, "Pods of the cluster autoscaler: sizes of worker groups", {
+        scale: autoscalerPolicy(config),
       }),
     listHostedNames(config.applications).length > 0 &&
-      role(config, "pod-certificates", {
-        description: "Pods of cert-manager: proves that the domain of applications is ours",
-        trust: podTrust(config, CERT_MANAGER.namespace, CERT_MANAGER.name),
-        policies: { prove: certificatePolicy(config) },
-      }),
+      podRole(
+        "pod-certificates",
+        CERT_MANAGER,
+        "Pods of cert-manager: proves that the domain of applications is ours",
+        { prove: certificatePolicy(config) },
+      ),
   ].filter((one) => one !== false);
 }

@@ -72,8 +72,9 @@ const SECURITY_GROUP_CHANGES = [
 
 const TRAIL_CHANGES = ["DeleteTrail", "PutEventSelectors", "StopLogging", "UpdateTrail"];
 
-function calls(source: string, eventSource: string, eventNames: readonly string[]) {
-  return { source: [source], "detail-type": [API_CALL], detail: { eventSource: [eventSource], eventName: eventNames } };
+function calls(service: string, eventName: readonly string[], more: object = {}): EventRulePlan["pattern"] {
+  const detail = { eventSource: [`${service}.amazonaws.com`], eventName, ...more };
+  return { source: [`aws.${service}`], "detail-type": [API_CALL], detail };
 }
 
 /** GuardDuty's own severity levels: medium starts at 4. */
@@ -93,12 +94,11 @@ function secretReads(config: StackConfig): EventRulePlan["pattern"] {
     requestParameters: matchSecret(config, name),
     userIdentity: byOthersThan(readers),
   });
-  const { detail, ...pattern } = SECRET_CALLS;
   const secrets = [by(BUNDLE_SECRET, bundleReaders(config)), by(MACHINE_CONFIG_SECRET, machineConfigReaders(config))];
-  return { ...pattern, detail: { ...detail, $or: secrets } };
+  return matchSecretReads({ $or: secrets });
 }
 
-const SECRET_CALLS = calls("aws.secretsmanager", "secretsmanager.amazonaws.com", ["GetSecretValue"]);
+const matchSecretReads = (detail: object) => calls("secretsmanager", ["GetSecretValue"], detail);
 
 function matchSecret(config: StackConfig, name: string) {
   const path = pathName(config, name);
@@ -111,14 +111,10 @@ function planBundleReads(config: StackConfig): EventRulePlan {
     sessionIssuer: { arn: deployRoleArns(config) },
     webIdFederationData: { federatedProvider: [{ exists: false }] },
   };
-  const detail = {
-    ...SECRET_CALLS.detail,
-    requestParameters: matchSecret(config, BUNDLE_SECRET),
-    userIdentity: { sessionContext },
-  };
+  const detail = { requestParameters: matchSecret(config, BUNDLE_SECRET), userIdentity: { sessionContext } };
   const description = "The deploy role requested the secrets bundle outside a pipeline";
   return {
-    ...rule(config, "bundle-read", description, { ...SECRET_CALLS, detail }, WITH_READS),
+    ...rule(config, "bundle-read", description, matchSecretReads(detail), WITH_READS),
     message: {
       inputPaths: { session: "$.detail.userIdentity.arn", address: "$.detail.sourceIPAddress" },
       inputTemplate: `"<session> requested the keys of ${config.environment} from <address>. Unless that was a deployment or an emergency, see ${spellDocs("docs/runbooks/rotate-keys.md")}"`,
@@ -137,11 +133,10 @@ function byOthersThan(roles: readonly string[]) {
  * raise no alarm here.
  */
 function securityGroupChanges(config: StackConfig): EventRulePlan["pattern"] {
-  const { detail, ...pattern } = calls("aws.ec2", "ec2.amazonaws.com", SECURITY_GROUP_CHANGES);
-  return { ...pattern, detail: { ...detail, userIdentity: byOthersThan(deployRoleArns(config)) } };
+  return calls("ec2", SECURITY_GROUP_CHANGES, { userIdentity: byOthersThan(deployRoleArns(config)) });
 }
 
-const KEY_CALLS = calls("aws.kms", "kms.amazonaws.com", KEY_CHANGES);
+const KEY_CALLS = calls("kms", KEY_CHANGES);
 
 function rule(
   config: StackConfig,
@@ -186,12 +181,7 @@ export function planEventRules(config: StackConfig): readonly EventRulePlan[] {
       "Somebody else than the deploy role changed a security group, one of its rules, or the groups of an interface",
       securityGroupChanges(config),
     ),
-    rule(
-      config,
-      "trail-change",
-      "A trail was stopped, deleted or changed",
-      calls("aws.cloudtrail", "cloudtrail.amazonaws.com", TRAIL_CHANGES),
-    ),
+    rule(config, "trail-change", "A trail was stopped, deleted or changed", calls("cloudtrail", TRAIL_CHANGES)),
     rule(
       config,
       "secret-read",

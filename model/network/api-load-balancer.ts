@@ -26,18 +26,13 @@ export interface ApiLoadBalancerPlan {
 }
 
 export function planApiLoadBalancers(config: StackConfig): readonly ApiLoadBalancerPlan[] {
-  const internal = plan(config, "internal", "api-load-balancer", "api");
-  return config.access.api.exposure === "allow-list"
-    ? [internal, plan(config, "public", "api-public-load-balancer", "api-public")]
-    : [internal];
+  const internal = plan(config, "internal");
+  return config.access.api.exposure === "allow-list" ? [internal, plan(config, "public")] : [internal];
 }
 
-function plan(
-  config: StackConfig,
-  key: ApiLoadBalancerPlan["key"],
-  role: "api-load-balancer" | "api-public-load-balancer",
-  part: string,
-): ApiLoadBalancerPlan {
+function plan(config: StackConfig, key: ApiLoadBalancerPlan["key"]): ApiLoadBalancerPlan {
+  const part = key === "internal" ? "api" : "api-public";
+  const role = `${part}-load-balancer` as const;
   return {
     key,
     name: physicalName(config, part),

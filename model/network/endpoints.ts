@@ -20,9 +20,8 @@ export interface EndpointsPlan {
 }
 
 interface InterfaceService {
+  /** Up to the first dot, also the prefix of its IAM actions. */
   readonly service: string;
-  /** Prefix of the service's IAM actions. */
-  readonly actions: string;
   readonly reason: string;
   /** False if calls may legitimately reach resources of other accounts. */
   readonly ownResources: boolean;
@@ -36,26 +35,26 @@ interface InterfaceService {
 // biome-ignore format: one service per line, as a table
 const INTERFACE_SERVICES: readonly InterfaceService[] = [
   // Describe calls return public images and snapshots of other accounts.
-  { service: "ec2", actions: "ec2", reason: "Nodes and functions describe instances and read console output", ownResources: false },
-  { service: "kms", actions: "kms", reason: "Functions decrypt, and sign with the environment's keys", ownResources: true },
-  { service: "secretsmanager", actions: "secretsmanager", reason: "Functions read the secrets bundle", ownResources: true },
-  { service: "logs", actions: "logs", reason: "Session logs and function logs reach their log groups", ownResources: true },
-  { service: "sts", actions: "sts", reason: "Instance and function roles prove and change their identity", ownResources: true },
+  { service: "ec2", reason: "Nodes and functions describe instances and read console output", ownResources: false },
+  { service: "kms", reason: "Functions decrypt, and sign with the environment's keys", ownResources: true },
+  { service: "secretsmanager", reason: "Functions read the secrets bundle", ownResources: true },
+  { service: "logs", reason: "Session logs and function logs reach their log groups", ownResources: true },
+  { service: "sts", reason: "Instance and function roles prove and change their identity", ownResources: true },
   // Session documents may belong to AWS.
-  { service: "ssm", actions: "ssm", reason: "Bastion registers with Session Manager", ownResources: false },
-  { service: "ssmmessages", actions: "ssmmessages", reason: "Bastion carries sessions over its own outbound channel", ownResources: true },
-  { service: "elasticloadbalancing", actions: "elasticloadbalancing", reason: "Functions read target health", ownResources: true },
-  { service: "autoscaling", actions: "autoscaling", reason: "Functions complete lifecycle actions of worker groups", ownResources: true },
-  { service: "lambda", actions: "lambda", reason: "Functions call each other", ownResources: true },
-  { service: "events", actions: "events", reason: "Functions put events on the bus", ownResources: true },
-  { service: "sns", actions: "sns", reason: "Functions publish alarms", ownResources: true },
+  { service: "ssm", reason: "Bastion registers with Session Manager", ownResources: false },
+  { service: "ssmmessages", reason: "Bastion carries sessions over its own outbound channel", ownResources: true },
+  { service: "elasticloadbalancing", reason: "Functions read target health", ownResources: true },
+  { service: "autoscaling", reason: "Functions complete lifecycle actions of worker groups", ownResources: true },
+  { service: "lambda", reason: "Functions call each other", ownResources: true },
+  { service: "events", reason: "Functions put events on the bus", ownResources: true },
+  { service: "sns", reason: "Functions publish alarms", ownResources: true },
 ];
 
 /** Only for isolated environments. Other workers reach ECR through NAT, and its layers through the S3 endpoint. */
 // biome-ignore format: one service per line, as a table
 const ECR_SERVICES: readonly InterfaceService[] = [
-  { service: "ecr.api", actions: "ecr", reason: "Workers sign in to ECR", ownResources: true },
-  { service: "ecr.dkr", actions: "ecr", reason: "Workers pull images from ECR", ownResources: true },
+  { service: "ecr.api", reason: "Workers sign in to ECR", ownResources: true },
+  { service: "ecr.dkr", reason: "Workers pull images from ECR", ownResources: true },
 ];
 
 /** Without them all that calls AWS goes through the NAT gateways. */
@@ -76,15 +75,21 @@ export function planEndpoints(config: StackConfig): EndpointsPlan {
   const byOwnAccount = limitAccounts(config.account.id, false);
   const pull = allowFor("ListedRepositories", "*", ECR_PULL_ACTIONS, listEcrRepositories(config), byOwnAccount);
   return {
-    interfaces: services.map(({ service, actions, reason, ownResources }) => ({
+    interfaces: services.map(({ service, reason, ownResources }) => ({
       service,
       serviceName: `com.amazonaws.${region}.${service}`,
       reason,
       policy: policy(
-        allowFor("OwnAccount", "*", `${actions}:*`, "*", limitAccounts(listAccounts(config), ownResources)),
+        allowFor(
+          "OwnAccount",
+          "*",
+          `${service.split(".")[0]}:*`,
+          "*",
+          limitAccounts(listAccounts(config), ownResources),
+        ),
         ...(service === "sts" ? [assumeRole(config)] : []),
         // They may belong to other accounts.
-        ...(actions === "ecr" ? [pull] : []),
+        ...(service.startsWith("ecr.") ? [pull] : []),
       ),
     })),
     s3: { serviceName: `com.amazonaws.${region}.s3`, policy: policy(...s3Statements(config)) },
