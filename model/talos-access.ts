@@ -3,6 +3,7 @@
 import type { StackConfig } from "../config/schema/schema";
 import { deployRoleArns, functionArn, functionName, logGroupArn } from "./arns";
 import { tunnelGrants } from "./deploy-role/access-grants";
+import { own } from "./deploy-role/grant";
 import { allowCatalogReading } from "./iam/backup-policies";
 import { allow, type ConditionBlock, type PolicyDocument, policy } from "./iam/iam-document";
 import { signingKeyPolicy } from "./iam/key-policies";
@@ -120,11 +121,11 @@ export function nodeFinding(): PolicyDocument {
 
 export function signing(config: StackConfig): PolicyDocument {
   return policy(
-    allow("Sign", ["kms:Sign"], arn(config, "kms", "key/*"), {
-      StringEquals: {
-        "aws:ResourceTag/palisade:environment": config.environment,
-        "aws:ResourceTag/palisade:purpose": SIGNING["palisade:purpose"],
-      },
-    }),
+    allow(
+      "Sign",
+      ["kms:Sign"],
+      arn(config, "kms", "key/*"),
+      own(config, { "aws:ResourceTag/palisade:purpose": SIGNING["palisade:purpose"] }),
+    ),
   );
 }

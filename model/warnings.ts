@@ -36,7 +36,7 @@ export function findStackFileWarnings(config: StackConfig, machines: MachinePlan
     warnOfRepositoryHostnames,
     warnOfOldKubernetes,
     warnOfRotation,
-    warnOfSmallNodes,
+    () => checkPodFit(config).warnings,
     warnOfTagNames,
     warnOfTrustPolicies,
     warnOfIdentityCenterRoles,
@@ -68,10 +68,6 @@ function warnOfTagNames({ backups, logs, tags }: StackConfig): readonly Problem[
   return Object.keys(tags)
     .filter((name) => /[^\w+=.:/-]/.test(name))
     .map((name) => ({ path: renderPath(["tags", name]), message, fix: "use ASCII letters, digits and _.:/=+-" }));
-}
-
-function warnOfSmallNodes(config: StackConfig): readonly Problem[] {
-  return checkPodFit(config).warnings;
 }
 
 /** The gateway is a DaemonSet: its nodes look empty to the autoscaler, and no pending pod asks for a new one. */

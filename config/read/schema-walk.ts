@@ -78,3 +78,7 @@ export function placeAt(schema: z.ZodType, value: unknown, path: readonly Proper
 export function readPath(root: unknown, path: string): unknown {
   return path.split(".").reduce((value, key) => (isObject(value) ? value[key] : undefined), root);
 }
+
+export function readValue(values: unknown, path: readonly string[]): unknown {
+  return path.reduce<unknown>(partOf, values);
+}

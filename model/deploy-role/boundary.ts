@@ -3,7 +3,7 @@
 import { arnPartition } from "../../config/schema/regions";
 import type { StackConfig } from "../../config/schema/schema";
 import { grouped } from "../grouped";
-import { policy, type Statement } from "../iam/iam-document";
+import { type PolicyDocument, policy, type Unnamed } from "../iam/iam-document";
 import { planRoles, type RolePlan } from "../iam/roles";
 import { arn, bucketArn, bucketName, pathName, physicalName, roleArn } from "../names";
 import { compactStatements } from "./compaction";
@@ -42,12 +42,9 @@ export function buildExactBoundary(config: StackConfig): BoundaryPolicy {
   return { name: physicalName(config, "boundary"), document: policy(...statements) };
 }
 
-/** A statement doesn't need a Sid, and a managed policy has little room. */
-type Unnamed = Omit<Statement, "Sid">;
-
 export interface BoundaryPolicy {
   readonly name: string;
-  readonly document: { readonly Version: "2012-10-17"; readonly Statement: readonly Unnamed[] };
+  readonly document: PolicyDocument<Unnamed>;
 }
 
 /** Every action of the pods' roles in one statement, which applies to those roles alone. Their own policies name the resources. */

@@ -1,7 +1,5 @@
 /** Shortens the Allow statements of a boundary that IAM would reject for its size. */
-import type { Statement } from "../iam/iam-document";
-
-type Unnamed = Omit<Statement, "Sid">;
+import type { Unnamed } from "../iam/iam-document";
 
 /** The only step that allows more: related actions, on the same resources and under the same conditions. */
 const ACTION_FAMILIES = [

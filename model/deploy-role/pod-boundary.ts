@@ -1,5 +1,6 @@
 /** The permissions boundary of applications' roles. Add-ons keep the environment's, so no team's entry can widen or break them. */
 import type { StackConfig } from "../../config/schema/schema";
+import { policy } from "../iam/iam-document";
 import { physicalName } from "../names";
 import { type BoundaryPolicy, boundaryPolicy } from "./boundary";
 import { toStatements } from "./team-permissions";
@@ -7,13 +8,7 @@ import { toStatements } from "./team-permissions";
 export function buildPodBoundary(config: StackConfig): BoundaryPolicy {
   // IAM rejects a policy without statements. This action needs no permission anyway.
   const entries = [{ actions: ["sts:GetCallerIdentity"], resources: ["*"] }, ...(config.account.podPermissions ?? [])];
-  return {
-    name: physicalName(config, "pod-boundary"),
-    document: {
-      Version: "2012-10-17",
-      Statement: toStatements(entries),
-    },
-  };
+  return { name: physicalName(config, "pod-boundary"), document: policy(...toStatements(entries)) };
 }
 
 export interface PodBoundary {
@@ -27,9 +22,9 @@ export function selectPodBoundary(config: StackConfig): PodBoundary {
   const permissionsBoundary = podBoundaryArn ?? permissionsBoundaryArn;
   if (permissionsBoundary === undefined) return {};
   const isShared = podBoundaryArn === undefined;
-  const policy = isShared ? boundaryPolicy(config) : buildPodBoundary(config);
-  if (!permissionsBoundary.endsWith(`/${policy.name}`)) return { permissionsBoundary };
-  return { permissionsBoundary, knownBoundary: { ...policy, isShared } };
+  const boundary = isShared ? boundaryPolicy(config) : buildPodBoundary(config);
+  if (!permissionsBoundary.endsWith(`/${boundary.name}`)) return { permissionsBoundary };
+  return { permissionsBoundary, knownBoundary: { ...boundary, isShared } };
 }
 
 /**
@@ -37,10 +32,10 @@ export function selectPodBoundary(config: StackConfig): PodBoundary {
  * not compared. A statement may pair actions with resources that they don't apply to (s3:ListBucket with objects), so
  * each action and each resource needs only one covered pair.
  */
-export function findUncovered(policy: unknown, { document }: BoundaryPolicy): readonly string[] {
+export function findUncovered(given: unknown, { document }: BoundaryPolicy): readonly string[] {
   const covers = (action: string, resource: string): boolean =>
     document.Statement.some(({ Action, Resource }) => matches(Action, action, "i") && matches(Resource, resource, ""));
-  return readList(policy, "Statement").flatMap((statement) => {
+  return readList(given, "Statement").flatMap((statement) => {
     if (!readList(statement, "Effect").includes("Allow")) return [];
     const actions = readList(statement, "Action").map(String);
     const resources = readList(statement, "Resource").map(String);

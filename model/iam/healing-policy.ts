@@ -2,6 +2,7 @@
 import type { StackConfig } from "../../config/schema/schema";
 import { keyAlias, viaService } from "../arns";
 import { ISOLATED_TAG } from "../control-plane/cluster-target";
+import { own } from "../deploy-role/grant";
 import { arn } from "../names";
 import { allow, type Statement } from "./iam-document";
 
@@ -12,12 +13,7 @@ export function listHealingStatements(config: StackConfig): readonly Statement[]
   const actions = ["ec2:RebootInstances", ...(autoHeal ? ["ec2:StartInstances"] : [])];
   const instances = arn(config, "ec2", "instance/*");
   return [
-    allow("Repair", actions, instances, {
-      StringEquals: {
-        "aws:ResourceTag/palisade:environment": config.environment,
-        "aws:ResourceTag/palisade:role": "control-plane",
-      },
-    }),
+    allow("Repair", actions, instances, own(config, { "aws:ResourceTag/palisade:role": "control-plane" })),
     {
       Sid: "KeepEvidence",
       Effect: "Deny",

@@ -51,3 +51,6 @@ export function allowFor(
 }
 
 type Names = Statement["Action" | "Resource"];
+
+/** A statement doesn't need a Sid, and a managed policy has little room. */
+export type Unnamed = Omit<Statement, "Sid">;

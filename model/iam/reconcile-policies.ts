@@ -2,6 +2,7 @@
 import type { StackConfig } from "../../config/schema/schema";
 import { CLUSTER_MARKERS, type FunctionKey, functionArn, logGroupArn } from "../arns";
 import { listGatewayTargetGroups } from "../control-plane/cluster-target";
+import { own } from "../deploy-role/grant";
 import { arn, bucketArn, bucketName, physicalName } from "../names";
 import { planApiLoadBalancers } from "../network/api-load-balancer";
 import { listHealingStatements } from "./healing-policy";
@@ -13,12 +14,12 @@ export function controlPlaneReading(config: StackConfig): PolicyDocument {
   return policy(
     // Volumes: those that would stay behind after a destroy.
     allow("Find", ["ec2:DescribeInstances", "ec2:DescribeVolumes"], "*"),
-    allow("ReadConsoles", ["ec2:GetConsoleOutput"], arn(config, "ec2", "instance/*"), {
-      StringEquals: {
-        "aws:ResourceTag/palisade:environment": config.environment,
-        "aws:ResourceTag/palisade:role": "control-plane",
-      },
-    }),
+    allow(
+      "ReadConsoles",
+      ["ec2:GetConsoleOutput"],
+      arn(config, "ec2", "instance/*"),
+      own(config, { "aws:ResourceTag/palisade:role": "control-plane" }),
+    ),
     ...listHealingStatements(config),
   );
 }
@@ -62,9 +63,9 @@ export function lambdaRuntime(config: StackConfig, key: FunctionKey): PolicyDocu
     Resource: "*",
     Condition: { ArnEquals: { "lambda:SourceFunctionArn": functionArn(config, key) } },
   };
-  const own = arn(config, "ec2", "*");
+  const inAccount = arn(config, "ec2", "*");
   // The ARN of a shared subnet has its owner's account.
-  const resources = config.network.vpcId === undefined ? own : own.replace(`:${config.account.id}:`, ":*:");
+  const resources = config.network.vpcId === undefined ? inAccount : inAccount.replace(`:${config.account.id}:`, ":*:");
   return policy(
     allow("ConnectToVpc", INTERFACE_CHANGES, resources),
     allow("FindConnections", INTERFACE_READS, "*"),

@@ -35,7 +35,7 @@ export function createBaseDocuments(
   secrets: SecretsBundle,
 ): readonly object[] {
   return [
-    ...(cluster.contract === "1.13" ? of113(cluster, node, secrets) : of114(cluster, node, secrets)),
+    ...(cluster.contract === "1.13" ? [v1alpha1Of113(cluster, node, secrets)] : of114(cluster, node, secrets)),
     ...cluster.firewall[node.role],
     ...(node.role === "control-plane" ? apiHosts(cluster) : []),
     ...hostDocuments(cluster),
@@ -45,10 +45,6 @@ export function createBaseDocuments(
 /** The documents as one YAML text. */
 export function renderMachineConfig(cluster: ClusterPlan, node: MachineNodePlan, secrets: SecretsBundle): string {
   return renderDocuments(machineDocuments(cluster, node, secrets));
-}
-
-function of113(cluster: ClusterPlan, node: MachineNodePlan, secrets: SecretsBundle): readonly object[] {
-  return [v1alpha1Of113(cluster, node, secrets)];
 }
 
 function of114(cluster: ClusterPlan, node: MachineNodePlan, secrets: SecretsBundle): readonly object[] {

@@ -3,6 +3,7 @@
  * read from the documents themselves.
  */
 
+import { partOf } from "../../config/read/schema-walk";
 import { defined } from "../defined";
 import type { Contract } from "./contract";
 import type { SYSCTLS } from "./host";
@@ -191,11 +192,7 @@ export function valueAt(documents: readonly object[], { document, name, path }: 
     const { kind, name: own } = candidate as { readonly kind?: string; readonly name?: string };
     return (kind ?? "v1alpha1") === document && (name === undefined || own === name);
   });
-  return path.reduce<unknown>(
-    (here, key) =>
-      typeof here === "object" && here !== null ? (here as Record<string | number, unknown>)[key] : undefined,
-    found,
-  );
+  return path.reduce<unknown>(partOf, found);
 }
 
 /** The place in the form that people write: "KubeAPIServerConfig extraArgs.audit-log-maxage". */

@@ -1,6 +1,6 @@
 /** The settings that a node's kubelet ends up with: flags over its file, over Talos' defaults, over its own. */
 import type { Problem } from "../../config/error";
-import { isObject, partOf } from "../../config/read/schema-walk";
+import { isObject, partOf, readValue } from "../../config/read/schema-walk";
 import { render, renderName } from "../../config/read/secret-text";
 import type { PatchStep } from "../../config/talos/patch-reader";
 import { resolveScalar } from "../../config/talos/scalars";
@@ -113,7 +113,7 @@ export class KubeletSettings {
   /** `documents` are the result of the node's patches. */
   constructor(cluster: ClusterPlan, node: MachineNodePlan, documents: readonly object[]) {
     const place = PLACES[cluster.contract];
-    const findSection = (document: unknown): unknown => readPath(document, place.section);
+    const findSection = (document: unknown): unknown => readValue(document, place.section);
     this.minor = Number(cluster.kubernetes.split(".")[1]);
     this.role = node.role;
     this.#place = place;
@@ -132,18 +132,18 @@ export class KubeletSettings {
     const flag = this.readFlag(KUBELET_FLAGS[field] ?? "");
     const type = findType(this.#type, [field]);
     if (flag !== undefined && type !== undefined) {
-      const value = readPath(parseFlag([flag.value].flat().map(String), field, dereference(type)), rest);
+      const value = readValue(parseFlag([flag.value].flat().map(String), field, dereference(type)), rest);
       return { ...flag, name: [flag.name, ...rest].join(" "), value };
     }
     const path = [this.#place.file, field];
-    const given = readPath(this.#section, path);
+    const given = readValue(this.#section, path);
     // Talos keeps a 0 for the grace periods, which turns graceful shutdown off.
     const keepsZero = field.startsWith("shutdownGracePeriod") && type?.is === "scalar" && given !== undefined;
-    if (keepsZero || !isUnset(given, type)) return this.#locate([...path, ...rest], readPath(given ?? "0s", rest));
+    if (keepsZero || !isUnset(given, type)) return this.#locate([...path, ...rest], readValue(given ?? "0s", rest));
     const ofTalos = getTalosDefaults(this.role)[field];
     return {
       name: [field, ...rest].join("."),
-      value: readPath(ofTalos ?? KUBELET_DEFAULTS[field], rest),
+      value: readValue(ofTalos ?? KUBELET_DEFAULTS[field], rest),
       source: ofTalos === undefined ? "the kubelet's default" : "Talos' default",
       step: -1,
     };
@@ -177,14 +177,10 @@ export class KubeletSettings {
   }
 
   #locate(path: readonly string[], value: unknown): Setting {
-    const step = this.#steps.findLastIndex(({ section }) => readPath(section, path) !== undefined);
+    const step = this.#steps.findLastIndex(({ section }) => readValue(section, path) !== undefined);
     const source = this.#steps[step]?.where ?? "Palisade's default";
     return { name: [this.#place.name, ...path].join("."), value, source, step };
   }
-}
-
-function readPath(value: unknown, path: readonly string[]): unknown {
-  return path.reduce<unknown>(partOf, value);
 }
 
 /** Go can't tell a zero value from a missing one, unless the field is a pointer. Talos omits empty maps and lists. */

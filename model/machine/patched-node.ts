@@ -1,6 +1,6 @@
 /** A node with the result of its patches, for the checks that compare it with the rest of the environment. */
 import type { Problem } from "../../config/error";
-import { partOf } from "../../config/read/schema-walk";
+import { readValue } from "../../config/read/schema-walk";
 import type { PatchStep } from "../../config/talos/patch-reader";
 import type { ClusterPlan, MachineNodePlan } from "./plan";
 import { identifyDocument } from "./strategic-merge";
@@ -23,8 +23,6 @@ export interface PatchFindings {
 /** The value at a path such as "machine.env" in the document of this kind and name. */
 export function readField({ documents }: PatchedNode, target: Pick<PatchStep, "kind" | "name">, path: string): unknown {
   const id = identifyDocument(target);
-  return path.split(".").reduce<unknown>(
-    partOf,
-    documents.find((document) => identifyDocument(document) === id),
-  );
+  const found = documents.find((document) => identifyDocument(document) === id);
+  return readValue(found, path.split("."));
 }

@@ -1,5 +1,6 @@
 /** Talos host firewall documents (NetworkDefaultActionConfig, NetworkRuleConfig) from the port matrix. They contain no secret. */
 import type { StackConfig } from "../../config/schema/schema";
+import { grouped } from "../grouped";
 import { mergeCidrs } from "./cidr";
 import type { NetworkPlan } from "./network";
 import { peerCidrs, preservedClientFlows } from "./peers";
@@ -54,21 +55,16 @@ function project(config: StackConfig, network: NetworkPlan, flows: readonly Flow
   return { "control-plane": documents("control-plane"), worker: documents("worker") };
 
   function documents(role: keyof HostFirewallPlan): readonly HostFirewallDocument[] {
-    const incoming = flows.filter(({ to }) => to === role);
-    const services = [...new Set(incoming.map(({ service }) => service))];
-    return [
-      { apiVersion: "v1alpha1", kind: "NetworkDefaultActionConfig", ingress: "block" },
-      ...services.map((service) =>
-        ruleOf(
-          service,
-          incoming.filter((flow) => flow.service === service),
-          POD_ROWS.some((row) => row.to === role && row.service === service) ? [config.network.podCidr] : [],
-        ),
-      ),
-    ];
+    const services = grouped(
+      flows.filter(({ to }) => to === role),
+      ({ service }) => service,
+    );
+    const rules = [...services].map(([service, incoming]) => ruleOf(role, service, incoming));
+    return [{ apiVersion: "v1alpha1", kind: "NetworkDefaultActionConfig", ingress: "block" }, ...rules];
   }
 
-  function ruleOf(service: string, incoming: readonly Flow[], pods: readonly string[]): NetworkRuleConfig {
+  function ruleOf(role: string, service: string, incoming: readonly Flow[]): NetworkRuleConfig {
+    const pods = POD_ROWS.some((row) => row.to === role && row.service === service) ? [config.network.podCidr] : [];
     const ports = new Set(
       incoming.map(({ fromPort, toPort }) => (fromPort === toPort ? fromPort : `${fromPort}-${toPort}`)),
     );

@@ -18,7 +18,7 @@ import {
   listGateways,
   resolveHost,
 } from "../../config/schema/gateways";
-import { hostOf } from "../../config/schema/host-schema";
+import { hostOf, portOf } from "../../config/schema/host-schema";
 import type { StackConfig } from "../../config/schema/schema";
 import { defined } from "../defined";
 import { type DestinationPeer, type DestinationPlan, planDestinations, toPeer } from "./destinations";
@@ -377,7 +377,7 @@ function servicesOf(
   if (ports !== "registry-mirrors") return [{ service, fromPort: ports[0], toPort: ports[1] }];
   const mirrors = config.registryMirrors.filter(({ cidrs }) => cidrs.length > 0);
   // A service has one port, so each port of the mirrors is a service of its own.
-  return [...new Set(mirrors.map(({ endpoint }) => mirrorPort(endpoint)))]
+  return [...new Set(mirrors.map(({ endpoint }) => portOf(endpoint)))]
     .toSorted((a, b) => a - b)
     .map((port) => ({ service: `${service}-${port}`, fromPort: port, toPort: port }));
 }
@@ -387,11 +387,6 @@ function siemPort(config: StackConfig): number {
   const port = Number(/:(\d+)\/?$/.exec(endpoint)?.[1]);
   if (!Number.isInteger(port)) throw new Error(`logs.siem.endpoint has no port: ${endpoint}`);
   return port;
-}
-
-/** 443 if an https URL has no port. */
-function mirrorPort(endpoint: string): number {
-  return Number(/^https:\/\/[^/:]+:(\d+)/.exec(endpoint)?.[1] ?? 443);
 }
 
 /** Outside peers whose address blocks come from the configuration. The internet is everywhere, and AWS chooses the addresses of S3. */

@@ -94,8 +94,7 @@ function rulesOf(
 ): readonly SecurityGroupRulePlan[] {
   const { id: flowId, protocol, fromPort, toPort, reason: description } = flow;
   const rule = { key: flowId, direction, flowId, protocol, fromPort, toPort, description };
-  if (isRole(peer)) return [{ ...rule, peer: { kind: "security-group", role: peer } }];
-  if (isDestination(peer) && flow.destination?.segment !== undefined) {
+  if (isRole(peer) || (isDestination(peer) && flow.destination?.segment !== undefined)) {
     return [{ ...rule, peer: { kind: "security-group", role: peer } }];
   }
   if (isDestination(peer) || flow.destination !== undefined) {

@@ -1,7 +1,7 @@
 /** What an organization brings to a stack file: its tags, and the roles of its Identity Center. */
 import { checkConfig } from "../../config/read/check";
+import { readValue } from "../../config/read/schema-walk";
 import type { StackConfig } from "../../config/schema/schema";
-import { readValue } from "../../model/add-ons/release-values";
 import { applyOverrides } from "../../model/add-ons/values";
 import { planVolumeDriver } from "../../model/add-ons/volumes";
 import { volumeDriverPolicy } from "../../model/iam/pod-role-policies";
