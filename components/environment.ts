@@ -5,7 +5,7 @@ import { authoritiesOf, fingerprintsOf } from "../pki/issuer";
 import { createBastion } from "./access/bastion";
 import { createClientVpn } from "./access/client-vpn";
 import { createRoles } from "./access/roles";
-import { createTalosAccess } from "./access/talos-access";
+import { TalosAccess } from "./access/talos-access";
 import { Component } from "./component";
 import { createAddOns } from "./kubernetes/add-ons";
 import type { ApplicationHome } from "./kubernetes/application-home";
@@ -25,7 +25,7 @@ import { createTokenIssuer } from "./nodes/token-issuer";
 import { policyFacts } from "./policy-facts";
 import type { ClusterWatch } from "./run/cluster-watch";
 import { completeArgs } from "./run/preparation";
-import { type Backups, createBackups } from "./storage/backups";
+import { Backups } from "./storage/backups";
 import { createKeys } from "./storage/keys";
 import { reportWarnings } from "./warnings";
 import { whenResolved } from "./when-resolved";
@@ -143,8 +143,8 @@ export class Environment extends Component {
     const clientVpn = createClientVpn(base, metricTopicArn, child);
     const kubernetes = createKubernetesProvider(base, { ...args, machines, bastion, clusterReady }, child);
     const ofJobs = { ...base, alarmTopicArn: metricTopicArn, kubernetes };
-    if (!plan.disabledParts.includes("talos-access")) createTalosAccess(ofJobs, machines, child);
-    this.backups = createBackups(ofJobs, machines, child);
+    if (!plan.disabledParts.includes("talos-access")) new TalosAccess("talos-access", ofJobs, machines, child);
+    this.backups = plan.backups && new Backups("backups", { ...ofJobs, backups: plan.backups, machines }, child);
     const cluster = createAddOns(nodes, kubernetes, child);
     this.lastChildren = whenResolved(cluster, (ready) =>
       createClusterChecks(plan, ready, { topicArn: metricTopicArn, web }, child),

@@ -7,28 +7,20 @@ import type { PolicyFacts } from "../policy/stack/environment";
 
 /** What the policy rules need to know about the plan. A stack policy never sees a component's arguments, but does see what it registers. */
 export function policyFacts(plan: Plan): PolicyFacts {
-  const { disabledParts } = plan.facts;
+  const { disabledParts, networks, pins, scraper, segments, ...unchanged } = plan.facts;
   return {
+    ...unchanged,
     environment: plan.environment,
-    requirements: plan.facts.requirements,
     vpcCidr: plan.network.vpcCidr,
     existingVpc: describeExistingVpc(plan),
     hasCentralEgress: hasCentralEgress(plan.network) || undefined,
     isolated: plan.network.mode === "isolated",
-    adminCidrs: plan.facts.adminCidrs,
-    apiAllowListCidrs: plan.facts.apiAllowListCidrs,
-    disposable: plan.facts.disposable,
-    imageSources: plan.facts.imageSources,
-    deletionProtection: plan.facts.deletionProtection,
     talosVersion: plan.versions.talos,
     kubernetesVersion: plan.versions.kubernetes,
-    nodeImages: plan.facts.nodeImages,
-    administratorGroups: plan.facts.administratorGroups,
-    deployRole: plan.facts.deployRole,
     apiEndpoint: plan.machines.cluster.endpoint,
     portMatrix: describePortMatrix(plan),
     disabledParts: disabledParts.length === 0 ? undefined : disabledParts,
-    pins: plan.facts.pins && describePins(plan.facts.pins),
+    pins: pins && describePins(pins),
     nodeAgents: plan.facts.nodeAgents,
     hasScraper: plan.flows.some(({ service }) => service === "node-exporter") || undefined,
     componentScraper: describeComponentScraper(plan),

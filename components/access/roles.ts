@@ -39,7 +39,8 @@ export class Roles extends Component {
       arns[plan.key] = role.arn;
       policies[plan.key] = plan.policies.map((policy) => this.policy(plan, policy, role));
       if (plan.instanceProfile !== undefined) {
-        profiles[plan.key] = this.instanceProfile(plan, plan.instanceProfile, role, tags);
+        const inputs = { name: plan.instanceProfile, role: role.name, tags };
+        profiles[plan.key] = new iam.InstanceProfile(`${name}-${plan.key}`, inputs, this.child()).name;
       }
     }
     this.arns = arns;
@@ -82,20 +83,6 @@ export class Roles extends Component {
       { name: policy.name, role: role.name, policy: JSON.stringify(policy.document) },
       this.child(),
     );
-  }
-
-  private instanceProfile(
-    plan: RolePlan,
-    profileName: string,
-    role: iam.Role,
-    tags: Record<string, string>,
-  ): pulumi.Output<string> {
-    const profile = new iam.InstanceProfile(
-      `${this.name}-${plan.key}`,
-      { name: profileName, role: role.name, tags },
-      this.child(),
-    );
-    return profile.name;
   }
 }
 

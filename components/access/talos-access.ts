@@ -1,30 +1,21 @@
 import * as kms from "@pulumi/aws/kms";
 import * as lambda from "@pulumi/aws/lambda";
 import * as pulumi from "@pulumi/pulumi";
-import { SIGNING, type TalosAccessPlan } from "../../model/talos-access";
-import type { SecretsBundle } from "../../pki/bundle";
+import { SIGNING } from "../../model/talos-access";
 import { authoritiesOf, fingerprintsOf, issuerCertificate } from "../../pki/issuer";
 import { Component, tagged } from "../component";
-import { buildJobArgs, Job, type JobArgs, type JobSurroundings } from "../functions/job";
-import { buildFunctionSetting, type FunctionSetting, functionInputs } from "../functions/management-function";
+import { buildJobArgs, Job, type JobSurroundings } from "../functions/job";
+import { buildFunctionSetting, functionInputs } from "../functions/management-function";
 import type { Machines } from "../nodes/machines";
-
-export interface TalosAccessArgs {
-  readonly access: TalosAccessPlan;
-  readonly bundle: pulumi.Output<SecretsBundle>;
-  readonly bundleSecretArn: pulumi.Input<string>;
-  readonly issuer: FunctionSetting;
-  readonly monitor: JobArgs;
-}
 
 /** The signing key in KMS, the function that issues users' certificates, and the daily check. */
 export class TalosAccess extends Component {
-  constructor(
-    name: string,
-    { access, bundle, bundleSecretArn, issuer, monitor }: TalosAccessArgs,
-    opts?: pulumi.ComponentResourceOptions,
-  ) {
+  constructor(name: string, base: JobSurroundings, machines: Machines, opts?: pulumi.ComponentResourceOptions) {
     super("palisade:talos:TalosAccess", name, opts);
+    const { bundle, bundleSecretArn } = machines;
+    const access = base.plan.talosAccess;
+    const issuer = buildFunctionSetting(base, "talosconfig");
+    const monitor = buildJobArgs(base, access.monitor);
     const key = new kms.Key(
       name,
       {
@@ -65,18 +56,4 @@ export class TalosAccess extends Component {
     new Job(`${name}-monitor`, { ...monitor, variables: { ...variables, CA_FINGERPRINTS } }, { parent: this });
     this.registerOutputs({});
   }
-}
-
-export function createTalosAccess(
-  base: JobSurroundings,
-  { bundle, bundleSecretArn }: Machines,
-  opts: pulumi.ComponentResourceOptions,
-): void {
-  const access = base.plan.talosAccess;
-  const issuer = buildFunctionSetting(base, "talosconfig");
-  new TalosAccess(
-    "talos-access",
-    { access, bundle, bundleSecretArn, issuer, monitor: buildJobArgs(base, access.monitor) },
-    opts,
-  );
 }

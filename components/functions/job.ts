@@ -90,6 +90,7 @@ export interface JobSurroundings extends Foundation {
   readonly kubernetes: KubernetesProvider;
 }
 
+/** `files` go into the function's code, beside the bundle. */
 export function buildJobArgs(base: JobSurroundings, job: JobPlan, files?: pulumi.asset.AssetMap): JobArgs {
   return {
     ...buildFunctionSetting(base, job.key, files),

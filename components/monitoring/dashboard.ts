@@ -3,13 +3,9 @@ import type * as pulumi from "@pulumi/pulumi";
 import type { DashboardPlan } from "../../model/monitoring/dashboard";
 import { Component } from "../component";
 
-export interface DashboardArgs {
-  readonly dashboard: DashboardPlan;
-}
-
 /** The environment's CloudWatch dashboard. The provider has no tags for it. */
 export class Dashboard extends Component {
-  constructor(name: string, { dashboard }: DashboardArgs, opts?: pulumi.ComponentResourceOptions) {
+  constructor(name: string, dashboard: DashboardPlan, opts?: pulumi.ComponentResourceOptions) {
     super("palisade:aws:Dashboard", name, opts);
     const dashboardBody = JSON.stringify(dashboard.body);
     new cloudwatch.Dashboard(name, { dashboardName: dashboard.name, dashboardBody }, this.child());

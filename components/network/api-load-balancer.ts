@@ -4,7 +4,7 @@ import type { ApiLoadBalancerPlan } from "../../model/network/api-load-balancer"
 import { Component, tagged } from "../component";
 import type { Foundation } from "../foundation";
 import { Dns } from "./dns";
-import { buildTcpHealthCheck, createBalancer, createTcpListener, placeBalancer } from "./network-load-balancer";
+import { createBalancer, createTcpListener, placeBalancer } from "./network-load-balancer";
 
 export interface ApiLoadBalancerArgs {
   /** An entry of `plan.apiLoadBalancers`. */
@@ -61,7 +61,13 @@ export class ApiLoadBalancer extends Component {
         connectionTermination: true,
         deregistrationDelay: 30,
         // TCP, not HTTPS on /readyz: anonymous requests are off, so the API server would answer 401 and count as unhealthy.
-        healthCheck: buildTcpHealthCheck(plan.port),
+        healthCheck: {
+          protocol: "TCP",
+          port: String(plan.port),
+          interval: 10,
+          healthyThreshold: 2,
+          unhealthyThreshold: 2,
+        },
         tags,
       },
       this.child(),

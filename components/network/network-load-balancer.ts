@@ -70,7 +70,3 @@ export function createTcpListener(
   const defaultActions = [{ type: "forward", targetGroupArn: targets.arn }];
   new lb.Listener(name, { loadBalancerArn: balancer.arn, port, protocol: "TCP", defaultActions, tags }, opts);
 }
-
-export function buildTcpHealthCheck(port: number): NonNullable<lb.TargetGroupArgs["healthCheck"]> {
-  return { protocol: "TCP", port: String(port), interval: 10, healthyThreshold: 2, unhealthyThreshold: 2 };
-}

@@ -54,9 +54,8 @@ export class Network extends Component {
     this.vpcId = vpc.id;
     this.lockDefaults(vpc);
     this.flowLog();
-    const subnets = this.subnets();
-    this.subnetIds = Object.fromEntries(Object.entries(subnets).map(([key, subnet]) => [key, subnet.id]));
-    const routeTables = this.routeTables(subnets);
+    this.subnetIds = this.subnets();
+    const routeTables = this.routeTables();
     this.provisioningSubnetIds = args.network.provisioning.subnets.map(
       (plan) => this.createProvisioningSubnet(plan, routeTables).id,
     );
@@ -125,12 +124,12 @@ export class Network extends Component {
     );
   }
 
-  private subnets(): Readonly<Record<string, ec2.Subnet>> {
+  private subnets(): Network["subnetIds"] {
     const planned = this.args.network.segments.flatMap((segment) => segment.subnets);
     return Object.fromEntries(
       planned.map((subnet) => [
         toSubnetKey(subnet),
-        this.createSubnet(toSubnetKey(subnet), subnet, this.balancerTags(subnet)),
+        this.createSubnet(toSubnetKey(subnet), subnet, this.balancerTags(subnet)).id,
       ]),
     );
   }
@@ -156,12 +155,12 @@ export class Network extends Component {
       ({ plan }) => plan.segment === planned.segment && plan.zoneKeys.includes(planned.zoneKey),
     );
     if (routes === undefined) throw new Error(`network: the plan has no route table for ${key}`);
-    new ec2.RouteTableAssociation(
-      `${this.name}-${key}`,
-      { routeTableId: routes.table.id, subnetId: subnet.id },
-      this.child(),
-    );
+    this.associate(key, routes.table.id, subnet.id);
     return subnet;
+  }
+
+  private associate(key: string, routeTableId: pulumi.Input<string>, subnetId: pulumi.Input<string>): void {
+    new ec2.RouteTableAssociation(`${this.name}-${key}`, { routeTableId, subnetId }, this.child());
   }
 
   /** Tells the AWS cloud controller where to put load balancers for the cluster's services: beside those of the API. */
@@ -170,7 +169,7 @@ export class Network extends Component {
     return role === undefined ? {} : { ...this.args.clusterTags, [`kubernetes.io/role/${role}`]: "1" };
   }
 
-  private routeTables(subnets: Readonly<Record<string, ec2.Subnet>>): readonly MadeRouteTable[] {
+  private routeTables(): readonly MadeRouteTable[] {
     return this.args.network.routeTables.map((plan) => {
       const table = new ec2.RouteTable(
         `${this.name}-${plan.key}`,
@@ -179,70 +178,57 @@ export class Network extends Component {
       );
       for (const zoneKey of plan.zoneKeys) {
         const key = toSubnetKey({ segment: plan.segment, zoneKey });
-        new ec2.RouteTableAssociation(
-          `${this.name}-${key}`,
-          { routeTableId: table.id, subnetId: of(subnets, key).id },
-          this.child(),
-        );
+        this.associate(key, table.id, of(this.subnetIds, key));
       }
       return { plan, table };
     });
   }
 
   private routes(routeTables: readonly MadeRouteTable[]): void {
-    const targets = this.targets();
+    const [gateway] = this.internetGateway;
+    const nat = gateway === undefined ? {} : this.natGateways(gateway);
+    const attachment = this.attachTransitGateway();
     for (const { plan, table } of routeTables) {
       for (const route of plan.routes) {
         new ec2.Route(
           `${this.name}-${plan.key}-${cidrKey(route.cidr)}`,
-          { routeTableId: table.id, destinationCidrBlock: route.cidr, ...targets.inputs(route) },
+          { routeTableId: table.id, destinationCidrBlock: route.cidr, ...this.resolveTarget(route, nat) },
           // A route names the transit gateway, but not the attachment that it needs.
-          this.child({ dependsOn: route.target.kind === "transit-gateway" ? targets.attachment : [] }),
+          this.child({ dependsOn: route.target.kind === "transit-gateway" ? attachment : [] }),
         );
       }
     }
   }
 
-  private targets(): RouteTargets {
-    const { network } = this.args;
-    const [gateway] = this.internetGateway;
-    const nat = gateway === undefined ? {} : this.natGateways(gateway);
-    const { transitGateway } = network;
-    const attachment =
-      transitGateway === undefined
-        ? []
-        : [
-            new ec2transitgateway.VpcAttachment(
-              `${this.name}-transit`,
-              {
-                transitGatewayId: transitGateway.id,
-                vpcId: this.vpcId,
-                subnetIds: this.subnetIdsOf(transitGateway.segment),
-                dnsSupport: "enable",
-                tags: this.tags("transit"),
-              },
-              this.child(),
-            ),
-          ];
-    return {
-      attachment,
-      inputs: ({ target }) => {
-        switch (target.kind) {
-          case "internet-gateway":
-            if (gateway === undefined)
-              throw new Error("network: a route needs an internet gateway, which the plan does not have");
-            return { gatewayId: gateway.id };
-          case "nat-gateway":
-            return { natGatewayId: of(nat, target.zoneKey).id };
-          case "transit-gateway":
-            return { transitGatewayId: target.id };
-          case "existing":
-            throw new Error("network: the plan is of an existing VPC, whose routes belong to its owner");
-          case "peering":
-            return { vpcPeeringConnectionId: target.id };
-        }
-      },
+  private attachTransitGateway(): pulumi.Resource[] {
+    const { transitGateway } = this.args.network;
+    if (transitGateway === undefined) return [];
+    const inputs = {
+      transitGatewayId: transitGateway.id,
+      vpcId: this.vpcId,
+      subnetIds: this.subnetIdsOf(transitGateway.segment),
+      dnsSupport: "enable",
+      tags: this.tags("transit"),
     };
+    return [new ec2transitgateway.VpcAttachment(`${this.name}-transit`, inputs, this.child())];
+  }
+
+  private resolveTarget({ target }: RoutePlan, nat: Readonly<Record<string, ec2.NatGateway>>): Partial<ec2.RouteArgs> {
+    const [gateway] = this.internetGateway;
+    switch (target.kind) {
+      case "internet-gateway":
+        if (gateway === undefined)
+          throw new Error("network: a route needs an internet gateway, which the plan does not have");
+        return { gatewayId: gateway.id };
+      case "nat-gateway":
+        return { natGatewayId: of(nat, target.zoneKey).id };
+      case "transit-gateway":
+        return { transitGatewayId: target.id };
+      case "existing":
+        throw new Error("network: the plan is of an existing VPC, whose routes belong to its owner");
+      case "peering":
+        return { vpcPeeringConnectionId: target.id };
+    }
   }
 
   private gateway(): readonly ec2.InternetGateway[] {
@@ -296,11 +282,6 @@ export class Network extends Component {
 interface MadeRouteTable {
   readonly plan: RouteTablePlan;
   readonly table: ec2.RouteTable;
-}
-
-interface RouteTargets {
-  readonly attachment: pulumi.Resource[];
-  inputs(route: RoutePlan): Partial<ec2.RouteArgs>;
 }
 
 function of<T>(made: Readonly<Record<string, T>>, key: string): T {

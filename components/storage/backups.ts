@@ -4,21 +4,15 @@ import * as pulumi from "@pulumi/pulumi";
 import { chartFile } from "../../model/add-ons/release";
 import { planVolumeAlarms } from "../../model/backups/backup-alarms";
 import type { BackupsPlan } from "../../model/backups/backups";
-import type { JobPlan } from "../../model/jobs";
 import { Component, tagged } from "../component";
-import { buildJobArgs, Job, type JobArgs, type JobSurroundings } from "../functions/job";
+import { buildJobArgs, Job, type JobSurroundings } from "../functions/job";
 import { BackupAlarms } from "../monitoring/backup-alarms";
 import type { Machines } from "../nodes/machines";
 import { keyArgs } from "./keys";
 
-export interface BackupsArgs {
+export interface BackupsArgs extends JobSurroundings {
   readonly backups: BackupsPlan;
-  /** `files` go into the function's code, beside the bundle. */
-  readonly jobArgs: (job: JobPlan, files?: pulumi.asset.AssetMap) => JobArgs;
-  readonly bundleSecretArn: pulumi.Input<string>;
-  /** Without it, volumes get no snapshots. The keys of earlier copies stay. */
-  readonly volumesRoleArn: pulumi.Input<string> | undefined;
-  readonly tags: Readonly<Record<string, string>>;
+  readonly machines: Machines;
 }
 
 /** Backups of etcd, their monthly test, and daily snapshots of the volumes of claims. */
@@ -28,11 +22,11 @@ export class Backups extends Component {
   constructor(name: string, args: BackupsArgs, opts?: pulumi.ComponentResourceOptions) {
     super("palisade:aws:Backups", name, opts);
     const { backup, restoreTest, volumes } = args.backups;
-    const variables = { BUNDLE_ARN: args.bundleSecretArn };
-    this.function = new Job(`${name}-etcd`, { ...args.jobArgs(backup), variables }, { parent: this }).function;
+    const variables = { BUNDLE_ARN: args.machines.bundleSecretArn };
+    this.function = new Job(`${name}-etcd`, { ...buildJobArgs(args, backup), variables }, { parent: this }).function;
     const etcd = new pulumi.asset.FileArchive(chartFile(args.backups.etcd));
-    new Job(`${name}-test`, args.jobArgs(restoreTest, { etcd }), { parent: this });
-    const { tags } = args;
+    new Job(`${name}-test`, buildJobArgs(args, restoreTest, { etcd }), { parent: this });
+    const { tags } = args.plan;
     const { prefix, protect } = volumes;
     const retainRule = { interval: volumes.keepDays, intervalUnit: "DAYS" };
     const crossRegionCopyRules = volumes.copies.map(({ region, key: plan }) => {
@@ -41,13 +35,15 @@ export class Backups extends Component {
       return { target: region, encrypted: true, cmkArn: key.arn, copyTags: true, retainRule };
     });
     this.registerOutputs({});
-    if (args.volumesRoleArn === undefined) return;
+    const executionRoleArn = args.roles.arns["volume-snapshots"];
+    // Without it, volumes get no snapshots. The keys of earlier copies stay.
+    if (executionRoleArn === undefined) return;
     const hasCopies = crossRegionCopyRules.length > 0;
     const schedule = new dlm.LifecyclePolicy(
       `${name}-volumes`,
       {
         description: volumes.name,
-        executionRoleArn: args.volumesRoleArn,
+        executionRoleArn,
         state: "ENABLED",
         policyDetails: {
           resourceTypes: ["VOLUME"],
@@ -63,25 +59,13 @@ export class Backups extends Component {
             },
           ],
         },
-        tags: tagged(args.tags, volumes.name),
+        tags: tagged(tags, volumes.name),
       },
       this.child(),
     );
     const alarms = planVolumeAlarms(schedule.id, hasCopies);
-    const topicArn = args.jobArgs(backup).alarmTopicArn;
+    const topicArn = args.alarmTopicArn;
     if (topicArn === undefined) return;
     new BackupAlarms(`${name}-alarms`, { alarms, topicArn, prefix, tags }, { parent: this });
   }
-}
-
-export function createBackups(
-  base: JobSurroundings,
-  { bundleSecretArn }: Machines,
-  opts: pulumi.ComponentResourceOptions,
-): Backups | undefined {
-  const { backups, tags } = base.plan;
-  if (backups === undefined) return undefined;
-  const jobArgs: BackupsArgs["jobArgs"] = (job, files) => buildJobArgs(base, job, files);
-  const volumesRoleArn = base.roles.arns["volume-snapshots"];
-  return new Backups("backups", { backups, jobArgs, bundleSecretArn, volumesRoleArn, tags }, opts);
 }

@@ -64,21 +64,16 @@ export class Storage extends Component {
     if (replicationRoleArn === undefined)
       throw new Error("storage: replicas need the ARN of the backup-replication role");
     const replicas = storage.replicas.map((replica) => {
-      const copy = new BackupReplica(
+      const { keyArn, versioning } = new BackupReplica(
         `${this.name}-replica-${replica.region}`,
         { replica, tags, protect: storage.protect },
         { parent: this },
       );
-      return { plan: replica, copy };
+      return { id: replica.region, priority: replica.priority, keyArn, to: { bucket: replica.bucket.arn }, versioning };
     });
     const second = storage.secondAccount;
     const rules = [
-      ...replicas.map(({ plan, copy }) => ({
-        id: plan.region,
-        priority: plan.priority,
-        keyArn: copy.keyArn,
-        to: { bucket: plan.bucket.arn },
-      })),
+      ...replicas,
       ...(second
         ? [
             {
@@ -112,7 +107,7 @@ export class Storage extends Component {
         })),
       },
       // The rule names the destination by its planned ARN, but S3 checks that it exists and has versioning.
-      this.child({ dependsOn: replicas.map(({ copy }) => copy.versioning) }),
+      this.child({ dependsOn: replicas.map(({ versioning }) => versioning) }),
     );
   }
 }
