@@ -1,27 +1,27 @@
 /** A team's charts and manifests. Their inputs name files, which can change while the names stay. */
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
-import { z } from "zod";
 import { resourceName, typeOf } from "../../../model/state";
 import { computeDigest, hashChart } from "../../../policy/kubernetes/helm-digest";
 import { kubernetesObjects } from "../../../policy/kubernetes/kubernetes-objects";
 import { isFromStackFile } from "../../../policy/stack/origin";
-import { at, isHidden } from "../../../policy/stack/value";
+import { at, isHidden, type Value } from "../../../policy/stack/value";
 import { type State, stackOf } from "../../evaluate/judge";
 import { PROJECT_FOLDER } from "../../lib/root";
 import { SECRET_SIGNATURE, UNKNOWN } from "../../offline/deployment";
-import { collectLifecycles, lifecycleSchema } from "./lifecycle";
+import { type Charts, collectLifecycles } from "./lifecycle";
 import type { Side } from "./replacements";
 import { digest, listDiffering, propertyDigests } from "./resource-changes";
 import { stabilizeInputs } from "./stable-inputs";
 import { HIDDEN } from "./values";
 
-const objectSchema = z.object({ properties: z.record(z.string(), z.string()), lifecycle: lifecycleSchema });
-/** `files`: a digest. `objects`: by "TYPE::NAMESPACE/NAME", if the policies have rendered the chart. */
-export const chartSchema = z.object({ files: z.string(), objects: z.record(z.string(), objectSchema).optional() });
-export type Charts = Readonly<Record<string, z.infer<typeof chartSchema>>>;
-
 const SECRET_TEXTS = new RegExp(String.raw`(?<=${SECRET_SIGNATURE}","\w+":"(?:\\")?)[^"\\]+`, "g");
+
+/** The policies keep YAML's numbers as text. */
+function convertValue(_: string, value: Value): Value {
+  if (isHidden(value)) return UNKNOWN;
+  return typeof value === "string" && /^(?:0|[1-9]\d{0,8})$/.test(value) ? Number(value) : value;
+}
 
 export function collectCharts(state: State): Charts {
   const { resources } = state.deployment;
@@ -42,7 +42,7 @@ export function collectCharts(state: State): Charts {
       const read = (key: string) => at(body, "metadata", "annotations", `helm.sh/${key}`);
       // Helm neither updates nor deletes a hook with the release.
       if (resource.parent !== urn || read("hook")) return [];
-      const own = stabilizeInputs(JSON.parse(JSON.stringify(body, (_, part) => (isHidden(part) ? UNKNOWN : part))));
+      const own = stabilizeInputs(JSON.parse(JSON.stringify(body, convertValue)));
       const object = { urn: resource.urn, type: resource.type, custom: true, inputs: own, outputs: {} };
       const { guards, nested, mayHoldData } = collectLifecycles([object])[object.urn] ?? {};
       const options = read("resource-policy") === "keep" ? { "option retainOnDelete": true } : {};

@@ -43,6 +43,11 @@ export type Lifecycle = z.infer<typeof lifecycleSchema>;
 /** By URN. */
 export type Lifecycles = Readonly<Record<string, Lifecycle>>;
 
+const objectSchema = z.object({ properties: z.record(z.string(), z.string()), lifecycle: lifecycleSchema });
+/** `files`: a digest. `objects`: by "TYPE::NAMESPACE/NAME", if the policies have rendered the chart. */
+export const chartSchema = z.object({ files: z.string(), objects: z.record(z.string(), objectSchema).optional() });
+export type Charts = Readonly<Record<string, z.infer<typeof chartSchema>>>;
+
 /** The nested inputs that replace an instance. The tag has the digest of a control plane node's configuration. */
 export const INSTANCE_PATHS = [`tags.${CONFIGURATION_TAG}`, "rootBlockDevice.encrypted", "rootBlockDevice.kmsKeyId"];
 

@@ -3,9 +3,8 @@
 import type { SettingChange } from "../../../config/schema/change";
 import { resourceName, typeOf } from "../../../model/state";
 import { isFromStackFile } from "../../../policy/stack/origin";
-import type { Charts } from "./charts";
 import { isReplacedBy } from "./guards";
-import { INSTANCE_PATHS, isInstance, type Lifecycles } from "./lifecycle";
+import { type Charts, INSTANCE_PATHS, isInstance, type Lifecycles } from "./lifecycle";
 import type { MachineDifference } from "./machine-fields";
 import { listDiffering, type Properties, propertyDigests, type ResourceDifference } from "./resource-changes";
 import { findReplacing } from "./resource-types";

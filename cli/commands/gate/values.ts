@@ -11,7 +11,7 @@ const SHOWN_TEXT =
   /^(?:(?:metadata\.)?name|engine|family|tier|type|version|\w+(?:Version|Class|Type))$|^spec\.(?:hard\.|storageClassName$|.*\.(?:image|(?:limits|requests)\.\w+)$)/;
 /** Even a number in these may be a secret that nobody has marked. */
 const FREE_FORM =
-  /^(?:(?:string|binary)?data|env|environment|values?|tags|labels|annotations|pin)$|passw|secret|token/i;
+  /^(?:(?:string|binary)?data|args|command|env|environment|values?|tags|labels|annotations|pin)$|passw|secret|token/i;
 const DEPTH = 8;
 
 function parsePolicy(name: string, value: unknown): unknown {
