@@ -63,13 +63,14 @@ export function generateStackSchema(): Schema {
 
 function adapt(schema: Schema, definition: object): void {
   const doc = schema["key"] as KeyDoc | undefined;
-  if (doc !== undefined) Object.assign(schema, describe(doc));
+  // Only in the description: completion would insert the defaults of all keys below a section, and so pin them.
+  const fallback = schema["default"];
+  const absent = fallback === undefined || typeof fallback === "object" ? "" : `\`${fallback}\``;
+  if (doc !== undefined) Object.assign(schema, describe({ absent, ...doc }));
   if ("coerce" in definition && definition.coerce === true) schema["type"] = ["string", "number"];
   // No key is required, because Pulumi.yaml can supply any. So a map may match several forms.
   if ("oneOf" in schema) schema["anyOf"] = schema["oneOf"];
-  for (const name of ["key", "onChange", "required", "oneOf"]) delete schema[name];
-  // Completion would insert it, with the defaults of all keys below.
-  if (typeof schema["default"] === "object") delete schema["default"];
+  for (const name of ["key", "onChange", "required", "oneOf", "default"]) delete schema[name];
 }
 
 function describe({ meaning, limits, absent, example }: KeyDoc): Schema {

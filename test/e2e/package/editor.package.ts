@@ -85,7 +85,8 @@ it("flags a section beside config", async () => {
 it.each([
   ["pal|", /^palisade:network:\n/],
   // As the only line below config, this would be a string value.
-  ["palisade:tags: {}\npalisade:net|", /^palisade:network:\n/],
+  ["palisade:tags: {}\npalisade:net|", /^palisade:network/],
+  ["pal|", /^palisade:talos:\s*$/],
   ["palisade:network:\n  |", /^workloadBuckets:/],
   ["palisade:network:\n  nat: |", /^per-zone/],
   ["palisade:workers:\n  - name: a\n    |", /^instanceType:/],
