@@ -20,7 +20,7 @@ cd "$(dirname "$0")"
 case $1 in
   version) echo v3.259.0 ;;
   stack) cat state.json ;;
-  *) echo "$* $PULUMI_BACKEND_URL$PULUMI_OPTION_TARGET" > ran; exit $CODE ;;
+  *) echo "$* $PULUMI_BACKEND_URL$PULUMI_OPTION_TARGET" > ran; cp after.json state.json; exit $CODE ;;
 esac`;
 
 function create(type: string, name: string, more: Partial<StateResource> = {}): StateResource {
@@ -41,6 +41,7 @@ const DEFAULTS = {
   file: "test/e2e/released/2c7d39eb-init/Pulumi.dev.yaml",
   account: "111122223333",
   resources: DEPLOYED,
+  remaining: [] as StateResource[],
   pending: [] as object[],
   /** Folders of the state bucket that have an object. */
   folders: ["stacks"],
@@ -86,6 +87,7 @@ async function run(change: Given): Promise<{ code: number; said: string; ran: st
   rmSync(ran, { force: true });
   const deployment = { resources: given.resources, pending_operations: given.pending };
   writeFileSync(join(folder, "state.json"), JSON.stringify({ version: 3, deployment }));
+  writeFileSync(join(folder, "after.json"), JSON.stringify({ version: 3, deployment: { resources: given.remaining } }));
   const PATH = folder + delimiter + process.env["PATH"];
   jest.replaceProperty(process, "env", { ...server.variables, PATH, CODE: `${given.code}`, PULUMI_OPTION_TARGET: "x" });
   process.stdin.isTTY = given.answer !== undefined;
@@ -127,10 +129,20 @@ it.each<[string, Given, RegExp]>([
     /protected: uploads.*deletion protection: orders.*shop\/data \(vol-1\)/,
   ],
   ["a pending creation", { pending: [{ type: "creating", resource: createBucket() }] }, /uploads; run .*recover/],
+  [
+    "an unnamed final snapshot",
+    { resources: [createDatabase({ outputs: { skipFinalSnapshot: false } })] },
+    /Identifier: orders/,
+  ],
   ["a lock", { folders: ["stacks", "locks"] }, /Pulumi is running/],
   ["no stack", { folders: [] }, /has no stack dev/],
   ["another account", { account: "999999999999" }, /999999999999/],
   ["no terminal", { options: {} }, /add --yes/],
+  [
+    "a no after the warnings",
+    { resources: [createBucket(), create("aws:guardduty/detector:Detector", "own")], options: {}, answer: () => "no" },
+    /stops at uploads.*forceDestroy.*lose GuardDuty/,
+  ],
   ["the answer yes", { options: {}, answer: () => "yes" }, /Nothing was changed/],
   [
     "Ctrl-C at the question",
@@ -180,4 +192,9 @@ it("only previews, also with --yes", async () => {
   const { ran, said } = await run({ options: { previewOnly: true, yes: true } });
   expect(ran).toMatch(/^destroy --stack dev --preview-only s3:/);
   expect(said).not.toContain("no resources left");
+});
+
+it("fails if Pulumi exits with 0 and resources remain, as after Ctrl-C", async () => {
+  const { code, said } = await run({ resources: [createBucket({ retainOnDelete: true })], remaining: DEPLOYED });
+  expect([code, said]).toEqual([1, expect.stringMatching(/Stays in any case: .*uploads.*is unfinished/)]);
 });

@@ -25,7 +25,7 @@ See ${spellDocs("docs/guides/removal.md")}.
 Example:
   ${spellCommand("destroy dev")}
 
-Exit codes: Pulumi's own, or 2 if it was not started`,
+Exit codes: Pulumi's own, 1 if resources remain, or 2 if it was not started`,
     )
     .action(async (environment: string, options: DestroyOptions) => {
       process.exitCode = await (require("./destroy") as typeof import("./destroy")).destroy(environment, options);

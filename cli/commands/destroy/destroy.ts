@@ -45,8 +45,12 @@ export async function destroy(environment: string, options: DestroyOptions): Pro
   if (await backend.isLocked()) {
     return reject([`Pulumi is running, or was killed; wait, or run ${spellCommand("recover", environment)}`]);
   }
-  const env = { AWS_REGION: region, ...(await buildPulumiVariables(backend)) };
-  const { deployment } = await withProgress(exportState({ stack: environment, env }));
+  const renew = async () => await session?.renew().catch(() => session.first);
+  const readState = async () => {
+    const env = { AWS_REGION: region, ...(await buildPulumiVariables(new Backend(config, await renew()))) };
+    return (await withProgress(exportState({ stack: environment, env }))).deployment;
+  };
+  const deployment = await readState();
   const { resources = [] } = deployment;
   const hasGuard = resources.some(({ type }) => type === "palisade:aws:VolumeGuard");
   const pvcs = hasGuard ? await listPvcs(config, connect(EC2, { region, credentials: session?.first })) : [];
@@ -56,38 +60,57 @@ export async function destroy(environment: string, options: DestroyOptions): Pro
   if (resources.length > 0) {
     const subject = `${resources.length} resources in account ${id}, ${region}`;
     tell(`${environment} has ${subject}. A destroy deletes them with their data and backups, and cannot be undone.`);
+    for (const risk of resources.flatMap(describeRisks)) tell(risk, "Warning: ");
     if (!options.yes && !options.previewOnly) await confirm(environment);
     if ((await backend.findStateObject())?.ETag !== checked.ETag) return reject(["the stack has changed; try again"]);
     const flags = [options.previewOnly ? "--preview-only" : "--yes", ...(options.runProgram ? ["--run-program"] : [])];
     const command = ["pulumi", "destroy", "--stack", environment, ...flags] as const;
     const code = await runAsRole({ command, session, region, variables: backend.variables });
     if (options.previewOnly) return code;
-    if (code !== 0) {
-      tell(`What is left of ${environment} still costs money. To continue: ${spellCommand("destroy", environment)}`);
-      return code;
+    // After Ctrl-C, Pulumi 3.259 can exit with 0 and say that the resources have been deleted.
+    if (code !== 0 || (await readState()).resources?.length) {
+      // The next run's state may no longer have them.
+      for (const kept of resources.flatMap(describeKept)) tell(kept, "Stays in any case: ");
+      tell(
+        `The destroy is unfinished, so ${environment} still costs money. To continue: ${spellCommand("destroy", environment)}`,
+      );
+      return code || ExitCode.failed;
     }
   }
   tell(`${environment} has no resources left in its stack. These still cost money:`);
-  const credentials = await session?.renew().catch(() => session.first);
+  const credentials = await renew();
   const lookups = regions.map((one) =>
     describeStorage(config, connect(EC2, { region: one, credentials }), one).catch((error: unknown) => [
       `EBS volumes and snapshots in ${one}, if any. They cannot be listed: ${messageOf(error)}`,
     ]),
   );
-  const kept = resources.filter(({ type, retainOnDelete }) => retainOnDelete && !type.startsWith("kubernetes:"));
-  const outputs = resources.map((one) => one.outputs ?? {});
   const lines = [
     `the state bucket ${Bucket} and its two KMS keys`,
     ...(await withProgress(Promise.all(lookups))).flat(),
-    ...kept.map(({ type, urn }) => `${type} ${resourceName(urn)}, which has retainOnDelete`),
-    ...outputs.flatMap(({ finalSnapshotIdentifier: name, skipFinalSnapshot, backupCopy }) => [
-      ...(typeof name === "string" && name !== "" && !skipFinalSnapshot ? [`the final snapshot ${name}`] : []),
-      ...(backupCopy ? ["the copies of the backups in the second account"] : []),
-    ]),
+    ...resources.flatMap(describeKept),
   ];
   for (const line of lines) tell(line, "- ");
   tell(`To delete them, see ${GUIDE}.`);
   return ExitCode.passed;
+}
+
+function describeKept({ type, urn, retainOnDelete, outputs = {} }: StateResource): readonly string[] {
+  const { finalSnapshotIdentifier: name, skipFinalSnapshot, backupCopy } = outputs;
+  if (retainOnDelete && !type.startsWith("kubernetes:"))
+    return [`${type} ${resourceName(urn)}, which has retainOnDelete`];
+  if (name && typeof name === "string" && !skipFinalSnapshot) return [`the final snapshot ${name}`];
+  return backupCopy ? ["the copies of the backups in the second account"] : [];
+}
+
+function describeRisks({ type, urn, external, retainOnDelete, outputs = {} }: StateResource): readonly string[] {
+  if (external || retainOnDelete) return [];
+  if (type === "aws:guardduty/detector:Detector")
+    return ["Other environments in this account and region lose GuardDuty too."];
+  const force =
+    type === "aws:ecr/repository:Repository" ? "forceDelete" : /^aws:s3\/bucket(?:V2)?:/.test(type) && "forceDestroy";
+  return force && !outputs[force]
+    ? [`The destroy stops at ${resourceName(urn)} unless you empty it, or deploy it with ${force}.`]
+    : [];
 }
 
 function reject(obstacles: readonly string[]): number {
@@ -109,13 +132,16 @@ function listObstacles(environment: string, state: ExportedState["deployment"], 
     custom &&
     !(external || retainOnDelete) &&
     Object.entries(outputs).some(([name, value]) => value === true && DELETION_PROTECTION.test(name));
+  const needsSnapshot = ({ external, retainOnDelete, outputs = {} }: StateResource) =>
+    !(external || retainOnDelete) && outputs["skipFinalSnapshot"] === false && !outputs["finalSnapshotIdentifier"];
   const creating = pending.filter(({ type }) => type === "creating").map(({ resource }) => resourceName(resource.urn));
   const run = (command: string) => spellCommand(command, environment);
   const kinds = [
     ["protected", findNames(({ protect }) => protect), `remove the option protect, and run ${run("up")}`],
     ["deletion protection", findNames(isLocked), `set deletionProtection to false, and run ${run("up")}`],
+    ["no finalSnapshotIdentifier", findNames(needsSnapshot), `set it or skipFinalSnapshot, and run ${run("up")}`],
     ["possibly created, but not in the state", creating, `run ${run("recover")}`],
-    ["PVCs with EBS volumes", pvcs, `delete them and their pods with kubectl in ${run("shell")}`],
+    ["PVCs with EBS volumes", pvcs, `delete them and their workloads with kubectl in ${run("shell")}`],
   ] as const;
   return kinds.flatMap(([what, names, fix]) => (names.length === 0 ? [] : `${what}: ${firstNames(names, 10)}; ${fix}`));
 }
