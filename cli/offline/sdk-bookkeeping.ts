@@ -15,7 +15,10 @@ export async function withoutBookkeeping<T>(
   { callSites = false }: { readonly callSites?: boolean } = {},
 ): Promise<T> {
   const off = BOOKKEEPING.filter(({ name }) => !(callSites && name === "callsites"));
-  const switches = [stackTraces(), ...[...off, ...LOGS, AWAITED_OUTPUTS].map(replaced)];
+  const switches = [
+    stackTraces(),
+    ...[...off, ...LOGS, AWAITED_OUTPUTS, MISSING_OUTPUTS, UNKNOWN_ARGUMENTS].map(replaced),
+  ];
   for (const one of switches) one.off();
   try {
     return await work();
@@ -53,6 +56,29 @@ const AWAITED_OUTPUTS: Bookkeeping = {
     const output = isRequired ? this.requireOutput(String(name)) : this.getOutput(String(name));
     const isKnown = await Reflect.get(output, "isKnown");
     return [isKnown ? await Reflect.get(output, "promise")() : { __pulumiUnknown: true }, false];
+  },
+};
+
+/** An output that a mock lacks may exist in the real stack. */
+const MISSING_OUTPUTS: Bookkeeping = {
+  owner: pulumi.StackReference.prototype,
+  name: "getOutput",
+  replacement(this: pulumi.StackReference, name) {
+    const both = pulumi.all([this.outputs, name as pulumi.Input<string>]);
+    return both.apply(([outputs, key]) => (Object.hasOwn(outputs, key) ? outputs[key] : pulumi.unknown));
+  },
+};
+
+const { invoke } = pulumi.runtime;
+
+/** The SDK answers an awaited function with {} if an argument is unknown. As text, it reaches the monitor, and `Reads` restores it. */
+const UNKNOWN_ARGUMENTS: Bookkeeping = {
+  owner: pulumi.runtime,
+  name: "invoke",
+  replacement(token, args, ...rest) {
+    const toText = (_: string, value: unknown) => (pulumi.isUnknown(value) ? String(value) : value);
+    const sent = pulumi.containsUnknowns(args) ? JSON.parse(JSON.stringify(args, toText)) : args;
+    return Reflect.apply(invoke, undefined, [token, sent, ...rest]);
   },
 };
 

@@ -1,5 +1,6 @@
 /** The summary of a preview in under 40 lines. --full prints the rest. */
 
+import { nameMockFile } from "../../../config/read/mock-file";
 import { grouped } from "../../../model/grouped";
 import { hasCentralEgress } from "../../../model/network/central-egress";
 import type { NetworkPlan } from "../../../model/network/network";
@@ -57,7 +58,9 @@ export function renderFirstScreen(screen: FirstScreen): string {
     ["Assumed", ...summarizeAssumptions(plan.network)],
     [
       "Unchecked",
-      ...describeReads(verdict.notEvaluated),
+      ...describeReads(verdict.notEvaluated).map(
+        (text) => `${text}. If a policy needs a value, add it to ${nameMockFile(plan.environment)}`,
+      ),
       ...describeUncoveredTypes(verdict.notEvaluated, (types) => firstNames(types, 4)),
     ],
     // If the stack fails, the failures are enough to read.
