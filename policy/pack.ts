@@ -170,7 +170,10 @@ function viewOf(
   };
 }
 
-/** A resource that is only read has no `inputs`. Its unknown values that refer to no other resource are the provider's. */
+/**
+ * A resource that the program has dropped, but `--target` keeps, has no `inputs`. One that is only read never gets here
+ * (`news` and `reads` in the engine's step_executor.go).
+ */
 function outputsOf(resource: StackValidationArgs["resources"][number], inputs: object | undefined): ResourceView {
   const dependencies = Object.fromEntries(
     Object.entries(resource.propertyDependencies).map(([property, targets]) => [
@@ -182,7 +185,6 @@ function outputsOf(resource: StackValidationArgs["resources"][number], inputs: o
   return {
     ...view,
     isComponent: resource.provider === undefined,
-    isRead: inputs === undefined,
     parent: resource.parent?.urn,
     props:
       inputs === undefined

@@ -30,7 +30,6 @@ function viewOf(resource: StateResource, props: Properties): ResourceView {
     protect: resource.protect === true,
     ignoreChanges: resource.ignoreChanges,
     isComponent: resource.custom !== true && resource.id === undefined,
-    ...(resource.external === true ? { isRead: true } : {}),
     parent: resource.parent,
     ...(resource.custom === true && !resource.provider ? { hasUnlistedProvider: true } : {}),
     propertyDependencies: resource.propertyDependencies ?? {},

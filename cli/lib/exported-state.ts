@@ -17,8 +17,13 @@ export function readState(file: string): State {
   return { ...judgedState(state), ...(Array.isArray(reads) && { reads: reads.map(String) }) };
 }
 
-/** The resources that policies judge: without those that were replaced or deleted. */
+/**
+ * The resources that policies judge: without those that were replaced or deleted, and without those of `.get()`, which the
+ * engine sends to no policy. Stack references stay, as in an offline preview.
+ */
 export function judgedState({ deployment: { resources = [] } }: ExportedState): State {
-  const present = resources.filter((one) => one.delete !== true && one.pendingReplacement !== true);
+  const present = resources
+    .filter((one) => one.delete !== true && one.pendingReplacement !== true)
+    .filter((one) => one.external !== true || one.type === "pulumi:pulumi:StackReference");
   return { deployment: { resources: present.map((one) => ({ inputs: {}, outputs: {}, ...one })) } };
 }

@@ -28,8 +28,6 @@ export const palisadeObjects = stackRule({
     const findTarget = indexTargets(stack);
     return judgeFound(stack, (object) => {
       if (isFromAddOns(object.resource)) return [PASS];
-      // `get` only reads the object.
-      if (object.resource.isRead === true && !object.partial) return [];
       if (object.partial && hasUnknownName(object)) return checkUnknownPatch(object, findTarget);
       if (object.name === UNKNOWN || object.namespace === UNKNOWN) return [];
       const changed = isKind(object, "cilium.io/CiliumNodeConfig") ? toCiliumConfig(object) : object;

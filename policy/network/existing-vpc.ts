@@ -54,16 +54,15 @@ export const existingVpcUnchanged = stackRule({
     const environment = environmentOf(stack);
     const vpcId = policyFactsOf(stack).existingVpc?.id;
     if (environment === undefined || vpcId === undefined) return [];
-    const managed = stack.resources.filter(({ isRead }) => isRead !== true);
     // A VPC that the stack creates also gives out the ids of its defaults. One that it imports isn't its own.
     const own = new Set<unknown>(
-      managed
+      stack.resources
         .filter(({ type, props }) => type.startsWith("aws:") && props["id"] !== vpcId)
         .flatMap(({ urn, type, props }) => [urn, ...(type === VPC ? Object.values(props) : [props["id"]])]),
     );
     return [
       ...judged(environment.urn, [PASS]),
-      ...managed.flatMap((resource) => {
+      ...stack.resources.flatMap((resource) => {
         const checks = TARGETS[resource.type]?.map((property) => checkTarget(resource, property, own));
         return checks === undefined ? [] : judged(resource.urn, checks);
       }),

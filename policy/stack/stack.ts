@@ -13,8 +13,6 @@ export interface ResourceView {
   readonly hasUnlistedProvider?: boolean;
   /** It only groups other resources. Undefined if that is not known. */
   readonly isComponent?: boolean | undefined;
-  /** The program only reads it, with `get`. */
-  readonly isRead?: boolean;
   /** A part of an existing VPC. It is no resource of the stack, and policies don't evaluate its settings. */
   readonly isExisting?: boolean;
   /** URN of the component that made it. */

@@ -1,9 +1,11 @@
 import { getAvailabilityZones } from "@pulumi/aws/getAvailabilityZones";
 import { getRegion } from "@pulumi/aws/getRegion";
+import { getPolicyDocument } from "@pulumi/aws/iam/getPolicyDocument";
 import { getZone, getZoneOutput } from "@pulumi/aws/route53/getZone";
 import { Bucket } from "@pulumi/aws/s3/bucket";
 import * as pulumi from "@pulumi/pulumi";
 import { ResourceMonitorService } from "@pulumi/pulumi/proto/resource_grpc_pb";
+import { judgedState } from "../../../cli/lib/exported-state";
 import { UNKNOWN } from "../../../cli/offline/deployment";
 import { record } from "../../../cli/offline/recorder";
 import type { Mock } from "../../../config/read/mock-file";
@@ -74,6 +76,27 @@ it("selects a mock by its arguments", async () => {
   const mocks = ["a", "b"].map((name) => ({ read: ZONE, args: { name }, outputs: { zoneId: name } }));
   const lookUp = () => ["b", "c"].map((name) => getZoneOutput({ name, privateZone: true }).zoneId);
   expect(await evaluate(lookUp, mocks)).toEqual({ value: ["b", UNKNOWN], reads: [ZONE, `${ZONE} (mocked)`] });
+});
+
+it("takes an output that a stack's mock lacks for unknown, not for unset", async () => {
+  const read = () => ["vpcId", "cidr", "none"].map((name) => reference().getOutput(name));
+  const { value } = await evaluate(read, [{ read: NETWORK, outputs: { vpcId: "x", none: null } }]);
+  expect(value).toEqual(["x", UNKNOWN, null]);
+});
+
+it("passes an unknown value on from one awaited function to the next", async () => {
+  const chain = async () => {
+    const { arn, zoneId } = await getZone({ name: (await getAvailabilityZones({})).id });
+    return [zoneId, (await getPolicyDocument({ statements: [{ resources: [arn] }] })).json];
+  };
+  expect(await evaluate(chain)).toEqual({ value: [UNKNOWN, UNKNOWN], reads: [expect.any(String), ZONE] });
+});
+
+it("evaluates the same resources of a deployed state: its own, and stack references", () => {
+  const own = { urn: "own", type: BUCKET, custom: true };
+  const reads = [BUCKET, "pulumi:pulumi:StackReference"].map((type) => ({ ...own, urn: type, type, external: true }));
+  const { resources } = judgedState({ version: 3, deployment: { resources: [own, ...reads] } }).deployment;
+  expect(resources.map(({ urn }) => urn)).toEqual(["own", "pulumi:pulumi:StackReference"]);
 });
 
 it("lists a read whose only use is an apply that doesn't run", async () => {

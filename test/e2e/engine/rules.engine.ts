@@ -37,8 +37,6 @@ describe("in the engine", () => {
   test("at least 1000 stacks are judged as offline", async () => {
     const differences = [];
     for (const { test: name, state } of mockCases) {
-      // The rig registers every resource as one that is created, so it cannot show the engine one that is only read.
-      if (state.deployment.resources.some(({ external }) => external === true)) continue;
       const { engine: said, offline } = await compare(engine(), withOrigins(state));
       if (!isSame(said, offline)) differences.push({ name, said, offline });
     }
