@@ -17,8 +17,9 @@ import { HIDDEN } from "./values";
 
 const SECRET_TEXTS = new RegExp(String.raw`(?<=${SECRET_SIGNATURE}","\w+":"(?:\\")?)[^"\\]+`, "g");
 
-/** The policies keep YAML's numbers as text. */
-function convertValue(_: string, value: Value): Value {
+/** The policies keep YAML's numbers as text. Each version of a chart changes two labels of all its objects. */
+function convertValue(key: string, value: Value): Value | undefined {
+  if (key === "helm.sh/chart" || key === "app.kubernetes.io/version") return undefined;
   if (isHidden(value)) return UNKNOWN;
   return typeof value === "string" && /^(?:0|[1-9]\d{0,8})$/.test(value) ? Number(value) : value;
 }
@@ -31,6 +32,9 @@ export function collectCharts(state: State): Charts {
     const names = ["chart", "directory", "file", "files"].flatMap((input) => inputs[input] || []);
     const paths = names.map((name) => resolve(PROJECT_FOLDER, String(name))).filter(existsSync);
     const files = computeDigest(paths.map(hashChart));
+    // A pattern, a URL or a Kustomize base can change unseen.
+    if (type.includes("kustomize") || (type.includes("yaml") && paths.length < names.length))
+      return [[urn, { files, isPartial: true }]];
     const { objects, sources } = kubernetesObjects(stackOf(state));
     const isRendered = sources.some(({ resource, unseen }) => resource.urn === urn && unseen.length === 0);
     if (!isRendered || !type.includes("helm")) return [[urn, { files }]];
@@ -49,7 +53,8 @@ export function collectCharts(state: State): Charts {
       const hidden = Object.fromEntries(Object.keys(own).map((input) => [input, HIDDEN]));
       const lifecycle = { nested, mayHoldData, guards: hasSecret ? hidden : guards };
       const parts = [namespace, name].filter((part) => typeof part === "string");
-      const key = `${typeOf(object.urn)}::${parts.map(mask).join("/")}`;
+      // An object stays the same in another API version.
+      const key = `${typeOf(object.urn).replace(/\/v\w+:/, "/v1:")}::${parts.map(mask).join("/")}`;
       return [[key, { properties: propertyDigests({ ...own, ...options }), lifecycle }]];
     });
     return [[urn, { files, objects: Object.fromEntries(rendered) }]];
@@ -62,6 +67,7 @@ export function expandCharts<One extends Side>(side: One, other: Side): One {
   const [resources, properties, lifecycles] = [{ ...side.resources }, { ...side.properties }, { ...side.lifecycles }];
   for (const [urn, { files, objects = {} }] of Object.entries(side.charts ?? {})) {
     const twin = other.charts?.[urn];
+    if (urn in other.resources && twin === undefined) continue;
     properties[urn] = { ...properties[urn], "local files": files };
     const secrets = listDiffering(lifecycles[urn]?.secretInputs, other.lifecycles?.[urn]?.secretInputs);
     const isSame = files === twin?.files && resources[urn] === other.resources[urn] && secrets.length === 0;

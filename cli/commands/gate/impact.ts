@@ -71,6 +71,9 @@ export function assessImpact(now: ReportSide, before: ReportSide, changes: Chang
   const { added, changed, removed, properties } = changes.resources;
   const resized = changed.filter((urn) => properties[urn]?.every((input) => /^(?:tags$|option )/.test(input)) !== true);
   const unknown = [...new Set([before, now].flatMap(({ notEvaluated }) => notEvaluated?.values ?? []))];
+  for (const [urn, { isPartial }] of Object.entries(now.charts ?? {})) {
+    if (isPartial || (urn in before.resources && !before.charts?.[urn])) unknown.push(`files of ${resourceName(urn)}`);
+  }
   // Lifecycle and backup rules select by tags, and a secret can be any input.
   const isInherited = now.secrets !== before.secrets || changed.some((urn) => properties[urn]?.includes("defaultTags"));
   const touched = isInherited ? Object.keys(now.resources).filter((urn) => typeOf(urn).includes("/")) : [];

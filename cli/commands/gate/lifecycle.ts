@@ -45,7 +45,11 @@ export type Lifecycles = Readonly<Record<string, Lifecycle>>;
 
 const objectSchema = z.object({ properties: z.record(z.string(), z.string()), lifecycle: lifecycleSchema });
 /** `files`: a digest. `objects`: by "TYPE::NAMESPACE/NAME", if the policies have rendered the chart. */
-export const chartSchema = z.object({ files: z.string(), objects: z.record(z.string(), objectSchema).optional() });
+export const chartSchema = z.object({
+  files: z.string(),
+  isPartial: z.boolean().optional(),
+  objects: z.record(z.string(), objectSchema).optional(),
+});
 export type Charts = Readonly<Record<string, z.infer<typeof chartSchema>>>;
 
 /** The nested inputs that replace an instance. The tag has the digest of a control plane node's configuration. */

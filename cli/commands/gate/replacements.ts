@@ -74,7 +74,7 @@ export function comparePath(comparison: Comparison, urn: string, path: string): 
   const [input = path] = path.split(".");
   if (!listChangedInputs(comparison, urn).includes(input) || isIgnored(now, urn, path)) return "same";
   if (input === path) return "differs";
-  if (input in (now.lifecycles?.[urn]?.secretInputs ?? {})) return "unknown";
+  if (input in (now.lifecycles?.[urn]?.secretInputs ?? {}) && isHidden(comparison, urn, path)) return "unknown";
   const [old, current] = [before, now].map((side) => side.lifecycles?.[urn]?.nested?.[path]);
   return old === undefined || current === undefined ? "unknown" : old === current ? "same" : "differs";
 }

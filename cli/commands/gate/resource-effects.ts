@@ -121,6 +121,7 @@ function describeReplacement(comparison: Comparison, urn: string, replacement: R
   const [{ now, before }, { is, inputs }] = [comparison, replacement];
   const hasData = (holdsData(before, urn) || holdsData(now, urn)) && !EXPIRES_DATA.test(typeOf(urn));
   if (is === "none" || (!hasData && !typeOf(urn).includes("/"))) return [];
+  if (is === "possible" && isInRelease(urn) && typeOf(urn).endsWith(":Secret")) return [];
   const warn = (text: string): ResourceEffect => create(urn, "capacity", text, { inputs, isWarning: true });
   if (is === "certain" && isInRelease(urn)) return [warn("Helm doesn't replace objects, so the upgrade may fail")];
   // The engine replaces a resource whose protection is removed in the same run.
@@ -132,14 +133,16 @@ function describeReplacement(comparison: Comparison, urn: string, replacement: R
   if (guard !== undefined && is === "certain") effects.push(reject(urn, verb, guard, inputs));
   else if (!isFromStackFile(urn)) {
     const isNamed =
-      typeOf(urn).startsWith("aws:") && keepsName(comparison, urn) && !inputs.some((one) => one.endsWith("region"));
+      /^aws:(?!route53\/)/.test(typeOf(urn)) &&
+      keepsName(comparison, urn) &&
+      !inputs.some((one) => one.endsWith("region"));
     if (guard !== undefined) effects.push(warn(`up fails if this needs a replacement, which ${guard} prevents`));
     else if (isNamed && (is === "certain" || !hasData)) {
       effects.push(
         warn(`${verb} under a fixed name: up fails if the old one is in use or not deleted first. Change the name too`),
       );
     } else if (!hasData && !EXPIRES_DATA.test(typeOf(urn)))
-      effects.push(create(urn, SERVES.test(typeOf(urn)) ? "capacity" : "in-place", verb, { inputs }));
+      effects.push(create(urn, classify(typeOf(urn)), verb, { inputs }));
   }
   if (!hasData) return effects;
   if (is === "possible" || typeOf(urn).endsWith(":StatefulSet")) {
@@ -182,6 +185,10 @@ const CARRIES_DATA =
   /SecurityGroup(?:Ingress|Egress)?Rule$|:(?:SecurityGroup|TopicSubscription|LogSubscriptionFilter|BucketReplicationConfig|VpcPeeringConnection)$/;
 const MOVES_NODES = /^aws:autoscaling\/(?:schedule|policy):|:InstanceState$|^kubernetes:core\/v1:Node(?:Patch)?$/;
 
+function classify(type: string): Effect["kind"] {
+  return CONTROLS_ACCESS.test(type) || CARRIES_DATA.test(type) ? "access" : SERVES.test(type) ? "capacity" : "in-place";
+}
+
 /** What `found` doesn't say about a team's resource. Its type chooses the section of the comment. */
 function describeRest(
   comparison: Comparison,
@@ -215,9 +222,9 @@ function describeRest(
       ? say("in-place", "keeps more data")
       : say("data", "may expire existing data", { action: "unknown" });
   }
-  if (CONTROLS_ACCESS.test(type) || CARRIES_DATA.test(type) || inputs.includes("policy"))
-    return say("access", verb, { inputs: changed });
-  if (verb === "removed") return say(SERVES.test(type) ? "capacity" : "in-place", verb);
+  if (found.length > 0 && inputs.length === 0) return [];
+  if (classify(type) === "access" || inputs.includes("policy")) return say("access", verb);
+  if (verb === "removed") return say(classify(type), verb);
   if (verb === "added") return say("in-place", current?.isImported ? "imported" : verb);
   if (type.endsWith(":Service") && comparePath(comparison, urn, "spec.selector") === "differs") {
     return say("capacity", "may interrupt requests", { inputs: ["spec.selector"] });

@@ -471,3 +471,17 @@ it("locates findings in the stack file or the program, from the repository's roo
     expect(locate(at(library), "Fix it.")).toEqual([{ file: "infra/index.ts", line: 1 }]);
   }
 });
+
+it("lists files that it cannot follow as not evaluated", () => {
+  const group = [resource("kubernetes:yaml/v2:ConfigGroup", "a", { files: ["k8s/*.yaml"] })];
+  expect(compare(group, group, "Not evaluated").join()).toContain("files of a");
+});
+
+it("names another managed policy once", () => {
+  const attach = (policyArn: string) => [
+    create("aws:iam/rolePolicyAttachment:RolePolicyAttachment", "a", { policyArn }),
+  ];
+  expect(["Access", "Other"].flatMap((title) => compare(attach("read"), attach("write"), title))).toEqual([
+    "iam.RolePolicyAttachment a (policyArn read → write): replaced",
+  ]);
+});

@@ -69,5 +69,17 @@ it("random values of an unchanged chart are no change", () => {
 it("a chart that one side has not rendered may hold data", () => {
   const before = render(claim("name: a"));
   expect(comment(before, render('{{ fail "no" }}'))).toMatch(/may hold data[\s\S]*0 added, 1 changed, 0 removed/);
-  expect(comment({ ...before, charts: undefined }, before)).toMatch(/may hold data[\s\S]*0 added, 1 changed/);
+  expect(comment({ ...before, charts: undefined }, before)).toMatch(/files of shop[\s\S]*0 added, 0 changed/);
+});
+
+it("a generated Secret, a version label and a new API version raise no alarm", () => {
+  const release = (n: number) =>
+    render(
+      [
+        "apiVersion: v1\nkind: Secret\nmetadata: { name: a }\ndata: { a: {{ randAlpha 16 }} }",
+        `apiVersion: rbac.authorization.k8s.io/v1\nkind: Role\nmetadata: { name: a, labels: { helm.sh/chart: a-${n} } }`,
+        `apiVersion: example.com/v${n}\nkind: Store\nmetadata: { name: a }`,
+      ].join("\n---\n"),
+    );
+  expect(comment(release(1), release(2))).not.toMatch(/\*\*(?:Data|Access)/);
 });
