@@ -121,7 +121,7 @@ export const REPLACES_IF: Readonly<Record<string, (change: SettingChange, now: V
   "elasticache:Cluster nodeType": (_, { engine }) => engine === "memcached",
   "elasticache:ReplicationGroup engine": ({ after }) => after === "redis",
   "elasticache:ReplicationGroup engineVersion": isOlder,
-  "elasticache:ServerlessCache engine": ({ before, after }) => before !== "redis" || after !== "valkey",
+  "elasticache:ServerlessCache engine": ({ before, after }) => before === "memcached" || after === "memcached",
   "elasticache:ServerlessCache majorEngineVersion": isOlder,
   "fsx:LustreFileSystem fileSystemTypeVersion": isOlder,
   "fsx:LustreFileSystem storageCapacity": (change, now) =>

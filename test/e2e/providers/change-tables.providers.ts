@@ -52,7 +52,9 @@ test.each([...listStoreTypes(), expandType("rds:ParameterGroup")])(
     const { always, sometimes } = findReplacing(type);
     const expected = (path: string): Effect | undefined =>
       covers(sometimes, path) ? undefined : covers(always, path) ? "replaces" : "updates";
-    expect(await listDifferences(type, [...always, ...sometimes], expected)).toEqual([]);
+    // Write-only inputs have no samples.
+    const entries = [...always, ...sometimes].filter((entry) => !entry.endsWith("Wo"));
+    expect(await listDifferences(type, entries, expected)).toEqual([]);
   },
 );
 
