@@ -12,7 +12,7 @@ import { spellCommand } from "../../../policy/spelling";
 import { levelsFile } from "../../evaluate/policy-settings";
 import { rejectOtherBackend } from "../../lib/backend-settings";
 import { loadEnvironment } from "../../lib/environment";
-import { ExpectedError } from "../../lib/exit";
+import { ExitCode, ExpectedError } from "../../lib/exit";
 import { PROJECT_FOLDER } from "../../lib/root";
 import { shellLine, tell, withProgress } from "../../lib/terminal";
 import { Backend, describeUnfinished } from "../bootstrap/backend";
@@ -132,7 +132,8 @@ export async function up(environment: string, more: readonly string[], options: 
       isInterrupted = true;
     },
   });
-  if (isInterrupted) return code;
+  // Pulumi 3.259 can exit with 0 after Ctrl-C, although it has skipped steps.
+  if (isInterrupted) return code || ExitCode.failed;
   if (notKept.length > 0) {
     // The program has downloaded them by now. The first session may have ended.
     const credentials = await session?.renew().catch(() => session.first);
