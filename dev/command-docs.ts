@@ -66,7 +66,7 @@ function renderCommand(command: Command, above: readonly string[]): readonly str
     renderSentence(command.description()),
     `\`\`\`text\nnpx palisade ${words.join(" ")} ${command.usage()}\n\`\`\``,
     ...renderTable(["Argument", "Meaning"], command.registeredArguments.map(describeArgument)),
-    ...renderTable(["Option", "Meaning"], command.options.map(describeOption)),
+    ...renderTable(["Option", "Meaning"], command.options.filter(({ hidden }) => !hidden).map(describeOption)),
     ...renderHelpText(text),
     ...(hasExitCodes ? [] : ["It has the [usual exit codes](#exit-codes)."]),
     ...command.commands.flatMap((below) => renderCommand(below, words)),
