@@ -54,11 +54,11 @@ export async function observeReadiness(session: Session): Promise<Observation> {
 }
 
 async function readNode(api: KubernetesApi, hostname: string, isUp: (pod: Pod) => boolean) {
-  const all = await list<Pod>(api, PODS);
-  // The name of a Node may include the domain.
-  const name = all.map(({ spec }) => spec?.nodeName).find((one) => one?.split(".")[0] === hostname.split(".")[0]);
+  const up = (await list<Pod>(api, PODS)).filter(isUp);
+  // The name of a Node may include the domain. After a restore in another region, an old Node differs only in that.
+  const name = up.map(({ spec }) => spec?.nodeName).find((one) => one?.split(".")[0] === hostname.split(".")[0]);
   const node = name === undefined ? undefined : await find<KubernetesNode>(api, nodePath(name));
-  const stable = all.filter(isUp).map(({ metadata }) => metadata.name);
+  const stable = up.map(({ metadata }) => metadata.name);
   return {
     unreadyPods: COMPONENTS.filter((component) => !stable.includes(`${component}-${name}`)),
     isNodeReady: node !== undefined && isReady(node),

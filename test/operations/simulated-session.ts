@@ -118,7 +118,15 @@ export function createSession(cluster: SimulatedCluster, options: SessionOptions
         release: cluster.servers.includes(node) ? `v${node.running}` : undefined,
         isNodeReady: node.instance.launched.getTime() < cluster.cniBrokenSince,
         get pods() {
-          return ["kube-apiserver", "kube-controller-manager", "kube-scheduler"].map((name) => createPod(name, node));
+          // A backup from another region brings the pods of a Node whose name differs only in its domain.
+          const restored = {
+            ...node,
+            identity: `${node.identity}.lost-region`,
+            running: "",
+            instance: { ...node.instance, launched: new Date(-1) },
+          };
+          const names = ["kube-apiserver", "kube-controller-manager", "kube-scheduler"];
+          return [restored, node].flatMap((one) => names.map((name) => createPod(name, one)));
         },
         get leases() {
           return cluster.nodes.map(({ identity, renewed }) => ({
