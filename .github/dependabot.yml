@@ -2,7 +2,7 @@
 version: 2
 updates:
   - package-ecosystem: npm
-    directory: /
+    directories: [/, /dev/tools/editor]
     schedule: { interval: weekly }
     cooldown: { default-days: 7 }
     groups:

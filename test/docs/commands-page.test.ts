@@ -10,7 +10,7 @@ const PRINT_HELPS = `
     const name = [...above, below.name()];
     let help = "";
     below.configureOutput({ writeOut: (part) => { help += part; } }).outputHelp();
-    return [{ name: name.join(" "), options: below.options.map(({ flags }) => flags), help }, ...list(below, name)];
+    return [{ name: name.join(" "), options: below.options.filter(({ hidden }) => !hidden).map(({ flags }) => flags), help }, ...list(below, name)];
   });
   const addInit = require("./cli/commands/init/commands").initCommands;
   console.log(JSON.stringify(list(require("./cli/commands").commands({ addInit }), [])));`;
