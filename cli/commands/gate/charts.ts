@@ -1,6 +1,7 @@
 /** A team's charts and manifests. Their inputs name files, which can change while the names stay. */
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
+import { readPath } from "../../../config/read/schema-walk";
 import { resourceName, typeOf } from "../../../model/state";
 import { computeDigest, hashChart } from "../../../policy/kubernetes/helm-digest";
 import { kubernetesObjects } from "../../../policy/kubernetes/kubernetes-objects";
@@ -17,9 +18,8 @@ import { HIDDEN } from "./values";
 
 const SECRET_TEXTS = new RegExp(String.raw`(?<=${SECRET_SIGNATURE}","\w+":"(?:\\")?)[^"\\]+`, "g");
 
-/** The policies keep YAML's numbers as text. Each version of a chart changes two labels of all its objects. */
-function convertValue(key: string, value: Value): Value | undefined {
-  if (key === "helm.sh/chart" || key === "app.kubernetes.io/version") return undefined;
+/** The policies keep YAML's numbers as text. */
+function convertValue(_: string, value: Value): Value {
   if (isHidden(value)) return UNKNOWN;
   return typeof value === "string" && /^(?:0|[1-9]\d{0,8})$/.test(value) ? Number(value) : value;
 }
@@ -42,11 +42,15 @@ export function collectCharts(state: State): Charts {
     const hasSecret = JSON.stringify(inputs).includes(SECRET_SIGNATURE);
     const secrets = JSON.stringify(inputs).match(SECRET_TEXTS) ?? [];
     const mask = (name: string): string => (secrets.some((text) => name.includes(text)) ? digest(name, 4) : name);
-    const rendered = objects.flatMap(({ resource, body, name, namespace }) => {
+    const rendered = objects.flatMap(({ resource, body, kind, name, namespace }) => {
       const read = (key: string) => at(body, "metadata", "annotations", `helm.sh/${key}`);
-      // Helm neither updates nor deletes a hook with the release.
+      // Helm neither updates nor deletes a hook with the release, nor the namespace that it created for it.
+      if (inputs["createNamespace"] && kind === "Namespace" && name === inputs["namespace"]) return [];
       if (resource.parent !== urn || read("hook")) return [];
       const own = stabilizeInputs(JSON.parse(JSON.stringify(body, convertValue)));
+      // Each version of a chart changes these. In a selector or a template, they count.
+      const labels = readPath(own, "metadata.labels");
+      for (const label of ["helm.sh/chart", "app.kubernetes.io/version"]) Reflect.deleteProperty(Object(labels), label);
       const object = { urn: resource.urn, type: resource.type, custom: true, inputs: own, outputs: {} };
       const { guards, nested, mayHoldData } = collectLifecycles([object])[object.urn] ?? {};
       const options = read("resource-policy") === "keep" ? { "option retainOnDelete": true } : {};

@@ -48,10 +48,8 @@ export function findResourceEffects(comparison: Comparison): readonly ResourceEf
     if (isKept) {
       const replacement = findReplacement(comparison, urn, replacements);
       replacements.set(urn, replacement);
-      effects.push(
-        ...describeReplacement(comparison, urn, replacement),
-        ...describeGuards(comparison, urn, replacement),
-      );
+      effects.push(...describeReplacement(comparison, urn, replacement));
+      effects.push(...describeGuards(comparison, urn, replacement));
     }
     // A component's changes are those of its children.
     if (!isFromStackFile(urn) && (typeOf(urn).includes("/") || holdsData(now, urn) || holdsData(before, urn))) {
@@ -165,14 +163,12 @@ function describeGuards(comparison: Comparison, urn: string, replacement?: Repla
     .flatMap((change) => applyGuards(typeOf(urn), change, now.lifecycles?.[urn]?.guards))
     // A new resource can have any size and version.
     .filter(({ kind }) => (kind !== "rejected" && kind !== "capacity") || replacement?.is !== "certain");
-  return [...grouped([...lostOptions, ...effects], ({ text }) => text).values()].flatMap((same) =>
-    same.slice(0, 1).map((first) => {
-      const causes = same.flatMap((effect) => effect.causes);
-      const action = first.kind === "data" ? ("expires sooner" as const) : undefined;
-      const key = first.kind === "rejected" ? resourceName(urn) : undefined;
-      return { ...first, urn, causes, inputs: causes.map((cause) => cause.key), ...defined({ action, key }) };
-    }),
-  );
+  return [...grouped([...lostOptions, ...effects], ({ text }) => text).values()].map((same) => {
+    const [first, causes] = [same[0], same.flatMap((effect) => effect.causes)];
+    const action = first.kind === "data" ? ("expires sooner" as const) : undefined;
+    const key = first.kind === "rejected" ? resourceName(urn) : undefined;
+    return { ...first, urn, causes, inputs: causes.map((cause) => cause.key), ...defined({ action, key }) };
+  });
 }
 
 /** The types that answer requests, or lead to what does. */

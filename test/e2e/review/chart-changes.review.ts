@@ -83,3 +83,14 @@ it("a generated Secret, a version label and a new API version raise no alarm", (
     );
   expect(comment(release(1), release(2))).not.toMatch(/\*\*(?:Data|Access)/);
 });
+
+it("a version label in an immutable field may fail the upgrade", () => {
+  const release = (n: number) =>
+    render(WEB.replace(/replicas.*/, `selector: { matchLabels: { helm.sh/chart: a-${n} } } }`));
+  expect(comment(release(1), release(2))).toContain("Helm doesn't replace objects");
+});
+
+it("the namespace of createNamespace is not deleted with the option", () => {
+  const release = (createNamespace: boolean) => render(claim("name: a"), { namespace: "shop", createNamespace });
+  expect(comment(release(true), release(false))).not.toContain("**Data**");
+});
