@@ -17,18 +17,17 @@ const OPTIONS = {
   platform: "node",
   target: "node20",
 };
-/** Palisade's folders that create no resource, in a checkout. */
-const WITHOUT_RESOURCES = ["cli", "config", "dev", "model", "operations", "pki", "policy"].map((name) =>
-  join(__dirname, "..", name, sep),
-);
+/** Palisade's folders, in a checkout. */
+const OWN = "cli components config dev model operations pki policy program".split(" ");
+const OWN_FOLDERS = OWN.map((name) => join(__dirname, "..", name, sep));
 const isDebugging = process.env.PALISADE_DEBUG !== undefined;
 
-// Node parses the map of each file that it loads, which would take a fifth of the gate's time. Only the lines that
-// create resources are needed. Node has the option from 22.14 on.
+// Node parses the map of each file that it loads, which would take a fifth of the gate's time. Only the lines of
+// the team's program are needed. Node has the option from 22.14 on.
 if (process.sourceMapsEnabled && !isDebugging) Module.setSourceMapsSupport?.(true, { nodeModules: false });
 
 function selectOptions(file) {
-  const isNeeded = isDebugging || !WITHOUT_RESOURCES.some((folder) => file.startsWith(folder));
+  const isNeeded = isDebugging || !OWN_FOLDERS.some((folder) => file.startsWith(folder));
   return { ...OPTIONS, sourcemap: process.sourceMapsEnabled && isNeeded ? "inline" : false };
 }
 

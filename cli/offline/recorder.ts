@@ -401,9 +401,7 @@ function sourcePosition(
   folder: string | undefined,
 ): Pick<DeploymentResource, "sourcePosition"> {
   if (folder === undefined) return {};
-  // For a resource inside a library's component, the line that creates the component.
-  const frames = request.getStacktrace()?.getFramesList() ?? [];
-  const position = frames.map((frame) => frame.getPc()).find((pc) => pc && !pc.getUri().includes("/node_modules/"));
+  const position = request.getSourceposition();
   if (position === undefined) return {};
   const file = relative(folder, fileURLToPath(position.getUri()));
   return { sourcePosition: `project:///${encodeURI(file)}#${position.getLine()},${position.getColumn()}` };
