@@ -34,6 +34,10 @@ export const SHORTER: Condition = {
   holds: ({ before, after }) =>
     toList(before).some((entry) => !toList(after).some((kept) => isDeepStrictEqual(kept, entry))),
 };
+export const LONGER: Condition = {
+  label: "",
+  holds: ({ key, before, after }, settings) => SHORTER.holds({ key, before: after, after: before }, settings),
+};
 
 export function becomes(value: Setting): Condition {
   return { label: `if \`${String(value)}\``, holds: ({ after }) => after === value };

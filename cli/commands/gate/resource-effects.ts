@@ -212,6 +212,8 @@ function describeRest(
     EXPIRES_DATA.test(type) &&
     current?.sources?.some((one) => one in before.resources) !== false
   ) {
+    const isVersioned = current?.guards?.["versioningConfiguration.status"] === "Enabled";
+    if (isVersioned && !changed.includes("bucket")) return say("in-place", verb);
     const rises = listChangedValues(comparison, urn).map((value) => Number(value.after) > Number(value.before));
     const keepsMore = old?.scope === current?.scope && rises.length > 0 && rises.every(Boolean);
     return keepsMore

@@ -172,6 +172,15 @@ describe("data", () => {
     expect(compare([], [bucket, rule], "Data")).toEqual([]);
   });
 
+  it("doesn't expire because versioning is enabled, but may if it is suspended", () => {
+    const stack = (status: string) => [
+      create("aws:s3/bucketVersioning:BucketVersioning", "files", { versioningConfiguration: { status } }),
+    ];
+    expect(compare([], stack("Enabled"), "Data")).toEqual([]);
+    expect(compare(stack("Suspended"), stack("Enabled"), "Data")).toEqual([]);
+    expect(compare(stack("Enabled"), stack("Suspended"), "Data")).toEqual([expect.stringContaining("may expire")]);
+  });
+
   it("stays if an alias renames its resource or the parent, unless that is replaced too", () => {
     const renamed = { urn: database().urn.replace("orders", "sales"), aliases: [database().urn] };
     expect(compare([database()], [database({}, renamed)], "Data")).toEqual([]);

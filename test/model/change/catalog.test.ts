@@ -9,3 +9,11 @@ it("a new GitOps revision changes no access, but a new branch does", () => {
   const list = (key: string) => KEY_EFFECTS[`gitOps.repositories[].${key}`]?.map(({ kind }) => kind);
   expect([list("tag"), list("branch")]).toEqual([["data"], ["access", "data"]]);
 });
+
+it("only a new alarm address has to be confirmed", () => {
+  const [key, before] = ["logs.alarmEmails", ["a@example.com", "b@example.com"]];
+  const describe = (...after: string[]) =>
+    KEY_EFFECTS[key]?.map((effect) => effect.describe?.({ key, before, after }, {})?.text).join();
+  expect(describe("c@example.com")).toContain("confirm");
+  expect(describe("a@example.com")).not.toContain("confirm");
+});
