@@ -30,17 +30,14 @@ export function inputText(file: string, fix: string): string {
     throw new ExpectedError(`${name}: is a terminal; pipe something into the command, or name its file`);
   }
   try {
-    return decodedText(file === STANDARD_INPUT ? standardInput() : fileBytes());
+    if (file === STANDARD_INPUT) return decodedText(standardInput());
+    const path = callersPath(file);
+    if (!statSync(path).isFile()) throw new ExpectedError(`${name}: is not a regular file; ${fix}`);
+    return decodedText(readFileSync(path));
   } catch (error) {
     const code = codeOf(error);
     if (code === undefined) throw error;
     throw new ExpectedError(`${name}: cannot be read (${code}); ${fix}`);
-  }
-
-  function fileBytes(): Buffer {
-    const path = callersPath(file);
-    if (!statSync(path).isFile()) throw new ExpectedError(`${name}: is not a regular file; ${fix}`);
-    return readFileSync(path);
   }
 }
 

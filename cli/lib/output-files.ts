@@ -1,4 +1,5 @@
 /** Writes the files of a preview to `.palisade/<environment>/`, which git ignores, and files that an option names. */
+
 import {
   chmodSync,
   closeSync,
@@ -16,6 +17,7 @@ import {
 } from "node:fs";
 import { dirname, join } from "node:path";
 import { visible } from "../../config/read/visible-text";
+import { attempt } from "../../pki/attempt";
 import { ExpectedError } from "./exit";
 import { callersPath } from "./root";
 import { rememberWritten } from "./run-command";
@@ -108,11 +110,7 @@ function makeFolders(folder: string): void {
 
 /** Removes what a failure left behind. If that fails too, the first error is still the one to report. */
 function discard(path: string): void {
-  try {
-    rmSync(path, { recursive: true, force: true });
-  } catch (error) {
-    if (codeOf(error) === undefined) throw error;
-  }
+  attempt(() => rmSync(path, { recursive: true, force: true }));
 }
 
 function refused(name: string, error: unknown, otherwise: string): unknown {
@@ -133,13 +131,13 @@ const FIXES: Readonly<Record<string, string>> = {
 /** Another preview of the same environment may put its own folder there in the meantime. Then this one replaces it. */
 function replace(target: string, fresh: string, former: string): void {
   const ATTEMPTS = 100;
-  for (let attempt = 1; ; attempt++) {
+  for (let tries = 1; ; tries++) {
     ignoring(["ENOENT"], () => renameSync(target, former));
     try {
       renameSync(fresh, target);
       return;
     } catch (error) {
-      if (attempt === ATTEMPTS || !["ENOTEMPTY", "EEXIST"].includes(codeOf(error) ?? "")) throw error;
+      if (tries === ATTEMPTS || !["ENOTEMPTY", "EEXIST"].includes(codeOf(error) ?? "")) throw error;
     } finally {
       rmSync(former, { recursive: true, force: true });
     }

@@ -114,6 +114,18 @@ export function fillLines(words: readonly string[], width: number, gap: string, 
   return lines;
 }
 
+export function print(...lines: readonly string[]): void {
+  process.stdout.write(`${lines.join("\n")}\n`);
+}
+
+export function formatJson(value: unknown): string {
+  return `${JSON.stringify(value, null, 2)}\n`;
+}
+
+export function renderBullet(text: string): readonly string[] {
+  return wrapped(visible(text), WIDTH - 4).map((line, index) => `${index === 0 ? "  - " : "    "}${line}`);
+}
+
 export function heading(text: string): string {
   return `\n${paint.bold(text)}`;
 }

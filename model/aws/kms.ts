@@ -1,7 +1,7 @@
 /** KMS: the environment's keys. */
 import { createECDH, createHash, createPublicKey } from "node:crypto";
 import type { StackConfig } from "../../config/schema/schema";
-import { type KeyPurpose, keyAlias, viaService } from "../arns";
+import { KEY_PURPOSES, keyAlias, viaService } from "../arns";
 import {
   arnsIn,
   calledIn,
@@ -65,16 +65,6 @@ function mockPublicKey({ keyId }: Inputs): Outputs {
   return { publicKey: key.export({ type: "spki", format: "der" }).toString("base64") };
 }
 
-const KEYS: Readonly<Record<KeyPurpose, true>> = {
-  volumes: true,
-  secrets: true,
-  "machine-configs": true,
-  logs: true,
-  backups: true,
-  alarms: true,
-  forensics: true,
-};
-
 const grant = grantCalls("keys", "kms");
 
 export const KMS: AwsService = {
@@ -88,7 +78,7 @@ function keyGrants(config: StackConfig): readonly Grant[] {
   const regions = keyRegions(config);
   const keys = arnsIn(config, regions, "kms", "key/*");
   const aliases = [
-    ...(Object.keys(KEYS) as KeyPurpose[]).map((purpose) => arn(config, "kms", keyAlias(config, purpose))),
+    ...KEY_PURPOSES.map((purpose) => arn(config, "kms", keyAlias(config, purpose))),
     ...arnsIn(config, config.account.backupRegions, "kms", keyAlias(config, "backups")),
     ...arnsIn(config, config.account.backupRegions, "kms", keyAlias(config, "volumes")),
   ];

@@ -16,7 +16,7 @@ import { connect } from "../../lib/aws/client";
 import { loadStackText } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
 import { cleanUpOnSignal } from "../../lib/run-command";
-import { heading, progressDone, tell } from "../../lib/terminal";
+import { formatJson, heading, progressDone, tell } from "../../lib/terminal";
 import { renderList } from "../upgrade/render";
 import { save } from "../upgrade/upgrade";
 import { buildAmiPolicy, DEFAULT_KEY } from "./policy";
@@ -34,7 +34,7 @@ export async function createAmi(environment: string, options: AmiOptions): Promi
   const stack = loadStack(environment, options.config);
   const key = options.kmsKey ?? DEFAULT_KEY;
   if (options.printPolicy) {
-    process.stdout.write(`${JSON.stringify(buildAmiPolicy(stack.config, key), null, 2)}\n`);
+    process.stdout.write(formatJson(buildAmiPolicy(stack.config, key)));
     return ExitCode.passed;
   }
   const given = readRequest(options, stack);
@@ -45,7 +45,7 @@ export async function createAmi(environment: string, options: AmiOptions): Promi
   checkFit(stack, target, { id: PLACEHOLDER_ID, contents }, options.pin === true);
 
   const image = { id: await findOrPublish(stack, request, keyArn).finally(progressDone), contents };
-  process.stdout.write(options.json ? `${JSON.stringify(image, null, 2)}\n` : stringify({ image }, { lineWidth: 0 }));
+  process.stdout.write(options.json ? formatJson(image) : stringify({ image }, { lineWidth: 0 }));
   const warnings = [
     ...(options.pin ? await pin(stack, target, image) : []),
     ...(key === DEFAULT_KEY

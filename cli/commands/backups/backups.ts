@@ -10,7 +10,7 @@ import { spellDocs } from "../../../policy/spelling";
 import { loadForOperation } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
 import { type ConfigOption, selectionOf } from "../../lib/options";
-import { table, tell, withProgress } from "../../lib/terminal";
+import { formatJson, table, tell, withProgress } from "../../lib/terminal";
 import { FunctionFailure, invoke } from "../access/deployed";
 
 export interface BackupsOptions extends ConfigOption, Place {
@@ -40,7 +40,7 @@ export async function backups(environment: string, options: BackupsOptions): Pro
   }
   const { backup, restoreTest } = plan.backups;
   if (options.printTemplate) {
-    process.stdout.write(`${JSON.stringify(buildSecondAccountTemplate(config), null, 2)}\n`);
+    process.stdout.write(formatJson(buildSecondAccountTemplate(config)));
     return ExitCode.passed;
   }
   // Rejects a wrong place before a function runs.
@@ -68,9 +68,7 @@ export async function backups(environment: string, options: BackupsOptions): Pro
   const all = await withProgress(reviewBackups(catalog.store, catalog.all, catalog.trust, SHOWN));
   for (const warning of catalog.warnings) tell(warning);
   for (const { id, reason } of all.slice(0, SHOWN)) if (reason !== undefined) tell(`${id} is rejected: ${reason}`);
-  process.stdout.write(
-    options.json ? `${JSON.stringify(all, null, 2)}\n` : listOf(all, options.all ? all.length : SHOWN),
-  );
+  process.stdout.write(options.json ? formatJson(all) : listOf(all, options.all ? all.length : SHOWN));
   const hours = backup.alarm.overdueHours ?? 0;
   if (all.some((one) => isAccepted(one) && Date.now() - one.taken.getTime() < hours * 3_600_000))
     return ExitCode.passed;

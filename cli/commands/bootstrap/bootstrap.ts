@@ -12,7 +12,7 @@ import { loadEnvironment, loadStackText } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
 import { confirm } from "../../lib/prompt";
 import { cleanUpOnSignal } from "../../lib/run-command";
-import { progress, tell, withProgress } from "../../lib/terminal";
+import { formatJson, progress, tell, withProgress } from "../../lib/terminal";
 import { resolveMarks } from "../init/lookups";
 import { formatValue, pinValues } from "../init/marks";
 import { requirePulumi } from "../up/pulumi";
@@ -134,7 +134,7 @@ function printDocuments(
     bucketPolicy: toDocument(buildBucketStatements(config, bucket.Bucket)),
     configKeyStatement: buildDecryptionLimit(config),
   };
-  process.stdout.write(`${JSON.stringify(documents, null, 2)}\n`);
+  process.stdout.write(formatJson(documents));
 }
 
 function showPlan(steps: readonly Step[]): void {

@@ -15,18 +15,19 @@ import { TYPE_ACTIONS } from "../../../model/deploy-role/type-actions";
 import { IAM_LIMITS } from "../../../model/iam/iam-document";
 import { spellDocs } from "../../../policy/spelling";
 import { recordWithoutIds } from "../../evaluate/program";
-import { type EnvironmentSelection, type LoadedEnvironment, loadEnvironment } from "../../lib/environment";
+import { type LoadedEnvironment, loadEnvironment } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
+import { type ConfigOption, selectionOf } from "../../lib/options";
 import { writePrivateFolder } from "../../lib/private-folder";
 import { projectName } from "../../lib/project";
 import { waitingSignals } from "../../lib/run-command";
-import { heading, table, tell } from "../../lib/terminal";
+import { formatJson, heading, table, tell } from "../../lib/terminal";
 
-export interface DeployRoleArgs extends EnvironmentSelection {
+export interface DeployRoleArgs extends ConfigOption {
   readonly stateBucket: string;
   readonly stateKey: string;
   readonly configKey: string;
-  readonly json: boolean;
+  readonly json?: true;
   /** Folder for one file per policy. */
   readonly out?: string;
 }
@@ -68,8 +69,8 @@ export async function listDeployDocuments(
   };
 }
 
-export async function deployRole(args: DeployRoleArgs): Promise<number> {
-  const { stackFile, config } = loadEnvironment(args);
+export async function deployRole(environment: string, args: DeployRoleArgs): Promise<number> {
+  const { stackFile, config } = loadEnvironment(selectionOf(environment, args));
   const documents = await listDeployDocuments({ stackFile, config }, backendOf(args, config));
   const { policies, inlinePolicy, boundary, podBoundary } = documents;
   const roles = deployRoleArns(config);
@@ -77,12 +78,12 @@ export async function deployRole(args: DeployRoleArgs): Promise<number> {
     await waitingSignals();
     const files = [...policies, inlinePolicy ?? [], boundary, podBoundary]
       .flat()
-      .map(({ name, document }) => [`${name}.json`, `${JSON.stringify(document, null, 2)}\n`]);
+      .map(({ name, document }) => [`${name}.json`, formatJson(document)]);
     writePrivateFolder(args.out, Object.fromEntries(files) as Record<string, string>);
   }
   process.stdout.write(
     args.json
-      ? `${JSON.stringify({ trust: { account: config.account.id, roles }, ...documents }, null, 2)}\n`
+      ? formatJson({ trust: { account: config.account.id, roles }, ...documents })
       : told(config, documents, args.out),
   );
   return ExitCode.passed;

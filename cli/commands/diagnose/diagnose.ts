@@ -12,7 +12,7 @@ import { type ConfigOption, selectionOf } from "../../lib/options";
 import { writeOutputFile } from "../../lib/output-files";
 import { palisadeVersion } from "../../lib/project";
 import { cleanUpOnSignal } from "../../lib/run-command";
-import { tell, withProgress } from "../../lib/terminal";
+import { formatJson, tell, withProgress } from "../../lib/terminal";
 import { Backend } from "../bootstrap/backend";
 import { adoptCredentials, assumeDeployRole, isDeployRole, type MfaOptions } from "../up/role-session";
 import { loadFailedRun } from "./last-run";
@@ -43,11 +43,11 @@ export async function diagnose(environment: string, options: DiagnoseOptions): P
   const results = await runDiagnosis(loaded, run);
   const first = findFirstProblem(results);
   const report = { environment, first: first ?? null, results };
-  process.stdout.write(options.json ? `${JSON.stringify(report, null, 2)}\n` : renderDiagnosis(results));
+  process.stdout.write(options.json ? formatJson(report) : renderDiagnosis(results));
   if (options.out !== undefined) {
     const versions = { palisade: palisadeVersion(), node: process.version, platform: process.platform };
     const bundle = { time: new Date().toISOString(), versions, ...report, settings: describeSettings(config) };
-    writeOutputFile("--out", options.out, `${JSON.stringify(bundle, null, 2)}\n`);
+    writeOutputFile("--out", options.out, formatJson(bundle));
     tell(`Wrote ${options.out}. It names your account, resources and addresses: read it before you share it.`);
   }
   if (first !== undefined) return ExitCode.failed;

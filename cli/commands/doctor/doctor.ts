@@ -24,7 +24,7 @@ import { checkQuotas } from "./quotas";
 import { checkReferences } from "./references";
 import { checkRegions } from "./regions";
 import { gather, type Result, type Results, report } from "./result";
-import { checkBackend, checkDeployRole, checkIdentity, checkTools } from "./setup";
+import { checkDeployRole, checkIdentity, checkTools, reportSteps } from "./setup";
 import { checkUnknownNames } from "./unknown-names";
 
 export async function doctor(environment: string, json: boolean): Promise<number> {
@@ -66,7 +66,7 @@ export async function doctor(environment: string, json: boolean): Promise<number
       const survey = await getSurvey().catch(() => undefined);
       return checkBoundaries(config, (await getPolicies())(survey?.stateKey.arn, survey?.configKey.arn));
     }),
-    backend: inAccount(async () => checkBackend(config, backend, await getSurvey())),
+    backend: inAccount(async () => reportSteps(config, (await getSurvey()).steps, backend.url)),
     "deploy role": inAccount(async () => checkDeployRole(config, await getSurvey(), await getPolicies())),
   };
   const named = Object.entries(checks).map(async ([check, run]) =>

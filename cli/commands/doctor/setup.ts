@@ -7,7 +7,7 @@ import { missingTools } from "../../../operations/access/session";
 import type { Caller } from "../../../operations/aws-identity";
 import { spellCommand } from "../../../policy/spelling";
 import { connect } from "../../lib/aws/client";
-import { type Backend, describeUnfinished } from "../bootstrap/backend";
+import { describeUnfinished } from "../bootstrap/backend";
 import type { RenderPolicies } from "../bootstrap/documents";
 import { planIam } from "../bootstrap/iam";
 import type { Step } from "../bootstrap/step";
@@ -32,10 +32,6 @@ export async function checkIdentity({ account }: StackConfig, caller: Caller): P
   return lacksMfa ? report("warn", `${caller.arn} ${NO_MFA_DEVICE}`) : report("pass", caller.arn);
 }
 
-export function checkBackend(config: StackConfig, { url }: Backend, { steps }: BackendSurvey): Results {
-  return reportSteps(config, steps, url);
-}
-
 export async function checkDeployRole(
   config: StackConfig,
   { stateKey, configKey }: BackendSurvey,
@@ -48,7 +44,7 @@ export async function checkDeployRole(
   return reportSteps(config, steps, "its policies are current");
 }
 
-function reportSteps({ environment }: StackConfig, steps: readonly Step[], otherwise: string): Results {
+export function reportSteps({ environment }: StackConfig, steps: readonly Step[], otherwise: string): Results {
   const warnings = steps.flatMap(({ text, isOptional }) =>
     isOptional ? report("warn", `${text}; run ${spellCommand("bootstrap", environment)}`) : [],
   );

@@ -1,12 +1,15 @@
 /** Compares a report with an earlier one. New and worse findings fail the gate. */
+
 import { z } from "zod";
 import { visible } from "../../../config/read/visible-text";
 import { configurationSchema } from "../../../model/change/configuration";
 import { defined } from "../../../model/defined";
 import { grouped } from "../../../model/grouped";
+import { attempt } from "../../../pki/attempt";
 import { spellCommand } from "../../../policy/spelling";
 import { isFromStackFile } from "../../../policy/stack/origin";
 import { failing } from "../../evaluate/verdict";
+import { count } from "../../lib/render/findings";
 import { expandCharts } from "./charts";
 import { assessImpact, type Impact } from "./impact";
 import { chartSchema, followAliases, lifecycleSchema } from "./lifecycle";
@@ -101,10 +104,8 @@ export function loweredText({ to }: LoweredPolicy): string {
 
 /** Reads an earlier report. If the text isn't a report of this stack, `wrong` says why. */
 export function readBaseline(text: string, stack: string): Baseline | { readonly wrong: string } {
-  let json: unknown;
-  try {
-    json = JSON.parse(text);
-  } catch {
+  const json: unknown = attempt(() => JSON.parse(text));
+  if (json === undefined) {
     if (text.trim() === "") return { wrong: "is empty" };
     return { wrong: /^\s*\{\s*"reportVersion"/.test(text) ? "is cut off or damaged" : "is not JSON" };
   }
@@ -285,25 +286,16 @@ function badness(findings: readonly Pick<ReportedFinding, "severity" | "outcome"
 
 /** Messages don't contain values, so a new message means a new mistake, even if the number of findings is the same. */
 function saysMore(findings: readonly ReportedFinding[], old: Baseline["findings"]): boolean {
-  const count = (of: readonly { readonly message: string }[], text: string) =>
+  const tally = (of: readonly { readonly message: string }[], text: string) =>
     of.filter(({ message }) => message === text).length;
-  return findings.some(({ message }) => count(findings, message) > count(old, message));
+  return findings.some(({ message }) => tally(findings, message) > tally(old, message));
 }
 
-/** " with 6 known findings" for a stack that only passes because of its baseline. Otherwise empty. */
-export function knownText(passed: boolean, difference: Difference | undefined): string {
-  const count = difference?.known.length ?? 0;
-  return passed && count > 0 ? ` with ${count} known ${count === 1 ? "finding" : "findings"}` : "";
-}
-
-/** "0 added, 2 changed, 0 removed", followed by `which`. Machine configurations are secrets, so their changes don't show in the resources and are added here. */
-export function resourceCounts({ resources: { added, changed, removed }, machines }: Difference, which = ""): string {
+/** "0 added, 2 changed, 0 removed". Machine configurations are secrets, so their changes don't show in the resources and are added here. */
+export function resourceCounts({ resources: { added, changed, removed }, machines }: Difference): string {
   const nodes = new Set(machines?.fields.flatMap((field) => field.nodes)).size;
-  const configurations =
-    nodes === 0
-      ? ""
-      : `${which === "" ? "," : ";"} plus the configurations of ${nodes} ${nodes === 1 ? "node" : "nodes"}`;
-  return `${added.length} added, ${changed.length} changed, ${removed.length} removed${which}${configurations}`;
+  const configurations = nodes === 0 ? "" : `, plus the configurations of ${count(nodes, "node")}`;
+  return `${added.length} added, ${changed.length} changed, ${removed.length} removed${configurations}`;
 }
 
 function flowsOf(now: readonly string[], before: readonly string[]): NonNullable<Difference["flows"]> {

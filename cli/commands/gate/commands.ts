@@ -1,19 +1,12 @@
 /** `npm run gate`: arguments, options and help. */
+
 import { type Command, Option } from "commander";
-import { defined } from "../../../model/defined";
 import { spellCommand } from "../../../policy/spelling";
 import { CONFIG, ENVIRONMENT_OR_STATE, nonEmpty, type SourceOptions, STATE, sourceOf } from "../../lib/options";
 import type { GateFormat } from "./forms";
+import type { GateArgs } from "./gate";
 
 const FORMATS = ["text", "json", "sarif", "junit", "markdown"] as const satisfies readonly GateFormat[];
-
-interface GateOptions extends SourceOptions {
-  readonly format: GateFormat;
-  readonly baseline?: string;
-  readonly refreshLog?: string;
-  readonly out?: string;
-  readonly reports?: string;
-}
 
 export function gateCommand(program: Command): void {
   program
@@ -49,10 +42,9 @@ Exit codes:
   1  a mandatory policy failed or is undecided, or the change cannot be deployed
   2  could not be evaluated (invalid configuration or file, wrong usage)`,
     )
-    .action(async (environment: string | undefined, options: GateOptions) => {
+    .action(async (environment: string | undefined, options: SourceOptions & Omit<GateArgs, "source">) => {
       const source = sourceOf(environment, options);
       const { gate } = require("./gate") as typeof import("./gate");
-      const { format, baseline, out, refreshLog, reports } = options;
-      process.exitCode = await gate({ source, format, ...defined({ baseline, out, refreshLog, reports }) });
+      process.exitCode = await gate({ ...options, source });
     });
 }

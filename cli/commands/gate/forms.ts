@@ -39,7 +39,7 @@ export function formOf(format: GateFormat, { report, verdict, difference, passed
     }
     case "text": {
       const { gateText } = require("./text") as typeof import("./text");
-      return gateText(report, verdict, { difference, disposable, passed });
+      return gateText(report, { ...verdict, passed }, difference, disposable);
     }
   }
 }

@@ -6,14 +6,12 @@ import { isFromStackFile } from "../../../policy/stack/origin";
 import { isReplacedBy } from "./guards";
 import { type Charts, INSTANCE_PATHS, isInstance, type Lifecycles } from "./lifecycle";
 import type { MachineDifference } from "./machine-fields";
-import { listDiffering, type Properties, propertyDigests, type ResourceDifference } from "./resource-changes";
+import { listDiffering, propertyDigests, type ResourceDifference, type Resources } from "./resource-changes";
 import { findReplacing } from "./resource-types";
 import { HIDDEN, isWithin } from "./values";
 
 /** One side of a comparison. An older baseline lacks some of it. */
-export interface Side {
-  readonly resources: Readonly<Record<string, string>>;
-  readonly properties?: Properties | undefined;
+export interface Side extends Resources {
   readonly lifecycles?: Lifecycles | undefined;
   readonly charts?: Charts | undefined;
   readonly release?: string | undefined;

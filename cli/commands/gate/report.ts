@@ -4,7 +4,7 @@ import type { Configuration } from "../../../model/change/configuration";
 import { defined } from "../../../model/defined";
 import { isFromStackFile } from "../../../policy/stack/origin";
 import type { State } from "../../evaluate/judge";
-import type { Finding, RuleResult, Verdict } from "../../evaluate/verdict";
+import type { Finding, Verdict } from "../../evaluate/verdict";
 import type { Charts, Lifecycles } from "./lifecycle";
 import type { MachineFields } from "./machine-fields";
 import { digest, type Properties, propertyDigests } from "./resource-changes";
@@ -25,20 +25,13 @@ export interface ReportedFinding extends Finding {
   readonly source?: Source;
 }
 
-export interface GateReport extends Contents {
+export interface GateReport extends Contents, Verdict {
   readonly reportVersion: typeof REPORT_VERSION;
   /** Name of the stack. */
   readonly stack: string;
   /** Name of the stack file or of the exported state. */
   readonly from: string;
-  readonly passed: boolean;
-  readonly requirements: Verdict["requirements"];
-  readonly counts: Verdict["counts"];
-  readonly rules: readonly RuleResult[];
   readonly findings: readonly ReportedFinding[];
-  readonly notEvaluated: Verdict["notEvaluated"];
-  readonly assumptions: Verdict["assumptions"];
-  readonly warnings: Verdict["warnings"];
   /** Digest of each resource's inputs, by URN. The values of secrets and certificates don't count. */
   readonly resources: Readonly<Record<string, string>>;
   /** Short digests of each input and option, to find out which ones differ. */
@@ -78,15 +71,8 @@ export function gateReport(
   verdict: Verdict,
   contents: Contents = { flows: [], machines: {} },
 ): GateReport {
-  const sources = new Map(
-    state.deployment.resources.map((resource) => [
-      resource.urn,
-      sourceOf((resource as { readonly sourcePosition?: string }).sourcePosition),
-    ]),
-  );
-  const inputs = state.deployment.resources.map(
-    (resource) => [resource.urn, stabilizeInputs(resource.inputs)] as const,
-  );
+  const byUrn = new Map<string, object>(state.deployment.resources.map((one) => [one.urn, one]));
+  const stable = state.deployment.resources.map((one) => ({ ...one, inputs: stabilizeInputs(one.inputs) }));
   return {
     reportVersion: REPORT_VERSION,
     stack,
@@ -99,27 +85,24 @@ export function gateReport(
     assumptions: verdict.assumptions,
     warnings: verdict.warnings,
     findings: verdict.findings.map((finding) => {
-      const source = isFromStackFile(finding.urn) ? undefined : sources.get(finding.urn);
+      const source = isFromStackFile(finding.urn) ? undefined : sourceOf(byUrn.get(finding.urn));
       return {
         ...finding,
         fingerprint: digest([finding.policy, finding.urn], DIGITS),
         ...defined({ source }),
       };
     }),
-    resources: Object.fromEntries(inputs.map(([urn, own]) => [urn, digest(own, DIGITS)] as const)),
+    resources: Object.fromEntries(stable.map(({ urn, inputs }) => [urn, digest(inputs, DIGITS)])),
     properties: Object.fromEntries(
-      state.deployment.resources.map((resource, place) => [
-        resource.urn,
-        propertyDigests({ ...inputs[place]?.[1], ...optionsOf(resource) }),
-      ]),
+      stable.map((one) => [one.urn, propertyDigests({ ...one.inputs, ...optionsOf(one) })]),
     ),
     ...contents,
   };
 }
 
 /** Reads Pulumi's "project:///components/network.ts#54,12". Undefined for other texts, and for files of libraries. */
-function sourceOf(position: string | undefined): Source | undefined {
-  const [, file, line] = /^project:\/\/\/([^#]+)#(\d+)(?:,\d+)?$/.exec(position ?? "") ?? [];
+function sourceOf({ sourcePosition = "" }: { readonly sourcePosition?: string } = {}): Source | undefined {
+  const [, file, line] = /^project:\/\/\/([^#]+)#(\d+)(?:,\d+)?$/.exec(sourcePosition) ?? [];
   if (file === undefined || /^\.\.\/|(?:^|\/)node_modules\//.test(file)) return undefined;
   return { file: decodeURI(file), line: Number(line) };
 }

@@ -27,7 +27,7 @@ export function propertyDigests(inputs: Readonly<Record<string, unknown>>): Read
   return Object.fromEntries(Object.entries(inputs).map(([name, value]) => [name, digest(value, DIGITS)]));
 }
 
-interface Resources {
+export interface Resources {
   readonly resources: Readonly<Record<string, string>>;
   readonly properties?: Properties | undefined;
 }
@@ -55,15 +55,12 @@ export function listDiffering(
   return [...new Set([...Object.keys(now), ...Object.keys(before)])].filter((name) => now[name] !== before[name]);
 }
 
-/** "`retentionInDays` of 3 `LogGroup` resources", "gone `Trail` `trail`", "new 5 `Route` resources". New ones come last, because the diff of the program already shows them. */
-export function resourceChangeNames(
-  { added, changed, removed, properties }: ResourceDifference,
-  code: (name: string) => string,
-): readonly string[] {
+/** "retentionInDays of 3 LogGroup resources", "gone Trail trail", "new 5 Route resources". New ones come last, because the diff of the program already shows them. */
+export function resourceChangeNames({ added, changed, removed, properties }: ResourceDifference): readonly string[] {
   const named = (urns: readonly string[]) =>
     urns.length === 1
-      ? `${code(shortType(urns[0] ?? ""))} ${code(resourceName(urns[0] ?? ""))}`
-      : `${urns.length} ${code(shortType(urns[0] ?? ""))} resources`;
+      ? `${shortType(urns[0] ?? "")} ${resourceName(urns[0] ?? "")}`
+      : `${urns.length} ${shortType(urns[0] ?? "")} resources`;
   const byType = (urns: readonly string[]) => [...grouped(urns, typeOf).values()].map(named);
   const edits = changed.flatMap((urn) => {
     const names = properties[urn] ?? [];
@@ -73,7 +70,7 @@ export function resourceChangeNames(
     ...[...grouped(edits, ({ urn, name }) => `${name} ${typeOf(urn)}`).values()].map((same) => {
       const what = named(same.map(({ urn }) => urn));
       const name = same[0]?.name ?? "";
-      return name === "" ? `changed ${what}` : `${code(name)} of ${what}`;
+      return name === "" ? `changed ${what}` : `${name} of ${what}`;
     }),
     ...byType(removed).map((what) => `gone ${what}`),
     ...byType(added).map((what) => `new ${what}`),

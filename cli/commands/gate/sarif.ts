@@ -3,18 +3,17 @@ import type { Log, ReportingDescriptor, Result } from "sarif";
 import { resourceName } from "../../../model/state";
 import { describeAssumptions } from "../../../policy/assumptions";
 import { RULES } from "../../../policy/catalogue";
-import type { RuleFacts } from "../../../policy/rule";
 import { describeNotEvaluated } from "../../evaluate/not-evaluated";
 import { createLocator } from "./locations";
 import type { GateReport, ReportedFinding, Source } from "./report";
 
 /** GitHub sorts by these numbers: critical from 9.0, high from 7.0, medium from 4.0. */
-const SECURITY_SEVERITY: Readonly<Record<RuleFacts["severity"], string>> = {
-  critical: "9.5",
-  high: "8.0",
-  medium: "5.5",
-  low: "2.0",
-};
+const SEVERITIES = {
+  critical: { score: "9.5", level: "error" },
+  high: { score: "8.0", level: "error" },
+  medium: { score: "5.5", level: "warning" },
+  low: { score: "2.0", level: "note" },
+} as const;
 
 export function sarifLog(report: GateReport, version: string): Log {
   const locate = createLocator(report.stack);
@@ -62,10 +61,10 @@ function descriptor(name: string, report: GateReport): ReportingDescriptor {
     shortDescription: { text: statement },
     fullDescription: { text: `${rule?.id ?? found?.id ?? ""}: ${statement}.` },
     help: { text: help },
-    defaultConfiguration: { level: levelOf(severity) },
+    defaultConfiguration: { level: SEVERITIES[severity].level },
     properties: {
       tags: [rule?.id ?? found?.id ?? "", ...(rule?.references ?? [])],
-      "security-severity": SECURITY_SEVERITY[severity],
+      "security-severity": SEVERITIES[severity].score,
     },
   };
 }
@@ -74,7 +73,7 @@ function result(finding: ReportedFinding, ruleIndex: number, { file, line }: Sou
   return {
     ruleId: finding.policy,
     ruleIndex,
-    level: finding.level === "advisory" ? "note" : levelOf(finding.severity),
+    level: finding.level === "advisory" ? "note" : SEVERITIES[finding.severity].level,
     message: {
       text: `${resourceName(finding.urn)}: ${finding.outcome === "fail" ? "" : "could not be decided: "}${finding.message}. ${finding.remediation}`,
     },
@@ -89,8 +88,4 @@ function result(finding: ReportedFinding, ruleIndex: number, { file, line }: Sou
     ],
     partialFingerprints: { "palisade/v1": finding.fingerprint },
   };
-}
-
-function levelOf(severity: RuleFacts["severity"]): "error" | "warning" | "note" {
-  return severity === "critical" || severity === "high" ? "error" : severity === "medium" ? "warning" : "note";
 }

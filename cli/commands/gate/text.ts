@@ -1,10 +1,12 @@
 /** The report as text for a terminal. */
+
 import { visible } from "../../../config/read/visible-text";
 import { resourceName } from "../../../model/state";
 import type { Verdict } from "../../evaluate/verdict";
+import { count } from "../../lib/render/findings";
 import { renderVerdict, verdictLine } from "../../lib/render/verdict";
 import { heading, paint, WIDTH, wrapped } from "../../lib/terminal";
-import { type Difference, knownText, resourceCounts } from "./baseline";
+import { type Difference, resourceCounts } from "./baseline";
 import type { Style } from "./effect-text";
 import type { GateReport } from "./report";
 import { resourceChangeNames } from "./resource-changes";
@@ -15,19 +17,18 @@ const STYLE: Style = { code: visible, text: visible };
 export function gateText(
   report: GateReport,
   verdict: Verdict,
-  {
-    difference,
-    disposable,
-    passed,
-  }: { readonly difference?: Difference | undefined; readonly disposable: boolean; readonly passed: boolean },
+  difference: Difference | undefined,
+  disposable: boolean,
 ): string {
+  const known =
+    verdict.passed && difference?.known.length ? ` with ${count(difference.known.length, "known finding")}` : "";
   const rejected = difference?.impact.rejected.length ? " (the change cannot be deployed)" : "";
   return `${[
     heading(`Policies: ${report.stack} (${report.from}), ${Object.keys(report.resources).length} resources`),
     renderVerdict(verdict, "with-findings"),
     ...(difference === undefined ? [] : ["", differenceText(report, difference)]),
     "",
-    verdictLine(`${report.stack}${knownText(passed, difference)}${rejected}`, { ...verdict, passed }, disposable),
+    verdictLine(`${report.stack}${known}${rejected}`, verdict, disposable),
   ].join("\n")}\n`;
 }
 
@@ -67,7 +68,7 @@ function differenceText(report: GateReport, difference: Difference): string {
     `findings: ${fresh.length} new, ${worsened.length} worse, ${known.length} known, ${fixed.length} fixed`,
     ...fixed.map(({ policy, urn }) => `  fixed  ${policy}: ${resourceName(urn)}`),
     `resources: ${resourceCounts(difference)}`,
-    ...resourceChangeNames(difference.resources, String).map((name) => `  ${name}`),
+    ...resourceChangeNames(difference.resources).map((name) => `  ${name}`),
     ...(flows === undefined ? [] : [`reachability: ${flows.added.length} flows new, ${flows.removed.length} gone`]),
     ...(flows?.added ?? []).map((flow) => `  new    ${flow}`),
     ...(flows?.removed ?? []).map((flow) => `  gone   ${flow}`),

@@ -2,21 +2,20 @@
 import type { ImageReference } from "../../../model/images";
 import { type EnvironmentSelection, loadEnvironment } from "../../lib/environment";
 import { ExitCode } from "../../lib/exit";
-import { heading } from "../../lib/terminal";
+import { formatJson, heading, print } from "../../lib/terminal";
 
 export function listImages(selection: EnvironmentSelection & { readonly json: boolean }): number {
   const { plan } = loadEnvironment(selection);
   if (selection.json) {
-    process.stdout.write(`${JSON.stringify(plan.images, null, 2)}\n`);
+    process.stdout.write(formatJson(plan.images));
     return ExitCode.passed;
   }
-  process.stdout.write(
-    `${plan.environment}: Talos ${plan.versions.talos}, Kubernetes ${plan.versions.kubernetes}, ${plan.network.mode}\n`,
+  print(
+    `${plan.environment}: Talos ${plan.versions.talos}, Kubernetes ${plan.versions.kubernetes}, ${plan.network.mode}`,
   );
   for (const [kind, title] of KINDS) {
     const references = plan.images.filter((image) => image.kind === kind);
-    process.stdout.write(`${heading(`${title} (${references.length})`)}\n`);
-    process.stdout.write(references.length === 0 ? "none\n" : `${rows(references)}\n`);
+    print(heading(`${title} (${references.length})`), references.flatMap(describeImage).join("\n") || "none");
   }
   return ExitCode.passed;
 }
@@ -28,14 +27,6 @@ const KINDS: readonly (readonly [ImageReference["kind"], string])[] = [
   ["endpoint", "Endpoints"],
 ];
 
-function rows(references: readonly ImageReference[]): string {
-  return references
-    .map((image) =>
-      [
-        image.reference,
-        `    for   ${image.usedBy}`,
-        ...(image.source === image.reference ? [] : [`    from  ${image.source}`]),
-      ].join("\n"),
-    )
-    .join("\n");
+function describeImage({ reference, usedBy, source }: ImageReference): readonly string[] {
+  return [reference, `    for   ${usedBy}`, ...(source === reference ? [] : [`    from  ${source}`])];
 }

@@ -17,7 +17,7 @@ import { ExitCode, ExpectedError } from "../../lib/exit";
 import { countVcpus } from "../../lib/instances";
 import { ROOT } from "../../lib/root";
 import { codeOf, PRIVATE_FILE } from "../../lib/system";
-import { WIDTH, withProgress, wrapped } from "../../lib/terminal";
+import { print, WIDTH, withProgress, wrapped } from "../../lib/terminal";
 import { canAsk, gatherAnswers } from "./answers";
 import { findMarks, pinValues } from "./marks";
 import type { InitOptions } from "./options";
@@ -118,12 +118,11 @@ export function addWorkflows(folder: string): number {
   const files = listMissingWorkflows(folder);
   write(folder, files);
   const names = Object.keys(files);
-  const lines = [
+  print(
     names.length === 0 ? "All workflows exist. To get the current version of one, delete it first." : "Written:",
     ...names.map((name) => `  ${name}`),
     ...describeWorkflows(folder, names).flatMap((note) => wrapped(note, WIDTH)),
-  ];
-  process.stdout.write(`${lines.join("\n")}\n`);
+  );
   return ExitCode.passed;
 }
 

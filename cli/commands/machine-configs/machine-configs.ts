@@ -1,16 +1,18 @@
 /** `npm run machine-configs`: writes complete machine configurations for nodes on AWS from a stack file and a secrets bundle, without calling AWS. */
+
 import { visible } from "../../../config/read/visible-text";
 import { machineDocuments, renderMachineConfig } from "../../../model/machine/documents";
 import { allMachines } from "../../../model/machine/plan";
 import { encodeUserData, renderCanonical, USER_DATA_LIMIT } from "../../../model/user-data";
-import { type EnvironmentSelection, loadEnvironment } from "../../lib/environment";
+import { loadEnvironment } from "../../lib/environment";
 import { ExitCode } from "../../lib/exit";
+import { type ConfigOption, selectionOf } from "../../lib/options";
 import { writePrivateFolder } from "../../lib/private-folder";
 import { waitingSignals } from "../../lib/run-command";
-import { heading, paint, table } from "../../lib/terminal";
+import { heading, paint, print, table } from "../../lib/terminal";
 import { readBundleFile } from "../secrets/bundle-file";
 
-export interface MachineConfigsOptions extends EnvironmentSelection {
+export interface MachineConfigsOptions extends ConfigOption {
   /** Secrets bundle in talosctl's format, plain or encrypted with age. */
   readonly secrets: string;
   /** age identity file, for an encrypted bundle. */
@@ -20,8 +22,8 @@ export interface MachineConfigsOptions extends EnvironmentSelection {
 }
 
 /** Writes all configurations or none, because it only starts to write when all are complete. */
-export async function machineConfigs(options: MachineConfigsOptions): Promise<number> {
-  const { plan } = loadEnvironment(options);
+export async function machineConfigs(environment: string, options: MachineConfigsOptions): Promise<number> {
+  const { plan } = loadEnvironment(selectionOf(environment, options));
   const { bundle, warnings } = await readBundleFile(options.secrets, options.identity, new Date());
   const { cluster } = plan.machines;
   const configs = allMachines(plan.machines).map((node) => ({
@@ -47,27 +49,25 @@ export async function machineConfigs(options: MachineConfigsOptions): Promise<nu
     ({ password }) => `replace ${password} in each file: this command cannot read Pulumi secrets`,
   );
   for (const warning of [...warnings, ...unfilled]) process.stderr.write(`${paint.yellow("warning:")} ${warning}\n`);
-  process.stdout.write(
-    `${[
-      `${plan.environment}: Talos ${plan.versions.talos}, Kubernetes ${plan.versions.kubernetes}, ${cluster.endpoint}`,
-      heading(`Machine configurations (${configs.length})`),
-      table(
-        [
-          { title: "FILE", width: 32 },
-          { title: "ADDRESS", width: 16 },
-          { title: "BYTES", width: 8 },
-          { title: "AS USER DATA", width: 20 },
-        ],
-        rows,
-      ),
-      "",
-      `They are in ${visible(options.out)}. They contain keys of the cluster, so only you can read them.`,
-      `The limit for user data is ${USER_DATA_LIMIT} bytes.`,
-      "Apply each to its node over a network that you trust, with the fingerprint from",
-      "the node's console:",
-      "  talosctl apply-config --insecure --cert-fingerprint <sha256> \\",
-      "    -n <address> -f <file>",
-    ].join("\n")}\n`,
+  print(
+    `${plan.environment}: Talos ${plan.versions.talos}, Kubernetes ${plan.versions.kubernetes}, ${cluster.endpoint}`,
+    heading(`Machine configurations (${configs.length})`),
+    table(
+      [
+        { title: "FILE", width: 32 },
+        { title: "ADDRESS", width: 16 },
+        { title: "BYTES", width: 8 },
+        { title: "AS USER DATA", width: 20 },
+      ],
+      rows,
+    ),
+    "",
+    `They are in ${visible(options.out)}. They contain keys of the cluster, so only you can read them.`,
+    `The limit for user data is ${USER_DATA_LIMIT} bytes.`,
+    "Apply each to its node over a network that you trust, with the fingerprint from",
+    "the node's console:",
+    "  talosctl apply-config --insecure --cert-fingerprint <sha256> \\",
+    "    -n <address> -f <file>",
   );
   return ExitCode.passed;
 }

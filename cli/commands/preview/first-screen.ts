@@ -13,11 +13,10 @@ import { spellCommand } from "../../../policy/spelling";
 import type { ReachableFlow } from "../../evaluate/flows";
 import { describeReads } from "../../evaluate/not-evaluated";
 import { failing, isAdvice, type Verdict } from "../../evaluate/verdict";
-import type { Cost } from "../../lib/cost/cost";
-import { costAdvice } from "../../lib/cost/cost";
+import { type Cost, costAdvice } from "../../lib/cost/cost";
 import { countVcpus } from "../../lib/instances";
 import { costLine } from "../../lib/render/cost";
-import { alikeFindings, firstNames, worstFirst } from "../../lib/render/findings";
+import { alikeFindings, count, firstNames, worstFirst } from "../../lib/render/findings";
 import { describeOlderPin } from "../../lib/render/pin";
 import { paint, WIDTH, wrapped } from "../../lib/terminal";
 
@@ -103,15 +102,11 @@ function renderRow([title, ...texts]: Row): readonly string[] {
 }
 
 function nodes({ controlPlane, workers }: Plan): readonly string[] {
-  const count = controlPlane.nodes.length;
   const pools = [...grouped(workers, ({ pool }) => pool)].map(([pool, groups]) => {
     const sum = (key: "size" | "max") => groups.reduce((total, group) => total + group[key], 0);
     return `${sum("size")} ${groups[0]?.instanceType} in pool ${pool}, at most ${sum("max")}`;
   });
-  return [
-    `${count} ${count === 1 ? "control plane node" : "control plane nodes"}, ${controlPlane.instanceType}`,
-    ...few(pools, 4),
-  ];
+  return [`${count(controlPlane.nodes.length, "control plane node")}, ${controlPlane.instanceType}`, ...few(pools, 4)];
 }
 
 function summarizeAssumptions(network: NetworkPlan): readonly string[] {
@@ -124,15 +119,14 @@ function summarizeAssumptions(network: NetworkPlan): readonly string[] {
 
 function network({ network: own, account, endpoints }: Plan): string {
   const { vpcId, vpcCidr, natZoneKeys, mode } = own;
-  const some = (count: number, one: string) => `${count} ${one}${count === 1 ? "" : "s"}`;
-  const gateways = natZoneKeys.length === 0 ? "the transit gateway" : some(natZoneKeys.length, "NAT gateway");
+  const gateways = natZoneKeys.length === 0 ? "the transit gateway" : count(natZoneKeys.length, "NAT gateway");
   const out =
     mode === "isolated" ? "no internet egress" : `${vpcId === undefined ? gateways : "its own routes"} to the internet`;
   const aws = endpoints.interfaces.length;
   return [
-    `${vpcId === undefined ? "" : `existing ${vpcId}, `}${vpcCidr} in ${some(account.zones.length, "zone")}`,
+    `${vpcId === undefined ? "" : `existing ${vpcId}, `}${vpcCidr} in ${count(account.zones.length, "zone")}`,
     out,
-    ...(aws === 0 ? [] : [`${some(aws, "interface endpoint")} to AWS`]),
+    ...(aws === 0 ? [] : [`${count(aws, "interface endpoint")} to AWS`]),
   ].join(", ");
 }
 

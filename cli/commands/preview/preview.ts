@@ -22,7 +22,7 @@ import { renderTree } from "../../lib/render/tree";
 import { renderVerdict, verdictLine } from "../../lib/render/verdict";
 import { PROJECT_FOLDER } from "../../lib/root";
 import { interruptible } from "../../lib/run-command";
-import { heading, progress, progressDone, WIDTH, wrapped } from "../../lib/terminal";
+import { formatJson, heading, progress, progressDone, WIDTH, wrapped } from "../../lib/terminal";
 import type { RecordedStack } from "../../offline/recorder";
 import type { ThrowAwayKeys } from "../../offline/throw-away-keys";
 import { renderFirstScreen } from "./first-screen";
@@ -56,44 +56,38 @@ export async function preview(
     machine: recordedConfigs(result.recorded.judged),
   });
   const render = selection.full === true ? renderFull : renderShort;
-  process.stdout.write(
-    selection.json ? `${JSON.stringify(summary, null, 2)}\n` : render(result, relative(PROJECT_FOLDER, folder)),
-  );
+  process.stdout.write(selection.json ? formatJson(summary) : render(result, relative(PROJECT_FOLDER, folder)));
   return result.verdict.passed ? ExitCode.passed : ExitCode.failed;
 }
 
 async function run(selection: EnvironmentSelection & { readonly keys: ThrowAwayKeys }): Promise<Preview> {
   const start = performance.now();
   progress("planning ...");
-  const loaded = timed(() => loadEnvironment(selection));
-  warnOfOtherBackend(loaded.value.config);
-  const { environment, facts } = loaded.value.plan;
+  const loaded = loadEnvironment(selection);
+  const planned = performance.now();
+  warnOfOtherBackend(loaded.config);
+  const { environment, facts } = loaded.plan;
   const levels = environmentLevels(environment, PROJECT_FOLDER, facts.requirements);
   progress("recording the program's resources ...");
   const recordStart = performance.now();
-  const recorded = await recordProgram(loaded.value.stackFile, "recorded", selection.keys);
-  const recordTime = performance.now() - recordStart;
+  const recorded = await recordProgram(loaded.stackFile, "recorded", selection.keys);
+  const recordEnd = performance.now();
   progress(`evaluating ${recorded.registrations} resources ...`);
-  const verdict = timed(() => interruptible(() => judge(recorded.judged, RULES, acceptedFindings(), levels)));
+  const verdict = interruptible(() => judge(recorded.judged, RULES, acceptedFindings(), levels));
+  const end = performance.now();
   return {
-    ...loaded.value,
+    ...loaded,
     source: selection.file ?? `Pulumi.${selection.environment}.yaml`,
     recorded,
-    verdict: verdict.value,
-    cost: costOf(recorded.deployment.deployment.resources, loaded.value.plan.account.region),
+    verdict,
+    cost: costOf(recorded.deployment.deployment.resources, loaded.plan.account.region),
     timings: {
       start: Math.round(start),
-      plan: Math.round(loaded.milliseconds),
-      record: Math.round(recordTime),
-      judge: Math.round(verdict.milliseconds),
+      plan: Math.round(planned - start),
+      record: Math.round(recordEnd - recordStart),
+      judge: Math.round(end - recordEnd),
     },
   };
-}
-
-function timed<T>(work: () => T): { readonly value: T; readonly milliseconds: number } {
-  const start = performance.now();
-  const value = work();
-  return { value, milliseconds: performance.now() - start };
 }
 
 function summaryOf({ plan, source, recorded, verdict, cost, timings }: Preview) {

@@ -1,5 +1,4 @@
 /** `npm run reach`: lists the possible connections in a stack's network, or explains whether one part reaches another. */
-import { defined } from "../../../model/defined";
 import { describeAssumptions, listAssumptions } from "../../../policy/assumptions";
 import { reachability } from "../../../policy/network/reachability";
 import { type Proof, proofOf } from "../../../policy/reachability/proof";
@@ -122,17 +121,11 @@ function report({ state, traffic, steps, packet }: Answer, { from, to, port }: N
   const named = (step: Step) => ({
     state: step.state,
     what: step.what,
-    ...defined({ on: step.on?.urn, by: step.by?.urn }),
+    on: step.on?.urn,
+    by: step.by?.urn,
     answers: step.answers,
     text: stepText(step),
   });
-  return {
-    from,
-    to,
-    ...defined({ port }),
-    state,
-    traffic: trafficText(traffic),
-    ...defined({ packet: packet && trafficText(packet) }),
-    steps: steps.map(named),
-  };
+  const shown = packet && trafficText(packet);
+  return { from, to, port, state, traffic: trafficText(traffic), packet: shown, steps: steps.map(named) };
 }

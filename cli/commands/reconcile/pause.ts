@@ -1,7 +1,6 @@
 /** `reconcile --pause` and `--resume`. */
 import { visible } from "../../../config/read/visible-text";
 import type { ClusterStatus, ClusterTarget } from "../../../model/control-plane/cluster-target";
-import { invokeFunction } from "../../../operations/access/deployed";
 import { AwsCloud } from "../../../operations/reconcile/aws-cloud";
 import { readJournal } from "../../../operations/reconcile/healing-journal";
 import { findPause } from "../../../operations/reconcile/healing-pause";
@@ -9,8 +8,8 @@ import { messageOf } from "../../../operations/step-error";
 import { spellCommand } from "../../../policy/spelling";
 import { type EnvironmentSelection, loadForOperation } from "../../lib/environment";
 import { ExpectedError } from "../../lib/exit";
-import { tell, withProgress } from "../../lib/terminal";
-import { deployedTarget } from "../access/deployed";
+import { withProgress } from "../../lib/terminal";
+import { deployedTarget, invoke } from "../access/deployed";
 
 /** Zero minutes end every pause. Only the function writes it, because one of an earlier release would end it too soon. */
 export async function requestPause(selection: EnvironmentSelection, minutes: number): Promise<void> {
@@ -19,7 +18,7 @@ export async function requestPause(selection: EnvironmentSelection, minutes: num
   if (target.autoHeal !== true) return void process.stdout.write("healing: off (controlPlane.autoHeal)\n");
   const request = { request: "pause", minutes, reason: "palisade reconcile" };
   const { name } = plan.reconcile;
-  const { controlPlanes, problem } = (await withProgress(invokeFunction(plan, name, request, tell))) as ClusterStatus;
+  const { controlPlanes, problem } = (await withProgress(invoke(plan, name, request))) as ClusterStatus;
   if (controlPlanes.length === 0) {
     const next =
       problem?.step === "request"

@@ -4,11 +4,9 @@ import { visible } from "../../../config/read/visible-text";
 import type { ClusterStatus, ClusterTarget } from "../../../model/control-plane/cluster-target";
 import { describeUnready } from "../../../model/control-plane/roll";
 import type { Plan } from "../../../model/plan";
-import { invokeFunction } from "../../../operations/access/deployed";
 import { openReach } from "../../../operations/access/reach";
 import { API_PORT } from "../../../operations/access/routes";
-import type { LogEntry } from "../../../operations/log";
-import { lineOf } from "../../../operations/log";
+import { type LogEntry, lineOf } from "../../../operations/log";
 import { AwsCloud } from "../../../operations/reconcile/aws-cloud";
 import { isAsPlanned } from "../../../operations/reconcile/cluster-status";
 import { look, reconcile } from "../../../operations/reconcile/reconcile";
@@ -16,8 +14,8 @@ import { messageOf } from "../../../operations/step-error";
 import { spellCommand } from "../../../policy/spelling";
 import { type EnvironmentSelection, loadForOperation } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
-import { table, tell, withProgress } from "../../lib/terminal";
-import { deployedTarget } from "../access/deployed";
+import { formatJson, table, tell, withProgress } from "../../lib/terminal";
+import { deployedTarget, invoke } from "../access/deployed";
 import { describePause } from "./pause";
 
 /** Without `seconds`, nothing is changed. */
@@ -41,9 +39,7 @@ export async function reconcileFromHere(
       );
       return seconds === undefined ? look(target, dependencies) : reconcile(target, dependencies, seconds);
     });
-    process.stdout.write(
-      json ? `${JSON.stringify(status, null, 2)}\n` : textOf(status, target) + (await describePause(target)),
-    );
+    process.stdout.write(json ? formatJson(status) : textOf(status, target) + (await describePause(target)));
     if (status.controlPlanes.length === 0) return ExitCode.notJudged;
     return isAsPlanned(status) ? ExitCode.passed : ExitCode.failed;
   } finally {
@@ -57,7 +53,7 @@ async function callFunction(plan: Plan, seconds: number | undefined): Promise<Cl
   for (;;) {
     const request =
       seconds === undefined ? { request: "look" } : { request: "reconcile", seconds: Math.min(seconds, 10) };
-    const status = (await invokeFunction(plan, plan.reconcile.name, request, tell)) as ClusterStatus;
+    const status = (await invoke(plan, plan.reconcile.name, request)) as ClusterStatus;
     if (status.controlPlanes.length === 0)
       throw new ExpectedError(`${plan.reconcile.name}: ${status.problem?.message}`);
     if (isAsPlanned(status) || Date.now() >= end) return status;

@@ -1,10 +1,12 @@
 /** `npm run recover -- <environment>`: shows what an interrupted run left behind, and how to repair it. It changes neither the stack nor the cloud. */
+
 import { visible } from "../../../config/read/visible-text";
 import { ExitCode, ExpectedError } from "../../lib/exit";
+import { formatJson } from "../../lib/terminal";
 import { refuseExisting, writeNewFile } from "../secrets/private-file";
 import { printedId } from "./id-forms";
 import { readState } from "./own-state";
-import { type PendingOperation, pendingOperations } from "./pending";
+import { pendingOperations } from "./pending";
 import { repaired } from "./repair";
 import { renderReport } from "./report";
 import { recoverySteps } from "./steps";
@@ -30,7 +32,13 @@ export async function recover(environment: string, options: RecoverOptions): Pro
   const found = answers(options.found ?? []);
   const state = await readState(environment, file);
   const pending = pendingOperations(state);
-  if (output === undefined) return report(environment, pending, json);
+  if (output === undefined) {
+    const steps = recoverySteps(environment, pending);
+    process.stdout.write(
+      json ? formatJson({ environment, pending, steps }) : renderReport(environment, pending, steps),
+    );
+    return pending.length === 0 ? ExitCode.passed : ExitCode.failed;
+  }
   if (pending.length === 0) throw new ExpectedError("-o: nothing is pending, so there is nothing to repair");
   const repair = repaired(state, pending, { found, absent }, printedId);
   // Secrets may be in plain text, because the state may have been exported with --show-secrets.
@@ -40,18 +48,8 @@ export async function recover(environment: string, options: RecoverOptions): Pro
     ...adopted.map((urn) => `adopted  ${visible(urn)}`),
     ...cleared.map((urn) => `cleared  ${visible(urn)}`),
   ];
-  process.stdout.write(
-    json ? `${JSON.stringify({ environment, adopted, cleared }, null, 2)}\n` : `${lines.join("\n")}\n`,
-  );
+  process.stdout.write(json ? formatJson({ environment, adopted, cleared }) : `${lines.join("\n")}\n`);
   return ExitCode.passed;
-}
-
-function report(environment: string, pending: readonly PendingOperation[], json: boolean): number {
-  const steps = recoverySteps(environment, pending);
-  process.stdout.write(
-    json ? `${JSON.stringify({ environment, pending, steps }, null, 2)}\n` : renderReport(environment, pending, steps),
-  );
-  return pending.length === 0 ? ExitCode.passed : ExitCode.failed;
 }
 
 /** Throws ExpectedError if a name has two ids. Otherwise the last one would silently win. */

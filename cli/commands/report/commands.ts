@@ -47,7 +47,6 @@ Exit codes:
     .action(async (environment: string | undefined, options: ReportOptions) => {
       const source = sourceOf(environment, options);
       const { report } = require("./report") as typeof import("./report");
-      const { format, out = FILES[format] } = options;
-      process.exitCode = await report({ source, format, out });
+      process.exitCode = await report(source, options.format, options.out ?? FILES[options.format]);
     });
 }

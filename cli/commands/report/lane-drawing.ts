@@ -1,6 +1,5 @@
 /** Draws each lane of the port matrix as a vertical line through the rows of the picture. A dot marks a source, and a label with the port marks a destination. */
-import type { Lane } from "./lanes";
-import { portText } from "./lanes";
+import { type Lane, portText } from "./lanes";
 import { html, type Markup } from "./markup";
 import type { PictureRow } from "./network-rows";
 

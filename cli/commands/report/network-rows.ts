@@ -1,10 +1,10 @@
 /** The rows of the network's picture, and the contents of each zone. */
 
-import { grouped } from "../../../model/grouped";
 import { hasCentralEgress } from "../../../model/network/central-egress";
 import { ROLE_SEGMENTS, type Role } from "../../../model/network/ports";
 import type { SegmentName } from "../../../model/network/segments";
 import type { Plan } from "../../../model/plan";
+import { firstNames } from "../../lib/render/findings";
 import type { Peer } from "./lanes";
 
 export interface PictureRow {
@@ -38,14 +38,14 @@ export function rowsOf(plan: Plan): readonly PictureRow[] {
   const ways = [...(access.bastion ? ["Session Manager"] : []), ...(access.clientVpn ? ["VPN"] : [])];
   return [
     ...(ways.length === 0 ? [] : outside("people", `by ${ways.join(" and ")}`)),
-    ...outside("admin-network", listed(facts.adminCidrs)),
-    ...outside("api-client", listed(facts.apiAllowListCidrs)),
+    ...outside("admin-network", firstNames(facts.adminCidrs, 1)),
+    ...outside("api-client", firstNames(facts.apiAllowListCidrs, 1)),
     ...outside("web-client", "applications only"),
     ...outside("web-public-client", "applications only"),
     ...SEGMENT_ORDER.flatMap((segment) => [...segmentRows(plan, segment, has), ...listDestinationRows(plan, segment)]),
     ...listDestinationRows(plan, "database"),
     ...outside("s3", "gateway endpoint"),
-    ...outside("existing-endpoint", listed(facts.networks["existing-endpoint"] ?? [])),
+    ...outside("existing-endpoint", firstNames(facts.networks["existing-endpoint"] ?? [], 1)),
     ...outside("internet", `egress only, by ${network.vpcId === undefined ? gateway : "the VPC's routes"}`),
     ...outside("siem", "log collector"),
     ...outside("registry-mirror", "images"),
@@ -58,7 +58,7 @@ function listDestinationRows({ flows }: Plan, segment: SegmentName | undefined):
   return [...new Map(flows.map(({ to, destination }) => [to, destination]))].flatMap(([key, destination]) =>
     destination === undefined || key === "internet" || destination.segment !== segment
       ? []
-      : { key, title: destination.name, note: listed(destination.cidrs), ...(segment && { segment }) },
+      : { key, title: destination.name, note: firstNames(destination.cidrs, 1), ...(segment && { segment }) },
   );
 }
 
@@ -110,20 +110,10 @@ export function contentsOf(plan: Plan, segment: SegmentName, zoneKey: string): r
         .filter((node) => node.zoneKey === zoneKey)
         .map(({ identity, address }) => `${identity}  ${address}`);
     case "worker":
-      return [
-        ...grouped(
-          workers.filter((group) => group.zoneKey === zoneKey),
-          ({ pool }) => pool,
-        ),
-      ].map(([pool, groups]) => `${pool}  ${groups.reduce((sum, { size }) => sum + size, 0)}`);
+      return workers.filter((group) => group.zoneKey === zoneKey).map(({ pool, size }) => `${pool}  ${size}`);
     case "transit":
       return ["attachment"];
     case "database":
       return [];
   }
-}
-
-function listed(cidrs: readonly string[]): string {
-  const [first = "", ...more] = cidrs;
-  return more.length === 0 ? first : `${first} and ${more.length} more`;
 }

@@ -8,8 +8,7 @@ import { describeNotEvaluated } from "../../evaluate/not-evaluated";
 import type { FindingSuppression } from "../../evaluate/verdict";
 import { count } from "../../lib/render/findings";
 import { type ReportedItem, type ReportedRule, reportedGroups, suppressionsOf } from "./items";
-import type { ReportSubject } from "./section";
-import { describePin, OWN_CHECKLIST, RESULT_NAMES } from "./section";
+import { describePin, OWN_CHECKLIST, RESULT_NAMES, type ReportSubject } from "./section";
 
 const OSCAL_VERSION = "1.1.3";
 

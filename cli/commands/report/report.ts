@@ -10,21 +10,16 @@ import { writeOutputFile } from "../../lib/output-files";
 import { palisadeVersion } from "../../lib/project";
 import { verdictLine } from "../../lib/render/verdict";
 import { interruptible } from "../../lib/run-command";
-import { progressDone } from "../../lib/terminal";
+import { formatJson, progressDone } from "../../lib/terminal";
 import { withEmptiness } from "../gate/empty-stack";
 import { subjectOf } from "../gate/gate";
 import { gateReport } from "../gate/report";
 
 export type ReportFormat = "html" | "oscal";
 
-export interface ReportArgs {
-  readonly source: StackSource;
-  readonly format: ReportFormat;
-  readonly out: string;
-}
-
 /** Returns the exit code: 0 passed, 1 failed. The report is written in both cases. Throws ExpectedError or ConfigError if the stack can't be judged. */
-export async function report({ source, format, out }: ReportArgs, made: Date = new Date()): Promise<number> {
+export async function report(source: StackSource, format: ReportFormat, out: string): Promise<number> {
+  const made = new Date();
   const { stack, from, state, reported, levels, disposable, plan } = await subjectOf(source).finally(progressDone);
   const found = interruptible(() => judge(state, RULES, acceptedFindings(made), levels));
   const verdict = withEmptiness(found, stack, state.deployment.resources);
@@ -40,7 +35,7 @@ export async function report({ source, format, out }: ReportArgs, made: Date = n
   function textOf(): string {
     if (format === "oscal") {
       const { assessmentResults } = require("./oscal") as typeof import("./oscal");
-      return `${JSON.stringify(assessmentResults(subject, palisadeVersion()), null, 2)}\n`;
+      return formatJson(assessmentResults(subject, palisadeVersion()));
     }
     const { reportPage } = require("./page") as typeof import("./page");
     return reportPage(subject);

@@ -6,8 +6,7 @@ import { count } from "../../lib/render/findings";
 import type { GateReport } from "../gate/report";
 import { countsOf, type ItemResult, RESULTS, type ReportedGroup } from "./items";
 import { html, type Markup } from "./markup";
-import type { ReportSubject } from "./section";
-import { COUNTED_NAMES, describePin, OWN_CHECKLIST, type Section } from "./section";
+import { COUNTED_NAMES, describePin, OWN_CHECKLIST, type ReportSubject, type Section } from "./section";
 
 export function summary(
   { report, plan, made }: ReportSubject,
@@ -49,16 +48,10 @@ ${groups.map(groupRow)}</tbody>
 }
 
 function ruleCounts(report: GateReport): string {
-  const { failed, undecided, passed, assumed, open, lowered, deferred, advice, withoutSubject } = tallyOf(report);
-  const parts: readonly (readonly [number, string])[] = [
-    [assumed, "assumed"],
-    [open, "suppressed"],
-    [lowered, "lowered in this environment"],
-    [deferred, "newer than the pin"],
-    [advice, "with advice"],
-    [withoutSubject, "not applicable"],
-  ];
-  const rest = parts.filter(([count]) => count > 0).map(([count, what]) => `${count} ${what}`);
+  const { failed, undecided, passed, withoutSubject, ...others } = tallyOf(report);
+  const counts = { ...others, "no-subject": withoutSubject };
+  const order = ["assumed", "open", "lowered", "deferred", "advice", "no-subject"] as const;
+  const rest = order.filter((one) => counts[one] > 0).map((one) => `${counts[one]} ${COUNTED_NAMES[one]}`);
   return `Policies: ${[`${passed} passed`, `${failed} failed`, `${undecided} undecided`, ...rest].join(", ")}.`;
 }
 

@@ -23,7 +23,6 @@ export async function readBundleText(file: string, identityFile?: string): Promi
   }
   const read = await readPrivateInput(file);
   if (!isAgeFile(read.bytes)) {
-    refuseTextBefore(file, read);
     const unused =
       identityFile === undefined ? [] : [`${inputName(file)}: is not encrypted; --identity was not needed`];
     return plainText(file, read, unused);
@@ -43,7 +42,6 @@ export async function readBundleText(file: string, identityFile?: string): Promi
 export async function readPlainBundleText(file: string): Promise<BundleText> {
   const read = await readPrivateInput(file);
   if (isAgeFile(read.bytes)) throw refusal(file, "is already encrypted", "name a plain file");
-  refuseTextBefore(file, read);
   return plainText(file, read);
 }
 
@@ -72,6 +70,7 @@ function refuseTextBefore(file: string, { bytes }: PrivateInput): void {
 }
 
 function plainText(file: string, read: PrivateInput, warnings: readonly string[] = []): BundleText {
+  refuseTextBefore(file, read);
   return {
     text: decoded(file, read.bytes),
     encrypted: false,

@@ -15,6 +15,7 @@ import { open, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { visible } from "../../../config/read/visible-text";
 import type { Bytes } from "../../../pki/age-stream";
+import { attempt } from "../../../pki/attempt";
 import { ExpectedError } from "../../lib/exit";
 import { callersPath } from "../../lib/root";
 import { cleanUpOnSignal, rememberWritten } from "../../lib/run-command";
@@ -55,7 +56,8 @@ export function writeNewFile(file: string, text: string, { encrypted }: { readon
     renameSync(fresh, target);
     claimed = false;
     rememberWritten(file);
-    flushFolder(dirname(target));
+    // The file exists anyway.
+    attempt(() => flushFolder(dirname(target)));
   } catch (error) {
     throw codeOf(error) === "EEXIST" ? exists(file) : systemRefusal(file, error);
   } finally {
@@ -91,15 +93,11 @@ export async function streamToNewFile(file: string, content: Bytes): Promise<voi
 
 /** Makes sure that the name is on the disk before the user is told to delete the plain file. Not every system can flush folders. */
 function flushFolder(folder: string): void {
+  const handle = openSync(folder, constants.O_RDONLY);
   try {
-    const handle = openSync(folder, constants.O_RDONLY);
-    try {
-      fsyncSync(handle);
-    } finally {
-      closeSync(handle);
-    }
-  } catch {
-    // The file exists anyway.
+    fsyncSync(handle);
+  } finally {
+    closeSync(handle);
   }
 }
 

@@ -9,7 +9,7 @@ import { spellCommand } from "../../../policy/spelling";
 import { ExitCode, ExpectedError } from "../../lib/exit";
 import { inputName, STANDARD_INPUT } from "../../lib/input-text";
 import { rememberOnlyCopy } from "../../lib/run-command";
-import { broken, paint, progress, progressDone, table } from "../../lib/terminal";
+import { broken, formatJson, paint, progress, progressDone, table } from "../../lib/terminal";
 import { problemList, readBundleText, readPlainBundleText } from "./bundle-file";
 import { refuseExisting, writeNewFile } from "./private-file";
 
@@ -58,7 +58,7 @@ export async function secretsCheck(file: string, { identity, json }: CheckOption
   const { keys, warnings } = reading;
   const problems = "problems" in reading ? reading.problems : [];
   const summary = { file, encrypted: read.encrypted, passed: problems.length === 0, keys, problems, warnings };
-  process.stdout.write(json ? `${JSON.stringify(summary, null, 2)}\n` : verdict(file, summary));
+  process.stdout.write(json ? formatJson(summary) : verdict(file, summary));
   return summary.passed ? ExitCode.passed : ExitCode.failed;
 }
 

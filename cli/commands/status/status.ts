@@ -9,7 +9,7 @@ import { listAlarms, listRefreshes, readStatus } from "../../../operations/statu
 import { loadForOperation } from "../../lib/environment";
 import { ExitCode } from "../../lib/exit";
 import { selectionOf } from "../../lib/options";
-import { table, withProgress } from "../../lib/terminal";
+import { formatJson, table, withProgress } from "../../lib/terminal";
 import { invoke } from "../access/deployed";
 import type { RoleOptions } from "../access/role-options";
 import { callIssuer, signInForKubernetes } from "../access/sign-in";
@@ -48,7 +48,7 @@ export async function showStatus(environment: string, options: StatusOptions): P
   const rows = checks.map((row) => [row.name, row.state, visible(row.detail.replaceAll(/\s*\n\s*/g, " "))]);
   process.stdout.write(
     options.json
-      ? `${JSON.stringify({ environment: plan.environment, state, checks }, null, 2)}\n`
+      ? formatJson({ environment: plan.environment, state, checks })
       : `${plan.environment}: ${state}\n\n${table(COLUMNS, rows)}\n`,
   );
   return { ok: ExitCode.passed, failed: ExitCode.failed, unknown: ExitCode.notJudged }[state];

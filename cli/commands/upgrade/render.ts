@@ -5,7 +5,7 @@ import type { SettingChange } from "../../../config/schema/change";
 import { describeSupport, PRODUCT_NAMES } from "../../../config/schema/releases";
 import { type Available, readRunning, type Versions } from "../../../model/change/next-step";
 import { byRelease, type ClusterStatus } from "../../../model/control-plane/cluster-target";
-import { heading, table, WIDTH, wrapped } from "../../lib/terminal";
+import { heading, renderBullet, table, WIDTH, wrapped } from "../../lib/terminal";
 
 const COLUMNS = [
   { title: "COMPONENT", width: 12 },
@@ -36,9 +36,7 @@ export function renderParagraph(text: string): string {
 
 /** Empty without items. */
 export function renderList(title: string, items: readonly string[]): readonly string[] {
-  const lines = items.flatMap((item) =>
-    wrapped(visible(item), WIDTH - 4).map((line, index) => `${index === 0 ? "  - " : "    "}${line}`),
-  );
+  const lines = items.flatMap(renderBullet);
   return lines.length === 0 ? [] : [heading(title), ...lines];
 }
 

@@ -22,7 +22,7 @@ import { selectionOf } from "../../lib/options";
 import { writeOutputFile } from "../../lib/output-files";
 import { callersPath, PROJECT_FOLDER } from "../../lib/root";
 import { waitingSignals } from "../../lib/run-command";
-import { heading, withProgress } from "../../lib/terminal";
+import { heading, print, withProgress } from "../../lib/terminal";
 import { NO_CLUSTER, type Observation, OFFLINE, observeCluster } from "./cluster";
 import { chooseImage, findFamily, listCommonReleases, listImageUses } from "./images";
 import { type Request, readRequest, type UpgradeOptions } from "./options";
@@ -46,7 +46,7 @@ export async function upgrade(environment: string, options: UpgradeOptions): Pro
   const ec2 = seen.isSignedIn ? connect(EC2, plan.account) : undefined;
   const families = await withProgress(Promise.all(uses.map((use) => findFamily(ec2, use, current.talos))));
   const available = listAvailable(listCommonReleases(families.filter(({ key }) => !request.images.has(key))));
-  print([renderVersions(current, available, seen.status), ...describeObservation(seen).map(renderParagraph)]);
+  print(renderVersions(current, available, seen.status), ...describeObservation(seen).map(renderParagraph));
 
   const unfinished = listWaits(seen, current, environment);
   if (unfinished.length > 0) return fail(source, unfinished);
@@ -60,18 +60,18 @@ export async function upgrade(environment: string, options: UpgradeOptions): Pro
   }
   const newestTalos = available.talos.at(-1) ?? current.talos;
   if (isSingle && !hasNewTalos && chooseStep(current, { ...available, kubernetes: [] }).talos !== current.talos) {
-    print([
+    print(
       renderParagraph(
         `A single control plane node cannot change Talos in place. For a newer one, up to ${newestTalos}, set controlPlane.count to 3 and deploy that, upgrade, and set it to 1 again.`,
       ),
-    ]);
+    );
   }
   if (!hasNewTalos && target.kubernetes === current.kubernetes) {
-    print([
+    print(
       renderParagraph(
         `Nothing to write. Palisade may not know the latest patch releases: name one with --talos or --kubernetes.`,
       ),
-    ]);
+    );
     return ExitCode.passed;
   }
   const rejections = checkVersions(source, target);
@@ -94,7 +94,7 @@ export async function upgrade(environment: string, options: UpgradeOptions): Pro
   if (!options.dryRun) await save(file, source, step.text);
   const none = "None: up accepts a revert of a patch release.";
   const points = listPointsOfNoReturn(current, target, isSingle);
-  print([
+  print(
     ...renderList(`${options.dryRun ? "Would write" : "Written"} to ${source.name}`, step.changes.map(describeChange)),
     ...renderList(
       "The deployment",
@@ -115,7 +115,7 @@ export async function upgrade(environment: string, options: UpgradeOptions): Pro
     ...(options.dryRun ? ["the same command without --dry-run"] : listNextCommands(source, step)).map(
       (line) => `  ${line}`,
     ),
-  ]);
+  );
   return ExitCode.passed;
 }
 
@@ -180,10 +180,6 @@ export async function save(file: string, { name, text: original }: StackSource, 
     throw new ExpectedError(`${name}: has changed meanwhile, and was left as it is; run the command again`);
   }
   writeOutputFile("stack file", file, text);
-}
-
-function print(lines: readonly string[]): void {
-  process.stdout.write(`${lines.join("\n")}\n`);
 }
 
 export function fail({ name }: StackSource, problems: readonly string[]): number {

@@ -6,7 +6,7 @@ import { planVolumeRestore, type RestoreVolumeOptions } from "../../../operation
 import { listVolumeSources, type VolumePlace, type VolumeSource } from "../../../operations/volumes/sources";
 import { loadForOperation } from "../../lib/environment";
 import { type ConfigOption, selectionOf } from "../../lib/options";
-import { groupedTable, tell, withProgress } from "../../lib/terminal";
+import { formatJson, groupedTable, print, tell, withProgress } from "../../lib/terminal";
 import { type IncidentOptions, runProcedure } from "../incidents/procedure";
 
 export type ListOptions = ConfigOption & VolumePlace & { readonly json?: true };
@@ -25,17 +25,17 @@ export async function listVolumes(environment: string, options: ListOptions): Pr
   const { from = config.environment, region = config.account.region, profile } = options;
   await withProgress(requireCaller({ id: config.account.id, region, profile }));
   const sources = await withProgress(listVolumeSources(config, options));
-  if (options.json) process.stdout.write(`${JSON.stringify(sources, null, 2)}\n`);
+  if (options.json) process.stdout.write(formatJson(sources));
   else if (sources.length === 0) tell(`${from} has no volumes or snapshots of PVCs in ${region}.`);
   else {
     const groups = grouped(sources, ({ pvc, persistentVolume }) =>
       pvc === undefined ? "PVC unknown" : visible(`${pvc} (${persistentVolume})`),
     );
-    process.stdout.write(
-      `${groupedTable(
+    print(
+      groupedTable(
         COLUMNS,
         [...groups].map(([title, rows]) => [title, rows.map(formatRow)]),
-      )}\n`,
+      ),
     );
   }
 }

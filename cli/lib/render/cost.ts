@@ -2,10 +2,6 @@
 import { type Cost, NOT_COUNTED } from "../cost/cost";
 import { heading, table, WIDTH, wrapped } from "../terminal";
 
-function dollars(amount: number): string {
-  return Math.round(amount).toLocaleString("en-US");
-}
-
 /** "about 869 USD a month at list prices of November 2025, without ...". `region`: the environment's region. */
 export function costLine(
   { monthly, pricesFrom, unpriced, ...cost }: Cost,
@@ -14,7 +10,7 @@ export function costLine(
 ): string {
   const left = `${NOT_COUNTED}${unpriced.length === 0 ? "" : `; no price for ${list(unpriced)}`}`;
   const whose = cost.region === region ? "" : ` for ${cost.region} (prices for ${region} are not known)`;
-  return `about ${dollars(monthly)} USD a month at list prices of ${pricesFrom}${whose}, without ${left}`;
+  return `about ${Math.round(monthly).toLocaleString("en-US")} USD a month at list prices of ${pricesFrom}${whose}, without ${left}`;
 }
 
 export function renderCost(cost: Cost, region: string): string {

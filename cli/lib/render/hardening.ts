@@ -1,5 +1,6 @@
 /** Prints each measure of the hardening guide with its value in the machine configurations. */
 
+import { partOf } from "../../../config/read/schema-walk";
 import { grouped } from "../../../model/grouped";
 import { machineDocuments } from "../../../model/machine/documents";
 import { HARDENING, type HardeningRow, placeText, valueAt } from "../../../model/machine/hardening";
@@ -46,18 +47,10 @@ export function renderHardening(machines: MachinePlan): string {
 function shown(value: unknown, { setting }: HardeningRow): string {
   if (value === undefined && setting !== undefined) return `off: ${setting}`;
   if (Array.isArray(value)) {
-    const words = value.map((item: unknown) => (isSource(item) ? item.subnet : item));
+    const words = value.map((item: unknown) => partOf(item, "subnet") ?? item);
     if (words.length === 0) return "none";
     return words.every((item) => typeof item === "string") ? words.join(", ") : `${value.length} rules`;
   }
-  return isNamed(value) ? value.name : String(value);
-}
-
-/** A whole document is shown by its name. */
-function isNamed(value: unknown): value is { readonly name: string } {
-  return typeof value === "object" && value !== null && "name" in value && typeof value.name === "string";
-}
-
-function isSource(item: unknown): item is { readonly subnet: string } {
-  return typeof item === "object" && item !== null && "subnet" in item;
+  // A whole document is shown by its name.
+  return String(partOf(value, "name") ?? value);
 }

@@ -2,7 +2,7 @@
 
 import { grouped } from "../../../model/grouped";
 import { mergeCidrs } from "../../../model/network/cidr";
-import type { NetworkPlan, RouteTarget } from "../../../model/network/network";
+import type { NetworkPlan } from "../../../model/network/network";
 import type { SegmentPlan } from "../../../model/network/segments";
 import type { WorkerGroupPlan } from "../../../model/nodes";
 import type { Plan } from "../../../model/plan";
@@ -78,23 +78,15 @@ function pools(groups: readonly WorkerGroupPlan[]): readonly (readonly string[])
 /** The default route of a subnet: "internet", "NAT a", "transit" or "none". */
 export function wayOut({ routeTables, vpcId }: NetworkPlan, segment: string, zoneKey: string): string {
   const routed = routeTables.find((candidate) => candidate.segment === segment && candidate.zoneKeys.includes(zoneKey));
-  const byDefault = routed?.routes.find((route) => route.cidr === "0.0.0.0/0");
-  if (byDefault !== undefined) return targetName(byDefault.target);
+  const target = routed?.routes.find((route) => route.cidr === "0.0.0.0/0")?.target;
+  if (target !== undefined) return target.kind === "nat-gateway" ? `NAT ${target.zoneKey}` : TARGET_NAMES[target.kind];
   // The owner of an existing VPC may have one anyway.
   return vpcId === undefined ? "none" : "none needed";
 }
 
-function targetName(target: RouteTarget): string {
-  switch (target.kind) {
-    case "internet-gateway":
-      return "internet";
-    case "nat-gateway":
-      return `NAT ${target.zoneKey}`;
-    case "transit-gateway":
-      return "transit";
-    case "existing":
-      return "the VPC's own";
-    case "peering":
-      return "peering";
-  }
-}
+const TARGET_NAMES = {
+  "internet-gateway": "internet",
+  "transit-gateway": "transit",
+  existing: "the VPC's own",
+  peering: "peering",
+} as const;

@@ -19,17 +19,10 @@ export function renderProof({ network, matrix, differences, pairs }: Proof): str
         ? paint.green("exactly as in the port matrix")
         : paint.yellow("assumed to match the port matrix")
       : paint.red(`${differences.length} differences from the port matrix`);
-  return [
-    heading("Reachability"),
-    `${verdict} (${asked})`,
-    ...differences.flatMap(({ kind, certain, from, to, traffic }) =>
-      indented(`${certain ? kind : `perhaps ${kind}`}: ${from} to ${to}, ${trafficText(traffic)}`),
-    ),
-  ].join("\n");
-}
-
-function indented(text: string, by = 2): readonly string[] {
-  return wrapped(text, WIDTH - by).map((line) => `${" ".repeat(by)}${line}`);
+  const lines = differences.flatMap(({ kind, certain, from, to, traffic }) =>
+    wrapped(`${certain ? kind : `perhaps ${kind}`}: ${from} to ${to}, ${trafficText(traffic)}`, WIDTH - 2),
+  );
+  return [heading("Reachability"), `${verdict} (${asked})`, ...lines.map((line) => `  ${line}`)].join("\n");
 }
 
 /** The possible connections by destination, with a row for each port and path. */

@@ -13,7 +13,7 @@ import {
   tallyText,
   type Verdict,
 } from "../../evaluate/verdict";
-import { fillLines, paint, table, WIDTH, wrapped } from "../terminal";
+import { fillLines, paint, renderBullet, table, WIDTH } from "../terminal";
 import { type AlikeFindings, alikeFindings, firstNames, worstFirst } from "./findings";
 
 const OUTCOMES: Readonly<Record<RuleResult["outcome"], string>> = {
@@ -46,9 +46,9 @@ export function renderVerdict(verdict: Verdict, rules: "all" | "with-findings"):
   const advice = verdict.rules.filter(isAdvice).map((rule) => renderAdvice(rule, verdict.findings));
   const remedied = verdict.rules.flatMap((rule) => (rule.remedied === undefined ? [] : [renderRemedied(rule)]));
   const details = [
-    ...renderAssumptions(verdict.assumptions),
-    ...renderNotEvaluated(verdict),
-    ...verdict.warnings.map(renderWarning),
+    ...renderBlock(paint.yellow("Assumed, not checked"), describeAssumptions(verdict.assumptions), renderBullet),
+    ...renderBlock(paint.bold("Not evaluated"), describeNotEvaluated(verdict.notEvaluated).map(visible)),
+    ...verdict.warnings.flatMap((warning) => renderBlock(paint.yellow("warning"), [warning])),
     ...advice,
     ...remedied,
     ...open,
@@ -62,20 +62,8 @@ function describeResult(rule: RuleResult): string {
   return rule.lowered === true ? "lowered" : isAdvice(rule) ? "advice" : OUTCOMES[rule.outcome];
 }
 
-function renderWarning(warning: string): string {
-  return [paint.yellow("warning"), ...indented(warning.split(" "))].join("\n");
-}
-
-function renderAssumptions(assumptions: Verdict["assumptions"]): readonly string[] {
-  const lines = describeAssumptions(assumptions).flatMap((text) =>
-    wrapped(visible(text), WIDTH - 4).map((line, index) => `${index === 0 ? "  - " : "    "}${line}`),
-  );
-  return lines.length === 0 ? [] : [[paint.yellow("Assumed, not checked"), ...lines].join("\n")];
-}
-
-function renderNotEvaluated({ notEvaluated }: Verdict): readonly string[] {
-  const lines = describeNotEvaluated(notEvaluated).flatMap((text) => indented(visible(text).split(" ")));
-  return lines.length === 0 ? [] : [[paint.bold("Not evaluated"), ...lines].join("\n")];
+function renderBlock(title: string, texts: readonly string[], wrap = (text: string) => indented(text.split(" "))) {
+  return texts.length === 0 ? [] : [[title, ...texts.flatMap(wrap)].join("\n")];
 }
 
 /** Prints a rule's advice once for all its resources. preview.json has each finding. */
