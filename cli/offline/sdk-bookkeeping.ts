@@ -6,6 +6,7 @@ import { findSourceMap } from "node:module";
 import { isAbsolute } from "node:path";
 import { pathToFileURL } from "node:url";
 import * as pulumi from "@pulumi/pulumi";
+import { OVERRIDES } from "./sdk-overrides";
 
 /** Runs `work` without the bookkeeping, and always restores it afterwards. `callSites`: keep the places that create resources. */
 export async function withoutBookkeeping<T>(
@@ -16,6 +17,7 @@ export async function withoutBookkeeping<T>(
   const restores = [
     replace(require("@pulumi/pulumi/runtime/debuggable"), "debuggablePromise", (promise: unknown) => promise),
     replace(pulumi.Resource, "stackTrace", callSites ? findProgramLine : () => []),
+    ...OVERRIDES.map(({ owner, name, replacement }) => replace(owner, name, replacement)),
     ...(process.env["PALISADE_DEBUG"] === undefined ? [replace(Error, "stackTraceLimit", 0)] : []),
   ];
   try {

@@ -42,7 +42,7 @@ beforeAll(() => {
 
 function run(line: string, status = 0) {
   const args = ["--require", join(ROOT, "cli/loader.cjs"), join(ROOT, "cli/main.ts"), ...line.split(" ")];
-  const env = { ...process.env, INIT_CWD: cwd };
+  const env = { ...process.env, INIT_CWD: cwd, NODE_OPTIONS: "--enable-source-maps" };
   const ended = spawnSync(process.execPath, args, { cwd, env, encoding: "utf8", maxBuffer: 2 ** 26, timeout: 120_000 });
   if (ended.status !== status) throw new Error(ended.stderr + ended.stdout.slice(-3000));
   return ended;
@@ -62,4 +62,10 @@ it("derives the deploy role, as bootstrap and doctor do", () => {
   const key = "arn:aws:kms:eu-central-1:111122223333:key/00000000-0000-0000-0000-00000000000";
   const { stderr } = run(`deploy-role staging --state-bucket state --state-key ${key}1 --config-key ${key}2`);
   expect(stderr).toContain("whether the deploy role may read");
+});
+
+it("names the program's line for a finding", () => {
+  const line = PROGRAM.split("\n").findIndex((text) => text.includes("dynamic.Resource")) + 1;
+  const { findings } = JSON.parse(run("gate staging --format json", 1).stdout);
+  expect(findings).toContainEqual(expect.objectContaining({ id: "INF-03", source: { file: "index.ts", line } }));
 });
