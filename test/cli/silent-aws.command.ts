@@ -40,7 +40,7 @@ beforeAll(async () => {
     const args = [join(ROOT, "cli", "start.mjs"), ...name.split(" "), "staging", ...words];
     const ended = new Promise<{ code: unknown; output: string }>((resolve) =>
       execFile(process.execPath, args, { cwd: ROOT, env, timeout: 200_000 }, (error, stdout, stderr) =>
-        resolve({ code: error?.code, output: `${stdout}${stderr}` }),
+        resolve({ code: error === null ? 0 : error.code, output: `${stdout}${stderr}` }),
       ),
     );
     results.set(name, ended);
