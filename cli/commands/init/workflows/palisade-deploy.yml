@@ -32,40 +32,35 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     # In the order of the list. A failure cancels the environments after it.
-    strategy: &strategy
+    strategy:
       max-parallel: 1
       matrix:
         environment: >-
           ${{ fromJSON(inputs.environment && format('["{0}"]', inputs.environment) || vars.DEPLOY_ENVIRONMENTS) }}
     # Its reviewers approve each job, and the deploy role trusts only runs in it.
     environment: ${{ matrix.environment }}
-    permissions: &permissions
+    permissions:
       contents: read
       id-token: write
-    env: &env
+    env:
       ENVIRONMENT: ${{ matrix.environment }}
       COMMIT: ${{ inputs.commit || github.sha }}
-    defaults: &defaults
+    defaults:
       run:
         working-directory: ${{ env.PROJECT }}
     steps:
-      - &checkout
-        uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
+      - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
         with:
           persist-credentials: false
-      - &node
-        uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
           node-version: 24
-      - &install
-        name: Install
+      - name: Install
         run: npm ci
-      - &pulumi
-        uses: pulumi/actions@8e5e406f4007fca908480587cb9893c07090f58d # v7.0.0
+      - uses: pulumi/actions@8e5e406f4007fca908480587cb9893c07090f58d # v7.0.0
         with:
           pulumi-version: 3.259.0
-      - &role
-        uses: aws-actions/configure-aws-credentials@e6de054238d6b7531b4efff3b6587d9aade6a06c # v6.2.3
+      - uses: aws-actions/configure-aws-credentials@e6de054238d6b7531b4efff3b6587d9aade6a06c # v6.2.3
         with:
           role-to-assume: ${{ vars.DEPLOY_ROLE_ARN }}
           aws-region: ${{ vars.AWS_REGION }}
@@ -88,22 +83,43 @@ jobs:
     runs-on: ubuntu-24.04
     # The longest session of the deploy role.
     timeout-minutes: 240
-    strategy: *strategy
+    strategy:
+      max-parallel: 1
+      matrix:
+        environment: >-
+          ${{ fromJSON(inputs.environment && format('["{0}"]', inputs.environment) || vars.DEPLOY_ENVIRONMENTS) }}
     environment: ${{ matrix.environment }}
     concurrency:
       group: deploy-${{ matrix.environment }}
       cancel-in-progress: false
-    permissions: *permissions
-    env: *env
-    defaults: *defaults
+    permissions:
+      contents: read
+      id-token: write
+    env:
+      ENVIRONMENT: ${{ matrix.environment }}
+      COMMIT: ${{ inputs.commit || github.sha }}
+    defaults:
+      run:
+        working-directory: ${{ env.PROJECT }}
     steps:
-      - *checkout
+      - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
+        with:
+          persist-credentials: false
       - name: Check the commit
         run: test "$COMMIT" = "$GITHUB_SHA" || { echo "The branch is at $GITHUB_SHA, got $COMMIT; preview again"; exit 1; }
-      - *node
-      - *install
-      - *pulumi
-      - *role
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
+        with:
+          node-version: 24
+      - name: Install
+        run: npm ci
+      - uses: pulumi/actions@8e5e406f4007fca908480587cb9893c07090f58d # v7.0.0
+        with:
+          pulumi-version: 3.259.0
+      - uses: aws-actions/configure-aws-credentials@e6de054238d6b7531b4efff3b6587d9aade6a06c # v6.2.3
+        with:
+          role-to-assume: ${{ vars.DEPLOY_ROLE_ARN }}
+          aws-region: ${{ vars.AWS_REGION }}
+          role-duration-seconds: 14400
       - name: Deploy
         # Previews first, so a change that a policy rejects creates nothing.
         run: npx palisade up "$ENVIRONMENT" --yes --non-interactive
