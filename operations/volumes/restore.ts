@@ -309,7 +309,11 @@ async function send<T>(
   content?: object,
 ): Promise<T> {
   const type = method === "PATCH" ? "application/merge-patch+json" : "application/json";
-  const { status, text } = await ask(api, method, path, content && { type, content });
+  // A quota that is older than a CRD counts its objects only after the controller's resync, every five minutes.
+  const { status, text } = await waitFor("Kubernetes to compute the namespace's quota", 6, async () => {
+    const response = await ask(api, method, path, content && { type, content });
+    return !(response.status === 403 && response.text.includes("status unknown for quota")) && response;
+  });
   if (status < 300) return JSON.parse(text) as T;
   const reason = text.startsWith("{")
     ? (JSON.parse(text) as { readonly message: string }).message
