@@ -2,6 +2,8 @@
  * Reads a namespace from any Talos cluster's etcd data, for another cluster. An attacker may have written every byte of
  * it. Each object of the namespace ends up either in the result's objects or among those left out, with a reason.
  */
+
+import { attempt } from "../../pki/attempt";
 import type { EtcdDatabase } from "../etcd/database";
 import { convertToJson, isConvertible } from "../etcd/object-json";
 import { decodeStoredObject, type StoredObject } from "../etcd/stored-object";
@@ -61,6 +63,7 @@ export async function exportNamespace(
     (key) => isKeyOfNamespace(key, namespace) || key.startsWith(VOLUMES) || key.startsWith(BINDINGS),
   );
   const decode = (key: string, value: Buffer): StoredObject | undefined =>
+    // One malformed object must not keep the others from moving.
     attempt(() => decodeStoredObject(key, value, ...keys));
   const read = (key: string): Manifest | undefined =>
     attempt(() => convertToJson(decode(key, values.get(key) as Buffer) as StoredObject).json as Manifest);
@@ -136,13 +139,4 @@ function hasSubjectIn(binding: Manifest | undefined, namespace: string): boolean
       subject.name === `system:serviceaccounts:${namespace}` ||
       subject.name.startsWith(`system:serviceaccount:${namespace}:`),
   );
-}
-
-/** One malformed object must not keep the others from moving. */
-function attempt<T>(work: () => T): T | undefined {
-  try {
-    return work();
-  } catch {
-    return undefined;
-  }
 }
