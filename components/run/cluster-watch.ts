@@ -250,15 +250,12 @@ export class ClusterWatch {
     for (const { identity, state } of listDown(now)) {
       const text = `control plane node ${identity}: is still down: ${describeOutage(now)}`;
       const isUnavailable = this.plan.controlPlane.nodes.some((one) => one.identity === identity && one.isUnavailable);
-      // No change of the stack file causes these.
-      if (state === "absent" || isUnavailable)
-        await pulumi.log.warn(`${text}; see ${spellDocs("docs/runbooks/lost-node.md")}`);
-      else
-        failAtEnd(
-          refusal(
-            `${text}; repair the node, or fix or revert the last change (${spellDocs("docs/guides/troubleshooting.md#while-a-node-is-down")})`,
-          ),
-        );
+      const next =
+        state === "absent"
+          ? `run ${spellCommand("up", this.plan.environment, "--refresh")} (${spellDocs("docs/runbooks/lost-node.md")})`
+          : `repair the node, or fix or revert the last change (${spellDocs("docs/guides/troubleshooting.md#while-a-node-is-down")})`;
+      if (isUnavailable) await pulumi.log.warn(`${text}; see ${spellDocs("docs/runbooks/lost-zone.md")}`);
+      else failAtEnd(refusal(`${text}; ${next}`));
     }
   }
 

@@ -347,8 +347,9 @@ describe("while a control plane node is down", () => {
     const waits = [Promise.resolve(watch.turnAfter("b", new Made("b"), new Made("f"))), wait(watch)];
     await failure(Promise.all(waits).then(done), 0.2);
     expect(done).toHaveBeenCalledTimes(continues ? 1 : 0);
-    const reports = jest.mocked(after === GONE ? pulumi.log.warn : failAtEnd).mock.calls.join();
+    const reports = jest.mocked(failAtEnd).mock.calls.join();
     expect(reports.includes("control plane node b: is still down")).toBe(continues);
+    expect(reports.includes("--refresh")).toBe(after === GONE);
   });
 
   it("the run succeeds if its zone is marked as unavailable", async () => {
