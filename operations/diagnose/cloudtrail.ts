@@ -2,7 +2,7 @@
 import { CloudTrail, type LookupAttribute, paginateLookupEvents } from "@aws-sdk/client-cloudtrail";
 import { autoscalingRoleArn, deployRoleArns, listEventRegions } from "../../model/arns";
 import { createClient } from "../aws-client";
-import { callAws } from "../aws-error";
+import { callAws, isFailure } from "../aws-error";
 import { type Findings, passIfEmpty } from "./finding";
 import { explainErrors } from "./run-errors";
 import type { Subject } from "./subject";
@@ -25,8 +25,11 @@ const KEY_USE: LookupAttribute = { AttributeKey: "EventSource", AttributeValue: 
 
 export async function checkCloudTrail(subject: Subject): Promise<Findings> {
   const { config, plan } = subject;
+  // Control Tower's Region deny can forbid the region of the global events.
+  const ignoreScp = (error: unknown) =>
+    isFailure(error, "denied") && error.isDeniedByScp ? [] : Promise.reject(error);
   const events = await Promise.all([
-    ...listEventRegions(config).map((region) => lookUp(subject, region, WRITES)),
+    ...listEventRegions(config).map((region) => lookUp(subject, region, WRITES).catch(ignoreScp)),
     lookUp(subject, plan.account.region, KEY_USE),
   ]);
   const arns = [...deployRoleArns(config), autoscalingRoleArn(config)];

@@ -99,9 +99,11 @@ export async function runChecks(
   });
   const explain = (error: unknown): Findings => {
     const [summary = "", ...advice] = messageOf(error).split("; ");
-    const next = isFailure(error, "denied")
-      ? `Run diagnose as the deploy role. If you did, an administrator updates the role with ${spellCommand("bootstrap", environment)}.`
-      : advice.join("; ");
+    const ofDenial = (isScp: boolean): string =>
+      isScp
+        ? "A service control policy denies the call. Only the organization's administrators can allow it."
+        : `Run diagnose as the deploy role. If you did, an administrator updates the role with ${spellCommand("bootstrap", environment)}.`;
+    const next = isFailure(error, "denied") ? ofDenial(error.isDeniedByScp) : advice.join("; ");
     return [{ status: "unknown", summary, ...(next === "" ? {} : { next }) }];
   };
   const results = await Promise.all(

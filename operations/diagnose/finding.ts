@@ -42,7 +42,11 @@ export function findFirstProblem(results: readonly CheckResult[]): CheckResult |
   return results.find(({ status }) => status === "fail") ?? results.find(({ status }) => status === "pending");
 }
 
-/** For what `up` has not created yet. */
-export function reportAbsent(what: string, { environment }: { readonly environment: string }): Findings {
-  return [{ status: "pending", summary: `${what} does not exist`, next: `Run ${spellCommand("up", environment)}.` }];
+/** Without a refresh, `up` doesn't notice what was deleted outside the stack. */
+export function adviseCreation({ environment }: { readonly environment: string }): string {
+  return `Run ${spellCommand("up", environment, "--refresh")}.`;
+}
+
+export function reportAbsent(what: string, plan: { readonly environment: string }): Findings {
+  return [{ status: "pending", summary: `${what} does not exist`, next: adviseCreation(plan) }];
 }

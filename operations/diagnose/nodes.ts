@@ -6,9 +6,10 @@ import { spellCommand, spellDocs } from "../../policy/spelling";
 import { tagOf } from "../aws-call";
 import { CHECK_CONNECTION } from "../aws-failure";
 import { allNodes, type KubernetesApi } from "../kubernetes/api";
+import { adviseReplacement } from "../reconcile/stuck";
 import { TALOS_PORT } from "../talos/client";
 import type { ConsoleReading } from "./console";
-import { type Finding, type Findings, passIfEmpty, reportAbsent } from "./finding";
+import { adviseCreation, type Finding, type Findings, passIfEmpty, reportAbsent } from "./finding";
 import type { Subject } from "./subject";
 
 /** Nodes of one cluster mostly fail for one reason. */
@@ -23,7 +24,7 @@ interface Obstacle {
 export async function checkControlPlane(subject: Subject): Promise<Findings> {
   const { plan, config } = subject;
   const [status, instances] = await Promise.all([subject.look(), subject.listInstances("control-plane")]);
-  const up = `Run ${spellCommand("up", plan.environment)}.`;
+  const up = adviseCreation(plan);
   if (status === undefined) return reportAbsent("the reconcile function", plan);
   if ("failure" in status) {
     const evidence = [{ title: "Error", lines: [status.failure] }];
@@ -73,7 +74,7 @@ function describeProblem({ problem }: ClusterStatus): Findings {
 
 function findObstacle(
   { plan: { environment } }: Subject,
-  { state }: ControlPlaneStatus,
+  { identity, state }: ControlPlaneStatus,
   { PrivateIpAddress: address }: Instance,
   { hasFingerprint, isApiRunning }: ConsoleReading,
 ): Obstacle {
@@ -112,7 +113,11 @@ function findObstacle(
         next: `Run ${spellCommand("reconcile", environment)}, which starts etcd if it has stopped. Then run ${talosctl("service etcd")}.`,
       };
     case "learning":
-      return { step: "etcd", what: "its etcd member does not vote", next: `Run ${talosctl("logs etcd")}.` };
+      return {
+        step: "etcd",
+        what: "its etcd member does not vote",
+        next: `Run ${talosctl("logs etcd")}. If the cause is gone and it stays a learner: ${adviseReplacement(environment, identity)}.`,
+      };
     case "voting":
       return { step: "api", what: "its API server is not ready", next: `Run ${talosctl("logs kubelet")}.` };
   }

@@ -86,9 +86,8 @@ function stuckNode(node: NodeObservation, { members = [], now }: Observation): S
     );
   }
   if (talos === "configured" && isOlder(node, now, JOINING_MINUTES)) {
-    // Talos promotes a learner only after a start with an empty data directory (services/etcd.go in 1.14.1).
     const next = memberOf(node, members)?.isLearner
-      ? `a restart does not promote a learner, so run ${spellCommand("up ENV", `--replace '**aws:ec2/instance:Instance::control-plane-${identity}'`)}`
+      ? adviseReplacement("ENV", identity)
       : "after a restart of the node, Talos tries again";
     return new StepError(
       "members",
@@ -102,4 +101,9 @@ function stuckNode(node: NodeObservation, { members = [], now }: Observation): S
 
 function isOlder({ instance }: NodeObservation, now: Date, minutes: number): boolean {
   return instance !== undefined && now.getTime() - instance.launched.getTime() > minutes * 60_000;
+}
+
+/** Talos promotes a learner only after a start with an empty data directory (services/etcd.go in 1.14.1). */
+export function adviseReplacement(environment: string, identity: string): string {
+  return `a restart does not promote a learner, so run ${spellCommand("up", environment, `--replace '**aws:ec2/instance:Instance::control-plane-${identity}'`)}`;
 }
