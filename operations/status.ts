@@ -11,7 +11,8 @@ import { GATEWAY_RUNBOOK, HEALTH_ALARMS, type HealthMetric, REFRESH_RUNBOOK } fr
 import { listSupportEnds } from "../model/monitoring/support";
 import type { Plan } from "../model/plan";
 import { spellCommand, spellDocs } from "../policy/spelling";
-import { createClient } from "./aws-client";
+import { type Credentials, createClient, PATIENT } from "./aws-client";
+import { explain } from "./aws-error";
 import { ageOf } from "./backup/source";
 import type { Backup, TestRecord } from "./backup/store";
 import { checkGateways } from "./gateways";
@@ -53,11 +54,14 @@ export async function readStatus(plan: Plan, sources: StatusSources): Promise<re
   return rows.flat();
 }
 
-/** The latest instance refresh of each worker group that had one. */
-export async function listRefreshes({ account, workers }: Plan): Promise<readonly Refresh[]> {
-  const client = createClient(AutoScalingClient, account);
+/** The latest instance refresh of each worker group that had one. A group in an unavailable zone has no nodes. */
+export async function listRefreshes(
+  { account, workers }: Plan,
+  credentials?: Credentials,
+): Promise<readonly Refresh[]> {
+  const client = createClient(AutoScalingClient, { ...account, credentials }, { ...PATIENT, explain });
   const refreshes: Refresh[] = [];
-  for (const { name, key } of workers) {
+  for (const { name, key } of workers.filter(({ max }) => max > 0)) {
     const command = new DescribeInstanceRefreshesCommand({ AutoScalingGroupName: name, MaxRecords: 1 });
     const status = (await client.send(command)).InstanceRefreshes?.[0]?.Status;
     if (status !== undefined) refreshes.push({ group: key, status });
@@ -198,7 +202,7 @@ function describeAlarms(plan: Plan, alarms: readonly MetricAlarm[]): StatusRow {
   return { name: "alarms", ...evaluate(failed.length === 0, detail, spellDocs("docs/reference/alarms.md")) };
 }
 
-function describeRefreshes(refreshes: readonly Refresh[]): StatusRow {
+export function describeRefreshes(refreshes: readonly Refresh[]): StatusRow {
   const open = refreshes.filter(({ status }) => status !== "Successful");
   const stopped = open.filter(({ status }) => !["Pending", "InProgress", "Baking"].includes(status));
   const shown = (stopped.length > 0 ? stopped : open).map(({ group, status }) => `${group} ${status}`);

@@ -3,7 +3,8 @@ import { AutoScaling } from "@aws-sdk/client-auto-scaling";
 import { spellCommand } from "../../policy/spelling";
 import { createClient } from "../aws-client";
 import { explain } from "../aws-error";
-import { type Finding, type Findings, passIfEmpty, reportAbsent } from "./finding";
+import { describeRefreshes, listRefreshes } from "../status";
+import { adviseCreation, type Finding, type Findings, passIfEmpty, reportAbsent } from "./finding";
 import { explainAwsError } from "./known-errors";
 import type { Subject } from "./subject";
 
@@ -19,7 +20,7 @@ export async function checkNetwork({ ec2, filters: Filters, plan, config }: Subj
     ec2.describeVpcEndpoints({ Filters }),
     config.access.transitGatewayId === undefined ? undefined : ec2.describeTransitGatewayVpcAttachments({ Filters }),
   ]);
-  const next = `Run ${spellCommand("up", plan.environment)}.`;
+  const next = adviseCreation(plan);
   if (Vpcs.length === 0) return reportAbsent("the VPC", plan);
   const compare = (kind: string, planned: number, found: readonly (readonly [string?, string?])[]): Findings => {
     // AWS lists failed and deleted ones for an hour, beside their replacements.
@@ -85,5 +86,8 @@ export async function checkWorkerGroups({ plan }: Subject): Promise<Findings> {
       };
     }),
   );
+  const { state, detail } = describeRefreshes(findings.flat().length > 0 ? [] : await listRefreshes(plan));
+  const next = "Fix its cause. If that leaves the stack file unchanged, start a new refresh, because up starts none.";
+  if (state === "failed") return [{ status: "fail", summary: `an instance refresh has stopped: ${detail}`, next }];
   return passIfEmpty(findings.flat(), "all have their instances");
 }

@@ -1,6 +1,6 @@
 import { CloudWatchLogs } from "@aws-sdk/client-cloudwatch-logs";
 import { checkRegions } from "../../cli/commands/doctor/regions";
-import { mayContinueOnError } from "../../cli/commands/up/optional-parts";
+import { mayContinueOnError, reportFailedParts } from "../../cli/commands/up/optional-parts";
 import { stopOnError, up } from "../../cli/commands/up/up";
 import { checkedEnvironment } from "../../cli/lib/environment";
 import { buildPlan } from "../../model/plan";
@@ -37,6 +37,29 @@ test.each([
   expect(mayContinueOnError([{ urn, type, inputs: { tags: { "kubernetes.io/cluster/dev": "owned" } } }])).toBe(
     expected,
   );
+});
+
+describe("a part that fails", () => {
+  const create = (type: string, name: string) => ({
+    urn: `urn:pulumi:dev::palisade::${type}::${name}`,
+    type,
+    inputs: {},
+  });
+  const flux = create("palisade:index:Environment$kubernetes:helm.sh/v3:Release", "add-ons-flux");
+  const guard = create("palisade:index:DestroyGuard", "destroy-guard");
+
+  test.each([
+    ["in the first run", [], true],
+    ["in its retry", [flux], true],
+    ["when it is added to a running cluster", [guard], true],
+    ["after it has been in use", [flux, guard], false],
+  ])("%s", async (_, before, isOffered) => {
+    const write = jest.spyOn(process.stderr, "write").mockReturnValue(true);
+    await reportFailedParts("dev", [{ urn: flux.urn, message: "timeout" }], before, {
+      readState: async () => undefined,
+    });
+    expect(write.mock.calls.join().includes("gitOps.repositories")).toBe(isOffered);
+  });
 });
 
 test("doctor names the switch for each region that the organization denies", async () => {

@@ -17,19 +17,21 @@ export function addUpCommand(program: Command): void {
     .option(...MFA_CODE)
     .option(...MFA_DEVICE)
     .option("--yes", "do not ask after the preview")
+    .option("--no-wait", "end while workers are still being replaced")
     .allowUnknownOption()
     .addHelpText(
       "after",
       `
 Selects backend and stack for this run only, and renews the role's session for
-as long as Pulumi runs. Then checks the add-ons, or runs diagnose after a
-failure.
+as long as Pulumi runs. Then checks the add-ons and waits for new workers, or
+runs diagnose after a failure.
 
 Examples:
   ${spellCommand("up dev")}
   ${spellCommand("up prod --refresh --diff")}
 
-Exit codes: Pulumi's own, or 2 if it could not be started`,
+Exit codes: Pulumi's own; 1 if workers keep an earlier configuration; 2 if
+Pulumi could not be started, or the workers could not be checked`,
     )
     .action(async (environment: string, args: readonly string[], options: UpOptions) => {
       const { up } = require("./up") as typeof import("./up");

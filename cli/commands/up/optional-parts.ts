@@ -16,12 +16,20 @@ export function mayContinueOnError(state: readonly StateResource[]): boolean {
   return !readDeployed(state).hasCluster && !state.some(({ urn }) => urn.includes("ControlPlane$aws:ec2/instance:"));
 }
 
+/** The guard depends on every resource, so a run that fails skips it. */
+function hasSucceeded(state: readonly StateResource[]): boolean {
+  return state.some(({ type }) => type === "palisade:index:DestroyGuard");
+}
+
+/** `before`: the state before this run. A part that has been in use gets no advice that would delete its data. */
 export async function reportFailedParts(
   environment: string,
   errors: readonly RunError[],
-  backend: Backend,
+  before: readonly StateResource[],
+  backend: Pick<Backend, "readState">,
 ): Promise<void> {
-  const failed = new Set(errors.flatMap(({ urn = "" }) => findPart(urn) ?? []));
+  const inUse = new Set(hasSucceeded(before) ? before.map(({ urn }) => findPart(urn)) : []);
+  const failed = new Set(errors.flatMap(({ urn = "" }) => findPart(urn) ?? []).filter((name) => !inUse.has(name)));
   if (failed.size === 0) return;
   const state = (await backend.readState().catch(() => undefined))?.resources ?? [];
   tell("Nodes don't need these parts. Fix the cause of each, or turn it off:");
@@ -40,8 +48,7 @@ export async function reportFailedParts(
     `Then suppress the findings of ${spellCommand("preview", environment)} (${spellDocs("docs/guides/troubleshooting.md#optional-parts")}).`,
   );
   if (!mayContinueOnError(state)) tell("Nodes exist, so the next up stops at its first error.");
-  // The guard depends on every resource, so it was skipped.
-  if (state.some(({ protect }) => protect) && !state.some(({ type }) => type === "palisade:index:DestroyGuard")) {
+  if (state.some(({ protect }) => protect) && !hasSucceeded(state)) {
     tell("Until up succeeds, nothing stops pulumi destroy from deleting the nodes.");
   }
 }

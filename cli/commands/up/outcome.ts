@@ -1,7 +1,9 @@
 /** What `up` does after Pulumi has ended: it diagnoses a failure, or checks the add-ons. */
 
+import type { StateResource } from "../../../model/state";
 import { awaitAddOns } from "../../../operations/diagnose/diagnose";
 import { findFirstProblem } from "../../../operations/diagnose/finding";
+import { adviseRecovery } from "../../../operations/diagnose/state";
 import { SETTLING_SECONDS } from "../../../operations/kubernetes/add-ons";
 import { spellCommand } from "../../../policy/spelling";
 import type { LoadedEnvironment } from "../../lib/environment";
@@ -24,6 +26,7 @@ export async function reportOutcome(
   session: RoleSession | undefined,
   code: number,
   { errors, isCancelled, violatesPolicy, isPreview }: RunEvents,
+  before?: readonly StateResource[],
 ): Promise<void> {
   const { environment } = loaded.config;
   // A declined prompt has no error. Pulumi's own output explains a violation and what stopped it before the preview.
@@ -35,9 +38,12 @@ export async function reportOutcome(
   saveFailedRun(environment, run && isPreview ? { ...run, isHarmless: true } : run);
   if (session !== undefined) adoptCredentials(await session.renew().catch(() => session.first));
   if (run === undefined) return await reportAddOns(loaded);
-  process.stderr.write(`${renderDiagnosis(await runDiagnosis(loaded, run))}\n`);
+  const results = await runDiagnosis(loaded, run);
+  process.stderr.write(`${renderDiagnosis(results)}\n`);
   tell(`For a bug report: ${spellCommand("diagnose", environment, "--out")} diagnosis.json`);
-  await reportFailedParts(environment, errors, new Backend(loaded.config));
+  // A switch leads to another up, which needs a complete state.
+  if (before === undefined || findFirstProblem(results)?.next?.includes(adviseRecovery(environment))) return;
+  await reportFailedParts(environment, errors, before, new Backend(loaded.config));
 }
 
 async function reportAddOns(loaded: LoadedEnvironment): Promise<void> {

@@ -28,9 +28,11 @@ import { buildPulumiVariables, requirePulumi } from "./pulumi";
 import { importList, requireValidList } from "./revocation-list";
 import { runAsRole } from "./role-process";
 import { assumeDeployRole, isDeployRole, type MfaOptions, PROPAGATION_SECONDS } from "./role-session";
+import { awaitWorkers } from "./workers";
 
 export interface UpOptions extends MfaOptions {
   readonly yes?: true;
+  readonly wait?: boolean;
 }
 
 /** With these, Pulumi would deploy something else than role, backend and levels were chosen for. */
@@ -91,10 +93,11 @@ export async function up(environment: string, more: readonly string[], options: 
   if (!loaded.plan.disabledParts.includes("dashboard")) {
     await withProgress(requireCurrentRole(loaded.plan, session?.first, PROPAGATION_SECONDS));
   }
-  const continues = await withProgress(backend.readState()).then(
-    (found) => mayContinueOnError(found?.resources ?? []),
-    () => false,
+  const before = await withProgress(backend.readState()).then(
+    (found) => found?.resources ?? [],
+    () => undefined,
   );
+  const continues = before !== undefined && mayContinueOnError(before);
   preparePolicyPack({ silent: true, allowsExpired: true });
   const args = [
     ...["up", "--stack", environment, "--policy-pack", "policy"],
@@ -140,19 +143,22 @@ export async function up(environment: string, more: readonly string[], options: 
     await withProgress(keepDownloads(new Backend(config, credentials), notKept));
   }
   let hasDeployed = code === 0;
+  const ownVariables = { ...process.env };
   try {
     const events = await readEventLog(eventLog);
     hasDeployed = !events.isPreview && !events.isCancelled && (code === 0 || events.errors.length > 0);
-    await reportOutcome(loaded, session, code, events);
+    await reportOutcome(loaded, session, code, events, before);
   } catch (error) {
     tell(`The environment was not checked: ${messageOf(error)}. Run ${spellCommand("diagnose", environment)}.`);
   }
-  // Last, because it resets the caller's own connection. After a failed update too, which may have replaced the endpoint.
+  // The checks have put the role's session there. When the caller's own expires, the SDK must find its source again.
+  process.env = ownVariables;
+  // After the checks, because it resets the caller's own connection. After a failed update too, which may have replaced the endpoint.
   const list = config.access.clientVpn?.revocationList;
   if (list !== undefined && hasDeployed) {
     await withProgress(importList(config, list, await session?.renew().catch(() => session.first)));
   }
-  return code;
+  return code === 0 && hasDeployed ? await awaitWorkers(loaded.plan, session, options.wait !== false) : code;
 }
 
 function isSet(variable: string): boolean {

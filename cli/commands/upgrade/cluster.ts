@@ -5,7 +5,7 @@ import {
   parseClusterStatus,
 } from "../../../model/control-plane/cluster-target";
 import type { Plan } from "../../../model/plan";
-import { AwsError, isFailure } from "../../../operations/aws-error";
+import { isFailure } from "../../../operations/aws-error";
 import { NOT_DEPLOYED, requireCaller } from "../../../operations/aws-identity";
 import { listRefreshes, type Refresh } from "../../../operations/status";
 import { ExpectedError } from "../../lib/exit";
@@ -34,10 +34,7 @@ export async function observeCluster(plan: Plan): Promise<Observation> {
     const status = parseClusterStatus(JSON.stringify(await invoke(plan, plan.reconcile.name, { request: "look" })));
     // The nodes may exist, so `up` still compares with them.
     if (status.cluster === "none") return { ...NO_CLUSTER, reason: "etcd does not exist yet" };
-    const refreshes = await listRefreshes(plan).catch((error: unknown) => {
-      throw new AwsError("autoscaling:DescribeInstanceRefreshes", error);
-    });
-    return { isSignedIn: true, status, refreshes };
+    return { isSignedIn: true, status, refreshes: await listRefreshes(plan) };
   } catch (error) {
     if (!(error instanceof ExpectedError || error instanceof ClusterTargetError)) throw error;
     if (error.message.endsWith(NOT_DEPLOYED)) return NO_CLUSTER;

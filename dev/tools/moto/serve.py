@@ -4,6 +4,8 @@ import os
 import sys
 import threading
 
+from moto.autoscaling.responses import AutoScalingResponse
+from moto.core.responses import ActionResult
 from moto.moto_server.werkzeug_app import DomainDispatcherApplication
 from moto.route53 import models as route53
 from moto.server import ThreadedMotoServer
@@ -11,6 +13,9 @@ from moto.server import ThreadedMotoServer
 # AWS's IDs of hosted zones begin with Z, which Palisade's configuration checks.
 create_zone_id = route53.create_route53_zone_id
 route53.create_route53_zone_id = lambda **args: "Z" + create_zone_id(**args)[2:]
+
+# moto has no instance refreshes.
+AutoScalingResponse.describe_instance_refreshes = lambda _: ActionResult({"InstanceRefreshes": []})
 
 # moto's backends are not thread-safe: parallel deletions fail with "dictionary changed size during iteration".
 dispatch = DomainDispatcherApplication.__call__

@@ -2,12 +2,15 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { loadFailedRun, readEventLog, saveFailedRun } from "../../../cli/commands/diagnose/last-run";
+import { reportFailedParts } from "../../../cli/commands/up/optional-parts";
 import { reportOutcome } from "../../../cli/commands/up/outcome";
 import { loadEnvironment } from "../../../cli/lib/environment";
 import { awaitAddOns, diagnoseEnvironment } from "../../../operations/diagnose/diagnose";
 import type { Finding } from "../../../operations/diagnose/finding";
+import { adviseRecovery } from "../../../operations/diagnose/state";
 
 jest.mock("../../../operations/diagnose/diagnose", () => ({ awaitAddOns: jest.fn(), diagnoseEnvironment: jest.fn() }));
+jest.mock("../../../cli/commands/up/optional-parts", () => ({ reportFailedParts: jest.fn() }));
 
 const environment = `u${process.pid}`;
 const loaded = loadEnvironment({ environment, file: "test/support/stack/files/Pulumi.staging.yaml" });
@@ -31,7 +34,7 @@ async function end(code: number, events: readonly object[], addOns: Finding = { 
   writeFileSync(file, `${events.map((event) => JSON.stringify(event)).join("\n")}\n{"cut`);
   const write = jest.spyOn(process.stderr, "write").mockReturnValue(true);
   try {
-    await reportOutcome(loaded, undefined, code, await readEventLog(file));
+    await reportOutcome(loaded, undefined, code, await readEventLog(file), []);
     return write.mock.calls
       .map(([text]) => text)
       .join("")
@@ -48,6 +51,16 @@ test("a failure is diagnosed, and its errors are kept without secrets until a ru
   expect(jest.mocked(diagnoseEnvironment).mock.lastCall?.[1]).toEqual(loadFailedRun(environment));
   expect(await end(0, [UPDATE])).toMatch(/The add-ons are ready\. Next: npm run shell/);
   expect(loadFailedRun(environment)).toBeUndefined();
+});
+
+test("switches of optional parts are offered only on a complete state", async () => {
+  jest.mocked(reportFailedParts).mockClear();
+  const next = `Don't run up yet: ${adviseRecovery(environment)}`;
+  jest.mocked(diagnoseEnvironment).mockResolvedValueOnce([{ check: "state", status: "fail", summary: "", next }]);
+  await end(255, [ERROR, UPDATE]);
+  expect(reportFailedParts).not.toHaveBeenCalled();
+  await end(255, [ERROR, UPDATE]);
+  expect(reportFailedParts).toHaveBeenCalledTimes(1);
 });
 
 test("a long error keeps its end, where AWS names the reason for a denial", async () => {

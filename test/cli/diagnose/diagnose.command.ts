@@ -86,7 +86,7 @@ test.each([
 test("in an empty account nothing of the environment passes", async () => {
   const { code, rows, problem } = await diagnose({ isDeployed: false });
   expect([code, rows.match(/pass \w+/g)]).toEqual([1, ["pass CloudTrail"]]);
-  expect(problem).toBe(`the VPC does not exist Next: Run npm run up -- ${environment}. `);
+  expect(problem).toBe(`the VPC does not exist Next: Run npm run up -- ${environment} --refresh. `);
 });
 
 test("a check that could not run doesn't count as passed", async () => {
@@ -147,6 +147,28 @@ test("a failed launch names the quota", async () => {
     failedLaunch: "You have requested more vCPU capacity than your current vCPU limit",
   });
   expect(problem).toMatch(/has 0 of 1 instances: the account's quota of vCPUs is used up/);
+});
+
+test("a stopped instance refresh fails, although every group has its instances", async () => {
+  expect((await diagnose({ refresh: "InProgress" })).code).toBe(0);
+  const { code, problem } = await diagnose({ refresh: "Failed" });
+  expect([code, problem]).toEqual([1, expect.stringMatching(/^an instance refresh has stopped.*start a new refresh/)]);
+});
+
+test.each([
+  ["absent", undefined, /has no instance Next: Run npm run up -- \w+ --refresh/],
+  ["learning", "i-control-plane", /Next: .*does not promote a learner.*--replace '.*control-plane-a'/],
+] as const)("a control plane node that is %s gets the command that repairs it", async (state, instance, next) => {
+  const node = { identity: "a", state, ...(instance && { instance }) };
+  expect((await diagnose({ look: { controlPlanes: [node] } })).problem).toMatch(next);
+});
+
+test("a Region deny of us-east-1 hides none of the home region's events", async () => {
+  const arn = `arn:aws:sts::111122223333:assumed-role/palisade-${environment}-deploy/alice`;
+  const errorMessage = `User: ${arn} is not authorized to perform: sqs:CreateQueue on resource: *`;
+  const trailEvents = [{ userIdentity: { arn }, errorCode: "AccessDenied", errorMessage }];
+  const { code, rows } = await diagnose({ trailEvents, deniedRegion: "us-east-1" });
+  expect([code, rows]).toEqual([0, expect.stringMatching(/warn CloudTrail .*sqs:CreateQueue/)]);
 });
 
 test("a tunnel that doesn't open has the bastion's console", async () => {

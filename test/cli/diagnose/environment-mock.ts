@@ -23,6 +23,10 @@ export interface Facts {
   isWorkerRegistered: boolean;
   /** The message of a failed scaling activity. */
   failedLaunch: string | undefined;
+  /** Of each group's latest instance refresh. */
+  refresh: string;
+  /** A service control policy denies every call there. */
+  deniedRegion: string;
   trailEvents: readonly object[];
   subscription: string;
   /** Text of the events and the log of a Falco pod that crashes. */
@@ -42,6 +46,8 @@ export const HEALTHY: Readonly<Facts> = {
   launched: OLD,
   isWorkerRegistered: true,
   failedLaunch: undefined,
+  refresh: "Successful",
+  deniedRegion: "",
   trailEvents: [],
   subscription: "arn:aws:sns:eu-central-1:111122223333:alarms:1",
   crash: undefined,
@@ -95,6 +101,9 @@ export class EnvironmentMock {
     const body = String(call.body);
     this.calls.push(`${service}:${(service === "lambda" && body) || action}`);
     if (service === facts.denied) return reject(403, "AccessDeniedException");
+    if (call.headers.authorization?.split("/")[2] === facts.deniedRegion) {
+      return reject(403, "AccessDeniedException", "with an explicit deny in a service control policy");
+    }
     const { config, plan } = this.#loaded;
     const ifDeployed = <T>(items: readonly T[]): readonly T[] => (facts.isDeployed ? items : []);
     const ec2 = (set: string, items: readonly string[]) =>
@@ -155,6 +164,8 @@ export class EnvironmentMock {
           "Activities member",
           nest("StatusCode", "Failed") + nest("EndTime", OLD) + nest("StatusMessage", facts.failedLaunch ?? ""),
         );
+      case "DescribeInstanceRefreshes":
+        return query("InstanceRefreshes member Status", facts.refresh);
       case "ListSecrets":
         return JSON.stringify({
           SecretList: ifDeployed([{ ARN: `arn:aws:secretsmanager::${plan.account.id}:secret:b` }]),

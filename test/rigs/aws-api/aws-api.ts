@@ -92,12 +92,12 @@ export function awsVariables(url: string): Readonly<Record<string, string>> {
 }
 
 /** An error in the protocol of the call's service. */
-export function reject(status: number, code: string): (response: ServerResponse, call: Call) => void {
+export function reject(status: number, code: string, message = code): (response: ServerResponse, call: Call) => void {
   return (response, { service }) => {
     const elements = XML_ERRORS[service];
     response.writeHead(status, { "x-amzn-errortype": code });
-    if (elements === undefined) response.end(JSON.stringify({ __type: code, message: code }));
-    else response.end(nest(elements, nest("Code", code) + nest("Message", code)));
+    if (elements === undefined) response.end(JSON.stringify({ __type: code, message }));
+    else response.end(nest(elements, nest("Code", code) + nest("Message", message)));
   };
 }
 

@@ -1,0 +1,34 @@
+/** Waits for the instance refreshes, which Auto Scaling runs after Pulumi has ended. */
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Plan } from "../../../model/plan";
+import { describeRefreshes, listRefreshes } from "../../../operations/status";
+import { messageOf } from "../../../operations/step-error";
+import { ExitCode } from "../../lib/exit";
+import { tell, withProgress } from "../../lib/terminal";
+import type { RoleSession } from "./role-session";
+
+const PAUSE_MILLISECONDS = 30_000;
+const RENEWAL_MILLISECONDS = 10 * 60_000;
+
+/** Returns the exit code. It needs no time limit: a node that doesn't join or drain stops its refresh. */
+export async function awaitWorkers(plan: Plan, session: RoleSession | undefined, waits: boolean): Promise<number> {
+  try {
+    for (let credentials = session?.first, shown = ""; ; await withProgress(sleep(PAUSE_MILLISECONDS))) {
+      const expires = credentials?.expiration.getTime() ?? 0;
+      if (expires - Date.now() < RENEWAL_MILLISECONDS) credentials = await session?.renew();
+      const refreshes = await listRefreshes(plan, credentials);
+      if (refreshes.every(({ status }) => status === "Successful")) return ExitCode.passed;
+      const { state, detail } = describeRefreshes(refreshes);
+      if (state === "failed") {
+        tell(`the stack file is not fully deployed, because an instance refresh has stopped: ${detail}`, "Failed: ");
+        return ExitCode.failed;
+      }
+      if (detail !== shown) tell(`${detail}. This continues if the command ends.`, "Replacing workers: ");
+      if (!waits) return ExitCode.passed;
+      shown = detail;
+    }
+  } catch (error) {
+    tell(`Pulumi has succeeded, but the workers' instance refreshes are unknown: ${messageOf(error)}`);
+    return ExitCode.notJudged;
+  }
+}
