@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { ROOT } from "../../../cli/lib/root";
 import { findPart } from "../../../config/schema/optional-parts";
+import { isRelease } from "../../../model/add-ons/plan";
 import type { ExportedState } from "../../../model/state";
 import { dayOf } from "../../../policy/suppressions";
 import type { AwsCall, Reply } from "../../rigs/drills/moto";
@@ -25,6 +26,11 @@ const DENIALS = {
   CloudTrail: { calls: /^\S+ cloudtrail:/, parts: ["trail"], findings: ["MON-02", "MON-03"] },
   DLM: { calls: /^\S+ dlm:/, parts: ["volume-snapshots"], findings: [] },
   OIDC: { calls: /^\S+ iam:CreateOpenID/, parts: ["irsa"], findings: ["MON-05"] },
+  EventBridge: {
+    calls: /^\S+ events:/,
+    parts: ["event-alarms", "sign-in-forwarding"],
+    findings: ["CRT-04", "MON-07"],
+  },
   // Control Tower's Region deny exempts the global services.
   "us-east-1": { calls: /^us-east-1 (?!iam|route53|sts)/, parts: ["sign-in-forwarding"], findings: ["MON-07"] },
 } as const satisfies Readonly<Record<string, Denial>>;
@@ -78,19 +84,21 @@ async function listCoreResources(): Promise<readonly string[]> {
   return (deployment.resources ?? []).flatMap(({ urn, id }) => (id && !findPart(urn) ? `${urn} ${id}` : [])).sort();
 }
 
-/** Follows what `up` prints. Returns the URNs that it had to unprotect. */
-async function deployDespite(denials: readonly Denial[]): Promise<readonly string[]> {
+/** Follows what `up` prints. Returns the URNs that it had to unprotect. `addOns`: those that fail. */
+async function deployDespite(denials: readonly Denial[], addOns: readonly string[] = []): Promise<readonly string[]> {
   await succeed("bootstrap", "--yes");
   project.intercept = (call) =>
     denials.some(({ calls }) => calls.test(`${call.region} ${call.action} ${call.body}`)) ? deny(call) : undefined;
   const { code, output } = await project.run(["up", "--yes"], VARIABLES);
   expect([code === 0, output.slice(-6000)]).toEqual([false, expect.stringContaining("Failed: ")]);
-  const named = output.match(/(?<=add\s+)\S+(?=\s+to\s+palisade:disabledParts)/g);
-  expect(named?.toSorted()).toEqual(denials.flatMap(({ parts }) => parts).sort());
+  const named = output.match(/(?<=add\s+)\S+(?=\s+to\s+palisade:disabledParts)/g) ?? [];
+  expect(named.toSorted()).toEqual(denials.flatMap(({ parts }) => parts).sort());
+  expect((output.match(/(?<=set\s+addOns\.)\S+(?=\.enabled)/g) ?? []).toSorted()).toEqual(addOns);
   const core = await listCoreResources();
   expect(core.join()).toContain("Release::add-ons-cilium");
 
   project.set(["palisade:disabledParts"], named);
+  for (const name of addOns) project.set(["palisade:addOns", name, "enabled"], false);
   const unprotected = output.match(/(?<=pulumi state unprotect ')[^']+/g) ?? [];
   for (const urn of unprotected) await succeed("shell", "--", "pulumi", "state", "unprotect", urn, "--yes");
   const [created, expires] = [0, 90].map((days) => dayOf(new Date(Date.now() + days * 86_400_000)));
@@ -115,12 +123,23 @@ test.each(Object.entries(DENIALS))(
   },
 );
 
+test("the nodes are complete if the optional Helm releases fail", async () => {
+  const names = ["aws-ebs-csi-driver", "cluster-autoscaler", "falco", "metrics-server", "snapshot-controller"];
+  // The mock Kubernetes provider rejects a release whose name is taken, as Helm does.
+  for (const { name, namespace } of project.load().plan.addOns.parts.filter(isRelease)) {
+    const inputs = { name, namespace, chart: name };
+    const release = { type: "kubernetes:helm.sh/v3:Release", region: "cluster", id: `${namespace}/${name}`, urn: "" };
+    if (names.includes(name)) project.readCloud().put({ ...release, inputs, outputs: inputs });
+  }
+  expect(await deployDespite([{ calls: /^$/, parts: [], findings: ["MON-08"] }], names)).toEqual([]);
+});
+
 test("several parts fail at once in a protected environment", async () => {
   project.set(["palisade:protection", "disposable"], false);
   project.set(["palisade:account", "zones"], ["eu-central-1a", "eu-central-1b"]);
   project.set(["palisade:controlPlane", "count"], 3);
   project.set(["palisade:controlPlane", "instanceType"], "m7i.large");
-  // Without the topic, no alarm would be tried.
-  const { SNS: _, ...others } = DENIALS;
+  // Without the topic, no alarm would be tried. us-east-1 stands for EventBridge.
+  const { SNS: _, EventBridge: __, ...others } = DENIALS;
   expect(await deployDespite([...Object.values(others), ISSUER])).toHaveLength(3);
 });

@@ -15,7 +15,7 @@ import type { Interceptor, Moto } from "../drills/moto";
 import { copyProgram, linkPolicyPack } from "../engine/project";
 import { findPulumi } from "../engine/pulumi-command";
 import { writeStandIns } from "../engine/stand-ins";
-import { CLOUD_FOLDER } from "../mock-cloud/cloud";
+import { CLOUD_FOLDER, Cloud } from "../mock-cloud/cloud";
 import { startAwsEmulator } from "./aws-emulator";
 import { type ProviderName, writeRealPlugins } from "./plugins";
 
@@ -69,6 +69,11 @@ export class MotoProject {
   stop(): void {
     this.moto?.stop();
     rmSync(this.#folder, { recursive: true, force: true });
+  }
+
+  /** What the mock providers keep. */
+  readCloud(): Cloud {
+    return new Cloud(join(this.#folder, "cloud"));
   }
 
   load(): LoadedEnvironment {
