@@ -5,7 +5,8 @@
  */
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import type { PropertyMap } from "../../model/state";
+import { isObject } from "../../config/read/schema-walk";
+import { type PropertyMap, resourceName } from "../../model/state";
 
 export interface MockedResource {
   readonly urn: string;
@@ -54,15 +55,19 @@ function readDeclared(file: string): Declared {
 /** A mock of a credential would hide from the policies that the real one ends up in plain text. */
 const CREDENTIAL = /secret|password|token|privateKey/i;
 
-/** With the `id`. Empty for the types of other providers. */
+/** With the `id`. A Kubernetes object gets only its generated name, and other types get nothing. */
 export function mockDeclaredOutputs(type: string, resource: MockedResource): PropertyMap {
   const [, service, kind] = /^aws:([a-z0-9]+)\/(\w+):/.exec(type) ?? [];
-  if (service === undefined || kind === undefined) return {};
   const { urn, inputs, hex, partition, region, account } = resource;
+  const { metadata = {} } = inputs;
+  if (type.startsWith("kubernetes:") && "kind" in inputs && isObject(metadata)) {
+    return { metadata: { name: `${resourceName(urn)}-${hex.slice(0, 8)}`, ...metadata } };
+  }
+  if (service === undefined || kind === undefined) return {};
   const { outputs, hasName } = readDeclared(`${service}/${kind}`);
   const given = inputs["name"] ?? inputs["identifier"] ?? inputs["clusterIdentifier"];
   // As Pulumi's auto-naming does it.
-  const name = typeof given === "string" ? given : `${urn.split("::").at(-1)}-${hex.slice(0, 7)}`;
+  const name = typeof given === "string" ? given : `${resourceName(urn)}-${hex.slice(0, 7)}`;
   const arn = `arn:${partition}:${service}:${service === "iam" ? "" : region}:${account}:${kind}/${name}`;
   const mock = (output: string): string => (output === "arn" ? arn : `mock-${hex.slice(0, 7)}.${output}.invalid`);
   return {

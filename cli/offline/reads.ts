@@ -13,6 +13,8 @@ const UNKNOWN_AS_TEXT = /\[object Object\]|__pulumiUnknown/;
 export class Reads {
   /** Without arguments, because the SDK passes secret ones in plain text. */
   readonly #names = new Set<string>();
+  /** Types of resources whose unknown outputs kept an `apply` from running. */
+  readonly skipped = new Set<string>();
   readonly #mocks: readonly Mock[];
 
   constructor(mocks: readonly Mock[] = []) {
@@ -21,22 +23,25 @@ export class Reads {
 
   /** Mocked reads too: a mock may be incomplete or out of date. */
   list(): readonly string[] {
-    return [...this.#names].map(visible).sort();
+    const own = [...this.skipped].filter((type) => !this.#names.has(type) && !type.endsWith(":StackReference"));
+    return [...this.#names, ...own.map((type) => `outputs of ${type}`)].map(visible).sort();
   }
 
   /** Notes the read, and returns the outputs of the first mock whose arguments it has. */
-  find(name: string, given: PropertyMap = {}): PropertyMap | undefined {
+  find(name: string, given: PropertyMap = {}, isAnswered = false): PropertyMap | undefined {
     const isGiven = ([key, value]: [string, unknown]) => isDeepStrictEqual(inClear(given[key] ?? null), value);
     const mock = this.#mocks.find(({ read, args = {} }) => read === name && Object.entries(args).every(isGiven));
-    this.#names.add(mock === undefined ? name : `${name} (mocked)`);
+    if (mock !== undefined || !isAnswered) this.#names.add(mock === undefined ? name : `${name} (mocked)`);
     return mock?.outputs;
   }
 
   /**
    * The result of a function or method. The engine's own flag for unknown results would give an awaited call undefined
-   * fields, which policies take for unset inputs. So each field is unknown, and the whole has the SDK's mark.
+   * fields, which policies take for unset inputs. So each field is unknown, and the whole has the SDK's mark. `builtIn`
+   * has only the common fields, so a mock adds to it.
    */
-  call(token: string, args: PropertyMap): PropertyMap {
+  call(token: string, args: PropertyMap, builtIn?: PropertyMap): PropertyMap {
+    if (builtIn !== undefined) return { ...builtIn, ...this.find(token, args, true) };
     const fields = ["result", ...listResultFields(token)].map((field) => [field, UNKNOWN]);
     return this.find(token, args) ?? { ...Object.fromEntries(fields), __pulumiUnknown: true };
   }

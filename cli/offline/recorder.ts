@@ -51,6 +51,9 @@ export async function record(options: RecordOptions, program: () => unknown): Pr
   const monitor = new RecordingMonitor(options);
   attach(monitor, options);
   const guarded = guard(program);
+  const onSkip = (types: readonly string[]): void => {
+    for (const type of types) monitor.reads.skipped.add(type);
+  };
   try {
     await withRejectionsReported(() =>
       withoutBookkeeping(
@@ -60,7 +63,7 @@ export async function record(options: RecordOptions, program: () => unknown): Pr
           await getStore().callbacks?._target;
           await pulumi.runtime.disconnect();
         },
-        { callSites: options.sources !== undefined },
+        { callSites: options.sources !== undefined, ...(options.ids !== "unknown" && { onSkip }) },
       ),
     );
     if (guarded.thrown !== undefined) throw guarded.thrown.error;
@@ -190,7 +193,7 @@ class RecordingMonitor {
     const answer =
       token === "pulumi:pulumi:getResource"
         ? this.getResource(String(args["urn"]))
-        : (invokeAnswer(token, args, this.placeOf(request.getProvider())) ?? this.reads.call(token, args));
+        : this.reads.call(token, args, invokeAnswer(token, args, this.placeOf(request.getProvider())));
     callback(null, respondWith(createStruct(request.getArgs(), answer)));
   }
 

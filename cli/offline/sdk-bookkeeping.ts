@@ -8,15 +8,20 @@ import { pathToFileURL } from "node:url";
 import * as pulumi from "@pulumi/pulumi";
 import { OVERRIDES } from "./sdk-overrides";
 
-/** Runs `work` without the bookkeeping, and always restores it afterwards. `callSites`: keep the places that create resources. */
-export async function withoutBookkeeping<T>(
-  work: () => Promise<T>,
-  { callSites = false }: { readonly callSites?: boolean } = {},
-): Promise<T> {
+interface Options {
+  /** Keep the places that create resources. */
+  readonly callSites?: boolean;
+  /** Called for an `apply` that doesn't run, with the types of the resources that its value comes from. */
+  readonly onSkip?: (types: readonly string[]) => void;
+}
+
+/** Runs `work` without the bookkeeping, and always restores it afterwards. */
+export async function withoutBookkeeping<T>(work: () => Promise<T>, { callSites, onSkip }: Options = {}): Promise<T> {
   // The two functions are internal to the SDK. An import would be a copy that the SDK doesn't call.
   const restores = [
     replace(require("@pulumi/pulumi/runtime/debuggable"), "debuggablePromise", (promise: unknown) => promise),
     replace(pulumi.Resource, "stackTrace", callSites ? findProgramLine : () => []),
+    ...(onSkip ? [watchApplies(onSkip)] : []),
     ...OVERRIDES.map(({ owner, name, replacement }) => replace(owner, name, replacement)),
     ...(process.env["PALISADE_DEBUG"] === undefined ? [replace(Error, "stackTraceLimit", 0)] : []),
   ];
@@ -33,15 +38,40 @@ function replace(owner: object, name: string, value: unknown): () => void {
   return () => Reflect.set(owner, name, original);
 }
 
-/** The innermost frame of the team's own code. The SDK would print, map and parse all frames of each resource. */
-function findProgramLine(): readonly { uri: string; line: number; column: number }[] {
+/** The core SDK's own callbacks, as of `interpolate`, create no resources. */
+function watchApplies(onSkip: NonNullable<Options["onSkip"]>): () => void {
+  const { prototype } = pulumi.Output as unknown as { prototype: pulumi.Output<unknown> };
+  const { apply } = prototype;
+  return replace(prototype, "apply", function (this: Internals, callback: unknown, runsWithUnknowns?: boolean) {
+    if (!runsWithUnknowns && !/@pulumi[\\/]pulumi/.test(listCallSites(3)[2]?.getFileName() ?? "")) {
+      const note = async () =>
+        (await this.isKnown) || onSkip([...(await this.allResources())].map((one) => one.__pulumiType));
+      // The result of `apply` has the same error.
+      note().catch(() => undefined);
+    }
+    return Reflect.apply(apply, this, [callback, runsWithUnknowns]);
+  });
+}
+
+interface Internals {
+  readonly isKnown: Promise<boolean>;
+  allResources(): Promise<ReadonlySet<{ readonly __pulumiType: string }>>;
+}
+
+/** The first is this function. */
+function listCallSites(limit: number): readonly NodeJS.CallSite[] {
   const restores = [
-    replace(Error, "stackTraceLimit", 50),
+    replace(Error, "stackTraceLimit", limit),
     replace(Error, "prepareStackTrace", (_: Error, sites: NodeJS.CallSite[]) => sites),
   ];
   const sites = new Error().stack as unknown as NodeJS.CallSite[];
   for (const restore of restores) restore();
-  for (const site of sites) {
+  return sites;
+}
+
+/** The innermost frame of the team's own code. The SDK would print, map and parse all frames of each resource. */
+function findProgramLine(): readonly { uri: string; line: number; column: number }[] {
+  for (const site of listCallSites(50)) {
     const file = site.getFileName() ?? "";
     if (!isAbsolute(file) || file.includes("node_modules")) continue;
     // cli/loader.cjs gives Palisade's own files no map.

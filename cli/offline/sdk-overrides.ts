@@ -5,7 +5,7 @@ interface Override {
   /** The object through which the SDK calls the function. */
   readonly owner: object;
   readonly name: string;
-  readonly replacement: (...args: readonly unknown[]) => unknown;
+  readonly replacement: ((...args: readonly unknown[]) => unknown) | Record<string, unknown>;
 }
 
 /** Without an engine, `pulumi.log.info` prints with the console, but stdout belongs to the command's result. */
@@ -18,7 +18,7 @@ const AWAITED_OUTPUTS: Override = {
   async replacement(this: pulumi.StackReference, _caller, name, isRequired) {
     const output = isRequired ? this.requireOutput(String(name)) : this.getOutput(String(name));
     const isKnown = await Reflect.get(output, "isKnown");
-    return [isKnown ? await Reflect.get(output, "promise")() : { __pulumiUnknown: true }, false];
+    return [isKnown ? await Reflect.get(output, "promise")() : pulumi.unknown, false];
   },
 };
 
@@ -30,6 +30,21 @@ const MISSING_OUTPUTS: Override = {
     const both = pulumi.all([this.outputs, name as pulumi.Input<string>]);
     return both.apply(([outputs, key]) => (Object.hasOwn(outputs, key) ? outputs[key] : pulumi.unknown));
   },
+};
+
+/** An element or a field of an awaited unknown would be undefined too. The excepted names tell the SDK a value's kind. */
+const UNKNOWN_FIELDS: Override = {
+  owner: Object.getPrototypeOf(pulumi.unknown),
+  name: "__proto__",
+  replacement: new Proxy(
+    {},
+    {
+      get: (plain, key, unknown) =>
+        typeof key === "symbol" || key in plain || /^(?:__|then$|toJSON$)/.test(key)
+          ? Reflect.get(plain, key, unknown)
+          : unknown,
+    },
+  ),
 };
 
 const { invoke } = pulumi.runtime;
@@ -45,4 +60,10 @@ const UNKNOWN_ARGUMENTS: Override = {
   },
 };
 
-export const OVERRIDES: readonly Override[] = [...LOGS, AWAITED_OUTPUTS, MISSING_OUTPUTS, UNKNOWN_ARGUMENTS];
+export const OVERRIDES: readonly Override[] = [
+  ...LOGS,
+  AWAITED_OUTPUTS,
+  MISSING_OUTPUTS,
+  UNKNOWN_FIELDS,
+  UNKNOWN_ARGUMENTS,
+];

@@ -14,7 +14,7 @@ export function addDestroyCommand(program: Command): void {
     .option(...MFA_DEVICE)
     .option("--preview-only", "list the resources, and delete nothing")
     .option("--run-program", "run the program too, as delete hooks need")
-    .option("--yes", "do not ask")
+    .option("-y, --yes", "do not ask")
     .addHelpText(
       "after",
       `

@@ -1,8 +1,10 @@
+import { Certificate } from "@pulumi/aws/acm/certificate";
 import { getAvailabilityZones } from "@pulumi/aws/getAvailabilityZones";
 import { getRegion } from "@pulumi/aws/getRegion";
 import { getPolicyDocument } from "@pulumi/aws/iam/getPolicyDocument";
 import { getZone, getZoneOutput } from "@pulumi/aws/route53/getZone";
 import { Bucket } from "@pulumi/aws/s3/bucket";
+import { ServiceAccount } from "@pulumi/kubernetes/core/v1/serviceAccount";
 import * as pulumi from "@pulumi/pulumi";
 import { ResourceMonitorService } from "@pulumi/pulumi/proto/resource_grpc_pb";
 import { judgedState } from "../../../cli/lib/exported-state";
@@ -103,6 +105,42 @@ it("lists a read whose only use is an apply that doesn't run", async () => {
   const create = jest.fn();
   expect((await evaluate(() => void getZoneOutput({}).apply(create))).reads).toEqual([ZONE]);
   expect(create).not.toHaveBeenCalled();
+});
+
+it("lists a resource of the program whose unknown output keeps an apply from running", async () => {
+  const compute = (use: (certificate: Certificate) => unknown) => evaluate(() => use(new Certificate("web")));
+  expect(await compute(({ domainValidationOptions }) => domainValidationOptions.apply(() => 1))).toEqual({
+    value: UNKNOWN,
+    reads: ["outputs of aws:acm/certificate:Certificate"],
+  });
+  // Neither can hide a resource.
+  expect((await compute(({ arn }) => arn.apply(() => 1))).reads).toBeUndefined();
+  expect(
+    (await compute((one) => pulumi.interpolate`${one.domainValidationOptions[0]?.domainName}`)).reads,
+  ).toBeUndefined();
+});
+
+it("takes an element or a field of an awaited unknown for unknown, not for unset", async () => {
+  const read = async () => {
+    const output = await reference().requireOutputValue("office");
+    return [output[0], output.network.cidr, (await getZone({})).nameServers[0]];
+  };
+  expect((await evaluate(read)).value).toEqual([UNKNOWN, UNKNOWN, UNKNOWN]);
+});
+
+it("completes a built-in answer with the project's mock", async () => {
+  const read = "aws:index/getRegion:getRegion";
+  const lookUp = () => getRegion({ region: "eu-west-1" }).then(({ region, description }) => [region, description]);
+  expect(await evaluate(lookUp, [{ read, outputs: { description: "Ireland" } }])).toEqual({
+    value: ["eu-west-1", "Ireland"],
+    reads: [`${read} (mocked)`],
+  });
+});
+
+it("gives a Kubernetes object without a name one, as Pulumi does", async () => {
+  const create = () =>
+    [{}, { name: "own" }].map((metadata, at) => new ServiceAccount(`web${at}`, { metadata }).metadata.name);
+  expect((await evaluate(create)).value).toEqual([expect.stringMatching(/^web0-[0-9a-f]{8}$/), "own"]);
 });
 
 it("names the read and the file if the program can't go on", async () => {
