@@ -62,7 +62,8 @@ function main() {
     ...NODE_OPTIONS,
     // Touching the larger young generation would cost more than it saves.
     ...(readsState ? ["--min-semi-space-size=16"] : []),
-    ...(needsSourceMaps ? ["--enable-source-maps"] : []),
+    // The compile cache lacks functions that V8 compiles at their first call, and the gate calls most of what it loads.
+    ...(needsSourceMaps ? ["--enable-source-maps", "--no-lazy"] : []),
     ...required.flatMap((path) => ["--require", join(CODE, ...path)]),
     checkout === undefined ? join(CODE, "cli", "main.js") : join(CODE, "dev", "main.ts"),
     command,

@@ -2,6 +2,7 @@
  * Files encrypted with age (age-encryption.org/v1), to recipients and never with a passphrase. No message contains an
  * identity or plain text.
  */
+import { bech32 } from "@scure/base";
 import { attempt } from "./attempt";
 import type { Fault } from "./bundle-problem";
 
@@ -39,7 +40,10 @@ export function lineOfAge(bytes: Uint8Array): number | undefined {
 
 /** Throws an AgeError for the first recipient that can't be used. It's quick, so call it before you create keys. */
 export function checkRecipients(recipients: readonly string[]): void {
-  encrypterFor(recipients);
+  // Every stack file is checked, and age is slow to load. An X25519 recipient is only 32 bytes and their checksum.
+  const isX25519 = (text: string) =>
+    RECIPIENT.test(text) && attempt(() => bech32.decodeToBytes(text))?.bytes.length === 32;
+  if (recipients.length === 0 || !recipients.every(isX25519)) encrypterFor(recipients);
 }
 
 /**

@@ -12,7 +12,7 @@ import { newBundle } from "../../pki/new-bundle";
 import { programFile, projectName } from "../lib/project";
 import { PROJECT_FOLDER } from "../lib/root";
 import type { Deployment } from "../offline/deployment";
-import { deferFunctionSerialization } from "../offline/lazy-sdk";
+import { loadSdk } from "../offline/lazy-sdk";
 import type { RecordedStack, RecordOptions } from "../offline/recorder";
 import { inClear } from "../offline/secret-marks";
 import type { ThrowAwayKeys } from "../offline/throw-away-keys";
@@ -29,7 +29,7 @@ export async function recordProgram(
   sources?: string,
 ): Promise<RecordedStack> {
   // Pulumi's SDK takes longer to load than the policies take to run, and a command that reads a state doesn't need it.
-  deferFunctionSerialization();
+  loadSdk();
   const { record } = require("../offline/recorder") as typeof import("../offline/recorder");
   const program = programFile();
   const { values, secretKeys } = await withReadableBundle(stackFile);

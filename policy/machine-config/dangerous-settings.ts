@@ -180,7 +180,8 @@ function documentsOf(config: MachineConfig, kind: string): readonly Section[] {
 
 function wrongIn(section: Section, isRotating: boolean): readonly Check[] {
   const { field, value = null } = section;
-  const setting = isEmpty(value) ? undefined : SETTINGS.find(({ place }) => place.test(field.replaceAll(/\.\d+/g, "")));
+  const path = field.replaceAll(/\.\d+/g, "");
+  const setting = isEmpty(value) ? undefined : SETTINGS.find(({ place }) => place.test(path));
   if (setting !== undefined && setting.allows?.(value, isRotating) !== true) return [fail(`${field} ${setting.says}`)];
   if (Array.isArray(value)) return items(section).flatMap((one) => wrongIn(one, isRotating));
   return typeof value === "object" && value !== null

@@ -11,13 +11,13 @@ const UNREADABLE = { problem: "cannot be read as YAML" };
 /** All documents of a text, empty ones as null. No problem quotes the text. */
 export function yamlDocuments(text: string): YamlDocuments {
   if (text.length > LONGEST) return { problem: "is longer than is read" };
-  const read = partsOf(text).map(readPart);
+  const read = splitDocuments(text).map(readPart);
   const wrong = read.find((part) => "problem" in part);
   return wrong ?? { documents: read.flatMap((part) => ("documents" in part ? part.documents : [])) };
 }
 
 /** A line that begins with "---" ends a document wherever it stands; only directives, which stand before it, belong to the next one. */
-function partsOf(text: string): readonly string[] {
+export function splitDocuments(text: string): readonly string[] {
   return /^%/m.test(text) ? [text] : text.split(/^(?=---(?:[ \t\r\n]|$))/m);
 }
 

@@ -4,6 +4,7 @@
  */
 import { parseAllDocuments } from "yaml";
 import { isObject } from "../../../config/read/schema-walk";
+import { splitDocuments } from "../../../policy/stack/yaml-documents";
 import type { State } from "../../evaluate/judge";
 import { digest } from "./resource-changes";
 
@@ -36,9 +37,10 @@ export function machineFields({ deployment }: State, secrets: "kept" | "throw-aw
   return Object.fromEntries(
     Object.entries(texts).flatMap(([name, text]) => {
       if (typeof text !== "string") return [];
-      const read = fields.get(text) ?? fieldsOf(text, secrets);
-      fields.set(text, read);
-      return [[name, read]];
+      // Nodes share most of their documents.
+      const parts = splitDocuments(text);
+      for (const part of parts) fields.set(part, fields.get(part) ?? fieldsOf(part, secrets));
+      return [[name, Object.assign({}, ...parts.map((part) => fields.get(part)))]];
     }),
   );
 }

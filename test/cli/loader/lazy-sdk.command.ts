@@ -2,14 +2,19 @@ import { execFileSync } from "node:child_process";
 import { ROOT } from "../../../cli/lib/root";
 
 const PROGRAM = `
-require("./cli/offline/lazy-sdk").deferFunctionSerialization();
-const { runtime } = require("@pulumi/pulumi");
-const loaded = Object.keys(require.cache).filter((file) => /typescript-shim|arborist/.test(file));
+require("./cli/offline/lazy-sdk").loadSdk();
+const { automation, runtime } = require("@pulumi/pulumi");
+const loaded = Object.keys(require.cache).filter((file) => /typescript-shim|arborist|grpc|automation/.test(file));
+const names = [automation.LocalWorkspace.name, require("@grpc/grpc-js").Server.name];
 const captured = 4711;
-runtime.serializeFunction(() => captured).then(({ text }) => console.log(JSON.stringify({ loaded, text })));
+runtime.serializeFunction(() => captured).then(({ text }) => console.log(JSON.stringify({ loaded, text, names })));
 `;
 
-test("the SDK starts without TypeScript and npm, and still serializes a function", () => {
+test("the SDK starts without TypeScript, npm, gRPC and the Automation API, which still work", () => {
   const printed = execFileSync(process.execPath, ["-r", "./cli/loader.cjs", "-e", PROGRAM], { cwd: ROOT });
-  expect(JSON.parse(String(printed))).toEqual({ loaded: [], text: expect.stringContaining("4711") });
+  expect(JSON.parse(String(printed))).toEqual({
+    loaded: [],
+    names: ["LocalWorkspace", "Server"],
+    text: expect.stringContaining("4711"),
+  });
 });
