@@ -1,5 +1,6 @@
-/** Times the gate as whole processes: on a state beside checkov, and with a baseline beside a preview. */
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+/** Times the installed package's gate as whole processes: on a state and with a baseline, beside checkov and a preview. */
+import { execFileSync } from "node:child_process";
+import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ROOT } from "../../cli/lib/root";
@@ -9,7 +10,7 @@ import { processRun, spreadOf } from "./process-run";
 import { recordStaging } from "./recorded-staging";
 import { spreads } from "./spreads";
 
-const START = join(ROOT, "cli", "start.mjs");
+const START = join("node_modules", "palisade", "dist", "cli", "start.mjs");
 /** The goals: checkov's time divided by the gate's, and the gate's divided by a preview's. */
 const LEAST_SPEEDUP = 5;
 const LEAST_SPEEDUP_WITH_BASELINE = 3;
@@ -24,13 +25,29 @@ export async function measureGate(runs: number): Promise<string> {
   }
 }
 
+/** A pull request's workflow runs the package, not a checkout. Returns a project with the sample `staging`. */
+function installProject(folder: string): string {
+  progress("packing and installing the package, about a minute ...");
+  const project = join(folder, "project");
+  const npm = (cwd: string, ...args: readonly string[]): string =>
+    execFileSync("npm", [...args, "--silent"], { cwd, encoding: "utf8" }).trim();
+  mkdirSync(project);
+  writeFileSync(join(project, "package.json"), "{}");
+  for (const file of ["index.ts", "Pulumi.yaml"]) cpSync(join(ROOT, "examples", "minimal", file), join(project, file));
+  for (const path of ["Pulumi.staging.yaml", "policy/config"])
+    cpSync(join(ROOT, path), join(project, path), { recursive: true });
+  npm(project, "install", "--ignore-scripts", join(folder, npm(ROOT, "pack", "--pack-destination", folder)));
+  return project;
+}
+
 async function compare(folder: string, runs: number): Promise<string> {
   const [state, baseline, resources] = [
     join(folder, "state.json"),
     join(folder, "baseline.json"),
     join(folder, "checkov"),
   ];
-  const run = (...args: readonly string[]) => processRun([START, ...args]);
+  const project = installProject(folder);
+  const run = (...args: readonly string[]) => processRun([START, ...args], {}, project);
   const time = async (...args: readonly string[]) => (await run(...args)).milliseconds;
   const staging = await recordStaging();
   writeFileSync(state, JSON.stringify({ version: 3, deployment: staging.deployment }));
