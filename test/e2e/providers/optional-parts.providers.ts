@@ -16,6 +16,7 @@ interface Denial {
   readonly findings: readonly string[];
 }
 
+/** EventBridge is not optional in the home region, where it calls the function `reconcile`. */
 const DENIALS = {
   SNS: { calls: /^\S+ sns:/, parts: ["alarm-topic"], findings: ["BCK-07", "CRT-04", "MON-06", "MON-07"] },
   CloudWatch: {
@@ -26,11 +27,6 @@ const DENIALS = {
   CloudTrail: { calls: /^\S+ cloudtrail:/, parts: ["trail"], findings: ["MON-02", "MON-03"] },
   DLM: { calls: /^\S+ dlm:/, parts: ["volume-snapshots"], findings: [] },
   OIDC: { calls: /^\S+ iam:CreateOpenID/, parts: ["irsa"], findings: ["MON-05"] },
-  EventBridge: {
-    calls: /^\S+ events:/,
-    parts: ["event-alarms", "sign-in-forwarding"],
-    findings: ["CRT-04", "MON-07"],
-  },
   // Control Tower's Region deny exempts the global services.
   "us-east-1": { calls: /^us-east-1 (?!iam|route53|sts)/, parts: ["sign-in-forwarding"], findings: ["MON-07"] },
 } as const satisfies Readonly<Record<string, Denial>>;
@@ -81,7 +77,9 @@ async function succeed(...command: readonly string[]): Promise<string> {
 async function listCoreResources(): Promise<readonly string[]> {
   const output = await succeed("shell", "--", "pulumi", "stack", "export");
   const { deployment } = JSON.parse(/^\{$.*^\}$/ms.exec(output)?.[0] ?? "") as ExportedState;
-  return (deployment.resources ?? []).flatMap(({ urn, id }) => (id && !findPart(urn) ? `${urn} ${id}` : [])).sort();
+  // The guard serves only a destroy, and depends on the add-ons.
+  const isCore = (urn: string): boolean => !findPart(urn) && !urn.includes(":VolumeGuard$");
+  return (deployment.resources ?? []).flatMap(({ urn, id }) => (id && isCore(urn) ? `${urn} ${id}` : [])).sort();
 }
 
 /** Follows what `up` prints. Returns the URNs that it had to unprotect. `addOns`: those that fail. */
@@ -139,7 +137,7 @@ test("several parts fail at once in a protected environment", async () => {
   project.set(["palisade:account", "zones"], ["eu-central-1a", "eu-central-1b"]);
   project.set(["palisade:controlPlane", "count"], 3);
   project.set(["palisade:controlPlane", "instanceType"], "m7i.large");
-  // Without the topic, no alarm would be tried. us-east-1 stands for EventBridge.
-  const { SNS: _, EventBridge: __, ...others } = DENIALS;
+  // Without the topic, no alarm would be tried.
+  const { SNS: _, ...others } = DENIALS;
   expect(await deployDespite([...Object.values(others), ISSUER])).toHaveLength(3);
 });
