@@ -1,5 +1,5 @@
 /**
- * The types of Talos' documents. They decide which fields a patch may have, and how it is merged. The tables are
+ * The types of Talos' documents. They decide which fields a patch may have, and how it is merged. The table is
  * generated from Talos' Go types, with one declaration on each line:
  *
  *     kind KIND STRUCT [named] [control-plane]
@@ -7,10 +7,9 @@
  *     enum NAME ZERO_VALUE VALUE...
  *
  * A type's prefixes are `*` (pointer), `[]` (list), `{}` (map), `<Name>` (a list or map with a Merge method) and `!`
- * (the field has the tag `merge:"replace"`).
+ * (the field has the tag `merge:"replace"`). A line that only some versions have ends with them, as in ` # 1.14`.
  */
-import { TABLE as TABLE_1_13 } from "./table-1-13";
-import { TABLE as TABLE_1_14 } from "./table-1-14";
+import { MINORS, TABLE } from "./table";
 
 export type TalosType =
   /** `isWhole`: Talos replaces and deletes it only as a whole. */
@@ -48,16 +47,21 @@ struct x509.PEMEncodedCertificateAndKey crt:v1alpha1.Base64Bytes key:v1alpha1.Ba
 struct x509.PEMEncodedCertificate crt:v1alpha1.Base64Bytes
 struct x509.PEMEncodedKey key:v1alpha1.Base64Bytes`;
 
-const TABLES: Readonly<Record<string, string>> = { "1.13": TABLE_1_13, "1.14": TABLE_1_14 };
 const parsed = new Map<string, TalosTypes>();
 
 /** `minor` is a supported version, such as "1.14". */
 export function getTalosTypes(minor: string): TalosTypes {
-  const table = TABLES[minor];
-  if (table === undefined) throw new Error(`Talos ${minor} has no table of types`);
-  const types = parsed.get(minor) ?? parseTable(table + PEM_STRUCTS);
+  if (!MINORS.includes(minor)) throw new Error(`Talos ${minor} has no table of types`);
+  const types = parsed.get(minor) ?? parseTable(listDeclarations(minor).join("\n") + PEM_STRUCTS);
   parsed.set(minor, types);
   return types;
+}
+
+export function listDeclarations(minor: string): readonly string[] {
+  return TABLE.split("\n").flatMap((line) => {
+    const [declaration, minors = minor] = line.split(" # ");
+    return declaration && minors.split(" ").includes(minor) ? [declaration] : [];
+  });
 }
 
 function parseTable(table: string): TalosTypes {

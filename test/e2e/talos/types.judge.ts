@@ -1,6 +1,7 @@
-/** The tables in config/talos are Talos' own Go types. `UPDATE_GOLDEN=1 npm run test:talos -- types` writes them. */
+/** The table in config/talos has Talos' own Go types. `UPDATE_GOLDEN=1 npm run test:talos -- types` writes it. */
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { listDeclarations } from "../../../config/talos/types";
 import { ask, CONTRACTS, type Contract } from "./judge";
 import { pinnedSource } from "./sources";
 
@@ -18,10 +19,25 @@ function listKinds(contract: Contract): readonly string[] {
     .sort();
 }
 
-it.each(CONTRACTS)("the table of Talos %s lists every registered kind with its fields", (contract) => {
-  const { table } = ask(contract, { op: "types", kinds: listKinds(contract) });
-  const text = `/** Generated from Talos ${contract} by test/e2e/talos/types.judge.ts: do not edit. */\nexport const TABLE: string = \`\n${table}\n\`;\n`;
-  const file = join(__dirname, `../../../config/talos/table-${contract.replace(".", "-")}.ts`);
+const askDeclarations = (contract: Contract) =>
+  ask(contract, { op: "types", kinds: listKinds(contract) }).table.split("\n");
+
+it("the table has each declaration of the supported versions once", () => {
+  const tables = new Map(CONTRACTS.map((contract) => [contract, askDeclarations(contract)]));
+  const lines = [...new Set([...tables.values()].flat())].sort().map((line) => {
+    const minors = CONTRACTS.filter((contract) => tables.get(contract)?.includes(line));
+    return minors.length === CONTRACTS.length ? line : `${line} # ${minors.join(" ")}`;
+  });
+  const text = [
+    "/** Generated from Talos by test/e2e/talos/types.judge.ts: do not edit. */",
+    `export const MINORS: readonly string[] = ["${CONTRACTS.join('", "')}"];`,
+    `export const TABLE: string = \`\n${lines.join("\n")}\n\`;\n`,
+  ].join("\n");
+  const file = join(__dirname, "../../../config/talos/table.ts");
   if (process.env["UPDATE_GOLDEN"] === "1" && process.env["CI"] === undefined) writeFileSync(file, text);
   expect(readFileSync(file, "utf8")).toBe(text);
+});
+
+it.each(CONTRACTS)("Talos %s gets every registered kind with its fields from the table", (contract) => {
+  expect(listDeclarations(contract)).toEqual(askDeclarations(contract).sort());
 });
