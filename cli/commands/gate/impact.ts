@@ -8,7 +8,7 @@ import { ownerOf, resourceName, typeOf } from "../../../model/state";
 import { spellCommand } from "../../../policy/spelling";
 import { isFromStackFile } from "../../../policy/stack/origin";
 import { findOpened } from "./opened-ports";
-import { type Comparison, listTouchedNodes, type Side } from "./replacements";
+import { type Comparison, hasSameNodes, listTouchedNodes, type Side } from "./replacements";
 import { findResourceEffects, type ResourceEffect } from "./resource-effects";
 
 export interface Impact {
@@ -27,6 +27,8 @@ export interface Impact {
   readonly irreversible: readonly Effect[];
   /** What either side could not evaluate offline. Resources that depend on it may be missing. */
   readonly unknown: readonly string[];
+  /** The release of Palisade differs, and nothing that nodes are created from does. */
+  readonly upgradeKeepsNodes: boolean;
   /** Only known if none of the team's resources changes. */
   readonly keepsData: boolean;
   /** Flows that were not possible before, those from the internet first. Missing if the baseline has no flows. */
@@ -61,7 +63,7 @@ export function assessImpact(now: ReportSide, before: ReportSide, changes: Chang
     ...renamed,
     ...compareEncryption(now, before),
     ...(declared ?? []),
-    ...compareReleases(now, before),
+    ...compareReleases(now, before, changes),
     ...resourceEffects.filter(({ urn, kind }) => !isFromStackFile(urn) || !(kinds.has(kind) || kinds.has("rejected"))),
     ...(kinds.has("rejected") || renamed.length > 0 ? [] : findUnexplainedNodes(comparison, declared ?? [])),
   ];
@@ -83,6 +85,7 @@ export function assessImpact(now: ReportSide, before: ReportSide, changes: Chang
     resourceEffects,
     irreversible: reasons.length > 0 || effects.length === 0 ? [] : findIrreversible(now, before, changes),
     unknown,
+    upgradeKeepsNodes: now.release !== before.release && hasSameNodes(comparison),
     keepsData: isOwn && unknown.length === 0 && effects.every(({ kind }) => kind !== "data"),
     unexplained:
       declared?.some(({ causes }) => causes.length > 0) === false
@@ -119,11 +122,19 @@ function findIrreversible(now: ReportSide, before: ReportSide, { resources }: Ch
   });
 }
 
-function compareReleases({ release, configuration }: ReportSide, before: ReportSide): readonly Effect[] {
+const ADD_ON_WORKLOAD = /palisade:kubernetes:AddOns\$.*:(?:Release|DaemonSet|Deployment)::/;
+
+function compareReleases(
+  { release, configuration }: ReportSide,
+  before: ReportSide,
+  { resources }: Changes,
+): readonly Effect[] {
   if (release === before.release || configuration === undefined) return [];
   const step = `moves Palisade from ${before.release ?? "an earlier release"} to ${release}`;
   const text = `${step}: read its changelog, and have an administrator run ${spellCommand("bootstrap")} first`;
-  return [{ kind: "bootstrap", causes: [], text }];
+  const addOns = resources.changed.filter((urn) => ADD_ON_WORKLOAD.test(urn)).map(resourceName);
+  const restart: Effect = { kind: "in-place", causes: [], text: `may restart the pods of ${listWords(addOns)}` };
+  return [{ kind: "bootstrap", causes: [], text }, ...(addOns.length === 0 ? [] : [restart])];
 }
 
 /** The project's name is in every URN, and in the path of the state. */

@@ -91,7 +91,8 @@ function listRemarks({ accepted, lowered, known, impact }: Difference): string {
     [alikeFindings(known).length, "known finding"],
   ];
   const parts = counts.flatMap(([number, ...words]) => (number === 0 ? [] : [count(number, ...words)]));
-  const unknown = ", compared only in part (with an earlier release, or a state): nodes, data and access are unknown";
+  const subjects = impact.upgradeKeepsNodes ? "data and access" : "nodes, data and access";
+  const unknown = `, compared only in part (with an earlier release, or a state): ${subjects} are unknown`;
   const risk = impact.rejected.length === 0 && impact.effects.some((one) => "isWarning" in one) ? "; up may fail" : "";
   return `${parts.length === 0 ? "" : ` with ${listWords(parts)}`}${risk}${impact.isComplete ? "" : unknown}`;
 }
@@ -106,10 +107,11 @@ function mayOpenPorts({ resources: { added, changed, removed }, impact }: Differ
 }
 
 function describeAllClear(difference: Difference): string {
-  const { effects, isComplete, keepsData, opened, unexplained, unknown } = difference.impact;
+  const { effects, isComplete, keepsData, opened, unexplained, unknown, upgradeKeepsNodes } = difference.impact;
   const lacks = (kind: EffectKind): boolean => effects.every((effect) => effect.kind !== kind);
   const keepsNodes = lacks("nodes") && effects.every((effect) => effect.kind !== "capacity" || "urn" in effect);
-  if (!isComplete || !lacks("rejected") || unexplained.length + unknown.length > 0) return "";
+  if (!lacks("rejected") || unknown.length > 0) return "";
+  if (!isComplete || unexplained.length > 0) return keepsNodes && upgradeKeepsNodes ? "No node is replaced." : "";
   // Helm values can do whatever the chart can.
   const hasNewValues = effects.some(({ causes }) => causes.some(({ key }) => /^addOns\..*\.values$/.test(key)));
   const sentence = new Intl.ListFormat("en").format([

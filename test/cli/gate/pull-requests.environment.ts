@@ -289,6 +289,35 @@ it("counts one mistake in a patch once, and names the nodes by their pools", asy
   ]);
 });
 
+describe("an upgrade of Palisade", () => {
+  /** The earlier release had another value for one input of a resource. */
+  const upgradeFrom = (release: string | undefined, urnEnd: string, input: string) =>
+    openPullRequest({}, undefined, (json) => {
+      const report = { ...JSON.parse(json), release, ...(release === undefined && { configuration: undefined }) };
+      const urn = Object.keys(report.resources).find((one) => one.endsWith(urnEnd)) ?? "";
+      report.resources[urn] = "0";
+      report.properties[urn][input] = "0";
+      return JSON.stringify(report);
+    });
+
+  it.each([undefined, "0.3.0"])("from %s names the add-ons that restart, and keeps the nodes", async (release) => {
+    const { shown } = await upgradeFrom(release, "Release::add-ons-cilium", "values");
+    expect(shown).toContain("ay restart the pods of add-ons-cilium");
+    expect(shown).toContain("No node is replaced.");
+    expect(shown.split("\n")[0]).not.toContain("nodes");
+  });
+
+  it.each([
+    ["Instance::control-plane-a", "ami"],
+    ["NetworkInterface::control-plane-a", "subnetId"],
+    ["Group::workers-general-a", "maxSize"],
+  ])("gives no all-clear if %s gets another %s", async (urnEnd, input) => {
+    const { shown } = await upgradeFrom(undefined, urnEnd, input);
+    expect(shown).not.toMatch(/no (?:data|node|port) is/i);
+    expect(shown.split("\n")[0]).toContain("nodes, data and access are unknown");
+  });
+});
+
 it("gives no all-clear beside the baseline of an earlier release", async () => {
   const strip = (json: string) =>
     JSON.stringify({ ...JSON.parse(json), release: undefined, configuration: undefined, secrets: undefined });
