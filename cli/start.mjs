@@ -60,6 +60,8 @@ function main() {
   ];
   return [
     ...NODE_OPTIONS,
+    // One background thread for each further core. With the default of four, V8's compilers displace the command on two.
+    "--v8-pool-size=0",
     // Touching the larger young generation would cost more than it saves.
     ...(readsState ? ["--min-semi-space-size=16"] : []),
     // The compile cache lacks functions that V8 compiles at their first call, and the gate calls most of what it loads.

@@ -2,21 +2,23 @@
  * Creates dist/ for the npm package: compiled JavaScript, type declarations for what programs import, and the few files that are read at run time. npm runs this
  * script (`prepare`) before it packs a checkout or a clone from git. npm also runs it when it installs in a checkout, which doesn't need dist/.
  */
-import { cpSync, mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
-import { dirname, join } from "node:path";
+import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 
 const ROOT = dirname(dirname(fileURLToPath(import.meta.url)));
 const DIST = join(ROOT, "dist");
 const require = createRequire(import.meta.url);
 
-/** The folders with everything that users run. */
-const FOLDERS = ["pki", "config", "model", "components", "operations", "program", "policy", "cli"];
-/** These create files that the package already has. */
-const LEFT_OUT = ["operations/bundle.ts", "policy/index.ts"];
 /** The files that package.json exports. */
 const ENTRY_POINTS = ["program/deploy.ts", "program/components.ts", "policy/start.ts"];
+const MAIN = "cli/main.ts";
+/** It creates a file that the package already has. */
+const LEFT_OUT = [join(ROOT, "operations", "bundle.ts")];
+/** Every preview loads these, which have 400 files with their dependencies. No program shares their objects with Palisade. */
+const BUNDLED = ["@peculiar/x509", "junit-report-builder", "yaml", "zod"];
+const TARGET = { absWorkingDir: ROOT, platform: "node", format: "cjs", target: "node22" };
 /** Files that are used without compiling them. */
 const COPIED = [
   "cli/guard.cjs",
@@ -32,23 +34,12 @@ const COPIED = [
 const DEFINED = { PALISADE_IS_PACKAGE: "true" };
 
 // npm sets npm_package_resolved when it makes a package. An install runs this script too, but doesn't need dist/.
-if (process.env.npm_lifecycle_event !== "prepare" || process.env.npm_package_resolved !== undefined) makePackage();
+if (process.env.npm_lifecycle_event !== "prepare" || process.env.npm_package_resolved !== undefined)
+  await makePackage();
 
-function makePackage() {
+async function makePackage() {
   rmSync(DIST, { recursive: true, force: true });
-  const sources = FOLDERS.flatMap(sourcesIn).filter((file) => !LEFT_OUT.includes(file));
-  const { outputFiles } = require("esbuild").buildSync({
-    absWorkingDir: ROOT,
-    entryPoints: sources,
-    outbase: ".",
-    outdir: "dist",
-    platform: "node",
-    format: "cjs",
-    target: "node22",
-    define: DEFINED,
-    write: false,
-  });
-  for (const { path, text } of outputFiles) write(path, text);
+  await writeCode();
   writeDeclarations();
   for (const path of COPIED) cpSync(join(ROOT, path), join(DIST, path), { recursive: true });
   require("../cli/loader.cjs");
@@ -58,10 +49,58 @@ function makePackage() {
   write(join(DIST, "stack.schema.json"), JSON.stringify(schema, null, 2));
 }
 
-function sourcesIn(folder) {
-  return readdirSync(join(ROOT, folder), { recursive: true })
-    .filter((name) => name.endsWith(".ts") && !name.startsWith("dist"))
-    .map((name) => `${folder}/${name.replaceAll("\\", "/")}`);
+/**
+ * One file has all of Palisade's code, because Node takes longer to find and link 600 modules than to run them. A module
+ * still runs only when it is first required, and only once: a command and the program that it loads share their state.
+ */
+async function writeCode() {
+  const { build } = require("esbuild");
+  const entries = [MAIN, ...ENTRY_POINTS];
+  const loaders = entries.map((entry) => `"${entry}": () => require("./${entry}")`);
+  const libraries = Object.keys(require("../package.json").dependencies).filter((name) => !BUNDLED.includes(name));
+  const bundle = await build({
+    ...TARGET,
+    stdin: { contents: `module.exports = { ${loaders.join(", ")} };`, resolveDir: ROOT },
+    outfile: join(DIST, "palisade.js"),
+    bundle: true,
+    external: [...LEFT_OUT, ...libraries],
+    metafile: true,
+    define: DEFINED,
+    banner: { js: '"use strict";\nconst PALISADE_DIST = __dirname;' },
+    plugins: [{ name: "dirname", setup: ({ onLoad }) => onLoad({ filter: /\.ts$/ }, keepDirname) }],
+  });
+  write(join(DIST, "licenses.txt"), collectLicenses(Object.keys(bundle.metafile.inputs)));
+  const unwritten = { format: "esm", outdir: DIST, write: false, metafile: true };
+  const { metafile } = await build({ ...TARGET, entryPoints: entries, ...unwritten });
+  for (const { entryPoint, exports } of Object.values(metafile.outputs)) {
+    // Node finds the names that an ES module can import from CommonJS by reading this text.
+    const names = `0 && (module.exports = { ${exports.join(", ")} });`;
+    const code = `module.exports = require("../palisade.js")["${entryPoint}"]();\n${names}\n`;
+    write(join(DIST, entryPoint.replace(/ts$/, "js")), code);
+  }
+}
+
+function collectLicenses(files) {
+  const folders = new Set(files.flatMap((file) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(file) ?? []));
+  const texts = [...folders].sort().map((path) => {
+    const folder = join(ROOT, path);
+    const { name, version } = require(join(folder, "package.json"));
+    const license = readdirSync(folder).find((file) => /^licen[cs]e/i.test(file));
+    if (license === undefined) throw new Error(`${path}: has no license file, so the package must not include it`);
+    return `== ${name} ${version}\n\n${readFileSync(join(folder, license), "utf8").trim()}\n`;
+  });
+  return ["palisade.js includes these libraries.\n", ...texts].join("\n");
+}
+
+/** A module finds the copied files from the folder that it has in a checkout. */
+function keepDirname({ path }) {
+  const source = readFileSync(path, "utf8");
+  if (!source.includes("__dirname")) return undefined;
+  const folder = JSON.stringify(relative(ROOT, dirname(path)).replaceAll("\\", "/"));
+  return {
+    loader: "ts",
+    contents: `const __dirname = require("node:path").join(PALISADE_DIST, ${folder});\n${source}`,
+  };
 }
 
 function write(file, text) {

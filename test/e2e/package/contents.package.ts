@@ -24,45 +24,50 @@ function listTexts(): readonly { readonly file: string; readonly text: string }[
     if (!/\.(?:[cm]?js|ya?ml)$/.test(file) || file.endsWith(".bundle.js")) return [];
     const source = readFileSync(join(dist, file), "utf8");
     if (!file.endsWith("js")) return [{ file, text: source }];
-    const texts: string[] = [];
+    // esbuild names each module in a comment above its code.
+    const modules = [...source.matchAll(/^\/\/ (\S+\.[cm]?[jt]s)$/gm)];
+    const texts: { file: string; text: string }[] = [];
     const visit = (node: ts.Node): void => {
-      if (ts.isStringLiteral(node) || ts.isTemplateLiteralToken(node)) texts.push(node.text);
+      if (ts.isStringLiteral(node) || ts.isTemplateLiteralToken(node)) {
+        texts.push({ file: modules.findLast(({ index }) => index < node.end)?.[1] ?? file, text: node.text });
+      }
       node.forEachChild(visit);
     };
     visit(ts.createSourceFile(file, source, ts.ScriptTarget.Latest));
-    return texts.map((text) => ({ file, text }));
+    return texts.filter((text) => !text.file.includes("node_modules/"));
   });
 }
 
 describe("messages", () => {
   let texts: ReturnType<typeof listTexts> = [];
   let commands: readonly string[] = [];
-  let spelling: typeof import("../../../policy/spelling");
   const findAll = (pattern: RegExp) =>
     texts.flatMap(({ file, text }) => [...text.matchAll(pattern)].map(([found]) => ({ file, found })));
 
   beforeAll(() => {
     texts = listTexts();
-    spelling = require(join(dist, "policy", "spelling.js"));
     commands = done(run(team, ["npx", "palisade", "--help", "--all"])).match(/(?<=^ {2})[a-z-]+(?= {2})/gm) ?? [];
   });
 
   it("name pages by their path in the project", () => {
     const pages = findAll(/(?<![\w/])docs\/[\w/-]+\.md/g);
     expect(pages.length).toBeGreaterThan(50);
-    expect(pages.filter(({ found }) => !existsSync(join(team, spelling.spellDocs(found))))).toEqual([]);
+    expect(pages.filter(({ found }) => !existsSync(join(dist, "..", found)))).toEqual([]);
+    expect(done(run(team, ["npx", "palisade", "--help"]))).toContain("node_modules/palisade/docs/");
   });
 
   it("advise only commands that the package has", () => {
     const advised = readdirSync(dist, { recursive: true, encoding: "utf8" })
       .filter((file) => file.endsWith(".js"))
-      .flatMap((file) => readFileSync(join(dist, file), "utf8").match(/(?<=spell\w*Command\)\(")[a-z-]+/g) ?? []);
+      .flatMap((file) => readFileSync(join(dist, file), "utf8").match(/(?<=spell\w*Command\(")[a-z-]+/g) ?? []);
     expect(advised.length).toBeGreaterThan(50);
     expect(advised.filter((name) => !commands.includes(name))).toEqual([]);
-    expect(spelling.spellCommand("up", "prod")).toBe("npx palisade up prod");
-    expect(readFileSync(join(dist, "operations", "functions.bundle.js"), "utf8")).not.toContain("PALISADE_IS_PACKAGE");
+    expect(done(run(team, ["npx", "palisade", "up", "--help"]))).toContain("npx palisade up ");
+    for (const file of ["palisade.js", "operations/functions.bundle.js"]) {
+      expect(readFileSync(join(dist, file), "utf8")).not.toContain("PALISADE_IS_PACKAGE");
+    }
     // The checklist cites Palisade's own tests as evidence, and the report says that they run in a checkout.
-    const scripts = findAll(/npm (?:run [a-z]|test --)/g).filter(({ file }) => !file.endsWith("evidence.js"));
+    const scripts = findAll(/npm (?:run [a-z]|test --)/g).filter(({ file }) => !file.endsWith("evidence.ts"));
     expect(scripts).toEqual([]);
   });
 
@@ -81,6 +86,17 @@ describe("messages", () => {
   it("include the version", () => {
     expect(`palisade-${done(run(team, ["npx", "palisade", "--version"])).trim()}.tgz`).toBe(basename(tarball));
   });
+});
+
+it("lets an ES module import by name from each entry point", () => {
+  const program = `
+    import { deploy, PodRole } from "palisade";
+    import { Environment, Network } from "palisade/components";
+    import { startPolicyPack } from "palisade/policy";
+    console.log([deploy, PodRole, Environment, Network, startPolicyPack].map((one) => typeof one).join());`;
+  expect(done(run(team, ["node", "--input-type=module", "--eval", program])).trim()).toBe(
+    Array(5).fill("function").join(),
+  );
 });
 
 const examples = readdirSync(EXAMPLES).filter((name) => existsSync(join(EXAMPLES, name, "Pulumi.yaml")));
