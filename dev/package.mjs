@@ -73,10 +73,16 @@ async function writeCode() {
   const unwritten = { format: "esm", outdir: DIST, write: false, metafile: true };
   const { metafile } = await build({ ...TARGET, entryPoints: entries, ...unwritten });
   for (const { entryPoint, exports } of Object.values(metafile.outputs)) {
-    // Node finds the names that an ES module can import from CommonJS by reading this text.
-    const names = `0 && (module.exports = { ${exports.join(", ")} });`;
-    const code = `module.exports = require("../palisade.js")["${entryPoint}"]();\n${names}\n`;
-    write(join(DIST, entryPoint.replace(/ts$/, "js")), code);
+    const lines = [
+      `module.exports = require("../palisade.js")["${entryPoint}"]();`,
+      // esbuild renames a class if another module has the same name. Its option keepNames would slow every function.
+      "for (const [value, one] of Object.entries(module.exports)) {",
+      '  if (typeof one === "function") Object.defineProperty(one, "name", { value });',
+      "}",
+      // Node finds the names that an ES module can import from CommonJS by reading this text.
+      `0 && (module.exports = { ${exports.join(", ")} });\n`,
+    ];
+    write(join(DIST, entryPoint.replace(/ts$/, "js")), lines.join("\n"));
   }
 }
 

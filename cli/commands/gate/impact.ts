@@ -1,5 +1,6 @@
 /** What a change does to a running environment: the effects of its keys and its resources, opened ports and the cost. */
 import { isObject } from "../../../config/read/schema-walk";
+import { SECRET_KEYS, SECRETS } from "../../../config/schema/schema";
 import { compareConfigurations } from "../../../model/change/compare";
 import type { Configuration } from "../../../model/change/configuration";
 import { type Effect, listWords, type Step } from "../../../model/change/effect";
@@ -52,6 +53,8 @@ export interface Changes extends Pick<Comparison, "resources" | "machines"> {
   readonly flows?: { readonly added: readonly string[]; readonly removed: readonly string[] };
 }
 
+const NODE_SECRETS = SECRET_KEYS.filter((key) => SECRETS[key].onChange.some(({ kind }) => kind === "nodes"));
+
 export function assessImpact(now: ReportSide, before: ReportSide, changes: Changes): Impact {
   const comparison = { now, before, ...changes };
   const renamed = findRenamedProject(now, before);
@@ -80,12 +83,14 @@ export function assessImpact(now: ReportSide, before: ReportSide, changes: Chang
   const isInherited = now.secrets !== before.secrets || changed.some((urn) => properties[urn]?.includes("defaultTags"));
   const touched = isInherited ? Object.keys(now.resources).filter((urn) => typeOf(urn).includes("/")) : [];
   const isOwn = [...touched, ...resourceEffects.map(({ urn }) => urn)].every(isFromStackFile);
+  // Only the configuration shows that a secret was set again.
+  const hasHiddenSecret = declared === undefined && NODE_SECRETS.some((key) => now.configuration?.settings[key]);
   return {
     effects,
     resourceEffects,
     irreversible: reasons.length > 0 || effects.length === 0 ? [] : findIrreversible(now, before, changes),
     unknown,
-    upgradeKeepsNodes: now.release !== before.release && hasSameNodes(comparison),
+    upgradeKeepsNodes: now.release !== before.release && !hasHiddenSecret && hasSameNodes(comparison),
     keepsData: isOwn && unknown.length === 0 && effects.every(({ kind }) => kind !== "data"),
     unexplained:
       declared?.some(({ causes }) => causes.length > 0) === false
@@ -122,7 +127,7 @@ function findIrreversible(now: ReportSide, before: ReportSide, { resources }: Ch
   });
 }
 
-const ADD_ON_WORKLOAD = /palisade:kubernetes:AddOns\$.*:(?:Release|DaemonSet|Deployment)::/;
+const ADD_ON_WORKLOAD = /palisade:kubernetes:AddOns\$.*:(?:Release|DaemonSet|Deployment(?:Patch)?)::/;
 
 function compareReleases(
   { release, configuration }: ReportSide,

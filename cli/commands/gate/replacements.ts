@@ -190,6 +190,9 @@ export function listTouchedNodes(comparison: Comparison): readonly string[] {
     .map(resourceName);
 }
 
+const NODE_PARTS =
+  /^(?:aws:(?:autoscaling\/|ec2\/|iam\/instanceProfile:|kms\/key:|lb\/loadBalancer:|secretsmanager\/secret:)|random:|tls:)/;
+
 /** Offline, a replaced resource keeps its id and a key is random, so the nodes' own inputs don't show either. */
 export function hasSameNodes(comparison: Comparison): boolean {
   const { before, machines, now } = comparison;
@@ -197,9 +200,7 @@ export function hasSameNodes(comparison: Comparison): boolean {
     typeOf(urn).startsWith("aws:autoscaling/")
       ? listChangedInputs(comparison, urn).every((input) => input === "tags")
       : findReplacement(comparison, urn, new Map()).is === "none";
-  const parts = Object.keys(before.resources).filter(
-    (urn) => isFromStackFile(urn) && /^(?:aws:(?:autoscaling|ec2)\/|random:|tls:)/.test(typeOf(urn)),
-  );
+  const parts = Object.keys(before.resources).filter((urn) => isFromStackFile(urn) && NODE_PARTS.test(typeOf(urn)));
   if (machines?.fields.length !== 0 || before.lifecycles === undefined) return false;
   return listTouchedNodes(comparison).length === 0 && parts.every((urn) => urn in now.resources && isKept(urn));
 }

@@ -291,8 +291,8 @@ it("counts one mistake in a patch once, and names the nodes by their pools", asy
 
 describe("an upgrade of Palisade", () => {
   /** The earlier release had another value for one input of a resource. */
-  const upgradeFrom = (release: string | undefined, urnEnd: string, input: string) =>
-    openPullRequest({}, undefined, (json) => {
+  const upgradeFrom = (release: string | undefined, urnEnd: string, input: string, head: Commit = {}) =>
+    openPullRequest(head, head, (json) => {
       const report = { ...JSON.parse(json), release, ...(release === undefined && { configuration: undefined }) };
       const urn = Object.keys(report.resources).find((one) => one.endsWith(urnEnd)) ?? "";
       report.resources[urn] = "0";
@@ -311,10 +311,18 @@ describe("an upgrade of Palisade", () => {
     ["Instance::control-plane-a", "ami"],
     ["NetworkInterface::control-plane-a", "subnetId"],
     ["Group::workers-general-a", "maxSize"],
+    ["InstanceProfile::roles-worker", "path"],
+    ["Secret::node-secrets-machine-config-a", "namePrefix"],
   ])("gives no all-clear if %s gets another %s", async (urnEnd, input) => {
     const { shown } = await upgradeFrom(undefined, urnEnd, input);
     expect(shown).not.toMatch(/no (?:data|node|port) is/i);
     expect(shown.split("\n")[0]).toContain("nodes, data and access are unknown");
+  });
+
+  it("gives no all-clear if the baseline doesn't show whether the nodes' secrets were set again", async () => {
+    const { shown } = await upgradeFrom(undefined, "DeploymentPatch::add-ons-cluster-dns-coredns", "spec", BUNDLED);
+    expect(shown).not.toMatch(NO_NODE);
+    expect(shown).toContain("restart the pods of add-ons-cluster-dns-coredns");
   });
 });
 

@@ -93,9 +93,9 @@ it("lets an ES module import by name from each entry point", () => {
     import { deploy, PodRole } from "palisade";
     import { Environment, Network } from "palisade/components";
     import { startPolicyPack } from "palisade/policy";
-    console.log([deploy, PodRole, Environment, Network, startPolicyPack].map((one) => typeof one).join());`;
+    console.log([deploy, PodRole, Environment, Network, startPolicyPack].map((one) => one.name).join());`;
   expect(done(run(team, ["node", "--input-type=module", "--eval", program])).trim()).toBe(
-    Array(5).fill("function").join(),
+    "deploy,PodRole,Environment,Network,startPolicyPack",
   );
 });
 
