@@ -130,7 +130,7 @@ describe("production, written without credentials", () => {
       "[ap-northeast-1a, ap-northeast-1c, ap-northeast-1d]",
       NEWEST_BASTION,
       "encryptedkey",
-      "# Changing it",
+      "# Changing vpcCidr",
     ]) {
       expect(file).toContain(part);
     }
@@ -340,7 +340,7 @@ describe("doctor", () => {
       readonly results: readonly Record<string, string>[];
     };
     const remote = results.filter(({ check = "" }) => !["tools", "stack file", "identity"].includes(check));
-    expect(new Set(remote.map(({ check }) => check)).size).toBe(11);
+    expect(new Set(remote.map(({ check }) => check)).size).toBe(12);
     for (const result of remote)
       expect(result).toMatchObject({ status: "unknown", message: expect.stringContaining("AWS denied") });
   });

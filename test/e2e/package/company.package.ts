@@ -13,7 +13,7 @@ import { toDocument } from "../../../cli/commands/bootstrap/documents";
 import { checkDns } from "../../../cli/commands/doctor/dns";
 import { checkReferences } from "../../../cli/commands/doctor/references";
 import { ROOT } from "../../../cli/lib/root";
-import type { StackConfig } from "../../../config/schema/schema";
+import { configSchema, type StackConfig } from "../../../config/schema/schema";
 import { awsVariables } from "../../rigs/aws-api/aws-api";
 import { type Edit, edited } from "../../support/config/sample";
 import { Account, type Ended, expectEnd, ID, REGION, reject } from "./account";
@@ -223,10 +223,16 @@ describe("references", () => {
     const create = async (AddressFamily: string) =>
       (await ec2.createManagedPrefixList({ PrefixListName: "offices", AddressFamily, MaxEntries: 40 })).PrefixList
         ?.PrefixListId;
-    const allow = (prefixListId = "", redirectHttp = false) =>
-      check([
-        ["applications", { exposure: "internet", domain: "example.com", redirectHttp, allowList: { prefixListId } }],
-      ]);
+    // This lookup plans the flows, which needs the stack file's defaults.
+    const checkWithDefaults: typeof checkReferences = ({ config: { account, applications }, getManaged }) => {
+      const parsed = configSchema.parse(edited([["applications", applications]]));
+      return checkReferences({ config: { ...parsed, account, environment: "dev" } as StackConfig, getManaged });
+    };
+    const allow = async (prefixListId = "", redirectHttp = false) => {
+      const gateway = { exposure: "internet", domain: "example.com", redirectHttp, allowList: { prefixListId } };
+      const lines = (await check([["applications", gateway]], [], checkWithDefaults)).split("\n");
+      return lines.find((line) => line.includes("allowList.prefixListId"));
+    };
     expect(await allow("pl-0a1b2c3d")).toMatch(/^fail .* has no pl-/);
     expect(await allow(await create("IPv6"))).toMatch(/^fail .* not for IPv4/);
     expect(await allow(await create("IPv4"))).toMatch(/^pass .* needs 42, has 60/);
