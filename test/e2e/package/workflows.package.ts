@@ -142,7 +142,7 @@ it("a change fails for its new finding, and the comment and SARIF say what happe
   );
   expect(comment).toContain("\n\n### Palisade: prod **failed** (commit 0123456)\n\n**Findings**\n");
   expect(comment).toContain("- Kubernetes 1.36.2 → 1.36.3: replaces all 3 control plane nodes");
-  expect(comment).toContain("- sqs.Queue `orders` (`name`): replaced, without the data");
+  expect(comment).toContain("- sqs.Queue `orders` (`name` orders → sales): replaced, without the data");
   const lines = (JSON.parse(read("reports", "prod.sarif")) as Log).runs[0]?.results?.map(({ locations }) => {
     const { artifactLocation, region } = locations?.[0]?.physicalLocation ?? {};
     expect(artifactLocation?.uri).toMatch(/^infra\/(?:Pulumi\.prod\.yaml|index\.ts)$/);
