@@ -93,6 +93,14 @@ const EVERY_ADD_ON: readonly Edit[] = [
   ["gitOps", { repositories: [REPOSITORY], helmController: true }],
 ];
 
+test.each(["clusterMaxConnections", "clusterMaxPendingRequests", "clusterMaxRequests", "minReadySeconds"])(
+  "the tuning value envoy.%s replaces the one that is planned for a gateway",
+  (name) => {
+    const plan = planWith(...EVERY_ADD_ON, [`addOns.cilium.values.envoy.${name}`, 7]);
+    expect(readValues(plan, "cilium")).toMatchObject({ envoy: { [name]: 7 } });
+  },
+);
+
 test("Flux's Helm values point to the key for its Helm controller", () => {
   const edits: Edit[] = [
     ["gitOps", { repositories: [{ ...REPOSITORY, reachable: false }] }],
