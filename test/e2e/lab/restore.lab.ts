@@ -95,7 +95,9 @@ test("rebuild accepts a snapshot and a downloaded backup, and rejects damaged an
   const encrypted = Buffer.from((await Body?.transformToByteArray()) ?? []);
   const plain = readFileSync(site.file("plain.db"));
   const [, , caLine = ""] = site.secrets.certs.k8s.crt.split("\n");
-  const foreign = plain.subarray(0, -32).toString("latin1").replaceAll(caLine, "A".repeat(caLine.length));
+  // A file from before a rotation has another CA too, so only the encryption of its Secrets tells them apart.
+  const earlier = plain.subarray(0, -32).toString("latin1").replaceAll(caLine, "A".repeat(caLine.length));
+  const foreign = earlier.replaceAll(/(?<=k8s:enc:secretbox:v1:[^:]+:).{8}/gs, "A".repeat(8));
   for (const [content, expected] of [
     [plain, /is verified.*add --yes/],
     [encrypted, /is verified.*add --yes/],
@@ -103,6 +105,7 @@ test("rebuild accepts a snapshot and a downloaded backup, and rejects damaged an
     [plain.subarray(0, 40_960), /its header says/],
     [Buffer.from(plain).fill(1, 9000, 9100), /checksum/],
     [Buffer.from(plain.subarray(0, -32)).fill(0, 8192), /page \d+ is invalid/],
+    [Buffer.from(earlier, "latin1"), /is verified.*add --yes/],
     [Buffer.from(foreign, "latin1"), /other secrets/],
     ["", /neither an etcd snapshot/],
   ] as const) {
