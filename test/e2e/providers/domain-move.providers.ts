@@ -18,14 +18,14 @@ function writeProgram(hostedZoneId: string, modes: Record<"old" | "new", Mode>, 
   );
   return `import * as ec2 from "@pulumi/aws/ec2";
 import { Provider } from "@pulumi/aws/provider";
-import { buildTcpHealthCheck } from "./components/network/network-load-balancer";
 import { WebLoadBalancer } from "./components/network/web-load-balancer";
 const provider = new Provider("aws", { region: "us-east-1" });
 const vpcId = new ec2.Vpc("vpc", { cidrBlock: "10.0.0.0/16" }, { provider }).id;
 const subnetIds = [new ec2.Subnet("a", { vpcId, cidrBlock: "10.0.0.0/24" }, { provider }).id];
 const securityGroupId = new ec2.SecurityGroup("web", { vpcId }, { provider }).id;
+const healthCheck = { protocol: "TCP", port: "8443", interval: 10, healthyThreshold: 2, unhealthyThreshold: 2 };
 const downgrade = ({ props, opts }) =>
-  ${isReleased} && props.healthCheck ? { props: { ...props, healthCheck: buildTcpHealthCheck(8443) }, opts } : undefined;
+  ${isReleased} && props.healthCheck ? { props: { ...props, healthCheck }, opts } : undefined;
 for (const applications of ${JSON.stringify(plans)}) {
   const args = { applications, vpcId, subnetIds, securityGroupId, after: [], tags: {} };
   new WebLoadBalancer(applications.loadBalancer.name, args, { providers: [provider], transformations: [downgrade] });
