@@ -111,15 +111,16 @@ test("a cluster of 27369fb without its function is checked and repaired, and kee
   expect(listLosses(await stack.up(NO_POLICIES), expectHeldBack)).toEqual([]);
   expect(listLosses(await stack.up(NO_POLICIES))).toEqual(ROLLED);
 
-  // With one node gone, worker groups and Kubernetes resources still change.
+  // With one node gone, worker groups and Kubernetes resources still change, and then the run fails.
   stack.cloud().remove(findResource(stack, "Instance::control-plane-b"));
   const pools = JSON.parse(stackFile.values["palisade:workers"] ?? "") as readonly object[];
   const workers = JSON.stringify(pools.map((pool) => ({ ...pool, max: 12 })));
   const larger = { ...stackFile, values: { ...stackFile.values, "palisade:workers": workers } };
   await stack.configure(changed(larger, "applications", { images: ["registry.example.com/"] }));
   const degraded = await stack.up(NO_POLICIES);
-  expect(listLosses(degraded)).toEqual([]);
-  expect(degraded.printed).toContain("control plane node b: is still down");
+  expect(degraded.succeeded).toBe(false);
+  expect(degraded.log.errors).toEqual([expect.stringContaining("control plane node b: is still down")]);
+  expect(listLosses(degraded, (run) => run)).toEqual([]);
   expect(degraded.log.changes.map(({ urn }) => urn.split("::").at(-1))).toEqual(
     expect.arrayContaining(["workers-general-a", "add-ons-admission-images-need-a-known-source"]),
   );
