@@ -4,7 +4,6 @@
  */
 import { createPrivateKey, createPublicKey, type KeyObject, randomBytes, randomInt, webcrypto } from "node:crypto";
 import type { PropertyMap, PropertyValue } from "../../model/state";
-import { loadX509 } from "../../pki/x509-library";
 import type { KeyRequest, ThrowAwayKeys } from "./throw-away-keys";
 
 type Outputs = (urn: string, inputs: PropertyMap, keys: ThrowAwayKeys) => Promise<PropertyMap> | PropertyMap;
@@ -65,7 +64,7 @@ async function selfSigned(_: string, inputs: PropertyMap): Promise<PropertyMap> 
 
 async function request(_: string, inputs: PropertyMap): Promise<PropertyMap> {
   const key = createPrivateKey(textOf(inputs["privateKeyPem"]));
-  const made = await loadX509().Pkcs10CertificateRequestGenerator.create(
+  const made = await x509().Pkcs10CertificateRequestGenerator.create(
     {
       name: subjectOf(inputs["subject"]),
       keys: { privateKey: signing(key), publicKey: publicKeyOf(key) },
@@ -77,14 +76,14 @@ async function request(_: string, inputs: PropertyMap): Promise<PropertyMap> {
 }
 
 async function locallySigned(_: string, inputs: PropertyMap): Promise<PropertyMap> {
-  const asked = new (loadX509().Pkcs10CertificateRequest)(textOf(inputs["certRequestPem"]));
-  const authority = new (loadX509().X509Certificate)(textOf(inputs["caCertPem"]));
+  const asked = new (x509().Pkcs10CertificateRequest)(textOf(inputs["certRequestPem"]));
+  const authority = new (x509().X509Certificate)(textOf(inputs["caCertPem"]));
   return await certificate(inputs, {
     key: createPrivateKey(withKnownHeader(textOf(inputs["caPrivateKeyPem"]))),
     subject: asked.subject,
     publicKey: await asked.publicKey.export(webcrypto),
     issuer: authority.subject,
-    issuerKeyId: authority.getExtension(loadX509().SubjectKeyIdentifierExtension)?.keyId,
+    issuerKeyId: authority.getExtension(x509().SubjectKeyIdentifierExtension)?.keyId,
   });
 }
 
@@ -98,7 +97,8 @@ interface Certified {
   readonly issuerKeyId?: string | undefined;
 }
 
-type Name = ConstructorParameters<ReturnType<typeof loadX509>["Name"]>[0];
+type X509 = typeof import("@peculiar/x509");
+type Name = ConstructorParameters<X509["Name"]>[0];
 
 const USES: Readonly<Record<string, { readonly flag?: number; readonly extended?: string }>> = {
   // Bits of KeyUsage and object identifiers of ExtendedKeyUsage (RFC 5280), by the provider's names for them.
@@ -110,7 +110,7 @@ const USES: Readonly<Record<string, { readonly flag?: number; readonly extended?
 };
 
 async function certificate(inputs: PropertyMap, made: Certified): Promise<PropertyMap> {
-  const { X509CertificateGenerator, KeyUsagesExtension, ExtendedKeyUsageExtension, ...lib } = loadX509();
+  const { X509CertificateGenerator, KeyUsagesExtension, ExtendedKeyUsageExtension, ...lib } = x509();
   const uses = (inputs["allowedUses"] as readonly string[]).map((use) => USES[use] ?? unsupported(use));
   const now = new Date(Math.floor(Date.now() / 1000) * 1000);
   const signed = await X509CertificateGenerator.create(
@@ -172,4 +172,9 @@ function signing(key: KeyObject): webcrypto.CryptoKey {
 
 function publicKeyOf(key: KeyObject): webcrypto.CryptoKey {
   return createPublicKey(key).toCryptoKey(algorithmOf(key), true, ["verify"]);
+}
+
+function x509(): X509 {
+  require("reflect-metadata");
+  return require("@peculiar/x509") as X509;
 }
