@@ -24,6 +24,7 @@ const ANSWERS = {
   },
   s3: () => nest("ListBucketResult Contents Key", ".pulumi/stacks/palisade/dev.json"),
   "monitoring:GetDashboard": () => ({}),
+  "autoscaling:DescribeInstanceRefreshes": () => nest("Response DescribeInstanceRefreshesResult InstanceRefreshes", ""),
 };
 let aws: AwsApi;
 
