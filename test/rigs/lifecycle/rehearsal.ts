@@ -8,7 +8,7 @@ import { DRIFT, makeDrift } from "./drift";
 import { anotherImage, EDITS, type Edit, image, liftProtection, type Situation, thirdImage } from "./edits";
 import { listNodeReplacement } from "./expected";
 import { recover } from "./recovery";
-import { nameOf, notHere, type StepResult, stepOf } from "./step";
+import { expectHeldBack, nameOf, notHere, type StepResult, stepOf } from "./step";
 
 export interface Watcher {
   /** A step begins. `total` is the number of steps in the whole rehearsal. */
@@ -156,7 +156,7 @@ export class Rehearsal {
         ({ kind, urn: of }) => `${kind} ${nameOf(of)}`,
       ),
       findings: [
-        ...this.judged(KILLED, back, {}).findings,
+        ...expectHeldBack(this.judged(KILLED, back, {})).findings,
         ...result.findings,
         ...(run.succeeded ? ["the engine was not killed"] : []),
         ...(recovered.found === 1 ? [] : [`${recovered.found} lost creations were found, must be 1`]),
@@ -179,7 +179,7 @@ export class Rehearsal {
     this.now = { ...this.now, ...checkedEnvironment(prepared.stackFile) };
     await this.stack.configure(prepared.stackFile);
     const alone = listNodeReplacement(SECOND);
-    const first = this.judged(LOST, await this.engine(LOST, "up"), { changes: alone });
+    const first = expectHeldBack(this.judged(LOST, await this.engine(LOST, "up"), { changes: alone }));
     const others = thirdImage.expected(before, this.now.plan).filter((change) => !alone.includes(change));
     const rest = this.judged(LOST, await this.engine(LOST, "up"), { changes: others });
     return { ...rest, findings: [...first.findings, ...rest.findings], remark: "replaced first, the others after it" };

@@ -41,6 +41,13 @@ export function stepOf(name: string, run: EngineRun, expectation: Expectation): 
   };
 }
 
+/** A run that leaves nodes to the next one must fail, and say so. */
+export function expectHeldBack(result: StepResult): StepResult {
+  const findings = result.findings.filter((finding) => !finding.includes("the stack file is not fully deployed"));
+  const isHeldBack = findings.length < result.findings.length;
+  return { ...result, findings: isHeldBack ? findings : [...findings, "the run did not report a held change"] };
+}
+
 export function notHere(name: string, reason: string): StepResult {
   return { name, milliseconds: 0, counts: NOTHING, findings: [], notHere: reason, operations: [] };
 }
