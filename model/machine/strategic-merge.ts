@@ -1,6 +1,7 @@
 /**
  * Talos' strategic merge (configpatcher/strategic.go, merge/merge.go and decoder/selector.go), on plain data. It keeps
  * Talos' surprises too, so that a patch means the same here as in talosctl. test/e2e/talos/patches.judge.ts compares them.
+ * One difference: a patch can delete a document that it adds, as in Talos 1.14. Talos 1.13 cannot read its own result.
  */
 import { isDeepStrictEqual } from "node:util";
 import type { Problem } from "../../config/error";

@@ -8,12 +8,14 @@ import { renderCanonical, renderDocuments } from "../../../model/user-data";
 import type { SecretsBundle } from "../../../pki/bundle";
 import { newBundle } from "../../../pki/new-bundle";
 import { full, machinesOf } from "../../support/model/machine/clusters";
-import { INCOMPLETE_CASES, MERGE_CASES } from "../../support/model/machine/merge-cases";
+import { createDocument, INCOMPLETE_CASES, MERGE_CASES } from "../../support/model/machine/merge-cases";
 import { planPatched } from "../../support/model/machine/patched";
 import { createPatches } from "./generated-patches";
 import { CONTRACTS, type Contract, judge, RUNS } from "./judge";
 
 const GENERATED = 120 * RUNS;
+/** Talos 1.13 appends a deletion that finds no document, and then reads it as a second v1alpha1 document. */
+const LEFTOVER = /^duplicate document \/v1alpha1\//;
 
 let bundle: SecretsBundle;
 
@@ -55,17 +57,18 @@ interface Outcome {
   readonly reason: string;
 }
 
-/** Reasons quote no configuration, which has keys. */
+/** Reasons quote no configuration, which has keys. `rewrite` yields the patches that Talos gets. */
 function compare(
   contract: Contract,
   base: readonly object[],
   cases: readonly (readonly string[])[],
+  rewrite = (patches: readonly string[]) => patches,
 ): readonly Outcome[] {
   const config = renderDocuments(base);
   const ours = cases.map((patches) => applyPatches(contract, base, patches));
   const theirs = judge(
     contract,
-    cases.map((patches) => ({ op: "patch", config, patches }) as const),
+    cases.map((patches) => ({ op: "patch", config, patches: rewrite(patches) }) as const),
   );
   const encoded = judge(
     contract,
@@ -89,6 +92,21 @@ function compare(
     return { patches, result: isEqual ? "equal" : "different", reason: encoded[index]?.error ?? "" };
   });
 }
+
+/** Starts a new patch at each deletion of a document. */
+function separateDeletions(patches: readonly string[]): readonly string[] {
+  return patches.flatMap((patch) => patch.split(/\n---\n(?=\{apiVersion: [^{]*\$patch: delete\})/));
+}
+
+it("deletes a document that the same patch adds, which Talos 1.13 only does in a second patch", () => {
+  const base = createBase("1.13", "worker");
+  const documents = ["timeout: 90s", "$patch: delete"].map((fields) => createDocument("WatchdogTimerConfig", fields));
+  const cases = [[documents.join("\n---\n")]];
+  expect(compare("1.13", base, cases)).toMatchObject([
+    { result: "only Talos rejects", reason: expect.stringMatching(LEFTOVER) },
+  ]);
+  expect(compare("1.13", base, cases, separateDeletions)).toMatchObject([{ result: "equal" }]);
+});
 
 describe.each(CONTRACTS)("Talos %s", (contract) => {
   it("gives the results of the table", () => {
@@ -120,7 +138,12 @@ describe.each(CONTRACTS)("Talos %s", (contract) => {
     (role) => {
       const seed = (fc.readConfigureGlobal().seed ?? 0) + role.length;
       const cases = fc.sample(createPatches(contract), { numRuns: GENERATED, seed });
-      const outcomes = compare(contract, createBase(contract, role), cases);
+      const base = createBase(contract, role);
+      const outcomes = compare(contract, base, cases).flatMap((outcome) =>
+        contract === "1.13" && outcome.result === "only Talos rejects" && LEFTOVER.test(outcome.reason)
+          ? compare(contract, base, [outcome.patches], separateDeletions)
+          : outcome,
+      );
       const count = (wanted: Outcome["result"]): number => outcomes.filter(({ result }) => result === wanted).length;
       const isExplained = ({ patches, result, reason }: Outcome): boolean =>
         // Talos also checks links and firewall rules while it patches. Palisade rejects all patches for those.
