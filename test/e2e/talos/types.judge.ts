@@ -19,11 +19,13 @@ function listKinds(contract: Contract): readonly string[] {
     .sort();
 }
 
-const askDeclarations = (contract: Contract) =>
-  ask(contract, { op: "types", kinds: listKinds(contract) }).table.split("\n");
+let tables: ReadonlyMap<Contract, readonly string[]>;
+
+beforeAll(() => {
+  tables = new Map(CONTRACTS.map((one) => [one, ask(one, { op: "types", kinds: listKinds(one) }).table.split("\n")]));
+});
 
 it("the table has each declaration of the supported versions once", () => {
-  const tables = new Map(CONTRACTS.map((contract) => [contract, askDeclarations(contract)]));
   const lines = [...new Set([...tables.values()].flat())].sort().map((line) => {
     const minors = CONTRACTS.filter((contract) => tables.get(contract)?.includes(line));
     return minors.length === CONTRACTS.length ? line : `${line} # ${minors.join(" ")}`;
@@ -39,5 +41,5 @@ it("the table has each declaration of the supported versions once", () => {
 });
 
 it.each(CONTRACTS)("Talos %s gets every registered kind with its fields from the table", (contract) => {
-  expect(listDeclarations(contract)).toEqual(askDeclarations(contract).sort());
+  expect(listDeclarations(contract)).toEqual(tables.get(contract)?.toSorted());
 });
