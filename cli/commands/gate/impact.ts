@@ -6,6 +6,7 @@ import type { Configuration } from "../../../model/change/configuration";
 import { type Effect, listWords, type Step } from "../../../model/change/effect";
 import { defined } from "../../../model/defined";
 import { ownerOf, resourceName, typeOf } from "../../../model/state";
+import { isFromAddOns } from "../../../policy/kubernetes/reviewed-charts";
 import { spellCommand } from "../../../policy/spelling";
 import { isFromStackFile } from "../../../policy/stack/origin";
 import { findOpened } from "./opened-ports";
@@ -127,7 +128,7 @@ function findIrreversible(now: ReportSide, before: ReportSide, { resources }: Ch
   });
 }
 
-const ADD_ON_WORKLOAD = /palisade:kubernetes:AddOns\$.*:(?:Release|DaemonSet|Deployment(?:Patch)?)::/;
+const WORKLOAD_TYPE = /:(?:Release|DaemonSet|Deployment(?:Patch)?)$/;
 
 function compareReleases(
   { release, configuration }: ReportSide,
@@ -137,7 +138,9 @@ function compareReleases(
   if (release === before.release || configuration === undefined) return [];
   const step = `moves Palisade from ${before.release ?? "an earlier release"} to ${release}`;
   const text = `${step}: read its changelog, and have an administrator run ${spellCommand("bootstrap")} first`;
-  const addOns = resources.changed.filter((urn) => ADD_ON_WORKLOAD.test(urn)).map(resourceName);
+  const addOns = resources.changed
+    .filter((urn) => isFromAddOns({ urn }) && WORKLOAD_TYPE.test(typeOf(urn)))
+    .map(resourceName);
   const restart: Effect = { kind: "in-place", causes: [], text: `may restart the pods of ${listWords(addOns)}` };
   return [{ kind: "bootstrap", causes: [], text }, ...(addOns.length === 0 ? [] : [restart])];
 }

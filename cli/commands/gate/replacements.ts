@@ -193,7 +193,10 @@ export function listTouchedNodes(comparison: Comparison): readonly string[] {
 const NODE_PARTS =
   /^(?:aws:(?:autoscaling\/|ec2\/|iam\/instanceProfile:|kms\/key:|lb\/loadBalancer:|secretsmanager\/secret:)|random:|tls:)/;
 
-/** Offline, a replaced resource keeps its id and a key is random, so the nodes' own inputs don't show either. */
+/**
+ * Also compares the resources that nodes refer to (NODE_PARTS). The nodes' own inputs don't show when one of those is
+ * replaced: offline, its ID stays the same, and generated keys cannot be compared because they are random.
+ */
 export function hasSameNodes(comparison: Comparison): boolean {
   const { before, machines, now } = comparison;
   const isKept = (urn: string): boolean =>
