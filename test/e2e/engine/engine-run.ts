@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { checkedEnvironment, type LoadedEnvironment } from "../../../cli/lib/environment";
 import type { StackFile } from "../../../config/read/stack-file";
 import { type EngineRun, EngineStack } from "../../rigs/engine/engine-stack";
+import { reportsHeldChanges } from "../../rigs/engine/operations";
 import { findPulumi } from "../../rigs/engine/pulumi-command";
 import type { ProviderChoice } from "../../rigs/providers/plugins";
 import { ownStackFile } from "../../support/stack/own-environments";
@@ -47,7 +48,7 @@ export function succeeded(run: EngineRun): EngineRun {
 
 /** Whether the run has failed because it held changes back. */
 export function isHeldBack({ log, succeeded }: EngineRun): boolean {
-  return !succeeded && log.errors.some((error) => error.includes("the stack file is not fully deployed"));
+  return !succeeded && log.errors.some(reportsHeldChanges);
 }
 
 export function expectHeldBack(run: EngineRun): EngineRun {

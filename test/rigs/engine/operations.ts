@@ -145,3 +145,8 @@ export function netChanges(steps: readonly Pick<Step, "kind" | "urn">[]): readon
   }
   return [...changes].map(([urn, change]) => ({ urn, change })).toSorted((a, b) => (a.urn < b.urn ? -1 : 1));
 }
+
+/** Whether it is the error of a run that leaves changes to the next run. */
+export function reportsHeldChanges(error: string): boolean {
+  return error.includes("the stack file is not fully deployed");
+}

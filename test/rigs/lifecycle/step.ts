@@ -1,6 +1,6 @@
 /** One step of a rehearsal: compares what the engine did with what it should do. */
 import type { EngineRun } from "../engine/engine-stack";
-import { type NetChange, netChanges, type Step } from "../engine/operations";
+import { type NetChange, netChanges, reportsHeldChanges, type Step } from "../engine/operations";
 import type { ExpectedChange } from "./expected";
 import { changedTogether } from "./order";
 
@@ -43,7 +43,7 @@ export function stepOf(name: string, run: EngineRun, expectation: Expectation): 
 
 /** A run that leaves nodes to the next one must fail, and say so. */
 export function expectHeldBack(result: StepResult): StepResult {
-  const findings = result.findings.filter((finding) => !finding.includes("the stack file is not fully deployed"));
+  const findings = result.findings.filter((finding) => !reportsHeldChanges(finding));
   const isHeldBack = findings.length < result.findings.length;
   return { ...result, findings: isHeldBack ? findings : [...findings, "the run did not report a held change"] };
 }
