@@ -13,15 +13,23 @@ export const ACCOUNT_FUNCTIONS: Readonly<Record<string, (args: PropertyMap, acco
     id: account,
     accountId: account,
     arn: `arn:${partition}:sts::${account}:assumed-role/mock/mock`,
+    userId: "mock:mock",
   }),
   "aws:index/getPartition:getPartition": (_, { partition }) => ({
     id: partition,
     partition,
     dnsSuffix: "amazonaws.com",
+    reverseDnsPrefix: "com.amazonaws",
   }),
   "aws:index/getRegion:getRegion": (args, account) => {
     const region = args["region"] ?? args["name"] ?? account.region;
-    return { id: region, name: region, region };
+    return {
+      id: region,
+      name: region,
+      region,
+      description: `Mock (${region})`,
+      endpoint: `ec2.${region}.amazonaws.com`,
+    };
   },
   "aws:iam/getPolicyDocument:getPolicyDocument": (args) => {
     const statements = listBlocks(args["statements"]).map(convertStatement);
@@ -29,8 +37,9 @@ export const ACCOUNT_FUNCTIONS: Readonly<Record<string, (args: PropertyMap, acco
       [...readSources(args["sourcePolicyDocuments"]), ...statements],
       args["overridePolicyDocuments"],
     );
-    const json = JSON.stringify({ Version: args["version"] ?? "2012-10-17", Statement: merged });
-    return { json, minifiedJson: json };
+    const { version = "2012-10-17" } = args;
+    const json = JSON.stringify({ Version: version, Statement: merged });
+    return { ...args, id: "mock", version, json, minifiedJson: json };
   },
   // For yaml.ConfigFile and yaml.ConfigGroup. Kubernetes reads YAML 1.1, in which `yes` is true.
   "kubernetes:yaml:decode": ({ text }) => ({

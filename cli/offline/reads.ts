@@ -15,6 +15,8 @@ export class Reads {
   readonly #names = new Set<string>();
   /** Types of resources whose unknown outputs kept an `apply` from running. */
   readonly skipped = new Set<string>();
+  /** Functions that need an account, and that the program calls. Palisade's own calls are not listed. */
+  readonly lookups = new Set<string>();
   readonly #mocks: readonly Mock[];
 
   constructor(mocks: readonly Mock[] = []) {
@@ -37,11 +39,11 @@ export class Reads {
 
   /**
    * The result of a function or method. The engine's own flag for unknown results would give an awaited call undefined
-   * fields, which policies take for unset inputs. So each field is unknown, and the whole has the SDK's mark. `builtIn`
-   * has only the common fields, so a mock adds to it.
+   * fields, which policies take for unset inputs. So each field is unknown, and the whole has the SDK's mark. A mock
+   * adds to `builtIn`.
    */
   call(token: string, args: PropertyMap, builtIn?: PropertyMap): PropertyMap {
-    if (builtIn !== undefined) return { ...builtIn, ...this.find(token, args, true) };
+    if (builtIn !== undefined) return { ...builtIn, ...this.find(token, args, !this.lookups.has(token)) };
     const fields = ["result", ...listResultFields(token)].map((field) => [field, UNKNOWN]);
     return this.find(token, args) ?? { ...Object.fromEntries(fields), __pulumiUnknown: true };
   }

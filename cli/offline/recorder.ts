@@ -54,6 +54,7 @@ export async function record(options: RecordOptions, program: () => unknown): Pr
   const onSkip = (types: readonly string[]): void => {
     for (const type of types) monitor.reads.skipped.add(type);
   };
+  const onLookup = (token: string): void => void monitor.reads.lookups.add(token);
   try {
     await withRejectionsReported(() =>
       withoutBookkeeping(
@@ -63,7 +64,7 @@ export async function record(options: RecordOptions, program: () => unknown): Pr
           await getStore().callbacks?._target;
           await pulumi.runtime.disconnect();
         },
-        { callSites: options.sources !== undefined, ...(options.ids !== "unknown" && { onSkip }) },
+        { callSites: options.sources !== undefined, onLookup, ...(options.ids !== "unknown" && { onSkip }) },
       ),
     );
     if (guarded.thrown !== undefined) throw guarded.thrown.error;

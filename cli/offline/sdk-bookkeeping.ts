@@ -1,11 +1,14 @@
 /**
  * Switches off what the Pulumi SDK records for each promise and resource to explain a hang or a failure of a real deployment: stack traces, call
  * sites, and a list of unsettled promises. A recording doesn't need them, and they take more time than everything else in a run.
+ * In their place, it tells the recording where the program meets a value that is not known offline.
  */
 import { findSourceMap } from "node:module";
 import { isAbsolute } from "node:path";
 import { pathToFileURL } from "node:url";
 import * as pulumi from "@pulumi/pulumi";
+import { AWS_TYPES } from "../../model/aws/services";
+import { listResultFields } from "./declared-outputs";
 import { OVERRIDES } from "./sdk-overrides";
 
 interface Options {
@@ -13,22 +16,28 @@ interface Options {
   readonly callSites?: boolean;
   /** Called for an `apply` that doesn't run, with the types of the resources that its value comes from. */
   readonly onSkip?: (types: readonly string[]) => void;
+  /** Called when the program calls a function that is mocked only as far as Palisade's components need it. */
+  readonly onLookup?: (token: string) => void;
 }
 
 /** Runs `work` without the bookkeeping, and always restores it afterwards. */
-export async function withoutBookkeeping<T>(work: () => Promise<T>, { callSites, onSkip }: Options = {}): Promise<T> {
+export async function withoutBookkeeping<T>(
+  work: () => Promise<T>,
+  { callSites, onSkip, onLookup }: Options = {},
+): Promise<T> {
   // The two functions are internal to the SDK. An import would be a copy that the SDK doesn't call.
   const restores = [
     replace(require("@pulumi/pulumi/runtime/debuggable"), "debuggablePromise", (promise: unknown) => promise),
     replace(pulumi.Resource, "stackTrace", callSites ? findProgramLine : () => []),
     ...(onSkip ? [watchApplies(onSkip)] : []),
     ...OVERRIDES.map(({ owner, name, replacement }) => replace(owner, name, replacement)),
+    ...(onLookup ? ["invoke", "invokeOutput"].map((name) => watchLookups(name, onLookup)) : []),
     ...(process.env["PALISADE_DEBUG"] === undefined ? [replace(Error, "stackTraceLimit", 0)] : []),
   ];
   try {
     return await work();
   } finally {
-    for (const restore of restores) restore();
+    for (const restore of restores.toReversed()) restore();
   }
 }
 
@@ -52,6 +61,24 @@ function watchApplies(onSkip: NonNullable<Options["onSkip"]>): () => void {
     return Reflect.apply(apply, this, [callback, runsWithUnknowns]);
   });
 }
+
+/** The fields that the mock lacks are inherited unknowns. As own fields, they would keep every `apply` from running. */
+function watchLookups(name: string, onLookup: NonNullable<Options["onLookup"]>): () => void {
+  const invoke: Invoke = Reflect.get(pulumi.runtime, name);
+  return replace(pulumi.runtime, name, (token: string, args: unknown, opts?: pulumi.InvokeOptions, ref?: unknown) => {
+    const result = invoke(token, args, opts, ref);
+    const isOwn = /^palisade:(?!index:)/.test(Reflect.get(opts?.parent ?? {}, "__pulumiType"));
+    if (isOwn || AWS_TYPES[token]?.answer === undefined) return result;
+    onLookup(token);
+    const unknowns = Object.fromEntries(listResultFields(token).map((field) => [field, pulumi.unknown]));
+    const value = result instanceof Promise ? result : result.promise(true);
+    // The program gets the same error.
+    value.then((fields) => Object.setPrototypeOf(fields, unknowns)).catch(() => undefined);
+    return result;
+  });
+}
+
+type Invoke = (...args: readonly unknown[]) => Promise<object> | { promise(withUnknowns: boolean): Promise<object> };
 
 interface Internals {
   readonly isKnown: Promise<boolean>;

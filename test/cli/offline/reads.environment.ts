@@ -1,4 +1,6 @@
 import { Certificate } from "@pulumi/aws/acm/certificate";
+import { getAmi, getAmiOutput } from "@pulumi/aws/ec2/getAmi";
+import { getPrefixList, getPrefixListOutput } from "@pulumi/aws/ec2/getPrefixList";
 import { getAvailabilityZones } from "@pulumi/aws/getAvailabilityZones";
 import { getRegion } from "@pulumi/aws/getRegion";
 import { getPolicyDocument } from "@pulumi/aws/iam/getPolicyDocument";
@@ -8,11 +10,14 @@ import { ServiceAccount } from "@pulumi/kubernetes/core/v1/serviceAccount";
 import * as pulumi from "@pulumi/pulumi";
 import { ResourceMonitorService } from "@pulumi/pulumi/proto/resource_grpc_pb";
 import { judgedState } from "../../../cli/lib/exported-state";
+import { ACCOUNT_FUNCTIONS } from "../../../cli/offline/account-functions";
+import { listResultFields } from "../../../cli/offline/declared-outputs";
 import { UNKNOWN } from "../../../cli/offline/deployment";
 import { record } from "../../../cli/offline/recorder";
 import type { Mock } from "../../../config/read/mock-file";
 
 const [NETWORK, ZONE, BUCKET] = ["organization/network/dev", "aws:route53/getZone:getZone", "aws:s3/bucket:Bucket"];
+const [AMI, PREFIX_LIST] = ["aws:ec2/getAmi:getAmi", "aws:ec2/getPrefixList:getPrefixList"];
 const reference = () => new pulumi.StackReference(NETWORK);
 
 class Thing extends pulumi.CustomResource {
@@ -56,6 +61,14 @@ describe.each<[string, string, () => unknown, Mock["outputs"]]>([
   ["a function's output", ZONE, () => getZoneOutput({}).nameServers[0], { nameServers: ["x"] }],
   ["an awaited function", ZONE, async () => (await getZone({})).zoneId, { zoneId: "x" }],
   ["a text of an awaited function", ZONE, async () => `${(await getZone({})).zoneId}`, { zoneId: "x" }],
+  [
+    "a function that Palisade calls too",
+    PREFIX_LIST,
+    () => getPrefixListOutput({}).cidrBlocks[0],
+    { cidrBlocks: ["x"] },
+  ],
+  ["the same, awaited", PREFIX_LIST, async () => (await getPrefixList({})).cidrBlocks[0], { cidrBlocks: ["x"] }],
+  ["the same, in an apply", AMI, () => getAmiOutput({}).apply(({ ownerId }) => ownerId), { ownerId: "x" }],
   [
     "another provider's function",
     "a:b:c",
@@ -136,6 +149,30 @@ it("completes a built-in answer with the project's mock", async () => {
     reads: [`${read} (mocked)`],
   });
 });
+
+it("gives a program's AMI the mock ID that it had in 0.3.0, and lists the read", async () => {
+  const lookUp = () => [getAmiOutput({}), pulumi.output(getAmi({}))].map((ami) => ami.apply(({ id }) => id));
+  const id = expect.stringMatching(/^ami-[0-9a-f]{17}$/);
+  expect(await evaluate(lookUp)).toEqual({ value: [id, id], reads: [AMI] });
+});
+
+it("lists no lookup of Palisade's components, but one whose parent is the environment", async () => {
+  const lookUp = (type: string) => () => getAmiOutput({}, { parent: new pulumi.ComponentResource(type, "one") }).id;
+  expect((await evaluate(lookUp("palisade:aws:Workers"))).reads).toBeUndefined();
+  expect((await evaluate(lookUp("palisade:index:Environment"))).reads).toEqual([AMI]);
+});
+
+it.each(Object.keys(ACCOUNT_FUNCTIONS).filter((token) => token.startsWith("aws:")))(
+  "answers %s with every field that its type requires",
+  async (token) => {
+    const fields = listResultFields(token);
+    const args = token.includes(":iam/") ? { policyId: "one", statements: [{ actions: ["s3:GetObject"] }] } : {};
+    const { value, reads } = await evaluate(() => pulumi.runtime.invoke(token, args));
+    const optional = fields.filter((field) => /^(?:source|override)/.test(field));
+    expect(fields.length).toBeGreaterThan(3);
+    expect([fields.filter((field) => !(field in Object(value))), reads]).toEqual([optional, undefined]);
+  },
+);
 
 it("gives a Kubernetes object without a name one, as Pulumi does", async () => {
   const create = () =>
