@@ -8,7 +8,6 @@ import { isAbsolute } from "node:path";
 import { pathToFileURL } from "node:url";
 import * as pulumi from "@pulumi/pulumi";
 import { AWS_TYPES } from "../../model/aws/services";
-import { listResultFields } from "./declared-outputs";
 import { OVERRIDES } from "./sdk-overrides";
 
 interface Options {
@@ -31,7 +30,7 @@ export async function withoutBookkeeping<T>(
     replace(pulumi.Resource, "stackTrace", callSites ? findProgramLine : () => []),
     ...(onSkip ? [watchApplies(onSkip)] : []),
     ...OVERRIDES.map(({ owner, name, replacement }) => replace(owner, name, replacement)),
-    ...(onLookup ? ["invoke", "invokeOutput"].map((name) => watchLookups(name, onLookup)) : []),
+    ...(onLookup ? (["invoke", "invokeOutput"] as const).map((name) => watchLookups(name, onLookup)) : []),
     ...(process.env["PALISADE_DEBUG"] === undefined ? [replace(Error, "stackTraceLimit", 0)] : []),
   ];
   try {
@@ -62,23 +61,16 @@ function watchApplies(onSkip: NonNullable<Options["onSkip"]>): () => void {
   });
 }
 
-/** The fields that the mock lacks are inherited unknowns. As own fields, they would keep every `apply` from running. */
-function watchLookups(name: string, onLookup: NonNullable<Options["onLookup"]>): () => void {
-  const invoke: Invoke = Reflect.get(pulumi.runtime, name);
-  return replace(pulumi.runtime, name, (token: string, args: unknown, opts?: pulumi.InvokeOptions, ref?: unknown) => {
-    const result = invoke(token, args, opts, ref);
+/** The fields that the mock lacks stay unset. As unknowns, they would stop programs that 0.3.0 ran. */
+function watchLookups(name: "invoke" | "invokeOutput", onLookup: NonNullable<Options["onLookup"]>): () => void {
+  const invoke = pulumi.runtime[name];
+  return replace(pulumi.runtime, name, (...call: Parameters<typeof pulumi.runtime.invoke>): unknown => {
+    const [token, , opts] = call;
     const isOwn = /^palisade:(?!index:)/.test(Reflect.get(opts?.parent ?? {}, "__pulumiType"));
-    if (isOwn || AWS_TYPES[token]?.answer === undefined) return result;
-    onLookup(token);
-    const unknowns = Object.fromEntries(listResultFields(token).map((field) => [field, pulumi.unknown]));
-    const value = result instanceof Promise ? result : result.promise(true);
-    // The program gets the same error.
-    value.then((fields) => Object.setPrototypeOf(fields, unknowns)).catch(() => undefined);
-    return result;
+    if (!isOwn && AWS_TYPES[token]?.answer !== undefined) onLookup(token);
+    return invoke(...call);
   });
 }
-
-type Invoke = (...args: readonly unknown[]) => Promise<object> | { promise(withUnknowns: boolean): Promise<object> };
 
 interface Internals {
   readonly isKnown: Promise<boolean>;

@@ -320,7 +320,10 @@ const NETWORK: AwsTypes = {
   },
   "aws:ec2/getPrefixList:getPrefixList": {
     calls: { read: "DescribePrefixLists" },
-    answer: ({ name = "" }) => ({ id: `pl-${digest(String(name)).slice(0, 8)}`, name: String(name) }),
+    answer: ({ name = "", prefixListId }) => ({
+      id: String(prefixListId ?? `pl-${digest(String(name)).slice(0, 8)}`),
+      name: String(name),
+    }),
   },
 };
 

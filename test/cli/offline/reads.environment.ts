@@ -62,14 +62,6 @@ describe.each<[string, string, () => unknown, Mock["outputs"]]>([
   ["an awaited function", ZONE, async () => (await getZone({})).zoneId, { zoneId: "x" }],
   ["a text of an awaited function", ZONE, async () => `${(await getZone({})).zoneId}`, { zoneId: "x" }],
   [
-    "a function that Palisade calls too",
-    PREFIX_LIST,
-    () => getPrefixListOutput({}).cidrBlocks[0],
-    { cidrBlocks: ["x"] },
-  ],
-  ["the same, awaited", PREFIX_LIST, async () => (await getPrefixList({})).cidrBlocks[0], { cidrBlocks: ["x"] }],
-  ["the same, in an apply", AMI, () => getAmiOutput({}).apply(({ ownerId }) => ownerId), { ownerId: "x" }],
-  [
     "another provider's function",
     "a:b:c",
     () => pulumi.runtime.invokeOutput<{ id: string }>("a:b:c", {}).id,
@@ -154,6 +146,24 @@ it("gives a program's AMI the mock ID that it had in 0.3.0, and lists the read",
   const lookUp = () => [getAmiOutput({}), pulumi.output(getAmi({}))].map((ami) => ami.apply(({ id }) => id));
   const id = expect.stringMatching(/^ami-[0-9a-f]{17}$/);
   expect(await evaluate(lookUp)).toEqual({ value: [id, id], reads: [AMI] });
+});
+
+describe.each<[string, () => unknown]>([
+  ["an output", () => getPrefixListOutput({}).apply(({ cidrBlocks }) => cidrBlocks ?? [])],
+  ["an awaited result", async () => ((await getPrefixList({})).cidrBlocks ?? []).map(String)],
+  ["a copy", () => pulumi.output(getPrefixList({})).apply(({ cidrBlocks }) => cidrBlocks ?? [])],
+])("a field that the built-in mock lacks, in %s", (_, compute) => {
+  it("doesn't stop a program that 0.3.0 ran, and is listed", async () => {
+    expect(await evaluate(compute)).toEqual({ value: [], reads: [PREFIX_LIST] });
+  });
+  it("gets the project's mock", async () => {
+    const mocks = [{ read: PREFIX_LIST, outputs: { cidrBlocks: ["x"] } }];
+    expect(await evaluate(compute, mocks)).toEqual({ value: ["x"], reads: [`${PREFIX_LIST} (mocked)`] });
+  });
+});
+
+it("keeps the ID by which a program looks up a prefix list", async () => {
+  expect((await evaluate(() => getPrefixListOutput({ prefixListId: "pl-12345678" }).id)).value).toBe("pl-12345678");
 });
 
 it("lists no lookup of Palisade's components, but one whose parent is the environment", async () => {
