@@ -34,6 +34,7 @@ import {
 import {
   type Answer,
   type ExistingNodes,
+  findOldestRelease,
   listPlannedNodes,
   listStartRejections,
   planStart,
@@ -217,7 +218,7 @@ export class ClusterWatch {
     if (this.first === undefined || !this.roll.clusterExists || this.roll.reason !== undefined) return reconcile;
     const { kubernetes } = this.plan.versions;
     const status = await this.observe(await Promise.all([...controlPlanes, reconcile]));
-    if (!isAhead(kubernetes, status)) return reconcile;
+    if (!isAhead(kubernetes, status.kubernetes)) return reconcile;
     throw refusal(
       `workers not changed: the API servers run Kubernetes ${status.kubernetes}, and kubelets of v${kubernetes} would be newer. Replace the control plane nodes first, so that they run the new release; see ${spellDocs("docs/guides/upgrades.md")}`,
     );
@@ -271,9 +272,11 @@ export class ClusterWatch {
 
   /** `ready` is the result of `asPlanned`, which is awaited only if no API server has reported its version yet. */
   selectAddOns(ready: Promise<ClusterStatus | undefined>): AddOnsPlan | Promise<AddOnsPlan> {
-    if (this.roll.reason === undefined) return this.plan.addOns;
-    if (this.first?.kubernetes !== undefined) return selectAddOns(this.plan, this.first);
-    return ready.then((status) => selectAddOns(this.plan, status));
+    const { deployed, first, plan, roll } = this;
+    if (roll.reason === undefined) return plan.addOns;
+    const select = (status?: ClusterStatus): AddOnsPlan =>
+      selectAddOns(plan, findOldestRelease(plan, roll, status, deployed));
+    return first?.kubernetes === undefined ? ready.then(select) : select(first);
   }
 
   /** Resolves to `changed` when the next turn may begin. Without a status from the start, every node is held. */

@@ -173,7 +173,7 @@ export function hasFailedToBoot(before: ClusterStatus | undefined, now: ClusterS
 }
 
 /** Whether kubelets of this version would be newer than an API server. */
-export function isAhead(kubernetes: string, { kubernetes: running }: ClusterStatus): boolean {
+export function isAhead(kubernetes: string, running: string | undefined): boolean {
   return running !== undefined && byRelease(running, `v${kubernetes}`) < 0;
 }
 

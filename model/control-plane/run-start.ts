@@ -8,7 +8,16 @@ import { configurationDigests } from "../machine/digests";
 import type { Plan } from "../plan";
 import { type ClusterStatus, minorOf } from "./cluster-target";
 import { listRotationRejections } from "./key-rotation";
-import { holdEverything, isAhead, type PlannedNode, planCreation, planRoll, type Roll } from "./roll";
+import {
+  findNode,
+  holdEverything,
+  isAhead,
+  isServing,
+  type PlannedNode,
+  planCreation,
+  planRoll,
+  type Roll,
+} from "./roll";
 import { refusalsOf } from "./upgrade";
 
 /** `no-function`: it doesn't exist yet. Any other failure says nothing about the cluster, and the next call may succeed. */
@@ -72,17 +81,38 @@ export function listStartRejections(
           isHeld: roll.reason !== undefined,
         })
       : []),
-    ...(isHeld ? listUnholdable(plan, status, deployed) : []),
+    ...(isHeld ? listUnholdable(plan, findOldestRelease(plan, roll, status, deployed), deployed) : []),
   ];
 }
 
+/**
+ * The oldest release of Kubernetes that an API server may run. During an upgrade, a held node that doesn't report its
+ * release can return with the previous minor version. The cloud controller has that version until the upgrade ends.
+ */
+export function findOldestRelease(
+  { versions }: Plan,
+  { heldConfigurations }: Roll,
+  status: ClusterStatus | undefined,
+  deployed: Deployed | undefined,
+): string | undefined {
+  const reached = minorOf(deployed?.cloudController ?? versions.kubernetes);
+  const isSilent = [...heldConfigurations].some((identity) => !isServing(findNode(status, identity)));
+  return isSilent && reached < minorOf(status?.kubernetes ?? versions.kubernetes)
+    ? `v1.${reached}`
+    : status?.kubernetes;
+}
+
 /** Pulumi holds only the inputs that a launch template already has. */
-function listUnholdable({ workers, versions }: Plan, status: ClusterStatus, deployed: Deployed): readonly string[] {
+function listUnholdable(
+  { workers, versions }: Plan,
+  oldest: string | undefined,
+  deployed: Deployed,
+): readonly string[] {
   const problems = workers.flatMap(({ name, pool, instanceType }) => {
     const group = deployed.workerGroups[name];
     if (group === undefined || group.hasNoGroup === true) {
-      return isAhead(versions.kubernetes, status)
-        ? `pool ${pool}: a new Auto Scaling group would run kubelets of v${versions.kubernetes} with API servers of ${status.kubernetes}; set kubernetes.version back, or add the group after the upgrade`
+      return isAhead(versions.kubernetes, oldest)
+        ? `pool ${pool}: a new Auto Scaling group would run kubelets of v${versions.kubernetes} with API servers of ${oldest}; set kubernetes.version back, or add the group after the upgrade`
         : [];
     }
     return group.instanceType === undefined || architectureOf(group.instanceType) === architectureOf(instanceType)
@@ -93,8 +123,8 @@ function listUnholdable({ workers, versions }: Plan, status: ClusterStatus, depl
 }
 
 /** The add-ons for the oldest API server. A skipped minor version is rejected, so it is at most one behind. */
-export function selectAddOns(plan: Plan, status: ClusterStatus | undefined): AddOnsPlan {
-  const isBehind = status?.kubernetes !== undefined && minorOf(status.kubernetes) < minorOf(plan.versions.kubernetes);
+export function selectAddOns(plan: Plan, oldest: string | undefined): AddOnsPlan {
+  const isBehind = oldest !== undefined && minorOf(oldest) < minorOf(plan.versions.kubernetes);
   return isBehind ? plan.addOnsBeforeUpgrade : plan.addOns;
 }
 

@@ -2,7 +2,7 @@ import { checkedEnvironment } from "../../cli/lib/environment";
 import type { Deployed } from "../../model/change/deployed";
 import type { ClusterStatus, ControlPlaneState } from "../../model/control-plane/cluster-target";
 import { isTurnOver, type PlannedNode, planRoll } from "../../model/control-plane/roll";
-import { listStartRejections, planStart, selectAddOns } from "../../model/control-plane/run-start";
+import { findOldestRelease, listStartRejections, planStart, selectAddOns } from "../../model/control-plane/run-start";
 import { buildPlan } from "../../model/plan";
 import { ownStackFile } from "../support/stack/own-environments";
 
@@ -164,8 +164,8 @@ describe("while the control plane is held", () => {
   it("add-ons are those of the running version", () => {
     const behind = planAt("1.35.4");
     expect(behind.addOns).not.toEqual(plan.addOns);
-    expect(selectAddOns(plan, running("v1.35.4"))).toEqual(behind.addOns);
-    expect(selectAddOns(plan, running("v1.36.1"))).toBe(plan.addOns);
+    expect(selectAddOns(plan, "v1.35.4")).toEqual(behind.addOns);
+    expect(selectAddOns(plan, "v1.36.1")).toBe(plan.addOns);
   });
 
   it("a new group is rejected only if its kubelets would be newer than an API server", () => {
@@ -175,6 +175,20 @@ describe("while the control plane is held", () => {
     );
     expect(reject("v1.36.2", withoutFirst)).toBe("");
     expect(reject("v1.35.4", (name) => [[name, {}]])).toBe("");
+  });
+
+  it.each<[string, readonly State[], string, string]>([
+    ["a held node is silent during an upgrade", [V, "no-api", "configured"], "v1.35.2", "v1.35"],
+    ["it is silent after the upgrade", [V, "no-api", "configured"], "v1.36.1", "v1.36.2"],
+    ["the run repairs the silent node", [V, V, "absent"], "v1.35.2", "v1.36.2"],
+  ])("if %s, the oldest release is assumed accordingly", (_, states, cloudController, oldest) => {
+    const given = status(states, { kubernetes: "v1.36.2" });
+    const roll = planStart(plan, given, "managed");
+    const deployed = { cloudController, workerGroups: {} } as Deployed;
+    expect(findOldestRelease(plan, roll, given, deployed)).toBe(oldest);
+    expect(/a new Auto Scaling group/.test(listStartRejections(plan, roll, given, deployed).join())).toBe(
+      oldest === "v1.35",
+    );
   });
 
   it("another architecture is rejected, because the AMI would stay", () => {

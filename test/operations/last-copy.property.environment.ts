@@ -566,6 +566,22 @@ it("a downgrade is rejected while no API server answers", () =>
     );
   }));
 
+it("the add-ons wait for a held node that doesn't report its version", () =>
+  play(3, false, [
+    [[], "up, no scheduler", 0, [], 0],
+    [
+      [
+        ["hide", 2],
+        ["terminate", 1],
+      ],
+      "up, upgraded",
+      0,
+      [],
+      0,
+    ],
+    [[], "up", 0, [], 0],
+  ]));
+
 it("nodes whose pods can't be read are held", () =>
   play(3, false, [], async ({ run }) => {
     const list = jest
