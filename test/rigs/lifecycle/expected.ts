@@ -137,10 +137,7 @@ export function zoneAdded(before: Plan, after: Plan, letter: string): readonly E
     `create RouteTableAssociation network-provisioning-${letter}`,
     "update VpcEndpoint network-s3",
     // One more subnet, and new addresses of the control planes that move.
-    "update Function reconcile",
-    "update Function talos-access-monitor",
-    "update Function talos-access",
-    ...(after.backups === undefined ? [] : (["update Function backups-etcd", "update Function backups-test"] as const)),
+    ...listFunctionUpdates(after),
     ...(after.network.transitGateway === undefined ? [] : (["update VpcAttachment network-transit"] as const)),
     ...loadBalancersUpdated(after),
     ...newGroups(before, after),
@@ -199,7 +196,16 @@ export function flowAdded(after: Plan): readonly ExpectedChange[] {
     "create SecurityGroupEgressRule security-groups-control-plane-egress-control-plane-to-worker-metrics",
     "create SecurityGroupIngressRule security-groups-worker-ingress-control-plane-to-worker-metrics",
     ...workersRefreshed(after),
+    // The edit is in Palisade's source, and the functions' bundle has that file.
+    ...listFunctionUpdates(after),
   ];
+}
+
+function listFunctionUpdates({ backups }: Plan): readonly ExpectedChange[] {
+  const ofBackups = backups === undefined ? [] : ["backups-etcd", "backups-test"];
+  return ["reconcile", "talos-access-monitor", "talos-access", ...ofBackups].map(
+    (name): ExpectedChange => `update Function ${name}`,
+  );
 }
 
 /** The provider can add a subnet to a network load balancer, but replaces it to remove one. The API then has another address behind the same name. */
