@@ -12,5 +12,8 @@ export async function recordAwsResources(): Promise<readonly DeploymentResource[
   // Neither environment creates the account's GuardDuty detector.
   const guarded = await recordedStack(changed(readStackFile(ROOT, "staging"), "logs", { threatDetection: "own" }));
   resources.push(...guarded.deployment.deployment.resources.filter(({ type }) => type.startsWith("aws:guardduty/")));
+  // Nor a weighted DNS record.
+  const shared = await recordedStack(changed(readStackFile(ROOT, "prod"), "applications", { dnsRecord: "shared" }));
+  resources.push(...shared.deployment.deployment.resources.filter(({ inputs }) => "setIdentifier" in inputs));
   return resources.filter(({ type, custom }) => custom && type.startsWith("aws:"));
 }
