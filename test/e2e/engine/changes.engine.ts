@@ -11,8 +11,8 @@ import { listDisagreements, listRejectedKeys } from "./prediction";
 
 /** Every so many pairs are updates although a preview would do. */
 const SAMPLE = 25;
-/** Only the function knows the running versions and the Talos CA, and a preview doesn't call it. */
-const KNOWN_BY_CLUSTER = /\.version$|^talosAuthority$|^account\.stateBucket$/;
+/** Only the function knows the running versions, the Talos CA and the keys' stage, and a preview doesn't call it. */
+const KNOWN_BY_CLUSTER = /\.version$|^talosAuthority$|^keys\.|^account\.stateBucket$/;
 
 let stacks: KeptStacks;
 const ran = { preview: 0, up: 0 };

@@ -25,6 +25,7 @@ const ANNOUNCED: readonly (readonly [urn: RegExp, text: RegExp])[] = [
   [/record:Record::/, /DNS record|old domain|who reaches applications/],
   [/zone:Zone::/, /private hosted zone/],
   [/subnet:Subnet::.*database/, /database subnet/],
+  [/StorageClass::/, /stops attaching volumes/],
   [/Release::.*(?:falco|metrics-server)/, /threat detection|HorizontalPodAutoscalers/],
 ];
 
@@ -117,10 +118,13 @@ function compareRejections(keys: readonly string[], run: EngineRun, isUpdate: bo
   if (run.succeeded) return [`only predicted: the rejection of ${keys.join(", ")}`];
   // `up` checks in stages, and ends at the first one that finds something.
   const named = [...run.log.errors.join("\n").matchAll(/palisade:([\w.]+): /g)].map(([, key = ""]) => key);
+  // The two keys of `keys` are one stage for the cluster, and are rejected together.
+  const isPredicted = (key: string): boolean =>
+    keys.some((one) => one === key || (key === "keys" && one.startsWith("keys.")));
   const changes = isUpdate ? run.log.changes.filter(({ type }) => !type.startsWith("pulumi:")) : [];
   return [
     ...(named.length === 0 ? [`failed without a rejection: ${run.log.errors.join("\n")}`] : []),
-    ...named.filter((key) => !keys.includes(key)).map((key) => `not predicted: the rejection of ${key}`),
+    ...named.filter((key) => !isPredicted(key)).map((key) => `not predicted: the rejection of ${key}`),
     ...changes.map(({ kind, urn }) => `before the rejection: ${kind} ${readName(urn)}`),
   ];
 }
