@@ -11,13 +11,14 @@ const WITH_STEPS =
   /(?:instance:Instance|group:Group|loadBalancer:LoadBalancer|logGroup:LogGroup|s3\/bucket:Bucket|kms\/key:Key)::|talos:Secrets\$/;
 
 const REPOSITORY_NAMESPACE = /v1:Namespace::add-ons-repository-/;
+const NAT = /(?:natGateway:NatGateway|eip:Eip)::/;
 
 /** By the end of a URN: what an effect must say if the engine deletes or replaces the resource. */
 const ANNOUNCED: readonly (readonly [urn: RegExp, text: RegExp])[] = [
   [REPOSITORY_NAMESPACE, /deletes the namespace/],
   [/v1:Namespace::add-ons-gateway-/, /gateway's namespace/],
   [/detector:Detector::/, /GuardDuty's findings/],
-  [/(?:natGateway:NatGateway|eip:Eip)::/, /NAT gateway|off the internet/],
+  [NAT, /NAT gateway|off the internet/],
   [/ec2clientvpn\/endpoint:Endpoint::/, /replaces the Client VPN endpoint|how users reach/],
   [/vpcAttachment:VpcAttachment::/, /VPC is attached/],
   [/vpcEndpoint:VpcEndpoint::/, /no longer limits calls/],
@@ -98,8 +99,14 @@ function compareSteps(effects: readonly Effect[], run: EngineRun, state: readonl
 }
 
 function listUnannounced(effects: readonly Effect[], { log }: EngineRun): readonly string[] {
-  return netChanges(log.steps).flatMap(({ urn, change }) => {
+  const changes = netChanges(log.steps);
+  // A zone's own NAT gateway goes with the zone. One that moves changes the address of the other zones too.
+  const losesZonalNat =
+    effects.some(({ text }) => text.includes("what the environment has in a zone")) &&
+    changes.every(({ urn, change }) => !NAT.test(urn) || change === "delete" || change === "update");
+  return changes.flatMap(({ urn, change }) => {
     if (change === "create" || change === "update" || WITH_STEPS.test(urn) || MACHINE_CONFIG.test(urn)) return [];
+    if (losesZonalNat && NAT.test(urn)) return [];
     const type = log.steps.find((step) => step.urn === urn)?.type ?? "";
     const [, sentence] = ANNOUNCED.find(([pattern]) => pattern.test(urn)) ?? [];
     const isFine = sentence === undefined ? HARMLESS.test(type) : effects.some(({ text }) => sentence.test(text));
