@@ -1,5 +1,6 @@
 /** What a run of `pulumi up` decides from the plan, the stack's state and the function's first answer. */
 
+import { readPath } from "../../config/read/schema-walk";
 import { architectureOf } from "../../config/schema/instance-type";
 import { spellCommand } from "../../policy/spelling";
 import type { AddOnsPlan } from "../add-ons/plan";
@@ -87,17 +88,24 @@ export function listStartRejections(
 
 /**
  * The oldest release of Kubernetes that an API server may run. During an upgrade, a held node that doesn't report its
- * release can return with the previous minor version. The cloud controller has that version until the upgrade ends.
+ * release can return with the previous minor version. The cloud controller has that version until the upgrade ends,
+ * unless its image is pinned.
  */
 export function findOldestRelease(
-  { versions }: Plan,
+  { addOns, versions }: Plan,
   { heldConfigurations }: Roll,
   status: ClusterStatus | undefined,
   deployed: Deployed | undefined,
 ): string | undefined {
   const reached = minorOf(deployed?.cloudController ?? versions.kubernetes);
-  const isSilent = [...heldConfigurations].some((identity) => !isServing(findNode(status, identity)));
-  return isSilent && reached < minorOf(status?.kubernetes ?? versions.kubernetes)
+  const isAsPlanned = addOns.parts.some(
+    (part) =>
+      part.name === "aws-cloud-controller-manager" && readPath(part, "values.image.tag") === deployed?.cloudController,
+  );
+  const mayReturn = [...heldConfigurations]
+    .map((identity) => findNode(status, identity))
+    .some((node) => !isServing(node) && node?.state !== "absent");
+  return mayReturn && !isAsPlanned && reached < minorOf(status?.kubernetes ?? versions.kubernetes)
     ? `v1.${reached}`
     : status?.kubernetes;
 }

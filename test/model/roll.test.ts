@@ -1,4 +1,6 @@
 import { checkedEnvironment } from "../../cli/lib/environment";
+import { releasesOf } from "../../model/add-ons/plan";
+import { tagOf } from "../../model/add-ons/release";
 import type { Deployed } from "../../model/change/deployed";
 import type { ClusterStatus, ControlPlaneState } from "../../model/control-plane/cluster-target";
 import { isTurnOver, type PlannedNode, planRoll } from "../../model/control-plane/roll";
@@ -189,6 +191,19 @@ describe("while the control plane is held", () => {
     expect(/a new Auto Scaling group/.test(listStartRejections(plan, roll, given, deployed).join())).toBe(
       oldest === "v1.35",
     );
+  });
+
+  it("neither a terminated node nor a pinned cloud controller counts as an unfinished upgrade", () => {
+    const findOldest = (states: readonly State[], pinned: typeof plan): string | undefined => {
+      const given = status(states, { kubernetes: "v1.36.2" });
+      const roll = { ...planStart(pinned, given, "managed"), heldConfigurations: new Set(["c"]) };
+      const controller = releasesOf(planAt("1.35.4").addOns).find(({ name }) => name.includes("cloud-controller"));
+      const deployed = { cloudController: tagOf(controller?.images[0] ?? "") } as Deployed;
+      return findOldestRelease(pinned, roll, given, deployed);
+    };
+    expect(findOldest([V, V, "configured"], plan)).toBe("v1.35");
+    expect(findOldest([V, V, "absent"], plan)).toBe("v1.36.2");
+    expect(findOldest([V, V, "configured"], { ...plan, addOns: plan.addOnsBeforeUpgrade })).toBe("v1.36.2");
   });
 
   it("another architecture is rejected, because the AMI would stay", () => {
