@@ -95,24 +95,18 @@ export class PodRole extends Component {
     this.roleArn = roleArn(roleName);
     this.identity = podIdentityFor(this.roleArn, region);
     const metadata = { name: serviceAccount, namespace, labels: OURS };
-    makeObjects(
-      name,
-      [
-        // Its token for AWS is of its own kind. Only programs that call the Kubernetes API need another.
-        { apiVersion: "v1", kind: "ServiceAccount", metadata, automountServiceAccountToken: false },
-        ...(addsRoles
-          ? [
-              {
-                apiVersion: "v1",
-                kind: "ConfigMap",
-                metadata: { ...metadata, name: `aws-role-${serviceAccount}`, labels: { ...OURS, ...AWS_ROLE } },
-                data: { serviceAccount, roleArn: this.roleArn, region },
-              },
-            ]
-          : []),
-      ],
-      this.child({ ...cluster.kubernetes }),
-    );
+    const inCluster = this.child({ ...cluster.kubernetes });
+    const roleSettings = {
+      apiVersion: "v1",
+      kind: "ConfigMap",
+      metadata: { ...metadata, name: `aws-role-${serviceAccount}`, labels: { ...OURS, ...AWS_ROLE } },
+      data: { serviceAccount, roleArn: this.roleArn, region },
+    };
+    const settings = makeObjects(name, addsRoles ? [roleSettings] : [], inCluster);
+    // Its token for AWS is of its own kind. Only programs that call the Kubernetes API need another.
+    const account = { apiVersion: "v1", kind: "ServiceAccount", metadata, automountServiceAccountToken: false };
+    // Waiting pods are admitted as soon as the service account exists, and get their role only at admission.
+    makeObjects(name, [account], pulumi.mergeOptions(inCluster, { dependsOn: [...settings] }));
     const warnings = document.apply(async (given) => {
       const found = findPodRoleWarnings(toText(given), await pulumi.isSecret(document), cluster.applications);
       return reportWarnings(found.map((warning) => `PodRole ${name}: ${warning}`));

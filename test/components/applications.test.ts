@@ -125,6 +125,13 @@ it("warns of a bucket that the S3 endpoint denies, without quoting a secret poli
   expect(JSON.stringify(made.stack.deployment)).not.toContain("hidden");
 });
 
+it("creates a role's service account after its ConfigMap, so that no waiting pod starts without the role", async () => {
+  const made = await build(true);
+  expect(made.one("kubernetes:core/v1:ServiceAccount", "uploads-web").dependencies).toContain(
+    made.one("kubernetes:core/v1:ConfigMap", "uploads-aws-role-web").urn,
+  );
+});
+
 it("makes a role for one service account, and tells the API server of it", async () => {
   const made = await build(true);
   const role = made.inputs("aws:iam/role:Role", "uploads");
