@@ -40,8 +40,8 @@ const NAMESPACE_KEYS = "/registry/namespaces/";
 const IGNORED_KEYS =
   /^\/registry\/(?:(?:events|pods|leases|masterleases|ranges|apiextensions\.k8s\.io)\/|.*\/kube-(?:system|public|node-lease)\/[^/]+$)/;
 const HELM_RELEASE_NAME = "meta.helm.sh/release-name";
-/** Snapshots of the old cluster's volumes, and endpoints of its pods. */
-const OF_OLD_CLUSTER = /^(?:snapshot\.storage|discovery)\.k8s\.io\//;
+/** EndpointSlices have the addresses of the old cluster's pods. */
+const ENDPOINT_GROUP = "discovery.k8s.io/";
 
 /** Without `keys`, which decrypt Secrets, it reads only the PVCs and the names of their namespaces. */
 export async function readContents(
@@ -73,7 +73,7 @@ export async function readContents(
     // Charts generate passwords, and keep those that exist. A database in a restored volume has the old one.
     const isChartSecret = isSecret && release !== undefined;
     const isDeployed = hasDeployer(object) || (release !== undefined && deployedReleases.has(release));
-    if ((isDeployed && !isChartSecret) || OF_OLD_CLUSTER.test(apiVersion)) continue;
+    if ((isDeployed && !isChartSecret) || apiVersion.startsWith(ENDPOINT_GROUP)) continue;
     const manifest = convertObject(object);
     if (manifest === UNSUPPORTED) result.unsupported.push(`${kind} ${metadata.namespace}/${metadata.name}`);
     else if (typeof manifest !== "string") result[isSecret ? "secrets" : "objects"].push(manifest);

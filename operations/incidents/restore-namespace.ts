@@ -29,6 +29,8 @@ const SKIPPED = [
   "batch/v1 Job",
   "coordination.k8s.io/v1 Lease",
   "cilium.io/v2 CiliumEndpoint",
+  // Its content binds only to the old UID. With a PVC as its source, it would take a new snapshot under the old name.
+  "snapshot.storage.k8s.io/v1 VolumeSnapshot",
 ];
 /** A controller would create these again without their contents, such as the password of a database in a volume. */
 const WITH_DATA = [`v1 ${CLAIM_KIND}`, "v1 Secret"];

@@ -57,6 +57,13 @@ test("restores workloads and no PVC with --without-volumes", async () => {
   ]);
 });
 
+test("skips VolumeSnapshots, which would never bind again, or would save today's data under an old name", async () => {
+  const metadata = { name: "nightly", namespace: "shop" };
+  const snapshot = { apiVersion: "snapshot.storage.k8s.io/v1", kind: "VolumeSnapshot", metadata };
+  const { objects } = await readNamespace(storeObjects(NAMESPACE, snapshot), "shop");
+  expect(objects.map(({ kind }) => kind)).toEqual(["Namespace"]);
+});
+
 test("rejects a namespace that is being deleted", async () => {
   const cluster = new MemoryCluster();
   cluster.add("/api/v1/namespaces", { metadata: { name: "shop", deletionTimestamp: "2030-01-01T00:00:00Z" } });
