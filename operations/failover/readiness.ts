@@ -1,22 +1,13 @@
 /** Finds what keeps a cluster from serving its applications. It only reads. */
 import type { Plan } from "../../model/plan";
 import { checkGateways } from "../gateways";
-import { findCertificateProblem } from "../kubernetes/add-ons";
+import { findCertificateProblem, readPodCounts, type Workload } from "../kubernetes/add-ons";
 import { type Conditioned, isReady } from "../kubernetes/api";
 import type { Cluster, ObjectName } from "../kubernetes/objects";
 import { listPods } from "../kubernetes/pods";
 
 interface Named {
   readonly metadata: { readonly namespace: string; readonly name: string };
-}
-
-interface Workload extends Named {
-  readonly spec: { readonly replicas?: number };
-  readonly status?: {
-    readonly readyReplicas?: number;
-    readonly numberReady?: number;
-    readonly desiredNumberScheduled?: number;
-  };
 }
 
 interface FluxObject extends Named, Conditioned {
@@ -72,8 +63,7 @@ export async function listUnready(
   const failures = await cluster.list<Event>("/api/v1/events?fieldSelector=reason=FailedCreate");
   for (const kind of WORKLOAD_KINDS) {
     for (const workload of await cluster.list<Workload>(`/apis/apps/v1/${kind.toLowerCase()}s`)) {
-      const desired = workload.spec.replicas ?? workload.status?.desiredNumberScheduled ?? 0;
-      const ready = workload.status?.readyReplicas ?? workload.status?.numberReady ?? 0;
+      const { desired, ready } = readPodCounts(workload);
       if (ready >= desired) continue;
       const { namespace, name } = workload.metadata;
       // A Deployment's ReplicaSets begin with its name.

@@ -4,7 +4,7 @@ import { defined } from "../../model/defined";
 import { ExpectedError } from "../expected-error";
 import { messageOf } from "../step-error";
 import type { ClaimRestore } from "../volumes/binding";
-import { AttachedError, chooseSource, describeChoice, NoSourceError } from "../volumes/choice";
+import { AttachedError, chooseEach, chooseSource, NoSourceError } from "../volumes/choice";
 import type { SavedClaim } from "../volumes/claims";
 import { findVolumeSource, listVolumeSources, type VolumeSource } from "../volumes/sources";
 
@@ -38,25 +38,17 @@ export async function chooseSources(
   const isCandidate = ({ id, kind }: VolumeSource): boolean =>
     kind === "snapshot" || !fromSnapshots || [...wanted.values()].includes(id);
   const candidates = sources.filter(isCandidate);
-  const restores: ClaimRestore[] = [];
-  const situation = claims
-    .filter(({ storage }) => storage === "other")
-    .map(({ title }) => `${title}: is not on EBS, and NOT RESTORED`);
+  const { restores, situation, failures } = chooseEach(sources, withData, (claim) =>
+    chooseSource(candidates, claim, wanted.get(claim.title)),
+  );
   const problems = [...wanted.keys()]
     .filter((title) => !withData.some((claim) => claim.title === title))
     .map((title) => `--source: the backup has no PVC ${title} with an EBS volume; check the name`);
   const [attached, missing] = [[] as string[], [] as string[]];
-  for (const claim of withData) {
-    try {
-      const source = chooseSource(candidates, claim, wanted.get(claim.title));
-      restores.push({ claim, source });
-      situation.push(...describeChoice(sources, claim.title, source));
-    } catch (error) {
-      if (error instanceof AttachedError) attached.push(claim.title);
-      else if (error instanceof NoSourceError) missing.push(claim.title);
-      else if (error instanceof ExpectedError) problems.push(error.message);
-      else throw error;
-    }
+  for (const { claim, error } of failures) {
+    if (error instanceof AttachedError) attached.push(claim.title);
+    else if (error instanceof NoSourceError) missing.push(claim.title);
+    else problems.push(error.message);
   }
   if (attached.length > 0) {
     problems.push(
@@ -69,9 +61,14 @@ export async function chooseSources(
     );
   }
   if (problems.length > 0) throw new ExpectedError(problems.join("\n"));
+  const elsewhere = claims.filter(({ storage }) => storage === "other");
   return {
     restores,
-    situation: [...situation, ...missing.map((title) => `${title}: has no snapshot, and STARTS EMPTY`)],
+    situation: [
+      ...elsewhere.map(({ title }) => `${title}: is not on EBS, and NOT RESTORED`),
+      ...situation,
+      ...missing.map((title) => `${title}: has no snapshot, and STARTS EMPTY`),
+    ],
   };
 }
 

@@ -6,23 +6,13 @@ import { collect, tagOf } from "../aws-call";
 import { addressOfNode, allNodes, type KubernetesApi, type KubernetesNode, list } from "../kubernetes/api";
 import { listPods, type Pod } from "../kubernetes/pods";
 import { VOLUMES } from "../volumes/binding";
+import type { PersistentVolume } from "../volumes/claims";
 import { readOrigin } from "../volumes/sources";
 import type { Machine, Machines } from "./machines";
 
 export const ATTACHMENTS = "/apis/storage.k8s.io/v1/volumeattachments";
 /** The external-attacher writes the instance's ID there before it attaches a volume. */
 export const NODE_ID = "csi.alpha.kubernetes.io/node-id";
-
-interface VolumeSpec {
-  readonly csi?: { readonly driver: string; readonly volumeHandle: string };
-  readonly claimRef?: { readonly namespace: string; readonly name: string };
-}
-
-interface PersistentVolume {
-  readonly metadata: { readonly name: string };
-  readonly spec: VolumeSpec;
-  readonly status?: { readonly phase?: string };
-}
 
 export interface VolumeAttachment {
   readonly metadata: {
@@ -33,7 +23,7 @@ export interface VolumeAttachment {
   };
   readonly spec: {
     readonly nodeName: string;
-    readonly source: { readonly persistentVolumeName?: string; readonly inlineVolumeSpec?: VolumeSpec };
+    readonly source: { readonly persistentVolumeName?: string; readonly inlineVolumeSpec?: PersistentVolume["spec"] };
   };
   readonly status?: {
     readonly attached: boolean;

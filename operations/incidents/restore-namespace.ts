@@ -7,8 +7,8 @@ import { decodeStoredObject, type StoredObject } from "../etcd/stored-object";
 import { ExpectedError } from "../expected-error";
 import { Cluster, ignoreStatus, type ObjectName } from "../kubernetes/objects";
 import { messageOf } from "../step-error";
-import { type ClaimRestore, createClaim, VOLUMES } from "../volumes/binding";
-import { chooseSource, describeChoice } from "../volumes/choice";
+import { createClaim, VOLUMES } from "../volumes/binding";
+import { type Choices, chooseEach, chooseSource } from "../volumes/choice";
 import {
   CLAIM_KIND,
   decodeClaim,
@@ -109,7 +109,8 @@ export async function planNamespaceRestore(
   const missingNames = new Set(missing.map(formatName));
   const lost = claims.filter(({ manifest, storage }) => storage !== "none" && missingNames.has(formatName(manifest)));
   const lostNames = new Set(lost.map(({ manifest }) => formatName(manifest)));
-  const { restores, problems, situation } = await chooseSources(deployed, cluster, withoutVolumes ? [] : lost);
+  const { restores, failures, situation } = await chooseSources(deployed, cluster, withoutVolumes ? [] : lost);
+  const problems = failures.map(({ error }) => error.message);
   const others = missing.filter((object) => !lostNames.has(formatName(object)));
   const passive = others.filter(({ apiVersion }) => PASSIVE.test(apiVersion));
   const active = others.filter(({ apiVersion }) => !PASSIVE.test(apiVersion));
@@ -152,36 +153,21 @@ export async function planNamespaceRestore(
         ? []
         : [
             "Restore the other PVCs and run the same command again, or add --without-volumes:",
-            ...lost
-              .filter((claim) => !restores.some((restore) => restore.claim === claim))
-              .map(
-                ({ title }) => `  ${spellCommand("restore-volume", environment, title)} --identity FILE --source ID`,
-              ),
+            ...failures.map(
+              ({ claim }) =>
+                `  ${spellCommand("restore-volume", environment, claim.title)} --identity FILE --source ID`,
+            ),
           ],
   };
 }
 
-/** Chooses a source for each PVC, and says why there is none for the others. */
-async function chooseSources(
-  { config }: Deployed,
-  cluster: Cluster,
-  claims: readonly SavedClaim[],
-): Promise<{ readonly restores: ClaimRestore[]; readonly problems: string[]; readonly situation: string[] }> {
-  const result = { restores: [] as ClaimRestore[], problems: [] as string[], situation: [] as string[] };
-  if (claims.length === 0) return result;
+async function chooseSources({ config }: Deployed, cluster: Cluster, claims: readonly SavedClaim[]): Promise<Choices> {
+  if (claims.length === 0) return { restores: [], situation: [], failures: [] };
   const sources = await listVolumeSources(config, {});
   const volumes = await cluster.list<PersistentVolume>(VOLUMES);
-  for (const claim of claims) {
-    try {
-      const source = chooseSource(sources, claim, undefined, checkOwnVolume(volumes, claim.title));
-      result.restores.push({ claim, source });
-      result.situation.push(...describeChoice(sources, claim.title, source));
-    } catch (error) {
-      if (!(error instanceof ExpectedError)) throw error;
-      result.problems.push(error.message);
-    }
-  }
-  return result;
+  return chooseEach(sources, claims, (claim) =>
+    chooseSource(sources, claim, undefined, checkOwnVolume(volumes, claim.title)),
+  );
 }
 
 /** Sends the object as etcd had it, so that kinds and fields that Palisade doesn't know come back too. */

@@ -19,8 +19,9 @@ export interface UnreadyWorkload extends WorkloadName {
   readonly selector: string;
 }
 
-interface Workload {
-  readonly metadata: { readonly name: string };
+/** A Deployment, a StatefulSet or a DaemonSet. */
+export interface Workload {
+  readonly metadata: { readonly namespace: string; readonly name: string };
   readonly spec: {
     readonly replicas?: number;
     readonly selector: { readonly matchLabels?: Readonly<Record<string, string>> };
@@ -30,6 +31,14 @@ interface Workload {
     readonly readyReplicas?: number;
     readonly numberReady?: number;
     readonly desiredNumberScheduled?: number;
+  };
+}
+
+/** Returns the numbers of pods that the workload's controller reports. */
+export function readPodCounts({ spec, status }: Workload): Pick<UnreadyWorkload, "desired" | "ready"> {
+  return {
+    desired: spec.replicas ?? status?.desiredNumberScheduled ?? 0,
+    ready: status?.readyReplicas ?? status?.numberReady ?? 0,
   };
 }
 
@@ -67,23 +76,21 @@ function formatListPath({ kind, namespace }: WorkloadName): string {
 async function countPods(
   api: KubernetesApi,
   { addOn, kind, namespace, name }: WorkloadName,
-  { spec, status }: Workload,
+  found: Workload,
   now: Date,
 ): Promise<UnreadyWorkload> {
+  const { spec } = found;
   const selector = Object.entries(spec.selector.matchLabels ?? {})
     .map((label) => label.join("="))
     .join();
-  const workload = { addOn, kind, namespace, name, selector };
-  const desired = spec.replicas ?? status?.desiredNumberScheduled ?? 0;
-  if (spec.template.spec.containers.some(({ readinessProbe }) => readinessProbe !== undefined)) {
-    return { ...workload, desired, ready: status?.readyReplicas ?? status?.numberReady ?? 0 };
-  }
+  const workload = { addOn, kind, namespace, name, selector, ...readPodCounts(found) };
+  if (spec.template.spec.containers.some(({ readinessProbe }) => readinessProbe !== undefined)) return workload;
   const path = `/api/v1/namespaces/${namespace}/pods?labelSelector=${encodeURIComponent(selector)}`;
   const settled = (await list<Conditioned>(api, path)).filter((pod) => {
     const { status: isReady, lastTransitionTime = "" } = findCondition(pod, "Ready") ?? {};
     return isReady === "True" && now.getTime() - Date.parse(lastTransitionTime) >= SETTLING_SECONDS * 1000;
   });
-  return { ...workload, desired, ready: settled.length };
+  return { ...workload, ready: settled.length };
 }
 
 /** Also the names of their Certificates and Secrets. The CRD is missing early in the first `up`. */

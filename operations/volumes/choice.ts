@@ -2,6 +2,7 @@
 import { spellCommand } from "../../policy/spelling";
 import { ageOf } from "../backup/source";
 import { ExpectedError } from "../expected-error";
+import type { ClaimRestore } from "./binding";
 import type { SavedClaim } from "./claims";
 import type { VolumeSource } from "./sources";
 
@@ -63,6 +64,33 @@ export function chooseSource(
     );
   }
   return chosen;
+}
+
+export interface Choices {
+  readonly restores: readonly ClaimRestore[];
+  /** The sentences of `describeChoice`. */
+  readonly situation: readonly string[];
+  readonly failures: readonly { readonly claim: SavedClaim; readonly error: ExpectedError }[];
+}
+
+/** Calls `choose` for each PVC, and collects the errors, so that the user learns about all of them at once. */
+export function chooseEach(
+  sources: readonly VolumeSource[],
+  claims: readonly SavedClaim[],
+  choose: (claim: SavedClaim) => VolumeSource,
+): Choices {
+  const restores: ClaimRestore[] = [];
+  const failures: Choices["failures"][number][] = [];
+  for (const claim of claims) {
+    try {
+      restores.push({ claim, source: choose(claim) });
+    } catch (error) {
+      if (!(error instanceof ExpectedError)) throw error;
+      failures.push({ claim, error });
+    }
+  }
+  const situation = restores.flatMap(({ claim, source }) => describeChoice(sources, claim.title, source));
+  return { restores, situation, failures };
 }
 
 function selectOwn(

@@ -34,7 +34,7 @@ export interface PersistentVolume {
   readonly spec: Claim["spec"] & {
     readonly capacity?: { readonly storage: string };
     readonly claimRef?: { readonly namespace: string; readonly name: string };
-    readonly csi?: { readonly volumeHandle?: string; readonly fsType?: string };
+    readonly csi?: { readonly driver: string; readonly volumeHandle: string; readonly fsType?: string };
     readonly awsElasticBlockStore?: { readonly volumeID?: string; readonly fsType?: string };
   };
   readonly status?: { readonly phase: string };
