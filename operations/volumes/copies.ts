@@ -1,4 +1,5 @@
 /** Copies volumes and snapshots of another environment or region, with the only key and tag that the EBS driver may use. */
+import { EBS } from "@aws-sdk/client-ebs";
 import type { EC2, Snapshot, TagSpecification } from "@aws-sdk/client-ec2";
 import { KMS } from "@aws-sdk/client-kms";
 import type { StackConfig } from "../../config/schema/schema";
@@ -33,8 +34,8 @@ const REPORT_MILLISECONDS = 30_000;
 const BUSY = /^(?:(?:Resource|Request|ConcurrentSnapshot)Limit|SnapshotCreationPerVolumeRate)Exceeded$/;
 
 /**
- * Copies all sources side by side, and returns the IDs of the copies by those of the sources. A snapshot's copy from an
- * earlier run is used again. A volume always gets a new snapshot, because it may have been written since.
+ * Copies all sources side by side, and returns the IDs of the copies by those of the sources. The copies of an earlier
+ * run are used again, but that of a volume only if a new snapshot proves that nothing was written since.
  */
 export async function copySources(
   config: StackConfig,
@@ -45,14 +46,32 @@ export async function copySources(
   if (sources.length === 0) return new Map();
   const { region = config.account.region, profile } = place;
   const volumes = sources.filter(({ kind }) => kind === "volume").map(({ id }) => id);
-  const snapshots = await complete(volumes, describeSnapshotJob(config, region, profile), report);
+  const snapshotJob = describeSnapshotJob(config, region, profile);
+  const earlier = volumes.length === 0 ? [] : await snapshotJob.list();
+  const snapshots = new Map(await complete(volumes, snapshotJob, report));
   const getSnapshot = (id: string): string => snapshots.get(id) ?? id;
   const job = describeCopyJob(config, region, profile, await findKey(config, profile));
   for (const copy of await job.list()) {
     if (copy.State !== "error") job.started.set(tagOf(copy, COPY_OF) ?? "", copy.SnapshotId ?? "");
   }
+  const ebs = createClient(EBS, { region, profile });
+  for (const one of earlier) {
+    const [volume, id] = [tagOf(one, SNAPSHOT_OF) ?? "", one.SnapshotId ?? ""];
+    const newest = snapshots.get(volume);
+    if (newest === undefined || job.started.has(newest) || !job.started.has(id)) continue;
+    if (await haveSameBlocks(ebs, id, newest)) snapshots.set(volume, id);
+  }
   const copies = await complete([...new Set(sources.map(({ id }) => getSnapshot(id)))], job, report);
   return new Map(sources.map(({ id }) => [id, copies.get(getSnapshot(id)) ?? ""]));
+}
+
+/** Returns false if EBS doesn't answer, or if the identity lacks ebs:ListChangedBlocks. That only costs another copy. */
+function haveSameBlocks(ebs: EBS, FirstSnapshotId: string, SecondSnapshotId: string): Promise<boolean> {
+  // The limit is the smallest that EBS accepts. The client reads on past empty pages.
+  return ebs.listChangedBlocks({ FirstSnapshotId, SecondSnapshotId, MaxResults: 100 }).then(
+    ({ ChangedBlocks }) => ChangedBlocks?.length === 0,
+    () => false,
+  );
 }
 
 function describeSnapshotJob(config: StackConfig, region: string, profile: string | undefined): Job {

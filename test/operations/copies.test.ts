@@ -20,6 +20,7 @@ function mockEc2() {
     mostPending: 0,
     end: "completed",
     key: "first",
+    compare: async (): Promise<object> => ({ ChangedBlocks: [{ BlockIndex: 1 }] }),
   };
   const start = async (request: Request) => {
     const pending = ec2.snapshots.filter(({ State }) => State === "pending").length;
@@ -37,9 +38,10 @@ function mockEc2() {
     return { Snapshots: ec2.snapshots.filter(({ Tags }) => JSON.stringify(Tags).includes(key ?? "")) };
   };
   jest.mocked(filterByTags).mockImplementation((tags) => tags as never);
-  jest
-    .mocked(createClient)
-    .mockReturnValue({ describeKey: async () => ({ KeyMetadata: { KeyId: ec2.key } }) } as never);
+  jest.mocked(createClient).mockReturnValue({
+    describeKey: async () => ({ KeyMetadata: { KeyId: ec2.key } }),
+    listChangedBlocks: () => ec2.compare(),
+  } as never);
   jest.mocked(connectEc2).mockReturnValue({ copySnapshot: start, createSnapshot: start, describeSnapshots } as never);
   return ec2;
 }
@@ -60,11 +62,20 @@ test("copies as many at a time as EC2 accepts, reports progress, and copies none
   expect(ec2.requests).toHaveLength(25);
 });
 
-test("takes a new snapshot of a volume in each run, because the volume may have been written", async () => {
-  const ec2 = mockEc2();
-  for (const copy of ["snap-new2", "snap-new4"])
+test.each<[string, () => Promise<object>, string]>([
+  ["has been written", async () => ({ ChangedBlocks: [{ BlockIndex: 1 }] }), "snap-new4"],
+  ["can't be compared", () => Promise.reject(new Error("denied")), "snap-new4"],
+  ["is unchanged", async () => ({ ChangedBlocks: [] }), "snap-new2"],
+])("takes a new snapshot in each run, and copies it unless the volume is unchanged: it %s", async (_, compare, id) => {
+  const ec2 = Object.assign(mockEc2(), { compare });
+  for (const copy of ["snap-new2", id])
     expect((await copySources(prod, [buildSource("vol-1")], {}, () => {})).get("vol-1")).toBe(copy);
-  expect(ec2.requests).toMatchObject([{ VolumeId: "vol-1" }, { SourceSnapshotId: "snap-new1" }, {}, {}]);
+  expect(ec2.requests.slice(0, 3)).toMatchObject([
+    { VolumeId: "vol-1" },
+    { SourceSnapshotId: "snap-new1" },
+    { VolumeId: "vol-1" },
+  ]);
+  expect((await copySources(prod, [buildSource("vol-2")], {}, () => {})).get("vol-2")).not.toBe(id);
 });
 
 test("uses no copy of a destroyed environment with the same name, whose key is gone", async () => {
