@@ -11,7 +11,7 @@ export const FIELDS_FILE = "operations/etcd/fields.ts";
 
 const KINDS: Readonly<Record<string, readonly string[]>> = {
   "core.v1": [
-    ...["ConfigMap", "LimitRange", "PersistentVolume", "PersistentVolumeClaim", "PodTemplate"],
+    ...["ConfigMap", "LimitRange", "PersistentVolume", "PersistentVolumeClaim", "Pod", "PodTemplate"],
     ...["ReplicationController", "ResourceQuota", "Secret", "Service", "ServiceAccount"],
   ],
   "apps.v1": ["DaemonSet", "Deployment", "ReplicaSet", "StatefulSet"],

@@ -692,6 +692,11 @@ core.v1.PhotonPersistentDiskVolumeSource
  1 pdID kept string
  2 fsType plain string
 
+core.v1.Pod
+ 1 metadata plain meta.v1.ObjectMeta
+ 2 spec plain core.v1.PodSpec
+ 3 status plain skipped
+
 core.v1.PodAffinity
  1 requiredDuringSchedulingIgnoredDuringExecution list core.v1.PodAffinityTerm
  2 preferredDuringSchedulingIgnoredDuringExecution list core.v1.WeightedPodAffinityTerm

@@ -16,13 +16,14 @@ import {
 } from "../incidents/export-rules";
 import { explainSkip } from "../incidents/restore-namespace";
 import type { ObjectName } from "../kubernetes/objects";
+import type { Pod } from "../kubernetes/pods";
 import { CLAIM_KEYS, decodeClaim, isClaim, type SavedClaim, VOLUME_KEYS } from "../volumes/claims";
 
 export interface Contents {
   /** Those that have a PVC or an object to restore. */
   readonly namespaces: readonly ObjectName[];
   readonly claims: readonly SavedClaim[];
-  /** The PVCs that a pod was using. */
+  /** The PVCs of the pods that a controller creates again. Those of Jobs and of bare pods may stay unused. */
   readonly mounted: readonly ObjectName[];
   /** They are created before any workload, because Flux and Helm charts look for them. */
   readonly secrets: readonly ObjectName[];
@@ -34,11 +35,11 @@ export interface Contents {
   readonly unsupported: readonly string[];
 }
 
-const ATTACHMENT_KEYS = "/registry/volumeattachments/";
+const POD_KEYS = "/registry/pods/";
 const NAMESPACE_KEYS = "/registry/namespaces/";
 /** The records of the control plane, and kinds that are never restored but can fill most of etcd. */
 const IGNORED_KEYS =
-  /^\/registry\/(?:(?:events|pods|leases|masterleases|ranges|apiextensions\.k8s\.io)\/|.*\/kube-(?:system|public|node-lease)\/[^/]+$)/;
+  /^\/registry\/(?:(?:events|leases|masterleases|ranges|apiextensions\.k8s\.io)\/|.*\/kube-(?:system|public|node-lease)\/[^/]+$)/;
 const HELM_RELEASE_NAME = "meta.helm.sh/release-name";
 /** EndpointSlices have the addresses of the old cluster's pods. */
 const ENDPOINT_GROUP = "discovery.k8s.io/";
@@ -49,7 +50,7 @@ export async function readContents(
   keys: readonly string[] | undefined,
 ): Promise<Contents> {
   const isOfVolume = (key: string): boolean =>
-    [CLAIM_KEYS, VOLUME_KEYS, ATTACHMENT_KEYS].some((prefix) => key.startsWith(prefix));
+    [CLAIM_KEYS, VOLUME_KEYS, POD_KEYS].some((prefix) => key.startsWith(prefix));
   const values = await database.readValues(
     (key) => isOfVolume(key) || (keys !== undefined && key.startsWith("/registry/") && !IGNORED_KEYS.test(key)),
   );
@@ -62,8 +63,7 @@ export async function readContents(
     return namespace && !namespaces.get(namespace)?.metadata.deletionTimestamp && explainSkip(object) === undefined;
   });
   const claims = current.filter(isClaim).map((object) => decodeClaim(object, values));
-  // Palisade has no table of a VolumeAttachment's fields, and needs only the name of the volume in it.
-  const attachments = [...values].flatMap(([key, value]) => (key.startsWith(ATTACHMENT_KEYS) ? [value] : []));
+  const inUse = new Set(stored.filter(isRecreatedPod).flatMap(listClaimTitles));
   const deployedReleases = new Set(current.filter(hasDeployer).flatMap((object) => findRelease(object) ?? []));
   const result = { secrets: [] as ObjectName[], objects: [] as ObjectName[], unsupported: [] as string[] };
   for (const object of current.filter((one) => !isClaim(one) && !isOurs(one))) {
@@ -71,7 +71,7 @@ export async function readContents(
     const release = findRelease(object);
     const isSecret = apiVersion === "v1" && kind === "Secret" && !isReleaseRecord(object);
     // Charts generate passwords, and keep those that exist. A database in a restored volume has the old one.
-    const isChartSecret = isSecret && release !== undefined;
+    const isChartSecret = isSecret && isOfChart(object);
     const isDeployed = hasDeployer(object) || (release !== undefined && deployedReleases.has(release));
     if ((isDeployed && !isChartSecret) || apiVersion.startsWith(ENDPOINT_GROUP)) continue;
     const manifest = convertObject(object);
@@ -83,9 +83,7 @@ export async function readContents(
     ...result,
     claims,
     mounted: claims
-      .filter(
-        ({ persistentVolume }) => persistentVolume && attachments.some((value) => value.includes(persistentVolume)),
-      )
+      .filter(({ title, storage }) => storage === "ebs" && inUse.has(title))
       .map(({ manifest }) => manifest),
     namespaces: [...new Set(used.map(({ metadata }) => metadata.namespace ?? ""))].map((name) =>
       describeNamespace(name, namespaces.get(name)),
@@ -123,6 +121,26 @@ function isGuard(object: StoredObject): boolean {
 
 function isNamespace({ apiVersion, kind }: StoredObject): boolean {
   return apiVersion === "v1" && kind === "Namespace";
+}
+
+function isRecreatedPod({ apiVersion, kind, metadata: { ownerReferences = [] } }: StoredObject): boolean {
+  return apiVersion === "v1" && kind === "Pod" && ownerReferences.some((one) => one.controller && one.kind !== "Job");
+}
+
+/** Returns "<namespace>/<name>" of each PVC that the pod names. */
+function listClaimTitles(pod: StoredObject): readonly string[] {
+  const spec = attempt(() => convertToJson(pod).json["spec"]) as Pod["spec"] | undefined;
+  return (spec?.volumes ?? []).flatMap(({ persistentVolumeClaim: claim }) =>
+    claim === undefined ? [] : `${pod.metadata.namespace}/${claim.claimName}`,
+  );
+}
+
+/** Helm doesn't annotate the objects of hooks, and a `helm.v4.Chart` has no release. Most charts set these labels. */
+function isOfChart(object: StoredObject): boolean {
+  const { labels = {} } = object.metadata;
+  return (
+    findRelease(object) !== undefined || labels["app.kubernetes.io/managed-by"] === "Helm" || "helm.sh/chart" in labels
+  );
 }
 
 /** Helm keeps each revision of a release in a Secret. */

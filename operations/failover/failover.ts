@@ -1,4 +1,6 @@
 /** The steps of `palisade failover`, in their order: cluster, volumes, workloads, DNS. Each can be repeated. */
+import { type Gateway, listGateways } from "../../config/schema/gateways";
+import type { StackConfig } from "../../config/schema/schema";
 import type { StandbyStage } from "../../config/schema/standby-schema";
 import { spellCommand, spellDocs } from "../../policy/spelling";
 import type { Deployed } from "../deployed";
@@ -8,7 +10,7 @@ import { type Cluster, type ObjectName, RESTORED_FROM } from "../kubernetes/obje
 import { abridge } from "../readings";
 import { messageOf } from "../step-error";
 import { type ClaimRestore, createClaim } from "../volumes/binding";
-import { createGuard, deleteGuard } from "../volumes/claim-guard";
+import { createGuard, deleteGuard, findGuardRecord } from "../volumes/claim-guard";
 import type { VolumeSource } from "../volumes/sources";
 import type { Contents } from "./contents";
 import { restoreBeside, restoreObjects } from "./objects";
@@ -52,7 +54,12 @@ const READY_MINUTES = 15;
 const REPORT_MILLISECONDS = 30_000;
 const RUNBOOK = spellDocs("docs/runbooks/lost-region.md");
 
-/** Changes nothing. Without a restoration, an earlier run has reached the last step. */
+/** Whether a run has started the workloads, and something was still missing or not ready at its end. */
+export async function isUnfinished(cluster: Cluster): Promise<boolean> {
+  return (await findGuardRecord(cluster, GUARD)) !== undefined;
+}
+
+/** Changes nothing. Without a restoration, an earlier run has restored everything. */
 export function planFailover(
   effects: FailoverEffects,
   restoration: Restoration | undefined,
@@ -60,8 +67,9 @@ export function planFailover(
 ): Procedure {
   const { environment } = effects.config;
   const dnsSteps = choices.dns === false ? [] : [planDns(effects)];
+  const isActive = effects.config.standby?.stage === "active";
   const afterwards =
-    choices.dns === false
+    choices.dns === false && !isActive
       ? ["No DNS record was changed. To send requests here, run the same command without --no-dns."]
       : describeRest(effects);
   if (restoration === undefined) {
@@ -97,7 +105,7 @@ export function planFailover(
       ...(isWaiting ? [deployCluster] : []),
       ...planVolumes(effects, restoration),
       ...planWorkloads(effects, restoration, choices, afterwards),
-      ...dnsSteps,
+      ...(isActive ? [] : dnsSteps),
     ],
     afterwards,
   };
@@ -170,6 +178,9 @@ function planWorkloads(
   const { newPvc = [], ignoreUnready, dns } = choices;
   const elsewhere = contents.claims.filter(({ storage }) => storage === "other").map(({ title }) => title);
   const message = `this PVC would be empty. Run ${spellCommand("failover")} again to restore it; if the backup lacks it, correct its name, or add --new-pvc`;
+  // After --ignore-unready the environment is active, and an earlier stage would delete its DNS records.
+  const stage = config.standby?.stage === "active" ? "active" : "workloads";
+  let isComplete = true;
   const deploy: ProcedureStep = {
     text: "Deploy the workloads: those of the program, of Flux and of the backup",
     hasOwnOutput: true,
@@ -177,13 +188,15 @@ function planWorkloads(
       await createGuard(cluster, { name: GUARD, claims: { except: [...elsewhere, ...newPvc] }, message });
       // Pulumi waits for the program's workloads, so one that is not ready fails the run.
       const runUp = (): Promise<void> =>
-        effects.deploy("workloads").catch((error: unknown) => {
+        effects.deploy(stage).catch((error: unknown) => {
           if (!(error instanceof DeploymentError)) throw error;
           if (!ignoreUnready) throw new ExpectedError(describeStop(error.message));
           miss(error.message);
+          isComplete = false;
         });
       const problems = await restoreBeside(runUp, cluster, contents, origin);
       for (const problem of problems) miss(problem);
+      isComplete &&= problems.length === 0;
       if (problems.length > 0 && !ignoreUnready) throw new ExpectedError(describeStop("objects are missing"));
     },
   };
@@ -198,11 +211,11 @@ function planWorkloads(
       for (const problem of unready) miss(problem);
       const claims = contents.claims.map(({ manifest }) => manifest);
       for (const object of [...claims, ...contents.secrets, ...contents.objects]) await cluster.linkOwners(object);
-      if (unready.length === 0) return await deleteGuard(cluster, GUARD);
+      if (isComplete && unready.length === 0) return await deleteGuard(cluster, GUARD);
       if (!ignoreUnready) throw new ExpectedError(describeStop("the cluster does not serve yet"));
       // The guard may be what keeps a workload from starting on an empty volume.
       notes.unshift(
-        "NEW PVCS ARE STILL REJECTED. When no workload waits for one that should have data, run:",
+        "NEW PVCS ARE STILL REJECTED. Fix what FAILED, and run the same command again. To do without the rest, run:",
         `  ${spellCommand("shell", config.environment)} -- kubectl delete validatingadmissionpolicybinding,validatingadmissionpolicy ${GUARD}`,
       );
     },
@@ -235,15 +248,20 @@ async function awaitReadiness(
   return unready;
 }
 
-function planDns({ deploy, plan }: FailoverEffects): ProcedureStep {
-  const names = plan.gateways
-    .flatMap((gateway) => gateway.names)
-    .filter(({ hostedZoneId }) => hostedZoneId !== undefined);
+/** Sorts the gateways' names by who writes their records. The plan of a standby has none until it is active. */
+function sortNames({ applications }: StackConfig): Readonly<Record<Gateway["dnsRecord"], readonly string[]>> {
+  const sorted = { owned: [] as string[], shared: [] as string[], none: [] as string[] };
+  for (const { names, dnsRecord } of listGateways(applications)) {
+    for (const { name, hostedZoneId } of names) sorted[hostedZoneId === undefined ? "none" : dnsRecord].push(name);
+  }
+  return sorted;
+}
+
+function planDns({ deploy, config }: FailoverEffects): ProcedureStep {
+  const { owned, shared } = sortNames(config);
+  const names = [...owned, ...shared];
   return {
-    text:
-      names.length === 0
-        ? "Mark the environment as active"
-        : `Write the DNS records of ${abridge(names.map(({ name }) => name))}`,
+    text: names.length === 0 ? "Mark the environment as active" : `Write the DNS records of ${abridge(names)}`,
     // The records depend on no workload, so Pulumi writes them even if it then fails because of one.
     run: () =>
       deploy("active").catch((error: unknown) => {
@@ -253,14 +271,14 @@ function planDns({ deploy, plan }: FailoverEffects): ProcedureStep {
   };
 }
 
-function describeRest({ config: { environment }, plan }: FailoverEffects): string[] {
-  const own = plan.gateways
-    .flatMap((gateway) => gateway.names)
-    .filter(({ hostedZoneId }) => hostedZoneId === undefined);
+function describeRest({ config }: FailoverEffects): string[] {
+  const { environment } = config;
+  const { shared, none } = sortNames(config);
   return [
-    ...(own.length === 0
+    ...(none.length === 0 ? [] : [`Point ${none.join(", ")} to the load balancer in the stack output gateways.`]),
+    ...(shared.length === 0
       ? []
-      : [`Point ${own.map(({ name }) => name).join(", ")} to the load balancer in the stack output gateways.`]),
+      : [`The primary still gets requests whenever it runs. Delete its weighted records of ${shared.join(", ")}.`]),
     `Commit Pulumi.${environment}.yaml, and test a backup of the new cluster:`,
     `  ${spellCommand("shell", environment, "--", spellCommand("backups", environment, "--now --test"))}`,
   ];

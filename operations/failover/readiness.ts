@@ -1,6 +1,7 @@
 /** Finds what keeps a cluster from serving its applications. It only reads. */
 import type { Plan } from "../../model/plan";
 import { checkGateways } from "../gateways";
+import { isOurs } from "../incidents/export-rules";
 import { findCertificateProblem, readPodCounts, type Workload } from "../kubernetes/add-ons";
 import { type Conditioned, isReady } from "../kubernetes/api";
 import type { Cluster, ObjectName } from "../kubernetes/objects";
@@ -47,7 +48,9 @@ export async function listUnready(
   for (const [kind, path] of Object.entries(FLUX_PATHS)) {
     for (const object of await cluster.list<FluxObject>(path)) {
       const { message = "not applied yet" } = object.status?.conditions?.find(({ type }) => type === "Ready") ?? {};
-      if (!object.spec.suspend && !isReady(object)) add(kind, object, `is not ready (${message})`);
+      if (!object.spec.suspend) {
+        if (!isReady(object)) add(kind, object, `is not ready (${message})`);
+      } else if (isOurs(object)) add(kind, object, "is suspended, as by a pipeline that deploys the stage waiting");
     }
   }
   for (const application of await cluster.list<ArgoApplication>("/apis/argoproj.io/v1alpha1/applications")) {

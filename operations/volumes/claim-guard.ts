@@ -36,7 +36,8 @@ export async function createGuard(cluster: Cluster, { name, claims, message, rec
       matchConditions: [
         { name: "guarded", expression: "only" in claims ? isListed(claims.only) : `!(${isListed(claims.except)})` },
       ],
-      validations: [{ expression: `${isRestored} || ${isEphemeral}`, message }],
+      // Pulumi's Kubernetes provider tolerates this status in a preview, but not the default, Invalid.
+      validations: [{ expression: `${isRestored} || ${isEphemeral}`, message, reason: "Forbidden" }],
     },
   };
   const binding = { metadata: { name }, spec: { policyName: name, validationActions: ["Deny"] } };

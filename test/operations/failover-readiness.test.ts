@@ -1,3 +1,4 @@
+import { OURS } from "../../model/kubernetes/object";
 import type { Plan } from "../../model/plan";
 import { listUnready } from "../../operations/failover/readiness";
 import { checkGateways } from "../../operations/gateways";
@@ -46,6 +47,12 @@ test("accepts a cluster that serves, whatever its Jobs, suspended releases and k
 
 test.each<[string, object]>([
   ["Kustomization shop/db is not ready (not applied yet)", { kustomizations: { items: [{ metadata, spec: {} }] } }],
+  [
+    "Kustomization shop/db is suspended",
+    {
+      kustomizations: { items: [{ metadata: { ...metadata, labels: OURS }, spec: { suspend: true }, status: READY }] },
+    },
+  ],
   ["Application shop/db is not synced yet", { "v1alpha1/applications": { items: [{ metadata }] } }],
   ["PVC shop/data had a pod in the backup", { data: { status: { phase: "Pending" } } }],
   [

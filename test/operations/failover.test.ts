@@ -5,6 +5,7 @@ import {
   DeploymentError,
   type FailoverChoices,
   type FailoverEffects,
+  isUnfinished,
   planFailover,
 } from "../../operations/failover/failover";
 import { listUnready } from "../../operations/failover/readiness";
@@ -32,13 +33,20 @@ const record = (name: string) => build("Secret", `record-${name}`, { labels: { o
 const ROLE = build("ConfigMap", "aws-role-web", {
   labels: { "app.kubernetes.io/managed-by": "palisade", "palisade/aws-role": "true" },
 });
+const buildPod = (owner: string | undefined) =>
+  build(
+    "Pod",
+    "user",
+    { ownerReferences: owner === undefined ? [] : [{ kind: owner, controller: true }] },
+    { spec: { volumes: [{ name: "token" }, { name: "own", persistentVolumeClaim: { claimName: "data" } }] } },
+  );
 const database = storeObjects(
   build("Namespace", "shop", { namespace: undefined, labels: { team: "shop" } }),
   buildClaim(),
   buildVolume(),
   ROLE,
   build("ConfigMap", "only-in-the-primary", { labels: { "app.kubernetes.io/managed-by": "palisade" } }),
-  build("VolumeAttachment", "one", { namespace: undefined }, { spec: { source: { persistentVolumeName: "pvc-1" } } }),
+  buildPod("StatefulSet"),
   build("StatefulSet", "by-helm", ofRelease("db", "helm")),
   record("db"),
   build("StatefulSet", "by-pulumi", ofRelease("cache", "pulumi-resource-kubernetes")),
@@ -71,6 +79,18 @@ describe("the backup", () => {
       ["Cart shop/newer"],
     ]);
   });
+
+  test.each(["Job", undefined])("expects no pod for a PVC whose pod had the controller %s", async (owner) => {
+    expect((await readContents(storeObjects(buildClaim(), buildVolume(), buildPod(owner)), [])).mounted).toEqual([]);
+  });
+
+  test.each([{ "app.kubernetes.io/managed-by": "Helm" }, { "helm.sh/chart": "db-1.0.0" }])(
+    "gives the Secret of a hook or of a chart without a release, which has only the label %j",
+    async (labels) => {
+      const secret = build("Secret", "password", { ...by("pulumi-kubernetes-1"), labels });
+      expect(listNames((await readContents(storeObjects(secret), [])).secrets)).toEqual(["password"]);
+    },
+  );
 
   test("gives only PVCs without the keys, and no label that sets a namespace's Pod Security level", async () => {
     const { namespaces, claims, secrets, objects } = await readContents(database, undefined);
@@ -211,6 +231,30 @@ describe("the steps", () => {
     expect(listEvents().filter((one) => /active|DELETE/.test(one))).toEqual([]);
     expect(await failOver({ ignoreUnready: true })).toEqual(["db is down"]);
     expect(listEvents().filter((one) => /active|DELETE/.test(one))).toEqual(["up active"]);
+  });
+
+  test("stay unfinished after --ignore-unready, and restore the rest without taking the DNS records back", async () => {
+    const cluster = new Cluster(memory.deployed);
+    memory.fault = /POST .*statefulsets/;
+    expect(await failOver({ ignoreUnready: true })).toEqual([expect.stringContaining("by-helm")]);
+    expect(await isUnfinished(cluster)).toBe(true);
+    memory.fault = undefined;
+    memory.changes.length = 0;
+    expect(await failOver({}, "active")).toEqual([]);
+    expect(listEvents().filter((one) => /^up|by-helm/.test(one))).toEqual(["up active", "POST by-helm"]);
+    expect(await isUnfinished(cluster)).toBe(false);
+  });
+
+  test.each([
+    [{ dnsRecord: "owned" }, /^Write the DNS records of \*\.apps/, /^Commit/],
+    [{ dnsRecord: "shared" }, /^Write the DNS records/, /^The primary still gets requests.*\*\.apps/],
+    [{ dnsRecord: "none" }, /^Mark the environment as active/, /^Point \*\.apps\.example\.com to/],
+    [{ hostedZoneId: undefined }, /^Mark the environment as active/, /^Point \*\.apps\.example\.com to/],
+  ])("say what happens to the names with %j", (keys, step, advice) => {
+    const gateway = { exposure: "internet", domain: "apps.example.com", hostedZoneId: "Z1", ...keys };
+    const effects = { config: { ...prod, applications: { ...prod.applications, ...gateway } }, plan };
+    const { steps, afterwards } = planFailover(effects as FailoverEffects, undefined, {});
+    expect([steps[0]?.text, afterwards[0]]).toEqual([expect.stringMatching(step), expect.stringMatching(advice)]);
   });
 
   test("go on after a failed up only with --ignore-unready, and never after an interrupted one", async () => {

@@ -14,6 +14,7 @@ import {
   DeploymentError,
   type FailoverChoices,
   type FailoverEffects,
+  isUnfinished,
   planFailover,
 } from "../../../operations/failover/failover";
 import { Cluster } from "../../../operations/kubernetes/objects";
@@ -38,7 +39,7 @@ import {
 import { up } from "../up/up";
 import { prepareStep } from "../upgrade/step";
 import { save } from "../upgrade/upgrade";
-import { findPrimary, type RestorationOptions, readRestoration } from "./restoration";
+import { findPrimary, type Primary, type RestorationOptions, readRestoration } from "./restoration";
 
 export type FailoverOptions = IncidentOptions & MfaOptions & FailoverChoices & RestorationOptions;
 
@@ -49,8 +50,7 @@ export async function failOver(environment: string, options: FailoverOptions): P
   const loaded = loadEnvironment({ environment });
   const { config } = loaded;
   const { stage } = requireStandby(config, options);
-  // At the stage active, only the DNS records remain.
-  const primary = stage === "active" ? undefined : findPrimary(config, options);
+  let primary = stage === "active" ? undefined : requirePrimary(config, options);
   const unfinished = new StackText(environment).findProblem();
   if (unfinished !== undefined) throw new ExpectedError(unfinished);
   await requirePulumi();
@@ -63,8 +63,6 @@ export async function failOver(environment: string, options: FailoverOptions): P
   }
   await adoptMfaSession(config.account, caller, options);
   const session = await assumeDeployRole(config, caller, {});
-  const restoration = primary && (await readRestoration(config, primary, caller, options));
-  if (restoration?.volumes.restores.length) requireSnapshotAddOns(loaded.plan);
 
   const log = withoutRepeats();
   const report = (what: string): void => log({ step: "look", what });
@@ -78,49 +76,61 @@ export async function failOver(environment: string, options: FailoverOptions): P
     opened ??= openDeployed(loaded, log, tell);
     return await (await opened).session();
   };
+  const cluster = new Cluster({ config, session: openSession });
   const effects: FailoverEffects = {
     ...loaded,
-    cluster: new Cluster({ config, session: openSession }),
+    cluster,
     deploy: (next) => withCredentials(undefined, () => deployStage(environment, next)),
     copy: (sources) =>
       withCredentials(undefined, () => copySources(config, sources, defined({ region: primary?.region }), report)),
     report,
   };
   cleanUpOnSignal(close);
-  return await withCredentials(provideCredentials(session), () =>
-    confirmAndRun("failover", config, planFailover(effects, restoration, options), options).finally(close),
-  );
+  const asDeployRole = <T>(work: () => Promise<T>): Promise<T> => withCredentials(provideCredentials(session), work);
+  try {
+    // Once a failover is complete, a restore would bring back what the user has deleted since.
+    if (primary === undefined && (await withProgress(asDeployRole(() => isUnfinished(cluster))))) {
+      primary = requirePrimary(config, options);
+    }
+    const restoration = primary && (await readRestoration(config, primary, caller, options));
+    if (restoration?.volumes.restores.length) requireSnapshotAddOns(loaded.plan);
+    const procedure = planFailover(effects, restoration, options);
+    return await asDeployRole(() => confirmAndRun("failover", config, procedure, options));
+  } finally {
+    await close();
+  }
 }
 
-/** Throws one error with every problem of the options. */
 function requireStandby({ environment, standby }: StackConfig, options: FailoverOptions): Standby {
   if (standby === undefined) {
     throw new ExpectedError(
       `${environment}: is no standby; name the environment that takes over, or create one with ${spellCommand("init NAME --standby-of", environment)} (${spellDocs("docs/runbooks/lost-region.md")})`,
     );
   }
-  const { config, identity, secretsIdentity, onlyVolumes, file } = options;
-  const readsBackup = standby.stage !== "active";
+  if (options.config === undefined) return standby;
+  throw new ExpectedError(`--config: failover deploys and edits Pulumi.${environment}.yaml; leave it out`);
+}
+
+/** Throws one error with every problem of the options that select the backup. */
+function requirePrimary(config: StackConfig, options: FailoverOptions): Primary {
+  const { identity, secretsIdentity, onlyVolumes, file } = options;
   const problems = [
-    config !== undefined && `--config: failover deploys and edits Pulumi.${environment}.yaml; leave it out`,
-    readsBackup &&
-      (standby.of ?? file) === undefined &&
+    (config.standby?.of ?? file) === undefined &&
       "palisade:standby.of: is not set; name the primary there, or add --file with an etcd snapshot",
-    readsBackup && (identity ?? file) === undefined && "--identity: is needed to read the backup; add snapshots.txt",
-    readsBackup &&
-      (secretsIdentity ?? onlyVolumes ?? file) === undefined &&
+    (identity ?? file) === undefined && "--identity: is needed to read the backup; add snapshots.txt",
+    (secretsIdentity ?? onlyVolumes ?? file) === undefined &&
       "--secrets-identity: is needed to restore Secrets; add secrets.txt, or restore only the PVCs with --only-volumes",
     file !== undefined &&
       !onlyVolumes &&
       `--file: needs --only-volumes, because nothing proves who wrote the file; review its other objects first (${spellDocs("docs/runbooks/new-cluster.md")})`,
   ].filter((problem) => problem !== false);
   if (problems.length > 0) throw new ExpectedError(problems.join("\n"));
-  return standby;
+  return findPrimary(config, options);
 }
 
 async function deployStage(environment: string, stage: StandbyStage): Promise<void> {
   await writeStage(environment, stage);
-  const code = await up(environment, [], { yes: true, asStep: stage === "workloads" ? { variables: ADOPTION } : {} });
+  const code = await up(environment, [], { yes: true, asStep: stage === "waiting" ? {} : { variables: ADOPTION } });
   if (code !== 0) throw new DeploymentError(`up has exited with ${code}`);
 }
 
