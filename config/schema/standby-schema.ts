@@ -39,7 +39,7 @@ export const standbySchema = z.strictObject({
   }),
   region: key(checked(z.string(), checkRegion).optional(), {
     meaning:
-      "The primary's region. From Kubernetes 1.36 on, a pod that names it in an ECR image of `applications.images`, in `AWS_REGION` or in `AWS_DEFAULT_REGION` gets this environment's region instead.",
+      "The primary's region. From Kubernetes 1.36 on, a pod that names it in an ECR image whose replica `applications.images` has too, in `AWS_REGION` or in `AWS_DEFAULT_REGION` gets this environment's region instead.",
     limits: "an AWS region",
     absent: "the same region",
     example: "eu-west-1",

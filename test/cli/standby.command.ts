@@ -82,6 +82,16 @@ export = async () => {
   new k8s.core.v1.PersistentVolumeClaim("data", { metadata: { namespace: "shop" }, spec: claim }, inCluster);
   const data = { queue: "https://sqs.eu-central-1.amazonaws.com/111122223333/orders" };
   new k8s.core.v1.ConfigMap("settings", { metadata: { name: "settings", namespace: "shop" }, data }, inCluster);
+  new k8s.yaml.v2.ConfigGroup("more", { objs: [{ apiVersion: "v1", kind: "ConfigMap", metadata: { name: "more", namespace: "shop" } }] }, inCluster);
+  const containers = [{
+    name: "seed",
+    image: "ghcr.io/example/seed:1@sha256:" + "0".repeat(64),
+    resources: { requests: { cpu: "10m", memory: "32Mi" }, limits: { memory: "32Mi" } },
+    securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: ["ALL"] } },
+  }];
+  const securityContext = { runAsNonRoot: true, runAsUser: 65532, seccompProfile: { type: "RuntimeDefault" } };
+  const template = { spec: { containers, securityContext, restartPolicy: "Never", automountServiceAccountToken: false } };
+  new k8s.batch.v1.Job("seed", { metadata: { name: "seed", namespace: "shop" }, spec: { template } }, inCluster);
   return cluster.outputs;
 };
 `;
@@ -91,7 +101,7 @@ test("the gate names what an unprepared program would lack, and applies the prim
   writeFileSync(join(project, "index.ts"), UNPREPARED);
   const registry = "111122223333.dkr.ecr.eu-central-1.amazonaws.com";
   const secret = /secure: .*/.exec(readFileSync(join(ROOT, "Pulumi.prod.yaml"), "utf8"))?.[0];
-  const keys = `  shop:queueRegion: eu-central-1\n  shop:apiKey:\n    ${secret}\n  palisade:applications:\n    images: [${registry}/shop/]\n`;
+  const keys = `  shop:queueRegion: eu-central-1\n  shop:apiKey:\n    ${secret}\n  palisade:applications:\n    images: [${registry}/shop/, ghcr.io/example/]\n`;
   edit("Pulumi.prod.yaml", /^config:\n/m, `config:\n${keys}`);
   const day = dayOf(new Date());
   const urn = "urn:pulumi:prod::*::aws:efs/fileSystem:FileSystem::images";
@@ -115,6 +125,8 @@ test("the gate names what an unprepared program would lack, and applies the prim
     "Standby: Would be new and empty: exports (s3:Bucket), images (efs:FileSystem), uploads (s3:Bucket)",
     "Standby: Would be generated again: db (random:RandomPassword)",
     "Standby: Would get another random suffix: data (core:PersistentVolumeClaim)",
+    "Standby: Would run again: Job shop/seed",
+    "Standby: Can't be previewed before the cluster exists: more (yaml:ConfigGroup)",
     UNSEEN,
   ]);
   edit("Pulumi.prod2.yaml", "stage: waiting", "stage: active");

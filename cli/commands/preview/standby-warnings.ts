@@ -8,8 +8,14 @@ import { visible } from "../../../config/read/visible-text";
 import { type EcrSource, listEcrSources } from "../../../config/schema/ecr";
 import type { StackConfig } from "../../../config/schema/schema";
 import { hasMutations } from "../../../model/kubernetes/admission";
+import { planRedirections } from "../../../model/standby";
 import { attempt } from "../../../pki/attempt";
-import { HELM_RELEASE, kubernetesObjects, podOf } from "../../../policy/kubernetes/kubernetes-objects";
+import {
+  HELM_RELEASE,
+  type KubernetesObject,
+  kubernetesObjects,
+  podOf,
+} from "../../../policy/kubernetes/kubernetes-objects";
 import { isFromStackFile } from "../../../policy/stack/origin";
 import type { ResourceView } from "../../../policy/stack/stack";
 import { at, isSet } from "../../../policy/stack/value";
@@ -31,6 +37,8 @@ interface Standby {
   readonly oldRegion: string | undefined;
   /** The program's own resources, with their inputs. */
   readonly resources: readonly ResourceView[];
+  /** Its Kubernetes objects, including those of rendered charts. */
+  readonly objects: readonly KubernetesObject[];
   /** The images of its pods that are in ECR, and the ECR sources of `applications.images`. */
   readonly images: readonly EcrSource[];
   readonly sources: readonly EcrSource[];
@@ -47,6 +55,8 @@ const PREPARATIONS: readonly Check[] = [
   checkEmptyStores,
   checkGeneratedValues,
   checkGeneratedNames,
+  checkJobs,
+  checkClusterComponents,
   describeUnseen,
 ];
 
@@ -55,8 +65,11 @@ export function addStandbyWarnings(verdict: Verdict, { config, stackFile }: Load
   if (config.standby === undefined) return verdict;
   const { region, stage } = config.standby;
   const primaryFile = readPrimaryFile(stackFile, PROJECT_FOLDER);
-  const references = kubernetesObjects(stackOf(state))
-    .objects.filter(({ resource }) => !isFromStackFile(resource.urn))
+  const primary = primaryFile && attempt(() => checkedEnvironment(primaryFile));
+  const objects = kubernetesObjects(stackOf(state)).objects.filter(({ resource }) => !isFromStackFile(resource.urn));
+  // Until the failover, manifests in Git and in backups name the primary's sources, which the standby may not allow.
+  const ofPrimary = stage === "active" ? [] : (primary?.config.applications.images ?? []);
+  const references = objects
     .flatMap((object) => podOf(object)?.containers ?? [])
     .map(({ value }) => at(value, "image"))
     .filter((image) => typeof image === "string");
@@ -64,14 +77,15 @@ export function addStandbyWarnings(verdict: Verdict, { config, stackFile }: Load
   const standby: Standby = {
     config,
     stackFile,
-    primary: primaryFile && attempt(() => checkedEnvironment(primaryFile)),
+    primary,
+    objects,
     oldRegion: region === config.account.region ? undefined : region,
     resources: state.deployment.resources
       .filter((resource) => !isFromStackFile(resource.urn) && !("external" in resource && resource.external === true))
       .map(inputsView)
       .filter(({ isComponent, type }) => isComponent !== true || type.startsWith("kubernetes:")),
     images: listEcrSources(repositories, config.registryMirrors),
-    sources: listEcrSources(config.applications.images, config.registryMirrors),
+    sources: listEcrSources([...config.applications.images, ...ofPrimary], config.registryMirrors),
   };
   const checks = stage === "active" ? DEPENDENCIES : [...DEPENDENCIES, ...PREPARATIONS];
   const warnings = checks.flatMap((check) => check(standby)).map((text) => visible(STANDBY_PREFIX + text));
@@ -87,9 +101,13 @@ function nameResource({ type, name }: ResourceView): string {
   return `${name} (${shortenType(type.replace(/^(\w+):index\/\w+/, "$1"))})`;
 }
 
-/** The admission policy of a standby changes the region of such an image in each pod. */
-function isRewritten({ config, oldRegion }: Standby, host: string): boolean {
-  return hasMutations(config) && host === `${config.account.id}.dkr.ecr.${oldRegion}.amazonaws.com`;
+/** Whether the admission policy of a standby replaces the beginning of this image in each pod. */
+function isRewritten({ config }: Standby, image: string): boolean {
+  return hasMutations(config) && planRedirections(config).images.some(({ from }) => image.startsWith(from));
+}
+
+function nameImage({ host, prefix }: EcrSource): string {
+  return `${host}/${prefix}`;
 }
 
 /** Returns the images of the program's pods, and the allowed sources that none of them stands for. */
@@ -101,13 +119,13 @@ function listImages({ images, sources }: Standby): readonly EcrSource[] {
 
 function checkImageRegions(standby: Standby): readonly string[] {
   const { config, oldRegion } = standby;
-  const stuck = listImages(standby).filter(({ region, host }) => region === oldRegion && !isRewritten(standby, host));
+  const stuck = listImages(standby).filter((one) => one.region === oldRegion && !isRewritten(standby, nameImage(one)));
   const why = hasMutations(config)
-    ? `only those of ${config.account.id}.dkr.ecr.${oldRegion}.amazonaws.com are redirected`
+    ? "images are redirected only if applications.images has both registries"
     : "images are redirected only from Kubernetes 1.36 on";
   return warnOf(
     `Pulled from ${oldRegion}`,
-    stuck.map(({ host, prefix }) => `${host}/${prefix}`),
+    stuck.map(nameImage),
     `Name replicas in ${config.account.region}, because ${why}.`,
   );
 }
@@ -116,7 +134,9 @@ function checkReplicatedImages(standby: Standby): readonly string[] {
   const { config, oldRegion } = standby;
   const { region } = config.account;
   if (oldRegion === undefined) return [];
-  const local = listImages(standby).filter((image) => image.region === region || isRewritten(standby, image.host));
+  const local = listImages(standby).filter(
+    (image) => image.region === region || isRewritten(standby, nameImage(image)),
+  );
   return warnOf(
     `Must be in the ECR of ${region}`,
     local.map(({ prefix }) => prefix),
@@ -128,16 +148,15 @@ function checkReplicatedImages(standby: Standby): readonly string[] {
 const NAMES_PRIMARY = /^palisade:(?:standby|applications\.images|talos\.imageVerification)\b/;
 
 function checkRegionNames(standby: Standby): readonly string[] {
-  const { config, oldRegion, resources, stackFile } = standby;
+  const { oldRegion, resources, stackFile } = standby;
   if (oldRegion === undefined) return [];
-  const registry = `${config.account.id}.dkr.ecr.${oldRegion}.amazonaws.com`;
   const findPaths = (
     value: unknown,
     mayBeImage: boolean,
     path: readonly PropertyKey[] = [],
   ): (readonly PropertyKey[])[] => {
     if (typeof value === "string") {
-      const isImage = mayBeImage && isRewritten(standby, registry) && value.startsWith(registry);
+      const isImage = mayBeImage && isRewritten(standby, value);
       // checkImageRegions reports the images of containers.
       const isReported = mayBeImage && path.at(-1) === "image" && /[cC]ontainers$/.test(String(path.at(-3)));
       return value.includes(oldRegion) && !isImage && !isReported ? [path] : [];
@@ -278,6 +297,28 @@ function checkGeneratedNames({ resources }: Standby): readonly string[] {
     "Would get another random suffix",
     unnamed.map(nameResource),
     "Its pods would start on empty volumes: give it the name that it has in the primary.",
+  );
+}
+
+function checkJobs({ objects }: Standby): readonly string[] {
+  const jobs = objects.filter(({ apiVersion, kind }) => apiVersion === "batch/v1" && kind === "Job");
+  return warnOf(
+    "Would run again",
+    jobs.map(({ namespace, name, resource }) =>
+      typeof namespace === "string" && typeof name === "string" ? `Job ${namespace}/${name}` : nameResource(resource),
+    ),
+    "The standby installs everything anew, so check that each is safe on restored data.",
+  );
+}
+
+/** The Kubernetes provider implements these components itself, and fails without a cluster (provider_construct.go). */
+const NEEDS_CLUSTER = /^kubernetes:(?:helm\.sh\/v4|yaml\/v2|kustomize\/v2):/;
+
+function checkClusterComponents({ resources }: Standby): readonly string[] {
+  return warnOf(
+    "Can't be previewed before the cluster exists",
+    resources.filter(({ type }) => NEEDS_CLUSTER.test(type)).map(nameResource),
+    "The first up would fail: create it only if palisade:standby.stage is not waiting.",
   );
 }
 
