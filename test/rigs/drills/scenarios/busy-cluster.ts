@@ -16,7 +16,11 @@ function runAlone(phase: Scenario["run"], controlPlanes: number, workers: number
   return {
     populated,
     pulumi,
-    settings: { "controlPlane.count": controlPlanes, workers: listPools(workers) },
+    settings: {
+      "controlPlane.count": controlPlanes,
+      "protection.disposable": controlPlanes === 1,
+      workers: listPools(workers),
+    },
     run: async (drill) => {
       await prepareAws(drill);
       await phase(drill);

@@ -136,7 +136,8 @@ async function checkData(drill: Drill, { volumes, snapshotTime }: Saved, lossTim
   drill.say("shop", `has all ${rows.length} rows from before the snapshot, and has lost ${lost.length} later ones`);
 
   assert.deepEqual(await application.readVolumes(), volumes);
-  const created = listPodCalls(drill, "pod-volumes", "ec2:CreateVolume");
+  // The driver learns a volume type's limit of IOPS from a dry run.
+  const created = listPodCalls(drill, "pod-volumes", "ec2:CreateVolume").filter((form) => !form.has("DryRun"));
   assert.ok(created.length >= CLAIM_COUNT && created.every((form) => form.has("SnapshotId")), "a volume began empty");
   const path = "--output=jsonpath={.spec.resources.requests.storage}";
   assert.equal((await site.cluster.kubectl(["get", "pvc/reports", "--namespace=office", path])).stdout, "500Mi");
