@@ -21,8 +21,11 @@ import type { ChosenSources } from "./sources";
 export interface FailoverEffects extends Pick<Deployed, "config" | "plan"> {
   /** It connects at its first request, so after the first deployment. */
   readonly cluster: Cluster;
-  /** Writes the stage into the stack file, and runs `up`. Rejects with a DeploymentError if that fails. */
-  deploy(stage: StandbyStage): Promise<void>;
+  /**
+   * Writes the stage into the stack file, and runs `up`. Rejects with a DeploymentError if that fails. With `adopts`,
+   * Pulumi takes over the declared objects that exist. It records that setting, so the next `up` has one more change.
+   */
+  deploy(stage: StandbyStage, options?: { readonly adopts: boolean }): Promise<void>;
   /** Returns the IDs of the copies by those of the sources. */
   copy(sources: readonly VolumeSource[]): Promise<ReadonlyMap<string, string>>;
   report(text: string): void;
@@ -188,7 +191,7 @@ function planWorkloads(
       await createGuard(cluster, { name: GUARD, claims: { except: [...elsewhere, ...newPvc] }, message });
       // Pulumi waits for the program's workloads, so one that is not ready fails the run.
       const runUp = (): Promise<void> =>
-        effects.deploy(stage).catch((error: unknown) => {
+        effects.deploy(stage, { adopts: true }).catch((error: unknown) => {
           if (!(error instanceof DeploymentError)) throw error;
           if (!ignoreUnready) throw new ExpectedError(describeStop(error.message));
           miss(error.message);

@@ -140,10 +140,12 @@ describe("the source of a PVC", () => {
 describe("the steps", () => {
   const plan = buildPlan(prod);
   let memory: MemoryCluster;
+  let adoptions: boolean[];
   let onDeploy: (stage: string) => Promise<void>;
 
   beforeEach(() => {
     memory = new MemoryCluster();
+    adoptions = [];
     onDeploy = async () => {};
     jest.mocked(listUnready).mockResolvedValue([]);
   });
@@ -154,8 +156,9 @@ describe("the steps", () => {
       config: { ...prod, standby: { stage } },
       plan,
       cluster: new Cluster(memory.deployed),
-      deploy: async (stage) => {
+      deploy: async (stage, options) => {
         memory.changes.push(`up ${stage}`);
+        adoptions.push(options?.adopts === true);
         await onDeploy(stage);
       },
       copy: async (sources) => {
@@ -182,6 +185,7 @@ describe("the steps", () => {
       ...["DELETE palisade-failover", "up active"],
     ]);
     expect(memory.list("/volumesnapshotcontents")[0].spec.source.snapshotHandle).toBe("snap-copy");
+    expect(adoptions).toEqual([false, true, false]);
   });
 
   test("create the backup's workloads while Pulumi waits for them, but not before their pod role", async () => {
@@ -242,7 +246,7 @@ describe("the steps", () => {
     memory.changes.length = 0;
     expect(await failOver({}, "active")).toEqual([]);
     expect(listEvents().filter((one) => /^up|by-helm/.test(one))).toEqual(["up active", "POST by-helm"]);
-    expect(await isUnfinished(cluster)).toBe(false);
+    expect([await isUnfinished(cluster), adoptions.at(-1)]).toEqual([false, true]);
   });
 
   test.each([

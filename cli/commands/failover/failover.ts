@@ -80,7 +80,8 @@ export async function failOver(environment: string, options: FailoverOptions): P
   const effects: FailoverEffects = {
     ...loaded,
     cluster,
-    deploy: (next) => withCredentials(undefined, () => deployStage(environment, next)),
+    deploy: (next, { adopts } = { adopts: false }) =>
+      withCredentials(undefined, () => deployStage(environment, next, adopts)),
     copy: (sources) =>
       withCredentials(undefined, () => copySources(config, sources, defined({ region: primary?.region }), report)),
     report,
@@ -128,9 +129,9 @@ function requirePrimary(config: StackConfig, options: FailoverOptions): Primary 
   return findPrimary(config, options);
 }
 
-async function deployStage(environment: string, stage: StandbyStage): Promise<void> {
+async function deployStage(environment: string, stage: StandbyStage, adopts: boolean): Promise<void> {
   await writeStage(environment, stage);
-  const code = await up(environment, [], { yes: true, asStep: stage === "waiting" ? {} : { variables: ADOPTION } });
+  const code = await up(environment, [], { yes: true, asStep: adopts ? { variables: ADOPTION } : {} });
   if (code !== 0) throw new DeploymentError(`up has exited with ${code}`);
 }
 
