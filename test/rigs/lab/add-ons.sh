@@ -5,7 +5,9 @@
 taint=$1
 shift
 waiting='{{range .items}}{{if and (eq .spec.signerName "kubernetes.io/kubelet-serving" "kubernetes.io/kube-apiserver-client-kubelet") (not .status.conditions)}}{{.metadata.name}} {{end}}{{end}}'
-while sleep 2; do
+# Each call of kubectl takes a fifth of a second of CPU time, which real add-ons can't spare.
+[ "$taint" = keep ] && pause=6 || pause=2
+while sleep $pause; do
   requests=$("$@" get certificatesigningrequests --output go-template="$waiting" 2>/dev/null)
   # Unquoted, so that each request is an argument of its own.
   [ -z "$requests" ] || "$@" certificate approve $requests

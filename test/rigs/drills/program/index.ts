@@ -6,12 +6,13 @@ import { Release } from "@pulumi/kubernetes/helm/v3/release";
 import * as pulumi from "@pulumi/pulumi";
 import { ApplicationNamespace } from "../../../../components/kubernetes/application-namespace";
 import { deploy } from "../../../../program/deploy";
-import { skipAllPods, skipMissingPrograms } from "./lab-add-ons";
+import { omitMissingPods, skipAllPods, skipMissingPrograms } from "./lab-add-ons";
 import { createWorkloads } from "./workloads";
 
 export async function deployDrill(): Promise<object> {
   const image = new pulumi.Config("application").get("image");
-  pulumi.runtime.registerStackTransformation(image === undefined ? skipAllPods : skipMissingPrograms);
+  for (const transformation of image === undefined ? [skipAllPods] : [skipMissingPrograms, omitMissingPods])
+    pulumi.runtime.registerStackTransformation(transformation);
   const cluster = await deploy();
   const version = new pulumi.Config("application").get("version");
   if (version !== undefined) {
