@@ -1,7 +1,17 @@
 /** Gives moto's volumes and snapshots their contents: sparse files, which nodes see as loop devices. */
 import { execFileSync } from "node:child_process";
-import { closeSync, mkdirSync, openSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import {
+  closeSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  truncateSync,
+  writeFileSync,
+} from "node:fs";
+import { dirname, join } from "node:path";
 import type { AwsCall, Observer } from "../drills/moto";
 import type { Lab } from "../lab/lab";
 import { readState } from "../lab/lab-state";
@@ -11,7 +21,8 @@ const GIB = 2 ** 30;
 interface Attachment {
   readonly instance: string;
   readonly descriptor: number;
-  readonly onNode: string;
+  /** The device and its link, as paths of this machine. */
+  readonly onNode: readonly string[];
 }
 
 export class Disks {
@@ -47,7 +58,7 @@ export class Disks {
         this.copy(get("SourceSnapshotId"), read("snapshotId"));
         break;
       case "AttachVolume":
-        this.attach(get("VolumeId"), get("InstanceId"), get("Device"));
+        this.attach(get("VolumeId"), get("InstanceId"));
         break;
       case "DetachVolume":
         this.detach(get("VolumeId"));
@@ -73,23 +84,31 @@ export class Disks {
     } while (readTime() !== before);
   }
 
-  private attach(volume: string, instance: string, device: string): void {
+  /**
+   * As on Nitro instances, the requested device name doesn't appear on the node, and the driver finds the volume by its
+   * ID. Otherwise a stale VolumeAttachment would mount whichever volume has that name now.
+   */
+  private attach(volume: string, instance: string): void {
     const [node = ""] = Object.entries(this.lab.nodes).find(([, place]) => place.instance === instance) ?? [];
     const pid = readFileSync(join(this.lab.folder, "nodes", node, "pid"), "utf8");
     // The node's process ID is one of the lab's own namespace.
-    const onNode = `/proc/${readState(this.lab.folder).pid}/root/proc/${pid}/root${device}`;
+    const root = `/proc/${readState(this.lab.folder).pid}/root/proc/${pid}/root`;
+    const link = `${root}/dev/disk/by-id/nvme-Amazon_Elastic_Block_Store_${volume.replace("-", "")}`;
     const loop = String(execFileSync("losetup", ["--find", "--show", join(this.folder, volume)])).trim();
+    const device = `/dev/nvme${loop.replace("/dev/loop", "")}n1`;
     // The kernel detaches a device that is in use only after its last user has ended, so a killed test leaves none.
-    this.attached.set(volume, { instance, descriptor: openSync(loop, "r"), onNode });
+    this.attached.set(volume, { instance, descriptor: openSync(loop, "r"), onNode: [link, root + device] });
     execFileSync("losetup", ["--detach", loop]);
-    execFileSync("cp", ["--archive", loop, onNode]);
+    execFileSync("cp", ["--archive", loop, root + device]);
+    mkdirSync(dirname(link), { recursive: true });
+    symlinkSync(device, link);
   }
 
   private detach(volume: string): void {
     const disk = this.attached.get(volume);
     if (disk === undefined) return;
     closeSync(disk.descriptor);
-    rmSync(disk.onNode, { force: true });
+    for (const path of disk.onNode) rmSync(path, { force: true });
     this.attached.delete(volume);
   }
 }

@@ -25,6 +25,8 @@ https
     const options = { ...backend, host: "127.0.0.1", method, path: backend.paths?.[url] ?? url, headers, ca };
     const passed = ("port" in backend ? https : http).request(options, (answer) => {
       process.stdout.write(`${answer.statusCode} ${method} ${headers.host}${url}\n`);
+      // The client may have given up.
+      if (response.destroyed) return void answer.destroy();
       pipeline(answer, response.writeHead(answer.statusCode ?? 502, answer.headers), () => {});
     });
     request.pipe(passed.on("error", () => response.destroy()));
