@@ -7,6 +7,7 @@ import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { json } from "node:stream/consumers";
+import { LOG_FORWARDER, WORKER_LOG_FORWARDER } from "../../../../model/add-ons/accounts";
 import { CERT_MANAGER } from "../../../../model/add-ons/cert-manager";
 import { FLUX } from "../../../../model/add-ons/flux";
 import { SNAPSHOT_CONTROLLER } from "../../../../model/add-ons/snapshot-controller";
@@ -133,7 +134,15 @@ export class Application {
       JSON.stringify({ apiVersion: "v1", kind: "List", items }),
     );
     await this.#run(`kubectl apply --filename notes.json\n${this.spellHelm("install")}`);
+    await this.omitLogForwarder();
     await this.waitUntilServing();
+  }
+
+  /** Removes its pods, which have no image, so that `up` doesn't wait for them. A policy keeps the program from that. */
+  async omitLogForwarder(): Promise<void> {
+    const patch = { spec: { template: { spec: { nodeSelector: { "lab.invalid/has-image": "true" } } } } };
+    const names = `${LOG_FORWARDER.name} ${WORKER_LOG_FORWARDER.name}`;
+    await this.#run(`kubectl --namespace kube-system patch daemonset ${names} --patch ${quote(JSON.stringify(patch))}`);
   }
 
   /** Returns the command that installs or upgrades the database. An upgrade restarts its pod. */

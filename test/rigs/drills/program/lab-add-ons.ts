@@ -20,12 +20,8 @@ export const skipMissingPrograms: ResourceTransformation = (resource) => {
   return NOT_RUNNABLE.includes(props["metadata"]?.name) ? skipAllPods(resource) : undefined;
 };
 
-/** Starts no pod of the add-ons without an image, so that `up` finds every add-on ready instead of waiting for them. */
-export const omitMissingPods: ResourceTransformation = ({ type, props, opts }) => {
-  if (!type.startsWith("kubernetes:apps/") || !NOT_RUNNABLE.includes(props["metadata"]?.name)) return undefined;
-  const { spec } = props;
-  if (type.endsWith(":Deployment")) return { props: { ...props, spec: { ...spec, replicas: 0 } }, opts };
-  const nodeSelector = { ...spec.template.spec.nodeSelector, "lab.invalid/has-image": "true" };
-  const template = { ...spec.template, spec: { ...spec.template.spec, nodeSelector } };
-  return { props: { ...props, spec: { ...spec, template } }, opts };
-};
+/** Starts no pod of a Deployment without an image, so that `up` finds the add-ons ready instead of waiting for it. */
+export const omitMissingPods: ResourceTransformation = ({ type, props, opts }) =>
+  type.endsWith(":Deployment") && NOT_RUNNABLE.includes(props["metadata"]?.name)
+    ? { props: { ...props, spec: { ...props["spec"], replicas: 0 } }, opts }
+    : undefined;

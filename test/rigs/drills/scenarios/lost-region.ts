@@ -178,7 +178,9 @@ async function checkDeployers(drill: Drill, { volumes }: Saved): Promise<void> {
   const since = Date.now();
   await drill.execute(application.spellHelm("upgrade"));
   drill.say("check", "helm upgrade succeeds, and restarts the database");
+  await application.omitLogForwarder();
   const output = await drill.execute(`npx palisade up ${STANDBY}`);
+  assert.match(output, /The add-ons are ready/);
   assert.doesNotMatch(output, /\d+ (?:to )?(?:create|update|replace|delete)/, "a second up has changed resources");
   drill.say("check", "a second up succeeds, and changes nothing");
   await drill.execute("kubectl wait kustomization/applications --namespace shop --for condition=Ready --timeout 120s");
