@@ -48,12 +48,17 @@ async function findNode(api: KubernetesApi, address: string): Promise<Omit<Leavi
 }
 
 /** Returns the names of pods that are left when the time is over; none if the node is unknown. Rejects if the API refuses. */
-export async function drain(api: KubernetesApi, address: string, end: number): Promise<readonly string[]> {
+export async function drain(
+  api: KubernetesApi,
+  address: string,
+  end: number,
+  isSelected: (pod: Pod) => boolean = () => true,
+): Promise<readonly string[]> {
   const node = await findNode(api, address);
   if (node === undefined) return [];
   await cordon(api, node.name);
   for (;;) {
-    const pods = await podsOf(api, node.name, node.drainingSince);
+    const pods = (await podsOf(api, node.name, node.drainingSince)).filter(isSelected);
     if (pods.length === 0 || Date.now() >= end) return pods.map(({ metadata }) => fullName(metadata));
     await Promise.all(
       pods.filter(({ metadata }) => metadata.deletionTimestamp === undefined).map((pod) => evict(api, pod)),
@@ -79,7 +84,16 @@ export async function abandon(api: KubernetesApi, address: string): Promise<void
   }
 }
 
-async function cordon(api: KubernetesApi, name: string, more: object = {}, annotations: object = {}): Promise<void> {
+export async function uncordon(api: KubernetesApi, name: string): Promise<void> {
+  await cordon(api, name, { unschedulable: false });
+}
+
+export async function cordon(
+  api: KubernetesApi,
+  name: string,
+  more: object = {},
+  annotations: object = {},
+): Promise<void> {
   const { status } = await ask(api, "PATCH", nodePath(name), {
     type: "application/merge-patch+json",
     content: { metadata: { annotations }, spec: { unschedulable: true, ...more } },

@@ -2,7 +2,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ClusterTarget } from "../../model/control-plane/cluster-target";
 import { spellCommand } from "../../policy/spelling";
-import { type Step, StepError } from "../step-error";
+import { beginDrain, cordonAndInspect, drain, uncordon } from "../kubernetes/drain";
+import { messageOf, type Step, StepError } from "../step-error";
 import { reasonOf } from "../talos/client";
 import type { TargetGroup } from "./cloud";
 import { pauseHealing } from "./healing-journal";
@@ -23,6 +24,8 @@ const BALANCER_SECONDS = 300;
 const POLL_SECONDS = 2;
 /** Until the Lease of a node that has only just failed is stale. */
 const LEASE_SECONDS = 70;
+/** The default grace period of a pod, and the time to replace one that a disruption budget waits for. */
+const DRAIN_SECONDS = 60;
 
 /** Resolves if Pulumi may delete the instance with this identity (components/nodes/member-guard.ts). Throws a StepError. */
 export async function releaseInstance(
@@ -54,7 +57,20 @@ export async function removeMember(session: Session, node: LeavingNode): Promise
   if (backupFunction === undefined) log({ step: "backup", node: node.identity, what: "skipped: backups are off" });
   else await runStep(session, node, "backup", () => cloud.backUp(backupFunction));
   await runStep(session, node, "deregister", () => deregister(session, node, first.do === "leave"));
+  const undoDrain = first.do === "leave" ? await drainNode(session, node, first.via) : undefined;
+  try {
+    await endMembership(session, node, first);
+  } catch (error) {
+    await undoDrain?.();
+    throw error;
+  }
+}
 
+async function endMembership(
+  session: Session,
+  node: LeavingNode,
+  first: Extract<RemovalDecision, { do: "leave" | "evict" }>,
+): Promise<void> {
   // Minutes may have passed. If the node has to stay, the next `reconcile` registers it again.
   const decision = await check(session, node);
   if (decision.do === "nothing") return;
@@ -73,6 +89,35 @@ export async function removeMember(session: Session, node: LeavingNode): Promise
       await talos.leaveEtcd();
     }),
   );
+}
+
+/**
+ * Drains the node through the API server at `via`, and returns a function that uncordons it. Talos doesn't drain when
+ * EC2 shuts it down, so CoreDNS and webhooks would stay in their Services until the node is NotReady. This comes before
+ * the member leaves, because the node's API server then stalls the watches of kubelets and of Cilium. Neither function
+ * rejects: a pod that can't move must not keep a node from being replaced.
+ */
+async function drainNode(
+  session: Session,
+  { address, identity }: LeavingNode,
+  via: string,
+): Promise<() => Promise<void>> {
+  const entry = { step: "drain", node: identity, address } as const;
+  const report = (error: unknown): void => session.log({ ...entry, what: "failed", reason: messageOf(error) });
+  let undo = async (): Promise<void> => {};
+  try {
+    const api = await session.kubernetes(via);
+    const node = await cordonAndInspect(api, address);
+    if (node === undefined) return undo;
+    undo = () => uncordon(api, node.name).catch(report);
+    await beginDrain(api, node.name);
+    const left = await drain(api, address, Date.now() + DRAIN_SECONDS * 1000);
+    if (left.length > 0) throw new Error(`it still has the pods ${left.join(", ")}`);
+    session.log({ ...entry, what: "done" });
+  } catch (error) {
+    report(error);
+  }
+  return undo;
 }
 
 async function check(session: Session, node: LeavingNode): Promise<Exclude<RemovalDecision, { do: "refuse" }>> {

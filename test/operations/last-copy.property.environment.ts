@@ -26,6 +26,8 @@ jest.mock("../../operations/kubernetes/api", () => ({
   readyRelease: async ({ release }: SimulatedApi) => release,
   list: async (api: SimulatedApi, path: string) => (path.includes("/pods") ? api.pods : api.leases),
   nodePath: String,
+  // The model has no pods to drain.
+  nodesAt: async () => [],
   find: async (api: SimulatedApi) => api,
   isReady: ({ isNodeReady }: SimulatedApi) => isNodeReady,
 }));

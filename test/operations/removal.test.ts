@@ -1,3 +1,4 @@
+import { cordonAndInspect, drain, uncordon } from "../../operations/kubernetes/drain";
 import { handler } from "../../operations/lambda/reconcile";
 import { checkTargets } from "../../operations/reconcile/api-targets";
 import { clusterStatusOf } from "../../operations/reconcile/cluster-status";
@@ -8,6 +9,7 @@ import { StepError } from "../../operations/step-error";
 import { createObservation } from "../support/operations/observations";
 
 jest.mock("../../operations/reconcile/observe", () => ({ observe: jest.fn() }));
+jest.mock("../../operations/kubernetes/drain");
 jest.mock("node:timers/promises", () => ({ setTimeout: async () => {} }));
 
 const [A, B, C] = ["127.0.0.1", "127.0.0.2", "127.0.0.3"] as const;
@@ -21,6 +23,9 @@ function createSession(fault = ""): Session {
     if (event === fault) throw new StepError("look", undefined, `${event} failed`, "");
     events.push(event);
   };
+  jest.mocked(cordonAndInspect).mockResolvedValue({ name: "a" } as never);
+  jest.mocked(drain).mockImplementation(() => act("move-pods").then(() => []));
+  jest.mocked(uncordon).mockImplementation(() => act("uncordon"));
   let polls = 0;
   const targets = {
     list: async () => {
@@ -48,6 +53,7 @@ function createSession(fault = ""): Session {
     },
     log: () => {},
     cloud: { backUp: act, targets },
+    kubernetes: async () => ({}),
     withTalos: (_: string, use: (client: object) => unknown) => use(talos),
   } as unknown as Session;
 }
@@ -57,13 +63,14 @@ beforeEach(() => {
 });
 
 it.each([
-  [HEALTHY, HEALTHY, "", "backup deregister drained forfeit leave", "done"],
-  [HEALTHY, HEALTHY, "no backups", "deregister drained forfeit leave", "done"],
+  [HEALTHY, HEALTHY, "", "backup deregister drained move-pods forfeit leave", "done"],
+  [HEALTHY, HEALTHY, "move-pods", "backup deregister drained forfeit leave", "done"],
+  [HEALTHY, HEALTHY, "no backups", "deregister drained move-pods forfeit leave", "done"],
   ["silent voter voter", "silent voter voter", "", "backup deregister evict", "done"],
   [HEALTHY, HEALTHY, "backup", "", "backup failed"],
   [HEALTHY, HEALTHY, "drained", "backup deregister", "still draining"],
   [HEALTHY, HEALTHY, "other target", "backup", "only healthy target"],
-  [HEALTHY, "voter voter silent", "", "backup deregister drained", "does not vote"],
+  [HEALTHY, "voter voter silent", "", "backup deregister drained move-pods uncordon", "does not vote"],
   ["silent voter voter", HEALTHY, "", "backup deregister", "come back"],
 ])("removes the first of %s, later %s (fault: %j): %s", async (first, later, fault, expected, outcome) => {
   jest.mocked(observe).mockResolvedValue(createObservation(later)).mockResolvedValueOnce(createObservation(first));
