@@ -21,6 +21,7 @@ import { describeKeptDisks } from "./disk-access";
 import { Machines, titleOf } from "./machines";
 import { waitFor } from "./procedure";
 import type { RebuildEffects } from "./rebuild";
+import { moveDnsToWorkers } from "./rebuild-dns";
 import { clearProgress, readProgress, recordProgress } from "./rebuild-progress";
 import { copyData, readStamp } from "./rebuild-snapshot";
 import type { Backups, Snapshot } from "./rebuild-source";
@@ -61,6 +62,7 @@ export function createRebuildEffects(
     readProgress: () => readProgress(machines),
     recordProgress: (stage, id) => recordProgress(machines, stage, id),
     clearProgress: () => clearProgress(machines),
+    moveDns: () => moveDns(deployed).catch((error: unknown) => log(`CoreDNS was not moved: ${messageOf(error)}`)),
     takeBackup: async (node) => {
       const request = { survivor: node?.target.address };
       const { id } = (await deployed.invoke(functionName(deployed.config, "etcd-backup"), request)) as BackupName;
@@ -93,6 +95,15 @@ function reuseSession(open: () => Promise<Session>): () => Promise<Session> {
       last = { session: await open(), opened: Date.now() };
     return last.session;
   };
+}
+
+async function moveDns({ session, target }: Deployed): Promise<void> {
+  const api = await (await session()).readyKubernetes();
+  if (api === undefined) throw new Error("no API server is ready");
+  await moveDnsToWorkers(
+    api,
+    target.controlPlanes.map(({ address }) => address),
+  );
 }
 
 /** Nodes in maintenance mode drop this machine's packets, and each observation of all nodes would wait for them. */

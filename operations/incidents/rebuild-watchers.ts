@@ -2,8 +2,18 @@
  * Talos restores etcd without a revision bump (its BootstrapRequest has no such field), so resource versions go back, and
  * whatever watches the API keeps a cache of the abandoned state until it restarts.
  */
-import { ask, type KubernetesApi } from "../kubernetes/api";
+import { allNodes, ask, type Conditioned, isReady, type KubernetesApi, list } from "../kubernetes/api";
 import { listPods, mountsToken, type Pod } from "../kubernetes/pods";
+import { waitFor } from "./procedure";
+
+const RESTARTED_AT = "kubectl.kubernetes.io/restartedAt";
+const IN_SYSTEM = "/apis/apps/v1/namespaces/kube-system";
+const CILIUM_AGENTS = `${IN_SYSTEM}/daemonsets/cilium`;
+const CILIUM_OPERATOR = `${IN_SYSTEM}/deployments/cilium-operator`;
+/** Envoy gets its configuration from the agent, and its restart would only fail requests. */
+const ENVOY = `${IN_SYSTEM}/daemonsets/cilium-envoy`;
+/** The rollout of a large cluster takes longer, and the other workloads can't keep their stale caches until then. */
+const AGENT_MINUTES = 5;
 
 /**
  * Starts a rolling restart of the add-ons, and after a restore of every workload whose pods mount a service account
@@ -14,16 +24,46 @@ export async function restartWatchers(
   addOnNamespaces: readonly string[],
   isRestored: boolean,
 ): Promise<readonly string[]> {
-  const restarted = new Map<string, boolean>();
   const left: string[] = [];
+  const podsByWorkload = new Map<string, string[]>();
   for await (const { metadata, spec } of listPods(api)) {
     const hasToken = mountsToken(spec);
     if (!(hasToken && isRestored) && !addOnNamespaces.includes(metadata.namespace)) continue;
-    const path = findWorkload(metadata);
-    if (path !== undefined && !restarted.has(path)) restarted.set(path, await restart(api, path));
-    if (path === undefined ? hasToken : !restarted.get(path)) left.push(`${metadata.namespace}/${metadata.name}`);
+    const [path, name] = [findWorkload(metadata), `${metadata.namespace}/${metadata.name}`];
+    if (path !== undefined) podsByWorkload.set(path, [...(podsByWorkload.get(path) ?? []), name]);
+    else if (hasToken) left.push(name);
   }
+  podsByWorkload.delete(ENVOY);
+
+  const time = new Date().toISOString();
+  const restartOnce = async (path: string): Promise<boolean> => {
+    const pods = podsByWorkload.get(path);
+    if (pods === undefined) return false;
+    podsByWorkload.delete(path);
+    const isRestarted = await restart(api, path, time);
+    if (!isRestarted) left.push(...pods);
+    return isRestarted;
+  };
+  // An agent that is stale or starting learns of no new pod. If CoreDNS were replaced meanwhile, every lookup would fail.
+  await restartOnce(CILIUM_OPERATOR);
+  if (await restartOnce(CILIUM_AGENTS)) await awaitAgents(api, time);
+  for (const path of podsByWorkload.keys()) await restartOnce(path);
   return left;
+}
+
+/** Waits until each Ready node has a ready agent from the restart at `time`, or until the time limit. */
+async function awaitAgents(api: KubernetesApi, time: string): Promise<void> {
+  const areRestarted = async (): Promise<boolean> => {
+    const agents = await list<Pod & Conditioned>(
+      api,
+      "/api/v1/namespaces/kube-system/pods?labelSelector=k8s-app%3Dcilium",
+    );
+    const served = agents
+      .filter((pod) => pod.metadata.annotations?.[RESTARTED_AT] === time && isReady(pod))
+      .map(({ spec }) => spec.nodeName);
+    return (await allNodes(api)).every((node) => !isReady(node) || served.includes(node.metadata.name));
+  };
+  await waitFor("Cilium's agents", AGENT_MINUTES, () => areRestarted().catch(() => false)).catch(() => undefined);
 }
 
 function findWorkload({ namespace, labels = {}, ownerReferences = [] }: Pod["metadata"]): string | undefined {
@@ -38,8 +78,8 @@ function findWorkload({ namespace, labels = {}, ownerReferences = [] }: Pod["met
 }
 
 /** As `kubectl rollout restart` does. Returns whether that replaces the pods. */
-async function restart(api: KubernetesApi, path: string): Promise<boolean> {
-  const annotations = { "kubectl.kubernetes.io/restartedAt": new Date().toISOString() };
+async function restart(api: KubernetesApi, path: string, time: string): Promise<boolean> {
+  const annotations = { [RESTARTED_AT]: time };
   const content = { spec: { template: { metadata: { annotations } } } };
   // An admission webhook may be down, which must not keep the other workloads from restarting.
   const answer = await ask(api, "PATCH", path, { type: "application/merge-patch+json", content }).catch(

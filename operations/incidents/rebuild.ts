@@ -32,6 +32,8 @@ export interface RebuildEffects extends Backups {
   readProgress(): Promise<Progress | undefined>;
   recordProgress(stage: Progress["stage"], id: string): Promise<void>;
   clearProgress(): Promise<void>;
+  /** Moves CoreDNS off a control plane that still works. It never rejects. */
+  moveDns(): Promise<void>;
   /** Backs up the running etcd, or a survivor that serves snapshots, to the bucket. Returns the ID. */
   takeBackup(survivor?: NodeObservation): Promise<string>;
   /** Copies a node's data to this process. */
@@ -93,6 +95,8 @@ export async function planRebuild(effects: RebuildEffects, options: RebuildOptio
   const save: ProcedureStep = {
     text: `Back up the data of ${hasQuorum ? "etcd" : nameNodes(survivors.map(({ node }) => node))}`,
     run: async () => {
+      // Before the backup, so that no more writes come between it and the wipe.
+      if (hasQuorum) await effects.moveDns();
       const { id } = await getSource();
       if (chosen !== undefined && progress?.stage !== "wiping") await effects.recordProgress("chosen", id);
       for (const one of hasQuorum ? [undefined] : survivors.slice(chosen === undefined ? 1 : 0)) {

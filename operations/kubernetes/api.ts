@@ -39,7 +39,11 @@ export interface Conditioned {
 
 export interface KubernetesNode {
   readonly metadata: Metadata;
-  readonly spec?: { readonly providerID?: string; readonly taints?: readonly { readonly key: string }[] };
+  readonly spec?: {
+    readonly providerID?: string;
+    readonly unschedulable?: boolean;
+    readonly taints?: readonly { readonly key: string }[];
+  };
   readonly status?: {
     readonly conditions?: readonly Condition[];
     readonly nodeInfo?: { readonly systemUUID: string };

@@ -38,6 +38,7 @@ const EFFECTS: RebuildEffects = {
   environment: "prod",
   hasBackups: true,
   log: () => {},
+  moveDns: async () => {},
   observe: async () => createObservation(nodes.join(" ")),
   readProgress: () => {
     const Reservations = [{ Instances: [{ Tags: [{ Key: "palisade:rebuild", Value: tag }] }] }];

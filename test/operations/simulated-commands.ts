@@ -185,6 +185,7 @@ export class SimulatedCommands {
       },
       load,
       describeNewest: load,
+      moveDns: async () => {},
       takeBackup: async (node) => markSaved(await this.backUp(onEffect, node && cluster.find(node.target.identity))),
       copyData: async ({ target }) => this.#copy(onEffect, cluster.find(target.identity)),
       keep: async (copy) => markSaved(await this.#store(onEffect, copy as Copy)),
