@@ -19,6 +19,8 @@ import type { Site } from "./site";
 
 const INSTANCE = "aws:ec2/instance:Instance";
 const TEMPLATE = "aws:ec2/launchTemplate:LaunchTemplate";
+/** By then Talos has stopped every container. It then waits a minute for Cilium, which has stopped too. */
+const SHUTDOWN_SECONDS = 30;
 
 /** What an instance was launched from, or what a group would launch now. */
 export interface Launch {
@@ -276,7 +278,7 @@ export class Fleet {
   }
 
   async #terminate(name: string): Promise<void> {
-    if (this.shutsDown) await this.#site.cluster.lab.shutDown(name);
+    if (this.shutsDown) await this.#site.cluster.lab.shutDown(name, SHUTDOWN_SECONDS);
     this.keepConsoles([name]);
     await this.#site.terminate(name);
     this.launches.delete(name);

@@ -5,6 +5,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import type { Lab } from "../lab/lab";
+import { PRIORITIZE_SHELL } from "../lab/priority";
 
 export interface ShellResult {
   readonly code: number | null;
@@ -26,7 +27,7 @@ export async function runInTerminal(
 ): Promise<ShellResult> {
   const file = join(lab.folder, "commands.sh");
   // Output goes through a pipe, so that it has no colors or spinners.
-  writeFileSync(file, `set -eo pipefail\n{\n${commands}\n} 2>&1 | cat\n`);
+  writeFileSync(file, `${PRIORITIZE_SHELL}\nset -eo pipefail\n{\n${commands}\n} 2>&1 | cat\n`);
   // Like an interactive shell, this outlives Ctrl-C: a closed terminal would kill Pulumi. Node doesn't inherit the trap.
   const line = `${interruption ? "trap '' INT; " : ""}${quote(...lab.inside("bash", [file]).flat())}`;
   const child = spawn("script", ["-qec", line, "/dev/null"], { env });

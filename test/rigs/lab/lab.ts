@@ -200,13 +200,13 @@ export class Lab {
       throw new LabError(`the node ${name} still runs after it was killed`);
   }
 
-  /** Lets Talos stop its pods and services. As on EC2, the power is cut if it does not react. */
-  async shutDown(name: string): Promise<void> {
+  /** Lets Talos stop its pods and services. As on EC2, the power is cut if it does not react, or after `seconds`. */
+  async shutDown(name: string, seconds = 90): Promise<void> {
     if (!this.hasPower(name)) return;
     const earlier = this.console(name).length;
     await this.run("kill", ["-TERM", readFileSync(join(this.nodeFolder(name), "pid"), "utf8")]);
     const hasLogged = (text: string) => () => !this.hasPower(name) || this.console(name).includes(text, earlier);
-    if (await until(hasLogged("shutdown via SIGTERM"), 5)) await until(hasLogged("phase shutdown"), 90);
+    if (await until(hasLogged("shutdown via SIGTERM"), 5)) await until(hasLogged("phase shutdown"), seconds);
     await this.kill(name);
   }
 

@@ -14,6 +14,7 @@ import { SNAPSHOT_CONTROLLER } from "../../../../model/add-ons/snapshot-controll
 import { VOLUME_DRIVER } from "../../../../model/add-ons/volumes";
 import { findAuthority } from "../../lab/authority";
 import type { LabOptions } from "../../lab/lab";
+import { prioritizePods } from "../../lab/priority";
 import { LabError } from "../../lab/programs";
 import { findPinnedCharts, prepareCharts } from "../../lab/real-add-ons";
 import { until } from "../../lab/until";
@@ -51,6 +52,7 @@ const REPOSITORY_NAME = "111122223333.dkr.ecr.eu-central-1.amazonaws.com/shop/";
 /** The other add-ons get mock charts, which start no pods. */
 const ADD_ONS = [VOLUME_DRIVER, SNAPSHOT_CONTROLLER, CERT_MANAGER, FLUX];
 const START_SECONDS = 600;
+const PROCESSES = /^(?:node \/client\.js|postgres -c) /;
 
 /** What the stack file needs for the application. */
 export function listApplicationSettings(): Settings {
@@ -93,6 +95,10 @@ export class Application {
     response.end();
   }).listen(join(this.#storage, "monitor"));
   readonly #clock = setInterval(() => void this.#tick(), 1000);
+  /** Otherwise the counts would show how busy the machine is, and not what the cluster does. */
+  readonly #prioritizer = setInterval(() => {
+    if (this.#connection !== undefined) prioritizePods(this.#connection.site.cluster.lab, PROCESSES);
+  }, 10_000);
   #connection: Connection | undefined;
 
   get services(): Services {
@@ -230,6 +236,7 @@ export class Application {
 
   stop(): void {
     clearInterval(this.#clock);
+    clearInterval(this.#prioritizer);
     this.#disconnect();
     this.#monitor.close().closeAllConnections();
     rmSync(this.#storage, { recursive: true, force: true });
