@@ -92,7 +92,11 @@ export class Application {
   image = "";
   readonly #storage = mkdtempSync(join(tmpdir(), "palisade-application-"));
   readonly #monitor = createServer(async (request, response) => {
-    this.samples.push(...((await json(request).catch(() => [])) as Sample[]));
+    for (const sample of (await json(request).catch(() => [])) as Sample[]) {
+      // The client sends its samples again if the response comes too late.
+      if (!this.samples.some(({ kind, start }) => kind === sample.kind && start === sample.start))
+        this.samples.push(sample);
+    }
     response.end();
   }).listen(join(this.#storage, "monitor"));
   readonly #clock = setInterval(() => void this.#tick(), 1000);

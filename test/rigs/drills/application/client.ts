@@ -17,7 +17,8 @@ function query(statement: string): Promise<string> {
   const args = ["--quiet", "--no-align", "--tuples-only", "--command", statement];
   return new Promise((resolve, reject) => {
     execFile("psql", args, { timeout: TIMEOUT }, (error, stdout, stderr) => {
-      if (error === null) resolve(stdout.trim());
+      // At the timeout Node closes the pipes, and reports no error if psql has ended by then.
+      if (error === null && stdout !== "") resolve(stdout.trim());
       else reject(new Error(stderr || "psql timed out"));
     });
   });
