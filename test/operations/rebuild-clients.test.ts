@@ -39,8 +39,7 @@ describe("the restart of what watches the API", () => {
     });
     jest.mocked(ask).mockImplementation(async (_, __, path, body) => {
       events.push(path.split("/").at(-1) ?? "");
-      annotations = (body?.content as { spec: { template: { metadata: { annotations: object } } } }).spec.template
-        .metadata.annotations;
+      annotations = JSON.parse(JSON.stringify(body)).content.spec.template.metadata.annotations;
       return { status: 200, text: '{"spec":{}}' };
     });
     jest.mocked(allNodes).mockResolvedValue([
@@ -78,7 +77,7 @@ describe("the move of CoreDNS", () => {
     jest.mocked(nodesAt).mockResolvedValue([node]);
     jest.mocked(ask).mockImplementation(async (_, method, path, body) => {
       if (method === "GET") return { status: 200, text: JSON.stringify({ items: pods }) };
-      const { spec } = body?.content as { spec?: { unschedulable: boolean } };
+      const { spec } = JSON.parse(JSON.stringify(body)).content;
       const event = spec === undefined ? `evict ${path.split("/").at(-2)}` : spec.unschedulable ? "cordon" : "uncordon";
       if (events.at(-1) !== event) events.push(event);
       if (spec === undefined) pods = pods.slice(1);
