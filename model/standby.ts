@@ -1,5 +1,6 @@
 /** What a standby does differently from the environment whose applications it takes over. */
 import { type EcrSource, listEcrSources } from "../config/schema/ecr";
+import { type Gateway, listGateways } from "../config/schema/gateways";
 import type { StackConfig } from "../config/schema/schema";
 import { physicalName, roleArn } from "./names";
 
@@ -43,15 +44,26 @@ export function planRedirections(config: StackConfig): Redirections {
 function planImageRedirections(config: StackConfig, oldRegion: string): readonly Redirection[] {
   const { account, applications, registryMirrors } = config;
   const sources = listEcrSources(applications.images, registryMirrors);
-  const findSource = (region: string, id: string, path: string): EcrSource | undefined =>
-    sources.find((one) => one.region === region && one.account === id && path.startsWith(one.prefix));
   return sources
     .filter(({ region }) => region === oldRegion)
     .flatMap(({ host, account: id, prefix }) => {
-      const isOfPrimary = findSource(oldRegion, account.id, prefix) === undefined;
+      const findOwn = (region: string): EcrSource | undefined =>
+        sources.find((one) => one.region === region && one.account === account.id && one.prefix === prefix);
+      const ofOtherAccount = findOwn(oldRegion) === undefined ? findOwn(account.region) : undefined;
       const replica =
-        findSource(account.region, id, prefix) ??
-        (isOfPrimary ? findSource(account.region, account.id, prefix) : undefined);
+        sources.find((one) => one.region === account.region && one.account === id && prefix.startsWith(one.prefix)) ??
+        ofOtherAccount;
       return replica === undefined ? [] : { from: `${host}/${prefix}`, to: `${replica.host}/${prefix}` };
     });
+}
+
+/** Sorts the gateways' names by who writes their records. The plan of a standby has none until it is active. */
+export function sortGatewayNames({
+  applications,
+}: StackConfig): Readonly<Record<Gateway["dnsRecord"], readonly string[]>> {
+  const sorted = { owned: [] as string[], shared: [] as string[], none: [] as string[] };
+  for (const { names, dnsRecord } of listGateways(applications)) {
+    for (const { name, hostedZoneId } of names) sorted[hostedZoneId === undefined ? "none" : dnsRecord].push(name);
+  }
+  return sorted;
 }

@@ -63,7 +63,7 @@ export async function readContents(
     return namespace && !namespaces.get(namespace)?.metadata.deletionTimestamp && explainSkip(object) === undefined;
   });
   const claims = current.filter(isClaim).map((object) => decodeClaim(object, values));
-  const inUse = new Set(stored.filter(isRecreatedPod).flatMap(listClaimTitles));
+  const inUse = new Set(stored.flatMap(listServingClaims));
   const deployedReleases = new Set(current.filter(hasDeployer).flatMap((object) => findRelease(object) ?? []));
   const result = { secrets: [] as ObjectName[], objects: [] as ObjectName[], unsupported: [] as string[] };
   for (const object of current.filter((one) => !isClaim(one) && !isOurs(one))) {
@@ -123,15 +123,18 @@ function isNamespace({ apiVersion, kind }: StoredObject): boolean {
   return apiVersion === "v1" && kind === "Namespace";
 }
 
-function isRecreatedPod({ apiVersion, kind, metadata: { ownerReferences = [] } }: StoredObject): boolean {
-  return apiVersion === "v1" && kind === "Pod" && ownerReferences.some((one) => one.controller && one.kind !== "Job");
-}
-
-/** Returns "<namespace>/<name>" of each PVC that the pod names. */
-function listClaimTitles(pod: StoredObject): readonly string[] {
-  const spec = attempt(() => convertToJson(pod).json["spec"]) as Pod["spec"] | undefined;
-  return (spec?.volumes ?? []).flatMap(({ persistentVolumeClaim: claim }) =>
-    claim === undefined ? [] : `${pod.metadata.namespace}/${claim.claimName}`,
+/**
+ * Returns "<namespace>/<name>" of each PVC that a long-running pod of a controller names. The pods of Jobs and workflows
+ * have another restart policy.
+ */
+function listServingClaims(object: StoredObject): readonly string[] {
+  const { apiVersion, kind, metadata } = object;
+  if (apiVersion !== "v1" || kind !== "Pod" || !metadata.ownerReferences?.some(({ controller }) => controller))
+    return [];
+  const spec = attempt(() => convertToJson(object).json["spec"]) as Pod["spec"] | undefined;
+  if (spec?.restartPolicy !== "Always") return [];
+  return (spec.volumes ?? []).flatMap(({ persistentVolumeClaim: claim }) =>
+    claim === undefined ? [] : `${metadata.namespace}/${claim.claimName}`,
   );
 }
 

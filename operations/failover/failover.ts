@@ -1,7 +1,6 @@
 /** The steps of `palisade failover`, in their order: cluster, volumes, workloads, DNS. Each can be repeated. */
-import { type Gateway, listGateways } from "../../config/schema/gateways";
-import type { StackConfig } from "../../config/schema/schema";
 import type { StandbyStage } from "../../config/schema/standby-schema";
+import { sortGatewayNames } from "../../model/standby";
 import { spellCommand, spellDocs } from "../../policy/spelling";
 import type { Deployed } from "../deployed";
 import { ExpectedError } from "../expected-error";
@@ -9,7 +8,8 @@ import { type Procedure, type ProcedureStep, waitFor } from "../incidents/proced
 import { type Cluster, type ObjectName, RESTORED_FROM } from "../kubernetes/objects";
 import { abridge } from "../readings";
 import { messageOf } from "../step-error";
-import { type ClaimRestore, createClaim } from "../volumes/binding";
+import { createClaim } from "../volumes/binding";
+import type { ClaimRestore } from "../volumes/choice";
 import { createGuard, deleteGuard, findGuardRecord } from "../volumes/claim-guard";
 import type { VolumeSource } from "../volumes/sources";
 import type { Contents } from "./contents";
@@ -70,9 +70,8 @@ export function planFailover(
 ): Procedure {
   const { environment } = effects.config;
   const dnsSteps = choices.dns === false ? [] : [planDns(effects)];
-  const isActive = effects.config.standby?.stage === "active";
   const afterwards =
-    choices.dns === false && !isActive
+    choices.dns === false
       ? ["No DNS record was changed. To send requests here, run the same command without --no-dns."]
       : describeRest(effects);
   if (restoration === undefined) {
@@ -81,6 +80,11 @@ export function planFailover(
       steps: dnsSteps,
       afterwards,
     };
+  }
+  if (effects.config.standby?.stage === "active" && choices.dns === false) {
+    throw new ExpectedError(
+      `--no-dns: ${environment} is active already, so every up writes its DNS records; leave it out`,
+    );
   }
   const { description, contents, volumes } = restoration;
   const { secrets, objects, unsupported } = contents;
@@ -108,7 +112,7 @@ export function planFailover(
       ...(isWaiting ? [deployCluster] : []),
       ...planVolumes(effects, restoration),
       ...planWorkloads(effects, restoration, choices, afterwards),
-      ...(isActive ? [] : dnsSteps),
+      ...dnsSteps,
     ],
     afterwards,
   };
@@ -183,6 +187,9 @@ function planWorkloads(
   const message = `this PVC would be empty. Run ${spellCommand("failover")} again to restore it; if the backup lacks it, correct its name, or add --new-pvc`;
   // After --ignore-unready the environment is active, and an earlier stage would delete its DNS records.
   const stage = config.standby?.stage === "active" ? "active" : "workloads";
+  const outcome = stage === "active" ? "the failover is still unfinished" : "no DNS record was changed";
+  const describeStop = (reason: string): string =>
+    `${outcome}, because ${reason}; see ${RUNBOOK}#the-failover-stops, or add --ignore-unready`;
   let isComplete = true;
   const deploy: ProcedureStep = {
     text: "Deploy the workloads: those of the program, of Flux and of the backup",
@@ -226,10 +233,6 @@ function planWorkloads(
   return [deploy, wait];
 }
 
-function describeStop(reason: string): string {
-  return `no DNS record was changed, because ${reason}; see ${RUNBOOK}#the-failover-stops, or add --ignore-unready`;
-}
-
 /** Returns what is still not ready when the time is over. */
 async function awaitReadiness(
   { cluster, plan, report }: FailoverEffects,
@@ -251,17 +254,8 @@ async function awaitReadiness(
   return unready;
 }
 
-/** Sorts the gateways' names by who writes their records. The plan of a standby has none until it is active. */
-function sortNames({ applications }: StackConfig): Readonly<Record<Gateway["dnsRecord"], readonly string[]>> {
-  const sorted = { owned: [] as string[], shared: [] as string[], none: [] as string[] };
-  for (const { names, dnsRecord } of listGateways(applications)) {
-    for (const { name, hostedZoneId } of names) sorted[hostedZoneId === undefined ? "none" : dnsRecord].push(name);
-  }
-  return sorted;
-}
-
 function planDns({ deploy, config }: FailoverEffects): ProcedureStep {
-  const { owned, shared } = sortNames(config);
+  const { owned, shared } = sortGatewayNames(config);
   const names = [...owned, ...shared];
   return {
     text: names.length === 0 ? "Mark the environment as active" : `Write the DNS records of ${abridge(names)}`,
@@ -276,7 +270,7 @@ function planDns({ deploy, config }: FailoverEffects): ProcedureStep {
 
 function describeRest({ config }: FailoverEffects): string[] {
   const { environment } = config;
-  const { shared, none } = sortNames(config);
+  const { shared, none } = sortGatewayNames(config);
   return [
     ...(none.length === 0 ? [] : [`Point ${none.join(", ")} to the load balancer in the stack output gateways.`]),
     ...(shared.length === 0

@@ -3,7 +3,7 @@ import type { StackConfig } from "../../config/schema/schema";
 import { defined } from "../../model/defined";
 import { ExpectedError } from "../expected-error";
 import { messageOf } from "../step-error";
-import type { ClaimRestore } from "../volumes/binding";
+import type { ClaimRestore } from "../volumes/choice";
 import { AttachedError, chooseEach, chooseSource, NoSourceError } from "../volumes/choice";
 import type { SavedClaim } from "../volumes/claims";
 import { findVolumeSource, listVolumeSources, type VolumeSource } from "../volumes/sources";

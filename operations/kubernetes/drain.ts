@@ -85,15 +85,10 @@ export async function abandon(api: KubernetesApi, address: string): Promise<void
 }
 
 export async function uncordon(api: KubernetesApi, name: string): Promise<void> {
-  await cordon(api, name, { unschedulable: false });
+  await cordon(api, name, { unschedulable: false }, { [DRAINING_SINCE]: null });
 }
 
-export async function cordon(
-  api: KubernetesApi,
-  name: string,
-  more: object = {},
-  annotations: object = {},
-): Promise<void> {
+async function cordon(api: KubernetesApi, name: string, more: object = {}, annotations: object = {}): Promise<void> {
   const { status } = await ask(api, "PATCH", nodePath(name), {
     type: "application/merge-patch+json",
     content: { metadata: { annotations }, spec: { unschedulable: true, ...more } },

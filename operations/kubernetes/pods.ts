@@ -25,6 +25,7 @@ export interface Pod {
   };
   readonly spec: {
     readonly nodeName?: string;
+    readonly restartPolicy?: string;
     readonly tolerations?: readonly { readonly key?: string }[];
     readonly volumes?: readonly {
       readonly name: string;

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ClusterTarget } from "../../model/control-plane/cluster-target";
 import { spellCommand } from "../../policy/spelling";
+import { nodesAt } from "../kubernetes/api";
 import { beginDrain, cordonAndInspect, drain, uncordon } from "../kubernetes/drain";
 import { messageOf, type Step, StepError } from "../step-error";
 import { reasonOf } from "../talos/client";
@@ -26,6 +27,8 @@ const POLL_SECONDS = 2;
 const LEASE_SECONDS = 70;
 /** The default grace period of a pod, and the time to replace one that a disruption budget waits for. */
 const DRAIN_SECONDS = 60;
+/** After a long backup, a drain could take the function past Lambda's limit of 900 seconds. */
+const LATEST_DRAIN_SECONDS = 720;
 
 /** Resolves if Pulumi may delete the instance with this identity (components/nodes/member-guard.ts). Throws a StepError. */
 export async function releaseInstance(
@@ -51,17 +54,19 @@ export async function releaseInstance(
 /** Resolves when the node is no member of etcd, and the others have a quorum. Takes minutes. Throws a StepError. */
 export async function removeMember(session: Session, node: LeavingNode): Promise<void> {
   const { cloud, target, log } = session;
+  const start = Date.now();
   const first = await check(session, node);
   if (first.do === "nothing") return;
   const { backupFunction } = target;
   if (backupFunction === undefined) log({ step: "backup", node: node.identity, what: "skipped: backups are off" });
   else await runStep(session, node, "backup", () => cloud.backUp(backupFunction));
   await runStep(session, node, "deregister", () => deregister(session, node, first.do === "leave"));
-  const undoDrain = first.do === "leave" ? await drainNode(session, node, first.via) : undefined;
+  const drains = first.do === "leave" && Date.now() - start < LATEST_DRAIN_SECONDS * 1000;
+  if (drains) await drainNode(session, node, first.via);
   try {
     await endMembership(session, node, first);
   } catch (error) {
-    await undoDrain?.();
+    if (drains) await undoDrain(session, node);
     throw error;
   }
 }
@@ -92,32 +97,36 @@ async function endMembership(
 }
 
 /**
- * Drains the node through the API server at `via`, and returns a function that uncordons it. Talos doesn't drain when
- * EC2 shuts it down, so CoreDNS and webhooks would stay in their Services until the node is NotReady. This comes before
- * the member leaves, because the node's API server then stalls the watches of kubelets and of Cilium. Neither function
- * rejects: a pod that can't move must not keep a node from being replaced.
+ * Drains the node through the API server at `via`. Talos doesn't drain when EC2 shuts it down, so CoreDNS and webhooks
+ * would stay in their Services until the node is NotReady. This comes before the member leaves, because the node's API
+ * server then stalls the watches of kubelets and of Cilium. It never rejects: a pod that can't move must not keep a node
+ * from being replaced.
  */
-async function drainNode(
-  session: Session,
-  { address, identity }: LeavingNode,
-  via: string,
-): Promise<() => Promise<void>> {
+async function drainNode(session: Session, { address, identity }: LeavingNode, via: string): Promise<void> {
   const entry = { step: "drain", node: identity, address } as const;
-  const report = (error: unknown): void => session.log({ ...entry, what: "failed", reason: messageOf(error) });
-  let undo = async (): Promise<void> => {};
   try {
     const api = await session.kubernetes(via);
     const node = await cordonAndInspect(api, address);
-    if (node === undefined) return undo;
-    undo = () => uncordon(api, node.name).catch(report);
+    if (node === undefined) return;
     await beginDrain(api, node.name);
     const left = await drain(api, address, Date.now() + DRAIN_SECONDS * 1000);
     if (left.length > 0) throw new Error(`it still has the pods ${left.join(", ")}`);
     session.log({ ...entry, what: "done" });
   } catch (error) {
-    report(error);
+    session.log({ ...entry, what: "failed", reason: messageOf(error) });
   }
-  return undo;
+}
+
+/** Uncordons a node that has to stay, through any API server: the usual reason is that another node has failed. */
+async function undoDrain(session: Session, { address, identity }: LeavingNode): Promise<void> {
+  try {
+    const api = await session.readyKubernetes();
+    if (api === undefined) throw new Error("no API server is ready");
+    for (const { metadata } of await nodesAt(api, address)) await uncordon(api, metadata.name);
+  } catch (error) {
+    const reason = `${messageOf(error)}; run kubectl uncordon for the node ${address}`;
+    session.log({ step: "drain", node: identity, address, what: "failed", reason });
+  }
 }
 
 async function check(session: Session, node: LeavingNode): Promise<Exclude<RemovalDecision, { do: "refuse" }>> {

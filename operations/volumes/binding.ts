@@ -5,14 +5,9 @@ import type { Plan } from "../../model/plan";
 import { ExpectedError } from "../expected-error";
 import { waitFor } from "../incidents/procedure";
 import type { Cluster } from "../kubernetes/objects";
-import { RESTORED } from "./choice";
-import { type Claim, locateClaims, type PersistentVolume, type SavedClaim } from "./claims";
+import { type ClaimRestore, RESTORED } from "./choice";
+import { type Claim, locateClaims, type PersistentVolume } from "./claims";
 import type { VolumeSource } from "./sources";
-
-export interface ClaimRestore {
-  readonly claim: SavedClaim;
-  readonly source: VolumeSource;
-}
 
 export const VOLUMES = "/api/v1/persistentvolumes";
 const SNAPSHOT_GROUP = "snapshot.storage.k8s.io";

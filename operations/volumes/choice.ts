@@ -2,9 +2,13 @@
 import { spellCommand } from "../../policy/spelling";
 import { ageOf } from "../backup/source";
 import { ExpectedError } from "../expected-error";
-import type { ClaimRestore } from "./binding";
 import type { SavedClaim } from "./claims";
 import type { VolumeSource } from "./sources";
+
+export interface ClaimRestore {
+  readonly claim: SavedClaim;
+  readonly source: VolumeSource;
+}
 
 /** Returns why a volume can't be used, or undefined. */
 export type CheckVolume = (volume: VolumeSource) => string | undefined;

@@ -12,6 +12,7 @@ test.each([
   ["a primary in another account", [lost(OTHER), local(OWN)], [[lost(OTHER), local(OWN)]]],
   ["no registry without a replica", [lost(OTHER), lost(OWN), local(OWN)], [[lost(OWN), local(OWN)]]],
   ["no path without a replica", [lost(OWN, "blog/"), lost(OWN), local(OWN)], [[lost(OWN), local(OWN)]]],
+  ["no shared registry into the whole own one", [lost(OTHER), local(OWN, "")], []],
   ["a path into a whole registry", [lost(OWN), local(OWN, "")], [[lost(OWN), local(OWN)]]],
 ])("images are redirected only to an allowed source: %s", (_, images, expected) => {
   const standby = { region: "eu-north-1", stage: "waiting" } as const;

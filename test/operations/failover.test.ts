@@ -33,12 +33,17 @@ const record = (name: string) => build("Secret", `record-${name}`, { labels: { o
 const ROLE = build("ConfigMap", "aws-role-web", {
   labels: { "app.kubernetes.io/managed-by": "palisade", "palisade/aws-role": "true" },
 });
-const buildPod = (owner: string | undefined) =>
+const buildPod = (owner: string | undefined, restartPolicy = "Always") =>
   build(
     "Pod",
     "user",
     { ownerReferences: owner === undefined ? [] : [{ kind: owner, controller: true }] },
-    { spec: { volumes: [{ name: "token" }, { name: "own", persistentVolumeClaim: { claimName: "data" } }] } },
+    {
+      spec: {
+        restartPolicy,
+        volumes: [{ name: "token" }, { name: "own", persistentVolumeClaim: { claimName: "data" } }],
+      },
+    },
   );
 const database = storeObjects(
   build("Namespace", "shop", { namespace: undefined, labels: { team: "shop" } }),
@@ -80,8 +85,14 @@ describe("the backup", () => {
     ]);
   });
 
-  test.each(["Job", undefined])("expects no pod for a PVC whose pod had the controller %s", async (owner) => {
-    expect((await readContents(storeObjects(buildClaim(), buildVolume(), buildPod(owner)), [])).mounted).toEqual([]);
+  test.each([
+    ["Job", "OnFailure"],
+    ["Workflow", "Never"],
+    [undefined, "Always"],
+  ])("expects no pod for a PVC whose pod had the controller %s", async (owner, restartPolicy) => {
+    expect(
+      (await readContents(storeObjects(buildClaim(), buildVolume(), buildPod(owner, restartPolicy)), [])).mounted,
+    ).toEqual([]);
   });
 
   test.each([{ "app.kubernetes.io/managed-by": "Helm" }, { "helm.sh/chart": "db-1.0.0" }])(
@@ -244,9 +255,10 @@ describe("the steps", () => {
     expect(await isUnfinished(cluster)).toBe(true);
     memory.fault = undefined;
     memory.changes.length = 0;
+    await expect(failOver({ dns: false }, "active")).rejects.toThrow("--no-dns: prod is active already");
     expect(await failOver({}, "active")).toEqual([]);
-    expect(listEvents().filter((one) => /^up|by-helm/.test(one))).toEqual(["up active", "POST by-helm"]);
-    expect([await isUnfinished(cluster), adoptions.at(-1)]).toEqual([false, true]);
+    expect(listEvents().filter((one) => /^up|by-helm/.test(one))).toEqual(["up active", "POST by-helm", "up active"]);
+    expect([await isUnfinished(cluster), adoptions.slice(-2)]).toEqual([false, [true, false]]);
   });
 
   test.each([

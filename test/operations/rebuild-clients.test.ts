@@ -71,9 +71,14 @@ describe("the restart of what watches the API", () => {
 });
 
 describe("the move of CoreDNS", () => {
-  function move(evictionStatus: number, isCordoned = false) {
+  function move(evictionStatus: number, isCordoned = false, annotations = {}) {
     let pods = [buildPod("coredns", { labels: { "k8s-app": "kube-dns" } }), buildPod("ebs-csi-controller")];
-    const node = { metadata: { name: "one", creationTimestamp: "" }, spec: { unschedulable: isCordoned } };
+    const node = {
+      metadata: { name: "one", creationTimestamp: "", annotations },
+      spec: { unschedulable: isCordoned },
+      status: { addresses: [{ type: "InternalIP", address: "10.0.0.1" }] },
+    };
+    jest.mocked(allNodes).mockResolvedValue([node, { metadata: { name: "worker", creationTimestamp: "" } }]);
     jest.mocked(nodesAt).mockResolvedValue([node]);
     jest.mocked(ask).mockImplementation(async (_, method, path, body) => {
       if (method === "GET") return { status: 200, text: JSON.stringify({ items: pods }) };
@@ -96,7 +101,12 @@ describe("the move of CoreDNS", () => {
     expect(events.at(-1)).toBe("uncordon");
   });
 
-  test("keeps a cordon that it has found", async () => {
+  test("removes the cordon of an interrupted run", async () => {
+    await move(201, true, { "palisade/draining-since": new Date().toISOString() });
+    expect(events.at(-1)).toBe("uncordon");
+  });
+
+  test("keeps the user's cordon", async () => {
     await move(201, true);
     expect(events).toEqual(["cordon", "evict coredns"]);
   });

@@ -9,6 +9,7 @@ import { StepError } from "../../operations/step-error";
 import { createObservation } from "../support/operations/observations";
 
 jest.mock("../../operations/reconcile/observe", () => ({ observe: jest.fn() }));
+jest.mock("../../operations/kubernetes/api", () => ({ nodesAt: async () => [{ metadata: { name: "a" } }] }));
 jest.mock("../../operations/kubernetes/drain");
 jest.mock("node:timers/promises", () => ({ setTimeout: async () => {} }));
 
@@ -54,6 +55,7 @@ function createSession(fault = ""): Session {
     log: () => {},
     cloud: { backUp: act, targets },
     kubernetes: async () => ({}),
+    readyKubernetes: async () => ({}),
     withTalos: (_: string, use: (client: object) => unknown) => use(talos),
   } as unknown as Session;
 }

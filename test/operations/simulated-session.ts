@@ -112,6 +112,7 @@ export function createSession(cluster: SimulatedCluster, options: SessionOptions
       if (!answers(node)) throw new Error("Talos does not answer");
       return await use(createTalos(node));
     },
+    readyKubernetes: async () => ({}),
     kubernetes: async (address: string): Promise<SimulatedApi> => {
       const node = cluster.find(address);
       return {
