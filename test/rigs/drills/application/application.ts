@@ -52,8 +52,8 @@ const REPOSITORY_NAME = "111122223333.dkr.ecr.eu-central-1.amazonaws.com/shop/";
 /** The other add-ons get mock charts, which start no pods. */
 const ADD_ONS = [VOLUME_DRIVER, SNAPSHOT_CONTROLLER, CERT_MANAGER, FLUX];
 const START_SECONDS = 600;
-/** The application, and the compiler with which Cilium prepares a node for its first pod. */
-const PROCESSES = /^(?:node \/client\.js|postgres -c|clang) /;
+/** The application, Kubernetes, and the compiler with which Cilium prepares a node for its first pod. */
+const PROCESSES = /^(?:node \/client\.js|postgres -c|clang|\/usr\/local\/\w+\/(?:etcd|kube[\w-]+)) /;
 
 /** What the stack file needs for the application. */
 export function listApplicationSettings(): Settings {
