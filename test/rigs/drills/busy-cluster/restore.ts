@@ -115,7 +115,9 @@ async function readWorkers(drill: Drill): Promise<readonly (readonly [readonly s
       attached.map(({ VolumeId = "" }) => VolumeId).toSorted(),
       (recorded.match(/vol-\w+/g) ?? []).toSorted(),
     ]);
-    const talosctl = [...cluster.credentials("talosctl"), `--nodes=${address}`, "containers", "--kubernetes"];
+    // A worker's firewall doesn't let control plane nodes forward calls to it.
+    const target = [`--endpoints=${address}`, `--nodes=${address}`];
+    const talosctl = [...cluster.credentials("talosctl"), ...target, "containers", "--kubernetes"];
     const { stdout } = await cluster.lab.run(builtProgram("talosctl"), talosctl);
     const running = [...stdout.matchAll(/k8s\.io +(\S+\/\S+) .*SANDBOX_READY/g)].map(([, pod = ""]) => pod);
     pairs.push([running.toSorted(), await list(`${pods},spec.nodeName=${node}`, name)]);
