@@ -32,6 +32,20 @@ export async function beginDrain(api: KubernetesApi, name: string): Promise<void
   await cordon(api, name, {}, { [DRAINING_SINCE]: new Date().toISOString() });
 }
 
+/** Begins to drain the nodes at an address, so that `cancelDrain` can uncordon them. It skips those that are cordoned. */
+export async function beginCancelableDrain(api: KubernetesApi, address: string): Promise<void> {
+  for (const { metadata, spec } of await nodesAt(api, address))
+    if (spec?.unschedulable !== true) await beginDrain(api, metadata.name);
+}
+
+/** Uncordons the nodes at an address whose drain has begun, also in an interrupted run. The user's own cordon stays. */
+export async function cancelDrain(api: KubernetesApi, address: string): Promise<void> {
+  for (const { metadata } of await nodesAt(api, address)) {
+    if (metadata.annotations?.[DRAINING_SINCE] !== undefined)
+      await cordon(api, metadata.name, { unschedulable: false }, { [DRAINING_SINCE]: null });
+  }
+}
+
 async function findNode(api: KubernetesApi, address: string): Promise<Omit<LeavingNode, "pods"> | undefined> {
   // The Node of a former instance can have the same address.
   const nodes = await nodesAt(api, address);
@@ -82,10 +96,6 @@ export async function abandon(api: KubernetesApi, address: string): Promise<void
       await remove(api, `/api/v1/namespaces/${metadata.namespace}/pods/${metadata.name}?gracePeriodSeconds=0`);
     }
   }
-}
-
-export async function uncordon(api: KubernetesApi, name: string): Promise<void> {
-  await cordon(api, name, { unschedulable: false }, { [DRAINING_SINCE]: null });
 }
 
 async function cordon(api: KubernetesApi, name: string, more: object = {}, annotations: object = {}): Promise<void> {

@@ -2,8 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ClusterTarget } from "../../model/control-plane/cluster-target";
 import { spellCommand } from "../../policy/spelling";
-import { nodesAt } from "../kubernetes/api";
-import { beginDrain, cordonAndInspect, drain, uncordon } from "../kubernetes/drain";
+import { beginCancelableDrain, cancelDrain, drain } from "../kubernetes/drain";
 import { messageOf, type Step, StepError } from "../step-error";
 import { reasonOf } from "../talos/client";
 import type { TargetGroup } from "./cloud";
@@ -106,9 +105,7 @@ async function drainNode(session: Session, { address, identity }: LeavingNode, v
   const entry = { step: "drain", node: identity, address } as const;
   try {
     const api = await session.kubernetes(via);
-    const node = await cordonAndInspect(api, address);
-    if (node === undefined) return;
-    await beginDrain(api, node.name);
+    await beginCancelableDrain(api, address);
     const left = await drain(api, address, Date.now() + DRAIN_SECONDS * 1000);
     if (left.length > 0) throw new Error(`it still has the pods ${left.join(", ")}`);
     session.log({ ...entry, what: "done" });
@@ -122,7 +119,7 @@ async function undoDrain(session: Session, { address, identity }: LeavingNode): 
   try {
     const api = await session.readyKubernetes();
     if (api === undefined) throw new Error("no API server is ready");
-    for (const { metadata } of await nodesAt(api, address)) await uncordon(api, metadata.name);
+    await cancelDrain(api, address);
   } catch (error) {
     const reason = `${messageOf(error)}; run kubectl uncordon for the node ${address}`;
     session.log({ step: "drain", node: identity, address, what: "failed", reason });

@@ -82,7 +82,8 @@ describe("the move of CoreDNS", () => {
     jest.mocked(nodesAt).mockResolvedValue([node]);
     jest.mocked(ask).mockImplementation(async (_, method, path, body) => {
       if (method === "GET") return { status: 200, text: JSON.stringify({ items: pods }) };
-      const { spec } = JSON.parse(JSON.stringify(body)).content;
+      const { spec, metadata } = JSON.parse(JSON.stringify(body)).content;
+      Object.assign(annotations, metadata.annotations);
       const event = spec === undefined ? `evict ${path.split("/").at(-2)}` : spec.unschedulable ? "cordon" : "uncordon";
       if (events.at(-1) !== event) events.push(event);
       if (spec === undefined) pods = pods.slice(1);

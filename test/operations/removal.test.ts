@@ -1,4 +1,4 @@
-import { cordonAndInspect, drain, uncordon } from "../../operations/kubernetes/drain";
+import { cancelDrain, drain } from "../../operations/kubernetes/drain";
 import { handler } from "../../operations/lambda/reconcile";
 import { checkTargets } from "../../operations/reconcile/api-targets";
 import { clusterStatusOf } from "../../operations/reconcile/cluster-status";
@@ -9,7 +9,6 @@ import { StepError } from "../../operations/step-error";
 import { createObservation } from "../support/operations/observations";
 
 jest.mock("../../operations/reconcile/observe", () => ({ observe: jest.fn() }));
-jest.mock("../../operations/kubernetes/api", () => ({ nodesAt: async () => [{ metadata: { name: "a" } }] }));
 jest.mock("../../operations/kubernetes/drain");
 jest.mock("node:timers/promises", () => ({ setTimeout: async () => {} }));
 
@@ -24,9 +23,8 @@ function createSession(fault = ""): Session {
     if (event === fault) throw new StepError("look", undefined, `${event} failed`, "");
     events.push(event);
   };
-  jest.mocked(cordonAndInspect).mockResolvedValue({ name: "a" } as never);
   jest.mocked(drain).mockImplementation(() => act("move-pods").then(() => []));
-  jest.mocked(uncordon).mockImplementation(() => act("uncordon"));
+  jest.mocked(cancelDrain).mockImplementation(() => act("uncordon"));
   let polls = 0;
   const targets = {
     list: async () => {
