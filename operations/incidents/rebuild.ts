@@ -285,26 +285,31 @@ function planLastSteps(effects: RebuildEffects, isRestored: boolean, notes: stri
     text: "Back up the restored cluster",
     run: (miss) => saveData(effects, undefined, notes).catch(track(miss)),
   };
-  return [
+  const steps: readonly ProcedureStep[] = [
     { text: "Let the others join, and wait for the Kubernetes API", run: () => effects.joinOthers() },
     {
       text: `Delete nodes that no longer exist, and restart kubelets${isRestored ? ", add-ons and workloads that use the Kubernetes API" : " and add-ons"}`,
       run: async (miss) => notes.push(...(await effects.restartClients(track(miss), isRestored))),
     },
-    ...(isRestored && effects.hasBackups ? [backUp] : []),
-    { text: "Check that Kubernetes accepts a write", run: () => effects.proveWrite() },
+    { text: "Check that Kubernetes accepts a write", run: (miss) => effects.proveWrite().catch(track(miss)) },
+    // Applications are down until their volumes have moved, so the backup waits for that.
     {
       text: "Compare the volumes with EBS, and move each to the node of its pod",
-      run: async (miss) => {
-        await effects.repairVolumes(track(miss)).then((lines) => notes.push(...lines), track(miss));
-        notes.push(
-          "The stack file needs no change. Restore missing control plane nodes and later changes to add-ons:",
-          `  ${spellCommand("up", effects.environment, "--refresh")}`,
-        );
-        if (isComplete) await effects.clearProgress();
-      },
+      run: (miss) => effects.repairVolumes(track(miss)).then((lines) => notes.push(...lines), track(miss)),
     },
+    ...(isRestored && effects.hasBackups ? [backUp] : []),
   ];
+  return appendToLastStep(steps, async () => {
+    notes.push(
+      "The stack file needs no change. Restore missing control plane nodes and later changes to add-ons:",
+      `  ${spellCommand("up", effects.environment, "--refresh")}`,
+    );
+    if (isComplete) await effects.clearProgress();
+  });
+}
+
+function appendToLastStep(steps: readonly ProcedureStep[], work: () => Promise<void>): readonly ProcedureStep[] {
+  return steps.map((step) => (step === steps.at(-1) ? { ...step, run: (miss) => step.run(miss).then(work) } : step));
 }
 
 function statesOf(seen: Observation): string {

@@ -157,7 +157,7 @@ it.each<[string, RebuildOptions, string, string]>([
 ])("rebuilds %s with %j (fault: %j)", async (state, options, fault, expected) => {
   [nodes, fails] = [state.split(" "), (event) => fault.split("|").includes(event)];
   expect(await rebuild(options)).toBe("");
-  expect([events.join(", "), tag]).toEqual([`${expected}, save restored, write`, undefined]);
+  expect([events.join(", "), tag]).toEqual([`${expected}, write, save restored`, undefined]);
 });
 
 it.each<[string, RebuildOptions, string, string]>([
@@ -250,10 +250,19 @@ it("does not restore again when it is repeated for a volume that remained", asyn
   expect([listEvents("restore"), tag]).toEqual([["restore old"], undefined]);
 });
 
+it("moves the volumes before the backup, because applications wait for them", async () => {
+  nodes = ["voter"];
+  jest.spyOn(EFFECTS, "repairVolumes").mockImplementationOnce(async () => {
+    act("move volumes");
+    return [];
+  });
+  expect([await rebuild(REPLACE), ...events.slice(-2)]).toEqual(["", "move volumes", "save restored"]);
+});
+
 it("restores the copy, and saves to files, without the bucket", async () => {
   [nodes, fails] = [["voter"], (event) => /^(?:save|marker)/.test(event)];
   expect(await rebuild({ ...REPLACE, region: "eu-west-1" })).toBe("");
-  expect(events.join(", ")).toBe("keep live, wipe a, restore old, keep restored, write");
+  expect(events.join(", ")).toBe("keep live, wipe a, restore old, write, keep restored");
 });
 
 it.each(["copy a", "keep a"])("wipes nothing if a database changes during %s", async (moment) => {
