@@ -1,12 +1,13 @@
 /**
- * A group counts a new worker only when its node is Ready, and a gateway node only when it is a healthy target too.
- * Until then a refresh keeps the old one. Auto Scaling's ELB health checks would instead terminate running nodes, and
- * all of them if a route or a certificate is broken.
+ * A group counts a new worker only when its node is Ready and can mount volumes, and a gateway node only when it is a
+ * healthy target too. Until then a refresh keeps the old one. Auto Scaling's ELB health checks would instead terminate
+ * running nodes, and all of them if a route or a certificate is broken.
  */
 
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ClusterTarget } from "../../model/control-plane/cluster-target";
 import { ARRIVAL_SECONDS } from "../../model/control-plane/reconcile";
+import { EBS_DRIVER } from "../../model/kubernetes/volume-classes";
 import { addressOfNode, allNodes, isReady, type KubernetesNode } from "../kubernetes/api";
 import { messageOf, StepError } from "../step-error";
 import type { Targets, Worker } from "./cloud";
@@ -21,6 +22,10 @@ const PAUSE_MILLISECONDS = 5_000;
  * cores, and no Kubernetes object shows it.
  */
 export const WARM_UP_SECONDS = 60;
+/** The wait for the EBS plugin is limited, because the add-on's values can keep it off a node on purpose. */
+const VOLUME_PLUGIN_SECONDS = 300;
+/** The kubelet lists the CSI drivers that have registered with it in this annotation (nodeinfomanager.go). */
+const CSI_DRIVERS = "csi.volume.kubernetes.io/nodeid";
 
 /** Waits for one worker. Throws a StepError if it isn't admitted in time. */
 export async function awaitArrival(
@@ -38,7 +43,7 @@ export async function awaitArrival(
       throw new StepError(
         "admit",
         undefined,
-        `${instanceId} is not Ready yet, or not a healthy target of its gateways`,
+        `${instanceId} is not Ready yet, lacks the EBS plugin, or is not a healthy target of its gateways`,
         "that is normal at first, and later calls check again",
       );
     }
@@ -71,7 +76,9 @@ async function admitReady(workers: readonly Worker[], session: Session): Promise
     if (node === undefined) continue;
     groups ??= await list();
     const group = groups.find(({ name }) => name === worker.group);
-    const reason = await joinGateways(gateways, group, worker, node).catch(messageOf);
+    const reason = awaitsVolumePlugin(node, nodes)
+      ? "the EBS plugin has not registered"
+      : await joinGateways(gateways, group, worker, node).catch(messageOf);
     if (reason === undefined) {
       await session.cloud.admit(worker);
       count++;
@@ -79,6 +86,13 @@ async function admitReady(workers: readonly Worker[], session: Session): Promise
     session.log({ step: "admit", what: reason === undefined ? "done" : "waits", instance: worker.id, reason });
   }
   return count;
+}
+
+/** A drained database would otherwise wait on this node. In a cluster without the plugin, no node is held back. */
+function awaitsVolumePlugin(node: KubernetesNode, nodes: readonly KubernetesNode[]): boolean {
+  const hasPlugin = ({ metadata }: KubernetesNode): boolean =>
+    metadata.annotations?.[CSI_DRIVERS]?.includes(`"${EBS_DRIVER}"`) === true;
+  return !hasPlugin(node) && nodes.some(hasPlugin) && !isReadyFor(node, VOLUME_PLUGIN_SECONDS);
 }
 
 /**
@@ -95,15 +109,15 @@ async function joinGateways(
   if (!group?.arriving.includes(id)) return undefined;
   const open = (await listServedByOthers(gateways, group, id)).filter(({ states }) => states[id] !== "healthy");
   if (open.length === 0) return undefined;
-  if (!isWarm(node)) return `the node and Cilium have not been ready for ${WARM_UP_SECONDS} s`;
+  if (!isReadyFor(node, WARM_UP_SECONDS)) return `the node and Cilium have not been ready for ${WARM_UP_SECONDS} s`;
   for (const { arn, states } of open) if (states[id] === undefined) await gateways.register(arn, id);
   return open.map(({ arn, states }) => `${states[id] ?? "initial"} in ${arn}`).join(", ");
 }
 
 /** When the node's agent is ready, Cilium's operator removes the taint and sets NetworkUnavailable to False. */
-function isWarm({ spec, status }: KubernetesNode): boolean {
+function isReadyFor({ spec, status }: KubernetesNode, seconds: number): boolean {
   if (spec?.taints?.some(({ key }) => key === "node.cilium.io/agent-not-ready")) return false;
   return (status?.conditions ?? [])
     .filter(({ type }) => type === "Ready" || type === "NetworkUnavailable")
-    .every(({ lastTransitionTime = "" }) => Date.now() - Date.parse(lastTransitionTime) >= WARM_UP_SECONDS * 1000);
+    .every(({ lastTransitionTime = "" }) => Date.now() - Date.parse(lastTransitionTime) >= seconds * 1000);
 }

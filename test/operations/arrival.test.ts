@@ -93,6 +93,21 @@ test.each<[string, Gateways, Fault, string[]]>([
   expect(calls).toEqual([...expected, "admit plain"]);
 });
 
+test.each([
+  ["waits for the EBS plugin that other nodes have", ["plain"], 0, ["admit plain"]],
+  ["is admitted with the plugin", ["new", "plain"], 0, ["admit new", "admit plain"]],
+  ["waits for the plugin for five minutes at most", ["plain"], 240, ["admit new", "admit plain"]],
+])("a worker %s", async (_, withPlugin, seconds, expected) => {
+  const [calls, dependencies] = arrange({}, "none");
+  for (const { metadata } of await allNodes({} as never)) {
+    const annotations = { "csi.volume.kubernetes.io/nodeid": '{"ebs.csi.aws.com":"i-0"}' };
+    if (withPlugin.includes(metadata.name)) Object.assign(metadata, { annotations });
+  }
+  const clock = jest.spyOn(Date, "now").mockReturnValue(Date.now() + seconds * 1000);
+  await admitLateArrivals(TARGET, dependencies).finally(() => clock.mockRestore());
+  expect(calls).toEqual(expected);
+});
+
 test("the event of a node without routes fails, so that Lambda retries it", async () => {
   const [, dependencies] = arrange({ a: { ...SERVING, new: "unhealthy" } }, "none");
   await expect(awaitArrival("new", TARGET, dependencies, 0)).rejects.toThrow("not a healthy target");
