@@ -62,7 +62,7 @@ export async function isUnfinished(cluster: Cluster): Promise<boolean> {
   return (await findGuardRecord(cluster, GUARD)) !== undefined;
 }
 
-/** Changes nothing. Without a restoration, an earlier run has restored everything. */
+/** Plans the steps, and changes nothing. `restoration` is undefined if an earlier run has restored everything. */
 export function planFailover(
   effects: FailoverEffects,
   restoration: Restoration | undefined,

@@ -34,8 +34,8 @@ const REPORT_MILLISECONDS = 30_000;
 const BUSY = /^(?:(?:Resource|Request|ConcurrentSnapshot)Limit|SnapshotCreationPerVolumeRate)Exceeded$/;
 
 /**
- * Copies all sources side by side, and returns the IDs of the copies by those of the sources. The copies of an earlier
- * run are used again, but that of a volume only if a new snapshot proves that nothing was written since.
+ * Copies all sources side by side, and returns the IDs of the copies by those of the sources. It reuses the copies of an
+ * earlier run. If the source is a volume, a new snapshot must first prove that nothing was written since.
  */
 export async function copySources(
   config: StackConfig,

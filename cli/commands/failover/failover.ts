@@ -39,7 +39,7 @@ import {
 import { up } from "../up/up";
 import { prepareStep } from "../upgrade/step";
 import { save } from "../upgrade/upgrade";
-import { findPrimary, type Primary, type RestorationOptions, readRestoration } from "./restoration";
+import { findPrimary, type RestorationOptions, readRestoration } from "./restoration";
 
 export type FailoverOptions = IncidentOptions & MfaOptions & FailoverChoices & RestorationOptions;
 
@@ -49,8 +49,12 @@ const ADOPTION = { PULUMI_K8S_UPSERT_EXISTING_OBJECTS: "true" };
 export async function failOver(environment: string, options: FailoverOptions): Promise<number> {
   const loaded = loadEnvironment({ environment });
   const { config } = loaded;
-  const { stage } = requireStandby(config, options);
-  let primary = stage === "active" ? undefined : requirePrimary(config, options);
+  const isActive = requireStandby(config).stage === "active";
+  rejectProblems([
+    ...checkConfigOption(environment, options),
+    ...(isActive ? [] : checkBackupOptions(config, options)),
+  ]);
+  let primary = isActive ? undefined : findPrimary(config, options);
   const unfinished = new StackText(environment).findProblem();
   if (unfinished !== undefined) throw new ExpectedError(unfinished);
   await requirePulumi();
@@ -91,7 +95,8 @@ export async function failOver(environment: string, options: FailoverOptions): P
   try {
     // Once a failover is complete, a restore would bring back what the user has deleted since.
     if (primary === undefined && (await withProgress(asDeployRole(() => isUnfinished(cluster))))) {
-      primary = requirePrimary(config, options);
+      rejectProblems(checkBackupOptions(config, options));
+      primary = findPrimary(config, options);
     }
     const restoration = primary && (await readRestoration(config, primary, caller, options));
     if (restoration?.volumes.restores.length) requireSnapshotAddOns(loaded.plan);
@@ -102,20 +107,27 @@ export async function failOver(environment: string, options: FailoverOptions): P
   }
 }
 
-function requireStandby({ environment, standby }: StackConfig, options: FailoverOptions): Standby {
+function requireStandby({ environment, standby }: StackConfig): Standby {
   if (standby === undefined) {
     throw new ExpectedError(
       `${environment}: is no standby; name the environment that takes over, or create one with ${spellCommand("init NAME --standby-of", environment)} (${spellDocs("docs/runbooks/lost-region.md")})`,
     );
   }
-  if (options.config === undefined) return standby;
-  throw new ExpectedError(`--config: failover deploys and edits Pulumi.${environment}.yaml; leave it out`);
+  return standby;
 }
 
-/** Throws one error with every problem of the options that select the backup. */
-function requirePrimary(config: StackConfig, options: FailoverOptions): Primary {
+function rejectProblems(problems: readonly string[]): void {
+  if (problems.length > 0) throw new ExpectedError(problems.join("\n"));
+}
+
+function checkConfigOption(environment: string, { config }: FailoverOptions): readonly string[] {
+  return config === undefined ? [] : [`--config: failover deploys and edits Pulumi.${environment}.yaml; leave it out`];
+}
+
+/** Returns the problems of the options that select the backup. */
+function checkBackupOptions(config: StackConfig, options: FailoverOptions): readonly string[] {
   const { identity, secretsIdentity, onlyVolumes, file } = options;
-  const problems = [
+  return [
     (config.standby?.of ?? file) === undefined &&
       "palisade:standby.of: is not set; name the primary there, or add --file with an etcd snapshot",
     (identity ?? file) === undefined && "--identity: is needed to read the backup; add snapshots.txt",
@@ -125,8 +137,6 @@ function requirePrimary(config: StackConfig, options: FailoverOptions): Primary 
       !onlyVolumes &&
       `--file: needs --only-volumes, because nothing proves who wrote the file; review its other objects first (${spellDocs("docs/runbooks/new-cluster.md")})`,
   ].filter((problem) => problem !== false);
-  if (problems.length > 0) throw new ExpectedError(problems.join("\n"));
-  return findPrimary(config, options);
 }
 
 async function deployStage(environment: string, stage: StandbyStage, adopts: boolean): Promise<void> {

@@ -42,6 +42,8 @@ interface Standby {
   /** The images of its pods that are in ECR, and the ECR sources of `applications.images`. */
   readonly images: readonly EcrSource[];
   readonly sources: readonly EcrSource[];
+  /** The prefixes of the images that admission redirects. */
+  readonly redirected: readonly string[];
 }
 
 type Check = (standby: Standby) => readonly string[];
@@ -86,6 +88,7 @@ export function addStandbyWarnings(verdict: Verdict, { config, stackFile }: Load
       .filter(({ isComponent, type }) => isComponent !== true || type.startsWith("kubernetes:")),
     images: listEcrSources(repositories, config.registryMirrors),
     sources: listEcrSources([...config.applications.images, ...ofPrimary], config.registryMirrors),
+    redirected: hasMutations(config) ? planRedirections(config).images.map(({ from }) => from) : [],
   };
   const checks = stage === "active" ? DEPENDENCIES : [...DEPENDENCIES, ...PREPARATIONS];
   const warnings = checks.flatMap((check) => check(standby)).map((text) => visible(STANDBY_PREFIX + text));
@@ -102,8 +105,8 @@ function nameResource({ type, name }: ResourceView): string {
 }
 
 /** Whether the admission policy of a standby replaces the beginning of this image in each pod. */
-function isRewritten({ config }: Standby, image: string): boolean {
-  return hasMutations(config) && planRedirections(config).images.some(({ from }) => image.startsWith(from));
+function isRewritten({ redirected }: Standby, image: string): boolean {
+  return redirected.some((prefix) => image.startsWith(prefix));
 }
 
 function nameImage({ host, prefix }: EcrSource): string {

@@ -115,7 +115,7 @@ async function readWorkers(drill: Drill): Promise<readonly (readonly [readonly s
       attached.map(({ VolumeId = "" }) => VolumeId).toSorted(),
       (recorded.match(/vol-\w+/g) ?? []).toSorted(),
     ]);
-    // A worker's firewall doesn't let control plane nodes forward calls to it.
+    // A call that a control plane node forwards to a worker times out.
     const target = [`--endpoints=${address}`, `--nodes=${address}`];
     const talosctl = [...cluster.credentials("talosctl"), ...target, "containers", "--kubernetes"];
     const { stdout } = await cluster.lab.run(builtProgram("talosctl"), talosctl);
