@@ -28,10 +28,7 @@ export async function rotateKeys(drill: Drill): Promise<void> {
 }
 
 async function expectNewNodes({ site }: Drill, deploy: () => Promise<unknown>): Promise<void> {
-  // A single control plane node is changed in place.
-  const isKept = (name: string): boolean =>
-    site.plan.controlPlane.nodes.length === 1 && name.startsWith("control-plane-");
-  const old = new Set([...site.instances].flatMap(([name, id]) => (isKept(name) ? [] : id)));
+  const old = new Set(site.instances.values());
   await deploy();
   assert.ok(![...site.instances.values()].some((id) => old.has(id)), "a node was not replaced");
 }

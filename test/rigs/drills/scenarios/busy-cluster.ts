@@ -28,9 +28,9 @@ function runAlone(phase: Scenario["run"], controlPlanes: number, workers: number
   };
 }
 
-/** Each has the fewest nodes that it needs. A single control plane node can't be replaced, but gets new keys in place. */
+/** Each has the fewest nodes that it needs. A single control plane node can't be replaced, which a rotation needs too. */
 export const phases = {
   restore: runAlone(restoreBackup, 1, 2),
   replace: runAlone(replaceNodes, 3, 1),
-  rotate: runAlone(rotateKeys, 1, 1),
+  rotate: runAlone(rotateKeys, 3, 1),
 };
