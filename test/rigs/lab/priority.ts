@@ -12,11 +12,24 @@ const NICE = { containers: -15, operator: -8 } as const;
 /** A shell command for the session of the operator's commands. It does nothing on a kernel without autogroups. */
 export const PRIORITIZE_SHELL = `{ echo ${NICE.operator} >/proc/self/autogroup; } 2>/dev/null || true`;
 
-/** Raises the priority of the lab's containers that have a process with such a command line. */
-export function prioritizePods(lab: Lab, commandLine: RegExp): void {
+/** The programs that simulate the VPC, AWS and its load balancers. On AWS they share no CPU with the nodes. */
+const SIMULATIONS = /\/(?:lab-vpc|haproxy|https-front\.ts|moto\/serve\.py) /;
+
+/** Raises the priority of the simulations, and of the lab's containers that have a process with such a command line. */
+export function prioritizeProcesses(lab: Lab, commandLine: RegExp): void {
   for (const pid of readdirSync("/proc").filter((name) => /^\d+$/.test(name))) {
     const read = (file: string): string => attempt(() => readFileSync(`/proc/${pid}/${file}`, "utf8")) ?? "";
-    if (!commandLine.test(read("cmdline").replaceAll("\0", " ")) || !read("cgroup").includes(lab.group)) continue;
-    attempt(() => writeFileSync(`/proc/${pid}/autogroup`, String(NICE.containers)));
+    const words = read("cmdline").replaceAll("\0", " ");
+    const isPod = commandLine.test(words) && read("cgroup").includes(lab.group);
+    const isSimulation = SIMULATIONS.test(words) && read("status").includes(`\nPPid:\t${process.pid}\n`);
+    if (isPod || isSimulation) attempt(() => writeFileSync(`/proc/${pid}/autogroup`, String(NICE.containers)));
   }
+}
+
+/** Raises the priority of this process, which answers the calls to AWS. Returns what undoes that for its terminal. */
+export function prioritizeSelf(): () => void {
+  const file = "/proc/self/autogroup";
+  const before = /nice (-?\d+)/.exec(attempt(() => readFileSync(file, "utf8")) ?? "")?.[1] ?? "0";
+  attempt(() => writeFileSync(file, String(NICE.containers)));
+  return () => attempt(() => writeFileSync(file, before));
 }

@@ -14,7 +14,7 @@ import { SNAPSHOT_CONTROLLER } from "../../../../model/add-ons/snapshot-controll
 import { VOLUME_DRIVER } from "../../../../model/add-ons/volumes";
 import { findAuthority } from "../../lab/authority";
 import type { LabOptions } from "../../lab/lab";
-import { prioritizePods } from "../../lab/priority";
+import { prioritizeProcesses, prioritizeSelf } from "../../lab/priority";
 import { LabError } from "../../lab/programs";
 import { findPinnedCharts, prepareCharts } from "../../lab/real-add-ons";
 import { until } from "../../lab/until";
@@ -52,8 +52,8 @@ const REPOSITORY_NAME = "111122223333.dkr.ecr.eu-central-1.amazonaws.com/shop/";
 /** The other add-ons get mock charts, which start no pods. */
 const ADD_ONS = [VOLUME_DRIVER, SNAPSHOT_CONTROLLER, CERT_MANAGER, FLUX];
 const START_SECONDS = 600;
-/** The application, Kubernetes, and the compiler with which Cilium prepares a node for its first pod. */
-const PROCESSES = /^(?:node \/client\.js|postgres -c|clang|\/usr\/local\/\w+\/(?:etcd|kube[\w-]+)) /;
+/** The application, Envoy, Kubernetes, and the compiler with which Cilium prepares a node for its first pod. */
+const PROCESSES = /^(?:node \/client\.js|postgres -c|envoy -c|clang|\/usr\/local\/\w+\/(?:etcd|kube[\w-]+)) /;
 
 /** What the stack file needs for the application. */
 export function listApplicationSettings(): Settings {
@@ -102,8 +102,9 @@ export class Application {
   readonly #clock = setInterval(() => void this.#tick(), 1000);
   /** Otherwise the counts would show how busy the machine is, and not what the cluster does. */
   readonly #prioritizer = setInterval(() => {
-    if (this.#connection !== undefined) prioritizePods(this.#connection.site.cluster.lab, PROCESSES);
+    if (this.#connection !== undefined) prioritizeProcesses(this.#connection.site.cluster.lab, PROCESSES);
   }, 10_000);
+  readonly #restorePriority = prioritizeSelf();
   #connection: Connection | undefined;
 
   get services(): Services {
@@ -242,6 +243,7 @@ export class Application {
   stop(): void {
     clearInterval(this.#clock);
     clearInterval(this.#prioritizer);
+    this.#restorePriority();
     this.#disconnect();
     this.#monitor.close().closeAllConnections();
     rmSync(this.#storage, { recursive: true, force: true });
