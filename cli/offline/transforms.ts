@@ -38,12 +38,13 @@ export async function transformResource(
   transforms: readonly Callback[],
 ): Promise<void> {
   const hasOwn = request.getTransformsList().length > 0;
-  // Transforms get secret and unknown values as outputs. If the resource has its own, also values with dependencies.
+  // Transforms get secret and unknown values as outputs, and also values with dependencies. Before Pulumi 3.278, a
+  // resource without transforms of its own had those as plain values.
   const inputs = JSON.parse(JSON.stringify(readStruct(request.getObject())), (_, value) => {
     if (value?.[SIGNATURE_KEY] === SECRET_SIGNATURE) return { ...value, ...OUTPUT, secret: true };
     return value === UNKNOWN ? OUTPUT : value;
   });
-  for (const [key, urns] of hasOwn ? request.getPropertydependenciesMap().entries() : []) {
+  for (const [key, urns] of request.getPropertydependenciesMap().entries()) {
     if (urns.getUrnsList().length > 0) inputs[key] = { ...OUTPUT, value: inputs[key] };
   }
   let properties = createStruct(request.getObject(), inputs);

@@ -51,7 +51,7 @@ func analyze(ctx context.Context, state []byte, analyzers []plugin.Analyzer) ans
 
 	found := &violations{list: []violation{}}
 
-	stops, err := deploy.AnalyzeSnapshot(ctx, snapshot, analyzers, found)
+	stops, err := deploy.AnalyzeSnapshot(ctx, snapshot, analyzers, nil, found)
 	if err != nil {
 		return answer{Failure: fmt.Sprintf("the analysis failed: %v", err)}
 	}
@@ -72,7 +72,7 @@ func (found *violations) add(one violation) {
 	found.list = append(found.list, one)
 }
 
-func (found *violations) OnPolicyViolation(urn resource.URN, told plugin.AnalyzeDiagnostic) {
+func (found *violations) OnPolicyViolation(urn resource.URN, told plugin.AnalyzeDiagnostic, _ []apitype.PolicyEventException) {
 	found.add(violation{
 		Policy:   told.PolicyName,
 		URN:      string(urn),

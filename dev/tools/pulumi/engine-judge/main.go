@@ -47,7 +47,7 @@ func run(ctx context.Context, args []string, in io.Reader, out io.Writer) (err e
 
 	defer func() { err = errors.Join(err, pluginHost.Close()) }()
 
-	pluginContext, err := plugin.NewContextWithHost(ctx, sink, sink, pluginHost, args[0], args[0], nil)
+	pluginContext, err := plugin.NewContextWithHost(ctx, sink, sink, pluginHost, args[0], args[0], nil, nil)
 	if err != nil {
 		return fmt.Errorf("plugin context: %w", err)
 	}
