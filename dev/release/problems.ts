@@ -106,6 +106,7 @@ export const STORED_FORMATS = {
   "Records of automatic healing": "operations/reconcile/healing-journal.ts",
   "Events and answers of `reconcile`": "model/control-plane/cluster-target.ts",
   "The gate's JSON report": "cli/commands/gate/report.ts",
+  "A namespace's admission rules": "cli/commands/admission/rules-file.ts",
 } as const;
 
 function checkFormats({ read }: Release): readonly string[] {

@@ -6,6 +6,7 @@ import { ROOT } from "../../cli/lib/root";
 import { generateDocs } from "../docs";
 import { findReleaseProblems } from "./problems";
 import { findTarballProblems } from "./tarball";
+import { findTypeProblems } from "./types";
 
 export interface ReleaseOptions {
   readonly tag?: string;
@@ -21,6 +22,7 @@ export function checkRelease({ tag, suites }: ReleaseOptions): number {
     ...(generateDocs({ check: true }) === ExitCode.passed
       ? []
       : ["docs: generated pages are outdated; run npm run docs"]),
+    ...findTypeProblems(ROOT),
     ...findTarballProblems(ROOT),
     ...(suites ? SUITES.filter(fails).map((suite) => `${suite}: failed; see its output above`) : []),
   ];

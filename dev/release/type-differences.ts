@@ -1,0 +1,100 @@
+/**
+ * Compares the exports of two versions of a module. Programs both build and read these types, so each member must be
+ * assignable in both directions: a wider type breaks whoever reads it, and a narrower one whoever builds it.
+ */
+import ts from "typescript";
+
+/** The manual doesn't describe the plan's types, and programs only pass their values on. */
+const OPAQUE =
+  /\/(?:model|pki|operations|policy|components\/run)\/|\/config\/(?!schema\/(?:allow|quota-schema)\.ts)|application-home\.ts$/;
+
+/** Returns a sentence for each difference, such as "ClusterOutputs.gateways is new and required". */
+export function compareExports(program: ts.Program, oldFile: string, newFile: string): readonly string[] {
+  const checker = program.getTypeChecker();
+  const readExports = (path: string): ReadonlyMap<string, ts.Symbol> => {
+    const file = program.getSourceFile(path);
+    const module = file && checker.getSymbolAtLocation(file);
+    const resolve = (one: ts.Symbol): ts.Symbol =>
+      one.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(one) : one;
+    return new Map((module ? checker.getExportsOfModule(module) : []).map((one) => [one.name, resolve(one)]));
+  };
+  const isOpaque = (symbol: ts.Symbol | undefined): boolean =>
+    symbol?.declarations?.some((one) => OPAQUE.test(one.getSourceFile().fileName) && !isOfLibrary(one)) === true;
+  const listMembers = (type: ts.Type): ReadonlyMap<string, ts.Symbol> =>
+    new Map(
+      checker
+        .getPropertiesOfType(type)
+        .filter(({ declarations = [] }) => declarations.every((one) => !isOfLibrary(one) && isPublic(one)))
+        .map((member) => [member.name, member]),
+    );
+
+  const visited = new Set<ts.Type>();
+  const compare = (name: string, old: ts.Type, now: ts.Type): readonly string[] => {
+    // Objects are assignable although one lacks an optional member, so they are always compared member by member.
+    const isObject = Boolean(checker.getNonNullableType(old).flags & ts.TypeFlags.Object);
+    if (old === now || (!isObject && checker.isTypeAssignableTo(old, now) && checker.isTypeAssignableTo(now, old)))
+      return [];
+    const [before, after] = [checker.getNonNullableType(old), checker.getNonNullableType(now)];
+    if ([before, after].some((type) => isOpaque(type.aliasSymbol ?? type.getSymbol())) || visited.has(before))
+      return [];
+    if ((before === old) !== (after === now)) return [`${name} has become ${before === old ? "optional" : "required"}`];
+    if (before === after) return [];
+    const [inBefore, inAfter] = [before, after].map((type) => listArguments(checker, type));
+    if (inBefore?.length && inBefore.length === inAfter?.length)
+      return inBefore.flatMap((type, index) => compare(name, type, inAfter[index] ?? type));
+    if (!(before.flags & after.flags & ts.TypeFlags.Object)) return [`${name} has another type`];
+    visited.add(before);
+    const [members, current] = [listMembers(before), listMembers(after)];
+    // Programs read the instances of classes, and never build them.
+    const isClass = Boolean((after.getSymbol()?.flags ?? 0) & ts.SymbolFlags.Class);
+    const added = [...current].filter(([key, one]) => !members.has(key) && !(one.flags & ts.SymbolFlags.Optional));
+    return [
+      ...(isClass
+        ? []
+        : added.filter(([, one]) => !isOpaque(one)).map(([key]) => `${name}.${key} is new and required`)),
+      ...[...members].flatMap(([key, member]) => {
+        const twin = current.get(key);
+        if (isOpaque(member)) return [];
+        if (twin === undefined) return `${name}.${key} is gone`;
+        return compare(`${name}.${key}`, checker.getTypeOfSymbol(member), checker.getTypeOfSymbol(twin));
+      }),
+    ];
+  };
+
+  const current = readExports(newFile);
+  const readType = (symbol: ts.Symbol): ts.Type =>
+    symbol.flags & ts.SymbolFlags.Type ? checker.getDeclaredTypeOfSymbol(symbol) : checker.getTypeOfSymbol(symbol);
+  const exports = [...readExports(oldFile)];
+  // Functions come last, so that a difference is named after its type, not after a function that returns it.
+  const isFunction = ([, symbol]: readonly [string, ts.Symbol]): number =>
+    Number(!(symbol.flags & ts.SymbolFlags.Type));
+  return exports
+    .toSorted((one, other) => isFunction(one) - isFunction(other))
+    .flatMap(([name, symbol]) => {
+      const twin = current.get(name);
+      return twin === undefined ? `${name} is gone` : compare(name, readType(symbol), readType(twin));
+    });
+}
+
+/** Returns the types that a generic type, a map or a function is built from. */
+function listArguments(checker: ts.TypeChecker, type: ts.Type): readonly ts.Type[] {
+  const [signature] = type.getCallSignatures();
+  if (signature !== undefined)
+    return [signature.getReturnType(), ...signature.parameters.map((one) => checker.getTypeOfSymbol(one))];
+  const indexed = type.getNumberIndexType() ?? type.getStringIndexType();
+  if (type.aliasTypeArguments !== undefined) return type.aliasTypeArguments;
+  if (indexed !== undefined && type.flags & ts.TypeFlags.Object) return [indexed];
+  const isReference =
+    type.flags & ts.TypeFlags.Object && (type as ts.ObjectType).objectFlags & ts.ObjectFlags.Reference;
+  return isReference && !type.isClassOrInterface() ? checker.getTypeArguments(type as ts.TypeReference) : [];
+}
+
+function isOfLibrary(declaration: ts.Declaration): boolean {
+  return declaration.getSourceFile().fileName.includes("/node_modules/");
+}
+
+function isPublic(declaration: ts.Declaration): boolean {
+  const name = ts.getNameOfDeclaration(declaration);
+  const isHidden = ts.getCombinedModifierFlags(declaration) & ts.ModifierFlags.NonPublicAccessibilityModifier;
+  return !isHidden && !(name !== undefined && ts.isPrivateIdentifier(name));
+}

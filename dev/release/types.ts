@@ -1,0 +1,74 @@
+/** Checks that programs of earlier releases still compile. Pulumi checks types, so one that doesn't cannot be deployed. */
+import { execFileSync } from "node:child_process";
+import { existsSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, relative } from "node:path";
+import ts from "typescript";
+import { compareExports } from "./type-differences";
+
+/** The releases that were a package, and so exported types. */
+const RELEASES = { "0.2.0": "7b8e0db", "0.3.0": "2c7d39eb", "0.4.0": "61c245cf" };
+const ENTRY_POINTS = { palisade: "program/deploy.ts", "palisade/components": "program/components.ts" };
+/** Each line is a difference that a released version has introduced, or whose repair is in the changelog. */
+const ACCEPTED = "dev/release/accepted-type-differences.txt";
+
+export function findTypeProblems(root: string): readonly string[] {
+  const folder = mkdtempSync(join(tmpdir(), "palisade-releases-"));
+  try {
+    symlinkSync(join(root, "node_modules"), join(folder, "node_modules"), "junction");
+    const missing = Object.values(RELEASES).filter((commit) => !extract(root, commit, join(folder, commit)));
+    if (missing.length > 0) return [`Git: lacks the released commits ${missing.join(", ")}; run git fetch --unshallow`];
+    return check(root, folder);
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+function extract(root: string, commit: string, target: string): boolean {
+  mkdirSync(target);
+  try {
+    const input = execFileSync("git", ["archive", commit], { cwd: root, maxBuffer: 2 ** 28, stdio: "pipe" });
+    execFileSync("tar", ["-x", "-C", target], { input });
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+function check(root: string, folder: string): readonly string[] {
+  // The programs of the tests' released projects, and the examples of each release.
+  const sources = [
+    ...globSync("test/e2e/released/*/index.ts.txt", { cwd: root }).map((file) => join(root, file)),
+    ...globSync("*/examples/*/index.ts", { cwd: folder }).map((file) => join(folder, file)),
+  ].filter((file) => readFileSync(file, "utf8").includes('from "palisade'));
+  const programs = new Map(sources.map((file) => [file.replace(/\.txt$/, ""), readFileSync(file, "utf8")]));
+  const options: ts.CompilerOptions = {
+    strict: true,
+    module: ts.ModuleKind.NodeNext,
+    target: ts.ScriptTarget.ES2022,
+    types: ["node"],
+    typeRoots: [join(root, "node_modules", "@types")],
+    paths: Object.fromEntries(Object.entries(ENTRY_POINTS).map(([name, file]) => [name, [join(root, file)]])),
+  };
+  const pairs = Object.entries(RELEASES).flatMap(([release, commit]) =>
+    Object.values(ENTRY_POINTS)
+      .map((file) => ({ release, old: join(folder, commit, file), now: join(root, file) }))
+      .filter(({ old }) => existsSync(old)),
+  );
+  const host = ts.createCompilerHost(options);
+  host.readFile = (path) => programs.get(path) ?? ts.sys.readFile(path);
+  const program = ts.createProgram([...programs.keys(), ...pairs.flatMap(({ old, now }) => [old, now])], options, host);
+
+  const errors = [...programs.keys()].flatMap((path) =>
+    program.getSemanticDiagnostics(program.getSourceFile(path)).map(({ file, start = 0, messageText }) => {
+      const line = (file?.getLineAndCharacterOfPosition(start).line ?? 0) + 1;
+      const name = relative(path.startsWith(folder) ? folder : root, path);
+      return `${name}:${line}: no longer compiles (${ts.flattenDiagnosticMessageText(messageText, " ")}); restore the type`;
+    }),
+  );
+  const accepted = readFileSync(join(root, ACCEPTED), "utf8").split(/\r?\n/);
+  const differences = pairs
+    .flatMap(({ release, old, now }) => compareExports(program, old, now).map((text) => `${release} ${text}`))
+    .filter((text) => !accepted.includes(text));
+  return [...errors, ...differences.map((text) => `types: ${text}; add an optional member instead of changing one`)];
+}
