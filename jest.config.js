@@ -1,4 +1,4 @@
-const ES_MODULES = "(?:age-encryption|@noble|@scure)";
+const ES_MODULES = "(?:age-encryption|@marcbachmann|@noble|@scure)";
 
 /** Types are a gate of their own (tsc --noEmit): swc only strips them. */
 module.exports = {

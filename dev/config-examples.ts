@@ -304,7 +304,7 @@ export const LAYOUT: Readonly<Record<keyof ConfigSections, SectionLayout>> = {
   },
   requirements: {
     example: `
-  version: 0.4.0`,
+  version: 0.5.0`,
   },
   tags: {
     example: `

@@ -17,7 +17,10 @@ const MAIN = "cli/main.ts";
 /** It creates a file that the package already has. */
 const LEFT_OUT = [join(ROOT, "operations", "bundle.ts")];
 /** Every preview loads these, which have 400 files with their dependencies. No program shares their objects with Palisade. */
-const BUNDLED = ["@peculiar/x509", "junit-report-builder", "yaml", "zod"];
+const LARGE = ["@peculiar/x509", "junit-report-builder", "yaml", "zod"];
+/** These are only ES modules, which Jest cannot require in a team's tests. */
+const ES_MODULES = ["@marcbachmann/cel-js", "@noble/ciphers", "@noble/curves", "@scure/base", "age-encryption"];
+const BUNDLED = [...LARGE, ...ES_MODULES];
 const TARGET = { absWorkingDir: ROOT, platform: "node", format: "cjs", target: "node22" };
 /** Files that are used without compiling them. */
 const COPIED = [

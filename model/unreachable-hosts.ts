@@ -14,6 +14,12 @@ interface Obstacle extends Pick<Problem, "message" | "fix"> {
   readonly isCertain: boolean;
 }
 
+const ALTERNATIVES: Readonly<Record<NamedHost["caller"], string>> = {
+  worker: ", or declare it in network.destinations",
+  "control-plane": ", or for a mirror, set its cidrs",
+  flux: ", because Flux runs on control plane nodes",
+};
+
 export function checkHosts(config: StackConfig): Readonly<Record<"problems" | "warnings", readonly Problem[]>> {
   const planned = { config, network: planNetwork(config), flows: planFlows(config) };
   const [problems, warnings]: [Problem[], Problem[]] = [[], []];
@@ -23,7 +29,10 @@ export function checkHosts(config: StackConfig): Readonly<Record<"problems" | "w
     const obstacle = findObstacle(planned, host);
     if (obstacle === undefined || patches.includes(host.name) || /https_proxy/i.test(patches)) continue;
     const { isCertain, ...texts } = obstacle;
-    const list = isCertain && isEnforced("0.4.0", config.requirements.version) ? problems : warnings;
+    // The requirements of 0.4.0 accept a repository that only workers reach.
+    const isNewer = host.caller === "flux" && findObstacle(planned, { ...host, caller: "worker" })?.isCertain !== true;
+    const list =
+      isCertain && isEnforced(isNewer ? "0.5.0" : "0.4.0", config.requirements.version) ? problems : warnings;
     list.push({ path: renderPath(host.path), got: render(host.name), ...texts });
   }
   return { problems, warnings };
@@ -33,16 +42,15 @@ function findObstacle(planned: PlannedNetwork, { name, url, caller, hasCidrs }: 
   const { applications, network } = planned.config;
   const address = parseAddress(url.replace(/^oci:/, "https:"));
   if (address === undefined || hasCidrs || isWithin(name, "localhost")) return undefined;
-  const role = caller === "pod" ? "worker" : caller;
-  const other = role === "worker" ? "declare it in network.destinations" : "for a mirror, set its cidrs";
-  const fix = `use a host on the internet with port 443, or ${other}`;
+  const role = caller === "flux" ? "control-plane" : caller;
+  const fix = `use a host on the internet with port 443${ALTERNATIVES[caller]}`;
   const describe = (reason: string, isCertain = true, advice = fix): Obstacle => ({
     message: `${isCertain ? "cannot" : "may not"} be reached from ${role.replace("-", " ")} nodes: ${reason}`,
     fix: advice,
     isCertain,
   });
   if (isWithin(name, "cluster.local"))
-    return caller === "pod" ? undefined : describe("only pods resolve it", true, "use a name in the VPC's DNS");
+    return caller === "flux" ? undefined : describe("only pods resolve it", true, "use a name in the VPC's DNS");
   const hop = findClosedHop(planned, role, address);
   if (hop !== undefined) return describe(`port ${address.port} is closed at their ${hop}`);
   const peers = planned.flows.flatMap(({ from, to, toPort }) => (from === role && toPort === address.port ? to : []));

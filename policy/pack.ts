@@ -9,7 +9,6 @@ import type {
 import { describeAssumptions, listAssumptions } from "./assumptions";
 import { describeUncoveredTypes, findUncoveredTypes } from "./coverage";
 import { updateDigests, warnOfEarlierDigests } from "./kubernetes/earlier-digests";
-import { warnOfReservedHostnames } from "./kubernetes/reserved-hostnames";
 import { isDeferred, type Levels, OWN_LEVELS } from "./levels";
 import { changesOf, writeChanges } from "./remediation";
 import type { RequirementsVersion } from "./requirements";
@@ -50,8 +49,7 @@ export function policiesOf(
     if (types.length > 0) notify(`Not evaluated by Palisade: ${[...types, NO_COSTS].join(". ")}.`);
     const assumed = describeAssumptions(listAssumptions(stack));
     if (assumed.length > 0) notify(`Assumed by Palisade, not checked: ${assumed.join(". ")}.`);
-    const warnings = [...warnOfReservedHostnames(stack), ...warnOfEarlierDigests(suppressions, stack)];
-    for (const warning of warnings) notify(`warning: ${warning}`);
+    for (const warning of warnOfEarlierDigests(suppressions, stack)) notify(`warning: ${warning}`);
     current = updateDigests(suppressions, stack);
   });
   const levelsFor = oncePerStack((stack) => loadLevels(stack.resources[0]?.urn.split(":")[2] ?? "", readPin(stack)));
@@ -186,6 +184,7 @@ function outputsOf(resource: StackValidationArgs["resources"][number], inputs: o
     ...view,
     isComponent: resource.provider === undefined,
     parent: resource.parent?.urn,
+    provider: resource.provider?.urn,
     props:
       inputs === undefined
         ? withoutComputed(view.props, (property) => Object.hasOwn(dependencies, property))

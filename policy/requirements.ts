@@ -1,11 +1,11 @@
 /** The versions of Palisade's requirements. The pack cannot import `config/schema/requirements.ts`, so it has a copy. */
 
 /** Oldest first. A released version never gets another policy. */
-export const REQUIREMENTS_VERSIONS = ["0.2.0", "0.3.0", "0.4.0"] as const;
+export const REQUIREMENTS_VERSIONS = ["0.2.0", "0.3.0", "0.4.0", "0.5.0"] as const;
 export type RequirementsVersion = (typeof REQUIREMENTS_VERSIONS)[number];
 
 export const DEFAULT_PIN: RequirementsVersion = "0.2.0";
-export const NEWEST_PIN: RequirementsVersion = "0.4.0";
+export const NEWEST_PIN: RequirementsVersion = "0.5.0";
 
 /** Returns whether a requirement that was added in `since` is enforced under the pin. */
 export function isEnforced(since: RequirementsVersion, pin: RequirementsVersion): boolean {

@@ -20,6 +20,7 @@ export * from "./keys/plain-secrets";
 export * from "./keys/secrets-bundle";
 export * from "./kubernetes/add-on-values";
 export * from "./kubernetes/admission-bindings";
+export * from "./kubernetes/admitted-objects";
 export * from "./kubernetes/blocked-traffic";
 export * from "./kubernetes/component-metrics";
 export * from "./kubernetes/containers";

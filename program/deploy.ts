@@ -9,6 +9,7 @@ import type { ApplicationHome } from "../components/kubernetes/application-home"
 import { recordChartOutputs } from "../components/kubernetes/chart-outputs";
 import type { LogGroupsByKey } from "../components/monitoring/log-groups";
 import type { GatewayOutputs } from "../components/network/web-load-balancer";
+import { PalisadeError } from "../components/palisade-error";
 import { prepareDeployment, watchCluster } from "../components/run/preparation";
 import { ReadyCluster } from "../components/run/ready-cluster";
 import { holdStandby } from "../components/run/standby";
@@ -28,6 +29,8 @@ import { limitObjectTags } from "./object-tags";
 
 export { ApplicationNamespace, type ApplicationNamespaceArgs } from "../components/kubernetes/application-namespace";
 export { PodRole, type PodRoleArgs } from "../components/kubernetes/pod-role";
+export type { Allowed } from "../config/schema/allow";
+export type { Quota } from "../config/schema/quota-schema";
 
 /** The outputs of the stack. Return them from the program, with any of your own. A policy requires `caFingerprints`. */
 export interface ClusterOutputs {
@@ -178,7 +181,7 @@ async function makeCluster(): Promise<Cluster> {
       tags: plan.tags,
       trust: (namespace, serviceAccount) => {
         if (!plan.disabledParts.includes("irsa")) return podTrust(config, namespace, serviceAccount);
-        throw new pulumi.RunError(
+        throw new PalisadeError(
           `palisade:disabledParts: has irsa, which the PodRole of ${namespace}/${serviceAccount} needs; remove one of them`,
         );
       },
@@ -198,6 +201,6 @@ function load(): ReturnType<typeof loadConfig> {
   try {
     return loadConfig(pulumiConfigSource(), planProblems);
   } catch (error) {
-    throw error instanceof ConfigError ? new pulumi.RunError(error.message) : error;
+    throw error instanceof ConfigError ? new PalisadeError(error.message) : error;
   }
 }

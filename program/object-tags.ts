@@ -1,5 +1,6 @@
 /** S3 allows an object 10 tags. The provider's default tags count, and an environment can have more than that. */
 import * as pulumi from "@pulumi/pulumi";
+import { PalisadeError } from "../components/palisade-error";
 
 const MOST_TAGS = 10;
 const WITH_OVERRIDE = ["aws:s3/bucketObjectv2:BucketObjectv2", "aws:s3/objectCopy:ObjectCopy"];
@@ -19,7 +20,7 @@ export function limitObjectTags(provider: pulumi.ProviderResource, defaults: Tag
       const count = Object.keys({ ...defaults, ...own }).length;
       if (count <= MOST_TAGS) return undefined;
       if (type !== WITHOUT_OVERRIDE) return { defaultTags: { tags: {} } };
-      throw new pulumi.RunError(
+      throw new PalisadeError(
         `BucketObject ${name}: S3 allows ${MOST_TAGS} tags, got ${count} with those of the environment; use aws.s3.BucketObjectv2 with the option aliases: [{ type: "${WITHOUT_OVERRIDE}" }]`,
       );
     };

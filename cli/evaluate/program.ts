@@ -9,13 +9,16 @@ import type { PropertyMap, PropertyValue } from "../../model/state";
 import { renderDocuments } from "../../model/user-data";
 import { renderBundle } from "../../pki/bundle-yaml";
 import { newBundle } from "../../pki/new-bundle";
-import { programFile, projectName } from "../lib/project";
+import { requireVisibleSdk } from "../lib/package-manager";
+import { projectName } from "../lib/project";
 import { PROJECT_FOLDER } from "../lib/root";
 import type { Deployment } from "../offline/deployment";
 import { loadSdk } from "../offline/lazy-sdk";
 import type { RecordedStack, RecordOptions } from "../offline/recorder";
 import { inClear } from "../offline/secret-marks";
 import type { ThrowAwayKeys } from "../offline/throw-away-keys";
+import { loadProgram } from "./program-loader";
+import { readProgramMode } from "./program-mode";
 
 const BUNDLE = "palisade:secretsBundle";
 const TALOS_AUTHORITY = "palisade:talosAuthority";
@@ -28,10 +31,11 @@ export async function recordProgram(
   keys?: ThrowAwayKeys,
   sources?: string,
 ): Promise<RecordedStack> {
+  requireVisibleSdk(PROJECT_FOLDER);
   // Pulumi's SDK takes longer to load than the policies take to run, and a command that reads a state doesn't need it.
   loadSdk();
   const { record } = require("../offline/recorder") as typeof import("../offline/recorder");
-  const program = programFile();
+  const mode = readProgramMode(PROJECT_FOLDER);
   const { values, secretKeys } = await withReadableBundle(stackFile);
   return await record(
     {
@@ -43,7 +47,7 @@ export async function recordProgram(
       mocks: readMockFile(PROJECT_FOLDER, stackFile.environment),
       ...defined({ keys, sources }),
     },
-    () => require(program),
+    () => loadProgram(mode),
   );
 }
 

@@ -1,5 +1,5 @@
 /** Resources of a state file as the rules of the pack see them. */
-import type { StateResource as ExportedResource } from "../../model/state";
+import { type StateResource as ExportedResource, readProviderUrn } from "../../model/state";
 import { commonType, type ResourceView } from "../../policy/stack/stack";
 import { mergeStated } from "../../policy/stack/stated-values";
 import { type Properties, properties } from "../../policy/stack/value";
@@ -31,6 +31,7 @@ function viewOf(resource: StateResource, props: Properties): ResourceView {
     ignoreChanges: resource.ignoreChanges,
     isComponent: resource.custom !== true && resource.id === undefined,
     parent: resource.parent,
+    ...(resource.provider ? { provider: readProviderUrn(resource.provider) } : {}),
     ...(resource.custom === true && !resource.provider ? { hasUnlistedProvider: true } : {}),
     propertyDependencies: resource.propertyDependencies ?? {},
   };

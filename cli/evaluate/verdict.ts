@@ -20,6 +20,13 @@ export interface Finding {
   readonly digest?: string;
   /** Somebody has accepted the finding for some time. Until then it is open, and fails nothing. */
   readonly suppression?: FindingSuppression;
+  readonly source?: Source;
+}
+
+/** A file of the project, and a line, counted from 1. */
+export interface Source {
+  readonly file: string;
+  readonly line: number;
 }
 
 export interface FindingSuppression {
@@ -67,6 +74,32 @@ export interface Verdict {
   readonly assumptions: readonly Assumption[];
   /** About the stack file, the program and the suppressions, as plain text. They fail nothing. */
   readonly warnings: readonly string[];
+}
+
+/** Fails the verdict for something that no policy of the pack can see. Nothing suppresses or lowers these findings. */
+export function addFailure(
+  verdict: Verdict,
+  {
+    statement,
+    remediation,
+    urn,
+    policy,
+  }: Pick<Finding, "policy" | "remediation" | "urn"> & Pick<RuleResult, "statement">,
+  problems: readonly Pick<Finding, "message" | "source">[],
+): Verdict {
+  const common = { id: "CMP-09", policy, level: "mandatory", outcome: "fail" } as const;
+  const rule = { ...common, statement, checked: 0, passed: 0, failed: 0, inconclusive: 0, suppressed: 0 };
+  const { counts, rules, findings } = verdict;
+  return {
+    ...verdict,
+    passed: false,
+    counts: { ...counts, rules: counts.rules + 1, fail: counts.fail + 1 },
+    rules: [...rules, rule],
+    findings: [
+      ...findings,
+      ...problems.map((one): Finding => ({ ...common, severity: "high", urn, remediation, ...one })),
+    ],
+  };
 }
 
 /** Whether a rule has findings that are only advice. */

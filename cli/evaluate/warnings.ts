@@ -1,6 +1,5 @@
 /** Collects a stack's warnings. They appear in every result, and never fail it. */
 import { visible } from "../../config/read/visible-text";
-import { warnOfReservedHostnames } from "../../policy/kubernetes/reserved-hostnames";
 import type { StackView } from "../../policy/stack/stack";
 import { listOf } from "../../policy/stack/value";
 import { type Suppressions, warnOfSuppressions } from "../../policy/suppressions";
@@ -28,7 +27,6 @@ export function collectWarnings(
     .filter((warning) => typeof warning === "string");
   const all = [
     ...ofComponents,
-    ...warnOfReservedHostnames(stack),
     ...warnOfSuppressions(suppressions, stack, findings),
     ...(suppressions.expiryWarnings ?? []),
   ];

@@ -9,7 +9,7 @@ import { PROJECT_FOLDER } from "./root";
 import { tell } from "./terminal";
 
 /** Names the settings with which plain `pulumi` would use another state. Undefined if there is none. */
-function describeOtherBackend(config: StackConfig): string | undefined {
+export function describeOtherBackend(config: StackConfig): string | undefined {
   const own = `s3://${nameStateBucket(config)}`;
   const others = [
     [`backend.url in ${PROJECT_FILE}`, readProjectFile(PROJECT_FOLDER).backendUrl],

@@ -1,4 +1,14 @@
-export { ExpectedError } from "../../operations/expected-error";
+import { ExpectedError } from "../../operations/expected-error";
+
+export { ExpectedError };
+
+/** Whether Palisade wrote the message, in a command or in a program (components/palisade-error.ts). It then quotes no secret. */
+export function isPalisadeError(error: unknown): error is Error {
+  return (
+    error instanceof ExpectedError ||
+    (error instanceof Error && (error.name === "ConfigError" || "isSafeToPublish" in error))
+  );
+}
 
 /** Exit codes of every command. */
 export const ExitCode = {

@@ -17,7 +17,8 @@ yes=false
 /** The .npmrc that npm reads for a project. It is beside the lockfile, which in an npm workspace is in a folder above. */
 export function locateNpmrc(project: string): string {
   for (let folder = project; folder !== dirname(folder); folder = dirname(folder)) {
-    if (existsSync(join(folder, "package-lock.json"))) return join(folder, ".npmrc");
+    if (["package-lock.json", "pnpm-lock.yaml"].some((name) => existsSync(join(folder, name))))
+      return join(folder, ".npmrc");
     if (existsSync(join(folder, ".git"))) break;
   }
   return join(project, ".npmrc");

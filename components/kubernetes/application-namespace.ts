@@ -3,7 +3,9 @@ import type { Allowed } from "../../config/schema/allow";
 import type { Quota } from "../../config/schema/quota-schema";
 import { resolveAllow } from "../../model/kubernetes/ambiguous-allow";
 import { checkNamespace, namespaceObjects, warnOfNamespace } from "../../model/kubernetes/namespace";
+import { describeNamespaceAccess } from "../../model/kubernetes/namespace-access";
 import { Component } from "../component";
+import { PalisadeError } from "../palisade-error";
 import { reportWarnings } from "../warnings";
 import { makeObjects } from "./add-ons";
 import type { ApplicationHome } from "./application-home";
@@ -69,7 +71,7 @@ export class ApplicationNamespace extends Component {
     const allow = resolveAllow(given.allow, { namespace: name, destinations: surroundings.destinations ?? [] });
     const options = { name, ...given, allow: allow.value };
     const problems = checkNamespace(options, surroundings);
-    if (problems !== undefined) throw new pulumi.RunError(problems);
+    if (problems !== undefined) throw new PalisadeError(problems);
     // Only a warning: before "aws" existed, this was how pods of an isolated cluster reached the VPC's endpoints.
     const lacksInternet =
       surroundings.isolated && Object.values(options.allow ?? {}).some(({ to }) => to === "internet");
@@ -79,6 +81,9 @@ export class ApplicationNamespace extends Component {
       ...warnOfNamespace(options, surroundings),
     ];
     makeObjects(name, namespaceObjects(options, surroundings), this.child({ ...cluster.kubernetes }));
-    this.registerOutputs({ warnings: reportWarnings(warnings.map((one) => `ApplicationNamespace ${name}: ${one}`)) });
+    this.registerOutputs({
+      access: describeNamespaceAccess(options, surroundings),
+      warnings: reportWarnings(warnings.map((one) => `ApplicationNamespace ${name}: ${one}`)),
+    });
   }
 }

@@ -8,6 +8,7 @@ import { type PodIdentity, podIdentityFor } from "../../model/kubernetes/aws-ide
 import { OURS } from "../../model/kubernetes/object";
 import { Component, tagged } from "../component";
 import { refusal } from "../nodes/imported-secrets";
+import { PalisadeError } from "../palisade-error";
 import { reportWarnings } from "../warnings";
 import { makeObjects } from "./add-ons";
 import type { ApplicationHome } from "./application-home";
@@ -57,7 +58,7 @@ export class PodRole extends Component {
     const { addsRoles, permissionsBoundary, region, roleArn, rolePrefix, tags, trust } = cluster.applications;
     const roleName = `${rolePrefix}${name}`;
     if (roleName.length > IAM_LIMITS.roleName) {
-      throw new pulumi.RunError(
+      throw new PalisadeError(
         `PodRole ${name}: IAM allows role names of ${IAM_LIMITS.roleName} characters, got ${roleName}; use a name of at most ${IAM_LIMITS.roleName - rolePrefix.length}`,
       );
     }

@@ -3,6 +3,7 @@ import { AgeError, decryptWith, isAgeFile } from "../../pki/age";
 import { retireAccepted, type SecretsBundle } from "../../pki/bundle";
 import type { BundleProblem } from "../../pki/bundle-problem";
 import { readBundle } from "../../pki/bundle-yaml";
+import { PalisadeError } from "../palisade-error";
 
 export interface ImportedBundle {
   /** talosctl's secrets.yaml, as plain text or encrypted with age. */
@@ -57,6 +58,6 @@ async function plainText(file: string, identity: string): Promise<string> {
  * message as it is.
  */
 export function refusal(message: string): pulumi.RunError {
-  const error = new pulumi.RunError(message);
+  const error = new PalisadeError(message);
   return Object.defineProperty(error, "message", { get: () => message, set: () => {} });
 }

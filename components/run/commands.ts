@@ -3,6 +3,7 @@
  * with it `pulumi up`.
  */
 import { spawn } from "node:child_process";
+import { existsSync } from "node:fs";
 import { join, relative } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import type { Chart } from "../../model/add-ons/release";
@@ -12,7 +13,10 @@ const START = join(__dirname, "..", "..", "cli", "start.mjs");
 
 /** From the project's folder, so that the state says the same whoever deploys. */
 export function startFile(): string {
-  return relative(process.cwd(), START).replaceAll("\\", "/");
+  const path = relative(process.cwd(), START).replaceAll("\\", "/");
+  // The folder of pnpm's store has the version in its name, and is gone after an upgrade. The link to it stays.
+  const linked = path.replace(/node_modules\/\.pnpm\/[^/]+\//, "");
+  return [linked.replace(/^(?:\.\.\/)+/, ""), linked].find((one) => linked !== path && existsSync(one)) ?? path;
 }
 
 /** Rejects where this machine will not reach the Kubernetes API, before anything is made that waits for it. */

@@ -44,7 +44,7 @@ export async function prepareDeployment(plan: Plan): Promise<Deployed | undefine
     rejectChanges(listUndeployable({ settings: Object.fromEntries(place) }, plan));
     await warnOfOutages(deployed, plan);
   }
-  if (!pulumi.runtime.isDryRun()) await checkClusterAccess(plan.environment);
+  if (hasEngine && !pulumi.runtime.isDryRun()) await checkClusterAccess(plan.environment);
   return deployed;
 }
 

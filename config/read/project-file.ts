@@ -16,6 +16,8 @@ export interface Project {
   readonly name: string;
   readonly main: string;
   readonly backendUrl?: string;
+  /** The options of the Node.js runtime that decide how the program is compiled. */
+  readonly runtime?: { readonly typescript?: boolean; readonly tsconfig?: string; readonly nodeargs?: string };
   /** Where the CLI looks for stack files, relative to the project's folder. */
   readonly stackConfigDir: string;
   /** In the order in which the CLI applies them. */
@@ -74,6 +76,7 @@ export function parseProjectFile(text: string): Project {
     name: project,
     main: typeof main === "string" ? main : ".",
     ...(isObject(backend) && typeof backend["url"] === "string" && { backendUrl: backend["url"] }),
+    ...(isObject(runtime) && isObject(runtime["options"]) && { runtime: readRuntimeOptions(runtime["options"]) }),
     stackConfigDir: folder ?? ".",
     settings: entries.flatMap(([written, entry]) => {
       const key = qualifyKey(written, project);
@@ -81,6 +84,15 @@ export function parseProjectFile(text: string): Project {
       if (value === undefined || value === null) return [];
       return { key, value, problems: key.startsWith(`${NAMESPACE}:`) ? findAmbiguities(text, written) : [] };
     }),
+  };
+}
+
+function readRuntimeOptions(options: Readonly<Record<string, unknown>>): NonNullable<Project["runtime"]> {
+  const { typescript, tsconfig, nodeargs } = options;
+  return {
+    ...(typeof typescript === "boolean" && { typescript }),
+    ...(typeof tsconfig === "string" && { tsconfig }),
+    ...(typeof nodeargs === "string" && { nodeargs }),
   };
 }
 

@@ -27,8 +27,8 @@ const RESERVED: readonly Domain[] = [
 export interface NamedHost extends Domain {
   readonly path: readonly PropertyKey[];
   readonly url: string;
-  /** If all nodes call it, the control plane, which reaches less. */
-  readonly caller: "control-plane" | "worker" | "pod";
+  /** If all nodes call it, the control plane, which reaches less. Flux's pods run on control plane nodes. */
+  readonly caller: "control-plane" | "worker" | "flux";
   /** Its key opens the way to it. */
   readonly hasCidrs?: boolean;
 }
@@ -56,7 +56,7 @@ export function listNamedHosts(sections: Sections): readonly NamedHost[] {
     ...[
       describe(["access", "singleSignOn", "issuerUrl"], access?.singleSignOn?.issuerUrl, "control-plane"),
       ...(gitOps?.repositories ?? []).map((one, at) =>
-        describe(["gitOps", "repositories", at, "url"], one?.url, "pod"),
+        describe(["gitOps", "repositories", at, "url"], one?.url, "flux"),
       ),
       ...(applications?.images ?? []).map((one, index) => describeRegistry(["applications", "images", index], one)),
       ...registryLogins.map((one, index) => describeRegistry(["registryLogins", index, "registry"], one?.registry)),

@@ -293,7 +293,11 @@ export const applicationsSchema = z.strictObject({
     meaning: "Who may reach the public gateway.",
     limits: "either `cidrs` or `prefixListId`; needs a public gateway",
     absent: "everybody",
-    onChange: [access("changes who reaches the public gateway")],
+    onChange: [
+      access("closes the public gateway to everybody else", FIRST),
+      access("changes who reaches the public gateway", KEPT),
+      access("opens the public gateway to everybody", REMOVED),
+    ],
   }),
   secondGateway: key(z.strictObject(gatewayKeys).optional(), {
     meaning:

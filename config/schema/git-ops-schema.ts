@@ -1,5 +1,6 @@
 /** Git and OCI repositories of application teams, which Flux applies. */
 import { z } from "zod";
+import { parseQuantity } from "../../policy/admission/quantity";
 import { spellDocs } from "../../policy/spelling";
 import { objectNameFault } from "../read/object-name";
 import { partOf } from "../read/schema-walk";
@@ -8,7 +9,6 @@ import { ALWAYS, becomes, type Condition, OFF, REMOVED, SET, SHORTER, toList } f
 import { access, capacity, data, declare, IN_PLACE } from "./effects";
 import { checkHostnames, reachableSchema } from "./hostnames";
 import { checked, type Fault, key, repeated } from "./key";
-import { parseQuantity } from "./quantity";
 import { quotaSchema } from "./quota-schema";
 import { DNS_LABEL, flag, text } from "./text-schema";
 

@@ -5,12 +5,12 @@ import { capacity, protection } from "./effects";
 import { checked, key } from "./key";
 
 /** Oldest first. A released version never gets another requirement. */
-export const REQUIREMENTS_VERSIONS = ["0.2.0", "0.3.0", "0.4.0"] as const;
+export const REQUIREMENTS_VERSIONS = ["0.2.0", "0.3.0", "0.4.0", "0.5.0"] as const;
 export type RequirementsVersion = (typeof REQUIREMENTS_VERSIONS)[number];
 
 /** The pin of a stack file without the key. It also covers the requirements of 0.1.0. */
 export const DEFAULT_PIN: RequirementsVersion = "0.2.0";
-export const NEWEST_PIN: RequirementsVersion = "0.4.0";
+export const NEWEST_PIN: RequirementsVersion = "0.5.0";
 
 /** Not an enum, whose error would suggest the nearest spelling, which may be a lower pin. */
 const version = checked(z.string(), (value) =>
@@ -22,7 +22,11 @@ const version = checked(z.string(), (value) =>
       },
 ) as z.ZodType<RequirementsVersion>;
 
-const RAISED_PIN: Condition = { label: "if higher", holds: ({ before, after }) => comparePins(after, before) > 0 };
+/** The pin is raised to `since` or beyond it. */
+const reaches = (since: RequirementsVersion): Condition => ({
+  label: "if higher",
+  holds: ({ before, after }) => comparePins(before, since) < 0 && comparePins(after, since) >= 0,
+});
 const LOWERED_PIN: Condition = { label: "if lower", holds: ({ before, after }) => comparePins(after, before) < 0 };
 
 export const requirementsSchema = z.strictObject({
@@ -32,7 +36,9 @@ export const requirementsSchema = z.strictObject({
     limits: REQUIREMENTS_VERSIONS.map((one) => `\`${one}\``).join(", "),
     example: NEWEST_PIN,
     onChange: [
-      capacity("rejects new pods and routes, and drops traffic, that miss the newer requirements", RAISED_PIN),
+      capacity("rejects new certificates from the gateway's ClusterIssuer", reaches("0.3.0")),
+      capacity("rejects new pods and routes, and drops traffic, that miss the newer requirements", reaches("0.4.0")),
+      capacity("evicts a new pod that writes more than 1Gi to its node, unless it sets a limit", reaches("0.4.0")),
       protection("only warns of the newer requirements", LOWERED_PIN),
     ],
   }),

@@ -1,6 +1,6 @@
 /** Times the installed package's gate as whole processes: on a state and with a baseline, beside checkov and a preview. */
 import { execFileSync } from "node:child_process";
-import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ROOT } from "../../cli/lib/root";
@@ -56,14 +56,22 @@ async function compare(folder: string, runs: number): Promise<string> {
   if (version !== undefined) writeForCheckov(resources, staging);
 
   const [previews, compared, states, checkov]: readonly [number[], number[], number[], number[]] = [[], [], [], []];
+  const changed: number[] = [];
+  const program = join(project, "index.ts");
+  const source = readFileSync(program, "utf8");
+  const timeGate = () =>
+    time("gate", "staging", "--baseline", baseline, "--reports", join(folder, "reports"), "--format", "json");
   for (let round = 0; round <= runs; round++) {
     progress(`preview, gate and checkov, round ${round} of ${runs} ...`);
     previews.push(await time("preview", "staging", "--json"));
-    compared.push(
-      await time("gate", "staging", "--baseline", baseline, "--reports", join(folder, "reports"), "--format", "json"),
-    );
+    compared.push(await timeGate());
     states.push(await time("gate", "--state", state, "--format", "json"));
     if (version !== undefined) checkov.push(checkovRun(resources).milliseconds);
+  }
+  for (let round = 0; round < runs; round++) {
+    progress(`the gate with a changed program, round ${round + 1} of ${runs} ...`);
+    writeFileSync(program, `${source}// Change ${round}\n`);
+    changed.push(await timeGate());
   }
   // The first round fills caches.
   for (const times of [previews, compared, states, checkov]) times.shift();
@@ -74,6 +82,7 @@ async function compare(folder: string, runs: number): Promise<string> {
     spreads([
       ["preview staging", previews],
       ["gate staging --baseline --reports", compared],
+      ["the same with a changed program", changed],
       ["gate --state FILE", states],
       ...(version === undefined ? [] : [[`checkov ${version}, same resources`, checkov] as const]),
     ]),

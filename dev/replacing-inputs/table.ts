@@ -118,13 +118,16 @@ function listKubernetesRows(): readonly Row[] {
   const split = (text: string, key: RegExp) =>
     text.split(key).flatMap((part, index, all) => (index % 2 === 0 ? [] : [[part, all[index + 1] ?? ""] as const]));
   const expand = (text: string): string => text.replace(/^\w+(?=[,}])/, read);
-  return split(read("forceNew"), /^\t"([\w.]+)": +/m).flatMap(([group, versions]) => {
+  // `forceNewProperties` has this rule in its code, above the table.
+  const configMap: Row = ["kubernetes:core", "ConfigMap", ["binaryData", "data"]];
+  const rows = split(read("forceNew"), /^\t"([\w.]+)": +/m).flatMap(([group, versions]) => {
     const kinds = new Map(split(expand(versions), /"(v\d\w*)": +/)).get("v1") ?? "";
     return split(kinds, /"([A-Z]\w+)": +/).map(([kind, fields]): Row => {
       const paths = [...expand(fields).matchAll(/"\.([^"]+)"/g)].map(([, path = ""]) => path.replace("[*]", "?"));
       return [`kubernetes:${group}`, kind, [...new Set(paths)]];
     });
   });
+  return [...rows, configMap];
 }
 
 export function renderTable(planned: Readonly<Record<string, Inputs>>): string {

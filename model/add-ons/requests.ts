@@ -1,6 +1,6 @@
 /** The CPU and memory that the planned pods of add-ons request, with the stack file's Helm values. */
 import { partOf } from "../../config/read/schema-walk";
-import { parseQuantity } from "../../config/schema/quantity";
+import { parseQuantity } from "../../policy/admission/quantity";
 import { ADD_ON_WORKLOADS, type AddOnWorkload } from "./catalog";
 import { type AddOnsPlan, isRelease } from "./plan";
 

@@ -157,9 +157,11 @@ function compareDeployRole({ before, after, findCauses }: Comparison): readonly 
   if (before.permissions === undefined || after.permissions === undefined) return [];
   const when = comparePermissions(before.permissions, after.permissions);
   if (when === undefined) return [];
-  const text =
-    when === "first"
-      ? `needs new IAM permissions: an administrator runs ${spellCommand("bootstrap")} first`
-      : `takes IAM permissions away when an administrator runs ${spellCommand("bootstrap")}, which belongs after up`;
+  const first = `needs new IAM permissions: an administrator runs ${spellCommand("bootstrap")} first`;
+  const text = {
+    first,
+    afterwards: `takes IAM permissions away when an administrator runs ${spellCommand("bootstrap")}, which belongs after up`,
+    both: `${first}. That also takes others away, so if up needs those to delete something, split the change: add first, then remove`,
+  }[when];
   return [{ kind: "bootstrap", causes: findCauses("permissions"), text }];
 }

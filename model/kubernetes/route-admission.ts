@@ -14,68 +14,86 @@ const MAX_WEIGHT = 10_000;
 /** RE2 expands counted repetitions, and compiles less than Go, with which Cilium checks the syntax. */
 const MAX_EXPANDED_LENGTH = 10_000;
 
-/** CEL: the concatenation of `lists`, which is evaluated for each `x` in a variable. */
-function collect(variable: string, lists: string): string {
-  return `dyn(variables.${variable}.map(x, ${lists}).flatten())`;
+/** Returns CEL that requires a condition of each part of some kind. The condition gets the CEL that names the part. */
+type Each = (condition: (part: string) => string) => string;
+
+/** Loops are nested, because Kubernetes has `flatten` only from 1.35 on. */
+function eachOf(outer: Each, variable: string, ...lists: readonly string[]): Each {
+  return (condition) =>
+    outer((parent) =>
+      lists.map((list) => `${parent}${list}.orValue([]).all(${variable}, ${condition(variable)})`).join(" && "),
+    );
 }
 
-const VARIABLES = {
-  rules: "dyn(object).spec.?rules.orValue([])",
-  backends: collect("rules", "x.?backendRefs.orValue([])"),
-  filtered: "variables.rules + variables.backends",
-  filters: collect("filtered", "x.?filters.orValue([])"),
-  modifiers: collect("filters", "[x.?requestHeaderModifier.orValue({}), x.?responseHeaderModifier.orValue({})]"),
-  headers: collect("modifiers", "x.?set.orValue([]) + x.?add.orValue([])"),
-  names: `variables.headers.map(x, x.name) + ${collect("modifiers", "x.?remove.orValue([])")}`,
-  paths: collect("filters", "[x.?urlRewrite.?path.orValue({}), x.?requestRedirect.?path.orValue({})]"),
-  matches: collect("rules", "x.?matches.orValue([])"),
-  matchers: collect(
-    "matches",
-    "[x[?(object.kind == 'GRPCRoute' ? 'method' : 'path')].orValue({})] + x.?headers.orValue([]) + x.?queryParams.orValue([])",
-  ),
-  patterns: collect(
-    "matchers.filter(x, x.?type.orValue('') == 'RegularExpression')",
-    "[x.?value.orValue(''), x.?service.orValue(''), x.?method.orValue('')]",
-  ),
-};
+/** Like `eachOf`, for fields that hold one part. Those that are absent count as `empty`. */
+function eachField(outer: Each, variable: string, empty: string, ...fields: readonly string[]): Each {
+  return (condition) =>
+    outer((parent) => {
+      const parts = fields.map((field) => `dyn(${parent}${field}.orValue(${empty}))`);
+      return `[${parts.join(", ")}].all(${variable}, ${condition(variable)})`;
+    });
+}
+
+function eachOfAll(...kinds: readonly Each[]): Each {
+  return (condition) => kinds.map((each) => each(condition)).join(" && ");
+}
+
+const RULES = eachOf((condition) => condition("dyn(object).spec"), "r", ".?rules");
+const BACKENDS = eachOf(RULES, "b", ".?backendRefs");
+const FILTERS = eachOf(eachOfAll(RULES, BACKENDS), "f", ".?filters");
+const MODIFIERS = eachField(FILTERS, "m", "{}", ".?requestHeaderModifier", ".?responseHeaderModifier");
+const HEADERS = eachOf(MODIFIERS, "h", ".?set", ".?add");
+const NAMES = eachOfAll(
+  (condition) => HEADERS((header) => condition(`${header}.name`)),
+  eachOf(MODIFIERS, "n", ".?remove"),
+);
+const PATHS = eachField(FILTERS, "p", "{}", ".?urlRewrite.?path", ".?requestRedirect.?path");
+const MATCHES = eachOf(RULES, "m", ".?matches");
+const MATCHERS = eachOfAll(
+  eachField(MATCHES, "t", "{}", "[?(object.kind == 'GRPCRoute' ? 'method' : 'path')]"),
+  eachOf(MATCHES, "t", ".?headers", ".?queryParams"),
+);
+const EXPRESSIONS: Each = (condition) =>
+  MATCHERS((matcher) => `${matcher}.?type.orValue('') != 'RegularExpression' || ${condition(matcher)}`);
+const PATTERNS = eachField(EXPRESSIONS, "p", "''", ".?value", ".?service", ".?method");
 
 const BREAKS_LINE = String.raw`matches(r'[\x00\r\n]')`;
 
-/** A variable, the condition for each `x` in it, and the message. */
-const REQUIREMENTS = [
+/** The parts, the condition for each of them, which is named `x`, and the message. */
+const REQUIREMENTS: readonly (readonly [Each, string, string])[] = [
   [
-    "names",
+    NAMES,
     // cilium/cilium#39588
     "x.lowerAscii() != 'host' && !x.startsWith(':')",
     "a filter must not modify the header Host or a pseudo-header; use a URLRewrite filter",
   ],
-  ["names", "x.matches('^[!-~]+$')", "a filter's header name must be printable ASCII without spaces"],
+  [NAMES, "x.matches('^[!-~]+$')", "a filter's header name must be printable ASCII without spaces"],
   [
-    "headers",
+    HEADERS,
     "!x.value.replace('%%', '').contains('%')",
     "a filter's header value must not have a single percent sign; write %%",
   ],
-  ["headers", `!x.value.${BREAKS_LINE}`, "a filter's header value must be one line; in YAML, use >- instead of |"],
-  ["paths", `!x.exists(key, x[key].${BREAKS_LINE})`, "a filter's path must be one line"],
+  [HEADERS, `!x.value.${BREAKS_LINE}`, "a filter's header value must be one line; in YAML, use >- instead of |"],
+  [PATHS, `!x.exists(key, x[key].${BREAKS_LINE})`, "a filter's path must be one line"],
   [
-    "backends",
+    BACKENDS,
     // Envoy rejects a sum of 0. Another backend's weight doesn't prevent that: Cilium omits a missing Service.
     `x.weight >= 1 && x.weight <= ${MAX_WEIGHT}`,
     `a backend's weight must be from 1 to ${MAX_WEIGHT}; remove a backend that should get no requests`,
   ],
   [
-    "patterns",
+    PATTERNS,
     // Envoy's RE2 reads bytes, and knows fewer Unicode classes than Go. An open \Q would swallow what Cilium appends.
     String.raw`!x.matches(r'[^ -~]|\\([pPQ4-7]|x\{)')`,
     String.raw`a regular expression must be printable ASCII without \p, \P, \Q, \x{ and \4 to \7; write bytes as \xFF`,
   ],
   [
-    "patterns",
+    PATTERNS,
     String.raw`!x.matches(r'[0-9],?\}.*\)\{[0-9]')`,
     "a regular expression must not count a group after another count, as in (a{2}){3}; repeat the group instead",
   ],
   [
-    "patterns",
+    PATTERNS,
     `x.findAll('[0-9]+,?}').all(n, int(n.find('[0-9]+')) * size(x) <= ${MAX_EXPANDED_LENGTH})`,
     `a regular expression's length times its largest count must be at most ${MAX_EXPANDED_LENGTH}; use + or * instead of the count`,
   ],
@@ -84,9 +102,8 @@ const REQUIREMENTS = [
 export function validateRoutes(actions: readonly string[]): readonly KubernetesObject[] {
   const spec = {
     matchConditions: [{ name: "changed", expression: IS_CHANGED }],
-    variables: Object.entries(VARIABLES).map(([name, expression]) => ({ name, expression })),
-    validations: REQUIREMENTS.map(([variable, condition, message]) => ({
-      expression: `variables.${variable}.all(x, ${condition})`,
+    validations: REQUIREMENTS.map(([each, condition, message]) => ({
+      expression: each((part) => `[${part}].all(x, ${condition})`),
       message,
     })),
   };

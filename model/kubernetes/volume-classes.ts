@@ -1,7 +1,7 @@
 /** Kinds of volumes that claims may ask for. */
 import { isEnabled } from "../../config/schema/add-ons-schema";
-import { parseQuantity } from "../../config/schema/quantity";
 import type { StackConfig } from "../../config/schema/schema";
+import { parseQuantity } from "../../policy/admission/quantity";
 import { keyAlias } from "../arns";
 import { arn } from "../names";
 import { type ObjectGroup, OURS } from "./object";

@@ -1,5 +1,5 @@
 /** Parses the texts that the kubelet reads as quantities, durations and lists of CPUs. Undefined where it fails. */
-import { parseQuantity as parseAmount } from "../../config/schema/quantity";
+import { parseQuantity as parseAmount } from "../../policy/admission/quantity";
 
 export interface Quantity {
   readonly value: number;

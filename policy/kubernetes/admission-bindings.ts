@@ -1,5 +1,6 @@
 /** Palisade's admission policies are all that checks what Flux, operators and kubectl create. */
 import { isDeepStrictEqual } from "node:util";
+import { POLICY } from "../admission/validating-policies";
 import { DEFAULT_PIN, isEnforced, type RequirementsVersion } from "../requirements";
 import { type Check, fail, judged, must, stackRule } from "../rule";
 import { ENVIRONMENT, policyFactsOf } from "../stack/environment";
@@ -8,7 +9,6 @@ import type { StackView } from "../stack/stack";
 import { at, isObject, listOf } from "../stack/value";
 import { isKind, type KubernetesObject, kubernetesObjects } from "./kubernetes-objects";
 
-const POLICY = "admissionregistration.k8s.io/ValidatingAdmissionPolicy";
 const IMAGE_SOURCES = "images-need-a-known-source";
 const OUTSIDE_SYSTEM = { key: "kubernetes.io/metadata.name", operator: "NotIn", values: ["kube-system"] };
 

@@ -163,7 +163,7 @@ function runHelm({ type, name, props }: ResourceView, template: Template): reado
 /** Without the schemas of CRDs, which no rule reads and which have megabytes. */
 function parseManifest(manifest: string): readonly Value[] | string {
   const isCrd = (text: string): boolean => text.match(/^kind:.*/gm)?.join() === "kind: CustomResourceDefinition";
-  const parts = manifest.split(/^(?=---\s)/m).flatMap((text) => (isCrd(text) ? [] : yamlDocuments(text)));
+  const parts = manifest.split(/^(?=---\s)/m).flatMap((text) => (isCrd(text) ? [] : yamlDocuments(text, "parsed")));
   const [problem] = parts.flatMap((part) => ("problem" in part ? part.problem : []));
   if (problem !== undefined) return `one of its objects ${problem}`;
   return parts.flatMap((part) => ("documents" in part ? part.documents : []).filter(isObject).map(properties));

@@ -61,7 +61,7 @@ const listClusterScopedCrds = oncePerStack((stack): readonly string[] =>
 );
 
 /** `metadata.namespace` cannot tell: the provider sets it to "default" on every kind that it cannot look up yet. */
-function isClusterScoped(stack: StackView, object: Pick<KubernetesObject, "apiVersion" | "kind">): boolean {
+export function isClusterScoped(stack: StackView, object: Pick<KubernetesObject, "apiVersion" | "kind">): boolean {
   const group = groupOf(object);
   const kind = `${group}/${object.kind}`;
   // A CRD cannot change the scope of a built-in kind.
@@ -277,7 +277,7 @@ function objectsOfList(value: Value | undefined, place: Place): readonly Found[]
 /** Documents of one text or several, numbered through. Kubernetes ignores empty ones, too. */
 function textsOf(value: Value | undefined, place: Place): readonly Found[] {
   const read = listOf(value).map((text) =>
-    typeof text === "string" ? yamlDocuments(text) : { problem: "is not known" },
+    typeof text === "string" ? yamlDocuments(text, "parsed") : { problem: "is not known" },
   );
   const documents = read.flatMap((text) => ("documents" in text ? text.documents : []));
   return [
@@ -314,7 +314,7 @@ export function podOf(object: KubernetesObject): Pod | undefined {
   return isPod ? { object, spec, containers: LISTS.flatMap((name) => listed(within(spec, name))) } : undefined;
 }
 
-/** As Kubernetes reads a whole number; YAML in a text has it as text. NaN: none. */
+/** As Kubernetes reads a whole number; a program may write it as text. NaN: none. */
 export function wholeNumber(value: Value | undefined): number {
   return typeof value === "number" ? value : decimal(value);
 }

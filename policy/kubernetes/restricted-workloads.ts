@@ -123,7 +123,7 @@ export function baseline({ object, spec, containers }: Pod): readonly Check[] {
   ];
 }
 
-function restricted(pod: Pod): readonly Check[] {
+export function restricted(pod: Pod): readonly Check[] {
   const { object, spec, containers } = pod;
   // A patch leaves alone what it does not say.
   const unlessPatch = (section: Section, check: (section: Section) => Check) =>

@@ -1,63 +1,13 @@
-/** Keeps a team's objects off the control plane nodes, and away from other teams' destinations and host names. */
-import { mustBe, within } from "../machine-config/machine-config";
+/** Keeps a team's network policies away from other teams' destinations. */
 import { blockContains, parseBlock } from "../network/block";
-import { type Check, fail, inconclusive, must, PASS, stackRule } from "../rule";
+import { fail, PASS, stackRule } from "../rule";
 import { spellDocs } from "../spelling";
 import { type PolicyFacts, policyFactsOf } from "../stack/environment";
-import { isAddedByTeam } from "../stack/origin";
 import { cached } from "../stack/stack";
-import { at, hasHidden, isHidden, listOf } from "../stack/value";
-import { judgeFound, judgePods } from "./kubernetes-judgement";
-import {
-  byNamespace,
-  CONTROL_PLANE,
-  isKind,
-  isNamespace,
-  kubernetesObjects,
-  listed,
-  type Pod,
-  part,
-} from "./kubernetes-objects";
+import { at } from "../stack/value";
+import { judgeFound } from "./kubernetes-judgement";
+import { byNamespace, isKind, isNamespace, kubernetesObjects } from "./kubernetes-objects";
 import { type Flow, isPods, listFlows, NETWORK_POLICY } from "./network-policies";
-import { findGatewayDomain, isRoute, listReservedHostnames } from "./reserved-hostnames";
-
-export const podPlacement = stackRule({
-  id: "K8S-23",
-  name: "workloads-must-stay-off-control-plane-nodes",
-  since: "0.4.0",
-  statement:
-    "Only add-ons and named node agents tolerate the control plane's taint, name a node or have a system priority",
-  severity: "high",
-  remediation:
-    "Remove the field. For an agent that must run on every node, add its service account to applications.nodeAgents in the stack file: admission ignores suppressions.",
-  judge: (stack) => {
-    const { nodeAgents = [] } = policyFactsOf(stack);
-    const isAgent = ({ object, spec }: Pod): boolean =>
-      nodeAgents.some(
-        ({ namespace, serviceAccount }) =>
-          namespace === object.namespace && serviceAccount === at(spec.value, "serviceAccountName"),
-      );
-    return judgePods(stack, (pod) =>
-      isAddedByTeam(stack, pod.object.resource) && !isAgent(pod) ? checkPlacement(pod) : [],
-    );
-  },
-});
-
-function checkPlacement({ object, spec }: Pod): readonly Check[] {
-  // The outputs of a deployed Pod have the scheduler's choice.
-  const isScheduled = object.kind === "Pod" && listOf(at(object.body, "status", "conditions")).length > 0;
-  return [
-    ...listed(within(spec, "tolerations")).map(({ field, value }) => {
-      const key = at(value, "key");
-      const effect = at(value, "effect");
-      if (isHidden(key) || isHidden(effect)) return inconclusive(`${field} is not known`);
-      const isTolerated = (!key || key === CONTROL_PLANE) && (!effect || effect === "NoSchedule");
-      return must(!isTolerated, `${field} must not tolerate the taint of control plane nodes`);
-    }),
-    mustBe(within(spec, "nodeName"), "absent", (value) => !value || isScheduled),
-    mustBe(within(spec, "priorityClassName"), "no system class", (value) => !String(value).startsWith("system-")),
-  ];
-}
 
 export const separateDestinations = stackRule({
   id: "K8S-23",
@@ -113,28 +63,3 @@ function listOpened({ portMatrix, vpcCidr }: Partial<PolicyFacts>, flow: Flow): 
     one.protocol === protocol && one.ports.includes(port) && hasAddress(one.peer) ? one.name : [],
   );
 }
-
-export const reservedRoutes = stackRule({
-  id: "K8S-23",
-  name: "routes-must-use-reserved-hostnames",
-  since: "0.4.0",
-  statement: "Routes of the gateway use only host names that their namespace reserves",
-  severity: "medium",
-  remediation: "Set spec.hostnames, and list the names in hostnames of the ApplicationNamespace or the repository.",
-  judge: (stack) => {
-    const { objects } = kubernetesObjects(stack);
-    const domain = findGatewayDomain(objects);
-    const namespaces = new Map(objects.filter((one) => isNamespace(one) && !one.partial).map((one) => [one.name, one]));
-    return judgeFound(stack, (route) => {
-      const parents = isRoute(route) ? listOf(at(route.body, "spec", "parentRefs")) : [];
-      const namespace = namespaces.get(route.namespace ?? "");
-      if (!domain || !namespace || !parents.some((parent) => at(parent, "namespace") === "gateway")) return [];
-      const reserved = listReservedHostnames(namespace, domain);
-      const { field, value } = part(route, "spec", "hostnames");
-      if (hasHidden(value)) return [inconclusive(`${field} is not known`)];
-      const used = listOf(value);
-      const isReserved = used.length > 0 && used.every((name) => reserved.some((one) => one === name));
-      return [must(isReserved, `${field} must be set, and only to names of its namespace: ${reserved.join(", ")}`)];
-    });
-  },
-});

@@ -8,6 +8,6 @@ export function isFromStackFile(urn: string): boolean {
 }
 
 /** Added beside a Palisade cluster. In any other stack, a resource may be a part of the cluster. */
-export function isAddedByTeam(stack: StackView, { urn }: ResourceView): boolean {
+export function isAddedByTeam(stack: StackView, { urn }: Pick<ResourceView, "urn">): boolean {
   return environmentOf(stack) !== undefined && !isFromStackFile(urn);
 }

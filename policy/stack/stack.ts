@@ -11,6 +11,8 @@ export interface ResourceView {
   readonly ignoreChanges?: readonly string[] | undefined;
   /** An offline preview does not list the default provider among the resources, as the engine does. */
   readonly hasUnlistedProvider?: boolean;
+  /** URN of its provider. */
+  readonly provider?: string | undefined;
   /** It only groups other resources. Undefined if that is not known. */
   readonly isComponent?: boolean | undefined;
   /** A part of an existing VPC. It is no resource of the stack, and policies don't evaluate its settings. */

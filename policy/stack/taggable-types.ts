@@ -1,6 +1,8 @@
-// Written by UPDATE_GOLDEN=1 npm test -- taggable-types, which adds Palisade's types and keeps the others.
-
-/** By module of the provider: what Palisade creates, and what teams usually add to a cluster. */
+/**
+ * The types whose tags CMP-03 checks, by module of the provider: what Palisade creates, and what teams usually add to a
+ * cluster. The list is released, and one more entry would fail teams' resources under every pin. A further type
+ * therefore needs a policy of its own, with a newer `since`.
+ */
 export const TAGGABLE_TYPES: ReadonlySet<string> = new Set([
   "acm/certificate",
   "autoscaling/group",

@@ -8,10 +8,13 @@ export type YamlDocuments = { readonly documents: readonly Value[] } | { readonl
 const LONGEST = 1024 * 1024;
 const UNREADABLE = { problem: "cannot be read as YAML" };
 
+/** `text`: numbers stay as they were written, because Talos reads arguments and kernel parameters as text: "010" is not 8. */
+type Numbers = "text" | "parsed";
+
 /** All documents of a text, empty ones as null. No problem quotes the text. */
-export function yamlDocuments(text: string): YamlDocuments {
+export function yamlDocuments(text: string, numbers: Numbers = "text"): YamlDocuments {
   if (text.length > LONGEST) return { problem: "is longer than is read" };
-  const read = splitDocuments(text).map(readPart);
+  const read = splitDocuments(text).map((part) => readPart(part, numbers));
   const wrong = read.find((part) => "problem" in part);
   return wrong ?? { documents: read.flatMap((part) => ("documents" in part ? part.documents : [])) };
 }
@@ -25,19 +28,19 @@ export function splitDocuments(text: string): readonly string[] {
 const before = new Map<string, YamlDocuments>();
 const KEPT = 5000;
 
-function readPart(text: string): YamlDocuments {
-  const known = before.get(text) ?? readDocuments(text);
-  if (before.size < KEPT) before.set(text, known);
+function readPart(text: string, numbers: Numbers): YamlDocuments {
+  const key = `${numbers} ${text}`;
+  const known = before.get(key) ?? readDocuments(text, numbers);
+  if (before.size < KEPT) before.set(key, known);
   return known;
 }
 
-/** Numbers stay text as they were written, because Talos reads arguments and kernel parameters as text: "010" is not 8. */
-function readDocuments(text: string): YamlDocuments {
+function readDocuments(text: string, numbers: Numbers): YamlDocuments {
   try {
     const parsed = [
       ...parseAllDocuments(text, {
         schema: "failsafe",
-        customTags: ["null", "bool"],
+        customTags: numbers === "text" ? ["null", "bool"] : ["null", "bool", "int", "float"],
         merge: true,
         // The library's search for repeated keys takes the square of their number.
         uniqueKeys: false,

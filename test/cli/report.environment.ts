@@ -62,7 +62,7 @@ describe("a state", () => {
     const { "assessment-results": content } = JSON.parse(readFileSync(results, "utf8")) as Readonly<
       Record<string, { readonly results: readonly { readonly findings: readonly unknown[] }[] }>
     >;
-    expect(content?.results[0]?.findings).toHaveLength(111);
+    expect(content?.results[0]?.findings).toHaveLength(112);
   });
 });
 

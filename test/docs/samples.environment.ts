@@ -1,4 +1,5 @@
 /** Every stack file and TypeScript sample of the manual compiles, and passes the gate. */
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import ts from "typescript";
 import { judge } from "../../cli/evaluate/judge";
@@ -7,6 +8,7 @@ import { ROOT } from "../../cli/lib/root";
 import type { RecordedStack } from "../../cli/offline/recorder";
 import { parseStackFile } from "../../config/read/stack-file";
 import { RULES } from "../../policy/catalogue";
+import { NEWEST_PIN } from "../../policy/requirements";
 import { NO_SUPPRESSIONS } from "../../policy/suppressions";
 import { KeptKeys } from "../support/stack/kept-keys";
 import { PAGES } from "./pages";
@@ -43,6 +45,13 @@ async function recordSample({ page, stackFile, program }: Sample): Promise<Recor
 it("finds the samples of the README and the guides", () => {
   expect(SAMPLES.map(({ page }) => page)).toEqual(expect.arrayContaining(["README.md", "docs/guides/access.md"]));
   expect(SAMPLES.some(({ program }) => program.includes("new PodRole("))).toBe(true);
+});
+
+it("has the newest pin in the README's stack file, which is a complete one", () => {
+  const stackFile = SAMPLES.find(({ page }) => page === "README.md")?.stackFile ?? "";
+  const { values } = parseStackFile("README.md", ENVIRONMENT, stackFile);
+  expect(JSON.parse(values["palisade:requirements"] ?? "{}")).toEqual({ version: NEWEST_PIN });
+  expect(readFileSync(join(ROOT, "README.md"), "utf8")).toContain(`version: "${NEWEST_PIN}"`);
 });
 
 it("compiles every program", () => {

@@ -3039,47 +3039,24 @@ spec:
   matchConditions:
     - name: changed
       expression: oldObject == null || object.spec != oldObject.spec
-  variables:
-    - name: rules
-      expression: dyn(object).spec.?rules.orValue([])
-    - name: backends
-      expression: dyn(variables.rules.map(x, x.?backendRefs.orValue([])).flatten())
-    - name: filtered
-      expression: variables.rules + variables.backends
-    - name: filters
-      expression: dyn(variables.filtered.map(x, x.?filters.orValue([])).flatten())
-    - name: modifiers
-      expression: dyn(variables.filters.map(x, [x.?requestHeaderModifier.orValue({}), x.?responseHeaderModifier.orValue({})]).flatten())
-    - name: headers
-      expression: dyn(variables.modifiers.map(x, x.?set.orValue([]) + x.?add.orValue([])).flatten())
-    - name: names
-      expression: variables.headers.map(x, x.name) + dyn(variables.modifiers.map(x, x.?remove.orValue([])).flatten())
-    - name: paths
-      expression: dyn(variables.filters.map(x, [x.?urlRewrite.?path.orValue({}), x.?requestRedirect.?path.orValue({})]).flatten())
-    - name: matches
-      expression: dyn(variables.rules.map(x, x.?matches.orValue([])).flatten())
-    - name: matchers
-      expression: "dyn(variables.matches.map(x, [x[?(object.kind == 'GRPCRoute' ? 'method' : 'path')].orValue({})] + x.?headers.orValue([]) + x.?queryParams.orValue([])).flatten())"
-    - name: patterns
-      expression: dyn(variables.matchers.filter(x, x.?type.orValue('') == 'RegularExpression').map(x, [x.?value.orValue(''), x.?service.orValue(''), x.?method.orValue('')]).flatten())
   validations:
-    - expression: variables.names.all(x, x.lowerAscii() != 'host' && !x.startsWith(':'))
+    - expression: dyn(object).spec.?rules.orValue([]).all(r, r.?filters.orValue([]).all(f, [dyn(f.?requestHeaderModifier.orValue({})), dyn(f.?responseHeaderModifier.orValue({}))].all(m, m.?set.orValue([]).all(h, [h.name].all(x, x.lowerAscii() != 'host' && !x.startsWith(':'))) && m.?add.orValue([]).all(h, [h.name].all(x, x.lowerAscii() != 'host' && !x.startsWith(':')))))) && dyn(object).spec.?rules.orValue([]).all(r, r.?backendRefs.orValue([]).all(b, b.?filters.orValue([]).all(f, [dyn(f.?requestHeaderModifier.orValue({})), dyn(f.?responseHeaderModifier.orValue({}))].all(m, m.?set.orValue([]).all(h, [h.name].all(x, x.lowerAscii() != 'host' && !x.startsWith(':'))) && m.?add.orValue([]).all(h, [h.name].all(x, x.lowerAscii() != 'host' && !x.startsWith(':'))))))) && dyn(object).spec.?rules.orValue([]).all(r, r.?filters.orValue([]).all(f, [dyn(f.?requestHeaderModifier.orValue({})), dyn(f.?responseHeaderModifier.orValue({}))].all(m, m.?remove.orValue([]).all(n, [n].all(x, x.lowerAscii() != 'host' && !x.startsWith(':')))))) && dyn(object).spec.?rules.orValue([]).all(r, r.?backendRefs.orValue([]).all(b, b.?filters.orValue([]).all(f, [dyn(f.?requestHeaderModifier.orValue({})), dyn(f.?responseHeaderModifier.orValue({}))].all(m, m.?remove.orValue([]).all(n, [n].all(x, x.lowerAscii() != 'host' && !x.startsWith(':')))))))
       message: a filter must not modify the header Host or a pseudo-header; use a URLRewrite filter
-    - expression: variables.names.all(x, x.matches('^[!-~]+$'))
+    - expression: dyn(object).spec.?rules.orValue([]).all(r, r.?filters.orValue([]).all(f, [dyn(f.?requestHeaderModifier.orValue({})), dyn(f.?responseHeaderModifier.orValue({}))].all(m, m.?set.orValue([]).all(h, [h.name].all(x, x.matches('^[!-~]+$'))) && m.?add.orValue([]).all(h, [h.name].all(x, x.matches('^[!-~]+$')))))) && dyn(object).spec.?rules.orValue([]).all(r, r.?backendRefs.orValue([]).all(b, b.?filters.orValue([]).all(f, [dyn(f.?requestHeaderModifier.orValue({})), dyn(f.?responseHeaderModifier.orValue({}))].all(m, m.?set.orValue([]).all(h, [h.name].all(x, x.matches('^[!-~]+$'))) && m.?add.orValue([]).all(h, [h.name].all(x, x.matches('^[!-~]+$'))))))) && dyn(object).spec.?rules.orValue([]).all(r, r.?filters.orValue([]).all(f, [dyn(f.?requestHeaderModifier.orValue({})), dyn(f.?responseHeaderModifier.orValue({}))].all(m, m.?remove.orValue([]).all(n, [n].all(x, x.matches('^[!-~]+$')))))) && dyn(object).spec.?rules.orValue([]).all(r, r.?backendRefs.orValue([]).all(b, b.?filters.orValue([]).all(f, [dyn(f.?requestHeaderModifier.orValue({})), dyn(f.?responseHeaderModifier.orValue({}))].all(m, m.?remove.orValue([]).all(n, [n].all(x, x.matches('^[!-~]+$')))))))
       message: a filter's header name must be printable ASCII without spaces
-    - expression: variables.headers.all(x, !x.value.replace('%%', '').contains('%'))
+    - expression: dyn(object).spec.?rules.orValue([]).all(r, r.?filters.orValue([]).all(f, [dyn(f.?requestHeaderModifier.orValue({})), dyn(f.?responseHeaderModifier.orValue({}))].all(m, m.?set.orValue([]).all(h, [h].all(x, !x.value.replace('%%', '').contains('%'))) && m.?add.orValue([]).all(h, [h].all(x, !x.value.replace('%%', '').contains('%')))))) && dyn(object).spec.?rules.orValue([]).all(r, r.?backendRefs.orValue([]).all(b, b.?filters.orValue([]).all(f, [dyn(f.?requestHeaderModifier.orValue({})), dyn(f.?responseHeaderModifier.orValue({}))].all(m, m.?set.orValue([]).all(h, [h].all(x, !x.value.replace('%%', '').contains('%'))) && m.?add.orValue([]).all(h, [h].all(x, !x.value.replace('%%', '').contains('%')))))))
       message: a filter's header value must not have a single percent sign; write %%
-    - expression: variables.headers.all(x, !x.value.matches(r'[\x00\r\n]'))
+    - expression: dyn(object).spec.?rules.orValue([]).all(r, r.?filters.orValue([]).all(f, [dyn(f.?requestHeaderModifier.orValue({})), dyn(f.?responseHeaderModifier.orValue({}))].all(m, m.?set.orValue([]).all(h, [h].all(x, !x.value.matches(r'[\x00\r\n]'))) && m.?add.orValue([]).all(h, [h].all(x, !x.value.matches(r'[\x00\r\n]')))))) && dyn(object).spec.?rules.orValue([]).all(r, r.?backendRefs.orValue([]).all(b, b.?filters.orValue([]).all(f, [dyn(f.?requestHeaderModifier.orValue({})), dyn(f.?responseHeaderModifier.orValue({}))].all(m, m.?set.orValue([]).all(h, [h].all(x, !x.value.matches(r'[\x00\r\n]'))) && m.?add.orValue([]).all(h, [h].all(x, !x.value.matches(r'[\x00\r\n]')))))))
       message: a filter's header value must be one line; in YAML, use >- instead of |
-    - expression: variables.paths.all(x, !x.exists(key, x[key].matches(r'[\x00\r\n]')))
+    - expression: dyn(object).spec.?rules.orValue([]).all(r, r.?filters.orValue([]).all(f, [dyn(f.?urlRewrite.?path.orValue({})), dyn(f.?requestRedirect.?path.orValue({}))].all(p, [p].all(x, !x.exists(key, x[key].matches(r'[\x00\r\n]')))))) && dyn(object).spec.?rules.orValue([]).all(r, r.?backendRefs.orValue([]).all(b, b.?filters.orValue([]).all(f, [dyn(f.?urlRewrite.?path.orValue({})), dyn(f.?requestRedirect.?path.orValue({}))].all(p, [p].all(x, !x.exists(key, x[key].matches(r'[\x00\r\n]')))))))
       message: a filter's path must be one line
-    - expression: variables.backends.all(x, x.weight >= 1 && x.weight <= 10000)
+    - expression: dyn(object).spec.?rules.orValue([]).all(r, r.?backendRefs.orValue([]).all(b, [b].all(x, x.weight >= 1 && x.weight <= 10000)))
       message: a backend's weight must be from 1 to 10000; remove a backend that should get no requests
-    - expression: variables.patterns.all(x, !x.matches(r'[^ -~]|\\([pPQ4-7]|x\{)'))
+    - expression: "dyn(object).spec.?rules.orValue([]).all(r, r.?matches.orValue([]).all(m, [dyn(m[?(object.kind == 'GRPCRoute' ? 'method' : 'path')].orValue({}))].all(t, t.?type.orValue('') != 'RegularExpression' || [dyn(t.?value.orValue('')), dyn(t.?service.orValue('')), dyn(t.?method.orValue(''))].all(p, [p].all(x, !x.matches(r'[^ -~]|\\\\([pPQ4-7]|x\\{)')))))) && dyn(object).spec.?rules.orValue([]).all(r, r.?matches.orValue([]).all(m, m.?headers.orValue([]).all(t, t.?type.orValue('') != 'RegularExpression' || [dyn(t.?value.orValue('')), dyn(t.?service.orValue('')), dyn(t.?method.orValue(''))].all(p, [p].all(x, !x.matches(r'[^ -~]|\\\\([pPQ4-7]|x\\{)')))) && m.?queryParams.orValue([]).all(t, t.?type.orValue('') != 'RegularExpression' || [dyn(t.?value.orValue('')), dyn(t.?service.orValue('')), dyn(t.?method.orValue(''))].all(p, [p].all(x, !x.matches(r'[^ -~]|\\\\([pPQ4-7]|x\\{)'))))))"
       message: a regular expression must be printable ASCII without \p, \P, \Q, \x{ and \4 to \7; write bytes as \xFF
-    - expression: variables.patterns.all(x, !x.matches(r'[0-9],?\}.*\)\{[0-9]'))
+    - expression: "dyn(object).spec.?rules.orValue([]).all(r, r.?matches.orValue([]).all(m, [dyn(m[?(object.kind == 'GRPCRoute' ? 'method' : 'path')].orValue({}))].all(t, t.?type.orValue('') != 'RegularExpression' || [dyn(t.?value.orValue('')), dyn(t.?service.orValue('')), dyn(t.?method.orValue(''))].all(p, [p].all(x, !x.matches(r'[0-9],?\\}.*\\)\\{[0-9]')))))) && dyn(object).spec.?rules.orValue([]).all(r, r.?matches.orValue([]).all(m, m.?headers.orValue([]).all(t, t.?type.orValue('') != 'RegularExpression' || [dyn(t.?value.orValue('')), dyn(t.?service.orValue('')), dyn(t.?method.orValue(''))].all(p, [p].all(x, !x.matches(r'[0-9],?\\}.*\\)\\{[0-9]')))) && m.?queryParams.orValue([]).all(t, t.?type.orValue('') != 'RegularExpression' || [dyn(t.?value.orValue('')), dyn(t.?service.orValue('')), dyn(t.?method.orValue(''))].all(p, [p].all(x, !x.matches(r'[0-9],?\\}.*\\)\\{[0-9]'))))))"
       message: a regular expression must not count a group after another count, as in (a{2}){3}; repeat the group instead
-    - expression: variables.patterns.all(x, x.findAll('[0-9]+,?}').all(n, int(n.find('[0-9]+')) * size(x) <= 10000))
+    - expression: "dyn(object).spec.?rules.orValue([]).all(r, r.?matches.orValue([]).all(m, [dyn(m[?(object.kind == 'GRPCRoute' ? 'method' : 'path')].orValue({}))].all(t, t.?type.orValue('') != 'RegularExpression' || [dyn(t.?value.orValue('')), dyn(t.?service.orValue('')), dyn(t.?method.orValue(''))].all(p, [p].all(x, x.findAll('[0-9]+,?}').all(n, int(n.find('[0-9]+')) * size(x) <= 10000)))))) && dyn(object).spec.?rules.orValue([]).all(r, r.?matches.orValue([]).all(m, m.?headers.orValue([]).all(t, t.?type.orValue('') != 'RegularExpression' || [dyn(t.?value.orValue('')), dyn(t.?service.orValue('')), dyn(t.?method.orValue(''))].all(p, [p].all(x, x.findAll('[0-9]+,?}').all(n, int(n.find('[0-9]+')) * size(x) <= 10000)))) && m.?queryParams.orValue([]).all(t, t.?type.orValue('') != 'RegularExpression' || [dyn(t.?value.orValue('')), dyn(t.?service.orValue('')), dyn(t.?method.orValue(''))].all(p, [p].all(x, x.findAll('[0-9]+,?}').all(n, int(n.find('[0-9]+')) * size(x) <= 10000))))))"
       message: a regular expression's length times its largest count must be at most 10000; use + or * instead of the count
 ---
 apiVersion: admissionregistration.k8s.io/v1

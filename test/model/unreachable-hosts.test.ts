@@ -39,7 +39,7 @@ it.each<[object, string]>([
   [{ ...ZONE, ...pullFrom("images.example.com") }, "hides names of images.example.com"],
   [signOnAt("dex.dex.svc.cluster.local"), "only pods resolve it"],
   [{ ...open(443), ...signOnAt("10.50.0.5") }, "control plane nodes: port 443 is closed at their route table"],
-  [cloneFrom("oci://10.50.0.5"), "worker nodes: port 443 is closed at their route table"],
+  [cloneFrom("oci://10.50.0.5"), "control plane nodes: port 443 is closed at their route table"],
   [pullFrom("images.example.com:5000"), "port 5000 is closed at their security group"],
 ])("rejects %j, and warns under an older pin", (keys, reason) => {
   expect(evaluate(keys)).toMatch(new RegExp(`^error .*${reason}.*$`));
@@ -53,6 +53,7 @@ it.each([{ additionalNames: [{ name: "example.com" }] }, { secondGateway: { doma
 
 it.each<[object, string]>([
   [signOnAt("login.corp.internal"), "no private network"],
+  [{ ...INTERNAL, ...cloneFrom("https://git.apps.example.org") }, "control plane nodes: the internal gateway"],
   [{ ...INTERNAL, ...mirrorAt("harbor.apps.example.org") }, "internal gateway"],
   [{ ...serve({ allowList: { cidrs: ["198.51.100.0/24"] } }), ...signOnAt("dex.apps.example.org") }, "allowList"],
 ])("warns of %j", (keys, reason) => {
@@ -61,11 +62,16 @@ it.each<[object, string]>([
 
 it.each<object>([
   { ...INTERNAL, ...signOnAt("dex.apps.example.org") },
-  { ...INTERNAL, ...cloneFrom("https://git.apps.example.org") },
   { ...open(5000), ...pullFrom("images.corp.internal:5000") },
   { ...ZONE, ...pullFrom("images.example.com:5000"), ...mirrorAt("mirror.example.org", "images.example.com:5000") },
   open(53),
 ])("accepts %j", (keys) => expect(evaluate(keys)).toBe(""));
+
+it("rejects a repository that only workers reach from the pin 0.5.0 on", () => {
+  const keys = { ...open(443), ...cloneFrom("https://10.50.0.5") };
+  expect(evaluate(keys, "0.5.0")).toMatch(/^error .*Flux runs on control plane nodes/);
+  expect(evaluate(keys, "0.4.0")).toMatch(/^warning .*Flux runs on control plane nodes/);
+});
 
 it("warns of DNS servers that an older pin closes to the control plane", () => {
   expect(evaluate(open(53), "0.3.0")).toMatch(/^warning .*port 53 only to workers/);

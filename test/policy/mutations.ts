@@ -1,5 +1,6 @@
 /** For each rule of the pack, changes to the whole recorded stack that it must refuse, and who else must. */
 
+import { admittedObjects } from "../../policy/kubernetes/admitted-objects";
 import { reachability } from "../../policy/network/reachability";
 import type { Rule } from "../../policy/rule";
 import { ACCESS_MUTATIONS } from "./mutations/access";
@@ -43,5 +44,8 @@ export const MUTATIONS: readonly Mutation[] = [
  */
 export function toldOf(rule: string, rules: readonly Rule[]): readonly Rule[] {
   const ofNetwork = REACHABILITY_MUTATIONS.some((mutation) => mutation.rule === rule);
-  return rules.filter(({ name }) => ofNetwork || name !== reachability.name);
+  // Admission rejects many of the objects that break another rule. Its own tests cover that.
+  const isTold = (name: string): boolean =>
+    name === reachability.name ? ofNetwork : name !== admittedObjects.name || name === rule;
+  return rules.filter(({ name }) => isTold(name));
 }

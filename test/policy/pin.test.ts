@@ -185,12 +185,9 @@ describe("a pull request", () => {
 test("the preview says what raising the pin would enforce", () => {
   const describe = (pin: string) => describeOlderPin(judge(createState(pin, "a"), [OLD, NEW]));
   expect(describe("0.2.0")).toEqual([
-    expect.stringMatching(
-      /^0.2.0\. .* 0.4.0 would enforce 1 more policy \(1 finding: new-must-hold\), the ClusterIssuer/,
-    ),
+    expect.stringMatching(/^0.2.0\. .* 0.5.0 would enforce 1 more policy \(1 finding: new-must-hold\); see docs/),
   ]);
-  expect(describe("0.3.0")).toEqual([expect.stringContaining("would enforce no pods on control plane nodes")]);
-  expect(describe("0.4.0")).toEqual([]);
+  expect(describe("0.5.0")).toEqual([]);
   expect(renderVerdict(judge(createState("0.2.0", "a"), [OLD, NEW]), "with-findings")).toContain(
     "\n  a: it is wrong\n  Enforced from requirements.version 0.3.0.",
   );

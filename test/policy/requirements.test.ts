@@ -49,7 +49,7 @@ test.each(globSync("{.,examples/*,test/support/stack/files}/Pulumi.*.yaml", { cw
 );
 
 test("an unknown pin gets no suggestion of a lower one", () => {
-  expect(ofConfig.requirementsSchema.safeParse({ version: "0.5.0" }).error?.issues).toMatchObject([
+  expect(ofConfig.requirementsSchema.safeParse({ version: "0.9.0" }).error?.issues).toMatchObject([
     { params: { fix: expect.stringContaining(`use ${NEWEST_PIN}`) } },
   ]);
 });

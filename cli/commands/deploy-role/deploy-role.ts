@@ -10,10 +10,11 @@ import { type BoundaryPolicy, boundaryPolicy } from "../../../model/deploy-role/
 import { buildPodBoundary } from "../../../model/deploy-role/pod-boundary";
 import { DATA_SOURCES, type DeployPolicy, deployPolicies, POLICY_LIMITS } from "../../../model/deploy-role/policies";
 import type { StateBackend } from "../../../model/deploy-role/state-grants";
-import { buildInlinePolicy, findUncoveredTypes } from "../../../model/deploy-role/team-permissions";
+import { buildInlinePolicy } from "../../../model/deploy-role/team-permissions";
 import { TYPE_ACTIONS } from "../../../model/deploy-role/type-actions";
 import { IAM_LIMITS } from "../../../model/iam/iam-document";
 import { spellDocs } from "../../../policy/spelling";
+import { describeMissingPermissions } from "../../evaluate/deployment-warnings";
 import { recordWithoutIds } from "../../evaluate/program";
 import { type LoadedEnvironment, loadEnvironment } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
@@ -50,12 +51,7 @@ export async function listDeployDocuments(
   const { deployment } = await recordWithoutIds(stackFile);
   const resources = deployment.deployment.resources.filter(({ custom }) => custom);
   const types = resources.map(({ type }) => type).filter((type) => type in TYPE_ACTIONS);
-  const uncovered = findUncoveredTypes(config, resources);
-  if (uncovered.length > 0) {
-    tell(
-      `Warning: the deploy role has no IAM permissions for your ${uncovered.map(visible).join(", ")}, so up would be denied. Add them to account.deployPermissions in Pulumi.${config.environment}.yaml, and run bootstrap (${spellDocs("docs/guides/iam.md")}).`,
-    );
-  }
+  for (const warning of describeMissingPermissions(config, deployment)) tell(`Warning: ${warning}`);
   if (deployment.reads !== undefined) {
     tell(
       `Not evaluated: whether the deploy role may read ${deployment.reads.join(", ")} (${spellDocs("docs/guides/pulumi.md")}).`,

@@ -12,12 +12,17 @@ import type { RenderPolicies } from "../bootstrap/documents";
 import { planIam } from "../bootstrap/iam";
 import type { Step } from "../bootstrap/step";
 import type { BackendSurvey } from "../bootstrap/survey";
-import { requirePulumi } from "../up/pulumi";
+import { describeUntestedPulumi, requirePulumi } from "../up/pulumi";
 import { listCodeDevices, NO_MFA_DEVICE, requireRoleCapable } from "../up/role-session";
 import { gather, type Results, report } from "./result";
 
+function reportPulumi(version: string): Results {
+  const warning = describeUntestedPulumi(version);
+  return warning === undefined ? report("pass", `pulumi ${version}`) : report("warn", warning);
+}
+
 export async function checkTools(plan: Plan): Promise<Results> {
-  const pulumi = await gather([requirePulumi().then((version) => report("pass", `pulumi ${version}`))]);
+  const pulumi = await gather([requirePulumi().then(reportPulumi)]);
   if (plan.access.bastion === undefined) return pulumi;
   const missing = missingTools();
   if (missing.length === 0) return [...pulumi, ...report("pass", "aws and session-manager-plugin are on PATH")];

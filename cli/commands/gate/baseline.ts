@@ -8,12 +8,14 @@ import { grouped } from "../../../model/grouped";
 import { attempt } from "../../../pki/attempt";
 import { spellCommand } from "../../../policy/spelling";
 import { isFromStackFile } from "../../../policy/stack/origin";
+import { COMPILE_POLICY, typeCheckSchema } from "../../evaluate/type-check";
 import { failing } from "../../evaluate/verdict";
 import { count } from "../../lib/render/findings";
 import { expandCharts } from "./charts";
 import { assessImpact, type Impact } from "./impact";
 import { chartSchema, followAliases, lifecycleSchema } from "./lifecycle";
 import { type MachineDifference, machineDifference } from "./machine-fields";
+import { mockedSchema } from "./mocks";
 import { type GateReport, REPORT_VERSION, type ReportedFinding } from "./report";
 import { type ResourceDifference, resourceDifference } from "./resource-changes";
 
@@ -58,6 +60,8 @@ const baselineSchema = z.object({
   // What another version of Palisade describes in another form is unknown, and the findings can still be compared.
   configuration: configurationSchema.required().optional().catch(undefined),
   monthlyCost: z.number().optional(),
+  types: typeCheckSchema.optional().catch(undefined),
+  mocked: mockedSchema.optional().catch(undefined),
 });
 
 export type Baseline = z.infer<typeof baselineSchema>;
@@ -147,12 +151,13 @@ export function differenceOf(
 ): Difference {
   const [report, baseline] = enforceDeferred(head, earlier);
   const before = byFingerprint(failing(baseline));
+  const isSameRelease = baseline.release === undefined || baseline.release === report.release;
   const now = byFingerprint(failing(report));
   const [fresh, worsened, known]: [ReportedFinding[], ReportedFinding[], ReportedFinding[]] = [[], [], []];
   for (const [fingerprint, findings] of now) {
     const old = before.get(fingerprint);
     if (old === undefined || findings.some(({ id }) => ALWAYS_NEW.has(id))) fresh.push(...findings);
-    else if (isWorse(findings, old)) worsened.push(...findings);
+    else if (isWorse(findings, old, isSameRelease)) worsened.push(...findings);
     else known.push(...findings);
   }
   const unreviewed = reviewed === undefined ? [] : findUnreviewed(report, baseline, reviewed);
@@ -256,6 +261,8 @@ const STRICTNESS = { mandatory: 2, advisory: 1, disabled: 0, gone: 0 } as const;
 function loweredOf({ rules }: GateReport, baseline: Baseline): readonly LoweredPolicy[] {
   const now = new Map(rules.map((rule) => [rule.policy, rule]));
   return baseline.rules.flatMap((rule): readonly LoweredPolicy[] => {
+    // A report has this rule only while it fails.
+    if (rule.policy === COMPILE_POLICY) return [];
     const current = now.get(rule.policy);
     const to = current === undefined ? "gone" : strictnessOf(current);
     if (to === "mandatory" && current?.outcome === "not-applicable" && hadSubject(rule)) {
@@ -273,8 +280,9 @@ function strictnessOf({ level, outcome }: Baseline["rules"][number]): "mandatory
   return outcome === "disabled" ? outcome : level;
 }
 
-function isWorse(findings: readonly ReportedFinding[], old: Baseline["findings"]): boolean {
-  return badness(findings) > badness(old) || saysMore(findings, old);
+/** Another release of Palisade may word the same finding differently, so only their number is compared then. */
+function isWorse(findings: readonly ReportedFinding[], old: Baseline["findings"], isSameRelease = true): boolean {
+  return badness(findings) > badness(old) || (isSameRelease ? saysMore(findings, old) : findings.length > old.length);
 }
 
 /** Ranks the worst of a policy's findings about one resource. */
@@ -284,10 +292,13 @@ function badness(findings: readonly Pick<ReportedFinding, "severity" | "outcome"
   );
 }
 
-/** Messages don't contain values, so a new message means a new mistake, even if the number of findings is the same. */
+/** What objects need of a quota. A known excess may shrink. */
+const AMOUNT = /(?<= needs? )[\d.]+\w*(?= of \S+, above the quota)/;
+
+/** Messages contain no other values, so a new message means a new mistake, even if the number of findings is the same. */
 function saysMore(findings: readonly ReportedFinding[], old: Baseline["findings"]): boolean {
   const tally = (of: readonly { readonly message: string }[], text: string) =>
-    of.filter(({ message }) => message === text).length;
+    of.filter(({ message }) => message.replace(AMOUNT, "") === text.replace(AMOUNT, "")).length;
   return findings.some(({ message }) => tally(findings, message) > tally(old, message));
 }
 

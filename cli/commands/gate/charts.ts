@@ -18,7 +18,7 @@ import { HIDDEN } from "./values";
 
 const SECRET_TEXTS = new RegExp(String.raw`(?<=${SECRET_SIGNATURE}","\w+":"(?:\\")?)[^"\\]+`, "g");
 
-/** The policies keep YAML's numbers as text. */
+/** A quoted number counts as the number, as in the reports of earlier releases. */
 function convertValue(_: string, value: Value): Value {
   if (isHidden(value)) return UNKNOWN;
   return typeof value === "string" && /^(?:0|[1-9]\d{0,8})$/.test(value) ? Number(value) : value;
@@ -52,10 +52,10 @@ export function collectCharts(state: State): Charts {
       const labels = readPath(own, "metadata.labels");
       for (const label of ["helm.sh/chart", "app.kubernetes.io/version"]) Reflect.deleteProperty(Object(labels), label);
       const object = { urn: resource.urn, type: resource.type, custom: true, inputs: own, outputs: {} };
-      const { guards, nested, mayHoldData } = collectLifecycles([object])[object.urn] ?? {};
+      const { guards, grants, nested, mayHoldData } = collectLifecycles([object])[object.urn] ?? {};
       const options = read("resource-policy") === "keep" ? { "option retainOnDelete": true } : {};
       const hidden = Object.fromEntries(Object.keys(own).map((input) => [input, HIDDEN]));
-      const lifecycle = { nested, mayHoldData, guards: hasSecret ? hidden : guards };
+      const lifecycle = { nested, mayHoldData, guards: hasSecret ? hidden : guards, ...(!hasSecret && { grants }) };
       const parts = [namespace, name].filter((part) => typeof part === "string");
       // An object stays the same in another API version.
       const key = `${typeOf(object.urn).replace(/\/v\w+:/, "/v1:")}::${parts.map(mask).join("/")}`;

@@ -5,6 +5,8 @@ import { defined } from "../../../model/defined";
 import { resourceName } from "../../../model/state";
 import { AWS_PROVIDER } from "../../../policy/stack/aws-types";
 import { viewStack } from "../../../policy/stack/existing-vpc";
+import { isFromStackFile } from "../../../policy/stack/origin";
+import type { ResourceView } from "../../../policy/stack/stack";
 import { type ReachableFlow, reachableFlows } from "../../evaluate/flows";
 import type { State } from "../../evaluate/judge";
 import { outputsView } from "../../evaluate/state-view";
@@ -14,16 +16,17 @@ import { palisadeVersion } from "../../lib/project";
 import { collectCharts } from "./charts";
 import { collectLifecycles } from "./lifecycle";
 import { machineFields } from "./machine-fields";
+import { describeMocks } from "./mocks";
 import type { Contents } from "./report";
 import { digest } from "./resource-changes";
 
 /** `secrets`: "throw-away" for a recorded program, whose secrets are new in each run. */
 export function contentsOf(state: State, secrets: "kept" | "throw-away", inClear?: State): Contents {
   const { resources } = state.deployment;
-  const stack = viewStack(resources.map((resource) => outputsView(resource)));
-  const region = String(stack.ofType(AWS_PROVIDER)[0]?.props["region"]);
+  const views = resources.map((resource) => outputsView(resource));
+  const region = String(views.find(({ type }) => type === AWS_PROVIDER)?.props["region"]);
   return {
-    flows: reachableFlows(stack).map(flowText),
+    flows: listFlows(views),
     machines: machineFields(state, secrets),
     lifecycles: collectLifecycles(resources, secrets === "throw-away" ? inClear?.deployment.resources : []),
     charts: collectCharts(inClear ?? state),
@@ -37,7 +40,7 @@ export function contentsOf(state: State, secrets: "kept" | "throw-away", inClear
 export function describeEnvironment(
   { config, plan, stackFile }: LoadedEnvironment,
   { deployment }: State,
-): Pick<Contents, "configuration" | "secrets" | "encryption"> {
+): Pick<Contents, "configuration" | "secrets" | "encryption" | "mocked"> {
   const { secretsprovider, encryptedkey, ...ofSecrets } = stackFile.digests ?? {};
   const digests = Object.entries(ofSecrets);
   const isOwn = ([key]: readonly [string, string]): boolean => key.startsWith(`${NAMESPACE}:`);
@@ -47,6 +50,7 @@ export function describeEnvironment(
   const types = [...new Set(deployment.resources.map(({ type }) => type))];
   return {
     configuration: describeConfiguration(config, plan, { secrets, types }),
+    ...defined({ mocked: describeMocks(stackFile) }),
     encryption: defined({ secretsprovider, encryptedkey }),
     secrets: digest(digests.filter((entry) => !isOwn(entry)).sort(), 8),
   };
@@ -62,6 +66,24 @@ function priceNodes(resources: readonly PricedResource[], region: string): Reado
         return [resourceName(group.urn), costOf([...templates, one], region).monthly];
       }),
   );
+}
+
+/** A public block that no network uses: RFC 2544 reserves it for benchmarks. */
+const STAND_IN = "198.18.0.0/15";
+
+/**
+ * The policies take the gateway's prefix list for the whole internet, which is the worst that it can be. Here that would
+ * hide the list's removal, so it is traced as a block of its own, and shown by its ID.
+ */
+function listFlows(resources: readonly ResourceView[]): readonly string[] {
+  const isListed = ({ type, urn, props }: ResourceView): boolean =>
+    type.endsWith(":SecurityGroupIngressRule") && isFromStackFile(urn) && typeof props["prefixListId"] === "string";
+  const id = resources.find(isListed)?.props["prefixListId"];
+  const traced = resources.map((one) =>
+    isListed(one) ? { ...one, props: { ...one.props, prefixListId: null, cidrIpv4: STAND_IN } } : one,
+  );
+  const flows = reachableFlows(viewStack(traced)).map(flowText);
+  return typeof id === "string" ? flows.map((text) => text.replace(STAND_IN, () => id)) : flows;
 }
 
 /** "admin-network to control-plane: tcp 6443 by load balancer api, transit gateway for 10.200.10.0/24". */

@@ -11,8 +11,9 @@ import { readPin } from "../../../policy/stack/environment";
 import type { Suppressions } from "../../../policy/suppressions";
 import { judge, type State, stackOf } from "../../evaluate/judge";
 import { acceptedFindings, environmentLevels } from "../../evaluate/policy-settings";
+import type { TypeCheck } from "../../evaluate/type-check";
 import type { LoadedEnvironment } from "../../lib/environment";
-import { ExitCode, ExpectedError } from "../../lib/exit";
+import { ExitCode, ExpectedError, isPalisadeError } from "../../lib/exit";
 import { readState } from "../../lib/exported-state";
 import { inputName, inputText } from "../../lib/input-text";
 import type { StackSource } from "../../lib/options";
@@ -53,6 +54,7 @@ export interface Subject {
   /** "throw-away" for a recorded program, whose secrets are new in each run. */
   readonly secrets: "kept" | "throw-away";
   readonly disposable: boolean;
+  readonly types?: TypeCheck;
 }
 
 /** Returns the exit code: 0 passed, 1 failed. Throws ExpectedError or ConfigError if the stack can't be judged. */
@@ -61,8 +63,10 @@ export async function gate(args: GateArgs, suppressions: Suppressions = accepted
   const commit = format === "markdown" || reports !== undefined ? nameCommit(PROJECT_FOLDER) : undefined;
   let judged: Judged;
   try {
-    const subject = await subjectOf(source, args.refreshLog).finally(progressDone);
-    const earlier = baseline === undefined ? undefined : baselineOf(baseline, subject.stack);
+    const early =
+      baseline !== undefined && "environment" in source ? baselineOf(baseline, source.environment) : undefined;
+    const subject = await subjectOf(source, args.refreshLog, { earlier: early?.types }).finally(progressDone);
+    const earlier = early ?? (baseline === undefined ? undefined : baselineOf(baseline, subject.stack));
     // It takes as long as the policies do, so it is left out if this report isn't compared, now or later.
     const hasContents = format === "json" || baseline !== undefined || reports !== undefined;
     judged = evaluateSubject(subject, suppressions, earlier, hasContents);
@@ -90,11 +94,11 @@ export function evaluateSubject(
   const all = subject.plan === undefined ? [...RULES, additionsRule] : RULES;
   return interruptible(() => {
     let verdict = withEmptiness(judge(state, all, suppressions, levels), stack, state.deployment.resources);
-    if (subject.loaded?.config.standby !== undefined) {
+    if (subject.loaded !== undefined) {
       // It loads the stack file's schema, which the gate of an exported state doesn't need.
-      const { addStandbyWarnings } =
-        require("../preview/standby-warnings") as typeof import("../preview/standby-warnings");
-      verdict = addStandbyWarnings(verdict, subject.loaded, state);
+      const { completeVerdict } =
+        require("../preview/complete-verdict") as typeof import("../preview/complete-verdict");
+      verdict = completeVerdict(verdict, subject.loaded, state, subject.types);
     }
     const report = gateReport(stack, from, reported, verdict, hasContents ? describeSubject(subject) : undefined);
     if (baseline === undefined) return { report, verdict, difference: undefined, passed: verdict.passed, disposable };
@@ -111,9 +115,13 @@ export function evaluateSubject(
   });
 }
 
-function describeSubject({ loaded, reported, secrets, state }: Subject): Contents {
+function describeSubject({ loaded, reported, secrets, state, types }: Subject): Contents {
   const { contentsOf, describeEnvironment } = require("./contents") as typeof import("./contents");
-  return { ...contentsOf(reported, secrets, state), ...(loaded && describeEnvironment(loaded, reported)) };
+  return {
+    ...contentsOf(reported, secrets, state),
+    ...(loaded && describeEnvironment(loaded, reported)),
+    ...defined({ types }),
+  };
 }
 
 function writeReport(folder: string, stack: string, format: keyof typeof ENDINGS, text: string): void {
@@ -125,13 +133,19 @@ function writeReport(folder: string, stack: string, format: keyof typeof ENDINGS
 function writeFailure({ reports }: GateArgs, stack: string, error: unknown, commit: string | undefined): void {
   if (reports === undefined) return;
   const { renderFailure } = require("./markdown") as typeof import("./markdown");
-  const isOwn = error instanceof ExpectedError || (error instanceof Error && error.name === "ConfigError");
-  const message = isOwn ? error.message : "The program failed. See the log of the gate.";
+  const message = isPalisadeError(error) ? error.message : "The program failed. See the log of the gate.";
   writeReport(reports, stack, "markdown", renderFailure(stack, message, commit));
 }
 
-/** Reads an exported state, or records an environment's resources. Throws ExpectedError or ConfigError. */
-export async function subjectOf(source: StackSource, refreshLog?: string): Promise<Subject> {
+/**
+ * Reads an exported state, or records an environment's resources. With `typeCheck`, it checks the program's types too,
+ * unless the earlier result still holds. Throws ExpectedError or ConfigError.
+ */
+export async function subjectOf(
+  source: StackSource,
+  refreshLog?: string,
+  typeCheck?: { readonly earlier?: TypeCheck | undefined },
+): Promise<Subject> {
   if ("state" in source) {
     const saved = readState(source.state);
     const load = () => require("./refresh-log") as typeof import("./refresh-log");
@@ -157,8 +171,14 @@ export async function subjectOf(source: StackSource, refreshLog?: string): Promi
   const loaded = loadEnvironment(source);
   const { stackFile, plan } = loaded;
   const levels = environmentLevels(plan.environment, PROJECT_FOLDER, plan.facts.requirements);
-  const { judged, deployment } = await recordProgram(stackFile, "recorded", source.keys, PROJECT_FOLDER);
+  const { withTypeCheck } = require("../../evaluate/type-check") as typeof import("../../evaluate/type-check");
+  const record = () => recordProgram(stackFile, "recorded", source.keys, PROJECT_FOLDER);
+  const { result, types } = typeCheck
+    ? await withTypeCheck(record, typeCheck.earlier)
+    : { result: await record(), types: undefined };
+  const { judged, deployment } = result;
   return {
+    ...defined({ types }),
     plan,
     loaded,
     stack: plan.environment,

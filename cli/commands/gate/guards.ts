@@ -1,7 +1,7 @@
 /** What the direction of a changed value means. */
 import type { SettingChange } from "../../../config/schema/change";
-import { parseQuantity } from "../../../config/schema/quantity";
 import type { Effect } from "../../../model/change/effect";
+import { parseQuantity } from "../../../policy/admission/quantity";
 import { shortenType } from "./resource-types";
 import type { Values } from "./values";
 

@@ -1,6 +1,7 @@
 /** What a change does to a running environment: the effects of its keys and its resources, opened ports and the cost. */
 import { isObject } from "../../../config/read/schema-walk";
 import { SECRET_KEYS, SECRETS } from "../../../config/schema/schema";
+import { WORKLOAD_NAMES } from "../../../model/add-ons/workload-names";
 import { compareConfigurations } from "../../../model/change/compare";
 import type { Configuration } from "../../../model/change/configuration";
 import { type Effect, listWords, type Step } from "../../../model/change/effect";
@@ -9,8 +10,10 @@ import { ownerOf, resourceName, typeOf } from "../../../model/state";
 import { isFromAddOns } from "../../../policy/kubernetes/reviewed-charts";
 import { spellCommand } from "../../../policy/spelling";
 import { isFromStackFile } from "../../../policy/stack/origin";
+import type { Mocked } from "./mocks";
 import { findOpened } from "./opened-ports";
-import { type Comparison, hasSameNodes, listTouchedNodes, type Side } from "./replacements";
+import { type Comparison, hasSameNodes, listChangedInputs, listTouchedNodes, type Side } from "./replacements";
+import { listDiffering } from "./resource-changes";
 import { findResourceEffects, type ResourceEffect } from "./resource-effects";
 
 export interface Impact {
@@ -43,6 +46,7 @@ export interface ReportSide extends Side {
   readonly configuration?: Configuration | undefined;
   readonly encryption?: Readonly<Record<string, string>> | undefined;
   readonly flows?: readonly string[] | undefined;
+  readonly mocked?: Mocked | undefined;
   readonly monthlyCost?: number | undefined;
   readonly nodeCosts?: Readonly<Record<string, number>> | undefined;
   readonly notEvaluated?:
@@ -61,13 +65,24 @@ export function assessImpact(now: ReportSide, before: ReportSide, changes: Chang
   const renamed = findRenamedProject(now, before);
   const declared =
     now.configuration && before.configuration && compareConfigurations(before.configuration, now.configuration);
-  const resourceEffects = renamed.length > 0 ? [] : findResourceEffects(comparison);
+  const changedMocks = listDiffering(now.mocked?.mocks, before.mocked?.mocks);
+  const isSameProgram = now.mocked !== undefined && now.mocked.program === before.mocked?.program;
+  // The program may read other files too, so a change that seems to come from a mock alone is still shown.
+  const proviso = changedMocks.length > 0 && isSameProgram ? " (unless that only follows from the mock)" : "";
+  const resourceEffects = (renamed.length > 0 ? [] : findResourceEffects(comparison)).map((effect) => ({
+    ...effect,
+    text: effect.text + proviso,
+  }));
   const kinds = new Set(declared?.map(({ kind }) => kind));
   const effects = [
     ...renamed,
     ...compareEncryption(now, before),
     ...(declared ?? []),
-    ...compareReleases(now, before, changes),
+    ...compareReleases(now, before),
+    ...findRestarts(comparison),
+    ...changedMocks.map(
+      (name): Effect => ({ kind: "in-place", causes: [], text: `the mock of ${name} changes, which up ignores` }),
+    ),
     ...resourceEffects.filter(({ urn, kind }) => !isFromStackFile(urn) || !(kinds.has(kind) || kinds.has("rejected"))),
     ...(kinds.has("rejected") || renamed.length > 0 ? [] : findUnexplainedNodes(comparison, declared ?? [])),
   ];
@@ -76,7 +91,9 @@ export function assessImpact(now: ReportSide, before: ReportSide, changes: Chang
   );
   const { added, changed, removed, properties } = changes.resources;
   const resized = changed.filter((urn) => properties[urn]?.every((input) => /^(?:tags$|option )/.test(input)) !== true);
-  const unknown = [...new Set([before, now].flatMap(({ notEvaluated }) => notEvaluated?.values ?? []))];
+  const isUnrelated =
+    isSameProgram && changedMocks.length === 0 && [...added, ...changed, ...removed].every(isFromStackFile);
+  const unknown = [...listUnknown(now, before, isUnrelated)];
   for (const [urn, { isPartial }] of Object.entries(now.charts ?? {})) {
     if (isPartial || (urn in before.resources && !before.charts?.[urn])) unknown.push(`files of ${resourceName(urn)}`);
   }
@@ -130,19 +147,33 @@ function findIrreversible(now: ReportSide, before: ReportSide, { resources }: Ch
 
 const WORKLOAD_TYPE = /:(?:Release|DaemonSet|Deployment(?:Patch)?)$/;
 
-function compareReleases(
-  { release, configuration }: ReportSide,
-  before: ReportSide,
-  { resources }: Changes,
-): readonly Effect[] {
+function compareReleases({ release, configuration }: ReportSide, before: ReportSide): readonly Effect[] {
   if (release === before.release || configuration === undefined) return [];
   const step = `moves Palisade from ${before.release ?? "an earlier release"} to ${release}`;
   const text = `${step}: read its changelog, and have an administrator run ${spellCommand("bootstrap")} first`;
-  const addOns = resources.changed
+  return [{ kind: "bootstrap", causes: [], text }];
+}
+
+/** Whatever changes an add-on's release or workload, be it a key, a pin or an upgrade of Palisade. */
+function findRestarts(comparison: Comparison): readonly Effect[] {
+  const nameAddOn = (urn: string): string => resourceName(urn).replace(/^add-ons-/, "");
+  const runsOnNodes = (urn: string): boolean =>
+    typeOf(urn).endsWith(":DaemonSet") ||
+    WORKLOAD_NAMES.some(({ addOn, kind }) => addOn === nameAddOn(urn) && kind === "DaemonSet");
+  const addOns = comparison.resources.changed
     .filter((urn) => isFromAddOns({ urn }) && WORKLOAD_TYPE.test(typeOf(urn)))
-    .map(resourceName);
-  const restart: Effect = { kind: "in-place", causes: [], text: `may restart the pods of ${listWords(addOns)}` };
-  return [{ kind: "bootstrap", causes: [], text }, ...(addOns.length === 0 ? [] : [restart])];
+    .filter((urn) => listChangedInputs(comparison, urn).length > 0)
+    .map((urn) => `${nameAddOn(urn)}${runsOnNodes(urn) ? " (on each node)" : ""}`);
+  return addOns.length === 0
+    ? []
+    : [{ kind: "in-place", causes: [], text: `may restart the pods of ${listWords(addOns)}` }];
+}
+
+/** Returns what either side could not evaluate offline, without the mocked reads that the change can't affect. */
+function listUnknown(now: ReportSide, before: ReportSide, isUnrelated: boolean): readonly string[] {
+  const reads = new Set([before, now].flatMap(({ notEvaluated }) => notEvaluated?.values ?? []));
+  const mocked = isUnrelated ? Object.keys(now.mocked?.mocks ?? {}).map((name) => `${name} (mocked)`) : [];
+  return [...reads].filter((read) => !mocked.includes(read));
 }
 
 /** The project's name is in every URN, and in the path of the state. */

@@ -7,6 +7,7 @@ import { readProviderUrn, resourceName, typeOf } from "../../../model/state";
 import { isFromStackFile } from "../../../policy/stack/origin";
 import type { StateResource } from "../../evaluate/state-view";
 import { SECRET_SIGNATURE, SIGNATURE_KEY, UNKNOWN } from "../../offline/deployment";
+import { listGrants } from "./grants";
 import { digest, propertyDigests } from "./resource-changes";
 import { EXPIRES_DATA, findReplacing, isStateless, isStore } from "./resource-types";
 import { readValues } from "./values";
@@ -16,6 +17,8 @@ export const lifecycleSchema = z.object({
   nested: z.record(z.string(), z.string()).optional(),
   /** See values.ts. */
   guards: z.record(z.string(), z.union([z.number(), z.boolean(), z.string()])).optional(),
+  /** See grants.ts. */
+  grants: z.array(z.string()).readonly().optional(),
   /** Of a rule that expires data: a digest of its inputs without periods and counts. */
   scope: z.string().optional(),
   /** Its option `replaceOnChanges`, and a digest of `replacementTrigger`. */
@@ -113,6 +116,7 @@ export function collectLifecycles(
             ? undefined
             : propertyDigests(Object.fromEntries(paths.map((path) => [path, readPath(inputs, path) ?? null]))),
         guards: Object.keys(guards).length === 0 ? undefined : guards,
+        grants: isTeams ? listGrants(resource) : undefined,
         scope: isRule ? digest(JSON.stringify(inputs).replace(PERIODS, ""), 8) : undefined,
         replacedOn,
         secretInputs: isTeams ? digestSecretInputs(clear.get(urn)) : undefined,
@@ -122,7 +126,9 @@ export function collectLifecycles(
         aliases: former.length === 0 ? undefined : former,
         mayHoldData: holdsData === mayHoldData(urn) ? undefined : holdsData,
         provider: isTeams ? describeProvider(byUrn.get(readProviderUrn(provider)), resources) : undefined,
-        ...(isTeams && (holdsData || isRule) ? describeSources(resource, replacing) : {}),
+        ...(isTeams && (holdsData || isRule || type.startsWith("kubernetes:"))
+          ? describeSources(resource, replacing)
+          : {}),
       });
       return Object.keys(lifecycle).length === 0 ? [] : [[urn, lifecycle]];
     }),

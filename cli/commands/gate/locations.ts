@@ -4,10 +4,11 @@ import { join, posix, relative } from "node:path";
 import { isMap, isScalar, LineCounter, parseDocument } from "yaml";
 import { readFileText } from "../../../config/read/file-text";
 import { isFromStackFile } from "../../../policy/stack/origin";
+import type { Source } from "../../evaluate/verdict";
 import { programFile } from "../../lib/project";
 import { locateInRepository } from "../../lib/repository";
 import { PROJECT_FOLDER } from "../../lib/root";
-import type { ReportedFinding, Source } from "./report";
+import type { ReportedFinding } from "./report";
 
 /** Returns a function for the findings of one stack. Its paths start at the repository's root. */
 export function createLocator(stack: string, folder: string = PROJECT_FOLDER): (finding: ReportedFinding) => Source {

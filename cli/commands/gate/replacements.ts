@@ -4,7 +4,7 @@ import type { SettingChange } from "../../../config/schema/change";
 import { resourceName, typeOf } from "../../../model/state";
 import { isFromStackFile } from "../../../policy/stack/origin";
 import { isReplacedBy } from "./guards";
-import { type Charts, INSTANCE_PATHS, isInstance, type Lifecycles } from "./lifecycle";
+import { type Charts, INSTANCE_PATHS, isInstance, type Lifecycles, mayHoldData } from "./lifecycle";
 import type { MachineDifference } from "./machine-fields";
 import { listDiffering, propertyDigests, type ResourceDifference, type Resources } from "./resource-changes";
 import { findReplacing } from "./resource-types";
@@ -30,6 +30,8 @@ export interface Replacement {
   /** `possible`: the change may replace the resource or delete data in place. */
   readonly is: "certain" | "possible" | "none";
   readonly inputs: readonly string[];
+  /** A Kubernetes object that keeps its name is deleted before it is created again. */
+  readonly isDeletedFirst?: boolean;
 }
 
 /** Without options and ignored inputs. A baseline without digests of inputs yields "inputs". */
@@ -138,13 +140,20 @@ export function findReplacement(
     ...risky.filter(decide),
     ...(isMoved("region") && isRegional(comparison, urn) ? ["the provider's region"] : []),
   ];
-  if (certain.length > 0) return { is: "certain", inputs: certain };
+  const isObject = typeOf(urn).startsWith("kubernetes:");
+  if (certain.length > 0) {
+    const isNamed = current?.guards?.["metadata.name"] !== undefined;
+    const isDeletedFirst = isObject && isNamed && !certain.some((path) => path.startsWith("metadata.name"));
+    return { is: "certain", inputs: certain, ...(isDeletedFirst && { isDeletedFirst }) };
+  }
   // An ignored input may have any value in AWS, which the run now overwrites.
   const unignored = (old?.ignored ?? []).filter((path) => !isIgnored(now, urn, path) && !path.startsWith("tags"));
   const sources = (current?.sources ?? []).filter((source) => {
     const replacement = earlier.get(source);
     // Palisade's own resources keep their ids, except in changes that cannot be deployed.
     if (replacement === undefined || isFromStackFile(source)) return false;
+    // The engine first deletes what a deleted resource's outputs could replace, and takes the whole input as changed.
+    if (isObject && !mayHoldData(urn, current)) return replacement.isDeletedFirst === true;
     // Stores refer to these groups by name, and a new name is a changed input of the store.
     if (/(?:Subnet|Parameter)Group$/.test(typeOf(source))) return false;
     return replacement.is !== "none" || (current?.hasHiddenInput && listChangedInputs(comparison, source).length > 0);
@@ -155,7 +164,9 @@ export function findReplacement(
     ...(isMoved("target") ? ["the provider"] : []),
     ...unignored.map((path) => `${path} (no longer ignored)`),
     ...sources.map((source) => `an output of ${resourceName(source)}`),
-    ...(current?.hasHiddenInput && now.secrets !== before.secrets ? ["a secret"] : []),
+    ...(current?.hasHiddenInput && (!isObject || mayHoldData(urn, current)) && now.secrets !== before.secrets
+      ? ["a secret"]
+      : []),
   ];
   return { is: possible.length > 0 ? "possible" : "none", inputs: possible };
 }

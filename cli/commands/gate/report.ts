@@ -4,25 +4,20 @@ import type { Configuration } from "../../../model/change/configuration";
 import { defined } from "../../../model/defined";
 import { isFromStackFile } from "../../../policy/stack/origin";
 import type { State } from "../../evaluate/judge";
-import type { Finding, Verdict } from "../../evaluate/verdict";
+import type { TypeCheck } from "../../evaluate/type-check";
+import type { Finding, Source, Verdict } from "../../evaluate/verdict";
 import type { Charts, Lifecycles } from "./lifecycle";
 import type { MachineFields } from "./machine-fields";
+import type { Mocked } from "./mocks";
 import { digest, type Properties, propertyDigests } from "./resource-changes";
 import { stabilizeInputs } from "./stable-inputs";
 
 /** Increase it when the format below changes. */
 export const REPORT_VERSION = 1;
 
-/** Where the program creates a resource: a file of the project, and a line, counted from 1. */
-export interface Source {
-  readonly file: string;
-  readonly line: number;
-}
-
 export interface ReportedFinding extends Finding {
   /** Identifies policy and resource. It is the same in every run, even if the message changes. */
   readonly fingerprint: string;
-  readonly source?: Source;
 }
 
 export interface GateReport extends Contents, Verdict {
@@ -57,6 +52,9 @@ export interface Contents {
   readonly secrets?: string;
   /** Digests of `secretsprovider` and `encryptedkey`. */
   readonly encryption?: Readonly<Record<string, string>>;
+  /** Missing if Pulumi checks no types. */
+  readonly types?: TypeCheck;
+  readonly mocked?: Mocked;
   /** "commit 1a2b3c4", if the project is in a Git repository. */
   readonly commit?: string;
 }

@@ -2,12 +2,15 @@
  * What a change does to resources that no key of the stack file describes: a team's own, and Palisade's if the program
  * or another version of Palisade changes them.
  */
+
+import type { SettingChange } from "../../../config/schema/change";
 import type { Effect } from "../../../model/change/effect";
 import { defined } from "../../../model/defined";
 import { grouped } from "../../../model/grouped";
 import { resourceName, typeOf } from "../../../model/state";
 import { spellDocs } from "../../../policy/spelling";
 import { isFromStackFile } from "../../../policy/stack/origin";
+import { APPLICATION_NAMESPACE, findOwningNamespace } from "./grants";
 import { applyGuards, findDeletionBlock } from "./guards";
 import { mayHoldData } from "./lifecycle";
 import type { Comparison, Replacement, Side } from "./replacements";
@@ -34,10 +37,13 @@ const DELETED: Readonly<Record<string, string>> = {
   "kubernetes:apps/v1:StatefulSet": "deleted; its PVCs stay unless its retention policy deletes them",
 };
 
-/** Each of a team's resources that changes has at least one. */
+/** Each of a team's resources that changes has at least one, or else the ApplicationNamespace that created it. */
 export function findResourceEffects(comparison: Comparison): readonly ResourceEffect[] {
   const { now, before, resources } = comparison;
   const replacements = new Map<string, Replacement>();
+  const namespaces = Object.keys({ ...before.resources, ...now.resources }).filter(
+    (urn) => typeOf(urn) === APPLICATION_NAMESPACE,
+  );
   // In the order of registration, so a resource's sources come first.
   return [...resources.removed, ...Object.keys(now.resources)].flatMap((urn) => {
     // The stack file's keys describe how Palisade's other resources change.
@@ -55,6 +61,15 @@ export function findResourceEffects(comparison: Comparison): readonly ResourceEf
     if (!isFromStackFile(urn) && (typeOf(urn).includes("/") || holdsData(now, urn) || holdsData(before, urn))) {
       effects.push(...describeRest(comparison, urn, effects));
     }
+    const grants = compareGrants(comparison, urn);
+    if (grants !== undefined) {
+      const [first = create(urn, "access", nameChange(comparison, urn)), ...rest] = effects;
+      return [{ ...first, causes: [grants], inputs: [] }, ...rest];
+    }
+    // The line of an ApplicationNamespace says what its labels and network policies do.
+    const owner = findOwningNamespace(urn, namespaces);
+    const isExplained = owner !== undefined && compareGrants(comparison, owner) !== undefined;
+    if (isExplained && effects.every(({ kind }) => kind === "access" || kind === "in-place")) return [];
     const name =
       typeOf(urn) === NAMESPACE && (before.lifecycles?.[urn] ?? now.lifecycles?.[urn])?.guards?.["metadata.name"];
     return effects.map((effect) => {
@@ -66,6 +81,18 @@ export function findResourceEffects(comparison: Comparison): readonly ResourceEf
       };
     });
   });
+}
+
+/** Undefined if they are the same, or if the baseline's release didn't record them. */
+function compareGrants({ before, now }: Comparison, urn: string): SettingChange | undefined {
+  const [old, current] = [before, now].map((side) => (urn in side.resources ? side.lifecycles?.[urn]?.grants : []));
+  if (old === undefined || current === undefined || isFromStackFile(urn)) return undefined;
+  const isSame = old.every((one) => current.includes(one)) && current.every((one) => old.includes(one));
+  return isSame ? undefined : { key: "access", before: old, after: current };
+}
+
+function nameChange({ before, now }: Comparison, urn: string): "added" | "changed" | "removed" {
+  return urn in now.resources ? (urn in before.resources ? "changed" : "added") : "removed";
 }
 
 function create(urn: string, kind: Effect["kind"], text: string, more: Partial<ResourceEffect> = {}): ResourceEffect {
@@ -121,12 +148,20 @@ function describeReplacement(comparison: Comparison, urn: string, replacement: R
   if (is === "none" || (!hasData && !typeOf(urn).includes("/"))) return [];
   if (is === "possible" && isInRelease(urn) && typeOf(urn).endsWith(":Secret")) return [];
   const warn = (text: string): ResourceEffect => create(urn, "capacity", text, { inputs, isWarning: true });
+  // Only Pulumi's provider replaces a ConfigMap for new data.
+  if (isInRelease(urn) && typeOf(urn).endsWith(":ConfigMap")) return [];
   if (is === "certain" && isInRelease(urn)) return [warn("Helm doesn't replace objects, so the upgrade may fail")];
   // The engine replaces a resource whose protection is removed in the same run.
   const isProtected = hasOption(before, urn, "protect") && hasOption(now, urn, "protect");
   const isRetained = hasOption(before, urn, "retainOnDelete");
   const guard = isProtected ? "protect" : isRetained ? undefined : findBlock(before, urn);
   const verb = is === "certain" ? "replaced" : "may be replaced";
+  const isFollowing = typeOf(urn).startsWith("kubernetes:") && inputs.every((one) => one.startsWith("an output of "));
+  const manner = replacement.isDeletedFirst
+    ? ", and deleted first"
+    : isFollowing
+      ? ", and deleted first with that"
+      : "";
   const effects: ResourceEffect[] = [];
   if (guard !== undefined && is === "certain") effects.push(reject(urn, verb, guard, inputs));
   else if (!isFromStackFile(urn)) {
@@ -140,11 +175,13 @@ function describeReplacement(comparison: Comparison, urn: string, replacement: R
         warn(`${verb} under a fixed name: up fails if the old one is in use or not deleted first. Change the name too`),
       );
     } else if (!hasData && !EXPIRES_DATA.test(typeOf(urn)))
-      effects.push(create(urn, classify(typeOf(urn)), verb, { inputs }));
+      effects.push(create(urn, classify(typeOf(urn)), verb + manner, { inputs }));
   }
   if (!hasData) return effects;
   if (is === "possible" || typeOf(urn).endsWith(":StatefulSet")) {
-    const text = isStore(urn) ? `${verb}, and may lose data` : "may hold data, and may be replaced";
+    const text = isStore(urn)
+      ? `${verb}${replacement.isDeletedFirst ? " (deleted first)" : ""}, and may lose data`
+      : "may hold data, and may be replaced";
     return [...effects, create(urn, "data", text, { inputs, action: "unknown" })];
   }
   const loss = isStore(urn) ? "replaced, without the data" : "replaced; may hold data";
@@ -154,8 +191,10 @@ function describeReplacement(comparison: Comparison, urn: string, replacement: R
 
 function describeGuards(comparison: Comparison, urn: string, replacement?: Replacement): readonly ResourceEffect[] {
   const { now, before } = comparison;
+  // A rotation unprotects Palisade's certificates, which can be issued again from their keys.
+  const isRenewable = isFromStackFile(urn) && typeOf(urn).endsWith(":SelfSignedCert");
   const lostOptions = ["protect", "retainOnDelete"]
-    .filter((option) => hasOption(before, urn, option) && !hasOption(now, urn, option))
+    .filter((option) => hasOption(before, urn, option) && !hasOption(now, urn, option) && !isRenewable)
     .map(
       (key): Effect => ({ kind: "protection", causes: [{ key, before: true, after: false }], text: "less protected" }),
     );
@@ -193,7 +232,7 @@ function describeRest(
 ): readonly ResourceEffect[] {
   const { before, now, resources } = comparison;
   const [type, old, current] = [typeOf(urn), before.lifecycles?.[urn], now.lifecycles?.[urn]];
-  const verb = urn in now.resources ? (urn in before.resources ? "changed" : "added") : "removed";
+  const verb = nameChange(comparison, urn);
   const named = found.flatMap((effect) => effect.inputs);
   const changed = verb === "changed" ? listChangedInputs(comparison, urn) : [];
   const inputs = changed.filter((input) => !named.includes(input));

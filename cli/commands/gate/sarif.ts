@@ -4,8 +4,9 @@ import { resourceName } from "../../../model/state";
 import { describeAssumptions } from "../../../policy/assumptions";
 import { RULES } from "../../../policy/catalogue";
 import { describeNotEvaluated } from "../../evaluate/not-evaluated";
+import type { Source } from "../../evaluate/verdict";
 import { createLocator } from "./locations";
-import type { GateReport, ReportedFinding, Source } from "./report";
+import type { GateReport, ReportedFinding } from "./report";
 
 /** GitHub sorts by these numbers: critical from 9.0, high from 7.0, medium from 4.0. */
 const SEVERITIES = {

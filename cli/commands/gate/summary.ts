@@ -5,6 +5,7 @@ import type { EffectKind } from "../../../config/schema/effects";
 import { listWords } from "../../../model/change/effect";
 import { grouped } from "../../../model/grouped";
 import { resourceName } from "../../../model/state";
+import { REQUIREMENTS_VERSIONS } from "../../../policy/requirements";
 import { isFromStackFile } from "../../../policy/stack/origin";
 import { describeReads } from "../../evaluate/not-evaluated";
 import { failing } from "../../evaluate/verdict";
@@ -60,7 +61,10 @@ export function summarize(report: GateReport, difference: Difference | undefined
       title: "Findings",
       lines: describeFindings([...fresh, ...worsened.filter((one) => !repeated.includes(one))], style),
     },
-    { title: "Suppressed or lowered", lines: describeConcessions(difference, style) },
+    {
+      title: "Suppressed or lowered",
+      lines: [...describeConcessions(difference, style), ...advisePin(report, difference, style)],
+    },
     { title: "Warnings", lines: warned },
     { title: "Cannot be undone", lines: describeEffects(impact.irreversible, style) },
     { title: "Data", lines: select("data") },
@@ -161,6 +165,19 @@ function describeConcessions({ accepted, lowered, hidden, impact }: Difference, 
       ([what, same]) => `${listFirst(same.map(({ policy }) => code(policy)))} ${what}`,
     ),
     ...describeFindings(hidden, style).map((line) => `No longer reported: ${line}`),
+  ];
+}
+
+/** A missing or lowered pin is the usual cause of lowered policies, and one line undoes it. */
+function advisePin({ rules, requirements }: GateReport, { lowered }: Difference, { code }: Style): readonly string[] {
+  const deferred = rules
+    .filter(({ policy }) => lowered.some((one) => one.policy === policy))
+    .map((rule) => rule.deferred);
+  const needed = REQUIREMENTS_VERSIONS.findLast((version) => deferred.includes(version));
+  if (needed === undefined) return [];
+  const line = code(`palisade:requirements: { version: "${needed}" }`);
+  return [
+    `The pin is ${requirements}. To keep these policies and their admission rules enforced, write ${line} in the stack file`,
   ];
 }
 

@@ -8,7 +8,7 @@ export type Values = Readonly<Record<string, number | boolean | string>>;
 /** Stands for a secret, an asset, or a value that is unknown offline. */
 export const HIDDEN = "(hidden)";
 const SHOWN_TEXT =
-  /^(?:(?:metadata\.)?name|engine|family|tier|type|version|policyArn|cidr\w+(?:\.\d+)?|runtime|scheduleExpression|(?:[\w.]+\.)?(?:status|schedule)|\w+(?:Version|Class|Type))$|^spec\.(?:hard\.|storageClassName$|.*\.(?:image|(?:limits|requests)\.\w+)$)/;
+  /^(?:(?:metadata\.)?name|engine|family|tier|type|version|policyArn|cidr\w+(?:\.\d+)?|runtime|scheduleExpression|(?:[\w.]+\.)?(?:status|schedule)|\w+(?:Version|Class|Type))$|^spec\.(?:hard\.|limits\.\d+\.\w+\.|storageClassName$|.*\.(?:image|(?:limits|requests)\.\w+)$)/;
 /** Even a number in these may be a secret that nobody has marked. */
 const FREE_FORM =
   /^(?:(?:string|binary)?data|args|command|env|environment|values?|tags|labels|annotations|pin)$|passw|secret|token/i;

@@ -6,12 +6,14 @@ import { ConfigError, formatProblem } from "../../../config/error";
 import { environmentProblems } from "../../../config/read/check";
 import { readFileText } from "../../../config/read/file-text";
 import { readProjectFile } from "../../../config/read/project-file";
+import { readPath } from "../../../config/read/schema-walk";
 import { environmentsIn, parseStackFile } from "../../../config/read/stack-file";
 import { overlaps, parseCidr } from "../../../config/schema/cidr";
 import { warnOfUnknownNames } from "../../../model/unknown-names";
 import { newIdentity } from "../../../pki/age";
 import { spellCommand, spellDocs } from "../../../policy/spelling";
 import { isProduction } from "../../../policy/stack/environment";
+import { findManifest } from "../../evaluate/program-mode";
 import { checkedEnvironment } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
 import { countVcpus } from "../../lib/instances";
@@ -22,6 +24,7 @@ import { print, WIDTH, withProgress, wrapped } from "../../lib/terminal";
 import { canAsk, gatherAnswers } from "./answers";
 import { findMarks, pinValues } from "./marks";
 import type { InitOptions } from "./options";
+import { hoistSdks } from "./pnpm";
 import { environmentFiles, type Files, IDENTITIES, packageFile, projectFiles } from "./template";
 import { describeWorkflows, listMissingWorkflows } from "./workflows";
 
@@ -77,7 +80,9 @@ export async function init(options: InitOptions, folder: string): Promise<number
   }
   const { plan, config } = check();
   write(folder, { ...files, [name]: text });
+  const hoisted = hoistSdks(folder);
   const notes = [
+    ...(hoisted === undefined ? [] : [hoisted]),
     `${environment}: account ${answers.account}, ${plan.account.zones.join(", ")}, VPC ${config.network.vpcCidr}. It needs an EC2 quota of ${countVcpus(plan)} vCPUs; a new account may have only 5.`,
     ...warnOfUnknownNames(config).map((problem) => `Warning: ${formatProblem(problem)}`),
     ...vpcNotes,
@@ -85,7 +90,7 @@ export async function init(options: InitOptions, folder: string): Promise<number
     ...describeMarks(text, problems),
     ...describeWorkflows(folder, Object.keys(files)),
   ];
-  process.stdout.write(`${nextSteps(environment, Object.keys(files), notes)}\n`);
+  process.stdout.write(`${nextSteps(environment, Object.keys(files), notes, hoisted !== undefined)}\n`);
   return ExitCode.passed;
 }
 
@@ -171,7 +176,8 @@ function newProject(folder: string): Files {
     /docs\/\S+\.md/,
     spellDocs,
   );
-  const { ".gitignore": ignored = "", ".npmrc": npmrc = "", ...files } = projectFiles(suppressions);
+  const isModule = readPath(findManifest(folder)?.json, "type") === "module";
+  const { ".gitignore": ignored = "", ".npmrc": npmrc = "", ...files } = projectFiles(suppressions, isModule);
   return {
     ...(existsSync(join(folder, "package.json")) ? {} : { "package.json": packageFile(installedFrom(folder)) }),
     ...(existsSync(join(folder, ".gitignore")) ? {} : { ".gitignore": ignored }),
@@ -231,7 +237,12 @@ export function write(folder: string, files: Files): void {
   }
 }
 
-function nextSteps(environment: string, names: readonly string[], notes: readonly string[]): string {
+function nextSteps(
+  environment: string,
+  names: readonly string[],
+  notes: readonly string[],
+  needsPnpm: boolean,
+): string {
   return [
     "Written:",
     ...names.map((name) => `  ${name}`),
@@ -242,6 +253,7 @@ function nextSteps(environment: string, names: readonly string[], notes: readonl
     "move them to a safe place, such as your password manager.",
     "",
     ...(names.includes("package.json") ? ["Next: npm install"] : []),
+    ...(needsPnpm ? ["Next: pnpm install"] : []),
     `Next: ${spellCommand("preview", environment)} (works without AWS credentials)`,
     `Next: ${spellCommand("bootstrap", environment)} (as an administrator of the account)`,
   ].join("\n");

@@ -30,10 +30,10 @@ export const IDENTITIES = "identities/";
 export type Files = Readonly<Record<string, string>>;
 
 /** The files for the whole project. They are created with its first environment. */
-export function projectFiles(suppressions: string): Files {
+export function projectFiles(suppressions: string, isModule = false): Files {
   return {
     "Pulumi.yaml": PULUMI_YAML,
-    "index.ts": PROGRAM,
+    "index.ts": isModule ? PROGRAM.replace("export =", "export default") : PROGRAM,
     ".gitignore": "node_modules/\n.palisade/\n",
     ".npmrc": NPMRC,
     "policy/PulumiPolicy.yaml": POLICY_YAML,

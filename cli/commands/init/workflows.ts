@@ -2,6 +2,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import { spellDocs } from "../../../policy/spelling";
+import { findPnpm } from "../../lib/package-manager";
 import { locateInRepository } from "../../lib/repository";
 import type { Files } from "./template";
 
@@ -11,16 +12,18 @@ const WORKFLOWS = ".github/workflows";
 /** Leaves out those that the project or its repository has already, because the team may have edited them. */
 export function listMissingWorkflows(folder: string): Files {
   const project = locateInRepository(folder);
+  const pnpm = findPnpm(folder);
+  const install =
+    pnpm === undefined ? "npm ci" : `npm exec --yes -- pnpm@${pnpm.version ?? "latest"} install --frozen-lockfile`;
   const places = [folder, join(folder, relative(project, "."))];
   return Object.fromEntries(
     readdirSync(TEMPLATES)
       .filter((name) => !places.some((place) => existsSync(join(place, WORKFLOWS, name))))
       .map((name) => [
         `${WORKFLOWS}/${name}`,
-        readFileSync(join(TEMPLATES, name), "utf8").replace(
-          'PROJECT: "."',
-          () => `PROJECT: ${JSON.stringify(project)}`,
-        ),
+        readFileSync(join(TEMPLATES, name), "utf8")
+          .replace('PROJECT: "."', () => `PROJECT: ${JSON.stringify(project)}`)
+          .replaceAll("npm ci", () => install),
       ]),
   );
 }

@@ -19,10 +19,16 @@ import { evaluateSubject, subjectOf } from "../gate/gate";
 import { renderChange } from "../gate/text";
 import { findChangedLockfile, linkPackages } from "./base-packages";
 
+/** Each lockfile, with the command that installs from it. */
+const INSTALLS = [
+  ["package-lock.json", "npm", "ci", "--no-audit", "--no-fund"],
+  ["pnpm-lock.yaml", "pnpm", "install", "--frozen-lockfile"],
+] as const;
+
 export async function previewChange(source: StackSource & EnvironmentSelection, ref: string): Promise<number> {
   try {
     const commit = await resolveCommit(ref);
-    const subject = await subjectOf(source);
+    const subject = await subjectOf(source, undefined, {});
     progress(`evaluating ${commit.slice(0, 7)} ...`);
     const baseline = await evaluateCommit(commit, source.environment, ref);
     const { report, difference, passed } = evaluateSubject(subject, acceptedFindings(), baseline);
@@ -69,13 +75,17 @@ async function evaluateCommit(commit: string, environment: string, ref: string):
   if (changed === undefined) {
     for (const one of folders) linkPackages(join(one, "node_modules"), top, tree);
   } else {
-    if (!existsSync(join(locate(changed), "package-lock.json"))) {
+    const [lockfile, program, ...args] = INSTALLS.find(([name]) => existsSync(join(locate(changed), name))) ?? [];
+    if (program === undefined) {
       const fix = `Install its packages in a worktree, and use ${spellCommand("gate --baseline")}.`;
-      throw fail(`${findChangedLockfile(changed, locate(changed))} differs, and npm has no lockfile`, fix);
+      throw fail(
+        `${findChangedLockfile(changed, locate(changed))} differs, and neither npm nor pnpm has a lockfile`,
+        fix,
+      );
     }
-    tell(`${ref} has another package-lock.json: installing its packages ...`);
-    const install = await run("npm", ["ci", "--no-audit", "--no-fund"], locate(changed));
-    if (install.code !== 0) throw fail("npm ci fails", install.errors);
+    tell(`${ref} has another ${lockfile}: installing its packages ...`);
+    const install = await run(program, args, locate(changed));
+    if (install.code !== 0) throw fail(`${program} ${args[0]} fails`, install.errors);
   }
   const out = join(folder, "baseline.json");
   const starts = [
@@ -103,7 +113,9 @@ function listFolders(folder: string, top: string): readonly string[] {
 }
 
 function run(program: string, args: readonly string[], cwd: string): Promise<{ code: number | null; errors: string }> {
-  const child = spawn(program, args, { cwd, stdio: ["ignore", "ignore", "pipe"] });
+  // The type errors of the earlier commit don't matter.
+  const env = { ...process.env, PULUMI_NODEJS_TRANSPILE_ONLY: "true" };
+  const child = spawn(program, args, { cwd, env, stdio: ["ignore", "ignore", "pipe"] });
   let errors = "";
   child.stderr.setEncoding("utf8").on("data", (text: string) => {
     errors += text;

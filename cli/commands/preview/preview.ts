@@ -6,8 +6,8 @@ import { reachableFlows } from "../../evaluate/flows";
 import { judge, stackOf } from "../../evaluate/judge";
 import { acceptedFindings, environmentLevels } from "../../evaluate/policy-settings";
 import { recordedConfigs, recordProgram } from "../../evaluate/program";
+import { withTypeCheck } from "../../evaluate/type-check";
 import type { Verdict } from "../../evaluate/verdict";
-import { warnOfOtherBackend } from "../../lib/backend-settings";
 import { type Cost, costOf } from "../../lib/cost/cost";
 import { type EnvironmentSelection, type LoadedEnvironment, loadEnvironment } from "../../lib/environment";
 import { ExitCode } from "../../lib/exit";
@@ -26,8 +26,8 @@ import { interruptible } from "../../lib/run-command";
 import { formatJson, heading, progress, progressDone, WIDTH, wrapped } from "../../lib/terminal";
 import type { RecordedStack } from "../../offline/recorder";
 import type { ThrowAwayKeys } from "../../offline/throw-away-keys";
+import { completeVerdict } from "./complete-verdict";
 import { renderFirstScreen } from "./first-screen";
-import { addStandbyWarnings } from "./standby-warnings";
 
 /** Milliseconds for each phase. `start` is the time before the command begins. */
 type Timings = Readonly<Record<"start" | "plan" | "record" | "judge", number>>;
@@ -67,17 +67,18 @@ async function run(selection: EnvironmentSelection & { readonly keys: ThrowAwayK
   progress("planning ...");
   const loaded = loadEnvironment(selection);
   const planned = performance.now();
-  warnOfOtherBackend(loaded.config);
   warnOfNpxDownloads(PROJECT_FOLDER);
   const { environment, facts } = loaded.plan;
   const levels = environmentLevels(environment, PROJECT_FOLDER, facts.requirements);
   progress("recording the program's resources ...");
   const recordStart = performance.now();
-  const recorded = await recordProgram(loaded.stackFile, "recorded", selection.keys);
+  const { result: recorded, types } = await withTypeCheck(() =>
+    recordProgram(loaded.stackFile, "recorded", selection.keys),
+  );
   const recordEnd = performance.now();
   progress(`evaluating ${recorded.registrations} resources ...`);
   const evaluated = interruptible(() => judge(recorded.judged, RULES, acceptedFindings(), levels));
-  const verdict = addStandbyWarnings(evaluated, loaded, recorded.judged);
+  const verdict = completeVerdict(evaluated, loaded, recorded.judged, types);
   const end = performance.now();
   return {
     ...loaded,

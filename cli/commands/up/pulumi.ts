@@ -5,16 +5,21 @@ import type { StackConfig } from "../../../config/schema/schema";
 import { AwsError, isFailure, retryUntilVisible } from "../../../operations/aws-error";
 import { messageOf } from "../../../operations/step-error";
 import { ExpectedError } from "../../lib/exit";
+import { requireVisibleSdk } from "../../lib/package-manager";
+import { PROJECT_FOLDER } from "../../lib/root";
 import { codeOf } from "../../lib/system";
 import type { Backend } from "../bootstrap/backend";
 
 /** As `requiredPulumiVersion` in Pulumi.yaml. */
 const OLDEST_MINOR = 215;
+/** The release that the tests run (dev/tools/pulumi), and whose rules the offline preview follows. */
+export const TESTED_MINOR = 280;
 
 const execute = promisify(execFile);
 
 /** Returns the version. Rejects with ExpectedError if the CLI is missing or too old. */
 export async function requirePulumi(): Promise<string> {
+  requireVisibleSdk(PROJECT_FOLDER);
   const version = await execute("pulumi", ["version"], {
     env: { ...process.env, PULUMI_SKIP_UPDATE_CHECK: "true" },
   }).then(
@@ -26,6 +31,12 @@ export async function requirePulumi(): Promise<string> {
   throw new ExpectedError(
     `pulumi 3.${OLDEST_MINOR} or newer must be on PATH, got ${version}; install it (https://www.pulumi.com/docs/install/)`,
   );
+}
+
+/** Returns a warning if the offline preview may differ from what this version of the CLI deploys. */
+export function describeUntestedPulumi(version: string): string | undefined {
+  if (Number(version.split(".")[1]) <= TESTED_MINOR) return undefined;
+  return `pulumi ${version} is newer than the tested 3.${TESTED_MINOR}, and may deploy something else than the preview shows`;
 }
 
 /** The environment of a short Pulumi command that uses the backend's credentials. */

@@ -25,7 +25,7 @@ import { prepareExpiredSuppressions } from "./expired-suppressions";
 import { keepDownloads, restoreDownloads } from "./kept-downloads";
 import { mayContinueOnError } from "./optional-parts";
 import { reportOutcome } from "./outcome";
-import { buildPulumiVariables, requirePulumi } from "./pulumi";
+import { buildPulumiVariables, describeUntestedPulumi, requirePulumi } from "./pulumi";
 import { importList, requireValidList } from "./revocation-list";
 import { runAsRole } from "./role-process";
 import { assumeDeployRole, isDeployRole, type MfaOptions, PROPAGATION_SECONDS } from "./role-session";
@@ -77,7 +77,8 @@ export async function up(environment: string, more: readonly string[], options: 
   const problem = new StackText(environment).findProblem();
   if (problem !== undefined) throw new ExpectedError(problem);
   requireValidList(config);
-  await requirePulumi();
+  const untested = describeUntestedPulumi(await requirePulumi());
+  if (untested !== undefined) tell(`Warning: ${untested}`);
   const session = isDeployRole(config, caller) ? undefined : await assumeDeployRole(config, caller, options);
   const backend = new Backend(config, session?.first);
   const state = await withProgress(

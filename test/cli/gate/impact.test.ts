@@ -448,7 +448,10 @@ it.each([
   ["udp 80 for 10.0.0.0/16", true],
 ])("in place of tcp 80-443 for 10.0.0.0/16, %s opens a port: %s", (flow, isOpened) => {
   const flows = { added: [`a to b: ${flow}`], removed: ["a to b: tcp 80-443 for 10.0.0.0/16"] };
-  const before = { resources: {}, flows: [...flows.removed, "a to internet: tcp 8443 for 0.0.0.0/0"] };
+  const before = {
+    resources: {},
+    flows: [...flows.removed, "a to c: tcp 22", "a to internet: tcp 8443 for 0.0.0.0/0"],
+  };
   const resources = { added: [], changed: [], removed: [], properties: {} };
   const { opened } = assessImpact({ resources: {} }, before, { resources, flows });
   expect(opened).toEqual(isOpened ? flows.added : []);

@@ -63,7 +63,7 @@ it("an unchanged project gets the all-clear, and nothing else", async () => {
 
 it("a new tag changes in place", async () => {
   expect((await openPullRequest({ keys: { "tags.team": "shop" } })).shown).toBe(
-    "### Palisade: prod passed\n\n**Other changes**\n- In place: `tags` (adds `team: shop`)\n\nNo node is replaced, no data is deleted, and no port is opened.\n\n",
+    "### Palisade: prod passed\n\n**Other changes**\n- May restart the pods of aws-ebs-csi-driver (on each node)\n- In place: `tags` (adds `team: shop`)\n\nNo node is replaced, no data is deleted, and no port is opened.\n\n",
   );
 });
 
@@ -225,7 +225,7 @@ it("doesn't call ports closed if a network policy changes", async () => {
     withAllow({ aws: { from: { app: "web" }, to: "aws" } }),
     withAllow({}),
   );
-  expect(section("Access")).toContain("NetworkPolicy");
+  expect(section("Access")).toContain("adds `app=web may call AWS services`");
   expect(shown).not.toMatch(/no port/i);
 });
 

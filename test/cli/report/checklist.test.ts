@@ -14,18 +14,18 @@ import { ACCEPTED } from "../../support/policy/accepted";
 const byRule = new Set<ItemId>([...RULES, suppressionRule(NO_SUPPRESSIONS)].map(({ id }) => id));
 const byEvidence = new Set<ItemId>(EVIDENCE.map(({ id }) => id));
 
-it("has 111 items in seven groups", () => {
+it("has 112 items in seven groups", () => {
   expect(CHECKLIST.map(({ id, items }) => [id, items.length])).toEqual([
     ["INF", 25],
     ["CRT", 13],
     ["ACC", 15],
-    ["K8S", 24],
+    ["K8S", 25],
     ["MON", 13],
     ["BCK", 10],
     ["CMP", 11],
   ]);
-  expect(CHECKLIST_ITEMS).toHaveLength(111);
-  expect(new Set(CHECKLIST_ITEMS.map(({ statement }) => statement)).size).toBe(111);
+  expect(CHECKLIST_ITEMS).toHaveLength(112);
+  expect(new Set(CHECKLIST_ITEMS.map(({ statement }) => statement)).size).toBe(112);
 });
 
 it("decides every item by a rule or by evidence, unless it is not supported", () => {

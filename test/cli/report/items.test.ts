@@ -64,6 +64,6 @@ it("counts every item once", () => {
   const items = reportedGroups(reportOf([one("a")])).flatMap((group) => group.items);
   const counts = countsOf(items);
   expect(items.map(({ id }) => id)).toEqual(CHECKLIST_ITEMS.map(({ id }) => id));
-  expect(RESULTS.reduce((sum, result) => sum + counts[result], 0)).toBe(111);
+  expect(RESULTS.reduce((sum, result) => sum + counts[result], 0)).toBe(112);
   expect([counts.passed, counts.evidence]).toEqual([1, EVIDENCE.length]);
 });

@@ -19,7 +19,7 @@ const [result] = results.results;
 
 it("is satisfied only if an item has passed, and otherwise says why not", () => {
   const statuses = new Map(result?.findings.map(({ title, target }) => [title, target.status]));
-  expect(statuses.size).toBe(111);
+  expect(statuses.size).toBe(112);
   expect([...statuses].filter(([, { state }]) => state === "satisfied").map(([title]) => title)).toEqual([
     "INF-01",
     "CMP-04",
@@ -79,7 +79,7 @@ it("has no dangling references and no empty lists", () => {
   const text = JSON.stringify(results);
   const own = new Set([...text.matchAll(/"uuid":"([^"]+)"/g)].map(([, uuid]) => uuid));
   const meant = [...text.matchAll(/"(?:[a-z]+-uuid":"|href":"#)([^"]+)"/g)].map(([, uuid]) => uuid);
-  expect(meant.length).toBeGreaterThan(111);
+  expect(meant.length).toBeGreaterThan(112);
   expect(meant.filter((uuid) => !own.has(uuid))).toEqual([]);
   expect(text).not.toMatch(/\[\]|""/);
 });

@@ -57,7 +57,7 @@ it("shows who accepted an open finding and until when, what is undecided, and wh
     "could not be decided: z is not known",
     `<code>missing-must-be</code> nothing to check</p></td><td role="cell" data-head="Result"><span class="badge no-subject">not applicable</span>`,
     "<strong>Gate failed</strong>",
-    "<strong>1 of 111</strong> items",
+    "<strong>1 of 112</strong> items",
     '<span class="badge unsupported">not supported</span>',
     "etcd has no audit log",
   ];

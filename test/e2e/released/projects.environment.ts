@@ -111,7 +111,8 @@ describe("the applications of 27369fb", () => {
     const lines = comment.split("\n\n")[1]?.replaceAll("\\", "").split("\n").slice(1);
     expect(lines).toEqual(
       [
-        /K8S-23 `routes-must-use-reserved-hostnames` `web`: .*Below requirements.version 0.4.0/,
+        /K8S-25 `objects-must-pass-admission` `web: .* is reserved for the namespace blog.*Below requirements.version 0.5.0/,
+        /K8S-23 `routes-must-use-reserved-hostnames` `web: .* must be shop.apps.example.com;.*Below requirements.version 0.4.0/,
         /shop: allow.db.to selects pods in the namespace orders.*{"podLabels":{"namespace":"orders","app":"db"}}/,
         /shop: allow.export is read as pod labels.*"to":{"podLabels":{"destination":"warehouse"}}/,
         /applications.images: names ECR.* applications.ecrCredentialProvider to true .* or to false/,
@@ -119,7 +120,6 @@ describe("the applications of 27369fb", () => {
         /kubernetes.version: is older than the add-ons/,
         /access.talos.admin: exceeds IAM's default quota/,
         /PodRole reader: .* only for a bucket outside eu-west-1/,
-        /HTTPRoute web: blog.apps.example.com is reserved for the namespace blog/,
         /suppressions.yaml:2: accepts Helm charts without a digest/,
         /and 1 more/,
       ].map((pattern) => expect.stringMatching(pattern)),

@@ -3,6 +3,7 @@
 import { stringify } from "yaml";
 import type { StateResource } from "../../../cli/evaluate/state-view";
 import { computeDigest } from "../../../policy/kubernetes/helm-digest";
+import { planAdmission } from "../../support/policy/admission-fixture";
 import { type Inputs, resource } from "../../support/policy/fixture";
 import {
   container,
@@ -329,8 +330,8 @@ export const KUBERNETES_MUTATIONS: readonly Mutation[] = [
     "a deployment that tolerates every taint, with the add-ons' priority",
     [...apps, deployment({ tolerations: [{ operator: "Exists" }], priorityClassName: "system-node-critical" })],
     [
-      "deployment: spec.template.spec.tolerations.0 must not tolerate the taint of control plane nodes",
-      "deployment: spec.template.spec.priorityClassName must be no system class",
+      "deployment: pods-stay-off-control-plane-nodes: the pod must not tolerate the taint of control plane nodes; name another key in each toleration, or have its service account added to applications.nodeAgents of the stack file",
+      "deployment: pods-stay-off-control-plane-nodes: the pod must not have a system priority class; remove priorityClassName, or have its service account added to applications.nodeAgents of the stack file",
     ],
   ]),
   mutation([
@@ -338,10 +339,21 @@ export const KUBERNETES_MUTATIONS: readonly Mutation[] = [
     "a route for a name that nobody reserves",
     [
       ...apps,
-      object(GATEWAY_API, "Gateway", "applications", { spec: { listeners: [{ hostname: "*.example.com" }] } }, GATEWAY),
+      ...planAdmission().filter(({ urn }) => urn.endsWith("::routes-use-reserved-hostnames")),
       object(GATEWAY_API, "HTTPRoute", "www", { spec: { parentRefs: [GATEWAY], hostnames: ["www.example.com"] } }),
     ],
-    ["www: spec.hostnames must be set, and only to names of its namespace: apps.example.com"],
+    [
+      "www: routes-use-reserved-hostnames: spec.hostnames must be apps.example.com; have other names added to the hostnames of the namespace",
+    ],
+  ]),
+  mutation([
+    "objects-must-pass-admission",
+    "more replicas than the quota has pods",
+    [
+      ...apps,
+      object("apps/v1", "Deployment", "web", { spec: { ...(deployment().inputs["spec"] as Inputs), replicas: 51 } }),
+    ],
+    ["web: ResourceQuota: it needs 51 of pods, above the quota of 50"],
   ]),
   {
     rule: "destinations-must-be-opened-only-by-their-allow",
@@ -420,7 +432,7 @@ export const KUBERNETES_MUTATIONS: readonly Mutation[] = [
       return [
         ...mutation([SENSOR, "", [...apps, falco({})], [unheard]]).apply(draft),
         "audit-log-must-leave-the-node-over-tls environment: has no workload that sends the API's audit log off its nodes",
-        "workloads-must-stay-off-control-plane-nodes falco: spec.template.spec.tolerations.0 must not tolerate the taint of control plane nodes",
+        "workloads-must-stay-off-control-plane-nodes falco: pods-stay-off-control-plane-nodes: the pod must not tolerate the taint of control plane nodes; name another key in each toleration, or have its service account added to applications.nodeAgents of the stack file",
       ];
     },
   },

@@ -58,7 +58,7 @@ export function parseConfig(environment: string, sections: Partial<z.input<typeo
     kubernetes: { version: "1.36.2" },
     controlPlane: { instanceType: "m7i.large" },
     workers: [POOL],
-    requirements: { version: "0.4.0" },
+    requirements: { version: "0.5.0" },
     ...sections,
   });
   return { environment, ...parsed, workers: [] };

@@ -59,7 +59,7 @@ jobs:
         run: npm ci
       - uses: pulumi/actions@8e5e406f4007fca908480587cb9893c07090f58d # v7.0.0
         with:
-          pulumi-version: 3.259.0
+          pulumi-version: 3.280.0
       - uses: aws-actions/configure-aws-credentials@e6de054238d6b7531b4efff3b6587d9aade6a06c # v6.2.3
         with:
           role-to-assume: ${{ vars.DEPLOY_ROLE_ARN }}
@@ -114,7 +114,7 @@ jobs:
         run: npm ci
       - uses: pulumi/actions@8e5e406f4007fca908480587cb9893c07090f58d # v7.0.0
         with:
-          pulumi-version: 3.259.0
+          pulumi-version: 3.280.0
       - uses: aws-actions/configure-aws-credentials@e6de054238d6b7531b4efff3b6587d9aade6a06c # v6.2.3
         with:
           role-to-assume: ${{ vars.DEPLOY_ROLE_ARN }}

@@ -13,3 +13,9 @@ export function parseQuantity(value: unknown): number | undefined {
   // Parsed instead of multiplied, so that 700m equals 0.7.
   return Number(`${digits}e${exponent ?? 3 * DECIMAL.indexOf(decimal) - 9}`);
 }
+
+/** Writes an amount with the largest binary suffix that leaves a whole number, such as "1536Mi", or else as a decimal. */
+export function formatQuantity(amount: number): string {
+  const power = [...BINARY].findLastIndex((_, index) => amount > 0 && Number.isInteger(amount / 1024 ** index));
+  return power > 0 ? `${amount / 1024 ** power}${BINARY[power]}i` : String(Number(amount.toFixed(3)));
+}

@@ -1,0 +1,44 @@
+/** Tells whether a change can have anything to do with the values that a program reads from outside its stack. */
+import { existsSync, readdirSync } from "node:fs";
+import { join } from "node:path";
+import { z } from "zod";
+import { NAMESPACE } from "../../../config/read/check";
+import { readMockFile } from "../../../config/read/mock-file";
+import type { StackFile } from "../../../config/read/stack-file";
+import { visible } from "../../../config/read/visible-text";
+import { grouped } from "../../../model/grouped";
+import { digestFiles } from "../../evaluate/type-check";
+import { PROJECT_FOLDER } from "../../lib/root";
+import { digest } from "./resource-changes";
+
+export const mockedSchema = z.object({
+  /** Digest of the program's source files, and of the stack file's keys that are not Palisade's. */
+  program: z.string(),
+  /** Short digests of the mocks, by the name of what they stand for. */
+  mocks: z.record(z.string(), z.string()),
+});
+export type Mocked = z.infer<typeof mockedSchema>;
+
+/** Undefined for an environment without mocks. */
+export function describeMocks({ environment, values }: StackFile): Mocked | undefined {
+  const mocks = readMockFile(PROJECT_FOLDER, environment);
+  if (mocks.length === 0) return undefined;
+  const settings = Object.entries(values).filter(([key]) => !key.startsWith(`${NAMESPACE}:`));
+  return {
+    program: digest([digestFiles(PROJECT_FOLDER, listSources(".")), settings.sort()], 16),
+    mocks: Object.fromEntries(
+      [...grouped(mocks, ({ read }) => visible(read))].map(([name, same]) => [name, digest(same, 4)]),
+    ),
+  };
+}
+
+function listSources(folder: string): readonly string[] {
+  // Another checkout below the project, such as a baseline's, is not its program.
+  if (folder !== "." && existsSync(join(PROJECT_FOLDER, folder, "Pulumi.yaml"))) return [];
+  return readdirSync(join(PROJECT_FOLDER, folder), { withFileTypes: true })
+    .filter(({ name }) => !name.startsWith(".") && name !== "node_modules")
+    .flatMap((entry) => {
+      const path = join(folder, entry.name);
+      return entry.isDirectory() ? listSources(path) : /\.[cm]?[jt]s$|^p[\w-]+-lock\./.test(entry.name) ? [path] : [];
+    });
+}

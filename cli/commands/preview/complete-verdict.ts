@@ -1,0 +1,17 @@
+/** Adds to the policies' verdict what only the stack file and the program's source show. The preview and the gate share it. */
+import { addDeploymentWarnings } from "../../evaluate/deployment-warnings";
+import type { State } from "../../evaluate/judge";
+import { addTypeErrors, type TypeCheck } from "../../evaluate/type-check";
+import type { Verdict } from "../../evaluate/verdict";
+import type { LoadedEnvironment } from "../../lib/environment";
+import { addStandbyWarnings } from "./standby-warnings";
+
+export function completeVerdict(
+  verdict: Verdict,
+  loaded: LoadedEnvironment,
+  state: State,
+  types: TypeCheck | undefined,
+): Verdict {
+  const warned = addStandbyWarnings(addDeploymentWarnings(verdict, loaded, state), loaded, state);
+  return addTypeErrors(warned, types, state.deployment.resources[0]?.urn ?? "");
+}

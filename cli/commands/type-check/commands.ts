@@ -1,0 +1,28 @@
+/** `palisade type-check`. The preview and the gate run it beside their evaluation (cli/evaluate/type-check.ts). */
+import type { Command } from "commander";
+import { spellCommand, spellDocs } from "../../../policy/spelling";
+
+export function addTypeCheckCommand(program: Command): void {
+  program
+    .command("type-check")
+    .description("list the type errors that would stop Pulumi")
+    .option("--json", "print JSON")
+    .addHelpText(
+      "after",
+      `
+Uses the compiler settings that Pulumi uses. preview and gate include this check
+(${spellDocs("docs/guides/program.md")}).
+
+Examples:
+  ${spellCommand("type-check")}
+
+Exit codes:
+  0  there is no type error, or Pulumi checks no types in this project
+  1  Pulumi cannot compile the program
+  2  could not run (an invalid Pulumi.yaml, wrong usage)`,
+    )
+    .action(({ json }: { readonly json?: true }) => {
+      const { reportTypeErrors } = require("./type-check") as typeof import("./type-check");
+      process.exitCode = reportTypeErrors(json === true);
+    });
+}

@@ -1,0 +1,121 @@
+/** Finds the type errors that stop ts-node, with which Pulumi compiles a program. */
+import { existsSync } from "node:fs";
+import { dirname, join, relative } from "node:path";
+import type * as TypeScript from "typescript";
+import { attempt } from "../../../pki/attempt";
+import { requireFromSdk } from "../../evaluate/program-mode";
+import { digestFiles, type TypeCheck, type TypeProblem } from "../../evaluate/type-check";
+import { listFoldersAbove } from "../../lib/package-manager";
+
+/** Pulumi's defaults. They also override what a tsconfig.json inherits with `extends`. */
+const DEFAULTS = { module: "nodenext", moduleResolution: "nodenext" };
+/** ts-node ignores errors about `rootDir` and about an empty list of files, and these options. */
+const IGNORED_CODES = [6059, 18002, 18003];
+const IGNORED_OPTIONS = [
+  "composite",
+  "declaration",
+  "declarationDir",
+  "declarationMap",
+  "emitDeclarationOnly",
+  "incremental",
+  "noEmit",
+  "noEmitOnError",
+  "out",
+  "outFile",
+  "tsBuildInfoFile",
+];
+const LOCKFILES = ["package-lock.json", "pnpm-lock.yaml", "yarn.lock"];
+
+export interface Subject {
+  readonly project: string;
+  readonly entry: string;
+  readonly tsconfig: string;
+  readonly isModule: boolean;
+}
+
+/** The part of tsconfig.json that only a project's own ts-node reads. The one in Pulumi's SDK is older. */
+interface TsNodeSettings {
+  readonly transpileOnly?: boolean;
+  readonly swc?: boolean;
+  readonly files?: boolean;
+  readonly ignoreDiagnostics?: readonly (string | number)[];
+  readonly compilerOptions?: object;
+}
+
+export function checkTypes({ project, entry, tsconfig, isModule }: Subject): TypeCheck {
+  const fromSdk = requireFromSdk(project);
+  const ts: typeof TypeScript = fromSdk("typescript");
+  const hasOwnTsNode = attempt(() => fromSdk.resolve("ts-node")) !== undefined;
+  const given = existsSync(tsconfig) ? ts.readConfigFile(tsconfig, ts.sys.readFile) : { config: {} };
+  const tsNode: TsNodeSettings = (hasOwnTsNode && given.config?.["ts-node"]) || {};
+  const defaults = { ...tsNode.compilerOptions, target: isModule ? "ES2022" : "ES2020", ...DEFAULTS };
+  const compilerOptions = { ...defaults, ...given.config?.compilerOptions };
+  const inherited = new Map<string, TypeScript.ExtendedConfigCacheEntry>();
+  const settings = { ...given.config, compilerOptions, ...(!tsNode.files && { files: [], include: [] }) };
+  const name = existsSync(tsconfig) ? tsconfig : undefined;
+  const parsed = ts.parseJsonConfigFileContent(settings, ts.sys, dirname(tsconfig), undefined, name, [], [], inherited);
+  const options = { ...parsed.options, outDir: "$$ts-node$$" };
+  for (const option of IGNORED_OPTIONS) Reflect.deleteProperty(options, option);
+  const isChecked = !(compilerOptions.noCheck || tsNode.transpileOnly || tsNode.swc);
+  const { program, loaded } = followImports(ts, isChecked ? [entry] : [], isChecked ? parsed.fileNames : [], options);
+  const diagnostics = [
+    ...(given.error ? [given.error] : []),
+    ...parsed.errors,
+    ...(isChecked && !hasOwnTsNode ? [...program.getOptionsDiagnostics(), ...program.getGlobalDiagnostics()] : []),
+    ...loaded.flatMap((file) => [...program.getSyntacticDiagnostics(file), ...program.getSemanticDiagnostics(file)]),
+  ];
+
+  const ignored = [...IGNORED_CODES, ...(tsNode.ignoreDiagnostics ?? []).map(Number)];
+  const errors = diagnostics
+    .filter(({ code }) => !ignored.includes(code))
+    .map(
+      ({ code, file, start = 0, messageText }): TypeProblem => ({
+        file: relative(project, file?.fileName ?? tsconfig).replaceAll("\\", "/"),
+        line: (file?.getLineAndCharacterOfPosition(start).line ?? 0) + 1,
+        message: `TS${code}: ${ts.flattenDiagnosticMessageText(messageText, "\n").split("\n")[0]?.replace(/\.$/, "")}`,
+      }),
+    );
+  // A library counts by its package.json, because some have thousands of files.
+  const sources = program
+    .getSourceFiles()
+    .map(({ fileName }) => fileName.replace(/^(.*\/node_modules\/(?:@[^/]+\/)?[^/]+)\/.*/, "$1/package.json"));
+  const manifests = listFoldersAbove(dirname(entry)).flatMap((folder) =>
+    ["package.json", ...LOCKFILES].map((name) => join(folder, name)).filter(existsSync),
+  );
+  const files = [entry, join(project, "Pulumi.yaml"), tsconfig, ...inherited.keys(), ...manifests, ...sources];
+  return {
+    errors,
+    files: digestFiles(
+      project,
+      files.map((file) => relative(project, file)),
+    ),
+  };
+}
+
+/**
+ * Returns the files that Node would load from `entries`. ts-node compiles a file only then, so the errors of one that is
+ * imported just for its types don't count.
+ */
+function followImports(
+  ts: typeof TypeScript,
+  entries: readonly string[],
+  ambient: readonly string[],
+  options: TypeScript.CompilerOptions,
+): { readonly program: TypeScript.Program; readonly loaded: readonly TypeScript.SourceFile[] } {
+  const paths = new Set(entries);
+  let program = ts.createProgram([...paths, ...ambient], options);
+  for (const path of paths) {
+    // The compiler doesn't follow `require`, and emits nothing for a workspace's package unless it is a root.
+    const known = program.getSourceFile(path);
+    if (known === undefined || program.isSourceFileFromExternalLibrary(known))
+      program = ts.createProgram([...paths, ...ambient], options, undefined, program);
+    program.emit(program.getSourceFile(path), (name, code) => {
+      const imports = name.endsWith(".map") ? [] : ts.preProcessFile(code, true, true).importedFiles;
+      for (const { fileName } of imports) {
+        const target = ts.resolveModuleName(fileName, path, options, ts.sys).resolvedModule?.resolvedFileName ?? "";
+        if (/(?<!\.d)\.[cm]?tsx?$/.test(target) && !target.includes("/node_modules/")) paths.add(target);
+      }
+    });
+  }
+  return { program, loaded: [...paths].flatMap((path) => program.getSourceFile(path) ?? []) };
+}

@@ -1,0 +1,54 @@
+/** Loads a project's program for a recording, so that what Pulumi cannot load fails here too. Types are checked elsewhere. */
+import { existsSync, readFileSync, realpathSync } from "node:fs";
+import Module from "node:module";
+import { basename } from "node:path";
+import { fileURLToPath, pathToFileURL } from "node:url";
+import { ExpectedError } from "../lib/exit";
+import type { ProgramMode } from "./program-mode";
+
+const AS_MODULE = 'package.json has "type": "module"';
+
+/** Returns what Pulumi takes as the stack's outputs, or calls for them. */
+export async function loadProgram({ entry, format }: ProgramMode): Promise<unknown> {
+  const name = basename(entry);
+  if (format === "commonjs") {
+    const exported: Readonly<Record<string, unknown>> | undefined = require(entry);
+    if (typeof exported?.["default"] !== "function" || Object.keys(exported).length > 1) return exported;
+    throw new ExpectedError(
+      `${name}: Pulumi calls a default export only in an ES module; write "export =" instead, or add "type": "module" to package.json`,
+    );
+  }
+  const isTypeScript = /\.m?ts$/.test(entry);
+  if (isTypeScript && /^export\s*=/m.test(readFileSync(entry, "utf8")))
+    throw new ExpectedError(`${name}: cannot use "export =", because ${AS_MODULE}; write "export default" instead`);
+  if (isTypeScript && !(format === "native-module" ? process.features.typescript : Module.registerHooks)) {
+    throw new ExpectedError(
+      `${name}: needs Node 22.18 or newer, because ${AS_MODULE}, got ${process.versions.node}; install Node 24`,
+    );
+  }
+  if (isTypeScript && format === "compiled-module") compileModules();
+  const exported: Readonly<Record<string, unknown>> = await import(pathToFileURL(realpathSync(entry)).href);
+  if (!("default" in exported)) return exported;
+  if (Object.keys(exported).length === 1) return exported["default"];
+  throw new ExpectedError(`${name}: has a default export and named exports, which Pulumi rejects; keep one kind`);
+}
+
+/** Stands in for ts-node's hooks, which also find `./queue.ts` as `./queue.js`. */
+function compileModules(): void {
+  Module.registerHooks({
+    resolve: (specifier, context, next) => {
+      const source = specifier.replace(/^(\..*\.m?)js$/, "$1ts");
+      const isCompiled = source !== specifier && context.parentURL?.startsWith("file:") === true;
+      const exists = (path: string): boolean => existsSync(new URL(path, context.parentURL));
+      return next(isCompiled && !exists(specifier) && exists(source) ? source : specifier, context);
+    },
+    load: (url, context, next) => {
+      if (!/^file:.*\.m?ts$/.test(url) || url.includes("/node_modules/")) return next(url, context);
+      const { transformSync } = require("esbuild") as typeof import("esbuild");
+      const sourcefile = fileURLToPath(url);
+      const options = { loader: "ts", format: "esm", target: "node22", sourcemap: "inline", sourcefile } as const;
+      const { code } = transformSync(readFileSync(sourcefile, "utf8"), options);
+      return { format: "module", source: code, shortCircuit: true };
+    },
+  });
+}

@@ -1,0 +1,75 @@
+/** How Pulumi loads a project's program (`run` in cmd/run/run.ts of its SDK). */
+import { existsSync, readFileSync, statSync } from "node:fs";
+import { createRequire } from "node:module";
+import { dirname, join, resolve } from "node:path";
+import { readProjectFile } from "../../config/read/project-file";
+import { readPath } from "../../config/read/schema-walk";
+import { attempt } from "../../pki/attempt";
+import { ExpectedError } from "../lib/exit";
+import { listFoldersAbove } from "../lib/package-manager";
+
+export interface ProgramMode {
+  /** The file that is loaded first. */
+  readonly entry: string;
+  /**
+   * - `commonjs`: ts-node compiles it
+   * - `compiled-module`: an ES module, which ts-node or a loader of `nodeargs` compiles
+   * - `native-module`: an ES module, from which Node itself strips the types
+   */
+  readonly format: "commonjs" | "compiled-module" | "native-module";
+  /** The path of the compiler's settings, which need not exist. Undefined if Pulumi checks no types. */
+  readonly tsconfig: string | undefined;
+}
+
+const MODULE_INDEXES = ["index.js", "index.mjs", "index.ts", "index.mts"];
+
+/** Resolves as Pulumi's SDK does, which takes TypeScript and ts-node from where it is installed itself. */
+export function requireFromSdk(folder: string): NodeJS.Require {
+  const sdk = attempt(() => createRequire(join(folder, "package.json")).resolve("@pulumi/pulumi"));
+  return createRequire(sdk ?? require.resolve("@pulumi/pulumi"));
+}
+
+/** Returns the folder and the contents of the nearest package.json. */
+export function findManifest(folder: string): { readonly folder: string; readonly json: unknown } | undefined {
+  const found = listFoldersAbove(folder).find((one) => existsSync(join(one, "package.json")));
+  return found === undefined ? undefined : { folder: found, json: readJson(join(found, "package.json")) };
+}
+
+function readJson(file: string): unknown {
+  return attempt(() => JSON.parse(readFileSync(file, "utf8").replace(/^\ufeff/, "")));
+}
+
+/** Throws ExpectedError or ConfigError. */
+export function readProgramMode(project: string): ProgramMode {
+  const { main, runtime = {} } = readProjectFile(project);
+  const path = resolve(project, main);
+  const isFolder = statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
+  const folder = isFolder ? path : dirname(path);
+  const manifest = findManifest(folder);
+  const tsconfig = resolve(folder, runtime.tsconfig ?? "tsconfig.json");
+  if (runtime.tsconfig !== undefined && !existsSync(tsconfig)) {
+    throw new ExpectedError(
+      `Pulumi.yaml: runtime.options.tsconfig names no file, got ${runtime.tsconfig}; correct or remove it`,
+    );
+  }
+  // A tsconfig with comments is left to the type check, which has the parser for it.
+  const variable = process.env["PULUMI_NODEJS_TRANSPILE_ONLY"];
+  const onlyCompiles = variable
+    ? variable === "true"
+    : readPath(readJson(tsconfig), "compilerOptions.noCheck") === true;
+  const describe = (entry: string, format: ProgramMode["format"], usesTsNode: boolean): ProgramMode => ({
+    entry,
+    format,
+    tsconfig: usesTsNode && !onlyCompiles && /\.[cm]?tsx?$/.test(entry) ? tsconfig : undefined,
+  });
+  const { typescript = true, nodeargs = "" } = runtime;
+  if (readPath(manifest?.json, "type") !== "module")
+    return describe(attempt(() => require.resolve(path)) ?? path, "commonjs", typescript);
+  const declared = readPath(manifest?.json, "main");
+  const candidates = [...(typeof declared === "string" ? [declared] : []), ...MODULE_INDEXES];
+  const entry = (isFolder && candidates.map((name) => join(path, name)).find(existsSync)) || path;
+  if (/--(?:import|(?:experimental-)?loader)\b/.test(nodeargs))
+    return describe(entry, "compiled-module", /ts-node\/esm(?!\/transpile-only)/.test(nodeargs));
+  const hasTsNode = typescript && attempt(() => requireFromSdk(project).resolve("ts-node/esm")) !== undefined;
+  return describe(entry, hasTsNode ? "compiled-module" : "native-module", hasTsNode);
+}

@@ -1,0 +1,133 @@
+/**
+ * Checks the program's types in a second process, beside the evaluation. That takes several times as long as the
+ * evaluation, so a result is reused while the files that it depends on stay the same.
+ */
+import { execFile } from "node:child_process";
+import { createHash } from "node:crypto";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
+import { z } from "zod";
+import { visible } from "../../config/read/visible-text";
+import { attempt } from "../../pki/attempt";
+import { ExitCode, ExpectedError, isPalisadeError } from "../lib/exit";
+import { PROJECT_FOLDER } from "../lib/root";
+import { progress } from "../lib/terminal";
+import { readProgramMode } from "./program-mode";
+import { addFailure, type Verdict } from "./verdict";
+
+export const typeCheckSchema = z.object({
+  errors: z.array(z.object({ file: z.string(), line: z.number(), message: z.string() })).readonly(),
+  /** Digests of the files that the result depends on, by their paths from the project. */
+  files: z.record(z.string(), z.string()),
+});
+export type TypeCheck = z.infer<typeof typeCheckSchema>;
+export type TypeProblem = TypeCheck["errors"][number];
+
+export const COMPILE_POLICY = "program-must-compile";
+const CACHE = join(PROJECT_FOLDER, ".palisade", "type-check.json");
+/** One missing package can cause hundreds. */
+const MOST_ERRORS = 20;
+
+export function digestFiles(project: string, paths: readonly string[]): TypeCheck["files"] {
+  const digest = (path: string): string =>
+    attempt(() =>
+      createHash("sha256")
+        .update(readFileSync(resolve(project, path)))
+        .digest("hex")
+        .slice(0, 16),
+    ) ?? "absent";
+  return Object.fromEntries([...new Set(paths)].sort().map((path) => [path, digest(path)]));
+}
+
+function isCurrent(result: TypeCheck | undefined): result is TypeCheck {
+  const paths = Object.keys(result?.files ?? {});
+  const now = digestFiles(PROJECT_FOLDER, paths);
+  // An error may be about a file or package that was missing, and so is not among the files.
+  return result?.errors.length === 0 && paths.length > 0 && paths.every((path) => now[path] === result.files[path]);
+}
+
+/**
+ * Runs `evaluate` beside the check. `types` is undefined if Pulumi checks none. Throws ExpectedError or ConfigError.
+ *
+ * @param earlier The result that a baseline has.
+ */
+export async function withTypeCheck<Result>(
+  evaluate: () => Promise<Result>,
+  earlier?: TypeCheck,
+): Promise<{ readonly result: Result; readonly types: TypeCheck | undefined }> {
+  if (readProgramMode(PROJECT_FOLDER).tsconfig === undefined) return { result: await evaluate(), types: undefined };
+  const cached = attempt(() => typeCheckSchema.parse(JSON.parse(readFileSync(CACHE, "utf8"))));
+  const known = [earlier, cached].find(isCurrent);
+  if (known !== undefined) return { result: await evaluate(), types: known };
+  const cancellation = new AbortController();
+  const cancel = (): void => cancellation.abort();
+  process.once("exit", cancel);
+  const ended = runCheck(cancellation.signal);
+  const result = await evaluate().catch(async (error: unknown) => {
+    if (isPalisadeError(error)) cancel();
+    // A misspelled name makes the program throw here, while Pulumi would have stopped at the type error.
+    const output = await ended;
+    const { errors } = output instanceof Error ? { errors: [] } : typeCheckSchema.parse(JSON.parse(output));
+    if (errors.length === 0) throw error;
+    throw new ExpectedError(
+      [
+        "Pulumi cannot compile the program:",
+        ...errors.slice(0, MOST_ERRORS).map((one) => `  ${describeProblem(one)}`),
+      ].join("\n"),
+    );
+  });
+  progress("checking the program's types ...");
+  const output = await ended;
+  if (output instanceof Error) {
+    throw new ExpectedError(
+      `the program's types could not be checked (${visible(output.message)}); to skip the check, as Pulumi then does too, set compilerOptions.noCheck in tsconfig.json`,
+    );
+  }
+  // Without the cache, the next run only takes longer.
+  attempt(() => {
+    mkdirSync(dirname(CACHE), { recursive: true, mode: 0o700 });
+    writeFileSync(CACHE, output);
+  });
+  return { result, types: typeCheckSchema.parse(JSON.parse(output)) };
+}
+
+/** Resolves to the output of the command `type-check`, or to its error. */
+function runCheck(signal: AbortSignal): Promise<string | Error> {
+  // These options suit the recording, and would slow the compiler down.
+  const options = process.execArgv.filter((option) => !/^--(?:no-lazy|enable-source-maps|v8-pool-size)/.test(option));
+  const args = [...options, process.argv[1] ?? "", "type-check", "--json"];
+  return new Promise((settle) => {
+    execFile(
+      process.execPath,
+      args,
+      { cwd: PROJECT_FOLDER, maxBuffer: 64 * 2 ** 20, signal },
+      (error, stdout, stderr) =>
+        settle(
+          error === null || (error.code === ExitCode.failed && stdout.startsWith("{"))
+            ? stdout
+            : new Error(stderr.trim().split("\n").at(-1) || `it ended with ${error.signal}`),
+        ),
+    );
+  });
+}
+
+export function describeProblem({ file, line, message }: TypeProblem): string {
+  return visible(`${file}:${line}: ${message}`);
+}
+
+/** Returns the verdict, with a finding for each type error. */
+export function addTypeErrors(verdict: Verdict, result: TypeCheck | undefined, stackUrn: string): Verdict {
+  const errors = result?.errors.slice(0, MOST_ERRORS) ?? [];
+  if (errors.length === 0) return verdict;
+  const failure = {
+    policy: COMPILE_POLICY,
+    statement: "Pulumi can compile the program",
+    remediation: "Correct it: Pulumi stops at a type error, in every up and also in a repair.",
+    urn: stackUrn,
+  };
+  return addFailure(
+    verdict,
+    failure,
+    errors.map((one) => ({ message: describeProblem(one), source: { file: one.file, line: one.line } })),
+  );
+}

@@ -1,0 +1,38 @@
+/** Says in words what a namespace's options open, so that the comment of a pull request can show what changes. */
+import { type Allowed, type Pods, readPods } from "../../config/schema/allow";
+import { selectGateways } from "../../config/schema/hostnames";
+import type { Surroundings } from "./allowed-traffic";
+import type { NamespaceOptions } from "./namespace";
+
+const PEERS = {
+  aws: "AWS services",
+  internet: "the internet",
+  "kubernetes-api": "the Kubernetes API",
+  dns: "the cluster's DNS",
+} as const;
+
+export function describeNamespaceAccess(options: NamespaceOptions, { gateways = [] }: Surroundings): readonly string[] {
+  const { allow = {}, reachable, hostnames, podSecurity } = options;
+  const served = reachable ? selectGateways(options, gateways) : [];
+  const names = hostnames === undefined ? "" : `, as ${hostnames.join(" ")}`;
+  return [
+    ...Object.values(allow).map(describeAllowed),
+    ...served.map(({ kind }) => `reachable from ${kind === "public" ? "the internet" : "internal networks"}${names}`),
+    ...(podSecurity === "privileged" ? ["may run privileged pods"] : []),
+  ].sort();
+}
+
+function describeAllowed(allowed: Allowed): string {
+  const { from, to } = allowed;
+  const ports = "ports" in allowed ? allowed.ports : undefined;
+  const isDestination = typeof to === "object" && Object.keys(to).join() === "destination";
+  const target = isDestination ? `the destination ${Object.values(to).join()}` : describeSide(to);
+  return `${describeSide(from)} may call ${target}${ports === undefined ? "" : ` on ${ports.join(" ") || "every port"}`}`;
+}
+
+function describeSide(side: Pods | keyof typeof PEERS | undefined): string {
+  if (typeof side === "string") return PEERS[side];
+  const { namespace, labels } = readPods(side ?? {});
+  const selector = Object.entries(labels).map(([name, value]) => `${name}=${value}`);
+  return `${selector.join(",") || "every pod"}${namespace === undefined ? "" : ` in ${namespace}`}`;
+}

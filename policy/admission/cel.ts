@@ -1,0 +1,109 @@
+/**
+ * Evaluates the CEL expressions of admission policies. Reading an unknown value throws an error. CEL's `&&`, `||`, `all`
+ * and `exists` ignore an error that can't change their result, so an expression is undecided only if the value matters.
+ */
+import type { Environment, ParseResult } from "@marcbachmann/cel-js";
+import { cached } from "../stack/stack";
+import { isHidden, isObject, type Value } from "../stack/value";
+
+/** The values that an expression can name, such as `object` and `request`. */
+export type Scope = Readonly<Record<string, unknown>>;
+
+/** An expression's value, or why it has none, as a clause. */
+export type Evaluation = { readonly value: unknown } | { readonly obstacle: string };
+
+class UnknownValueError extends Error {}
+
+/** RE2 and JavaScript both accept these parts of a regular expression, but with other meanings. */
+const ONLY_IN_RE2 = /\[:\w+:\]|\\[pP][{A-Z]|\\[zAQ]/;
+
+/**
+ * A chart can put the engine's mark for an unknown value into a longer string (helm-render.ts), and the offline preview
+ * gives some outputs a mock value (cli/offline/declared-outputs.ts).
+ */
+const INVENTED = /04da6b54-80e4-46f7-96ec-b56ff0331ba9|mock-\w+\.[\w.-]+\.invalid/;
+
+const programs = new Map<string, ParseResult>();
+let environment: Environment | undefined;
+
+export function evaluateExpression(expression: string, scope: Scope): Evaluation {
+  try {
+    return { value: run(expression, scope) };
+  } catch (error) {
+    // The library's messages can quote a value, which may be a secret.
+    const isCausedByValue = error instanceof UnknownValueError;
+    return { obstacle: isCausedByValue ? error.message : "one of its expressions cannot be evaluated offline" };
+  }
+}
+
+function run(expression: string, scope: Scope): unknown {
+  return cached(programs, expression, () => {
+    if (ONLY_IN_RE2.test(expression)) throw new Error("the regular expression needs RE2");
+    environment ??= createEnvironment();
+    return environment.parse(expression);
+  })(scope);
+}
+
+/** Adds the functions of Kubernetes' CEL libraries that policies commonly use, and that the library lacks. */
+function createEnvironment(): Environment {
+  // Most stacks have no object that a policy applies to, and the library takes longer to load than to run.
+  const cel = require("@marcbachmann/cel-js") as typeof import("@marcbachmann/cel-js");
+  const options = { unlistedVariablesAreDyn: true, enableOptionalTypes: true, homogeneousAggregateLiterals: false };
+  return new cel.Environment(options)
+    .registerFunction("string.replace(string, string): string", (text: string, from: string, to: string) =>
+      text.replaceAll(from, () => to),
+    )
+    .registerFunction("string.find(string): string", (text: string, pattern: string) => text.match(pattern)?.[0] ?? "")
+    .registerFunction("string.findAll(string): list<string>", (text: string, pattern: string) => [
+      ...(text.match(new RegExp(pattern, "g")) ?? []),
+    ]);
+}
+
+/** Adds a policy's `variables` to a scope. As in the API server, each is evaluated when it is first read. */
+export function addVariables(
+  scope: Scope,
+  definitions: readonly (readonly [name: string, expression: string])[],
+): Scope {
+  // The library takes a map's type from its first entry, which must therefore evaluate nothing.
+  const variables = { "": null };
+  const extended = { ...scope, variables };
+  const values = new Map<string, unknown>();
+  for (const [name, expression] of definitions) {
+    const get = (): unknown => cached(values, name, () => run(expression, extended));
+    Object.defineProperty(variables, name, { enumerable: true, get });
+  }
+  return extended;
+}
+
+/**
+ * Converts a value to what CEL reads. `field` names it in the message for an unknown part.
+ *
+ * @param undecided Fields that count as unknown wherever they are absent.
+ */
+export function convertToCel(value: Value, field: string, undecided: readonly string[] = []): unknown {
+  if (typeof value === "number") return Number.isInteger(value) ? BigInt(value) : value;
+  if (typeof value !== "object" || value === null) return value;
+  const result: object = Array.isArray(value) ? [] : {};
+  const entries = Object.entries<Value>(value).filter(([, child]) => child !== null || !isObject(value));
+  // Known entries come first, because the library reads the first one of a map for its type.
+  for (const [key, child] of entries.toSorted(
+    ([, one], [, other]) => Number(isUnknown(one)) - Number(isUnknown(other)),
+  )) {
+    const path = `${field}.${key}`;
+    const description = isUnknown(child)
+      ? { get: () => throwUnknown(`${path} is not known`) }
+      : { value: convertToCel(child, path, /^(?:labels|annotations|data)$/.test(key) ? [] : undecided) };
+    Object.defineProperty(result, key, { enumerable: true, ...description });
+  }
+  for (const key of isObject(value) ? undecided.filter((one) => !Object.hasOwn(result, one)) : [])
+    Object.defineProperty(result, key, { get: () => throwUnknown(`the cluster may give ${field}.${key} a default`) });
+  return result;
+}
+
+function isUnknown(value: Value): boolean {
+  return isHidden(value) || (typeof value === "string" && INVENTED.test(value));
+}
+
+function throwUnknown(reason: string): never {
+  throw new UnknownValueError(reason);
+}

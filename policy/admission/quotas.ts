@@ -1,0 +1,110 @@
+/**
+ * Compares what the objects of a namespace need with its ResourceQuotas (pkg/quota/v1/evaluator/core in Kubernetes). The
+ * cluster may have further objects there, so the sums are lower bounds: a denial is certain, but room is not.
+ */
+import { groupOf, isKind, type KubernetesObject } from "../kubernetes/kubernetes-objects";
+import { at, listItems } from "../stack/value";
+import type { Objection } from "./answer";
+import {
+  type Amounts,
+  exceeds,
+  findUnknownAmounts,
+  listContainers,
+  readAmounts,
+  readResources,
+  sumPod,
+} from "./limit-ranges";
+import { formatQuantity } from "./quantity";
+import { type Dependent, nameResource } from "./requests";
+
+const SOURCE = "ResourceQuota";
+/** The resources that a quota can also count without the prefix "count/". */
+const COUNTED = /^(?:configmaps|persistentvolumeclaims|pods|replicationcontrollers|resourcequotas|secrets|services)$/;
+/** A quota for one of these rejects every container that doesn't state it. */
+const MUST_BE_STATED = /^(?:(requests|limits)\.)?(cpu|memory)$/;
+
+/** An object that the user wrote, or one that a controller creates for it. */
+export interface Consumer extends Pick<Dependent, "object" | "count"> {
+  readonly origin: KubernetesObject;
+}
+
+type Result = readonly [consumer: Consumer, objection: Objection];
+
+export function checkQuotas(consumers: readonly Consumer[], quotas: readonly KubernetesObject[]): readonly Result[] {
+  // A quota with scopes counts only some pods.
+  const bounds = quotas
+    .filter(({ body }) => listItems(at(body, "spec", "scopes")).length === 0 && !at(body, "spec", "scopeSelector"))
+    .flatMap(({ body }) => Object.entries(readAmounts(at(body, "spec", "hard"))));
+  if (bounds.length === 0) return [];
+  const measured = consumers.map((consumer) => ({ ...consumer, usage: measure(consumer.object) }));
+  return bounds.flatMap(([name, hard]) => {
+    const deny = (consumer: Consumer, message: string): Result => [
+      consumer,
+      { action: "deny", source: SOURCE, message },
+    ];
+    const unstated = consumers.flatMap((one) =>
+      listUnstated(one.object, name).map((field) => deny(one, `${field} must be set, because the quota limits it`)),
+    );
+    const users = measured.flatMap((one) => {
+      const amount = one.usage[name] ?? 0;
+      return amount > 0 ? { ...one, lasting: amount * one.count, peak: amount * Math.max(one.count, 1) } : [];
+    });
+    const describe = (amount: number): string =>
+      `${formatQuantity(amount)} of ${name}, above the quota of ${formatQuantity(hard)}`;
+    const tooLarge = users.filter(({ peak }) => exceeds(peak, hard));
+    const rest = users.filter((one) => one.lasting > 0 && !exceeds(one.peak, hard));
+    const total = rest.reduce((sum, { lasting }) => sum + lasting, 0);
+    // Which object is rejected depends on the order of creation, so each gets the same message.
+    const together = exceeds(total, hard) ? rest : [];
+    return [
+      ...unstated,
+      ...tooLarge.map((one) => deny(one, `it needs ${describe(one.peak)}`)),
+      ...together.map((one) => deny(one, `the namespace's objects together need ${describe(total)}`)),
+    ];
+  });
+}
+
+function listUnstated(object: KubernetesObject, quotaName: string): readonly string[] {
+  const [, kind = "requests", name] = MUST_BE_STATED.exec(quotaName) ?? [];
+  if (name === undefined || !isKind(object, "/Pod") || findUnknownAmounts(object) !== undefined) return [];
+  return listContainers(object)
+    .filter(({ value }) => at(value, "resources", kind, name) === undefined)
+    .map(({ field }) => `${field}.resources.${kind}.${name}`);
+}
+
+/** Returns what one object uses, by the names that a quota has. */
+function measure(object: KubernetesObject): Amounts {
+  const [group, resource] = [groupOf(object), nameResource(object)];
+  const counts = {
+    [`count/${resource}${group && `.${group}`}`]: 1,
+    ...(group === "" && COUNTED.test(resource) && { [resource]: 1 }),
+  };
+  if (isKind(object, "/Service")) return { ...counts, ...measureService(object) };
+  if (isKind(object, "/PersistentVolumeClaim")) return { ...counts, ...measureClaim(object) };
+  if (!isKind(object, "/Pod") || findUnknownAmounts(object) !== undefined) return counts;
+  const { requests, limits } = sumPod(object);
+  const addPrefix = (prefix: string, amounts: Amounts): Amounts =>
+    Object.fromEntries(Object.entries(amounts).map(([name, amount]) => [`${prefix}.${name}`, amount]));
+  return { ...counts, ...requests, ...addPrefix("requests", requests), ...addPrefix("limits", limits) };
+}
+
+function measureService({ body }: KubernetesObject): Amounts {
+  const type = at(body, "spec", "type");
+  if (type !== "NodePort" && type !== "LoadBalancer") return {};
+  const isAllocated = at(body, "spec", "allocateLoadBalancerNodePorts") !== false;
+  const ports = listItems(at(body, "spec", "ports")).filter((port) => isAllocated || at(port, "nodePort"));
+  return { "services.nodeports": ports.length, "services.loadbalancers": Number(type === "LoadBalancer") };
+}
+
+function measureClaim({ body }: KubernetesObject): Amounts {
+  const storage = readResources(body["spec"]).requests["storage"] ?? 0;
+  const storageClass = at(body, "spec", "storageClassName");
+  const prefix = `${String(storageClass)}.storageclass.storage.k8s.io/`;
+  return {
+    "requests.storage": storage,
+    ...(typeof storageClass === "string" && {
+      [`${prefix}requests.storage`]: storage,
+      [`${prefix}persistentvolumeclaims`]: 1,
+    }),
+  };
+}

@@ -1,0 +1,149 @@
+/** Policies that report what the cluster's admission would answer. They have no rules of their own. */
+import { evaluateAdmission } from "../admission/admission";
+import { type Answers, describeObjection, doubt, type Objection, type User } from "../admission/answer";
+import { POLICY } from "../admission/validating-policies";
+import { type Check, fail, inconclusive, PASS, stackRule } from "../rule";
+import { spellDocs } from "../spelling";
+import { isAddedByTeam } from "../stack/origin";
+import { oncePerStack, type StackView } from "../stack/stack";
+import { at, isObject, listOf } from "../stack/value";
+import { judgeFound, judgePods, listObjects } from "./kubernetes-judgement";
+import { isKind, type KubernetesObject, kubernetesObjects, podOf } from "./kubernetes-objects";
+
+/** The Kubernetes provider signs in with an operator's certificate (operations/access/operator.ts). */
+const DEPLOYER: User = { username: "palisade-operator", groups: ["palisade:operators:deploy", "system:authenticated"] };
+const GUIDE = spellDocs("docs/guides/admission.md");
+
+const PLACEMENT = "pods-stay-off-control-plane-nodes";
+
+function evaluateObjects(stack: StackView, objects: readonly KubernetesObject[]): Answers {
+  const providers = new Map(stack.resources.map(({ urn, provider }) => [urn, provider]));
+  const hasOwnProvider = ({ resource }: KubernetesObject): boolean => {
+    // A chart's objects are no resources of the stack.
+    const urn = providers.get(resource.urn) ?? providers.get(resource.parent ?? "");
+    return urn !== undefined && !/::default(?:_\w+)?$/.test(urn) && isAddedByTeam(stack, { urn });
+  };
+  const answers = [...evaluateAdmission(objects, objects, DEPLOYER)].map(([object, objections]) => {
+    const reason =
+      objections.length > 0 && hasOwnProvider(object) ? "its provider may lead to another cluster" : undefined;
+    return [object, objections.map((one) => doubt(one, reason))] as const;
+  });
+  return new Map(answers);
+}
+
+const evaluateStack = oncePerStack((stack) => evaluateObjects(stack, kubernetesObjects(stack).objects));
+
+/**
+ * Evaluates the policy for placement in all namespaces. The cluster must exempt the add-ons' namespaces,
+ * but the stack shows which workloads in them are a team's.
+ */
+const evaluatePlacement = oncePerStack((stack) => {
+  const objects = kubernetesObjects(stack).objects.flatMap((object): readonly KubernetesObject[] => {
+    if (podOf(object) !== undefined) return isAddedByTeam(stack, object.resource) ? [object] : [];
+    if (!isKind(object, POLICY, `${POLICY}Binding`)) return [object];
+    const spec = at(object.body, "spec");
+    if (object.name !== PLACEMENT || !isObject(spec)) return [];
+    return [{ ...object, body: { ...object.body, spec: { ...spec, matchConditions: [], matchResources: {} } } }];
+  });
+  return evaluateObjects(stack, objects);
+});
+
+function check(
+  answers: Answers,
+  object: KubernetesObject,
+  isSelected: (objection: Objection) => boolean,
+): readonly Check[] {
+  // The engine reports the objects of a Helm release as the release's, so their messages name them.
+  const place = object.field === "" ? "" : `${object.field}: `;
+  const objections = (answers.get(object) ?? []).filter(isSelected);
+  return [
+    PASS,
+    ...objections.map((one) => (one.action === "undecided" ? inconclusive : fail)(place + describeObjection(one))),
+  ];
+}
+
+export const admittedObjects = stackRule({
+  id: "K8S-25",
+  name: "objects-must-pass-admission",
+  since: "0.5.0",
+  statement: "The stack's admission policies, LimitRanges, quotas and Pod Security admit its objects and their pods",
+  severity: "critical",
+  remediation: `Change the object, or the namespace's settings: the cluster ignores suppressions (${GUIDE}).`,
+  judge: (stack) =>
+    judgeFound(stack, (object) => check(evaluateStack(stack), object, ({ action }) => action === "deny")),
+});
+
+function isAboutPlacement(stack: StackView, object: KubernetesObject, { source }: Objection): boolean {
+  return source === PLACEMENT && isAddedByTeam(stack, object.resource);
+}
+
+const listNamespaces = oncePerStack(
+  (stack) => new Set<unknown>(listObjects(stack, "/Namespace").flatMap((one) => (one.partial ? [] : [one.name]))),
+);
+
+/** Only the cluster knows the host names of a namespace that is not in the stack. */
+function isOnGateway(stack: StackView, object: KubernetesObject): boolean {
+  return (
+    isKind(object, "gateway.networking.k8s.io/HTTPRoute", "gateway.networking.k8s.io/GRPCRoute") &&
+    listNamespaces(stack).has(object.namespace) &&
+    listOf(at(object.body, "spec", "parentRefs")).some((parent) => at(parent, "namespace") === "gateway")
+  );
+}
+
+/** The second validation of routes-use-their-own-hostnames is about other namespaces' names, and was never in K8S-23. */
+function isAboutHostnames(stack: StackView, object: KubernetesObject, { source, validation }: Objection): boolean {
+  const sources = ["routes-use-reserved-hostnames", "routes-use-their-own-hostnames"];
+  return sources.includes(source) && validation === 0 && isOnGateway(stack, object);
+}
+
+/** An undecided object must not fail the critical policy: nothing could suppress that, and the cluster may admit it. */
+export const admissionWarnings = stackRule({
+  id: "K8S-25",
+  name: "objects-must-get-no-admission-warning",
+  since: "0.5.0",
+  level: "advisory",
+  statement: "Admission has no warning for the stack's objects, and its answer is known before they are deployed",
+  severity: "low",
+  remediation: `Change the object. If the answer is undecided, only a deployment shows it (${GUIDE}).`,
+  judge: (stack) =>
+    judgeFound(stack, (object) =>
+      check(
+        evaluateStack(stack),
+        object,
+        (one) =>
+          one.action !== "deny" && !isAboutPlacement(stack, object, one) && !isAboutHostnames(stack, object, one),
+      ),
+    ),
+});
+
+export const podPlacement = stackRule({
+  id: "K8S-23",
+  name: "workloads-must-stay-off-control-plane-nodes",
+  since: "0.4.0",
+  statement:
+    "Only add-ons and named node agents tolerate the control plane's taint, name a node or have a system priority",
+  severity: "high",
+  remediation:
+    "Remove the field. For an agent that must run on every node, add its service account to applications.nodeAgents in the stack file: admission ignores suppressions.",
+  judge: (stack) =>
+    judgePods(stack, ({ object }) =>
+      isAddedByTeam(stack, object.resource)
+        ? check(evaluatePlacement(stack), object, ({ source }) => source === PLACEMENT)
+        : [],
+    ),
+});
+
+export const reservedRoutes = stackRule({
+  id: "K8S-23",
+  name: "routes-must-use-reserved-hostnames",
+  since: "0.4.0",
+  statement: "Routes of the gateway use only host names that their namespace reserves",
+  severity: "medium",
+  remediation: "Set spec.hostnames, and list the names in hostnames of the ApplicationNamespace or the repository.",
+  judge: (stack) =>
+    judgeFound(stack, (object) =>
+      isOnGateway(stack, object)
+        ? check(evaluateStack(stack), object, (one) => isAboutHostnames(stack, object, one))
+        : [],
+    ),
+});

@@ -1,0 +1,46 @@
+/** When a mocked read takes the all-clears away. */
+import { assessImpact, type ReportSide } from "../../../cli/commands/gate/impact";
+import { resourceDifference } from "../../../cli/commands/gate/resource-changes";
+
+const READ = "organization/dns/prod";
+const RECORD = "urn:pulumi:prod::palisade::aws:route53/record:Record::status";
+const BEFORE: ReportSide = {
+  resources: { [RECORD]: "a" },
+  properties: { [RECORD]: { zoneId: "a" } },
+  notEvaluated: { values: [`${READ} (mocked)`] },
+  mocked: { program: "a", mocks: { [READ]: "a" } },
+};
+
+function assess(change: Partial<ReportSide>) {
+  const now = { ...BEFORE, ...change };
+  return assessImpact(now, BEFORE, { resources: resourceDifference(now, BEFORE) });
+}
+
+test("a mocked read is not unknown while the program, its mocks and its resources stay the same", () => {
+  expect(assess({}).unknown).toEqual([]);
+});
+
+test.each<Partial<ReportSide>>([
+  { mocked: { program: "b", mocks: { [READ]: "a" } } },
+  { mocked: { program: "a", mocks: { [READ]: "b" } } },
+  { mocked: undefined },
+  { resources: { [RECORD]: "b" } },
+])("it is unknown after the change %j", (change) => {
+  expect(assess(change).unknown).toEqual([`${READ} (mocked)`]);
+});
+
+test("a read without a mock stays unknown", () => {
+  expect(assess({ notEvaluated: { values: ["aws:ssm/getParameter"] } }).unknown).toEqual(["aws:ssm/getParameter"]);
+});
+
+test("a changed mock is named, and what may follow from it is not stated as a fact", () => {
+  const { effects } = assess({
+    mocked: { program: "a", mocks: { [READ]: "b" } },
+    resources: { [RECORD]: "b" },
+    properties: { [RECORD]: { zoneId: "b" } },
+  });
+  expect(effects.map(({ text }) => text)).toEqual([
+    `the mock of ${READ} changes, which up ignores`,
+    "replaced (unless that only follows from the mock)",
+  ]);
+});

@@ -1,0 +1,92 @@
+/** What the comment says about access, permissions, restarts and replacements. */
+import { type Commit, openPullRequest, type Program } from "./pull-request";
+
+const GATEWAY = {
+  exposure: "internet",
+  pool: "general",
+  domain: "apps.example.com",
+  hostedZoneId: "Z0123456789ABCDEFGHIJ",
+};
+const serve = (more: object = {}): Commit => ({ keys: { applications: { ...GATEWAY, ...more } } });
+const PUBLIC = serve();
+const BEHIND_CLOUDFRONT = serve({ allowList: { prefixListId: "pl-a3a144ca" } });
+
+it("removing a prefix list opens the gateway to everybody, and adding it opens nothing", async () => {
+  const opened = await openPullRequest(PUBLIC, BEHIND_CLOUDFRONT);
+  expect(opened.section("Ports opened")).toContain(
+    "`internet to web-public-load-balancer: tcp 443 by internet gateway for 0.0.0.0/0`",
+  );
+  expect(opened.shown).not.toContain("no port is opened");
+  const { shown } = await openPullRequest(BEHIND_CLOUDFRONT, PUBLIC);
+  expect(shown).toMatch(/closes the public gateway to everybody else[^]*no port is opened/);
+});
+
+it("removing a host name takes permissions away after up", async () => {
+  const { shown } = await openPullRequest(PUBLIC, serve({ additionalNames: [{ name: "example.com" }] }));
+  expect(shown).toContain("which belongs after up");
+});
+
+interface Team {
+  readonly role?: string;
+  readonly allow?: object;
+  readonly reachable?: boolean;
+  readonly flag?: string;
+  readonly queue?: true;
+}
+
+function createTeam({ role = "view", allow = {}, reachable = false, flag = "off", queue }: Team): Commit {
+  const program = ({ cluster, palisade, k8s, aws }: Program): void => {
+    new palisade.ApplicationNamespace("shop", { cluster, reachable, allow: { ...allow } });
+    const metadata = { name: "web", namespace: "shop" };
+    const roleRef = { apiGroup: "rbac.authorization.k8s.io", kind: "ClusterRole", name: role };
+    new k8s.rbac.v1.RoleBinding(
+      "team",
+      { metadata, roleRef, subjects: [{ kind: "Group", name: "sso:shop" }] },
+      cluster.kubernetes,
+    );
+    const settings = new k8s.core.v1.ConfigMap("web", { metadata, data: { flag } }, cluster.kubernetes);
+    const template = {
+      spec: { containers: [{ name: "web", envFrom: [{ configMapRef: { name: settings.metadata.name } }] }] },
+    };
+    new k8s.apps.v1.Deployment("web", { metadata, spec: { selector: {}, template } }, cluster.kubernetes);
+    if (queue) new aws.sqs.Queue("jobs", { sqsManagedSseEnabled: true }, { provider: cluster.aws });
+  };
+  return { ...PUBLIC, program };
+}
+
+const TEAM = createTeam({ allow: { aws: { from: { app: "web" }, to: "aws" } } });
+
+it("a team's change shows who gets what, what is deleted first, and what the deploy role lacks", async () => {
+  const change = createTeam({
+    role: "edit",
+    allow: { aws: { to: "internet" } },
+    reachable: true,
+    flag: "on",
+    queue: true,
+  });
+  const { section, shown } = await openPullRequest(change, TEAM);
+  expect(section("Access").split("\n").slice(1)).toEqual([
+    "- ApplicationNamespace `shop` (`access` (adds `every pod may call the internet`, `reachable from the internet`; drops `app=web may call AWS services`)): changed",
+    "- RoleBinding `team` (`access` (adds `Group sso:shop gets edit (reads Secrets) in shop`; drops `Group sso:shop gets view in shop`)): replaced, and deleted first",
+  ]);
+  expect(shown).toContain("ConfigMap `web` (`data`): replaced, and deleted first");
+  expect(shown).toContain("Deployment `web` (`an output of web`): may be replaced, and deleted first with that");
+  expect(section("Warnings")).toContain("no IAM permissions for your aws:sqs/queue:Queue");
+});
+
+it("a pinned image restarts its add-on", async () => {
+  const { shown } = await openPullRequest({
+    keys: { pins: { images: [`quay.io/cilium/cilium:v1.20.6@sha256:${"7".repeat(64)}`] } },
+  });
+  expect(shown).toContain("restart the pods of cilium (on each node)");
+});
+
+it("raising the pin to 0.4.0 names the evictions, and a missing pin gets the line to add", async () => {
+  const raised = await openPullRequest(
+    { keys: { "requirements.version": "0.4.0" } },
+    { keys: { "requirements.version": "0.3.0" } },
+  );
+  expect(raised.shown).toContain("evicts a new pod that writes more than 1Gi");
+  const { shown } = await openPullRequest({ keys: { requirements: undefined } });
+  expect(shown).toContain('write `palisade:requirements: { version: "0.5.0" }`');
+});

@@ -1,0 +1,239 @@
+/**
+ * Sends the same objects to the pack's admission and to a real API server. No controller runs, so this test creates the
+ * pods of a workload, and writes the status of each quota.
+ */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import fc from "fast-check";
+import { parse } from "yaml";
+import { stackOf } from "../../../cli/evaluate/judge";
+import { isRelease } from "../../../model/add-ons/plan";
+import { confineHelm } from "../../../model/kubernetes/helm-admission";
+import { namespaceObjects } from "../../../model/kubernetes/namespace";
+import type { KubernetesObject } from "../../../model/kubernetes/object";
+import { evaluateAdmission } from "../../../policy/admission/admission";
+import { describeServiceAccount, type User } from "../../../policy/admission/answer";
+import { nameResource } from "../../../policy/admission/requests";
+import { kubernetesObjects } from "../../../policy/kubernetes/kubernetes-objects";
+import { NEWEST_PIN } from "../../../policy/requirements";
+import { BareApiServer, installApiServer } from "../../rigs/lab/bare-api-server";
+import { builtProgram, moduleSources } from "../../rigs/lab/programs";
+import { until } from "../../rigs/lab/until";
+import { resource, stateOf } from "../../support/policy/fixture";
+import { deployment, typeOf } from "../../support/policy/kubernetes-fixture";
+import { generatedObject } from "./admission-objects";
+import { stagingPlan } from "./staging";
+
+/** Of the oldest minor version that a stack file may name. */
+const OLDEST = "1.31.4";
+const OBJECTS = 600;
+const CONTROLLER = describeServiceAccount("kube-system", "replicaset-controller");
+const SURROUNDINGS = { requirements: NEWEST_PIN };
+
+const plan = stagingPlan(1, {
+  applications: {
+    exposure: "internet",
+    pool: "general",
+    domain: "apps.example.com",
+    hostedZoneId: "Z0123456789ABCDEFGHIJ",
+    images: ["ghcr.io/example/"],
+    nodeAgents: [{ namespace: "agents", serviceAccount: "agent" }],
+  },
+  network: {
+    vpcCidr: "10.20.0.0/16",
+    destinations: [{ name: "mail", hosts: ["smtp.example.com"], ports: [587], reason: "A test" }],
+  },
+  gitOps: {
+    repositories: [
+      { namespace: "shop", url: "https://git.example.com/shop", reachable: true },
+      { namespace: "site", url: "https://git.example.com/site", reachable: true, hostnames: ["www"] },
+    ],
+  },
+});
+
+const ADMISSION = "admissionregistration.k8s.io/v1";
+/** A team's own policy, which only warns. */
+const TEAM_POLICY = [
+  {
+    apiVersion: ADMISSION,
+    kind: "ValidatingAdmissionPolicy",
+    metadata: { name: "one-container" },
+    spec: {
+      matchConstraints: {
+        resourceRules: [{ apiGroups: [""], apiVersions: ["v1"], resources: ["pods"], operations: ["CREATE"] }],
+      },
+      validations: [{ expression: "size(object.spec.containers) == 1", message: "use one container" }],
+    },
+  },
+  {
+    apiVersion: ADMISSION,
+    kind: "ValidatingAdmissionPolicyBinding",
+    metadata: { name: "one-container" },
+    spec: { policyName: "one-container", validationActions: ["Warn"] },
+  },
+];
+const BOUNDED = [
+  {
+    apiVersion: "v1",
+    kind: "Namespace",
+    metadata: { name: "bounded", labels: { "pod-security.kubernetes.io/enforce": "baseline" } },
+  },
+  {
+    apiVersion: "v1",
+    kind: "LimitRange",
+    metadata: { name: "bounds", namespace: "bounded" },
+    spec: {
+      limits: [
+        { type: "Container", max: { memory: "1Gi" }, min: { cpu: "100m" }, maxLimitRequestRatio: { memory: "4" } },
+        { type: "Pod", max: { memory: "2Gi" } },
+        { type: "PersistentVolumeClaim", min: { storage: "1Gi" }, max: { storage: "50Gi" } },
+      ],
+    },
+  },
+];
+const WITH_REPLICAS = [
+  [50, "64Mi", false],
+  [51, "64Mi", true],
+  [4, "4Gi", false],
+  [5, "4Gi", true],
+] as const;
+
+const CLUSTER = [
+  ...plan.addOns.parts.flatMap((part) => (isRelease(part) ? [] : part.objects)),
+  ...confineHelm(),
+  ...namespaceObjects({ name: "agents", podSecurity: "privileged", nodePorts: 2 }, SURROUNDINGS),
+  ...WITH_REPLICAS.flatMap((_, index) => namespaceObjects({ name: `replicas-${index}` }, SURROUNDINGS)),
+  ...["default", "kube-system"].map((name) => ({ apiVersion: "v1", kind: "Namespace", metadata: { name } })),
+  ...BOUNDED,
+  ...TEAM_POLICY,
+].filter(({ kind }) => /^(?:Namespace|LimitRange|ResourceQuota|ValidatingAdmissionPolicy.*)$/.test(kind));
+
+function toPackObjects(objects: readonly KubernetesObject[]) {
+  const resources = objects.map((one, index) => resource(typeOf(one.apiVersion, one.kind), `object-${index}`, one));
+  return kubernetesObjects(stackOf(stateOf(...resources))).objects;
+}
+
+const packCluster = toPackObjects(CLUSTER);
+
+/** Returns "denied", "warned", "undecided" or "admitted", and the sources of the denials. */
+function askPack(object: KubernetesObject, user: User) {
+  const subjects = toPackObjects([object]);
+  const objections = [...evaluateAdmission([...packCluster, ...subjects], subjects, user).values()].flat();
+  const has = (wanted: string) => objections.some(({ action }) => action === wanted);
+  const verdict = has("deny") ? "denied" : has("undecided") ? "undecided" : has("warn") ? "warned" : "admitted";
+  return { verdict, objections };
+}
+
+function locate({ apiVersion, kind, metadata }: KubernetesObject): string {
+  const namespace = metadata.namespace === undefined ? "" : `/namespaces/${metadata.namespace}`;
+  return `/${apiVersion === "v1" ? "api" : "apis"}/${apiVersion}${namespace}/${nameResource({ kind })}`;
+}
+
+function describePod({ spec, metadata }: KubernetesObject, name = "one"): KubernetesObject | undefined {
+  const { template, jobTemplate } = spec as { template?: object; jobTemplate?: { spec: { template: object } } };
+  const found = template ?? jobTemplate?.spec.template;
+  return found && { ...found, apiVersion: "v1", kind: "Pod", metadata: { ...metadata, name } };
+}
+
+describe.each([
+  ["the lab's version", () => builtProgram("kube-apiserver")],
+  [OLDEST, () => installApiServer(OLDEST)],
+])("the API server of %s", (_, findProgram) => {
+  const server = new BareApiServer();
+  const created: string[] = [];
+
+  async function askServer(object: KubernetesObject, user: User) {
+    const pod = describePod(object);
+    const answers = [
+      await server.send("POST", `${locate(object)}?dryRun=All`, object, user),
+      ...(pod === undefined ? [] : [await server.send("POST", `${locate(pod)}?dryRun=All`, pod, CONTROLLER)]),
+    ];
+    const message = answers.find(({ status }) => status >= 400)?.message;
+    const isWarned = answers.some(({ warnings }) => warnings.join().includes("ValidatingAdmissionPolicy"));
+    return { verdict: message !== undefined ? "denied" : isWarned ? "warned" : "admitted", message };
+  }
+
+  beforeAll(async () => {
+    await server.start(findProgram());
+    const routes = join(
+      moduleSources("kinds", "sigs.k8s.io/gateway-api"),
+      "config/crd/standard/gateway.networking.k8s.io",
+    );
+    const certificates = join(
+      moduleSources("kinds", "github.com/cert-manager/cert-manager"),
+      "deploy/crds/cert-manager.io",
+    );
+    const kinds = [`${routes}_httproutes.yaml`, `${routes}_grpcroutes.yaml`, `${certificates}_certificates.yaml`];
+    const unique = new Map(CLUSTER.map((one) => [`${locate(one)}/${one.metadata.name}`, one]));
+    for (const object of [...kinds.map((file) => parse(readFileSync(file, "utf8"))), ...unique.values()]) {
+      const { status, message } = await server.send("POST", locate(object), object);
+      created.push(status === 201 || status === 409 ? "" : `${object.metadata.name}: ${message}`);
+      if (object.kind !== "ResourceQuota") continue;
+      const { hard } = object.spec;
+      const used = Object.fromEntries(Object.keys(hard).map((name) => [name, "0"]));
+      await server.send("PATCH", `${locate(object)}/${object.metadata.name}/status`, { status: { hard, used } });
+    }
+    // The last policy is in force, and the one with parameters has its informer.
+    const [probe] = fc.sample(
+      generatedObject.filter((one) => one.kind === "HTTPRoute" && askPack(one, CONTROLLER).verdict === "admitted"),
+      1,
+    );
+    const [warned] = fc.sample(
+      generatedObject.filter((one) => askPack(one, CONTROLLER).verdict === "warned"),
+      1,
+    );
+    const isLoaded = async () =>
+      (await askServer(warned, CONTROLLER)).verdict === "warned" &&
+      (await askServer(probe, CONTROLLER)).verdict === "admitted";
+    await until(isLoaded, 60, 1);
+  });
+  afterAll(() => server.stop());
+
+  test("compiles every policy", () => {
+    expect(created.length).toBeGreaterThan(40);
+    expect(created.filter(Boolean)).toEqual([]);
+  });
+
+  test(`answers ${OBJECTS} generated objects as the pack does`, async () => {
+    const differences = [];
+    const seen = new Map<string, number>();
+    for (const object of fc.sample(generatedObject, OBJECTS)) {
+      const user = describeServiceAccount(object.metadata.namespace, "flux");
+      const [pack, real] = [askPack(object, user), await askServer(object, user)];
+      if (pack.verdict !== real.verdict) differences.push(JSON.stringify({ real, pack, object }));
+      // The server names only its first reason, which must be among the pack's.
+      const policy = /ValidatingAdmissionPolicy '([^']+)'/.exec(real.message ?? "")?.[1];
+      if (policy !== undefined && !pack.objections.some(({ source }) => source === policy))
+        differences.push(JSON.stringify({ real, pack, object }));
+      for (const key of new Set([pack.verdict, ...pack.objections.map(({ source }) => source)]))
+        seen.set(key, (seen.get(key) ?? 0) + 1);
+    }
+    process.stdout.write(`${JSON.stringify(Object.fromEntries(seen))}\n`);
+    expect(differences.slice(0, 5)).toEqual([]);
+    expect(Math.min(seen.get("denied") ?? 0, seen.get("admitted") ?? 0)).toBeGreaterThan(OBJECTS / 5);
+    expect([...seen.keys()]).toEqual(
+      expect.arrayContaining(["warned", "LimitRange", "ResourceQuota", "PodSecurity", "routes-are-valid-for-envoy"]),
+    );
+  });
+
+  test.each(WITH_REPLICAS.map((row, index) => [...row, index] as const))(
+    "and the pack agree whether %d replicas of %s exceed the quota (%s)",
+    async (replicas, memory, isDenied, index) => {
+      const { inputs } = deployment();
+      const object = JSON.parse(
+        JSON.stringify({ ...inputs, metadata: { name: "web", namespace: `replicas-${index}` } }),
+      );
+      object.spec.replicas = replicas;
+      Object.assign(object.spec.template.spec.containers[0], {
+        image: "ghcr.io/example/web:1",
+        resources: { limits: { memory } },
+      });
+      const statuses = [];
+      for (let number = 0; number < replicas; number++) {
+        const pod = describePod(object, `web-${number}`) as KubernetesObject;
+        statuses.push((await server.send("POST", locate(pod), pod, CONTROLLER)).status);
+      }
+      expect([statuses.includes(403), askPack(object, CONTROLLER).verdict === "denied"]).toEqual([isDenied, isDenied]);
+    },
+  );
+});

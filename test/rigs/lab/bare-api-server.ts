@@ -1,0 +1,132 @@
+/** A real etcd and API server on the loopback interface, without nodes or controllers. */
+import { type ChildProcess, spawn, spawnSync } from "node:child_process";
+import { generateKeyPairSync, randomUUID } from "node:crypto";
+import { once } from "node:events";
+import { existsSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { Agent, request } from "node:https";
+import { type AddressInfo, createServer } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { User } from "../../../policy/admission/answer";
+import { builtProgram, LAB_FOLDER, LabError } from "./programs";
+import { until } from "./until";
+
+export interface ApiAnswer {
+  readonly status: number;
+  readonly message: string;
+  readonly warnings: readonly string[];
+}
+
+const ADMINISTRATOR: User = { username: "admin", groups: ["system:masters"] };
+
+/** Returns the path of kube-apiserver from conda-forge, for a version that dev/tools doesn't build. */
+export function installApiServer(version: string): string {
+  const folder = join(LAB_FOLDER, "packages", `kubernetes-server-${version}`);
+  const program = join(folder, "bin", "kube-apiserver");
+  if (existsSync(program)) return program;
+  const args = [
+    "create",
+    "--yes",
+    "--no-deps",
+    "--prefix",
+    folder,
+    "-c",
+    "conda-forge",
+    `kubernetes-server=${version}`,
+  ];
+  const { status, error, stderr } = spawnSync("micromamba", args, { encoding: "utf8" });
+  if (status === 0) return program;
+  throw new LabError(`could not install Kubernetes ${version} (${error?.message ?? stderr}); it needs micromamba`);
+}
+
+export class BareApiServer {
+  private readonly folder = mkdtempSync(join(tmpdir(), "palisade-api-"));
+  private readonly token = randomUUID();
+  private readonly children: ChildProcess[] = [];
+  private agent: Agent | undefined;
+  private port = 0;
+
+  /** Call `stop` afterwards, also if this rejects. */
+  async start(program: string): Promise<void> {
+    const file = (name: string): string => join(this.folder, name);
+    const [client, peer, secure] = await findFreePorts(3);
+    this.port = secure ?? 0;
+    const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
+    writeFileSync(file("key.pem"), privateKey.export({ type: "sec1", format: "pem" }));
+    writeFileSync(file("tokens.csv"), `${this.token},admin,admin,system:masters\n`);
+    const log = openSync(file("log"), "a");
+    const run = (path: string, flags: Readonly<Record<string, unknown>>): void => {
+      const args = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
+      this.children.unshift(spawn(path, args, { stdio: ["ignore", log, log] }));
+    };
+    const etcd = `http://127.0.0.1:${client}`;
+    run(builtProgram("etcd"), {
+      "data-dir": file("etcd"),
+      "listen-client-urls": etcd,
+      "advertise-client-urls": etcd,
+      "listen-peer-urls": `http://127.0.0.1:${peer}`,
+      "unsafe-no-fsync": true,
+    });
+    run(program, {
+      "etcd-servers": etcd,
+      "bind-address": "127.0.0.1",
+      "advertise-address": "127.0.0.1",
+      "endpoint-reconciler-type": "none",
+      "secure-port": this.port,
+      "cert-dir": this.folder,
+      "token-auth-file": file("tokens.csv"),
+      "authorization-mode": "AlwaysAllow",
+      "allow-privileged": true,
+      // Without controllers, no namespace has its default account.
+      "disable-admission-plugins": "ServiceAccount",
+      "service-cluster-ip-range": "10.96.0.0/16",
+      "service-account-issuer": "https://issuer.invalid",
+      "service-account-key-file": file("key.pem"),
+      "service-account-signing-key-file": file("key.pem"),
+    });
+    const isReady = async (): Promise<boolean> => {
+      if (!existsSync(file("apiserver.key"))) return false;
+      this.agent ??= new Agent({ keepAlive: true, ca: readFileSync(file("apiserver.crt")) });
+      return (await this.send("GET", "/readyz").catch(() => undefined))?.status === 200;
+    };
+    if (!(await until(isReady, 300, 1)))
+      throw new LabError(`the API server did not start:\n${readFileSync(file("log"), "utf8").slice(-2000)}`);
+  }
+
+  send(method: string, path: string, body?: object, user: User = ADMINISTRATOR): Promise<ApiAnswer> {
+    const headers = {
+      authorization: `Bearer ${this.token}`,
+      "content-type": method === "PATCH" ? "application/merge-patch+json" : "application/json",
+      "impersonate-user": user.username,
+      "impersonate-group": [...user.groups],
+    };
+    return new Promise((resolve, reject) => {
+      request({ host: "127.0.0.1", port: this.port, method, path, headers, agent: this.agent }, (response) => {
+        const parts: Buffer[] = [];
+        response.on("data", (part: Buffer) => parts.push(part));
+        response.on("end", () => {
+          const { statusCode: status = 0, headersDistinct } = response;
+          const text = Buffer.concat(parts).toString();
+          const message = status >= 400 && text.startsWith("{") ? String(JSON.parse(text).message) : "";
+          resolve({ status, message, warnings: headersDistinct["warning"] ?? [] });
+        });
+      })
+        .on("error", reject)
+        .end(body && JSON.stringify(body));
+    });
+  }
+
+  async stop(): Promise<void> {
+    this.agent?.destroy();
+    for (const child of this.children) if (child.kill("SIGKILL")) await once(child, "exit");
+    rmSync(this.folder, { recursive: true, force: true });
+  }
+}
+
+async function findFreePorts(count: number): Promise<readonly number[]> {
+  const servers = Array.from({ length: count }, () => createServer().listen(0, "127.0.0.1"));
+  await Promise.all(servers.map((server) => once(server, "listening")));
+  const ports = servers.map((server) => (server.address() as AddressInfo).port);
+  await Promise.all(servers.map((server) => once(server.close(), "close")));
+  return ports;
+}
