@@ -59,8 +59,12 @@ export function selectRules(config: StackConfig, all: readonly KubernetesObject[
   const own = namespaces.find(({ name }) => name === namespace);
   if (own === undefined) {
     const known = namespaces.flatMap(({ name }) => (typeof name === "string" && !name.startsWith("urn:") ? name : []));
+    const advice =
+      known.length > 0
+        ? `use one of ${known.sort().join(", ")}`
+        : "add it as an ApplicationNamespace, or to gitOps.repositories";
     throw new ExpectedError(
-      `namespace: is not in the stack ${config.environment}, got ${render(namespace)}; use one of ${known.sort().join(", ")}`,
+      `namespace: is not in the stack ${config.environment}, got ${render(namespace)}; ${advice}`,
     );
   }
   const policies = objects.filter((one) => isKind(one, POLICY));
