@@ -72,6 +72,7 @@ test("only applications: rules about AWS and Talos have nothing to judge", () =>
       "K8S-11 orders/agent",
       "K8S-12 cluster/orders",
       "K8S-12 orders/agent",
+      "K8S-25 orders/agent",
     ],
     undecided: [],
     passed: "ACC-10 CRT-01 CRT-02 INF-20 K8S-09 K8S-13 K8S-14 K8S-15 K8S-23",

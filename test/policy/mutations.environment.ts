@@ -6,6 +6,7 @@ import { readBehavior, replayBehavior } from "../e2e/providers/provider-behavior
 import { judgeAccepted } from "../support/policy/accepted";
 import { Draft, notPassed, recorded } from "../support/policy/recorded";
 import { MUTATIONS, toldOf } from "./mutations";
+import { ADMISSION_WARNING_MUTATION } from "./mutations/kubernetes";
 import { OPTIONAL_PART_MUTATION } from "./mutations/various";
 
 const MANDATORY = RULES.filter(({ level }) => level === "mandatory");
@@ -35,6 +36,16 @@ describe.each([
       RULES.filter(({ name }) => name === OPTIONAL_PART_MUTATION.rule),
     );
     expect(findings).toMatchObject([{ level: "advisory", message: "dashboard is turned off" }]);
+  });
+
+  test("an undecided object gets advice", () => {
+    const draft = new Draft(state);
+    ADMISSION_WARNING_MUTATION.apply(draft);
+    const { findings } = judgeAccepted(
+      draft.state,
+      RULES.filter(({ name }) => name === ADMISSION_WARNING_MUTATION.rule),
+    );
+    expect(findings).toMatchObject([{ level: "advisory", message: expect.stringContaining("is not known") }]);
   });
 
   test.each(MUTATIONS)("$rule refuses $change", ({ rule, undecided, apply }) => {

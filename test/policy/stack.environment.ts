@@ -11,6 +11,7 @@ import { ENVIRONMENTS, recordedResources } from "../support/stack/recorded-envir
 import { MACHINE_CONFIG_MUTATIONS } from "./machine-config-mutations";
 import { MUTATIONS } from "./mutations";
 import { DEPLOY_BOUNDARY_MUTATION } from "./mutations/deploy-role";
+import { ADMISSION_WARNING_MUTATION } from "./mutations/kubernetes";
 import { NODE_IMAGE_MUTATIONS } from "./mutations/node-images";
 import { OWN_GROUP_MUTATION } from "./mutations/team-resources";
 import { OPTIONAL_PART_MUTATION } from "./mutations/various";
@@ -82,6 +83,7 @@ describe("the catalogue", () => {
       OWN_GROUP_MUTATION,
       DEPLOY_BOUNDARY_MUTATION,
       OPTIONAL_PART_MUTATION,
+      ADMISSION_WARNING_MUTATION,
     ].map(({ rule }) => rule);
     expect(new Set(changed)).toEqual(new Set(RULES.map(({ name }) => name)));
   });

@@ -4,7 +4,7 @@ import { stringify } from "yaml";
 import type { StateResource } from "../../../cli/evaluate/state-view";
 import { computeDigest } from "../../../policy/kubernetes/helm-digest";
 import { planAdmission } from "../../support/policy/admission-fixture";
-import { type Inputs, resource } from "../../support/policy/fixture";
+import { type Inputs, resource, UNKNOWN } from "../../support/policy/fixture";
 import {
   container,
   denyAll,
@@ -321,6 +321,14 @@ const mutation = ([rule, change, added, findings]: Added): Mutation => ({
     return findings.map((finding) => `${rule} ${finding}`);
   },
 });
+
+/** Its policy is advisory. */
+export const ADMISSION_WARNING_MUTATION = mutation([
+  "objects-must-get-no-admission-warning",
+  "a Service whose type is not known",
+  [...apps, object("v1", "Service", "web", { spec: { type: UNKNOWN, ports: [{ port: 80 }] } })],
+  [],
+]);
 
 export const KUBERNETES_MUTATIONS: readonly Mutation[] = [
   ...UNDECIDED.map((added): Mutation => ({ ...mutation(added), undecided: true })),
