@@ -32,10 +32,14 @@ export async function beginDrain(api: KubernetesApi, name: string): Promise<void
   await cordon(api, name, {}, { [DRAINING_SINCE]: new Date().toISOString() });
 }
 
-/** Begins to drain the nodes at an address, so that `cancelDrain` can uncordon them. It skips those that are cordoned. */
-export async function beginCancelableDrain(api: KubernetesApi, address: string): Promise<void> {
-  for (const { metadata, spec } of await nodesAt(api, address))
-    if (spec?.unschedulable !== true) await beginDrain(api, metadata.name);
+/**
+ * Begins to drain the nodes at an address, so that `cancelDrain` can uncordon them. It skips those that are cordoned.
+ * Returns whether the address has a Node.
+ */
+export async function beginCancelableDrain(api: KubernetesApi, address: string): Promise<boolean> {
+  const nodes = await nodesAt(api, address);
+  for (const { metadata, spec } of nodes) if (spec?.unschedulable !== true) await beginDrain(api, metadata.name);
+  return nodes.length > 0;
 }
 
 /** Uncordons the nodes at an address whose drain has begun, also in an interrupted run. The user's own cordon stays. */

@@ -105,7 +105,7 @@ async function drainNode(session: Session, { address, identity }: LeavingNode, v
   const entry = { step: "drain", node: identity, address } as const;
   try {
     const api = await session.kubernetes(via);
-    await beginCancelableDrain(api, address);
+    if (!(await beginCancelableDrain(api, address))) return;
     const left = await drain(api, address, Date.now() + DRAIN_SECONDS * 1000);
     if (left.length > 0) throw new Error(`it still has the pods ${left.join(", ")}`);
     session.log({ ...entry, what: "done" });

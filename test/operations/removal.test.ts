@@ -1,4 +1,4 @@
-import { cancelDrain, drain } from "../../operations/kubernetes/drain";
+import { beginCancelableDrain, cancelDrain, drain } from "../../operations/kubernetes/drain";
 import { handler } from "../../operations/lambda/reconcile";
 import { checkTargets } from "../../operations/reconcile/api-targets";
 import { clusterStatusOf } from "../../operations/reconcile/cluster-status";
@@ -23,6 +23,7 @@ function createSession(fault = ""): Session {
     if (event === fault) throw new StepError("look", undefined, `${event} failed`, "");
     events.push(event);
   };
+  jest.mocked(beginCancelableDrain).mockResolvedValue(true);
   jest.mocked(drain).mockImplementation(() => act("move-pods").then(() => []));
   jest.mocked(cancelDrain).mockImplementation(() => act("uncordon"));
   let polls = 0;
