@@ -1,4 +1,4 @@
-import * as pulumi from "@pulumi/pulumi";
+import type * as pulumi from "@pulumi/pulumi";
 import type { Allowed } from "../../config/schema/allow";
 import type { Quota } from "../../config/schema/quota-schema";
 import { resolveAllow } from "../../model/kubernetes/ambiguous-allow";

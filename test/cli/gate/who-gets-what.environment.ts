@@ -18,7 +18,7 @@ it("removing a prefix list opens the gateway to everybody, and adding it opens n
   );
   expect(opened.shown).not.toContain("no port is opened");
   const { shown } = await openPullRequest(BEHIND_CLOUDFRONT, PUBLIC);
-  expect(shown).toMatch(/closes the public gateway to everybody else[^]*no port is opened/);
+  expect(shown).toMatch(/closes the public gateway to everybody else.*no port is opened/s);
 });
 
 it("removing a host name takes permissions away after up", async () => {
