@@ -20,6 +20,7 @@ it("leaves the bundle's bytes unchanged", () => {
       "model",
       "operations",
       "pki",
+      "policy/admission/quantity.ts",
       "policy/spelling.ts",
       "package.json",
       "tsconfig.json",
