@@ -21,6 +21,7 @@ const PROGRAM = [
   "model",
   "components",
   "operations",
+  "policy/admission/quantity.ts",
   "policy/spelling.ts",
 ] as const;
 
