@@ -19,5 +19,8 @@ export function copyExample(name: string): string {
   symlinkSync(join(ROOT, "node_modules", "@pulumi"), join(modules, "@pulumi"));
   const entry = JSON.stringify(join(ROOT, "program", "deploy.ts"));
   writeFileSync(join(modules, "palisade.js"), `module.exports = require(${entry});\n`);
+  // The gate checks the program's types.
+  writeFileSync(join(modules, "palisade.d.ts"), `export * from ${entry.replace(/\.ts"$/, '"')};\n`);
+  symlinkSync(join(ROOT, "node_modules", "@types"), join(modules, "@types"));
   return folder;
 }
