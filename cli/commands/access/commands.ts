@@ -1,4 +1,7 @@
-/** `npm run kubeconfig`, and `cluster-access`, which kubeconfigs run: arguments, options and help. */
+/**
+ * Declares the arguments, options and help of the `kubeconfig` command, and of the `cluster-access` command, which
+ * kubeconfigs run as their credential plugin.
+ */
 
 import { type Command, InvalidArgumentError, Option } from "commander";
 import type { Place } from "../../../operations/access/relay";
@@ -117,6 +120,7 @@ function place(text: string): Place {
   return { host, port: port(number) };
 }
 
+/** Returns the route to the Kubernetes API that the options describe: through a bastion, or direct. */
 function routeOf({ to, bastion, region, document }: ListenOptions, command: Command): Route {
   if (bastion !== undefined && region !== undefined && document !== undefined) {
     return { session: { ...to, bastions: bastion.split(","), region, document } };

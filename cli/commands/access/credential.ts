@@ -1,4 +1,7 @@
-/** `cluster-access credential`: kubeconfigs run it before each call to the API. */
+/**
+ * The `cluster-access credential` command is the credential plugin that a kubeconfig runs before each call to the
+ * Kubernetes API.
+ */
 
 import { X509Certificate } from "node:crypto";
 import { readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
@@ -16,9 +19,13 @@ import { tell } from "../../lib/terminal";
 import { createListener } from "./listener";
 import { locateFile, logFile } from "./log";
 
-/** client-go gives a request 32 s, and that includes this command. */
+/** The time limit for connecting to the API. client-go gives a request 32 s, and that includes this command. */
 const LONGEST_SECONDS = 20;
 
+/**
+ * Opens the local port to the Kubernetes API, and prints an ExecCredential with a client certificate. Returns the exit
+ * code. A failure is cached for a few seconds, during which further calls fail at once.
+ */
 export async function credential(selection: EnvironmentSelection, role?: TalosRole): Promise<number> {
   const { environment } = selection;
   const file = locateFile(environment, role, "refusal");
@@ -50,13 +57,17 @@ export async function credential(selection: EnvironmentSelection, role?: TalosRo
   } catch (error) {
     const message = error instanceof Error ? error.message : String(error);
     listener.log(message);
-    // If the file can't be written, the caller still gets the refusal, and the next call finds the problem again.
+    // Caching the failure is optional. If the file can't be written, the caller still gets the error, and the next call
+    // runs into the problem again.
     attempt(() => writeFileSync(file, message, { mode: PRIVATE_FILE }));
     throw error;
   }
 }
 
-/** No certificate is cached, so the key never reaches the disk, and `revoke` and a new CA lock nobody out. */
+/**
+ * Gets a client certificate with the user's own identity, and opens the local port to the Kubernetes API. No
+ * certificate is cached, so the key never reaches the disk, and neither `revoke` nor a new CA locks anybody out.
+ */
 async function openAsUser(loaded: LoadedEnvironment, role: TalosRole, listener: Listener): Promise<Operator> {
   const { signInForKubernetes } = require("./sign-in") as typeof import("./sign-in");
   const { config, plan } = loaded;
@@ -65,14 +76,20 @@ async function openAsUser(loaded: LoadedEnvironment, role: TalosRole, listener: 
   return { plan, authority, client, until: new Date(new X509Certificate(client.crt).validTo) };
 }
 
-/** Also if it still trusts a CA that was dropped. client-go sets the variable. */
+/**
+ * Returns whether the calling kubeconfig trusts other CAs than the cluster's current ones, which includes a CA that was
+ * dropped. client-go passes the kubeconfig's CAs in `KUBERNETES_EXEC_INFO`.
+ */
 function isKubeconfigOutdated(authority: string): boolean {
   const data = /"certificate-authority-data":"([^"]+)"/.exec(process.env["KUBERNETES_EXEC_INFO"] ?? "")?.[1];
   const sort = (pem: string): string => splitCertificates(pem).toSorted().join();
   return data !== undefined && sort(Buffer.from(data, "base64").toString()) !== sort(authority);
 }
 
-/** Only ever rejects. Its timers don't keep the process alive, and end it if something else still does. */
+/**
+ * Returns a promise that rejects when the time limit for connecting is over. The timers don't keep the process alive,
+ * and they end the process if something else still keeps it alive.
+ */
 function timeout(environment: string): Promise<never> {
   return new Promise((_, reject) => {
     setTimeout(() => {
@@ -84,15 +101,18 @@ function timeout(environment: string): Promise<never> {
 }
 
 /**
- * How long a refusal is remembered. Without a credential client-go asks again for each of its requests, and kubectl makes six of them. Short enough to
- * be over when somebody has fixed the problem and tries again.
+ * How long a failure to get a credential is cached. Without a credential, client-go runs the plugin again for each
+ * request, and kubectl sends six requests. The time is short enough to be over when the user has fixed the problem and
+ * tries again.
  */
 const REMEMBERED_MILLISECONDS = 10_000;
 
+/** Deletes the credential plugin's cached failure, so that its next call tries to connect again. */
 export function forgetRefusal(environment: string, role: TalosRole | undefined): void {
   rmSync(locateFile(environment, role, "refusal"), { force: true });
 }
 
+/** Returns the message of the credential plugin's last failure, or undefined if there is no recent failure. */
 function rememberedRefusal(file: string): string | undefined {
   const written = statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0;
   if (Date.now() - written > REMEMBERED_MILLISECONDS) return undefined;

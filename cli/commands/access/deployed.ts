@@ -1,4 +1,4 @@
-/** Connects a deployed environment to this process' terminal and signals. */
+/** Opens a deployed environment for a command: messages go to the terminal, and a signal closes the connections. */
 import type { Plan } from "../../../model/plan";
 import { invokeFunction, openDeployed } from "../../../operations/access/deployed";
 import type { Deployed } from "../../../operations/deployed";
@@ -9,6 +9,7 @@ import { tell } from "../../lib/terminal";
 
 export { deployedTarget, FunctionFailure } from "../../../operations/access/deployed";
 
+/** Opens a deployed environment, calls `work` with it, and closes its connections afterwards or on a signal. */
 export async function withDeployed<T>(
   loaded: LoadedEnvironment,
   log: Log,
@@ -23,6 +24,7 @@ export async function withDeployed<T>(
   }
 }
 
+/** Invokes a Lambda function of the environment, and returns its response. Notices are printed to the terminal. */
 export function invoke(plan: Plan, name: string, payload: object = {}): Promise<unknown> {
   return invokeFunction(plan, name, payload, tell);
 }

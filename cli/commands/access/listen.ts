@@ -1,4 +1,7 @@
-/** `cluster-access listen`: the process that keeps the connection to the API open. `credential` starts it, and it runs on after that. */
+/**
+ * The `cluster-access listen` command is the background process that keeps the connection to the Kubernetes API open.
+ * `cluster-access credential` starts the process, which keeps running after that command has exited.
+ */
 
 import { Relay } from "../../../operations/access/relay";
 import { type Route, upstreamOf } from "../../../operations/access/routes";
@@ -7,18 +10,25 @@ import { cleanUpOnSignal } from "../../lib/run-command";
 import { codeOf } from "../../lib/system";
 import { openLog } from "./log";
 
-/** The one message that this process sends to its parent. `taken`: another process already listens on the port. */
+/**
+ * The only message that the listener process sends to its parent. The state `taken` means that another process already
+ * listens on the port.
+ */
 export type Started = { readonly state: "open" | "taken" } | { readonly state: "failed"; readonly problem: string };
 
 const IDLE_MILLISECONDS = 60_000;
 
-/** `port`: local. The route comes from the caller, so no stack file has to be read and the connection is open sooner. */
+/**
+ * Relays a local port to the Kubernetes API until the relay is idle or stopped, and returns the exit code. The caller
+ * passes the route, so that no stack file has to be read and the connection opens sooner.
+ */
 export async function listen(environment: string, port: number, route: Route): Promise<number> {
   const log = openLog(environment, "listen");
   const upstream = upstreamOf(route, log);
   let relay: Relay;
   try {
-    // Take the port first. If several start at the same time, one gets the port, and only that one opens a session.
+    // The port is bound before the tunnel opens. If several listeners start at the same time, only the listener that
+    // gets the port opens a Session Manager session.
     relay = await Relay.listen({ port, upstream, idleMilliseconds: IDLE_MILLISECONDS, log });
   } catch (error) {
     if (codeOf(error) !== "EADDRINUSE") throw error;
@@ -39,7 +49,10 @@ export async function listen(environment: string, port: number, route: Route): P
   return ExitCode.passed;
 }
 
-/** The parent may have exited, or this process was started by hand. */
+/**
+ * Sends the result of the start to the parent process. Does nothing if the parent has exited, or if this process was
+ * started by hand.
+ */
 function tell(started: Started): void {
   if (!process.connected) return;
   process.send?.(started, () => process.connected && process.disconnect());

@@ -6,19 +6,22 @@ import { ExpectedError } from "../../lib/exit";
 import type { Started } from "./listen";
 import { openLog } from "./log";
 
+/** Returns a `Listener` that starts `cluster-access listen` in the background and writes to the plugin's log. */
 export function createListener(environment: string): Listener {
   const log = openLog(environment, "credential");
-  // The process that asked for the credential. cli/start.mjs runs in between, and passes its id on.
+  // The caller is the process that asked for the credential. cli/start.mjs runs between that process and this one, and
+  // passes the caller's process ID on.
   const caller = Number(process.env["PALISADE_CALLER"] ?? process.ppid);
   return { caller, log, start: (port, route) => startListener(environment, port, route, log) };
 }
 
-/** Resolves when the new process is connected, or when another one already listens. */
+/** Starts `cluster-access listen`, and resolves when it is connected or finds another process on the port. */
 async function startListener(environment: string, port: number, route: Route, log: Listener["log"]): Promise<void> {
   const args = ["cluster-access", "listen", environment, "--port", String(port), ...argumentsOf(route)];
   log(`starts ${args.join(" ")}`);
   const child = fork(process.argv[1] ?? "", args, {
-    // In its own process group, because the engine kills the provider's group. Without output streams, because callers wait until those are closed.
+    // The listener gets its own process group, because Pulumi's engine kills the provider's group. It gets no output
+    // streams, because callers wait until those streams are closed.
     detached: true,
     stdio: ["ignore", "ignore", "ignore", "ipc"],
   });
@@ -34,6 +37,7 @@ async function startListener(environment: string, port: number, route: Route, lo
   if (started.state === "failed") throw new ExpectedError(started.problem);
 }
 
+/** Returns the options of `cluster-access listen` that describe a route. */
 function argumentsOf(route: Route): readonly string[] {
   const { host, port } = "direct" in route ? route.direct : route.session;
   const to = ["--to", `${host}:${port}`];

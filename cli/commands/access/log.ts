@@ -1,19 +1,26 @@
-/** The credential plugin's log. It exists because Pulumi's provider doesn't show the plugin's output. It holds no key and no certificate. */
+/**
+ * Locates the files of kubectl's credential plugin, and writes its log. The log exists because Pulumi's Kubernetes
+ * provider doesn't show the plugin's output. It contains no key and no certificate.
+ */
 import { appendFileSync, mkdirSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../../../pki/attempt";
 import { PROJECT_FOLDER } from "../../lib/root";
 import { PRIVATE_FILE, PRIVATE_FOLDER } from "../../lib/system";
 
+/** The folder of kubeconfigs, saved sessions and the credential plugin's logs, relative to the project's folder. */
 export const FOLDER = join(".palisade", "cluster-access");
 const MOST_BYTES = 1024 * 1024;
 
-/** Relative to the project's folder, for messages. */
+/** Returns the path of an environment's credential plugin log, relative to the project's folder, for messages. */
 export function logFile(environment: string): string {
   return join(FOLDER, `${environment}.log`);
 }
 
-/** Each role has its own files. Those of the deploy role name none. */
+/**
+ * Returns the absolute path of a role's kubeconfig, cached failure or saved AWS session. Each role has its own files.
+ * For the deploy role, `role` is undefined and the file name has no role in it.
+ */
 export function locateFile(
   environment: string,
   role: string | undefined,
@@ -23,8 +30,11 @@ export function locateFile(
 }
 
 /**
- * `writer`: the command that writes, because several write at the same time. The result never throws: a log that can't
- * be written must not block access to the API, standard output belongs to the caller, and few callers show standard error.
+ * Returns a function that appends a line to the credential plugin's log. The function never throws, because a log that
+ * can't be written must not block access to the API. It doesn't report the failure either: standard output belongs to
+ * the caller, and few callers show standard error.
+ *
+ * @param writer The command that each line names, because several commands write at the same time.
  */
 export function openLog(environment: string, writer: "credential" | "listen"): (text: string) => void {
   const file = join(PROJECT_FOLDER, logFile(environment));

@@ -1,4 +1,4 @@
-/** The options of commands that run with the user's own identity. */
+/** Declares `--role` and the MFA options of commands that can run with the user's own identity. */
 import { type Command, Option } from "commander";
 import { TALOS_ROLE_NAMES, type TalosRole } from "../../../model/talos-roles";
 import { type ConfigOption, nonEmpty } from "../../lib/options";
@@ -8,10 +8,12 @@ export interface RoleOptions extends ConfigOption, MfaOptions {
   readonly role?: TalosRole;
 }
 
+/** Creates the `--role` option, which accepts the given roles of `access.talos`. */
 export function createRoleOption(roles = TALOS_ROLE_NAMES): Option {
   return new Option("--role <role>", "your role in access.talos, instead of the deploy role").choices(roles);
 }
 
+/** Adds `--role`, `--mfa-code` and `--mfa-device` to a command, and rejects the MFA options without `--role`. */
 export function addRoleOptions(command: Command, roles = TALOS_ROLE_NAMES): Command {
   return command
     .addOption(createRoleOption(roles))

@@ -1,4 +1,7 @@
-/** Access with the user's own identity, through a role of `access.talos`, which can read no key of the cluster. */
+/**
+ * Signs a user in with their own identity, through an IAM role of `access.talos`. These roles can read no key of the
+ * cluster, so a Lambda function issues the user's certificates.
+ */
 import { mkdirSync, readFileSync, rmSync } from "node:fs";
 import { dirname } from "node:path";
 import { IAM } from "@aws-sdk/client-iam";
@@ -35,12 +38,17 @@ import { locateFile } from "./log";
 
 type Certified = Issued & { readonly client: CertificateAndKey };
 
+/** A user who has assumed a role of `access.talos`, and can request client certificates for it. */
 export interface User {
   certifyForTalos(hours: number): Promise<Certified>;
   certifyForKubernetes(): Promise<Certified>;
 }
 
-/** `mfa` is absent for kubectl's plugin, which cannot ask for a code. */
+/**
+ * Signs the user in for the Kubernetes API. Throws if the role may only use talosctl.
+ *
+ * @param mfa Undefined for kubectl's credential plugin, which cannot ask for an MFA code.
+ */
 export async function signInForKubernetes(loaded: LoadedEnvironment, role: TalosRole, mfa?: MfaOptions): Promise<User> {
   if (listKubectlRoles(loaded.config.access.talos).includes(role)) return await signIn(loaded, role, mfa, true);
   throw new ExpectedError(
@@ -48,7 +56,10 @@ export async function signInForKubernetes(loaded: LoadedEnvironment, role: Talos
   );
 }
 
-/** Afterwards this process, and the tunnels that it opens, have the role's credentials. */
+/**
+ * Assumes the IAM role that belongs to a role of `access.talos`, or reuses a saved session of it. Afterwards this
+ * process, and the tunnels that it opens, have the role's credentials.
+ */
 export async function signIn(
   loaded: LoadedEnvironment,
   role: TalosRole,
@@ -78,11 +89,15 @@ export async function signIn(
   };
 }
 
-/** kubectl's plugin must not draw on its caller's terminal. */
+/**
+ * Shows progress while `work` runs, except in kubectl's credential plugin (where `mfa` is undefined), which must not
+ * draw on its caller's terminal.
+ */
 function showProgress<T>(mfa: MfaOptions | undefined, work: Promise<T>): Promise<T> {
   return mfa === undefined ? work : withProgress(work);
 }
 
+/** Invokes the Lambda function that issues users' certificates, and returns its response. */
 export function callIssuer({ plan }: LoadedEnvironment, request: object): Promise<unknown> {
   const { name } = plan.talosAccess;
   return invoke(plan, name, request).catch((error: unknown) => {
@@ -91,7 +106,10 @@ export function callIssuer({ plan }: LoadedEnvironment, request: object): Promis
   });
 }
 
-/** A session that took an MFA code is saved in `file`, because a code works only once. It lasts an hour. */
+/**
+ * Assumes the IAM role for `role`, with an MFA code if needed. A session that needed a code is saved in `file`, if that
+ * is given, because a code works only once. The session lasts an hour.
+ */
 async function assumeRole(
   { config }: LoadedEnvironment,
   role: TalosRole,
@@ -130,7 +148,7 @@ async function assumeRole(
   return session;
 }
 
-/** Enough for the longest `verify`. */
+/** How long a saved session must still be valid for a command to use it. This covers the longest `verify`. */
 const COMMAND_MINUTES = 15;
 
 const sessionSchema = z.object({
@@ -141,7 +159,10 @@ const sessionSchema = z.object({
   expiration: z.coerce.date(),
 });
 
-/** Undefined if it is missing, damaged, another user's, or has fewer minutes left. */
+/**
+ * Returns the AWS session that is saved in `file`. Returns undefined if the session is missing, is damaged, belongs to
+ * another user, or expires within `minutes`.
+ */
 function readSession(file: string, { arn }: Caller, minutes: number): Credentials | undefined {
   const session = attempt(() => sessionSchema.parse(JSON.parse(readFileSync(file, "utf8"))));
   return session?.caller === arn && session.expiration.getTime() > Date.now() + minutes * 60_000 ? session : undefined;

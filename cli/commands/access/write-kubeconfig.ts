@@ -1,4 +1,4 @@
-/** `npm run kubeconfig`: a kubeconfig for people, with the credential plugin that `pulumi up` uses too. */
+/** The `kubeconfig` command writes a kubeconfig for users, with the credential plugin that `pulumi up` uses too. */
 
 import { join } from "node:path";
 import { credentialCommand, kubeconfig } from "../../../model/kubeconfig";
@@ -15,10 +15,12 @@ import { locateFile } from "./log";
 import type { RoleOptions } from "./role-options";
 import { signInForKubernetes } from "./sign-in";
 
+/** Returns the default path of the kubeconfig for an environment and a role. */
 export function locateKubeconfig(environment: string, role?: TalosRole): string {
   return locateFile(environment, role, "kubeconfig");
 }
 
+/** Writes a kubeconfig that contains no secret, and prints how to use it. Returns the exit code. */
 export async function writeKubeconfig(
   selection: EnvironmentSelection,
   { out, role, ...mfa }: RoleOptions & { readonly out?: string },
@@ -31,7 +33,7 @@ export async function writeKubeconfig(
     ? (await user.certifyForKubernetes()).authority
     : joinTrusted(await new AwsLookups(config).bundle(), "k8s");
   forgetRefusal(environment, role);
-  // kubectl runs it wherever it is called.
+  // The plugin's path is absolute, because kubectl runs the plugin in whichever folder kubectl is called from.
   const { command, args } = credentialCommand(environment, join(ROOT, "cli", "start.mjs"));
   const target = out ?? locateKubeconfig(environment, role);
   const text = kubeconfig({

@@ -1,4 +1,4 @@
-/** `npm run backups`: lists backups, and calls the functions that make and test them. */
+/** The `backups` command lists etcd backups, and invokes the Lambda functions that create and test them. */
 
 import { buildSecondAccountTemplate } from "../../../model/backups/second-account-template";
 import { requireCaller } from "../../../operations/aws-identity";
@@ -31,6 +31,10 @@ const COLUMNS = [
   { title: "SIGNATURE", width: 11 },
 ];
 
+/**
+ * Lists an environment's etcd backups, after creating or testing a backup if the options ask for that. The exit code is
+ * 1 if either fails, or if no complete, verified backup is recent enough.
+ */
 export async function backups(environment: string, options: BackupsOptions): Promise<number> {
   const { config, plan } = loadForOperation(selectionOf(environment, options));
   if (plan.backups === undefined) {
@@ -43,9 +47,9 @@ export async function backups(environment: string, options: BackupsOptions): Pro
     process.stdout.write(formatJson(buildSecondAccountTemplate(config)));
     return ExitCode.passed;
   }
-  // Rejects a wrong place before a function runs.
+  // Creating the store rejects an invalid backup location before any Lambda function runs.
   storeOf(config, options);
-  // A function may be silent for 15 minutes, so only a short call shows that AWS doesn't answer.
+  // A Lambda function may be silent for 15 minutes, so a short call to STS first shows whether AWS responds at all.
   if (options.now || options.test) await withProgress(requireCaller(plan.account));
   try {
     if (options.now) {

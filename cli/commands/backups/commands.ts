@@ -1,4 +1,4 @@
-/** `npm run backups` and `npm run restore`: arguments, options and help. */
+/** Declares the arguments, options and help of the `backups` and `restore` commands. */
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { spellCommand } from "../../../policy/spelling";
 import { CONFIG, ENVIRONMENT, nonEmpty } from "../../lib/options";
@@ -15,12 +15,12 @@ function parseSigner(text: string): string {
 
 function parseTime(text: string): Date {
   const time = new Date(text);
-  // Date accepts February 30.
+  // The parsed time is compared with the text, because `Date` accepts days such as February 30.
   if (/T\d\d:\d\d(?::\d\d)?Z$/.test(text) && time.toJSON()?.startsWith(text.slice(0, -1))) return time;
   throw new InvalidArgumentError("Use a time in UTC, such as 2026-12-24T03:00Z.");
 }
 
-/** Options that say where backups are. */
+/** Adds the environment argument, and the options that select which copy of the backups to read and to trust. */
 function withPlace(command: Command): Command {
   return command
     .argument(...ENVIRONMENT)
@@ -30,7 +30,7 @@ function withPlace(command: Command): Command {
     .option(...CONFIG);
 }
 
-/** Options that choose one backup and open it. */
+/** Adds the environment argument, and the options that select one backup and decrypt it. */
 export function withSource(command: Command, needsIdentity = true): Command {
   const identity = new Option("--identity <file>", "age identity of a recipient; - for standard input");
   return withPlace(command)

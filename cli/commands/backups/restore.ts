@@ -1,4 +1,4 @@
-/** `npm run restore`: gives a backup to a person who has its identity. */
+/** The `restore` command decrypts a backup with the user's age identity, and writes it to a file. */
 import { text } from "node:stream/consumers";
 import { loadForOperation } from "../../lib/environment";
 import { ExitCode, ExpectedError } from "../../lib/exit";
@@ -11,11 +11,14 @@ export interface RestoreOptions extends SourceOptions {
   readonly output: string;
 }
 
+/**
+ * Writes a backup's etcd snapshot or secrets bundle to a new file, without changing any cluster. Returns the exit code.
+ */
 export async function restore(environment: string, options: RestoreOptions): Promise<number> {
   const { output, secrets } = options;
   const { config } = loadForOperation(selectionOf(environment, options));
   const isPiped = output === "-";
-  // Damage may show only at the end of a snapshot, when its reader would have most of it.
+  // An etcd snapshot is never piped, because damage may show only at its end, when the reader already has most of it.
   if (isPiped && (!secrets || process.stdout.isTTY)) {
     throw new ExpectedError("--output: - is only for --secrets into a pipe; name a new file");
   }

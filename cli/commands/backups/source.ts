@@ -1,4 +1,4 @@
-/** Connects the choice of a backup to identity files and the terminal. */
+/** Selects a backup for a command, and decrypts it with the user's age identity file. */
 import type { StackConfig } from "../../../config/schema/schema";
 import { type Choice, findBackup, openCatalog, type Place, type Source } from "../../../operations/backup/source";
 import { AgeError, type Decrypter, decrypterFor } from "../../../pki/age";
@@ -12,7 +12,10 @@ export interface SourceOptions extends ConfigOption, Place, Choice {
   readonly secrets?: true;
 }
 
-/** See `findBackup`. */
+/**
+ * Calls `read` with the authentic backups that the options select, newest first, and returns the first backup that is
+ * not damaged. See `findBackup`.
+ */
 export async function firstSound(
   config: StackConfig,
   options: SourceOptions,
@@ -31,7 +34,10 @@ export async function firstSound(
   return await withDecrypter(options.identity, () => recipients, find);
 }
 
-/** Calls `work` with the identities of a file. If they don't fit, the error names the file and the recipients. */
+/**
+ * Calls `work` with a decrypter for the age identities in `file`. If decryption fails, the error names the file and the
+ * recipients that the data is encrypted to.
+ */
 export async function withDecrypter<T>(
   file: string,
   listRecipients: () => readonly string[],

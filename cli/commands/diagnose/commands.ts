@@ -1,4 +1,4 @@
-/** `palisade diagnose`: arguments, options and help. */
+/** Declares the arguments, options and help of the `diagnose` command. */
 import type { Command } from "commander";
 import { spellCommand } from "../../../policy/spelling";
 import { CONFIG, ENVIRONMENT, nonEmpty } from "../../lib/options";

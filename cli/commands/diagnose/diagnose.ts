@@ -1,4 +1,4 @@
-/** `palisade diagnose`. */
+/** The `diagnose` command runs read-only checks on an environment, and reports the first problem. */
 
 import { ConfigError } from "../../../config/error";
 import { requireCaller } from "../../../operations/aws-identity";
@@ -24,13 +24,14 @@ export interface DiagnoseOptions extends ConfigOption, MfaOptions {
   readonly json?: true;
 }
 
-/** This machine's clock may be behind S3's. */
+/** The tolerance for comparing a local time with S3's, because this machine's clock may be behind. */
 const SKEW_MILLISECONDS = 5 * 60_000;
 
+/** Runs the checks, prints their results, and writes a bundle for a bug report if asked. Returns the exit code. */
 export async function diagnose(environment: string, options: DiagnoseOptions): Promise<number> {
   const loaded = loadForOperation(selectionOf(environment, options));
   const { config } = loaded;
-  // Another account may have a healthy environment of the same name.
+  // The AWS account is checked first, because another account may have a healthy environment of the same name.
   const caller = await withProgress(requireCaller(config.account));
   try {
     if (!isDeployRole(config, caller)) adoptCredentials((await assumeDeployRole(config, caller, options)).first);
@@ -54,6 +55,7 @@ export async function diagnose(environment: string, options: DiagnoseOptions): P
   return results.some(({ status }) => status === "unknown") ? ExitCode.notJudged : ExitCode.passed;
 }
 
+/** Returns the configuration without secrets, or the paths of its problems if reading it throws a ConfigError. */
 function describeSettings(config: LoadedEnvironment["config"]): unknown {
   try {
     return redactSettings(config);
@@ -63,14 +65,17 @@ function describeSettings(config: LoadedEnvironment["config"]): unknown {
   }
 }
 
-/** Uses this process' credentials. The results are sanitized. */
+/** Runs all checks with this process's AWS credentials, and returns their results with secrets removed. */
 export async function runDiagnosis(loaded: LoadedEnvironment, run?: FailedRun): Promise<readonly CheckResult[]> {
   tell(`Diagnosing ${loaded.config.environment}, for at most ${CHECK_SECONDS} s`);
   const state = new Backend(loaded.config);
   return (await withProgress(diagnoseEnvironment({ ...loaded, state, cleanUpOnSignal }, run))).map(sanitize);
 }
 
-/** A later run elsewhere, such as in a pipeline, outdates this machine's record. */
+/**
+ * Returns the last failed `up` that this machine recorded. Returns undefined if Pulumi's state is newer, because a
+ * later run elsewhere, such as in a pipeline, makes the record outdated.
+ */
 async function findCurrentRun({ config }: LoadedEnvironment): Promise<FailedRun | undefined> {
   const run = loadFailedRun(config.environment);
   if (run === undefined) return undefined;

@@ -1,6 +1,7 @@
 /**
- * The errors of `up`. They come from Pulumi's event log, as for its Automation API, so that Pulumi keeps the terminal.
- * Those of a failed run stay in `.palisade/last-up/`, without secrets, until the next run.
+ * Reads and stores the errors of `up`. The errors come from Pulumi's event log, which its Automation API uses too, so
+ * that Pulumi keeps the terminal. The errors of a failed run stay in `.palisade/last-up/`, without secrets, until the
+ * next run.
  */
 import { createReadStream, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -13,7 +14,10 @@ import { PROJECT_FOLDER } from "../../lib/root";
 import { PRIVATE_FILE } from "../../lib/system";
 import { redact } from "./redact";
 
-/** Of the update, or of the preview if no update followed: Pulumi starts the file anew for each. */
+/**
+ * What Pulumi's event log records about the update, or about the preview if no update followed. Pulumi starts the file
+ * anew for each of the two.
+ */
 export interface RunEvents {
   readonly errors: readonly RunError[];
   readonly isCancelled: boolean;
@@ -34,10 +38,12 @@ const failedRun = z.object({
   isHarmless: z.literal(true).exactOptional(),
 });
 
-/** Pulumi's own markup for colors. */
+/** Matches Pulumi's own markup for colors in a message. */
 const COLORS = /<\{%.*?%\}>/g;
+/** Matches Pulumi's closing error, which only reports that the operation failed. */
 const CONCLUSION = /^(?:update|preview|refresh) failed$/;
 
+/** Reads Pulumi's event log, and returns the run's errors without secrets. A missing file counts as empty. */
 export async function readEventLog(file: string): Promise<RunEvents> {
   const errors: RunError[] = [];
   const seen = { isCancelled: false, violatesPolicy: false, isPreview: false };
@@ -57,7 +63,7 @@ function locateRecord(environment: string): string {
   return join(PROJECT_FOLDER, ".palisade", "last-up", `${environment}.json`);
 }
 
-/** Without `run`, removes the record. */
+/** Records a failed `up` on this machine, for `diagnose`. If `run` is undefined, deletes the previous record. */
 export function saveFailedRun(environment: string, run: FailedRun | undefined): void {
   const file = locateRecord(environment);
   rmSync(file, { force: true });
@@ -66,12 +72,13 @@ export function saveFailedRun(environment: string, run: FailedRun | undefined): 
   writeFileSync(file, JSON.stringify(run), { mode: PRIVATE_FILE });
 }
 
+/** Returns the failed `up` that this machine recorded, or undefined if there is no readable record. */
 export function loadFailedRun(environment: string): FailedRun | undefined {
   const file = locateRecord(environment);
   return existsSync(file) ? parseJson(failedRun, readFileSync(file, "utf8")) : undefined;
 }
 
-/** A killed process leaves half a line. */
+/** Parses JSON with a schema. Returns undefined for invalid text, because a killed process leaves half a line. */
 function parseJson<T>(schema: z.ZodType<T>, text: string): T | undefined {
   return attempt(() => schema.parse(JSON.parse(text)));
 }

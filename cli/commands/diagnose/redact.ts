@@ -1,25 +1,35 @@
-/** Removes secrets from text that others wrote: consoles, logs, events and errors. In doubt, it removes. */
+/**
+ * Removes secrets from text that other programs wrote: console output, logs, events and errors. Text that may or may
+ * not be a secret is removed too.
+ */
 import { stripVTControlCharacters } from "node:util";
 import { isNoSecret, isSecretName, looksSecret } from "../../../config/read/secret-form";
 
 const HIDDEN = "[secret]";
-/** The rest of a line is dropped, so that the patterns take bounded time. */
+/** The number of characters that are kept of each line, so that the patterns take bounded time. */
 const LONGEST_LINE = 6000;
 
-/** Also one whose end was cut off. Lines whose beginning was cut off count as random words. */
+/**
+ * Matches a PEM block, even if its end was cut off. If its beginning was cut off, its lines are removed as random words
+ * instead.
+ */
 const PEM = /-----BEGIN [A-Z0-9 ]{0,40}-----[\s\S]*?(?:-----END [A-Z0-9 ]{0,40}-----|$)/g;
-/** name=value, name: value, name:value, "name":"value" and --name value. */
+/** Matches the name and separator of name=value, name: value, name:value, "name":"value" and --name value. */
 const ASSIGNMENT =
   /(?<![\w.-])(?=([\w.-]{1,80})(\\?["']?(?:\s{0,3}=\s{0,3}|:\s{1,3}|(?<=["']):|(?<![:/][\w.-]{1,80}):(?![\w.-]{0,80}:))|(?<=--[\w.-]{1,80}) ))\1\2/g;
 const VALUE = /^(?:(?:Basic|Bearer|Token) \S+|\\?"[^"]*"?|'[^']*'?|[^\s,;&]+)/i;
-/** In YAML, a value may begin on the next line. */
+/** Matches a YAML key whose value begins on the next line. */
 const NAME_AT_END = /(?<![\w.-])([\w.-]{1,80}):[ \t]{0,3}\r?\n[ \t]+/g;
-/** Only passwords have spaces. After "token: " or "credentials: ", the rest of a line is usually an error's cause. */
+/**
+ * Matches a password up to the end of its line, because passwords can have spaces. Other secrets have none, and after
+ * "token: " or "credentials: ", the rest of a line is usually an error's cause.
+ */
 const PASSWORD = /(pass(?:word|phrase): )\S.*/gi;
 const OTHER_SECRET_NAMES =
   /(?:(?:^|[-_.])(?:pass|auth)|credentials?|cookie|webhook|encryptedkey|key-?data|session-?id)$/i;
 const RANDOM_WORD = /[A-Za-z0-9+/_-]{24,}={0,2}/g;
 
+/** Returns the text without terminal control sequences, and with "[secret]" in place of what looks like a secret. */
 export function redact(text: string): string {
   let rest = stripVTControlCharacters(text).replace(PEM, HIDDEN);
   for (const [name, value = ""] of Object.entries(process.env)) {
@@ -40,6 +50,7 @@ function redactLine(whole: string): string {
   return looksSecret(line) ? HIDDEN : line;
 }
 
+/** Hides the value of each assignment in a line whose name suggests a secret. Booleans, null and ARNs stay. */
 function hideAssigned(line: string): string {
   let [result, end] = ["", 0];
   for (const { 0: start, 1: name = "", index } of line.matchAll(ASSIGNMENT)) {
@@ -57,6 +68,7 @@ function hidesValue(name: string): boolean {
   return isSecretName(name) || OTHER_SECRET_NAMES.test(name);
 }
 
+/** Hides a word that looks like a secret, or else its long random parts. ARNs and SHA-256 digests stay. */
 function hideWord(word: string): string {
   if (looksSecret(word)) return HIDDEN;
   if (word.startsWith("arn:")) return word;
@@ -70,10 +82,10 @@ function hideWord(word: string): string {
   });
 }
 
-/** Settings with content of any form, in which no pattern finds every secret. */
+/** Matches the keys of free-form settings, which are omitted entirely because no pattern finds every secret in them. */
 const FREE_FORM = /^(?:patch(?:es)?|values|env|alarmEmails)$|Values$|Patches$/;
 
-/** For parsed configuration. */
+/** Returns a copy of a parsed configuration without secrets and without free-form settings. */
 export function redactSettings(value: unknown, name = ""): unknown {
   if (FREE_FORM.test(name)) return "[omitted]";
   if (hidesValue(name) && typeof value !== "boolean") return HIDDEN;

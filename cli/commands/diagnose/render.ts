@@ -1,4 +1,4 @@
-/** Prints the results of `diagnose`: one row for each, and last the first problem with its next step. */
+/** Renders the results of `diagnose`: one row for each check, and at the end the first problem with its next step. */
 import { visible } from "../../../config/read/visible-text";
 import { defined } from "../../../model/defined";
 import { type CheckResult, findFirstProblem, type Status } from "../../../operations/diagnose/finding";
@@ -16,7 +16,10 @@ const [STATUS, CHECK] = [8, 15];
 const MOST_LINES = 12;
 const LONGEST_LINE = 1200;
 
-/** Every result passes through this before it is printed or written. */
+/**
+ * Removes secrets and control characters from a check's result, and shortens long lines. Every result passes through
+ * this function before it is printed or written.
+ */
 export function sanitize({ check, status, summary, evidence, next, entry }: CheckResult): CheckResult {
   const cleanLines = (lines: readonly string[]): readonly string[] =>
     redact(lines.join("\n"))
@@ -37,20 +40,22 @@ export function sanitize({ check, status, summary, evidence, next, entry }: Chec
   };
 }
 
-/** A long URL or ARN stays whole, so that it can be copied. */
+/** Wraps text to the terminal's width, after `lead`. A long URL or ARN is not broken, so that it can be copied. */
 function wrap(text: string, lead: string, indent = " ".repeat(lead.length)): string {
   const lines = text.match(new RegExp(`\\S.{0,${WIDTH - indent.length - 1}}(?= |$)|\\S+`, "g")) ?? [];
   return lead + lines.join(`\n${indent}`);
 }
 
+/** Renders a check's result as a table row with its status, name and summary. */
 export function renderRow({ check, status, summary }: CheckResult): string {
   return wrap(summary, COLORS[status](status.padEnd(STATUS)) + check.padEnd(CHECK), " ".repeat(STATUS + CHECK));
 }
 
+/** Renders a problem in detail: its summary, the quoted evidence and the next step. */
 export function renderProblem(title: string, { summary, evidence = [], next, entry }: CheckResult): string {
   const quoted = evidence
     .filter(({ isForBundle, lines }) => !isForBundle && lines.length > 0)
-    // The bar keeps a quoted line from passing for Palisade's own, or for a command of a CI runner.
+    // Each quoted line starts with a bar, so that it can't pass for Palisade's own output or for a CI runner's command.
     .map(({ title, lines }) => [
       `${title}:`,
       ...lines.slice(0, MOST_LINES).map((line) => wrap(line, "  | ", "  |   ")),
@@ -65,10 +70,11 @@ export function renderProblem(title: string, { summary, evidence = [], next, ent
     .join("\n\n");
 }
 
+/** Renders the complete output of `diagnose`. */
 export function renderDiagnosis(results: readonly CheckResult[]): string {
   const first = findFirstProblem(results);
   const unknown = results.filter(({ status }) => status === "unknown");
-  // Beside a failure they would distract.
+  // Warnings get no details if a check has failed, because they would distract from the failure.
   const others = first?.status === "fail" ? [] : results.filter(({ status }) => status === "warn");
   const hints = first === undefined ? [...new Map(unknown.map((one) => [one.next, one])).values()] : [];
   const outcome = others.length === 0 ? "No problem found" : "Nothing has failed";

@@ -1,4 +1,4 @@
-/** `palisade raise-quota`: arguments, options and help. */
+/** Declares the arguments, options and help of the `raise-quota` command. */
 import type { Command } from "commander";
 import { spellCommand, spellDocs } from "../../../policy/spelling";
 import { CONFIG, ENVIRONMENT } from "../../lib/options";

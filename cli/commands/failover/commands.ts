@@ -1,4 +1,4 @@
-/** `palisade failover`: arguments, options and help. */
+/** Declares the arguments, options and help of the `failover` command. */
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { spellCommand } from "../../../policy/spelling";
 import { nonEmpty } from "../../lib/options";

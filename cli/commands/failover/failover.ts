@@ -1,6 +1,7 @@
 /**
- * Connects `palisade failover` to the stack file, `up` and three identities. The administrator copies snapshots, the
- * primary's deploy role reads its backups, and the standby's does everything else.
+ * The `failover` command moves applications and their data to a standby. It edits the stack file, runs `up`, and uses
+ * three AWS identities: the administrator copies snapshots, the primary's deploy role reads the primary's backups, and
+ * the standby's deploy role does everything else.
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -43,9 +44,13 @@ import { findPrimary, type RestorationOptions, readRestoration } from "./restora
 
 export type FailoverOptions = IncidentOptions & MfaOptions & FailoverChoices & RestorationOptions;
 
-/** From 4.29 on, the Kubernetes provider otherwise rejects a declared object that exists, such as a restored PVC. */
+/**
+ * The environment variables that let the Kubernetes provider adopt a declared object that already exists, such as a
+ * restored PVC. From version 4.29 on, the provider otherwise rejects the object.
+ */
 const ADOPTION = { PULUMI_K8S_UPSERT_EXISTING_OBJECTS: "true" };
 
+/** Fails over to the standby `environment`, or continues an unfinished failover. Returns the exit code. */
 export async function failOver(environment: string, options: FailoverOptions): Promise<number> {
   const loaded = loadEnvironment({ environment });
   const { config } = loaded;
@@ -93,7 +98,8 @@ export async function failOver(environment: string, options: FailoverOptions): P
   cleanUpOnSignal(close);
   const asDeployRole = <T>(work: () => Promise<T>): Promise<T> => withCredentials(provideCredentials(session), work);
   try {
-    // Once a failover is complete, a restore would bring back what the user has deleted since.
+    // An active standby reads the backup only if its failover is unfinished. After a complete failover, a restore would
+    // bring back what the user has deleted since.
     if (primary === undefined && (await withProgress(asDeployRole(() => isUnfinished(cluster))))) {
       rejectProblems(checkBackupOptions(config, options));
       primary = findPrimary(config, options);
@@ -139,6 +145,9 @@ function checkBackupOptions(config: StackConfig, options: FailoverOptions): read
   ].filter((problem) => problem !== false);
 }
 
+/**
+ * Writes a standby's stage to its stack file, and runs `up`. With `adopts`, `up` adopts existing Kubernetes objects.
+ */
 async function deployStage(environment: string, stage: StandbyStage, adopts: boolean): Promise<void> {
   await writeStage(environment, stage);
   const code = await up(environment, [], { yes: true, asStep: adopts ? { variables: ADOPTION } : {} });

@@ -1,4 +1,7 @@
-/** Reads what a failover restores: the primary's backup, and the list of its volumes and snapshots. It changes nothing. */
+/**
+ * Reads what a failover restores, without changing anything: the primary's backup, and the list of its volumes and
+ * snapshots.
+ */
 import { text } from "node:stream/consumers";
 import type { StackConfig } from "../../../config/schema/schema";
 import { defined } from "../../../model/defined";
@@ -25,14 +28,19 @@ export interface RestorationOptions extends DatabaseOptions {
   readonly source?: ReadonlyMap<string, string>;
 }
 
+/** The cluster that a standby takes over from. */
 export interface Primary {
-  /** Undefined for a cluster that is no environment of the project. */
+  /** The primary's configuration, or undefined if the primary is not an environment of this project. */
   readonly config: StackConfig | undefined;
-  /** Where its backups, volumes and snapshots are read. */
+  /** The region in which the primary's backups, volumes and snapshots are read. */
   readonly region: string;
 }
 
-/** Volumes are only in the primary's own region. With `--from-snapshots`, that region is the last choice. */
+/**
+ * Returns a standby's primary, and the region to read its data in. Volumes exist only in the primary's own region, so
+ * another region needs `--from-snapshots`. With that option, the default is the standby's region if it has the data,
+ * then the first backup region, and last the primary's own region.
+ */
 export function findPrimary({ account, standby }: StackConfig, options: RestorationOptions): Primary {
   const config = standby?.of === undefined ? undefined : loadForOperation({ environment: standby.of }).config;
   const home = config?.account.region ?? standby?.region ?? account.region;
@@ -50,6 +58,7 @@ export function findPrimary({ account, standby }: StackConfig, options: Restorat
   );
 }
 
+/** Reads the primary's backup, and chooses a volume or snapshot for its PVCs. */
 export async function readRestoration(
   standby: StackConfig,
   primary: Primary,
@@ -80,7 +89,7 @@ async function readBackup(
 ): Promise<Omit<Restoration, "volumes">> {
   const { secondAccount, profile, file, secretsIdentity } = options;
   const place = { ...options, ...defined({ region: secondAccount ? undefined : region }) };
-  // IAM roles are global, so STS is asked in a region that works.
+  // IAM roles are global, so STS is called in the region that the data is read in, in case the primary's is down.
   const session =
     (profile ?? file) === undefined
       ? await assumeDeployRole({ ...config, account: { ...config.account, region } }, caller, {})
@@ -105,7 +114,10 @@ async function readBackup(
   );
 }
 
-/** Returns the keys that encrypt the backup's Secrets. They are in its secrets bundle, which has another identity. */
+/**
+ * Returns the keys that encrypt a backup's Kubernetes Secrets. The keys are in the backup's secrets bundle, which needs
+ * another age identity than the snapshot.
+ */
 function readKeys({ store, backup, manifest }: Source, identity: string): Promise<readonly string[]> {
   return withDecrypter(
     identity,

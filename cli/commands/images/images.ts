@@ -1,4 +1,6 @@
-/** `npm run images -- <environment>`: lists everything that nodes must be able to reach, or that needs a mirror. */
+/**
+ * The `images` command lists the images, charts and endpoints that nodes must be able to reach, or that need a mirror.
+ */
 import type { ImageReference } from "../../../model/images";
 import { type EnvironmentSelection, loadEnvironment } from "../../lib/environment";
 import { ExitCode } from "../../lib/exit";

@@ -1,4 +1,4 @@
-/** `npm run isolate`, `revoke` and `rebuild`: arguments, options and help. */
+/** Declares the arguments, options and help of the `isolate`, `revoke`, `rebuild` and `restore-namespace` commands. */
 import { type Command, Option } from "commander";
 import { spellCommand, spellDocs, spellPipedCommand } from "../../../policy/spelling";
 import { CONFIG, ENVIRONMENT, nonEmpty } from "../../lib/options";
@@ -15,6 +15,7 @@ function createFileOption(): Option {
     .conflicts(["backup", "before", "from", "region", "secondAccount", "signer"]);
 }
 
+/** Returns the end of an incident command's help: its runbook, its examples and its exit codes. */
 export function help(runbook: string, examples: string): string {
   return `
 Shows what it will do, and asks once. After an interruption, run it again.

@@ -1,4 +1,7 @@
-/** An exported namespace as YAML and as a summary. No text of the old cluster may add a line or hide one. */
+/**
+ * Renders an exported namespace as YAML and as a summary. Text from the old cluster must not be able to add a line to
+ * the output or to hide a line.
+ */
 import { Document, Scalar, visit } from "yaml";
 import { visible } from "../../../config/read/visible-text";
 import { grouped } from "../../../model/grouped";
@@ -7,11 +10,15 @@ import type { Portable } from "../../../operations/incidents/export-rules";
 import type { SavedClaim } from "../../../operations/volumes/claims";
 import { spellCommand } from "../../../policy/spelling";
 
-/** For each reason, in the summary. The file has all. */
+/** How many omitted objects the summary names for each reason. The YAML file names all of them. */
 const SHOWN_NAMES = 8;
-/** kubectl reads more forms of numbers than YAML defines, such as 0O1, and drops the spaces of a blank block. */
+/**
+ * Matches strings that must be quoted, because kubectl reads more forms of numbers than YAML defines, such as 0O1, and
+ * drops the spaces of a blank block.
+ */
 const AMBIGUOUS = /^(?:[-+._]*\d|\s|<<$)/;
 
+/** Renders an exported namespace as YAML documents, after comments that list the omitted objects and the volumes. */
 export function renderExport(result: NamespaceExport): string {
   const head = [
     `The namespace ${result.namespace}, from another cluster. Read every object before you apply it.`,
@@ -21,7 +28,7 @@ export function renderExport(result: NamespaceExport): string {
   return [renderComments(head), ...result.objects.map(renderObject)].join("---\n");
 }
 
-/** Paragraphs. Those below a heading begin with two spaces. */
+/** Returns the paragraphs that summarize an exported namespace. Those below a heading begin with two spaces. */
 export function summarizeExport(result: NamespaceExport): readonly string[] {
   const { namespace, objects } = result;
   const kinds = [...grouped(objects, ({ manifest }) => manifest.kind)].map(([kind, all]) => `${all.length} ${kind}`);
@@ -62,7 +69,8 @@ function describeVolumes({ claims }: NamespaceExport): readonly string[] {
 }
 
 function renderObject({ manifest, notes }: Portable): string {
-  // kubectl reads YAML 1.1, in which "no" is a boolean, "<<" merges, and U+2028 ends a line.
+  // The output is compatible with YAML 1.1, which kubectl reads: there "no" is a boolean, "<<" merges, and U+2028 ends
+  // a line.
   const document = new Document(manifest, { compat: "yaml-1.1", aliasDuplicateObjects: false });
   visit(document, {
     Scalar(_, node) {
@@ -75,7 +83,10 @@ function renderObject({ manifest, notes }: Portable): string {
   return renderComments(notes.map((note) => `REVIEW: ${note}`)) + escapeHidden(text);
 }
 
-/** Only valid inside double quotes. YAML has no surrogate pairs. */
+/**
+ * Replaces invisible characters by YAML escapes, which are valid only inside double quotes. The escapes have eight
+ * digits, because YAML has no surrogate pairs.
+ */
 function escapeHidden(text: string): string {
   return text.replaceAll(/[^\n -~]/gu, (character) =>
     visible(character) === character && !/[\ufffe\uffff]/.test(character)

@@ -1,4 +1,7 @@
-/** Connects the procedures of operations/incidents to stack files, local files and the terminal. */
+/**
+ * The `isolate` and `revoke` commands run their procedures from operations/incidents, with the stack file, local files
+ * and the terminal.
+ */
 
 import { join } from "node:path";
 import { parseRotation } from "../../../config/schema/keys-schema";
@@ -20,12 +23,14 @@ export interface RevokeOptions extends IncidentOptions {
   readonly printAuthority?: true;
 }
 
+/** Isolates a suspect node, and keeps its disks as evidence. Returns the exit code. */
 export function isolate(environment: string, name: string, options: IsolateOptions): Promise<number> {
   return runProcedure("isolate", environment, options, (deployed) =>
     planIsolation(deployed, name, options, join(PROJECT_FOLDER, ".palisade", "evidence")),
   );
 }
 
+/** Revokes all client certificates and bootstrap tokens, or only prints the Talos CA. Returns the exit code. */
 export function revoke(environment: string, options: RevokeOptions): Promise<number> {
   if (options.printAuthority) return printAuthority(environment, options);
   return runProcedure("revoke", environment, options, async (deployed) =>
@@ -36,6 +41,7 @@ export function revoke(environment: string, options: RevokeOptions): Promise<num
   );
 }
 
+/** Prints the Talos CA with its key, and the join tokens, as the value of `palisade:talosAuthority`. */
 async function printAuthority(environment: string, options: RevokeOptions): Promise<number> {
   if (process.stdout.isTTY) {
     throw new ExpectedError(

@@ -1,14 +1,20 @@
-/** Pulumi's lock, as a sign that `up` changes the same nodes and secrets as a procedure. */
+/**
+ * Checks Pulumi's state lock during an incident procedure. The lock is a sign of a running `up`, which changes the same
+ * nodes and secrets.
+ */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { StackConfig } from "../../../config/schema/schema";
 import type { Procedure, ProcedureStep } from "../../../operations/incidents/procedure";
 import { ExpectedError } from "../../lib/exit";
 import { Backend } from "../bootstrap/backend";
 
-/** An incident doesn't wait for a state bucket that may be lost. */
+/** How long to wait for the lock's status. An incident must not wait for a state bucket that may be lost. */
 const PATIENCE_MILLISECONDS = 3_000;
 
-/** Adds a warning of a running `up`. An exclusive procedure stops instead, also before each step. */
+/**
+ * Returns the procedure with a warning added if Pulumi has locked the stack. An exclusive procedure throws instead, and
+ * checks the lock again before each step.
+ */
 export async function respectLock(config: StackConfig, procedure: Procedure): Promise<Procedure> {
   const isLocked = (): Promise<boolean | undefined> =>
     Promise.race([

@@ -1,4 +1,4 @@
-/** What commands for incidents share: show the steps, ask once, take them, and record each one. */
+/** Runs the procedure of an incident command: shows the steps, asks once, runs them, and records each step. */
 
 import { randomBytes } from "node:crypto";
 import { PutObjectCommand, S3Client } from "@aws-sdk/client-s3";
@@ -26,7 +26,10 @@ export interface IncidentOptions extends ConfigOption {
 
 const INDENT = "      ";
 
-/** `prepare` changes nothing. */
+/**
+ * Opens the deployed environment, plans a procedure with `prepare`, and runs it after the user has confirmed. Returns
+ * the exit code. `prepare` must not change anything.
+ */
 export async function runProcedure(
   command: string,
   environment: string,
@@ -42,7 +45,7 @@ export async function runProcedure(
   });
 }
 
-/** Shows the procedure, asks once, and takes its steps. Returns the exit code. */
+/** Shows a procedure, asks once for confirmation, and runs its steps. Returns the exit code. */
 export async function confirmAndRun(
   command: string,
   config: StackConfig,
@@ -60,6 +63,7 @@ export async function confirmAndRun(
   return await take(procedure, await IncidentRecord.begin(config, command, procedure));
 }
 
+/** Returns a log that prints indented lines to the terminal. It skips "begins" entries and consecutive repeats. */
 export function withoutRepeats(): Log {
   let last = "";
   return (entry) => {
@@ -69,6 +73,10 @@ export function withoutRepeats(): Log {
   };
 }
 
+/**
+ * Runs a procedure's steps in order, and records each step. Returns the exit code. A step that throws stops the
+ * procedure, unless the step is independent.
+ */
 async function take({ steps, afterwards }: Procedure, record: IncidentRecord): Promise<number> {
   let [isWhole, isStopped] = [true, false];
   for (const [index, { text, run, isIndependent, hasOwnOutput }] of steps.entries()) {
@@ -97,7 +105,10 @@ async function take({ steps, afterwards }: Procedure, record: IncidentRecord): P
   return isWhole ? ExitCode.passed : ExitCode.failed;
 }
 
-/** One object, written again after each step. The bucket keeps and locks every version. If it fails, the work goes on. */
+/**
+ * The record of an incident procedure: one S3 object, which is written again after each step. The bucket keeps and
+ * locks every version. If a write fails, the procedure continues.
+ */
 export class IncidentRecord {
   readonly #s3: S3Client;
   readonly #place: { readonly Bucket: string; readonly Key: string };
@@ -122,7 +133,7 @@ export class IncidentRecord {
 
   async add(step: string, problems: readonly string[]): Promise<void> {
     this.#taken.push({ step, ended: new Date().toISOString(), problems });
-    // A bucket that doesn't answer must not delay every step.
+    // After a failed write, the next attempt is at the end, because an unresponsive bucket must not delay every step.
     if (this.#failure === undefined) await this.#write();
   }
 

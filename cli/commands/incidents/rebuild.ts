@@ -1,4 +1,4 @@
-/** Connects `palisade rebuild` to backups, local files and the terminal. */
+/** The `rebuild` command restores etcd from a surviving member, from a backup or from a local snapshot file. */
 
 import { visible } from "../../../config/read/visible-text";
 import { defined } from "../../../model/defined";
@@ -28,6 +28,7 @@ import { findSavedFile, readSnapshotFile, saveSnapshotFile } from "./snapshot-fi
 
 export type RebuildOptions = IncidentOptions & SourceOptions & RebuildChoices & { readonly file?: string };
 
+/** Plans the rebuild of etcd, and runs it after the user has confirmed. Returns the exit code. */
 export function rebuild(environment: string, options: RebuildOptions): Promise<number> {
   if (
     options.backup === SURVIVOR &&

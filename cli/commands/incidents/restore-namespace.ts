@@ -1,4 +1,4 @@
-/** Connects `palisade restore-namespace` to backups, local files and the terminal. */
+/** The `restore-namespace` command restores a namespace from a backup or a snapshot file, or exports it as YAML. */
 
 import { AwsLookups } from "../../../operations/access/aws-lookups";
 import { findEncryptionKeys } from "../../../operations/etcd/encryption-keys";
@@ -22,10 +22,11 @@ export interface RestoreNamespaceOptions extends IncidentOptions, DatabaseOption
   readonly withoutVolumes?: true;
   readonly output?: string;
   readonly withRbac?: true;
-  /** A file with the old cluster's encryption keys. */
+  /** The file that contains the old cluster's keys for encrypting Secrets. */
   readonly withSecrets?: string;
 }
 
+/** Restores a namespace into the cluster, or with `--output` writes it to a YAML file. Returns the exit code. */
 export async function restoreNamespace(
   environment: string,
   namespace: string,
@@ -53,7 +54,10 @@ export async function restoreNamespace(
   });
 }
 
-/** Calls no cluster. With `--file` it needs neither AWS nor a stack file. */
+/**
+ * Writes a namespace from a backup to a new YAML file, without calling any cluster. With `--file`, it needs neither AWS
+ * nor a stack file.
+ */
 async function writeNamespace(
   environment: string,
   namespace: string,

@@ -1,4 +1,7 @@
-/** The snapshots that commands read from a backup or from this machine, and that `rebuild` saves to it when it can't use the bucket. */
+/**
+ * Reads etcd snapshots from a backup or from a local file, and saves a snapshot on this machine when `rebuild` can't
+ * use the bucket.
+ */
 import { createReadStream, existsSync, mkdirSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
@@ -19,12 +22,13 @@ import { refusal } from "../secrets/private-input";
 
 const FOLDER = join(PROJECT_FOLDER, ".palisade", "rebuild");
 
+/** The options that select an etcd snapshot: a backup, or a local file. */
 export interface DatabaseOptions extends Omit<SourceOptions, "identity"> {
   readonly identity?: string;
   readonly file?: string;
 }
 
-/** Calls `read` with etcd's database from the file, or else from the newest valid backup of the environment. */
+/** Calls `read` with the etcd database of `--file`, or else of the newest valid backup that the options select. */
 export async function readDatabase<T>(
   loadConfig: () => StackConfig,
   options: DatabaseOptions,
@@ -40,7 +44,7 @@ export async function readDatabase<T>(
   return result as T;
 }
 
-/** Calls `open` with the file's content, which is decrypted if it is an age file. */
+/** Calls `open` with the content of a snapshot file, which is decrypted first if it is an age file. */
 export async function readSnapshotFile<T>(
   file: string,
   identity: string | undefined,
@@ -68,6 +72,7 @@ export async function readSnapshotFile<T>(
   }
 }
 
+/** Returns the path of the snapshot with this ID that `rebuild` saved on this machine, or undefined. */
 export function findSavedFile(id: string): string | undefined {
   const name = existsSync(FOLDER)
     ? readdirSync(FOLDER)
@@ -77,7 +82,10 @@ export function findSavedFile(id: string): string | undefined {
   return name && join(FOLDER, name);
 }
 
-/** Encrypts to the user's own identity, which an environment without backups has too. Returns the path. */
+/**
+ * Saves an etcd snapshot in `.palisade/rebuild`, and returns its path. The file is encrypted to the user's own age
+ * identity, which is available even in an environment without backups.
+ */
 export async function saveSnapshotFile(environment: string, identity: string, snapshot: Snapshot): Promise<string> {
   const [key] = /(?<=^\s*)AGE-SECRET-KEY-\S+/m.exec((await readIdentities(identity)).identities) ?? [];
   const recipient = await loadAge()

@@ -1,4 +1,7 @@
-/** `npm run machine-configs`: writes complete machine configurations for nodes on AWS from a stack file and a secrets bundle, without calling AWS. */
+/**
+ * The `machine-configs` command writes complete machine configurations for nodes on AWS from a stack file and a secrets
+ * bundle, without calling AWS.
+ */
 
 import { visible } from "../../../config/read/visible-text";
 import { machineDocuments, renderMachineConfig } from "../../../model/machine/documents";
@@ -13,15 +16,18 @@ import { heading, paint, print, table } from "../../lib/terminal";
 import { readBundleFile } from "../secrets/bundle-file";
 
 export interface MachineConfigsOptions extends ConfigOption {
-  /** Secrets bundle in talosctl's format, plain or encrypted with age. */
+  /** The file with the secrets bundle in talosctl's format, plain or encrypted with age. */
   readonly secrets: string;
-  /** age identity file, for an encrypted bundle. */
+  /** The age identity file that decrypts an encrypted bundle. */
   readonly identity?: string;
-  /** A new folder, or an empty one that only its owner can read. */
+  /** The output folder, which must be new, or empty and readable only by its owner. */
   readonly out: string;
 }
 
-/** Writes all configurations or none, because it only starts to write when all are complete. */
+/**
+ * Writes the machine configuration of each control plane node and worker pool to a folder, and returns the exit code.
+ * Writes all files or none, because writing starts only when all configurations are rendered.
+ */
 export async function machineConfigs(environment: string, options: MachineConfigsOptions): Promise<number> {
   const { plan } = loadEnvironment(selectionOf(environment, options));
   const { bundle, warnings } = await readBundleFile(options.secrets, options.identity, new Date());

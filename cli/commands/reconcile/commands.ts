@@ -1,4 +1,4 @@
-/** `npm run reconcile`: arguments, options and help. */
+/** Declares the arguments, options and help of the `reconcile` command. */
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { MAX_PAUSE_MINUTES } from "../../../operations/reconcile/healing-pause";
 import { spellCommand, spellDocs } from "../../../policy/spelling";
@@ -11,7 +11,7 @@ interface Options extends ConfigOption {
   readonly look?: true;
   readonly seconds: number;
   readonly json?: true;
-  /** In minutes. */
+  /** How long to pause automatic healing, in minutes. */
   readonly pause?: number;
   readonly resume?: true;
 }

@@ -1,4 +1,4 @@
-/** `reconcile --pause` and `--resume`. */
+/** Pauses and resumes automatic healing, for `reconcile --pause` and `reconcile --resume`. */
 import { visible } from "../../../config/read/visible-text";
 import type { ClusterStatus, ClusterTarget } from "../../../model/control-plane/cluster-target";
 import { AwsCloud } from "../../../operations/reconcile/aws-cloud";
@@ -11,7 +11,10 @@ import { ExpectedError } from "../../lib/exit";
 import { withProgress } from "../../lib/terminal";
 import { deployedTarget, invoke } from "../access/deployed";
 
-/** Zero minutes end every pause. Only the function writes it, because one of an earlier release would end it too soon. */
+/**
+ * Asks the reconcile Lambda function to pause automatic healing, and prints the result. Zero minutes end every pause.
+ * The command never writes the pause itself, because the Lambda function of an earlier release would end it too soon.
+ */
 export async function requestPause(selection: EnvironmentSelection, minutes: number): Promise<void> {
   const { plan } = loadForOperation(selection);
   const target = await deployedTarget(plan);
@@ -29,7 +32,7 @@ export async function requestPause(selection: EnvironmentSelection, minutes: num
   process.stdout.write((await describePause(target)) || "healing: not paused\n");
 }
 
-/** A line of output, or nothing if healing is not paused. */
+/** Returns a line of output about the current pause of automatic healing, or "" if healing is not paused. */
 export async function describePause(target: ClusterTarget): Promise<string> {
   if (target.autoHeal !== true) return "";
   try {

@@ -1,4 +1,7 @@
-/** `npm run reconcile`: calls the function, or runs its code on this machine if that fails. The plan comes from the deployed function. */
+/**
+ * The `reconcile` command invokes the reconcile Lambda function, or runs its code on this machine if that fails. The
+ * planned control plane nodes come from the deployed Lambda function.
+ */
 
 import { visible } from "../../../config/read/visible-text";
 import type { ClusterStatus, ClusterTarget } from "../../../model/control-plane/cluster-target";
@@ -18,7 +21,10 @@ import { formatJson, table, tell, withProgress } from "../../lib/terminal";
 import { deployedTarget, invoke } from "../access/deployed";
 import { describePause } from "./pause";
 
-/** Without `seconds`, nothing is changed. */
+/**
+ * Joins control plane nodes to the cluster for up to `seconds`, prints the cluster's status, and returns the exit code.
+ * If `seconds` is undefined, it only prints the status and changes nothing.
+ */
 export async function reconcileFromHere(
   selection: EnvironmentSelection,
   seconds?: number,
@@ -47,7 +53,10 @@ export async function reconcileFromHere(
   }
 }
 
-/** Only the function reaches nodes in maintenance mode. Rejects if it can't see the cluster. */
+/**
+ * Invokes the reconcile Lambda function until the cluster is as planned or the time is over. Throws if the Lambda
+ * function can't see the cluster. It is tried first because only it reaches nodes in maintenance mode.
+ */
 async function callFunction(plan: Plan, seconds: number | undefined): Promise<ClusterStatus> {
   const end = Date.now() + (seconds ?? 0) * 1000;
   for (;;) {
@@ -61,7 +70,10 @@ async function callFunction(plan: Plan, seconds: number | undefined): Promise<Cl
   }
 }
 
-/** The plan of the last `pulumi up`. Throws ExpectedError if it differs from the current one. */
+/**
+ * Returns the cluster as the last `pulumi up` planned it. Throws ExpectedError if its control plane nodes differ from
+ * those of the current plan.
+ */
 async function currentTarget(plan: Plan): Promise<ClusterTarget> {
   const { name } = plan.reconcile;
   const target = await deployedTarget(plan);

@@ -1,4 +1,4 @@
-/** `palisade rotate`: arguments, options and help. */
+/** Declares the arguments, options and help of the `rotate` command. */
 import { type Command, Option } from "commander";
 import { spellCommand } from "../../../policy/spelling";
 import { ENVIRONMENT, nonEmpty } from "../../lib/options";

@@ -1,4 +1,4 @@
-/** What `rotate` writes, and what it waits for. */
+/** Decides which settings the `rotate` command writes next, and what it must wait for first. */
 import { findRevert, formatRotation, type KeySettings, parseRotation } from "../../../config/schema/keys-schema";
 import type { StackConfig } from "../../../config/schema/schema";
 import { describeNodes, nameKeys } from "../../../model/control-plane/key-rotation";
@@ -14,16 +14,20 @@ export interface RotateOptions extends ConfigOption {
   readonly skipWait?: true;
 }
 
-/** Pods on control plane nodes started while old API servers still signed. Their tokens last an hour, for IRSA too. */
+/**
+ * The lifetime of a pod's service account token, for IRSA too. `rotate` waits this long, because pods on control plane
+ * nodes started while old API servers still signed tokens with the old key.
+ */
 const TOKEN_MILLISECONDS = 3_600_000;
 
+/** Returns the `keys` settings to write: the next stage of the rotation, the previous stage, or a renewal date. */
 export function chooseKeys({ keys }: StackConfig, { renew, revert }: RotateOptions, now: Date): KeySettings {
   if (renew) return { ...keys, renewedOn: now.toISOString().slice(0, 10) };
   const next = { rotation: formatRotation(parseRotation(keys?.rotation).position + 1) };
   return defined({ ...keys, ...(revert ? findRevert(keys?.rotation) : next) });
 }
 
-/** Why the cluster can't go forward yet. */
+/** Lists the reasons why the key rotation can't go on to its next stage yet. */
 export function listObstacles(
   { keys, environment }: StackConfig,
   report: KeyReport,
@@ -46,8 +50,9 @@ export function listObstacles(
 }
 
 /**
- * `backups.signers` for the next stage, if it changes. The signer follows from the secretbox key, and the bucket's first
- * one can't vouch for its successor, so both are pinned. The old one ends, because its holder could forge a newer backup.
+ * Returns `backups.signers` for the next stage, or undefined if that stage doesn't change the signers. The signer is
+ * derived from the secretbox key, and the bucket's first signer can't vouch for its successor, so both are pinned. The
+ * old signer gets an expiry, because whoever has its key could forge a newer backup.
  */
 export function chooseSigners(
   { keys, backups }: StackConfig,

@@ -1,4 +1,7 @@
-/** `palisade rotate`: checks the cluster, and writes the next stage into the stack file, completely or not at all. */
+/**
+ * The `rotate` command checks the cluster, and writes the next stage of a key rotation to the stack file, completely or
+ * not at all.
+ */
 import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import {
@@ -28,6 +31,7 @@ import { prepareStep, type StackSource } from "../upgrade/step";
 import { fail, save } from "../upgrade/upgrade";
 import { chooseKeys, chooseSigners, listObstacles, type RotateOptions } from "./next-stage";
 
+/** What the user should expect from deploying each stage of a rotation. */
 const NOTICES: Readonly<Record<Stage, readonly string[]>> = {
   accept: ["After this deployment, write every kubeconfig again, so that it has both CAs."],
   issue: [
@@ -41,6 +45,7 @@ const NOTICES: Readonly<Record<Stage, readonly string[]>> = {
   ],
 };
 
+/** Writes the next stage of a key rotation, its revert or a renewal to the stack file. Returns the exit code. */
 export async function rotate(environment: string, options: RotateOptions): Promise<number> {
   const loaded = loadEnvironment(selectionOf(environment, options));
   const file = options.config ? callersPath(options.config) : join(PROJECT_FOLDER, `Pulumi.${environment}.yaml`);
@@ -87,6 +92,7 @@ export async function rotate(environment: string, options: RotateOptions): Promi
   return ExitCode.passed;
 }
 
+/** Asks the reconcile Lambda function for the cluster's state, and returns the reasons not to write `keys` yet. */
 async function checkCluster(
   { config, plan }: StackSource,
   keys: KeySettings,
@@ -95,7 +101,7 @@ async function checkCluster(
 ): Promise<{ readonly problems: readonly string[]; readonly report?: KeyReport }> {
   await requireCaller(plan.account);
   const status = parseClusterStatus(JSON.stringify(await invoke(plan, plan.reconcile.name, { request: "look" })));
-  // A revert repairs a stage that has failed, so it needs only what `up` requires.
+  // A revert repairs a stage that has failed, so it is checked only against what `up` itself requires.
   if (options.revert) {
     if (status.rotation?.stored !== nameKeys(config.keys))
       return {
@@ -111,7 +117,7 @@ async function checkCluster(
   return { problems: listObstacles(config, report, options, now), report };
 }
 
-/** Returns the Secrets that failed. */
+/** Has the reconcile Lambda function encrypt all Secrets with the new key. Returns the Secrets that failed. */
 async function rewriteSecrets(plan: Plan): Promise<readonly string[]> {
   const failed: string[] = [];
   let [count, from] = [0, ""];
@@ -124,7 +130,10 @@ async function rewriteSecrets(plan: Plan): Promise<readonly string[]> {
   return failed;
 }
 
-/** The function of an earlier release answers an unknown request with a status. */
+/**
+ * Sends a key rotation request to the reconcile Lambda function. Throws if the response is a cluster status, which is
+ * how the Lambda function of an earlier release answers an unknown request.
+ */
 async function callFunction<T extends object>(plan: Plan, request: object): Promise<T> {
   const answer = (await invoke(plan, plan.reconcile.name, request)) as T | ClusterStatus;
   if (!("cluster" in answer)) return answer;

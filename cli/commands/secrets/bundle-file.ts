@@ -1,4 +1,4 @@
-/** Reads secrets bundles from files, plain or encrypted with age, for every command that needs one. */
+/** Reads secrets bundles, plain or encrypted with age, and age identities from the files that the user names. */
 import { formatProblem, type Problem } from "../../../config/error";
 import { AgeError, decryptWith, isAgeFile, lineOfAge } from "../../../pki/age";
 import type { SecretsBundle } from "../../../pki/bundle";
@@ -7,14 +7,15 @@ import { ExpectedError } from "../../lib/exit";
 import { inputName, STANDARD_INPUT } from "../../lib/input-text";
 import { openModeWarning, type PrivateInput, readPrivateInput, refusal } from "./private-input";
 
+/** The text of a secrets bundle file, after decryption. */
 export interface BundleText {
   readonly text: string;
   readonly encrypted: boolean;
-  /** Lines for standard error, such as a warning that other users can read the file. */
+  /** The warnings to print on standard error, such as that other users can read the file. */
   readonly warnings: readonly string[];
 }
 
-/** Reads the text of a bundle without checking it. Throws ExpectedError if it can't be read. */
+/** Reads and decrypts the text of a secrets bundle without validating it. Throws ExpectedError if it can't be read. */
 export async function readBundleText(file: string, identityFile?: string): Promise<BundleText> {
   if (file === STANDARD_INPUT && identityFile === STANDARD_INPUT) {
     throw new ExpectedError(
@@ -38,27 +39,35 @@ export async function readBundleText(file: string, identityFile?: string): Promi
   return { text, encrypted: true, warnings };
 }
 
-/** The same, but refuses an encrypted bundle. */
+/** Reads the text of an unencrypted secrets bundle without validating it. Rejects an encrypted file. */
 export async function readPlainBundleText(file: string): Promise<BundleText> {
   const read = await readPrivateInput(file);
   if (isAgeFile(read.bytes)) throw refusal(file, "is already encrypted", "name a plain file");
   return plainText(file, read);
 }
 
+/** Reads an age identity file, and returns its text with a warning if other users can read the file. */
 export async function readIdentities(
   file: string,
 ): Promise<{ readonly identities: string; readonly warnings: readonly string[] }> {
   const read = pipedIdentities.get(file) ?? (await readPrivateInput(file));
   if (file === STANDARD_INPUT || /^\/(?:dev|proc)\//.test(file)) pipedIdentities.set(file, read);
-  // An encrypted identity isn't UTF-8 text. It is passed on so that the error says what it is.
+  // An encrypted identity file isn't UTF-8 text. It is passed on as Latin-1, so that the later error can report that it
+  // is encrypted.
   const identities = isAgeFile(read.bytes) ? read.bytes.toString("latin1") : decoded(file, read.bytes);
   return { identities, warnings: openModeWarning(file, read) };
 }
 
-/** A pipe can be read only once, and a command may open several snapshots. */
+/**
+ * The age identities that were read from pipes, by file name. They are cached because a pipe can be read only once, and
+ * a command may open several snapshots.
+ */
 const pipedIdentities = new Map<string, PrivateInput>();
 
-/** Refuses text before the encrypted part. npm prints such lines if its output is redirected to a file. */
+/**
+ * Rejects a file that has text before its age-encrypted part. npm adds such lines if its output is redirected to a
+ * file.
+ */
 function refuseTextBefore(file: string, { bytes }: PrivateInput): void {
   const line = lineOfAge(bytes);
   if (line === undefined) return;
@@ -79,8 +88,8 @@ function plainText(file: string, read: PrivateInput, warnings: readonly string[]
 }
 
 /**
- * Reads and checks a bundle. Returns warnings for standard error too, one a line. Paths are relative to the user's folder.
- * Throws ExpectedError with every problem.
+ * Reads and validates a secrets bundle, and returns it with one-line warnings for standard error. Paths are relative to
+ * the user's folder. Throws ExpectedError with every problem.
  */
 export async function readBundleFile(
   file: string,
@@ -93,7 +102,7 @@ export async function readBundleFile(
   return { bundle: reading.bundle, warnings: [...warnings, ...reading.warnings.map(formatProblem)] };
 }
 
-/** "secrets.yaml has 2 problems:", followed by one line for each problem. */
+/** Formats a bundle's problems as a heading, such as "secrets.yaml has 2 problems:", and one line for each. */
 export function problemList(file: string, problems: readonly Problem[]): string {
   const count = problems.length === 1 ? "1 problem" : `${problems.length} problems`;
   return [`${inputName(file)} has ${count}:`, ...problems.map((problem) => `  ${formatProblem(problem)}`)].join("\n");

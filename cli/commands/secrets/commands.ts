@@ -1,4 +1,4 @@
-/** `npm run secrets -- new|check|encrypt`: arguments, options and help. */
+/** Declares the arguments, options and help of `secrets new`, `secrets check` and `secrets encrypt`. */
 import type { Command } from "commander";
 import { spellCommand, spellPipedCommand } from "../../../policy/spelling";
 import { collected, nonEmpty } from "../../lib/options";

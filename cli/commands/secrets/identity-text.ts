@@ -1,4 +1,7 @@
-/** Finds age identities in texts. People sometimes pass one instead of its file's name, and it must not be printed. */
+/**
+ * Matches an age identity (a private key) in text. Users sometimes pass an identity instead of its file's name, and it
+ * must not be printed.
+ */
 const IDENTITY = /AGE-(?:SECRET-KEY|PLUGIN)-[0-9A-Z-]{10,}/gi;
 
 export function withoutIdentities(text: string): string {

@@ -21,7 +21,10 @@ import { callersPath } from "../../lib/root";
 import { cleanUpOnSignal, rememberWritten } from "../../lib/run-command";
 import { codeOf, isOpenToOthers, NO_RIGHTS, NO_RIGHTS_FIX, PRIVATE_FILE, WRITE_FIXES } from "../../lib/system";
 
-/** Throws ExpectedError if the name is taken. Call this before long work; writing the file checks it again. */
+/**
+ * Throws ExpectedError if something already exists at this path. Call it before long work, to fail early. Writing the
+ * file checks the path again.
+ */
 export function refuseExisting(file: string): void {
   if (/[/\\]$/.test(file)) throw refused(file, "is the name of a folder", "name a file in an existing folder");
   let there: boolean;
@@ -34,9 +37,10 @@ export function refuseExisting(file: string): void {
 }
 
 /**
- * Writes a new file that only its owner can read, complete or not at all. It is written beside its final place, without an await,
- * so that no signal handler can end the process in between. If the disk stores no file permissions, only encrypted text is written. Throws ExpectedError
- * if the system refuses.
+ * Writes a new file that only its owner can read, completely or not at all. The text goes to a temporary file in the
+ * same folder, which is then renamed. Everything is synchronous, so that no signal handler can end the process in
+ * between. If the disk stores no file permissions, only encrypted text is written. Throws ExpectedError if the
+ * operating system reports an error.
  */
 export function writeNewFile(file: string, text: string, { encrypted }: { readonly encrypted: boolean }): void {
   const target = callersPath(file);
@@ -50,13 +54,14 @@ export function writeNewFile(file: string, text: string, { encrypted }: { readon
     } finally {
       closeSync(handle);
     }
-    // Claims the name first, so that the rename can't replace a file that another process has just written.
+    // An empty file reserves the name first, so that the rename can't replace a file that another process has just
+    // written.
     closeSync(openSync(target, "wx", PRIVATE_FILE));
     claimed = true;
     renameSync(fresh, target);
     claimed = false;
     rememberWritten(file);
-    // The file exists anyway.
+    // A failure to flush the folder is ignored, because the file has been written anyway.
     attempt(() => flushFolder(dirname(target)));
   } catch (error) {
     throw codeOf(error) === "EEXIST" ? exists(file) : systemRefusal(file, error);
@@ -66,7 +71,10 @@ export function writeNewFile(file: string, text: string, { encrypted }: { readon
   }
 }
 
-/** The same for plain data that doesn't fit into memory. A signal or an error of `content` leaves nothing behind. */
+/**
+ * Streams data that doesn't fit into memory to a new file that only its owner can read. Unlike `writeNewFile`, it
+ * always rejects a disk that stores no file permissions. A signal or an error of `content` leaves no file behind.
+ */
 export async function streamToNewFile(file: string, content: Bytes): Promise<void> {
   const target = callersPath(file);
   const fresh = join(dirname(target), `.${basename(target)}.${process.pid}.new`);
@@ -91,7 +99,10 @@ export async function streamToNewFile(file: string, content: Bytes): Promise<voi
   }
 }
 
-/** Makes sure that the name is on the disk before the user is told to delete the plain file. Not every system can flush folders. */
+/**
+ * Flushes a folder, so that a new file's name is on the disk before the user is asked to delete the plain file. Throws
+ * on systems that cannot flush folders.
+ */
 function flushFolder(folder: string): void {
   const handle = openSync(folder, constants.O_RDONLY);
   try {
@@ -107,6 +118,7 @@ const FIXES: Readonly<Record<string, string>> = {
   ENOTDIR: "name a file in an existing folder",
 };
 
+/** Converts a file system error to an ExpectedError with a fix. Returns any other error unchanged. */
 function systemRefusal(file: string, error: unknown): unknown {
   const code = codeOf(error);
   if (code === undefined) return error;

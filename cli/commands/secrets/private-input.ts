@@ -8,16 +8,20 @@ import { callersPath } from "../../lib/root";
 import { codeOf, modeText } from "../../lib/system";
 import { holdsIdentity } from "./identity-text";
 
+/** The content of a file or pipe with secrets. */
 export interface PrivateInput {
   readonly bytes: Buffer;
   /** The file's mode, such as "0644", if users other than its owner can read it. */
   readonly openMode?: string;
 }
 
-/** A bundle has 9 kB, or a third more if it is armored. */
+/** The size limit of an input with secrets. A secrets bundle has 9 kB, or a third more if it is ASCII-armored. */
 const LARGEST = 2 * 1024 * 1024;
 
-/** `file` is relative to the user's folder, or "-". Throws ExpectedError if it can't be read. */
+/**
+ * Reads a file or pipe with secrets. `file` is relative to the user's folder, or "-" for standard input. Throws
+ * ExpectedError if it can't be read.
+ */
 export async function readPrivateInput(file: string): Promise<PrivateInput> {
   if (holdsIdentity(file)) {
     throw new ExpectedError(
@@ -33,7 +37,7 @@ export async function readPrivateInput(file: string): Promise<PrivateInput> {
   }
 }
 
-/** A warning for standard error if other users can read the file. */
+/** Returns a warning for standard error if other users can read the file, or else an empty list. */
 export function openModeWarning(file: string, { openMode }: PrivateInput): readonly string[] {
   if (openMode === undefined) return [];
   const fix = "remove that permission (chmod 600), and consider who may have read it";
@@ -41,7 +45,8 @@ export function openModeWarning(file: string, { openMode }: PrivateInput): reado
 }
 
 async function readStandardInput(): Promise<PrivateInput> {
-  // Otherwise it would wait for input that nobody expects to type, and show a key on the screen.
+  // A terminal is rejected, because the command would wait for input that nobody expects to type, and a typed key would
+  // show on the screen.
   if (isatty(0)) throw refusal(STANDARD_INPUT, "is a terminal", "pipe the file into the command, or name the file");
   const status = fstatSync(0);
   if (status.isFIFO() || status.isSocket()) return { bytes: await wholeOf(STANDARD_INPUT, [], process.stdin) };
@@ -73,8 +78,9 @@ function readRegular(file: string, handle: number, status: Stats): PrivateInput 
 }
 
 /**
- * Reads what is in a pipe now. The pipe has ended if no process has it open for writing. A later writer isn't awaited, because it may never come.
- * If there is a writer, the event loop waits for the rest, and Ctrl-C can end that.
+ * Reads what is in a pipe now, and returns whether the pipe has ended, which it has if no process has it open for
+ * writing. A later writer isn't awaited, because it may never come. If there is a writer, the caller waits for the rest
+ * in the event loop, where Ctrl-C can end the wait.
  */
 function partsThere(file: string, handle: number): { readonly parts: Buffer[]; readonly ended: boolean } {
   const parts: Buffer[] = [];
@@ -93,6 +99,7 @@ function partsThere(file: string, handle: number): { readonly parts: Buffer[]; r
   }
 }
 
+/** Appends the rest of a pipe to the parts that were already read. Throws if the content is empty or too large. */
 async function wholeOf(file: string, parts: Buffer[], rest: AsyncIterable<Buffer> | undefined): Promise<Buffer> {
   let size = Buffer.concat(parts).length;
   for await (const part of rest ?? []) {
@@ -105,7 +112,10 @@ async function wholeOf(file: string, parts: Buffer[], rest: AsyncIterable<Buffer
   return Buffer.concat(parts);
 }
 
-/** Node closes the descriptors 3 to 15 that it inherits, and npm runs on Node. So such a number now means another file, or none. */
+/**
+ * Rejects the paths /dev/fd/3 to /dev/fd/15. Node closes the descriptors 3 to 15 that it inherits, and npm runs on
+ * Node, so such a number now refers to another file or to none.
+ */
 function refuseLost(file: string): void {
   const [, number] = /^\/(?:dev|proc\/self)\/fd\/(\d+)$/.exec(file) ?? [];
   if (number !== undefined && Number(number) > 2 && Number(number) < 16) {
@@ -126,6 +136,7 @@ const FIXES: Readonly<Record<string, string>> = {
   EPERM: "get permission to read it",
 };
 
+/** Returns the error for an input file that can't be used, in the form "file: problem; fix". */
 export function refusal(file: string, what: string, fix: string): ExpectedError {
   return new ExpectedError(`${inputName(file)}: ${what}; ${fix}`);
 }

@@ -1,4 +1,4 @@
-/** `npm run secrets -- new|check|encrypt`: creates, checks and encrypts the keys of a cluster. */
+/** The `secrets` command creates, checks and encrypts a secrets bundle, which contains the keys of a cluster. */
 import { formatProblem } from "../../../config/error";
 import { visible } from "../../../config/read/visible-text";
 import { AgeError, checkRecipients, encryptFor } from "../../../pki/age";
@@ -17,7 +17,7 @@ const STANDARD_OUTPUT = "-";
 
 export interface WriteOptions {
   readonly recipient?: readonly string[];
-  /** A new file, or "-" for standard output. */
+  /** The new file to write, or "-" for standard output. */
   readonly output?: string;
   readonly plainText?: boolean;
 }
@@ -27,7 +27,7 @@ export interface CheckOptions {
   readonly json?: true;
 }
 
-/** Creates a bundle. It is written encrypted, unless the user asks for a plain file by name. */
+/** Creates a secrets bundle. The bundle is encrypted with age, unless the user passes `--plain-text` and a file. */
 export async function secretsNew(options: WriteOptions): Promise<number> {
   const { recipient: recipients = [], output = STANDARD_OUTPUT, plainText } = options;
   if (plainText && recipients.length > 0) {
@@ -49,7 +49,7 @@ export async function secretsNew(options: WriteOptions): Promise<number> {
   return ExitCode.passed;
 }
 
-/** Checks a bundle and prints its public details. */
+/** Validates a secrets bundle, and prints its public details. Returns the exit code. */
 export async function secretsCheck(file: string, { identity, json }: CheckOptions): Promise<number> {
   const read = await readBundleText(file, identity);
   for (const warning of read.warnings) warn(warning);
@@ -62,7 +62,7 @@ export async function secretsCheck(file: string, { identity, json }: CheckOption
   return summary.passed ? ExitCode.passed : ExitCode.failed;
 }
 
-/** Encrypts a plain bundle if it is valid. */
+/** Encrypts a plain secrets bundle with age, if the bundle is valid. Returns the exit code. */
 export async function secretsEncrypt(file: string, options: WriteOptions): Promise<number> {
   const { recipient: recipients = [], output = `${file}.age` } = options;
   if (file === STANDARD_INPUT && options.output === undefined) {
@@ -103,6 +103,7 @@ function verdict(file: string, { keys, problems, warnings }: Omit<BadBundle, "is
   return `${lines.join("\n")}\n`;
 }
 
+/** Writes a bundle to standard output or to a new file. */
 function put(output: string, content: string, recipients: readonly string[]): void {
   if (output === STANDARD_OUTPUT) {
     rememberOnlyCopy();
@@ -115,7 +116,7 @@ function put(output: string, content: string, recipients: readonly string[]): vo
   process.stdout.write(`written: ${visible(output)} (${readers})\n`);
 }
 
-/** Here age can only refuse a recipient. */
+/** Runs a check of the age recipients, and reports its AgeError as a problem of `--recipient`. */
 function telling(work: () => void): void {
   try {
     work();
@@ -149,7 +150,10 @@ function keyTable(keys: readonly KeyFacts[]): string {
   );
 }
 
-/** Fingerprints as `openssl x509 -fingerprint -sha256` prints them, but without the colons, which would make them wider than a terminal. */
+/**
+ * Renders a table of certificate fingerprints as `openssl x509 -fingerprint -sha256` prints them, but without the
+ * colons, which would make them wider than a terminal.
+ */
 function fingerprintTable(keys: readonly KeyFacts[]): string {
   return table(
     [

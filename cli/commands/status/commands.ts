@@ -1,4 +1,4 @@
-/** `npm run status`: arguments, options and help. */
+/** Declares the arguments, options and help of the `status` command. */
 
 import type { Command } from "commander";
 import { spellCommand } from "../../../policy/spelling";

@@ -1,4 +1,7 @@
-/** `npm run status`. It asks the reconcile function, so it needs no connection to the VPC. */
+/**
+ * The `status` command shows an environment's health. It asks the reconcile Lambda function about the cluster, so it
+ * needs no connection to the VPC.
+ */
 
 import { visible } from "../../../config/read/visible-text";
 import { isFailure } from "../../../operations/aws-error";
@@ -20,6 +23,7 @@ export interface StatusOptions extends RoleOptions {
   readonly json?: true;
 }
 
+/** Prints the state of each status check, and returns the exit code. */
 export async function showStatus(environment: string, options: StatusOptions): Promise<number> {
   const loaded = loadForOperation(selectionOf(environment, options));
   const { config, plan } = loaded;
@@ -34,7 +38,8 @@ export async function showStatus(environment: string, options: StatusOptions): P
         const { store, all, trust } = await openCatalog(config, { region });
         return (await reviewBackups(store, all, trust, 4)).filter(isAccepted);
       },
-      // The permissions boundary has no room for the replicas' buckets, so the users' roles cannot read them.
+      // The users' roles cannot read the backups' replica buckets, because the permissions boundary has no room for
+      // them.
       readsReplicas: role === undefined,
       volumes: (region) => listVolumeSources(config, { region }),
       restoreTest: () => storeOf(config, {}).readTestRecord(),
@@ -54,8 +59,9 @@ export async function showStatus(environment: string, options: StatusOptions): P
 }
 
 /**
- * Checks the account first, because another one may have a healthy environment of the same name. If STS fails in the
- * home region, it is asked in the backup regions, whose rows matter most then.
+ * Checks the AWS account, and with `--role` signs the user in. The account is checked first, because another account
+ * may have a healthy environment of the same name. If STS fails in the home region, it is called in the backup regions,
+ * whose status matters most then.
  */
 async function signIn(loaded: LoadedEnvironment, options: StatusOptions): Promise<void> {
   const { config } = loaded;

@@ -1,4 +1,4 @@
-/** `npm run talosconfig`: arguments, options and help. */
+/** Declares the arguments, options and help of the `talosconfig` command. */
 import { type Command, Option } from "commander";
 import { TALOS_ROLE_NAMES, TALOS_ROLES } from "../../../model/talos-roles";
 import { spellCommand } from "../../../policy/spelling";

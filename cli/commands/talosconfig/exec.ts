@@ -1,4 +1,4 @@
-/** Runs a shell command in which talosctl has credentials that are in no file and no variable of the environment. */
+/** Runs a shell command in which talosctl has credentials that are in no file and in no environment variable. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import type { Writable } from "node:stream";
@@ -10,7 +10,10 @@ import { ExitCode } from "../../lib/exit";
 import { callersPath } from "../../lib/root";
 import { cleanUpOnSignal } from "../../lib/run-command";
 
-/** The shell keeps the text, and gives each call of talosctl a pipe with it beside its standard input. */
+/**
+ * The script that runs the user's command. It keeps the talosconfig in a shell variable, and passes it to each call of
+ * talosctl through a pipe on descriptor 3, so that standard input stays free.
+ */
 const SHELL = `palisade_talosconfig=$(cat <&3)
 exec 3<&-
 talosctl() {
@@ -18,7 +21,7 @@ talosctl() {
 }
 eval "$1"`;
 
-/** Returns the command's exit code. */
+/** Connects to a node's Talos API, and runs a shell command in which talosctl can use it. Returns its exit code. */
 export async function runWithTalosctl(
   loaded: LoadedEnvironment,
   context: TalosContext,
@@ -35,7 +38,7 @@ export async function runWithTalosctl(
       stdio: ["inherit", "inherit", "inherit", "pipe"],
     });
     cleanUpOnSignal(async () => void child.kill());
-    // A node's certificate has the loopback address, but not its name.
+    // "localhost" is replaced by 127.0.0.1, because a node's certificate has the loopback address but not its name.
     (child.stdio[3] as Writable).end(
       renderTalosconfig({ ...context, endpoint: `${host === "localhost" ? "127.0.0.1" : host}:${port}` }),
     );

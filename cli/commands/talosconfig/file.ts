@@ -1,15 +1,15 @@
-/** Where commands keep a talosconfig unless they are told another file. */
+/** Locates and writes the default talosconfig file, which commands use unless the user names another file. */
 import { mkdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { PROJECT_FOLDER } from "../../lib/root";
 import { writeNewFile } from "../secrets/private-file";
 
-/** From the project's folder. */
+/** Returns the path of an environment's default talosconfig, relative to the project's folder. */
 export function talosconfigFile(environment: string): string {
   return join(".palisade", "cluster-access", `${environment}.talosconfig`);
 }
 
-/** Replaces the one before, and returns the whole path. */
+/** Writes an environment's default talosconfig in place of the previous file, and returns its absolute path. */
 export function keepTalosconfig(environment: string, text: string): string {
   const file = join(PROJECT_FOLDER, talosconfigFile(environment));
   mkdirSync(dirname(file), { recursive: true });

@@ -1,4 +1,4 @@
-/** `npm run talosconfig`: makes a key here, and has the environment's function sign it. */
+/** The `talosconfig` command creates a key on this machine, and has the environment's Lambda function sign it. */
 import { isIPv4 } from "node:net";
 import { TALOS_ROLES, type TalosRole } from "../../../model/talos-roles";
 import { joinTrusted } from "../../../pki/bundle";
@@ -27,6 +27,7 @@ export interface TalosconfigOptions extends ConfigOption {
   readonly identity?: string;
 }
 
+/** The Talos role, lifetime and node address that the user wants credentials for. */
 interface Wish {
   readonly role: TalosRole;
   readonly hours: number;
@@ -35,11 +36,15 @@ interface Wish {
 
 type Credentials = Pick<TalosContext, "authority" | "client">;
 
+/**
+ * Issues short-lived Talos credentials, and writes them to a file or runs `--exec` with them. Returns the exit code.
+ */
 export async function talosconfig(environment: string, options: TalosconfigOptions): Promise<number> {
   const loaded = loadForOperation(selectionOf(environment, options));
   const wish = wishOf(loaded, options);
   const { exec, output, secrets } = options;
   if (output !== undefined) refuseExisting(output);
+  // The environment is copied before the sign-in, so that the user's command doesn't get the role's AWS credentials.
   const variables = { ...process.env };
   const credentials =
     secrets === undefined
@@ -55,6 +60,7 @@ export async function talosconfig(environment: string, options: TalosconfigOptio
   return ExitCode.passed;
 }
 
+/** Validates the options, and returns the credentials that they ask for. Throws ExpectedError with every problem. */
 function wishOf({ plan }: LoadedEnvironment, options: TalosconfigOptions): Wish {
   const role = options.role.slice("os:".length) as TalosRole;
   const { mostHours } = TALOS_ROLES[role];
@@ -76,6 +82,7 @@ function wishOf({ plan }: LoadedEnvironment, options: TalosconfigOptions): Wish 
   return { role, hours, address };
 }
 
+/** Signs a break-glass client certificate with the Talos CA of a secrets bundle file, without AWS. */
 async function fromBundle(file: string, { hours }: Wish, { identity, role }: TalosconfigOptions): Promise<Credentials> {
   const now = new Date();
   const { bundle, warnings } = await readBundleFile(file, identity, now);

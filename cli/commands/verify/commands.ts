@@ -1,4 +1,4 @@
-/** `npm run verify`: arguments, options and help. */
+/** Declares the arguments, options and help of the `verify` command. */
 
 import { type Command, InvalidArgumentError } from "commander";
 import { spellCommand } from "../../../policy/spelling";
@@ -32,7 +32,7 @@ Exit codes:
     });
 }
 
-/** Its certificates last a quarter of an hour, and it waits twice. */
+/** Parses `--seconds`. The limit is 400, because the certificates of `verify` last 15 minutes, and it waits twice. */
 function wholeSeconds(text: string): number {
   if (/^[1-9]\d*$/.test(text) && Number(text) <= 400) return Number(text);
   throw new InvalidArgumentError("Must be a whole number from 1 to 400.");

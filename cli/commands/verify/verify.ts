@@ -1,4 +1,7 @@
-/** `npm run verify`: the policies judge what is planned, and this asks the cluster itself. */
+/**
+ * The `verify` command tests the security controls of a running cluster, whereas the policies evaluate only what is
+ * planned.
+ */
 
 import { visible } from "../../../config/read/visible-text";
 import { connectToNodes } from "../../../operations/access/deployed";
@@ -30,6 +33,7 @@ const COLUMNS = [
 
 const log: Log = ({ what }) => tell(what);
 
+/** Runs the security checks on a running cluster, and prints their results. Returns the exit code. */
 export async function verify(environment: string, options: VerifyOptions): Promise<number> {
   const loaded = loadForOperation(selectionOf(environment, options));
   const user = options.role && (await signInForKubernetes(loaded, options.role, options));
@@ -46,6 +50,7 @@ export async function verify(environment: string, options: VerifyOptions): Promi
   return rows.every(({ result }) => result === "pass") ? ExitCode.passed : ExitCode.notJudged;
 }
 
+/** Runs the checks with certificates that are issued to the user, instead of those signed with the secrets bundle. */
 async function verifyAsUser(
   { config, plan }: LoadedEnvironment,
   user: User,

@@ -1,4 +1,4 @@
-/** `volumes` and `restore-volume`: arguments, options and help. */
+/** Declares the arguments, options and help of the `volumes` and `restore-volume` commands. */
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { spellCommand } from "../../../policy/spelling";
 import { ExitCode } from "../../lib/exit";
@@ -7,6 +7,7 @@ import type { ListOptions, RestoreOptions } from "./volumes";
 
 const NAME = "[a-z0-9][a-z0-9.-]{0,252}";
 
+/** Returns an argument parser that accepts only values that match `pattern` completely. */
 function match(pattern: string, example: string): (value: string) => string {
   return (value) => {
     if (new RegExp(`^${pattern}$`).test(value)) return value;
@@ -14,6 +15,7 @@ function match(pattern: string, example: string): (value: string) => string {
   };
 }
 
+/** Adds the environment argument, and the options that select where volumes and snapshots are looked up. */
 function addPlace(command: Command): Command {
   return command
     .argument(...ENVIRONMENT)

@@ -1,4 +1,4 @@
-/** Connects operations/volumes to stack files and the terminal. */
+/** The `volumes` command lists the EBS volumes and snapshots of PVCs, and `restore-volume` restores a PVC from them. */
 import { visible } from "../../../config/read/visible-text";
 import type { StackConfig } from "../../../config/schema/schema";
 import { grouped } from "../../../model/grouped";
@@ -24,6 +24,7 @@ const COLUMNS = [
   { title: "ZONE", width: 20 },
 ] as const;
 
+/** Prints the EBS volumes and snapshots of an environment, grouped by PVC. */
 export async function listVolumes(environment: string, options: ListOptions): Promise<void> {
   const { config } = loadForOperation(selectionOf(environment, options));
   const { from = config.environment, region = config.account.region, profile } = options;
@@ -48,6 +49,7 @@ function formatRow({ id, created, sizeGiB, state, zone = "" }: VolumeSource): re
   return [id, created.toISOString().slice(0, 16).replace("T", " "), String(sizeGiB), state, zone];
 }
 
+/** Creates a PVC from its retained EBS volume or a snapshot, after the user has confirmed. Returns the exit code. */
 export function restoreVolume(environment: string, pvc: string, options: RestoreOptions): Promise<number> {
   if (options.backup !== undefined && options.identity === undefined) {
     throw new ExpectedError("--backup: needs the age identity that decrypts it; add --identity");
