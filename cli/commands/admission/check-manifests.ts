@@ -1,4 +1,4 @@
-/** `palisade check-manifests`: evaluates a team's manifests with the same code as the policy pack. */
+/** The `check-manifests` command evaluates a team's Kubernetes manifests with the same code as the policy pack. */
 import { visible } from "../../../config/read/visible-text";
 import { evaluateAdmission } from "../../../policy/admission/admission";
 import { describeObjection, describeServiceAccount, type Objection } from "../../../policy/admission/answer";
@@ -23,6 +23,10 @@ export interface CheckOptions {
   readonly json?: true;
 }
 
+/**
+ * The admission result for one Kubernetes object. `objections` is empty if the cluster would admit the object without a
+ * warning.
+ */
 export interface ObjectResult {
   readonly location: string;
   readonly kind: string;
@@ -34,7 +38,10 @@ const NO_STACK = new StackView([]);
 const NO_RESOURCE: ResourceView = { urn: "", type: "", name: "", props: {}, protect: false, propertyDependencies: {} };
 const LABELS = { deny: "denied", warn: "warning", undecided: "undecided" } as const;
 
-/** Returns the exit code. Throws ExpectedError. */
+/**
+ * Evaluates the manifests at `paths`, prints the results and returns the exit code. Throws ExpectedError if a file is
+ * invalid or the manifests contain no object.
+ */
 export function checkManifests(paths: readonly string[], options: CheckOptions): number {
   const rules = readRules(options.rules);
   const results = evaluateManifests(rules, readManifests(paths, rules.flux?.variables));
@@ -65,7 +72,10 @@ function renderResult({ location, kind, name, objections }: ObjectResult): reado
   return lines.length === 0 ? [] : [visible(`${location}: ${kind} ${name}`), ...lines, ""];
 }
 
-/** Throws ExpectedError if a manifest is no Kubernetes object, for which Flux would apply nothing at all. */
+/**
+ * Evaluates the objects in the manifests against a namespace's admission rules and Flux's RBAC permissions. Throws
+ * ExpectedError if a manifest is not a Kubernetes object, because Flux would then apply nothing at all.
+ */
 export function evaluateManifests(rules: NamespaceRules, manifests: readonly Manifest[]): readonly ObjectResult[] {
   const { namespace, flux } = rules;
   const read = (value: Value) => objectsIn(value, { stack: NO_STACK, resource: NO_RESOURCE, field: "" });
@@ -77,16 +87,17 @@ export function evaluateManifests(rules: NamespaceRules, manifests: readonly Man
   );
   if (problems.length > 0) throw new ExpectedError(problems.join("\n"));
   const subjects = found.flatMap(({ location, object }) => {
-    // The stack owns the Namespace, and no install creates the pods of a chart's tests.
+    // Skip the team's Namespace, which the stack owns, and a chart's test pods, which no Helm install creates.
     if (typeof object === "string" || (isNamespace(object) && object.name === namespace)) return [];
     if (/^test(?:-success)?$/.test(String(at(object.body, "metadata", "annotations", "helm.sh/hook")))) return [];
-    // Flux moves every object into the namespace.
+    // Flux moves every namespaced object into the team's namespace. Without Flux, the namespace is only a default.
     const isMoved = !isClusterScoped(NO_STACK, object) && (flux || !at(object.body, "metadata", "namespace"));
     return { location, object: { ...object, field: "", ...(isMoved && { namespace }) } };
   });
   const cluster = rules.objects.flatMap((one) => read(properties(one))).filter((one) => typeof one !== "string");
   const objects = subjects.map(({ object }) => object);
-  // What RBAC denies never exists, so a team's own quota or policy has no effect on its other objects.
+  // Objects that RBAC denies are never created, so a team's own quota or admission policy doesn't affect its other
+  // objects.
   const permissions = new Map(objects.map((object) => [object, flux ? checkPermission(flux, object) : []]));
   const permitted = objects.filter((object) => permissions.get(object)?.every(({ action }) => action !== "deny"));
   const user = describeServiceAccount(namespace, flux?.serviceAccount ?? "deployer");
@@ -108,11 +119,13 @@ function checkNamespace(object: KubernetesObject, namespace: string): readonly O
   return [{ action: "undecided", source: "Namespace", message: `the rules are only those of ${namespace}` }];
 }
 
+/** Checks that Flux's service account has the RBAC permission to create the object. */
 function checkPermission(flux: NonNullable<NamespaceRules["flux"]>, object: KubernetesObject): readonly Objection[] {
   const group = groupOf(object);
   const resource = [nameResource(object), group].filter(Boolean).join(".");
   if (object.namespace !== undefined && flux.resources.includes(resource)) return [];
-  // An operator's chart can add its own kinds to the ClusterRole `edit`.
+  // A custom resource may be allowed after all, because an operator's chart can add its kinds to the ClusterRole
+  // `edit`.
   const mayBeAggregated =
     object.namespace !== undefined && group.includes(".") && !/\.k8s\.io$|^cilium\.io$/.test(group);
   return [

@@ -1,4 +1,4 @@
-/** `palisade admission-rules` and `palisade check-manifests`: arguments, options and help. */
+/** Defines the arguments, options and help of the `admission-rules` and `check-manifests` commands. */
 import type { Command } from "commander";
 import { spellCommand, spellDocs } from "../../../policy/spelling";
 import { ExitCode } from "../../lib/exit";

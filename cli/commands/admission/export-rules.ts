@@ -1,4 +1,4 @@
-/** `palisade admission-rules`: selects the objects of a stack that decide what one namespace admits. */
+/** The `admission-rules` command exports the Kubernetes objects of a stack that decide what one namespace admits. */
 import { render } from "../../../config/read/secret-text";
 import type { StackConfig } from "../../../config/schema/schema";
 import { FLUX_ACCOUNT } from "../../../model/add-ons/flux";
@@ -31,12 +31,13 @@ import { UNKNOWN } from "../../offline/deployment";
 import type { ThrowAwayKeys } from "../../offline/throw-away-keys";
 import { type NamespaceRules, RULES_VERSION } from "./rules-file";
 
-/** What Kubernetes' ClusterRole `edit` may create (plugin/pkg/auth/authorizer/rbac/bootstrappolicy). */
+/** The resources that Kubernetes' ClusterRole `edit` may create (plugin/pkg/auth/authorizer/rbac/bootstrappolicy). */
 const EDIT = `configmaps events persistentvolumeclaims pods replicationcontrollers secrets serviceaccounts services
   daemonsets.apps deployments.apps replicasets.apps statefulsets.apps horizontalpodautoscalers.autoscaling cronjobs.batch
   jobs.batch leases.coordination.k8s.io events.events.k8s.io ingresses.networking.k8s.io networkpolicies.networking.k8s.io
   poddisruptionbudgets.policy resourceclaims.resource.k8s.io resourceclaimtemplates.resource.k8s.io`.split(/\s+/);
 
+/** Writes a namespace's admission rules as JSON, to the file `out` or else to standard output. */
 export async function exportRules(
   source: EnvironmentSelection & { readonly keys: ThrowAwayKeys },
   namespace: string,
@@ -44,7 +45,7 @@ export async function exportRules(
 ): Promise<void> {
   const { config, stackFile } = loadEnvironment(source);
   progress("recording the program's resources ...");
-  // `deployment` lacks the values of secrets.
+  // The rules are read from `deployment`, because it doesn't contain the values of secrets.
   const { deployment } = await recordProgram(stackFile, "recorded", source.keys).finally(progressDone);
   const rules = selectRules(config, kubernetesObjects(stackOf(deployment)).objects, namespace);
   const text = `${JSON.stringify(rules, (_, value: Value) => (isHidden(value) ? UNKNOWN : value), 2)}\n`;
@@ -52,7 +53,10 @@ export async function exportRules(
   else writeOutputFile("--out", out, text);
 }
 
-/** Throws ExpectedError if the objects lack the namespace. */
+/**
+ * Selects what applies to one namespace from a stack's Kubernetes objects: admission policies, limits, quotas and
+ * Flux's permissions. Throws ExpectedError if the stack has no such namespace.
+ */
 export function selectRules(config: StackConfig, all: readonly KubernetesObject[], namespace: string): NamespaceRules {
   const objects = all.filter(({ partial }) => !partial);
   const namespaces = objects.filter(isNamespace);
@@ -94,12 +98,16 @@ export function selectRules(config: StackConfig, all: readonly KubernetesObject[
   };
 }
 
-/** Leaves out the resource's ID, and the addresses and certificates of webhooks. */
+/**
+ * Converts a Kubernetes object for the rules file, without its Pulumi ID and the addresses and certificates of
+ * webhooks.
+ */
 function describeObject({ apiVersion, kind, body: { id: _, webhooks, ...body } }: KubernetesObject): Properties {
   const withoutClients = listItems(webhooks).map((one) => (isObject(one) ? { ...one, clientConfig: null } : one));
   return { apiVersion, kind, ...body, ...(webhooks !== undefined && { webhooks: withoutClients }) };
 }
 
+/** Returns the resources that Flux's service account may create in the namespace, according to its role bindings. */
 function describePermissions(
   objects: readonly KubernetesObject[],
   namespace: string,
@@ -111,7 +119,8 @@ function describePermissions(
     .filter((one) => (one.namespace ?? namespace) === namespace && listItems(one.body["subjects"]).some(isAccount))
     .map((binding) => {
       const [kind, name] = [at(binding.body, "roleRef", "kind"), at(binding.body, "roleRef", "name")];
-      // A ClusterRoleBinding can also grant cluster-scoped resources, which the list doesn't tell apart.
+      // A ClusterRoleBinding counts as unknown, because it can also grant cluster-scoped resources, which the list
+      // doesn't tell apart from namespaced ones.
       if (binding.namespace === undefined) return undefined;
       if (kind === "ClusterRole" && name === "edit") return EDIT;
       const role = objects.find(
@@ -124,6 +133,7 @@ function describePermissions(
   return { serviceAccount: FLUX_ACCOUNT, resources, hasOnlyKnownRoles };
 }
 
+/** Returns the resources that an RBAC rule allows to create, as "resource.group". */
 function listCreatable(rule: Value): readonly string[] {
   if (!listStrings(at(rule, "verbs")).some((verb) => verb === "create" || verb === "*")) return [];
   return listStrings(at(rule, "apiGroups")).flatMap((group) =>

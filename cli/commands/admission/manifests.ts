@@ -10,8 +10,9 @@ import { inputName, inputText, STANDARD_INPUT } from "../../lib/input-text";
 import { callersPath } from "../../lib/root";
 import { codeOf } from "../../lib/system";
 
+/** One YAML document of a team's manifests. */
 export interface Manifest {
-  /** The file and line, or the folder of a kustomization. */
+  /** Where the document comes from: a file and line, or the folder of a kustomization. */
   readonly location: string;
   readonly value: Value;
 }
@@ -29,10 +30,16 @@ const BUILDERS = [
 ] as const;
 const MAX_MIB = 32;
 const BUILD_SECONDS = 120;
-/** `$${name}` is Flux's way to write `${name}` itself. */
+/**
+ * Matches a Flux variable such as `${name}` or `${name:=default}`, but not `$${name}`, which is Flux's escape for it.
+ */
 const VARIABLE = /(?<!\$)\$\{(\w+)([^}]*)\}/g;
 
-/** `variables`: undefined if nothing is substituted. Throws one ExpectedError with the problems of all files. */
+/**
+ * Reads the manifests in the given files and folders. Throws one ExpectedError with the problems of all files.
+ *
+ * @param variables The values that Flux substitutes, or undefined if it substitutes nothing.
+ */
 export function readManifests(
   paths: readonly string[],
   variables: Readonly<Record<string, string>> | undefined,
@@ -57,7 +64,10 @@ export function readManifests(
   return manifests;
 }
 
-/** Returns a function for each input, so that one that can't be read doesn't hide the problems of the others. */
+/**
+ * Returns a reader function for each file or kustomization at `path`, so that an unreadable input doesn't hide the
+ * problems of the others.
+ */
 function listInputs(path: string): readonly (() => Source)[] {
   const isFolder = (one: string): boolean =>
     statSync(callersPath(one), { throwIfNoEntry: false })?.isDirectory() === true;
@@ -75,7 +85,7 @@ function listInputs(path: string): readonly (() => Source)[] {
 function buildKustomization(folder: string): Source {
   const name = visible(folder);
   for (const [program, command] of BUILDERS) {
-    // Flux lets a kustomization read files outside its own folder.
+    // Turn off the load restrictions, because Flux lets a kustomization read files outside its own folder.
     const args = [command, "--load-restrictor=LoadRestrictionsNone", callersPath(folder)];
     const limits = { timeout: BUILD_SECONDS * 1000, maxBuffer: MAX_MIB * 2 ** 20 };
     const { error, status, stdout, stderr } = spawnSync(program, args, { encoding: "utf8", ...limits });
@@ -90,6 +100,7 @@ function buildKustomization(folder: string): Source {
   throw new ExpectedError(`${name}: has a kustomization; install kustomize or kubectl, or pipe its output into -`);
 }
 
+/** Parses the YAML documents of one input, and appends a message to `problems` for each invalid one. */
 function parseSource(
   { name, text, isBuilt }: Source,
   variables: Readonly<Record<string, string>> | undefined,
@@ -113,7 +124,9 @@ function parseSource(
   });
 }
 
-/** Stands for a variable whose value only the cluster has. It is a plain word, so that the text remains YAML. */
+/**
+ * The placeholder for a variable whose value only the cluster has. It is a plain word, so that the text remains YAML.
+ */
 const UNRESOLVED = "palisade-unresolved-variable";
 
 function substitute(text: string, variables: Readonly<Record<string, string>>): string {
@@ -122,6 +135,7 @@ function substitute(text: string, variables: Readonly<Record<string, string>>): 
   );
 }
 
+/** Replaces each string that contains an unresolved variable by an unknown value. */
 function hideVariables(value: Value): Value {
   if (typeof value === "string") return value.includes(UNRESOLVED) ? UNKNOWN : value;
   if (Array.isArray(value)) return value.map(hideVariables);

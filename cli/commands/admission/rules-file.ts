@@ -1,4 +1,7 @@
-/** The file that the platform project exports for a team. Later releases must keep reading it. */
+/**
+ * Defines and reads the admission rules file that the platform project exports for a team. Later releases must still be
+ * able to read it.
+ */
 import { z } from "zod";
 import { attempt } from "../../../pki/attempt";
 import { spellCommand } from "../../../policy/spelling";
@@ -13,15 +16,18 @@ const rulesSchema = z.object({
   admissionRulesVersion: z.literal(RULES_VERSION),
   environment: z.string(),
   namespace: z.string(),
-  /** Only if Flux deploys to the namespace. */
+  /** Flux's permissions and variables. Present only if Flux deploys to the namespace. */
   flux: z
     .object({
       serviceAccount: z.string(),
-      /** What the account may create, as "resource.group". */
+      /** The resources that Flux's service account may create, as "resource.group". */
       resources: names,
-      /** False if it is bound to a role that only the cluster has. */
+      /**
+       * Whether `resources` is complete. False if the service account has a ClusterRoleBinding, a wildcard permission,
+       * or a role that only the cluster has.
+       */
       hasOnlyKnownRoles: z.boolean(),
-      /** `postBuild.substitute`. Missing if Flux substitutes nothing. */
+      /** The variables of Flux's `postBuild.substitute`. Missing if Flux substitutes nothing. */
       variables: z.record(z.string(), z.string()).optional(),
     })
     .optional(),
@@ -30,7 +36,7 @@ const rulesSchema = z.object({
 
 export type NamespaceRules = z.infer<typeof rulesSchema>;
 
-/** Throws ExpectedError. */
+/** Reads and validates a file that the `admission-rules` command wrote. Throws ExpectedError if it is invalid. */
 export function readRules(file: string): NamespaceRules {
   const fix = `name a file that ${spellCommand("admission-rules")} wrote`;
   const text = inputText(file, fix);

@@ -1,4 +1,4 @@
-/** Compares a report with an earlier one. New and worse findings fail the gate. */
+/** Compares a gate report with an earlier report, the baseline. New and worse findings fail the gate. */
 
 import { z } from "zod";
 import { visible } from "../../../config/read/visible-text";
@@ -22,12 +22,14 @@ import { type ResourceDifference, resourceDifference } from "./resource-changes"
 const SEVERITIES = ["low", "medium", "high", "critical"] as const;
 
 /**
- * Items whose findings always count as new. CMP-04: an accepted finding may have expired, which depends on the date and not on the change. CMP-09: nothing was
- * checked, so nothing can be compared.
+ * The checklist items whose findings always count as new:
+ *
+ * - CMP-04, because a suppression may have expired, which depends on the date and not on the change.
+ * - CMP-09, because nothing was checked, so nothing can be compared.
  */
 const ALWAYS_NEW: ReadonlySet<string> = new Set<ReportedFinding["id"]>(["CMP-04", "CMP-09"]);
 
-/** The part of a report that a comparison needs. The rest may differ between versions. */
+/** The schema of the part of a report that a comparison needs. The rest of a report may differ between releases. */
 const baselineSchema = z.object({
   reportVersion: z.literal(REPORT_VERSION),
   stack: z.string(),
@@ -46,7 +48,7 @@ const baselineSchema = z.object({
     }),
   ),
   resources: z.record(z.string(), z.string()),
-  // Older reports don't have these.
+  // The fields from here on are optional, because older reports don't have them.
   properties: z.record(z.string(), z.record(z.string(), z.string())).optional(),
   flows: z.array(z.string()).optional(),
   machines: z.record(z.string(), z.record(z.string(), z.string())).optional(),
@@ -57,7 +59,8 @@ const baselineSchema = z.object({
   warnings: z.array(z.string()).optional(),
   secrets: z.string().optional(),
   encryption: z.record(z.string(), z.string()).optional(),
-  // What another version of Palisade describes in another form is unknown, and the findings can still be compared.
+  // If another Palisade release wrote this field in another format, it is dropped, so that the findings can still be
+  // compared.
   configuration: configurationSchema.required().optional().catch(undefined),
   monthlyCost: z.number().optional(),
   types: typeCheckSchema.optional().catch(undefined),
@@ -66,47 +69,51 @@ const baselineSchema = z.object({
 
 export type Baseline = z.infer<typeof baselineSchema>;
 
+/** The differences between a gate report and its baseline. */
 export interface Difference {
-  /** New findings, which fail the gate. */
+  /** The new findings, which fail the gate. */
   readonly fresh: readonly ReportedFinding[];
-  /** Findings that got worse, which fail the gate too. */
+  /** The findings that got worse since the baseline, which fail the gate too. */
   readonly worsened: readonly ReportedFinding[];
-  /** Those of `worsened` that are the same as before, beside a new one about their resource. */
+  /**
+   * The unchanged findings in `worsened`, which are there because their policy has a new finding about the same
+   * resource.
+   */
   readonly repeated: readonly ReportedFinding[];
-  /** Findings that the baseline has too. They don't fail the gate. */
+  /** The findings that the baseline has too. They don't fail the gate. */
   readonly known: readonly ReportedFinding[];
-  /** Findings that are gone, though their policy still is mandatory. */
+  /** The baseline's findings that are gone, although their policy is still mandatory. */
   readonly fixed: readonly Pick<ReportedFinding, "policy" | "urn">[];
-  /** Findings that are accepted now, or for longer than in the baseline. */
+  /** The suppressed findings that are new, worse, or suppressed for longer than in the baseline. */
   readonly accepted: readonly ReportedFinding[];
   readonly lowered: readonly LoweredPolicy[];
-  /** What the policies that the change disables would have found. */
+  /** The findings that would have been reported by the policies that the change disables. */
   readonly hidden: readonly ReportedFinding[];
-  /** New findings of advisory policies, and new warnings. They fail nothing. */
+  /** The new findings of advisory policies. Like the new `warnings`, they don't fail the gate. */
   readonly advice: readonly ReportedFinding[];
   readonly warnings: readonly string[];
   readonly resources: ResourceDifference;
-  /** Missing if the baseline doesn't have them. */
+  /** The network flows that the change adds and removes. Missing if the baseline has no flows. */
   readonly flows?: { readonly added: readonly string[]; readonly removed: readonly string[] };
   readonly machines?: MachineDifference;
   readonly impact: Impact;
 }
 
 /**
- * A policy that is less strict than in the baseline. `gone`: it no longer exists. `without a subject`: the change removed or hid everything that the policy
- * checked.
+ * A policy that is less strict than in the baseline. `gone` means that the policy no longer exists, and `without a
+ * subject` that the change removed or hid everything that the policy checked.
  */
 export interface LoweredPolicy {
   readonly policy: string;
   readonly to: "advisory" | "disabled" | "gone" | "without a subject";
 }
 
-/** "is disabled", "is gone" or "has nothing to check". */
+/** Describes how a policy was lowered, for example "is disabled", "is gone" or "has nothing to check". */
 export function loweredText({ to }: LoweredPolicy): string {
   return to === "without a subject" ? "has nothing to check" : `is ${to}`;
 }
 
-/** Reads an earlier report. If the text isn't a report of this stack, `wrong` says why. */
+/** Parses an earlier gate report. If the text isn't a report of this stack, returns the reason in `wrong`. */
 export function readBaseline(text: string, stack: string): Baseline | { readonly wrong: string } {
   const json: unknown = attempt(() => JSON.parse(text));
   if (json === undefined) {
@@ -123,15 +130,16 @@ export function readBaseline(text: string, stack: string): Baseline | { readonly
 }
 
 export interface Surroundings {
-  /** The findings of some policies at their own levels. */
+  /** Evaluates the named policies at their default enforcement levels, and returns their findings. */
   evaluate?(policies: readonly string[]): readonly ReportedFinding[];
-  /** The digests that suppressions name. */
+  /** The digests that the suppressions name, which identify the content that was reviewed. */
   readonly reviewed?: readonly (string | undefined)[];
 }
 
 /**
- * Whatever the pin, a change may not add a finding. So the policies that are newer than the pin are mandatory on both
- * sides, if the baseline evaluated them: otherwise it is not known whether a finding is new.
+ * Makes the findings of policies that are newer than the pin mandatory in both reports, because a change may not add a
+ * finding whatever the pin is. This applies only to policies that the baseline evaluated, since otherwise it is not
+ * known whether a finding is new.
  */
 function enforceDeferred(report: GateReport, baseline: Baseline): readonly [GateReport, Baseline] {
   const evaluated = new Set(baseline.rules.flatMap(({ policy, outcome }) => (outcome === "disabled" ? [] : policy)));
@@ -144,6 +152,7 @@ function enforceDeferred(report: GateReport, baseline: Baseline): readonly [Gate
   ];
 }
 
+/** Compares a report's findings, policies and resources with the baseline's, and assesses the impact of the change. */
 export function differenceOf(
   head: GateReport,
   earlier: Baseline,
@@ -181,7 +190,8 @@ export function differenceOf(
   };
   const lowered = loweredOf(report, baseline);
   const disabled = lowered.flatMap(({ policy, to }) => (to === "disabled" ? [policy] : []));
-  // Palisade's resources repeat the advice on a key, so a new pool or zone brings none.
+  // Advisory findings about Palisade's own resources are identified without the resource, because many resources repeat
+  // the advice about one stack file key. A new worker pool or zone therefore brings no new advice.
   const identify = ({ policy, urn, message }: Baseline["findings"][number]): string =>
     JSON.stringify(isFromStackFile(urn) ? [policy, message.replace(/^[\w.-]+: /, "")] : [policy, urn, message]);
   const advised = new Set(baseline.findings.filter(({ level }) => level === "advisory").map(identify));
@@ -205,8 +215,10 @@ export function differenceOf(
 }
 
 /**
- * The digest of a released version covers no strings, and still matches a chart with another image. A baseline that has
- * a configuration has the current form of digests, and so shows that change.
+ * Returns the suppressed findings whose digest is neither named by a suppression nor found in the baseline.
+ *
+ * A digest in the format of an earlier release covers no strings, so it still matches a chart with another image. A
+ * baseline that has a `configuration` has digests in the current format, and so reveals that change.
  */
 function findUnreviewed(
   { findings }: GateReport,
@@ -224,7 +236,10 @@ function byFingerprint<Found extends { readonly fingerprint: string }>(findings:
   return grouped(findings, ({ fingerprint }) => fingerprint);
 }
 
-/** Findings that are gone although their policy is still mandatory. Accepted findings and those of lowered policies aren't fixed. */
+/**
+ * Returns the findings that are gone although their policy is still mandatory. Suppressed findings and those of lowered
+ * policies don't count as fixed.
+ */
 function fixedOf(
   { rules, findings }: GateReport,
   before: ReadonlyMap<string, Baseline["findings"]>,
@@ -250,7 +265,10 @@ function isAccepted({ level, suppression }: Pick<Baseline["findings"][number], "
   return level === "mandatory" && suppression !== undefined;
 }
 
-/** Days are "YYYY-MM-DD", so they can be compared as text. */
+/**
+ * Returns the latest expiry date of the findings' suppressions. Dates are "YYYY-MM-DD", so they can be compared as
+ * text.
+ */
 function lastDay(findings: readonly Pick<Baseline["findings"][number], "suppression">[]): string {
   const days = findings.map(({ suppression }) => suppression?.expires ?? "9999-12-31");
   return days.toSorted().at(-1) ?? "";
@@ -261,7 +279,7 @@ const STRICTNESS = { mandatory: 2, advisory: 1, disabled: 0, gone: 0 } as const;
 function loweredOf({ rules }: GateReport, baseline: Baseline): readonly LoweredPolicy[] {
   const now = new Map(rules.map((rule) => [rule.policy, rule]));
   return baseline.rules.flatMap((rule): readonly LoweredPolicy[] => {
-    // A report has this rule only while it fails.
+    // A report lists the policy for type errors only while it fails, so its absence is not a lowering.
     if (rule.policy === COMPILE_POLICY) return [];
     const current = now.get(rule.policy);
     const to = current === undefined ? "gone" : strictnessOf(current);
@@ -280,29 +298,41 @@ function strictnessOf({ level, outcome }: Baseline["rules"][number]): "mandatory
   return outcome === "disabled" ? outcome : level;
 }
 
-/** Another release of Palisade may word the same finding differently, so only their number is compared then. */
+/**
+ * Checks whether a policy's findings about one resource are worse than in the baseline. Another Palisade release may
+ * word the same finding differently, so across releases the number of findings is compared instead of the messages.
+ */
 function isWorse(findings: readonly ReportedFinding[], old: Baseline["findings"], isSameRelease = true): boolean {
   return badness(findings) > badness(old) || (isSameRelease ? saysMore(findings, old) : findings.length > old.length);
 }
 
-/** Ranks the worst of a policy's findings about one resource. */
+/** Returns a rank for the worst of the findings: first by severity, then a failure above an undecided result. */
 function badness(findings: readonly Pick<ReportedFinding, "severity" | "outcome">[]): number {
   return Math.max(
     ...findings.map(({ severity, outcome }) => 2 * SEVERITIES.indexOf(severity) + (outcome === "fail" ? 1 : 0)),
   );
 }
 
-/** What objects need of a quota. A known excess may shrink. */
+/**
+ * Matches the amount that objects need in a message about an exceeded quota. It is ignored, so that a known excess may
+ * shrink.
+ */
 const AMOUNT = /(?<= needs? )[\d.]+\w*(?= of \S+, above the quota)/;
 
-/** Messages contain no other values, so a new message means a new mistake, even if the number of findings is the same. */
+/**
+ * Checks whether a message occurs more often than in the baseline. Apart from quota amounts, messages contain no
+ * values, so a new message means a new mistake even if the number of findings is the same.
+ */
 function saysMore(findings: readonly ReportedFinding[], old: Baseline["findings"]): boolean {
   const tally = (of: readonly { readonly message: string }[], text: string) =>
     of.filter(({ message }) => message.replace(AMOUNT, "") === text.replace(AMOUNT, "")).length;
   return findings.some(({ message }) => tally(findings, message) > tally(old, message));
 }
 
-/** "0 added, 2 changed, 0 removed". Machine configurations are secrets, so their changes don't show in the resources and are added here. */
+/**
+ * Formats the numbers of changed resources, such as "0 added, 2 changed, 0 removed". Changed machine configurations are
+ * counted separately, because they are secrets and so don't show as changed resources.
+ */
 export function resourceCounts({ resources: { added, changed, removed }, machines }: Difference): string {
   const nodes = new Set(machines?.fields.flatMap((field) => field.nodes)).size;
   const configurations = nodes === 0 ? "" : `, plus the configurations of ${count(nodes, "node")}`;

@@ -1,4 +1,7 @@
-/** A team's charts and manifests. Their inputs name files, which can change while the names stay. */
+/**
+ * Detects changes in a team's Helm charts and manifests. Their inputs only name files, whose contents can change while
+ * the names stay the same.
+ */
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { readPath } from "../../../config/read/schema-walk";
@@ -18,12 +21,19 @@ import { HIDDEN } from "./values";
 
 const SECRET_TEXTS = new RegExp(String.raw`(?<=${SECRET_SIGNATURE}","\w+":"(?:\\")?)[^"\\]+`, "g");
 
-/** A quoted number counts as the number, as in the reports of earlier releases. */
+/**
+ * A JSON replacer that writes hidden values as unknown, and a quoted number as that number, as earlier releases'
+ * reports do.
+ */
 function convertValue(_: string, value: Value): Value {
   if (isHidden(value)) return UNKNOWN;
   return typeof value === "string" && /^(?:0|[1-9]\d{0,8})$/.test(value) ? Number(value) : value;
 }
 
+/**
+ * Returns a digest of the local files of each of a team's charts, manifests and kustomizations. For a Helm chart that
+ * the policies have rendered, it also returns digests of the objects.
+ */
 export function collectCharts(state: State): Charts {
   const { resources } = state.deployment;
   const charts = resources.flatMap(({ urn, type, inputs }) => {
@@ -32,23 +42,26 @@ export function collectCharts(state: State): Charts {
     const names = ["chart", "directory", "file", "files"].flatMap((input) => inputs[input] || []);
     const paths = names.map((name) => resolve(PROJECT_FOLDER, String(name))).filter(existsSync);
     const files = computeDigest(paths.map(hashChart));
-    // A pattern, a URL or a Kustomize base can change unseen.
+    // The digest is partial, because files behind a glob pattern, a URL or a Kustomize base can change unnoticed.
     if (type.includes("kustomize") || (type.includes("yaml") && paths.length < names.length))
       return [[urn, { files, isPartial: true }]];
     const { objects, sources } = kubernetesObjects(stackOf(state));
     const isRendered = sources.some(({ resource, unseen }) => resource.urn === urn && unseen.length === 0);
     if (!isRendered || !type.includes("helm")) return [[urn, { files }]];
-    // A template can copy a secret into any field.
+    // If the chart has a secret input, the report keeps none of its objects' values, because a template can copy the
+    // secret into any field.
     const hasSecret = JSON.stringify(inputs).includes(SECRET_SIGNATURE);
     const secrets = JSON.stringify(inputs).match(SECRET_TEXTS) ?? [];
     const mask = (name: string): string => (secrets.some((text) => name.includes(text)) ? digest(name, 4) : name);
     const rendered = objects.flatMap(({ resource, body, kind, name, namespace }) => {
       const read = (key: string) => at(body, "metadata", "annotations", `helm.sh/${key}`);
-      // Helm neither updates nor deletes a hook with the release, nor the namespace that it created for it.
+      // Skip hooks and the namespace that Helm created for the release, because Helm neither updates nor deletes them
+      // with it.
       if (inputs["createNamespace"] && kind === "Namespace" && name === inputs["namespace"]) return [];
       if (resource.parent !== urn || read("hook")) return [];
       const own = stabilizeInputs(JSON.parse(JSON.stringify(body, convertValue)));
-      // Each version of a chart changes these. In a selector or a template, they count.
+      // Ignore these labels of the object itself, because they change with each chart version. They still count in a
+      // selector or a pod template.
       const labels = readPath(own, "metadata.labels");
       for (const label of ["helm.sh/chart", "app.kubernetes.io/version"]) Reflect.deleteProperty(Object(labels), label);
       const object = { urn: resource.urn, type: resource.type, custom: true, inputs: own, outputs: {} };
@@ -57,7 +70,7 @@ export function collectCharts(state: State): Charts {
       const hidden = Object.fromEntries(Object.keys(own).map((input) => [input, HIDDEN]));
       const lifecycle = { nested, mayHoldData, guards: hasSecret ? hidden : guards, ...(!hasSecret && { grants }) };
       const parts = [namespace, name].filter((part) => typeof part === "string");
-      // An object stays the same in another API version.
+      // The key replaces the API version by v1, because an object stays the same object in another API version.
       const key = `${typeOf(object.urn).replace(/\/v\w+:/, "/v1:")}::${parts.map(mask).join("/")}`;
       return [[key, { properties: propertyDigests({ ...own, ...options }), lifecycle }]];
     });
@@ -66,7 +79,10 @@ export function collectCharts(state: State): Charts {
   return Object.fromEntries(charts);
 }
 
-/** Adds the objects of changed charts as resources. An unchanged chart may still render random values. */
+/**
+ * Returns `side` with the rendered objects of its changed charts added as resources. Unchanged charts are left out,
+ * because they may still render random values.
+ */
 export function expandCharts<One extends Side>(side: One, other: Side): One {
   const [resources, properties, lifecycles] = [{ ...side.resources }, { ...side.properties }, { ...side.lifecycles }];
   for (const [urn, { files, objects = {} }] of Object.entries(side.charts ?? {})) {

@@ -1,4 +1,4 @@
-/** `npm run gate`: arguments, options and help. */
+/** Defines the arguments, options and help of the `gate` command. */
 
 import { type Command, Option } from "commander";
 import { spellCommand } from "../../../policy/spelling";

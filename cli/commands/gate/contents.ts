@@ -1,4 +1,7 @@
-/** Describes a stack's network, machine configurations and cost, so that a later report can be compared with this one. */
+/**
+ * Collects a stack's network flows, machine configurations and cost for the gate's report, so that a later report can
+ * be compared with it.
+ */
 import { NAMESPACE } from "../../../config/read/check";
 import { describeConfiguration } from "../../../model/change/configuration";
 import { defined } from "../../../model/defined";
@@ -20,7 +23,12 @@ import { describeMocks } from "./mocks";
 import type { Contents } from "./report";
 import { digest } from "./resource-changes";
 
-/** `secrets`: "throw-away" for a recorded program, whose secrets are new in each run. */
+/**
+ * Collects the comparison data that can be read from a stack's resources.
+ *
+ * @param secrets "throw-away" for a recorded program, whose secrets are new in each run.
+ * @param inClear The same state with the values of its secrets.
+ */
 export function contentsOf(state: State, secrets: "kept" | "throw-away", inClear?: State): Contents {
   const { resources } = state.deployment;
   const views = resources.map((resource) => outputsView(resource));
@@ -36,7 +44,7 @@ export function contentsOf(state: State, secrets: "kept" | "throw-away", inClear
   };
 }
 
-/** The part of a report that an exported state lacks. */
+/** Collects the comparison data that comes from the stack file, which an exported state doesn't have. */
 export function describeEnvironment(
   { config, plan, stackFile }: LoadedEnvironment,
   { deployment }: State,
@@ -56,6 +64,7 @@ export function describeEnvironment(
   };
 }
 
+/** Returns the monthly cost in USD of one node of each Auto Scaling group, by the group's name. */
 function priceNodes(resources: readonly PricedResource[], region: string): Readonly<Record<string, number>> {
   const templates = resources.filter(({ type }) => type === "aws:ec2/launchTemplate:LaunchTemplate");
   return Object.fromEntries(
@@ -68,12 +77,17 @@ function priceNodes(resources: readonly PricedResource[], region: string): Reado
   );
 }
 
-/** A public block that no network uses: RFC 2544 reserves it for benchmarks. */
+/**
+ * A public CIDR block that takes the place of a prefix list. No network uses it, because RFC 2544 reserves it for
+ * benchmarks.
+ */
 const STAND_IN = "198.18.0.0/15";
 
 /**
- * The policies take the gateway's prefix list for the whole internet, which is the worst that it can be. Here that would
- * hide the list's removal, so it is traced as a block of its own, and shown by its ID.
+ * Returns the stack's possible network connections, one text for each.
+ *
+ * The policies treat the gateway's prefix list as the whole internet, which is the worst case. That would hide the
+ * removal of the list from a comparison, so here the list is traced as a CIDR block of its own, and shown by its ID.
  */
 function listFlows(resources: readonly ResourceView[]): readonly string[] {
   const isListed = ({ type, urn, props }: ResourceView): boolean =>
@@ -86,7 +100,10 @@ function listFlows(resources: readonly ResourceView[]): readonly string[] {
   return typeof id === "string" ? flows.map((text) => text.replace(STAND_IN, () => id)) : flows;
 }
 
-/** "admin-network to control-plane: tcp 6443 by load balancer api, transit gateway for 10.200.10.0/24". */
+/**
+ * Formats a flow as text, such as "admin-network to control-plane: tcp 6443 by load balancer api, transit gateway for
+ * 10.200.10.0/24".
+ */
 function flowText({ from, to, protocol, ports, via, addresses, certain }: ReachableFlow): string {
   const what = [
     ports === "" ? protocol : `${protocol} ${ports}`,

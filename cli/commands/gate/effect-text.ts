@@ -1,4 +1,4 @@
-/** The effects of a change in words: keys with their values, and what follows from them. */
+/** Describes the effects of a change in words: the changed keys with their values, and their consequences. */
 import { isObject } from "../../../config/read/schema-walk";
 import type { Setting, SettingChange } from "../../../config/schema/change";
 import type { Effect } from "../../../model/change/effect";
@@ -8,17 +8,18 @@ import { shortType } from "./resource-changes";
 import type { ResourceEffect } from "./resource-effects";
 import { isWithin } from "./values";
 
-/** Marks up what comes from the project, so that it stays text. */
+/** Formats names and text from the project for one output format, escaping them so that they are not read as markup. */
 export interface Style {
   code(name: string): string;
   text(words: string): string;
 }
 
-/** Entries of a list, and characters of a value. The stack file's diff has the rest. */
+/** The most list entries and the most characters of a value that are shown. The stack file's diff has the rest. */
 const [ENTRIES, LENGTH] = [6, 240];
 
 const PRODUCTS: Readonly<Record<string, string>> = { "talos.version": "Talos", "kubernetes.version": "Kubernetes" };
 
+/** Joins items with commas. If there are more than `most`, the list is cut short and ends with "and N more". */
 export function listFirst(items: readonly string[], most = ENTRIES): string {
   return (items.length <= most ? items : [...items.slice(0, most - 1), `and ${items.length - most + 1} more`]).join(
     ", ",
@@ -30,17 +31,19 @@ function formatValue(value: Setting): string {
   return isObject(value) ? listEntries(value).join("; ") : String(value ?? "unset");
 }
 
+/** Flattens a setting into text entries: "path: value" for each field of an object, or else the items of a list. */
 function listEntries(value: Setting, above = ""): readonly string[] {
   if (isObject(value)) return Object.entries(value).flatMap(([key, child]) => listEntries(child, `${above}${key}.`));
   if (above !== "") return [`${above.slice(0, -1)}: ${formatValue(value)}`];
   return Array.isArray(value) ? value.map(formatValue) : value === null ? [] : [String(value)];
 }
 
+/** Describes the change of one key: its old and new value, or the entries that the change edits, adds and drops. */
 export function describeChange({ key, before, after }: SettingChange, style: Style): string {
   const show = (full: string): string => {
     const value = full.replace(/(?<=@sha256:\w{12})\w+/, "...");
     const short = value.length > LENGTH ? `${value.slice(0, LENGTH)}...` : value;
-    // GitHub turns a host name that begins with www into a link.
+    // A value that begins with www is formatted as code, because GitHub would turn it into a link.
     return /^(?!www)[\w./-]+$/.test(short) ? style.text(short) : style.code(short);
   };
   const name = PRODUCTS[key] ?? style.code(key);
@@ -57,7 +60,7 @@ export function describeChange({ key, before, after }: SettingChange, style: Sty
   if (added.length + removed.length === 0 || key.endsWith(".placement")) {
     return `${name} ${show(old.join(", "))} → ${show(now.join(", "))}`;
   }
-  // Patches and certificates are a name with a digest.
+  // Patches and certificates appear as a name with a digest, so an edited one has the same name on both sides.
   const strip = (entry: string): string => entry.replace(/ \([0-9a-f]{8,16}\)$/, "");
   const edited = added.map(strip).filter((entry) => removed.some((other) => strip(other) === entry));
   const list = (verb: string, entries: readonly string[]): readonly string[] =>
@@ -68,12 +71,13 @@ export function describeChange({ key, before, after }: SettingChange, style: Sty
   return `${name} (${parts.join("; ")})`;
 }
 
-/** "rds.Instance", as a program writes it. */
+/** Returns a resource's type as a program writes it, such as "rds.Instance". */
 function nameType(urn: string): string {
   const module = /^aws:(\w+)\//.exec(typeOf(urn))?.[1];
   return module === undefined ? shortType(urn) : `${module}.${shortType(urn)}`;
 }
 
+/** Lists the names of resources, grouped by their type. */
 export function nameResources(urns: readonly string[], { code, text }: Style, name = resourceName): string {
   const show = (urn: string): string => code(name(urn));
   return listFirst([...grouped(urns, nameType)].map(([type, all]) => `${text(type)} ${listFirst(all.map(show), 4)}`));
@@ -83,7 +87,10 @@ function isAboutResource(effect: Effect): effect is ResourceEffect {
   return "urn" in effect;
 }
 
-/** One line for each set of causes, and one for all resources with the same effect. `shown` causes get no values. */
+/**
+ * Describes effects in lines of text: one line for each set of changed keys, and one for all resources with the same
+ * effect. The causes in `shown` are named without their values.
+ */
 export function describeEffects(
   effects: readonly Effect[],
   style: Style,

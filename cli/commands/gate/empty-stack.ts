@@ -1,13 +1,16 @@
-/** A stack fails if no rule found anything to check. This adds a finding that says so, because some report formats only show findings. */
+/**
+ * Reports a stack in which no policy found anything to check. Such a stack fails, and needs a finding that says why,
+ * because some report formats show only findings.
+ */
 import { addFailure, type Verdict } from "../../evaluate/verdict";
 
-/** Returns the verdict, with an extra finding if nothing was checked. */
+/** Returns the evaluation result, with an additional finding if no policy checked anything. */
 export function withEmptiness(
   verdict: Verdict,
   stack: string,
   resources: readonly { readonly urn: string }[],
 ): Verdict {
-  // If no rule failed, but the stack didn't pass either, nothing was checked.
+  // If the stack didn't pass although no policy failed or is undecided, nothing was checked.
   if (verdict.passed || verdict.counts.fail + verdict.counts.inconclusive > 0) return verdict;
   const failure = {
     policy: "stack-must-have-a-subject",

@@ -1,4 +1,4 @@
-/** Writes the report in each format. The code for a format is only loaded if it is used. */
+/** Renders the gate's report in each output format. The code for a format is loaded only when it is used. */
 
 import type { Verdict } from "../../evaluate/verdict";
 import { palisadeVersion } from "../../lib/project";
@@ -6,17 +6,21 @@ import type { Difference } from "./baseline";
 import { convertImpact, enforceNewFindings, withRejections } from "./impact-formats";
 import type { GateReport } from "./report";
 
+/** The result of one run of the gate, from which each output format is rendered. */
 export interface Judged {
   readonly report: GateReport;
   readonly verdict: Verdict;
-  /** The changes since the baseline. Undefined if there is none. */
+  /** The differences from the baseline. Undefined if the gate ran without a baseline. */
   readonly difference: Difference | undefined;
-  /** With a baseline, this means that nothing is new or worse. */
+  /**
+   * Whether the gate passed. With a baseline, this means that no finding is new or worse, and that the change can be
+   * deployed.
+   */
   readonly passed: boolean;
   readonly disposable: boolean;
 }
 
-/** File name extensions. */
+/** The file name extension of each report format. */
 export const ENDINGS = { json: "json", sarif: "sarif", junit: "xml", markdown: "md" } as const;
 export type GateFormat = "text" | keyof typeof ENDINGS;
 export const REPORT_FORMATS = ["json", "sarif", "junit", "markdown"] as const satisfies readonly GateFormat[];
@@ -44,7 +48,10 @@ export function formOf(format: GateFormat, { report, verdict, difference, passed
   }
 }
 
-/** Replaces findings by their fingerprints, because the report has the findings already. */
+/**
+ * Converts the difference for the JSON report. Findings that the report already lists are replaced by their
+ * fingerprints.
+ */
 function withFingerprints({
   fresh,
   worsened,

@@ -1,4 +1,4 @@
-/** `npm run gate`: judges an environment or an exported state, for a pull request. */
+/** The `gate` command evaluates the policies on an environment or an exported state, as a check for pull requests. */
 import { basename, join } from "node:path";
 import { defined } from "../../../model/defined";
 import type { Plan } from "../../../model/plan";
@@ -32,32 +32,40 @@ export interface GateArgs {
   readonly source: StackSource;
   readonly format: GateFormat;
   readonly refreshLog?: string;
-  /** An earlier report to compare this run with. */
+  /** The path of an earlier JSON report to compare this run with. */
   readonly baseline?: string;
-  /** File for the report. By default it goes to standard output. */
+  /** The file to write the report to. By default, the report goes to standard output. */
   readonly out?: string;
-  /** Folder for the report in every format except text. The files are named after the stack. */
+  /** A folder to write the report to in every format except text. The files are named after the stack. */
   readonly reports?: string;
 }
 
+/** A stack's resources and settings, recorded from the program or read from an exported state. */
 export interface Subject {
-  /** Missing for an exported state. */
+  /** The environment's plan. Like `loaded`, it is missing for an exported state. */
   readonly plan?: Plan;
   readonly loaded?: LoadedEnvironment;
   readonly stack: string;
-  /** Name of the stack file or of the state's file. */
+  /** The file name of the stack file or of the exported state. */
   readonly from: string;
   readonly state: State;
-  /** The same resources for the report, without the values of secrets. */
+  /**
+   * The resources as they go into the report. For a recorded program, they lack the values of secrets that `state` has.
+   */
   readonly reported: State;
   readonly levels: Levels;
-  /** "throw-away" for a recorded program, whose secrets are new in each run. */
+  /**
+   * Whether the stack's secrets last. They are "throw-away" for a recorded program, which creates new ones in each run.
+   */
   readonly secrets: "kept" | "throw-away";
   readonly disposable: boolean;
   readonly types?: TypeCheck;
 }
 
-/** Returns the exit code: 0 passed, 1 failed. Throws ExpectedError or ConfigError if the stack can't be judged. */
+/**
+ * Runs the gate, writes its reports and returns the exit code: 0 if it passed, 1 if it failed. Throws ExpectedError or
+ * ConfigError if the stack can't be evaluated.
+ */
 export async function gate(args: GateArgs, suppressions: Suppressions = acceptedFindings()): Promise<number> {
   const { baseline, format, reports, source } = args;
   const commit = format === "markdown" || reports !== undefined ? nameCommit(PROJECT_FOLDER) : undefined;
@@ -67,7 +75,8 @@ export async function gate(args: GateArgs, suppressions: Suppressions = accepted
       baseline !== undefined && "environment" in source ? baselineOf(baseline, source.environment) : undefined;
     const subject = await subjectOf(source, args.refreshLog, { earlier: early?.types }).finally(progressDone);
     const earlier = early ?? (baseline === undefined ? undefined : baselineOf(baseline, subject.stack));
-    // It takes as long as the policies do, so it is left out if this report isn't compared, now or later.
+    // Collecting the comparison data takes as long as the policies do, so it is skipped unless the report may be
+    // compared, now or later.
     const hasContents = format === "json" || baseline !== undefined || reports !== undefined;
     judged = evaluateSubject(subject, suppressions, earlier, hasContents);
   } catch (error) {
@@ -84,6 +93,7 @@ export async function gate(args: GateArgs, suppressions: Suppressions = accepted
   return judged.passed ? ExitCode.passed : ExitCode.failed;
 }
 
+/** Evaluates the policies on a stack, builds the report, and compares it with the baseline if there is one. */
 export function evaluateSubject(
   subject: Subject,
   suppressions: Suppressions,
@@ -95,7 +105,8 @@ export function evaluateSubject(
   return interruptible(() => {
     let verdict = withEmptiness(judge(state, all, suppressions, levels), stack, state.deployment.resources);
     if (subject.loaded !== undefined) {
-      // It loads the stack file's schema, which the gate of an exported state doesn't need.
+      // This module is loaded lazily, because it loads the stack file's schema, which the gate doesn't need for an
+      // exported state.
       const { completeVerdict } =
         require("../preview/complete-verdict") as typeof import("../preview/complete-verdict");
       verdict = completeVerdict(verdict, subject.loaded, state, subject.types);
@@ -125,11 +136,14 @@ function describeSubject({ loaded, reported, secrets, state, types }: Subject): 
 }
 
 function writeReport(folder: string, stack: string, format: keyof typeof ENDINGS, text: string): void {
-  // The stack's name in a state may have any characters.
+  // Special characters are replaced, because the stack name in an exported state may contain any character.
   writeOutputFile("--reports", join(folder, `${stack.replaceAll(/[^\w.-]/g, "_")}.${ENDINGS[format]}`), text);
 }
 
-/** Only Palisade's own messages go into a comment: an error of the program may quote a secret. */
+/**
+ * Writes the Markdown report for a stack that could not be evaluated. It quotes only Palisade's own error messages,
+ * because an error from the program may contain a secret.
+ */
 function writeFailure({ reports }: GateArgs, stack: string, error: unknown, commit: string | undefined): void {
   if (reports === undefined) return;
   const { renderFailure } = require("./markdown") as typeof import("./markdown");
@@ -138,8 +152,8 @@ function writeFailure({ reports }: GateArgs, stack: string, error: unknown, comm
 }
 
 /**
- * Reads an exported state, or records an environment's resources. With `typeCheck`, it checks the program's types too,
- * unless the earlier result still holds. Throws ExpectedError or ConfigError.
+ * Reads an exported state, or records an environment's resources. With `typeCheck`, it also checks the types of a
+ * recorded program, unless the earlier result is still valid. Throws ExpectedError or ConfigError.
  */
 export async function subjectOf(
   source: StackSource,

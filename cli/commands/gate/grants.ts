@@ -1,4 +1,8 @@
-/** Who gets what from a Kubernetes object, one grant on each line. A report keeps them, and the comment shows their difference. */
+/**
+ * Describes the access that RBAC roles, role bindings and ApplicationNamespaces grant, as one line of text for each
+ * grant. The gate's report stores these lines, so that the pull request comment can show which ones a change adds or
+ * removes.
+ */
 
 import { isObject } from "../../../config/read/schema-walk";
 import { resourceName, typeOf } from "../../../model/state";
@@ -9,10 +13,13 @@ import { HIDDEN } from "./values";
 
 export const APPLICATION_NAMESPACE = "palisade:kubernetes:ApplicationNamespace";
 
-/** What Kubernetes' own ClusterRoles allow, where the name doesn't say it. */
+/** Notes on what Kubernetes' built-in ClusterRoles allow, where the role's name doesn't make that obvious. */
 const MEANINGS: Readonly<Record<string, string>> = { edit: " (reads Secrets)", admin: " (reads Secrets, binds roles)" };
 
-/** Undefined for a type that grants nothing. */
+/**
+ * Returns one line for each grant of an RBAC role, a role binding or an ApplicationNamespace, such as "get list on pods
+ * in shop". Returns undefined for other resource types.
+ */
 export function listGrants({ type, inputs, outputs }: StateResource): readonly string[] | undefined {
   if (type === APPLICATION_NAMESPACE) {
     const { access } = outputs;
@@ -45,16 +52,22 @@ export function listGrants({ type, inputs, outputs }: StateResource): readonly s
   });
 }
 
-/** An exported state can have the values of its secrets. */
+/**
+ * A JSON replacer that hides secrets and other special Pulumi values, because an exported state can contain the values
+ * of its secrets.
+ */
 function hideSecret(_: string, value: unknown): unknown {
   return isObject(value) && SIGNATURE_KEY in value ? UNKNOWN : value;
 }
 
-/** Returns the ApplicationNamespace among `urns` that has created a Namespace or a network policy. */
+/**
+ * Returns the ApplicationNamespace among `urns` that created the Namespace or network policy `urn`, if there is one.
+ */
 export function findOwningNamespace(urn: string, urns: readonly string[]): string | undefined {
   if (!urn.includes(`${APPLICATION_NAMESPACE}$`) || !/(?::Namespace|NetworkPolicy)$/.test(typeOf(urn)))
     return undefined;
-  // A team can make the component the parent of a policy of its own, which has another name.
+  // The name is checked too, because a team can make the component the parent of its own network policy, which has
+  // another name.
   const isChild = (owner: string): boolean =>
     resourceName(urn).startsWith(resourceName(owner)) &&
     (typeOf(urn).endsWith(":Namespace") ||

@@ -1,16 +1,20 @@
-/** What the direction of a changed value means. */
+/**
+ * Works out the effects that depend on how an input's value changes, such as a shorter retention period or a smaller
+ * volume.
+ */
 import type { SettingChange } from "../../../config/schema/change";
 import type { Effect } from "../../../model/change/effect";
 import { parseQuantity } from "../../../policy/admission/quantity";
 import { shortenType } from "./resource-types";
 import type { Values } from "./values";
 
+/** A check that turns the change of a matching input into an effect. */
 interface Guard {
-  /** Of the input. The providers name most of these alike for all types. */
+  /** Matches the input's path. The providers use the same names for most of these inputs in all resource types. */
   readonly path: RegExp;
   readonly type?: RegExp;
   readonly kind: Effect["kind"];
-  /** Undefined if the change is harmless. */
+  /** Returns the text of the effect, or undefined if the change is harmless. */
   describe(change: SettingChange, type: string, now: Values): string | undefined;
   readonly fix?: string;
 }
@@ -22,7 +26,10 @@ function isLower({ before, after }: SettingChange): boolean {
   return (parseQuantity(after) ?? Number.NaN) < (parseQuantity(before) ?? Number.NaN);
 }
 
-/** A log group without a period keeps events forever. Other types have a default, which may be anything. */
+/**
+ * Describes how a changed retention period loses data, if it does. A log group without a period keeps its events
+ * forever, while other types have a default, which may be anything.
+ */
 function describeRetention(change: SettingChange, type: string): string | undefined {
   const { before, after } = change;
   if (type.endsWith(":LogGroup")) {
@@ -33,7 +40,10 @@ function describeRetention(change: SettingChange, type: string): string | undefi
   return isLower(change) ? "older data expires" : undefined;
 }
 
-/** "16" and "6.x" stand for several versions, so only the numbers that both have are compared. */
+/**
+ * Compares the first `parts` numbers of two versions, and returns a negative number for a downgrade and a positive one
+ * for an upgrade. Only numbers that both versions have are compared, because "16" and "6.x" stand for several versions.
+ */
 function compareVersions({ before, after }: SettingChange, parts = Infinity): number {
   const [old = [], now = []] = [before, after].map((version) => String(version).match(/\d+/g) ?? []);
   return now.slice(0, parts).reduce((order, part, index) => order || Number(part) - Number(old[index] ?? part), 0);
@@ -41,7 +51,10 @@ function compareVersions({ before, after }: SettingChange, parts = Infinity): nu
 
 const isOlder = (change: SettingChange): boolean => compareVersions(change) < 0;
 
-/** PostgreSQL's major version has one part since version 10. That of the other engines has two. */
+/**
+ * Checks whether a database engine's major version rises. PostgreSQL's major version has one part since version 10, and
+ * that of the other engines has two.
+ */
 function isMajorUpgrade(change: SettingChange, { engine }: Values): boolean {
   return compareVersions(change, String(engine).includes("postgres") ? 1 : 2) > 0;
 }
@@ -71,7 +84,7 @@ const GUARDS: readonly Guard[] = [
     path: /^(?:allocatedStorage|size|storageCapacity|rootBlockDevice\.volumeSize|spec\.resources\.requests\.storage)$/,
     type: /^aws:(?:rds\/instance|ebs\/volume|fsx\/\w+FileSystem|ec2\/instance):|:PersistentVolumeClaim$/,
     kind: "rejected",
-    // With storage autoscaling the provider ignores a lower value.
+    // With storage autoscaling (`maxAllocatedStorage`), the provider ignores a lower value.
     describe: (change, _, now) =>
       isLower(change) && !now["maxAllocatedStorage"] ? "storage can only grow" : undefined,
     fix: "restore the value, or move the data to a new resource",
@@ -100,11 +113,12 @@ const GUARDS: readonly Guard[] = [
   },
 ];
 
-/** The input with which AWS rejects the deletion of the resource, if it is on. */
+/** Returns the input that turns on a resource's deletion protection in AWS, or undefined if none is on. */
 export function findDeletionBlock(guards: Values = {}): string | undefined {
   return Object.keys(guards).find((path) => guards[path] === true && BLOCKS_DELETION.test(path));
 }
 
+/** Returns the effects of one input's changed value. `now` holds the resource's values after the change. */
 export function applyGuards(type: string, change: SettingChange, now: Values = {}): readonly Effect[] {
   return GUARDS.filter((guard) => guard.path.test(change.key) && guard.type?.test(type) !== false).flatMap((guard) => {
     const text = guard.describe(change, type, now);
@@ -114,7 +128,10 @@ export function applyGuards(type: string, change: SettingChange, now: Values = {
   });
 }
 
-/** The provider's conditions. `npm run test:providers -- change-tables` plans each in both directions. */
+/**
+ * The conditions under which the AWS provider replaces a resource, by "type input". `npm run test:providers --
+ * change-tables` plans each change in both directions with the real provider.
+ */
 export const REPLACES_IF: Readonly<Record<string, (change: SettingChange, now: Values) => boolean | undefined>> = {
   "ec2:Instance enablePrimaryIpv6": ({ after }) => !after,
   "elasticache:Cluster engineVersion": isOlder,
@@ -135,7 +152,10 @@ export const REPLACES_IF: Readonly<Record<string, (change: SettingChange, now: V
   "ssm:Parameter tier": ({ before, after }) => before === "Advanced" && after === "Standard",
 };
 
-/** Undefined if that depends on what the program doesn't say. */
+/**
+ * Checks whether the change of a value replaces the resource. Returns undefined if that is not known, for example
+ * because it depends on a value that the program doesn't set.
+ */
 export function isReplacedBy(type: string, change: SettingChange | undefined, now: Values = {}): boolean | undefined {
   if (change === undefined || change.before === null || change.after === null) return undefined;
   return REPLACES_IF[`${shortenType(type)} ${change.key}`]?.(change, now);

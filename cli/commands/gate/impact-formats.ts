@@ -1,4 +1,4 @@
-/** The impact of a change in the formats that programs read. */
+/** Converts the impact of a change for the machine-readable report formats: JSON, SARIF and JUnit. */
 import { grouped } from "../../../model/grouped";
 import type { Difference } from "./baseline";
 import type { Impact } from "./impact";
@@ -8,7 +8,10 @@ import { digest } from "./resource-changes";
 
 const POLICY = { id: "CMP-09", policy: "change-must-be-deployable", level: "mandatory" } as const;
 
-/** SARIF and JUnit only know findings, and would otherwise show nothing for a gate that failed. */
+/**
+ * Adds a finding to the report for each change that cannot be deployed. SARIF and JUnit have only findings, and would
+ * otherwise show no reason why the gate failed.
+ */
 export function withRejections(report: GateReport, difference: Difference | undefined): GateReport {
   const findings = (difference?.impact.rejected ?? []).map((effect): ReportedFinding => {
     const urn = "urn" in effect ? String(effect.urn) : undefined;
@@ -28,7 +31,10 @@ export function withRejections(report: GateReport, difference: Difference | unde
   return { ...report, rules: [...report.rules, rule], findings: [...report.findings, ...findings] };
 }
 
-/** A new finding of a policy that is newer than the pin fails the gate too. */
+/**
+ * Marks the new and worse findings of policies that are newer than the pin as mandatory, because they fail the gate
+ * too.
+ */
 export function enforceNewFindings(report: GateReport, difference: Difference | undefined): GateReport {
   const added = [...(difference?.fresh ?? []), ...(difference?.worsened ?? [])].filter(({ deferred }) => deferred);
   return {
@@ -44,7 +50,10 @@ export function enforceNewFindings(report: GateReport, difference: Difference | 
   };
 }
 
-/** For JSON. `nodes` and `data` keep the form of release 0.2.0, with keys as the `inputs` of nodes. */
+/**
+ * Converts the impact for the JSON report. `nodes` and `data` keep the format of release 0.2.0, with stack file keys as
+ * the `inputs` of nodes.
+ */
 export function convertImpact({ effects, resourceEffects, ...rest }: Impact, machines?: MachineDifference): object {
   const nodes = effects.flatMap(({ causes, kind, text, steps = [] }): readonly object[] => {
     const inputs = causes.map((cause) => cause.key);

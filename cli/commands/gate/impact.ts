@@ -1,4 +1,7 @@
-/** What a change does to a running environment: the effects of its keys and its resources, opened ports and the cost. */
+/**
+ * Assesses what a change does to a running environment: the effects of its keys and resources, the opened ports and the
+ * cost.
+ */
 import { isObject } from "../../../config/read/schema-walk";
 import { SECRET_KEYS, SECRETS } from "../../../config/schema/schema";
 import { WORKLOAD_NAMES } from "../../../model/add-ons/workload-names";
@@ -16,32 +19,46 @@ import { type Comparison, hasSameNodes, listChangedInputs, listTouchedNodes, typ
 import { listDiffering } from "./resource-changes";
 import { findResourceEffects, type ResourceEffect } from "./resource-effects";
 
+/** What deploying a change would do to a running environment. */
 export interface Impact {
-  /** Of the stack file's keys, and of resources if they have a URN. */
+  /** The effects of changed stack file keys and of changed resources. An effect on a resource has a `urn`. */
   readonly effects: readonly (Effect | ResourceEffect)[];
-  /** Also those of Palisade's resources, which `effects` has by their keys. */
+  /**
+   * All effects on resources, including those on Palisade's own resources that `effects` reports through stack file
+   * keys.
+   */
   readonly resourceEffects: readonly ResourceEffect[];
-  /** The rejections that fail the gate, and those that `protection.acceptedChanges` lets pass. */
+  /** The rejections that fail the gate. Those that `protection.acceptedChanges` lets pass are in `accepted`. */
   readonly rejected: readonly Effect[];
   readonly accepted: readonly { readonly effect: Effect; readonly reason: string }[];
-  /** Both sides have their configuration. Otherwise there may be more effects. */
+  /**
+   * Whether both reports have all that a comparison needs, including their configuration. Otherwise there may be more
+   * effects.
+   */
   readonly isComplete: boolean;
-  /** Palisade's resources that change although no key does. What that does is unknown. */
+  /** The URNs of Palisade's resources that change although no stack file key does. The effect of that is unknown. */
   readonly unexplained: readonly string[];
-  /** What a revert of the change would be rejected for. */
+  /** The rejections that a later revert of the change would meet. */
   readonly irreversible: readonly Effect[];
-  /** What either side could not evaluate offline. Resources that depend on it may be missing. */
+  /** The values that either report could not evaluate offline. Resources that depend on them may be missing. */
   readonly unknown: readonly string[];
-  /** The release of Palisade differs, and nothing that nodes are created from does. */
+  /** Whether the Palisade release changes while everything that nodes are created from stays the same. */
   readonly upgradeKeepsNodes: boolean;
-  /** Only known if none of the team's resources changes. */
+  /** Whether the change is known to delete no data. That can be known only if none of the team's resources changes. */
   readonly keepsData: boolean;
-  /** Flows that were not possible before, those from the internet first. Missing if the baseline has no flows. */
+  /**
+   * The network flows that were not possible before, with those from the internet first. Missing if the baseline has no
+   * flows.
+   */
   readonly opened?: readonly string[];
-  /** USD a month; an older baseline has none. `unpriced`: added and changed resources that the estimate leaves out. */
+  /**
+   * The monthly cost in USD, which an older baseline lacks. `unpriced` lists the added and changed resources that the
+   * estimate leaves out.
+   */
   readonly cost: { readonly before?: number; readonly after?: number; readonly unpriced: readonly string[] };
 }
 
+/** The fields of a current or baseline report that the impact assessment reads. */
 export interface ReportSide extends Side {
   readonly configuration?: Configuration | undefined;
   readonly encryption?: Readonly<Record<string, string>> | undefined;
@@ -54,12 +71,14 @@ export interface ReportSide extends Side {
     | undefined;
 }
 
+/** The resources, machine configurations and network flows that differ between two reports. */
 export interface Changes extends Pick<Comparison, "resources" | "machines"> {
   readonly flows?: { readonly added: readonly string[]; readonly removed: readonly string[] };
 }
 
 const NODE_SECRETS = SECRET_KEYS.filter((key) => SECRETS[key].onChange.some(({ kind }) => kind === "nodes"));
 
+/** Assesses what deploying the report `now` would do to an environment that runs the report `before`. */
 export function assessImpact(now: ReportSide, before: ReportSide, changes: Changes): Impact {
   const comparison = { now, before, ...changes };
   const renamed = findRenamedProject(now, before);
@@ -67,7 +86,8 @@ export function assessImpact(now: ReportSide, before: ReportSide, changes: Chang
     now.configuration && before.configuration && compareConfigurations(before.configuration, now.configuration);
   const changedMocks = listDiffering(now.mocked?.mocks, before.mocked?.mocks);
   const isSameProgram = now.mocked !== undefined && now.mocked.program === before.mocked?.program;
-  // The program may read other files too, so a change that seems to come from a mock alone is still shown.
+  // An effect that seems to come from a changed mock alone is still shown, with a caveat, because the program may read
+  // other files too.
   const proviso = changedMocks.length > 0 && isSameProgram ? " (unless that only follows from the mock)" : "";
   const resourceEffects = (renamed.length > 0 ? [] : findResourceEffects(comparison)).map((effect) => ({
     ...effect,
@@ -97,11 +117,13 @@ export function assessImpact(now: ReportSide, before: ReportSide, changes: Chang
   for (const [urn, { isPartial }] of Object.entries(now.charts ?? {})) {
     if (isPartial || (urn in before.resources && !before.charts?.[urn])) unknown.push(`files of ${resourceName(urn)}`);
   }
-  // Lifecycle and backup rules select by tags, and a secret can be any input.
+  // New default tags or secrets can affect any resource, because lifecycle and backup rules select by tags and a secret
+  // can be any input.
   const isInherited = now.secrets !== before.secrets || changed.some((urn) => properties[urn]?.includes("defaultTags"));
   const touched = isInherited ? Object.keys(now.resources).filter((urn) => typeOf(urn).includes("/")) : [];
   const isOwn = [...touched, ...resourceEffects.map(({ urn }) => urn)].every(isFromStackFile);
-  // Only the configuration shows that a secret was set again.
+  // Without both configurations, a node secret may have been set again unnoticed, because only the configuration shows
+  // that.
   const hasHiddenSecret = declared === undefined && NODE_SECRETS.some((key) => now.configuration?.settings[key]);
   return {
     effects,
@@ -127,7 +149,10 @@ export function assessImpact(now: ReportSide, before: ReportSide, changes: Chang
   };
 }
 
-/** Compares in the other direction. A new resource doesn't count: its protection can be turned off. */
+/**
+ * Returns the rejections that a revert would meet, by comparing the reports in the other direction. New resources don't
+ * count, because their protection can be turned off.
+ */
 function findIrreversible(now: ReportSide, before: ReportSide, { resources }: Changes): readonly Effect[] {
   const [from, to] = [now, before].map(({ configuration }) => configuration && { ...configuration, permissions: [] });
   const changed = Object.entries(before.resources).filter(
@@ -147,6 +172,7 @@ function findIrreversible(now: ReportSide, before: ReportSide, { resources }: Ch
 
 const WORKLOAD_TYPE = /:(?:Release|DaemonSet|Deployment(?:Patch)?)$/;
 
+/** Returns an effect that asks for `bootstrap` if the change moves to another Palisade release. */
 function compareReleases({ release, configuration }: ReportSide, before: ReportSide): readonly Effect[] {
   if (release === before.release || configuration === undefined) return [];
   const step = `moves Palisade from ${before.release ?? "an earlier release"} to ${release}`;
@@ -154,7 +180,10 @@ function compareReleases({ release, configuration }: ReportSide, before: ReportS
   return [{ kind: "bootstrap", causes: [], text }];
 }
 
-/** Whatever changes an add-on's release or workload, be it a key, a pin or an upgrade of Palisade. */
+/**
+ * Returns an effect that names the add-ons whose pods may restart because their Helm release or workload changes,
+ * whether through a key, a pin or an upgrade of Palisade.
+ */
 function findRestarts(comparison: Comparison): readonly Effect[] {
   const nameAddOn = (urn: string): string => resourceName(urn).replace(/^add-ons-/, "");
   const runsOnNodes = (urn: string): boolean =>
@@ -176,7 +205,9 @@ function listUnknown(now: ReportSide, before: ReportSide, isUnrelated: boolean):
   return [...reads].filter((read) => !mocked.includes(read));
 }
 
-/** The project's name is in every URN, and in the path of the state. */
+/**
+ * Returns a rejection if the Pulumi project is renamed, because its name is in every URN and in the path of the state.
+ */
 function findRenamedProject(now: ReportSide, before: ReportSide): readonly Effect[] {
   const [old, current] = [before, now].map(({ resources }) => ownerOf(Object.keys(resources)[0] ?? "")?.project);
   if (old === undefined || current === undefined || old === current) return [];
@@ -185,7 +216,10 @@ function findRenamedProject(now: ReportSide, before: ReportSide): readonly Effec
   return [{ kind: "rejected", key: "name", causes, text: "starts from an empty state", fix }];
 }
 
-/** `encryptedkey` is the stack's data key, encrypted by `secretsprovider`. `bootstrap` adds both. */
+/**
+ * Returns the effect of a changed `secretsprovider` or `encryptedkey`, both of which `bootstrap` adds to the stack
+ * file. `encryptedkey` is the stack's data key, encrypted by `secretsprovider`.
+ */
 function compareEncryption(
   { encryption: now = {} }: ReportSide,
   { encryption: before = {} }: ReportSide,
@@ -204,7 +238,10 @@ function compareEncryption(
   return [{ kind: "access", causes: [], text }];
 }
 
-/** An entry that the baseline has too was for an earlier change. */
+/**
+ * Returns the reason with which `protection.acceptedChanges` accepts the rejection of `key`. An entry that the baseline
+ * has too doesn't count, because it was written for an earlier change.
+ */
 function findReason(now: ReportSide, before: ReportSide, key: string): string | undefined {
   const read = ({ configuration }: ReportSide, name: string): unknown => {
     const entries = configuration?.settings["protection.acceptedChanges"];
@@ -214,7 +251,10 @@ function findReason(now: ReportSide, before: ReportSide, key: string): string | 
   return name === undefined ? undefined : String(read(now, name));
 }
 
-/** A transform in the program, or another version of Palisade, can change nodes without a key. */
+/**
+ * Returns an effect for the nodes that may be replaced although no stack file key explains it. A transform in the
+ * program, or another Palisade release, can cause that.
+ */
 function findUnexplainedNodes(comparison: Comparison, declared: readonly Effect[]): readonly Effect[] {
   const explained = new Set(declared.flatMap(({ steps = [] }) => steps.map(({ name }) => name)));
   const names = listTouchedNodes(comparison).filter((name) => !explained.has(name));
@@ -227,7 +267,10 @@ function findUnexplainedNodes(comparison: Comparison, declared: readonly Effect[
   return names.length === 0 ? [] : [{ kind: "nodes", causes: [], text, steps }];
 }
 
-/** An existing Auto Scaling group ignores a new `size`, and only moves into its new bounds. */
+/**
+ * Estimates the monthly cost in USD after the change. An existing Auto Scaling group ignores a new `size` and only
+ * moves into its new bounds, so the report's cost is corrected for that.
+ */
 function estimateCost(now: ReportSide, before: ReportSide): number | undefined {
   const sizes = new Map(before.configuration?.groups?.map(({ name, size }) => [name, size]));
   const correction = (now.configuration?.groups ?? []).reduce((sum, { name, min, size, max }) => {
@@ -236,6 +279,6 @@ function estimateCost(now: ReportSide, before: ReportSide): number | undefined {
   }, 0);
   if (now.monthlyCost === undefined || correction === 0) return now.monthlyCost;
   const estimate = now.monthlyCost + correction;
-  // Both totals are rounded.
+  // A difference of up to 1 USD counts as none, because both totals are rounded.
   return Math.abs(estimate - (before.monthlyCost ?? 0)) <= 1 ? before.monthlyCost : Math.round(estimate);
 }

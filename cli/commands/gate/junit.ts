@@ -1,4 +1,6 @@
-/** The report as JUnit XML. Each rule is a test case, and each group of the checklist is a test suite. */
+/**
+ * Renders the gate's report as JUnit XML. Each policy is a test case, and each group of the checklist is a test suite.
+ */
 import builder from "junit-report-builder";
 import { resourceName } from "../../../model/state";
 import { describeAssumptions } from "../../../policy/assumptions";
@@ -42,20 +44,23 @@ export function junitReport(report: GateReport): string {
   ] as const;
   for (const [title, name, texts] of notices) {
     const suite = texts.length === 0 ? undefined : xml.testSuite().name(title);
-    // CI systems show the names of skipped tests, but rarely their output.
+    // Each notice becomes the name of a skipped test, because CI systems show those names but rarely a test's output.
     for (const text of texts) suite?.testCase().className(`palisade.${name}`).name(text).skipped();
   }
   return `${xml.build()}\n`;
 }
 
-/** Why a rule without findings is skipped. */
+/** The reason that is printed for a skipped policy without findings, by the policy's outcome. */
 const WHY: Partial<Readonly<Record<RuleResult["outcome"], string>>> = {
   "not-applicable": "the stack has nothing that this policy applies to",
   assumed: "depends on a network that others manage",
   disabled: "disabled in this environment",
 };
 
-/** Rules that are lowered or assumed, or whose findings are accepted, have not passed. They are skipped, like rules that apply to nothing. */
+/**
+ * Returns the test status of a policy. A policy that is lowered or assumed, or whose findings are suppressed, has not
+ * passed, so it is skipped like one that applies to nothing.
+ */
 function outcomeOf({ outcome, level, lowered, deferred }: RuleResult): "failed" | "skipped" | "passed" {
   if (outcome === "suppressed" || outcome in WHY || lowered) return "skipped";
   if (deferred !== undefined && level === "advisory") return "skipped";

@@ -1,4 +1,7 @@
-/** What a report keeps about resources besides the digests of their inputs, to tell a replacement from an update. */
+/**
+ * Collects what the gate's report stores about each resource besides the digests of its inputs, so that a comparison
+ * can tell a replacement from an update.
+ */
 import { z } from "zod";
 import { readPath } from "../../../config/read/schema-walk";
 import { CONFIGURATION_TAG } from "../../../model/control-plane/cluster-target";
@@ -13,41 +16,50 @@ import { EXPIRES_DATA, findReplacing, isStateless, isStore } from "./resource-ty
 import { readValues } from "./values";
 
 export const lifecycleSchema = z.object({
-  /** Digests of replacing inputs that are inside another input, by path: "metadata.name". */
+  /** The digests of nested inputs that can replace the resource, by a path such as "metadata.name". */
   nested: z.record(z.string(), z.string()).optional(),
-  /** See values.ts. */
+  /** The input values that are safe to show, by path. `readReportableValues` selects them. */
   guards: z.record(z.string(), z.union([z.number(), z.boolean(), z.string()])).optional(),
-  /** See grants.ts. */
+  /** The access that the resource grants, one line for each grant, as `listKubernetesGrants` returns it. */
   grants: z.array(z.string()).readonly().optional(),
-  /** Of a rule that expires data: a digest of its inputs without periods and counts. */
+  /**
+   * A digest of a data expiry rule's inputs without its periods and counts, which shows whether the rule still covers
+   * the same data.
+   */
   scope: z.string().optional(),
-  /** Its option `replaceOnChanges`, and a digest of `replacementTrigger`. */
+  /** The resource's `replaceOnChanges` option. */
   replacedOn: z.array(z.string()).readonly().optional(),
+  /** A digest of the resource's `replacementTrigger` option. */
   trigger: z.string().optional(),
-  /** Short digests of secret inputs. The report's other digests exclude secrets. */
+  /** Short digests of the secret inputs. The report's other digests exclude secrets. */
   secretInputs: z.record(z.string(), z.string()).optional(),
-  /** It has the option `import`, so it exists before it is added. */
+  /** True if the resource has the `import` option, so that it exists before it is added to the stack. */
   isImported: z.boolean().optional(),
-  /** Its `ignoreChanges` option. */
+  /** The resource's `ignoreChanges` option. */
   ignored: z.array(z.string()).readonly().optional(),
-  /** Its former URNs. */
+  /** The resource's former URNs. */
   aliases: z.array(z.string()).readonly().optional(),
-  /** Only if `mayHoldData` would be wrong by the type alone. */
+  /** Whether the resource may hold data. Set only where the resource's type alone would give the wrong answer. */
   mayHoldData: z.boolean().optional(),
-  /** Digests of its provider's region, and of the settings that choose an account or a cluster. */
+  /** Digests of the provider's region, and of the provider settings that choose an account or a cluster. */
   provider: z.object({ region: z.string(), target: z.string() }).optional(),
-  /** The resources from which it takes inputs that could replace it. */
+  /**
+   * The URNs of the resources from which this resource takes inputs that could replace it, and those in `replaceWith`.
+   */
   sources: z.array(z.string()).optional(),
-  /** One of those inputs is a secret, or unknown in a preview. */
+  /** True if an input that could replace the resource is a secret, or is unknown in a preview. */
   hasHiddenInput: z.boolean().optional(),
 });
 export type Lifecycle = z.infer<typeof lifecycleSchema>;
 
-/** By URN. */
+/** The lifecycle data of a stack's resources, by URN. */
 export type Lifecycles = Readonly<Record<string, Lifecycle>>;
 
 const objectSchema = z.object({ properties: z.record(z.string(), z.string()), lifecycle: lifecycleSchema });
-/** `files`: a digest. `objects`: by "TYPE::NAMESPACE/NAME", if the policies have rendered the chart. */
+/**
+ * The schema of a chart's entry in a report. `files` is a digest of its local files. `objects` has its objects by
+ * "TYPE::NAMESPACE/NAME", if the policies have rendered the chart.
+ */
 export const chartSchema = z.object({
   files: z.string(),
   isPartial: z.boolean().optional(),
@@ -55,15 +67,18 @@ export const chartSchema = z.object({
 });
 export type Charts = Readonly<Record<string, z.infer<typeof chartSchema>>>;
 
-/** The nested inputs that replace an instance. The tag has the digest of a control plane node's configuration. */
+/** The nested inputs that replace an EC2 instance. The tag holds the digest of a control plane node's configuration. */
 export const INSTANCE_PATHS = [`tags.${CONFIGURATION_TAG}`, "rootBlockDevice.encrypted", "rootBlockDevice.kmsKeyId"];
 
-/** A control plane node or a bastion. */
+/** Checks whether a resource is one of Palisade's own EC2 instances: a control plane node or a bastion. */
 export function isInstance(urn: string): boolean {
   return isFromStackFile(urn) && typeOf(urn) === "aws:ec2/instance:Instance";
 }
 
-/** The type of a provider's resource has a module. A component's own data is in its children. */
+/**
+ * Checks whether a resource may hold data. By default, only a provider's resources do, whose types contain a "/",
+ * because a component's data is in its children.
+ */
 export function mayHoldData(urn: string, lifecycle?: Lifecycle): boolean {
   return lifecycle?.mayHoldData ?? (typeOf(urn).includes("/") && !isStateless(typeOf(urn)));
 }
@@ -77,7 +92,11 @@ interface Options {
   readonly importID?: string;
 }
 
-/** `inClear`: the same resources of a recorded program, with the values of secrets. */
+/**
+ * Returns the lifecycle data of each resource that has any.
+ *
+ * @param inClear The same resources of a recorded program, with the values of secrets.
+ */
 export function collectLifecycles(
   resources: readonly (StateResource & Options)[],
   inClear: readonly StateResource[] = [],
@@ -135,10 +154,14 @@ export function collectLifecycles(
   );
 }
 
+/** Matches the periods and counts in the JSON of a rule that expires data. */
 const PERIODS = /(?<=(?:days|count|countNumber|versions|deleteAfter)\\?": ?)[1-9]\d*/gi;
 const TARGET_SETTINGS = ["allowedAccountIds", "assumeRole", "assumeRoles", "profile", "cluster", "context"];
 
-/** A resource without a provider uses the default one, which `palisade up` starts in the cluster's region. */
+/**
+ * Returns digests of the region and the target (account or cluster) of a resource's provider. A resource without a
+ * provider uses the default one, which `palisade up` starts in the cluster's region.
+ */
 function describeProvider(
   provider: StateResource | undefined,
   resources: readonly StateResource[],
@@ -151,8 +174,11 @@ function describeProvider(
 }
 
 /**
- * The SDK marks some inputs as secrets whatever they hold, such as a Kubernetes Secret's. The stack file's secrets are
- * placeholders here. What comes from a generated key differs in each run, so only its field names count.
+ * Returns short digests of a resource's secret inputs, because the SDK marks some inputs as secrets whatever they hold,
+ * such as a Kubernetes Secret's data.
+ *
+ * The stack file's secrets are placeholders here. For an input that comes from a generated key, only the field names
+ * count, because its values differ in each run.
  */
 function digestSecretInputs(resource: StateResource | undefined): Lifecycle["secretInputs"] {
   const { inputs = {}, propertyDependencies = {} } = resource ?? {};
@@ -165,6 +191,7 @@ function digestSecretInputs(resource: StateResource | undefined): Lifecycle["sec
   return secrets.length === 0 ? undefined : propertyDigests(Object.fromEntries(secrets));
 }
 
+/** Finds where a resource's replacing inputs come from, and whether any of them is secret or unknown. */
 function describeSources(
   { inputs, propertyDependencies = {}, replaceWith = [] }: StateResource & Options,
   replacing: readonly string[],
@@ -178,7 +205,10 @@ function describeSources(
   return defined({ sources: sources.length === 0 ? undefined : sources, hasHiddenInput: hasHiddenInput || undefined });
 }
 
-/** As Pulumi's engine does: a child gets its parent's former type, and its former name if it has that as a prefix. */
+/**
+ * Returns the alias that a child inherits from an alias of its parent. As in Pulumi's engine, the child gets the
+ * parent's former type, and also its former name if the child's name begins with the parent's.
+ */
 function inheritAlias(urn: string, parent: string, parentAlias: string): string {
   const [name, prefix] = [resourceName(urn), resourceName(parent)];
   const former = name.startsWith(prefix) ? resourceName(parentAlias) + name.slice(prefix.length) : name;

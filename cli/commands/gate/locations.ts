@@ -1,4 +1,4 @@
-/** Finds the line in a team's own files that a finding belongs to, for code scanning. */
+/** Finds the file and line in a team's project that a finding belongs to, for code scanning. */
 import { existsSync } from "node:fs";
 import { join, posix, relative } from "node:path";
 import { isMap, isScalar, LineCounter, parseDocument } from "yaml";
@@ -10,7 +10,10 @@ import { locateInRepository } from "../../lib/repository";
 import { PROJECT_FOLDER } from "../../lib/root";
 import type { ReportedFinding } from "./report";
 
-/** Returns a function for the findings of one stack. Its paths start at the repository's root. */
+/**
+ * Returns a function that finds the file and line for a finding of the stack. The paths are relative to the
+ * repository's root.
+ */
 export function createLocator(stack: string, folder: string = PROJECT_FOLDER): (finding: ReportedFinding) => Source {
   const project = locateInRepository(folder);
   const main = relative(PROJECT_FOLDER, programFile()).replaceAll("\\", "/");
@@ -30,7 +33,7 @@ export function createLocator(stack: string, folder: string = PROJECT_FOLDER): (
   };
 }
 
-/** The lines of "logs", "logs.retentionDays" and so on. */
+/** Returns the line number of each key in a stack file, by paths such as "logs" and "logs.retentionDays". */
 function readKeyLines(path: string): ReadonlyMap<string, number> {
   const read = readFileText(path);
   const lineCounter = new LineCounter();
@@ -43,7 +46,10 @@ function readKeyLines(path: string): ReadonlyMap<string, number> {
   return new Map("text" in read ? walk(parseDocument(read.text, { lineCounter }).get("config"), "") : []);
 }
 
-/** The first key that the advice names. If the file doesn't set it, the section that it belongs in. */
+/**
+ * Returns the line of the first stack file key that the advice names. If the file doesn't set that key, returns the
+ * line of the section that it belongs in.
+ */
 function findKeyLine(keys: ReadonlyMap<string, number>, advice: string): number | undefined {
   const named = advice.match(/(?<=palisade:)[\w.]+|\b\w+(?:\.\w+)+/g) ?? [];
   const candidates = named.flatMap((key) => key.split(".").map((_, cut, parts) => parts.slice(0, parts.length - cut)));

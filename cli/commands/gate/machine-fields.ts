@@ -1,6 +1,7 @@
 /**
- * Machine configurations in a report: the path of each field, with a digest of its value. A later run can name the fields that differ. The report has no values,
- * so it can't contain a secret that redaction would miss, such as a password in a URL.
+ * Stores Talos machine configurations in the gate's report as the path of each field with a digest of its value, so
+ * that a later run can name the fields that differ. The report has no values, so it can't contain a secret that
+ * redaction would miss, such as a password in a URL.
  */
 import { parseAllDocuments } from "yaml";
 import { isObject } from "../../../config/read/schema-walk";
@@ -8,26 +9,38 @@ import { splitDocuments } from "../../../policy/stack/yaml-documents";
 import type { State } from "../../evaluate/judge";
 import { digest } from "./resource-changes";
 
-/** Digests by the configuration's name ("control-plane-a"), then by path: "machine.sysctls.kernel.kptr_restrict", "NetworkRuleConfig etcd: ingress". */
+/**
+ * The digests of machine configuration fields, by the configuration's name ("control-plane-a") and then by a path such
+ * as "machine.sysctls.kernel.kptr_restrict" or "NetworkRuleConfig etcd: ingress".
+ */
 export type MachineFields = Readonly<Record<string, Readonly<Record<string, string>>>>;
 
 export interface MachineDifference {
-  /** Names of configurations. */
+  /** The names of the new machine configurations. */
   readonly added: readonly string[];
   readonly removed: readonly string[];
-  /** Paths that differ. A new or removed document is a single entry: "new NetworkRuleConfig etcd", "gone NetworkRuleConfig etcd". */
+  /**
+   * The field paths that differ, each with the configurations in which it does. A new or removed document is a single
+   * entry, such as "new NetworkRuleConfig etcd" or "gone NetworkRuleConfig etcd".
+   */
   readonly fields: readonly { readonly path: string; readonly nodes: readonly string[] }[];
 }
 
 const CONFIGS = "palisade:talos:MachineConfigs";
-/** Replaces a secret that was made for this run. It counts as equal to every other secret. */
+/**
+ * The placeholder for the digest of a secret that was created only for this run. It counts as equal to every other
+ * secret.
+ */
 const THROW_AWAY = "secret";
-/** What the component writes instead of a secret: its name or its keyed digest. */
+/** Matches what the MachineConfigs component writes in place of a secret: its name or its keyed digest. */
 const REDACTED = /^(secret|certificate):/;
 
 /**
- * Empty for a stack that Palisade didn't create. `secrets`: "kept" compares their keyed digests, which stay the same as long as the stack exists.
- * "throw-away" treats all secrets as equal.
+ * Returns the field digests of a stack's machine configurations. The result is empty for a stack that Palisade didn't
+ * create.
+ *
+ * @param secrets With "kept", secrets are compared by their keyed digests, which stay the same as long as the stack
+ * exists. With "throw-away", all secrets count as equal.
  */
 export function machineFields({ deployment }: State, secrets: "kept" | "throw-away"): MachineFields {
   const outputs = deployment.resources.find(({ type }) => type === CONFIGS)?.outputs ?? {};
@@ -37,7 +50,7 @@ export function machineFields({ deployment }: State, secrets: "kept" | "throw-aw
   return Object.fromEntries(
     Object.entries(texts).flatMap(([name, text]) => {
       if (typeof text !== "string") return [];
-      // Nodes share most of their documents.
+      // Each YAML document is digested only once, because nodes share most of their documents.
       const parts = splitDocuments(text);
       for (const part of parts) fields.set(part, fields.get(part) ?? fieldsOf(part, secrets));
       return [[name, Object.assign({}, ...parts.map((part) => fields.get(part)))]];
@@ -55,7 +68,8 @@ function fieldsOf(text: string, secrets: "kept" | "throw-away"): Readonly<Record
   }
   return fields;
 
-  // A list is a single field. Its indices mean nothing to a reader, and a new first item would change all of them.
+  // Adds the digests of a value's fields to `fields`. A list counts as a single field, because its indices mean nothing
+  // to a reader, and a new first item would change all of them.
   function collect(value: unknown, document: string, path: string): void {
     if (isObject(value) && Object.keys(value).length > 0) {
       for (const [key, child] of Object.entries(value)) collect(child, document, path === "" ? key : `${path}.${key}`);
@@ -91,7 +105,10 @@ export function machineDifference(now: MachineFields, before: MachineFields): Ma
   };
 }
 
-/** "NetworkRuleConfig etcd". Empty for the document without a kind. */
+/**
+ * Returns the document that a field path belongs to, such as "NetworkRuleConfig etcd", or "" for the document without a
+ * kind.
+ */
 function documentOf(path: string): string {
   return /^([A-Z]\w*(?: \S+)?): /.exec(path)?.[1] ?? "";
 }

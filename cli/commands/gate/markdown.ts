@@ -1,4 +1,4 @@
-/** The report as a comment for a pull request: the summary, and details that the reader can open. */
+/** Renders the gate's report as a Markdown comment for a pull request: the summary, followed by collapsed details. */
 import { grouped } from "../../../model/grouped";
 import { resourceName, typeOf } from "../../../model/state";
 import { describeAssumptions } from "../../../policy/assumptions";
@@ -9,7 +9,7 @@ import { listFirst, type Style } from "./effect-text";
 import type { GateReport } from "./report";
 import { describeFindings, type Section, summarize } from "./summary";
 
-/** Lines of a section that are shown, and that the details have. The others are only counted. */
+/** The most lines of a section in the summary, and in the collapsed details. Further lines are only counted. */
 const [SHOWN, FOLDED] = [10, 40];
 
 const STYLE: Style = { code, text };
@@ -36,13 +36,13 @@ export function markdownComment(report: GateReport, difference: Difference | und
   ].join("\n")}\n`;
 }
 
-/** For a stack file, a program or a baseline that could not be read. */
+/** Renders the comment for a run in which the stack file, the program or the baseline could not be read. */
 export function renderFailure(stack: string, message: string, commit: string | undefined): string {
   const block = message.split(/\r\n?|\n/).map((line) => `    ${line}`);
   return `${[renderHeading(stack, "**could not be evaluated**", commit), "", ...block].join("\n")}\n`;
 }
 
-/** The workflow finds its earlier comment by the first words. */
+/** Renders the comment's heading. The CI workflow finds its earlier comment by the heading's first words. */
 function renderHeading(stack: string, result: string, commit: string | undefined): string {
   return `### Palisade: ${text(stack)} ${result}${commit === undefined ? "" : ` (${commit})`}`;
 }
@@ -66,6 +66,9 @@ function listDetails(report: GateReport, difference: Difference): readonly Secti
   ];
 }
 
+/**
+ * Lists the new and removed flows. If only a flow's outside addresses changed, one line shows the new and the old ones.
+ */
 function flowNames({ added, removed }: NonNullable<Difference["flows"]>): readonly string[] {
   const [former, current] = [removed, added].map((flows) => grouped(flows, (flow) => wayOf(flow).way));
   const isMoved = (flow: string) => [former, current].every((flows) => flows?.get(wayOf(flow).way)?.length === 1);
@@ -79,7 +82,7 @@ function flowNames({ added, removed }: NonNullable<Difference["flows"]>): readon
   ];
 }
 
-/** Separates a flow from its outside addresses. If only these differ, the comment shows the old and the new ones together. */
+/** Splits the text of a flow into its route and its addresses outside the VPC. */
 function wayOf(flow: string): { readonly way: string; readonly addresses: string } {
   const [, way = flow, addresses = ""] = /^(.+) for (.+)$/.exec(flow) ?? [];
   return { way, addresses };
@@ -102,17 +105,21 @@ function changedLines({ added, changed, removed, properties }: Difference["resou
   return [...lines("removed", removed), ...lines("changed", changed), ...lines("added", added)];
 }
 
-/** Names in a stack may have characters that are special in Markdown or HTML. */
+/**
+ * Formats a value as inline code, because names in a stack may contain characters that are special in Markdown or HTML.
+ */
 function code(value: string): string {
   return `\`${value.replaceAll("`", "'").replaceAll(/[\r\n]/g, " ")}\``;
 }
 
+/** Escapes a value so that GitHub shows it as plain text on one line. */
 function text(value: string): string {
   return (
     value
       .replace(/[\\`*_[\]<>|#~&$]/g, "\\$&")
       .replaceAll(/[\r\n]/g, " ")
-      // GitHub finds mentions, references and addresses after it has decoded escapes. A zero-width space breaks them.
+      // A zero-width space breaks up mentions, issue references and URLs, which GitHub detects even after it has
+      // decoded escapes.
       .replace(/@|#(?=\d)|:(?=\/\/)|www(?=\.)/g, "$&&#8203;")
   );
 }

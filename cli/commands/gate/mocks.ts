@@ -1,4 +1,7 @@
-/** Tells whether a change can have anything to do with the values that a program reads from outside its stack. */
+/**
+ * Records digests of a program and its mocks, so that the gate can tell whether a change may involve the values that
+ * the program reads from outside its stack.
+ */
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
@@ -12,14 +15,14 @@ import { PROJECT_FOLDER } from "../../lib/root";
 import { digest } from "./resource-changes";
 
 export const mockedSchema = z.object({
-  /** Digest of the program's source files, and of the stack file's keys that are not Palisade's. */
+  /** A digest of the program's source files, and of the stack file's keys that are not Palisade's. */
   program: z.string(),
-  /** Short digests of the mocks, by the name of what they stand for. */
+  /** Short digests of the mocks, by the name of the read that they answer. */
   mocks: z.record(z.string(), z.string()),
 });
 export type Mocked = z.infer<typeof mockedSchema>;
 
-/** Undefined for an environment without mocks. */
+/** Returns the digests of the program and its mocks, or undefined for an environment without mocks. */
 export function describeMocks({ environment, values }: StackFile): Mocked | undefined {
   const mocks = readMockFile(PROJECT_FOLDER, environment);
   if (mocks.length === 0) return undefined;
@@ -32,8 +35,9 @@ export function describeMocks({ environment, values }: StackFile): Mocked | unde
   };
 }
 
+/** Lists the JavaScript and TypeScript files and the npm and pnpm lockfiles below a folder of the project. */
 function listSources(folder: string): readonly string[] {
-  // Another checkout below the project, such as a baseline's, is not its program.
+  // Skip another Pulumi project below this one, such as a baseline's checkout, because it is not part of the program.
   if (folder !== "." && existsSync(join(PROJECT_FOLDER, folder, "Pulumi.yaml"))) return [];
   return readdirSync(join(PROJECT_FOLDER, folder), { withFileTypes: true })
     .filter(({ name }) => !name.startsWith(".") && name !== "node_modules")

@@ -1,4 +1,7 @@
-/** Finds the connections that a change makes possible. Outside the VPC it compares addresses, because their names can change. */
+/**
+ * Finds the network connections that a change makes possible. Networks outside the VPC are compared by their addresses,
+ * because their names can change.
+ */
 import { grouped } from "../../../model/grouped";
 import { type Block, EVERY_ADDRESS, parseBlock } from "../../../policy/network/block";
 import { Addresses, type Kind } from "../../../policy/reachability/addresses";
@@ -7,22 +10,30 @@ interface Flow {
   readonly text: string;
   readonly from: string;
   readonly to: string;
-  /** The protocol, and what the flow passes through. */
+  /** The flow's protocol, and the gateways and load balancers that it passes through. */
   readonly way: string;
   readonly ports: readonly [first: number, last: number];
-  /** Of the end outside the VPC. For each address, the narrowest block that contains it decides. */
+  /**
+   * The CIDR blocks of the end outside the VPC. The narrowest block that contains an address decides whether it is
+   * included.
+   */
   readonly blocks: readonly { readonly block: Block; readonly isExcluded: boolean }[];
-  /** A prefix list, whose addresses are not known. It covers only itself, and may have any public address. */
+  /**
+   * The ID of a prefix list, whose addresses are not known. It covers only itself, and may contain any public address.
+   */
   readonly prefixList: string | undefined;
 }
 
-/** Some added flows were possible before: one that lost ports or addresses, or one whose outside end has a new name. */
+/**
+ * Returns the added flows that open something new, with those through the internet gateway first. An added flow may
+ * have been possible before: it may only have lost ports or addresses, or its outside end may have a new name.
+ */
 export function findOpened(added: readonly string[], before: readonly string[]): readonly string[] {
   const [flows, former] = [added.map(parseFlow), before.map(parseFlow)];
   const all = [...flows, ...former];
   const addresses = new Addresses(all.flatMap(({ blocks }) => blocks.map(({ block }) => block)));
   const inside = new Set(all.filter((flow) => !hasOutsideEnd(flow)).flatMap(({ from, to }) => [from, to]));
-  /** Undefined if the flow has none, or if it is not known which of the two it is. */
+  /** Returns which end of a flow is outside the VPC, or undefined if neither is or if that can't be determined. */
   const findOutsideEnd = (flow: Flow): "from" | "to" | undefined =>
     hasOutsideEnd(flow) && inside.has(flow.from) !== inside.has(flow.to)
       ? inside.has(flow.to)
@@ -40,7 +51,7 @@ export function findOpened(added: readonly string[], before: readonly string[]):
   const findNarrowest = ({ blocks }: Flow, kind: Kind) =>
     blocks.filter(({ block }) => addresses.has(block, kind)).toSorted((a, b) => b.block.prefix - a.block.prefix)[0];
   const includes = (flow: Flow, kind: Kind): boolean => findNarrowest(flow, kind)?.isExcluded === false;
-  // The "0.0.0.0/0" of the internet leaves out every network that has its own name.
+  // The internet's "0.0.0.0/0" doesn't include the addresses of networks that have their own name.
   const hadOtherName = (old: Flow, kind: Kind): boolean =>
     findOutsideEnd(old) !== undefined &&
     named.some(
@@ -75,7 +86,7 @@ function hasOutsideEnd({ blocks, prefixList }: Flow): boolean {
   return blocks.length > 0 || prefixList !== undefined;
 }
 
-/** Reads the text that contents.ts writes, which is how reports of every release have a flow. */
+/** Parses a flow from the text that `formatFlow` writes. The reports of all releases store flows in this format. */
 function parseFlow(text: string): Flow {
   const doubt = text.endsWith(", perhaps") ? ", perhaps" : "";
   const certain = text.slice(0, text.length - doubt.length);

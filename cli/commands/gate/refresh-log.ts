@@ -1,4 +1,7 @@
-/** Reads the event log of `pulumi refresh --preview-only`. A saved refresh would hide the drift from the next one. */
+/**
+ * Reads the event log of `pulumi refresh --preview-only`. The refresh is only previewed, because a saved one would hide
+ * the drift from the next refresh.
+ */
 import { z } from "zod";
 import { parseJson } from "../../../operations/backup/store";
 import { CONTAINERS } from "../../../policy/stack/additions";
@@ -10,7 +13,11 @@ const FIX = "name the --event-log of a complete pulumi refresh of this stack";
 const step = z.object({ urn: z.string(), new: z.object({ outputs: z.record(z.string(), z.unknown()) }).nullish() });
 const event = z.object({ resOutputsEvent: z.object({ metadata: step }) });
 
-/** Other resources keep their outputs, because the log masks secrets. Throws ExpectedError. */
+/**
+ * Returns the state with refreshed outputs for the resource types that are checked for additions, such as security
+ * groups. Other resources keep their outputs, because the log masks secrets. Throws ExpectedError if the log lacks a
+ * result.
+ */
 export function applyRefreshLog({ deployment }: State, file: string): State {
   const lines = inputText(file, FIX).split("\n");
   const steps = lines.flatMap((line) => parseJson(event, line)?.resOutputsEvent.metadata ?? []);

@@ -1,4 +1,4 @@
-/** Tells from the digests in two reports whether a resource is replaced. */
+/** Predicts from the digests in two gate reports whether a change replaces a resource. */
 
 import type { SettingChange } from "../../../config/schema/change";
 import { resourceName, typeOf } from "../../../model/state";
@@ -10,15 +10,16 @@ import { listDiffering, propertyDigests, type ResourceDifference, type Resources
 import { findReplacing } from "./resource-types";
 import { HIDDEN, isWithin } from "./values";
 
-/** One side of a comparison. An older baseline lacks some of it. */
+/** The resource data of one of the two compared reports. An older baseline lacks some of the fields. */
 export interface Side extends Resources {
   readonly lifecycles?: Lifecycles | undefined;
   readonly charts?: Charts | undefined;
   readonly release?: string | undefined;
-  /** Digest of the ciphertexts of the stack file's secrets in other namespaces. */
+  /** A digest of the ciphertexts of the stack file's secrets outside the `palisade` namespace. */
   readonly secrets?: string | undefined;
 }
 
+/** The current report, the baseline, and the resources and machine configurations that differ between them. */
 export interface Comparison {
   readonly now: Side;
   readonly before: Side;
@@ -26,15 +27,19 @@ export interface Comparison {
   readonly machines?: MachineDifference | undefined;
 }
 
+/** The prediction of whether a change replaces a resource, with the inputs that cause it. */
 export interface Replacement {
-  /** `possible`: the change may replace the resource or delete data in place. */
+  /** How sure the replacement is. `possible` means that the change may replace the resource or delete data in place. */
   readonly is: "certain" | "possible" | "none";
   readonly inputs: readonly string[];
-  /** A Kubernetes object that keeps its name is deleted before it is created again. */
+  /** True for a Kubernetes object that keeps its name, which is deleted before it is created again. */
   readonly isDeletedFirst?: boolean;
 }
 
-/** Without options and ignored inputs. A baseline without digests of inputs yields "inputs". */
+/**
+ * Returns the names of a resource's changed inputs, without options and ignored inputs. If the baseline has no digests
+ * of individual inputs, a changed resource yields the single name "inputs".
+ */
 export function listChangedInputs({ now, before, resources }: Comparison, urn: string): readonly string[] {
   const secrets = listDiffering(now.lifecycles?.[urn]?.secretInputs, before.lifecycles?.[urn]?.secretInputs);
   const named = [...new Set([...(resources.properties[urn] ?? []), ...secrets])].filter(
@@ -48,12 +53,16 @@ function isIgnored(side: Side, urn: string, path: string): boolean {
   return side.lifecycles?.[urn]?.ignored?.some((one) => isWithin(path, one)) === true;
 }
 
+/** Checks whether either report hides the value at `path`, or a value that contains it. */
 function isHidden({ before, now }: Comparison, urn: string, path: string): boolean {
   const paths = path.split(".").map((_, index, parts) => parts.slice(0, index + 1).join("."));
   return [before, now].some((side) => paths.some((one) => side.lifecycles?.[urn]?.guards?.[one] === HIDDEN));
 }
 
-/** A report without `release` kept fewer values, so a missing one is only unset if its input is. */
+/**
+ * Returns the old and new values of a resource's changed inputs, as far as the reports store them. A report without
+ * `release` stored fewer values, so a value that it lacks counts as unset only if the whole input is unset.
+ */
 export function listChangedValues(comparison: Comparison, urn: string): readonly SettingChange[] {
   const sides = [comparison.before, comparison.now];
   const [old, current] = sides.map((side) => side.lifecycles?.[urn]?.guards ?? {});
@@ -68,7 +77,10 @@ export function listChangedValues(comparison: Comparison, urn: string): readonly
   });
 }
 
-/** `unknown` for a nested path of which one side has no digest. */
+/**
+ * Compares the input at `path` between the two reports. Returns `unknown` for a nested path that is inside a secret, or
+ * for which one report has no digest.
+ */
 export function comparePath(comparison: Comparison, urn: string, path: string): "same" | "differs" | "unknown" {
   const { now, before } = comparison;
   const [input = path] = path.split(".");
@@ -81,9 +93,13 @@ export function comparePath(comparison: Comparison, urn: string, path: string): 
 
 const { unset: UNSET, on: ON } = propertyDigests({ unset: null, on: true });
 
+/** Matches the inputs that have no default, so that setting one for the first time is a real change. */
 const WITHOUT_DEFAULT = /^(?:kmsKey\w*|rangeKey|snapshotIdentifier|localSecondaryIndexes)$/;
 
-/** An input that appears or disappears may have the provider's default, or keep the value that AWS has. */
+/**
+ * Checks whether an input of an AWS resource that appears or disappears may be no change at all. An unset input may
+ * have the provider's default, or keep the value that AWS has.
+ */
 function mayBeDefault({ before, now }: Comparison, urn: string, path: string): boolean {
   if (!typeOf(urn).startsWith("aws:")) return false;
   const [old = UNSET, current = UNSET] = [before, now].map((side) =>
@@ -92,15 +108,23 @@ function mayBeDefault({ before, now }: Comparison, urn: string, path: string): b
   return current === UNSET || (old === UNSET && current !== ON && !WITHOUT_DEFAULT.test(path));
 }
 
-/** The AWS provider gives its region to each resource that has none of its own, except to those of global services. */
+/**
+ * Checks whether a resource takes its region from the AWS provider. It does unless it sets its own region or belongs to
+ * a global service.
+ */
 function isRegional({ now }: Comparison, urn: string): boolean {
   const hasOwn = now.properties?.[urn]?.["region"] !== undefined;
   return !hasOwn && /^aws:(?!(?:iam|cloudfront|route53|globalaccelerator|budgets|organizations)\/)/.test(typeOf(urn));
 }
 
-/** What replaces a release whose objects are compared one by one. */
+/** The inputs that replace a Helm release whose rendered objects are compared one by one. */
 const RENDERED = { always: ["name", "namespace"], sometimes: [] };
 
+/**
+ * Predicts whether the change replaces a resource that both reports have.
+ *
+ * @param earlier The predictions for the resources that were registered before this one, by URN.
+ */
 export function findReplacement(
   comparison: Comparison,
   urn: string,
@@ -113,7 +137,7 @@ export function findReplacement(
   const { always, sometimes } = isRendered || changed.length === 0 ? RENDERED : findReplacing(typeOf(urn));
   const values = new Map(listChangedValues(comparison, urn).map((change) => [change.key, change]));
   const decide = (path: string): boolean | undefined => {
-    // Scaling a StatefulSet deletes PVCs only by its retention policy.
+    // Scaling a StatefulSet deletes PVCs only if it has a PVC retention policy.
     const keepsClaims = current?.nested?.["spec.persistentVolumeClaimRetentionPolicy"] === UNSET;
     if (compare(path) === "same" || (path === "spec.replicas" && keepsClaims)) return false;
     if (!always.includes(path)) return isReplacedBy(typeOf(urn), values.get(path), current?.guards);
@@ -126,7 +150,8 @@ export function findReplacement(
   const compare = (path: string): string => comparePath(comparison, urn, path);
   const isMoved = (part: "region" | "target"): boolean =>
     old?.provider !== undefined && current?.provider !== undefined && old.provider[part] !== current.provider[part];
-  // The engine matches a wildcard or an index against the paths that changed. Here only their first part is known.
+  // The engine matches a wildcard or an index in `replaceOnChanges` against the changed paths. For such a path, the
+  // reports only show whether its top-level input changed.
   const forced = (current?.replacedOn ?? []).flatMap((path) =>
     path === "*" ? listChangedInputs(comparison, urn) : [path],
   );
@@ -146,15 +171,19 @@ export function findReplacement(
     const isDeletedFirst = isObject && isNamed && !certain.some((path) => path.startsWith("metadata.name"));
     return { is: "certain", inputs: certain, ...(isDeletedFirst && { isDeletedFirst }) };
   }
-  // An ignored input may have any value in AWS, which the run now overwrites.
+  // An input that is no longer ignored may have any value in AWS, which the deployment now overwrites.
   const unignored = (old?.ignored ?? []).filter((path) => !isIgnored(now, urn, path) && !path.startsWith("tags"));
   const sources = (current?.sources ?? []).filter((source) => {
     const replacement = earlier.get(source);
-    // Palisade's own resources keep their ids, except in changes that cannot be deployed.
+    // Palisade's own resources are never a cause, because they keep their IDs except in changes that cannot be
+    // deployed.
     if (replacement === undefined || isFromStackFile(source)) return false;
-    // The engine first deletes what a deleted resource's outputs could replace, and takes the whole input as changed.
+    // A Kubernetes object without data follows its source only if the source is deleted before it is created again.
+    // Pulumi's engine then first deletes each resource that the source's outputs could replace, and for that it treats
+    // the whole dependent input as changed.
     if (isObject && !mayHoldData(urn, current)) return replacement.isDeletedFirst === true;
-    // Stores refer to these groups by name, and a new name is a changed input of the store.
+    // A replaced subnet or parameter group doesn't count, because data stores refer to it by name, and a new name shows
+    // as a changed input of the store.
     if (/(?:Subnet|Parameter)Group$/.test(typeOf(source))) return false;
     return replacement.is !== "none" || (current?.hasHiddenInput && listChangedInputs(comparison, source).length > 0);
   });
@@ -172,12 +201,15 @@ export function findReplacement(
 }
 
 const WORKER_TEMPLATE = "$palisade:aws:Workers$aws:ec2/launchTemplate:LaunchTemplate::";
-/** The inputs of a group that the stack file's keys set, and whose effects those declare. */
+/** Matches the inputs of an Auto Scaling group that stack file keys set. Those keys declare their own effects. */
 const GROUP_KEYS = /^(?:capacityRebalance|desiredCapacity|m(?:ax|in)Size|mixedInstancesPolicy|tags|targetGroupArns)$/;
-/** Any other input may stop or replace an instance. */
+/** The inputs that can change without disrupting an EC2 instance. Any other input may stop or replace it. */
 const KEEPS_INSTANCE = ["disableApiTermination", "forceDestroy", "monitoring", "tags"];
 
-/** Instances and Auto Scaling groups whose recorded resources differ in a way that can disrupt nodes. */
+/**
+ * Returns the names of the instances and Auto Scaling groups that are removed, or that change in a way that can disrupt
+ * nodes.
+ */
 export function listTouchedNodes(comparison: Comparison): readonly string[] {
   const { before, machines, now } = comparison;
   const configurations = new Set(machines?.fields.flatMap(({ nodes }) => nodes));
@@ -205,8 +237,9 @@ const NODE_PARTS =
   /^(?:aws:(?:autoscaling\/|ec2\/|iam\/instanceProfile:|kms\/key:|lb\/loadBalancer:|secretsmanager\/secret:)|random:|tls:)/;
 
 /**
- * Also compares the resources that nodes refer to (NODE_PARTS). The nodes' own inputs don't show when one of those is
- * replaced: offline, its ID stays the same, and generated keys cannot be compared because they are random.
+ * Checks that the change replaces no node. It also compares the resources that nodes refer to
+ * (`NODE_DEPENDENCY_TYPES`), because the nodes' own inputs don't show when one of those is replaced: offline, its ID
+ * stays the same, and generated keys are random and so cannot be compared.
  */
 export function hasSameNodes(comparison: Comparison): boolean {
   const { before, machines, now } = comparison;

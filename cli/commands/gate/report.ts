@@ -1,4 +1,7 @@
-/** The gate's report on a stack, as `--format json` writes it. A later run can be compared with it. It has the stack file's values, and those of resources that values.ts selects. */
+/**
+ * Builds the gate's report on a stack, which `--format json` writes and a later run can use as its baseline. The report
+ * contains the stack file's values, and the resource inputs that `readReportableValues` selects.
+ */
 
 import type { Configuration } from "../../../model/change/configuration";
 import { defined } from "../../../model/defined";
@@ -12,54 +15,54 @@ import type { Mocked } from "./mocks";
 import { digest, type Properties, propertyDigests } from "./resource-changes";
 import { stabilizeInputs } from "./stable-inputs";
 
-/** Increase it when the format below changes. */
+/** The version of the JSON report's format. Increase it when the format changes. */
 export const REPORT_VERSION = 1;
 
 export interface ReportedFinding extends Finding {
-  /** Identifies policy and resource. It is the same in every run, even if the message changes. */
+  /** A digest of the policy's name and the resource's URN. It is the same in every run, even if the message changes. */
   readonly fingerprint: string;
 }
 
 export interface GateReport extends Contents, Verdict {
   readonly reportVersion: typeof REPORT_VERSION;
-  /** Name of the stack. */
+  /** The name of the stack. */
   readonly stack: string;
-  /** Name of the stack file or of the exported state. */
+  /** The file name of the stack file or of the exported state. */
   readonly from: string;
   readonly findings: readonly ReportedFinding[];
-  /** Digest of each resource's inputs, by URN. The values of secrets and certificates don't count. */
+  /** A digest of each resource's inputs, by URN. The values of secrets and certificates don't affect it. */
   readonly resources: Readonly<Record<string, string>>;
-  /** Short digests of each input and option, to find out which ones differ. */
+  /** Short digests of each resource's individual inputs and options, which show a comparison which ones differ. */
   readonly properties: Properties;
 }
 
-/** The part of a report that is only needed for comparisons. */
+/** The part of a gate report that is needed only to compare it with another report. */
 export interface Contents {
-  /** The possible connections, one text for each, sorted. */
+  /** The possible network connections, sorted, with one text for each. */
   readonly flows: readonly string[];
   readonly machines: MachineFields;
   readonly lifecycles?: Lifecycles;
   readonly charts?: Charts;
-  /** Palisade's version. */
+  /** The Palisade version that wrote the report. */
   readonly release?: string;
-  /** USD, without `notEvaluated.costs`. */
+  /** The estimated monthly cost in USD, without the resource types in `notEvaluated.costs`. */
   readonly monthlyCost?: number;
-  /** USD a month for one node of each Auto Scaling group. */
+  /** The monthly cost in USD of one node of each Auto Scaling group. */
   readonly nodeCosts?: Readonly<Record<string, number>>;
-  /** Missing for an exported state. */
+  /** The stack file's configuration. Missing for an exported state. */
   readonly configuration?: Configuration;
-  /** Digest of the ciphertexts of the stack file's secrets in other namespaces. */
+  /** A digest of the ciphertexts of the stack file's secrets outside the `palisade` namespace. */
   readonly secrets?: string;
-  /** Digests of `secretsprovider` and `encryptedkey`. */
+  /** Digests of the stack file's `secretsprovider` and `encryptedkey`. */
   readonly encryption?: Readonly<Record<string, string>>;
-  /** Missing if Pulumi checks no types. */
+  /** The result of the program's type check. Missing if Pulumi checks no types. */
   readonly types?: TypeCheck;
   readonly mocked?: Mocked;
-  /** "commit 1a2b3c4", if the project is in a Git repository. */
+  /** The evaluated commit, such as "commit 1a2b3c4", if the project is in a Git repository. */
   readonly commit?: string;
 }
 
-/** Hexadecimal digits of the digests for findings and for resources' inputs. */
+/** The length in hexadecimal digits of a finding's fingerprint and of the digest of a resource's inputs. */
 const DIGITS = 32;
 
 export function gateReport(
@@ -98,17 +101,23 @@ export function gateReport(
   };
 }
 
-/** Reads Pulumi's "project:///components/network.ts#54,12". Undefined for other texts, and for files of libraries. */
+/**
+ * Parses a Pulumi source position such as "project:///components/network.ts#54,12". Returns undefined for any other
+ * text, and for files of libraries.
+ */
 function sourceOf({ sourcePosition = "" }: { readonly sourcePosition?: string } = {}): Source | undefined {
   const [, file, line] = /^project:\/\/\/([^#]+)#(\d+)(?:,\d+)?$/.exec(sourcePosition) ?? [];
   if (file === undefined || /^\.\.\/|(?:^|\/)node_modules\//.test(file)) return undefined;
   return { file: decodeURI(file), line: Number(line) };
 }
 
-/** Resource options that can remove a protection without changing an input. */
+/** The resource options that can remove a protection without changing an input. */
 const OPTIONS = ["protect", "retainOnDelete", "ignoreChanges"] as const;
 
-/** The options that are set. A state leaves out the others. */
+/**
+ * Returns those of a resource's protecting options that are set, as "option NAME". Unset ones are left out, as in a
+ * state.
+ */
 function optionsOf(resource: object): Readonly<Record<string, unknown>> {
   const given = resource as Readonly<Partial<Record<(typeof OPTIONS)[number], unknown>>>;
   const isSet = (value: unknown) => value === true || (Array.isArray(value) && value.length > 0);

@@ -1,32 +1,45 @@
-/** Names the resources that a pull request adds, changes and removes. Counts alone would hide a weakened setting from the reviewer. */
+/**
+ * Names the resources that a pull request adds, changes and removes. Counts alone would hide a weakened setting from
+ * the reviewer.
+ */
 import { createHash } from "node:crypto";
 import { grouped } from "../../../model/grouped";
 import { resourceName, typeOf } from "../../../model/state";
 
-/** Digests by URN, then by the name of an input. */
+/** The digests of resources' inputs, by URN and then by the input's name. */
 export type Properties = Readonly<Record<string, Readonly<Record<string, string>>>>;
 
 export interface ResourceDifference {
   readonly added: readonly string[];
   readonly changed: readonly string[];
   readonly removed: readonly string[];
-  /** Names of the inputs and options that differ, by the URN of each changed resource. Empty if the baseline doesn't have them. */
+  /**
+   * The names of the inputs and options that differ, by the URN of each changed resource. A list is empty if the
+   * baseline has no digests of individual inputs.
+   */
   readonly properties: Readonly<Record<string, readonly string[]>>;
 }
 
-/** Hexadecimal digits of an input's digest: enough to see a change, but too few to guess a short value by trying all. */
+/**
+ * The length of an input's digest in hexadecimal digits: enough to see a change, but too short to guess a value by
+ * brute force.
+ */
 const DIGITS = 4;
 
-/** SHA-256 of a value as JSON, shortened to this many hexadecimal digits. */
+/** Returns the SHA-256 digest of a value's JSON, shortened to `digits` hexadecimal digits. */
 export function digest(value: unknown, digits: number): string {
   return createHash("sha256").update(JSON.stringify(value)).digest("hex").slice(0, digits);
 }
 
-/** Leave out inputs that differ in every run, or each comparison reports them. */
+/**
+ * Returns a short digest of each input. Callers must leave out inputs that differ in every run, or each comparison
+ * reports them.
+ */
 export function propertyDigests(inputs: Readonly<Record<string, unknown>>): Readonly<Record<string, string>> {
   return Object.fromEntries(Object.entries(inputs).map(([name, value]) => [name, digest(value, DIGITS)]));
 }
 
+/** The digests that a report has of its resources, by URN: of all inputs together, and of each input. */
 export interface Resources {
   readonly resources: Readonly<Record<string, string>>;
   readonly properties?: Properties | undefined;
@@ -47,6 +60,7 @@ export function resourceDifference(now: Resources, before: Resources): ResourceD
   };
 }
 
+/** Returns the keys whose values differ between two records, or no keys if either record is missing. */
 export function listDiffering(
   now: Readonly<Record<string, unknown>> | undefined,
   before: Readonly<Record<string, unknown>> | undefined,
@@ -55,7 +69,10 @@ export function listDiffering(
   return [...new Set([...Object.keys(now), ...Object.keys(before)])].filter((name) => now[name] !== before[name]);
 }
 
-/** "retentionInDays of 3 LogGroup resources", "gone Trail trail", "new 5 Route resources". New ones come last, because the diff of the program already shows them. */
+/**
+ * Summarizes changed resources in lines such as "retentionInDays of 3 LogGroup resources", "gone Trail trail" and "new
+ * 5 Route resources". New resources come last, because the program's diff already shows them.
+ */
 export function resourceChangeNames({ added, changed, removed, properties }: ResourceDifference): readonly string[] {
   const named = (urns: readonly string[]) =>
     urns.length === 1
@@ -77,7 +94,7 @@ export function resourceChangeNames({ added, changed, removed, properties }: Res
   ];
 }
 
-/** "LogGroup" for a resource of type "aws:cloudwatch/logGroup:LogGroup". */
+/** Returns the last part of a resource's type, such as "LogGroup" for "aws:cloudwatch/logGroup:LogGroup". */
 export function shortType(urn: string): string {
   return typeOf(urn).split(":").at(-1) ?? "";
 }

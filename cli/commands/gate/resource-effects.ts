@@ -1,6 +1,6 @@
 /**
- * What a change does to resources that no key of the stack file describes: a team's own, and Palisade's if the program
- * or another version of Palisade changes them.
+ * Finds what a change does to the resources that no stack file key describes: a team's own resources, and Palisade's if
+ * the program or another Palisade release changes them.
  */
 
 import type { SettingChange } from "../../../config/schema/change";
@@ -19,14 +19,15 @@ import { shortType } from "./resource-changes";
 import { EXPIRES_DATA, isStore } from "./resource-types";
 import { HIDDEN, isWithin } from "./values";
 
+/** The effect of a change on one resource. */
 export interface ResourceEffect extends Effect {
   readonly urn: string;
-  /** The inputs that cause it. */
+  /** The resource's inputs that cause the effect. */
   readonly inputs: readonly string[];
   readonly action?: "deleted" | "replaced" | "expires sooner" | "unknown";
-  /** The deployment may fail. */
+  /** True if the effect is a warning that the deployment may fail. */
   readonly isWarning?: true;
-  /** A namespace's name in the cluster. */
+  /** The resource's name in the cluster, if it is a Kubernetes Namespace. */
   readonly name?: string;
 }
 
@@ -37,16 +38,20 @@ const DELETED: Readonly<Record<string, string>> = {
   "kubernetes:apps/v1:StatefulSet": "deleted; its PVCs stay unless its retention policy deletes them",
 };
 
-/** Each of a team's resources that changes has at least one, or else the ApplicationNamespace that created it. */
+/**
+ * Returns the effects of a change on resources. Each changed resource of a team gets at least one effect, unless the
+ * ApplicationNamespace that created it gets the effect instead.
+ */
 export function findResourceEffects(comparison: Comparison): readonly ResourceEffect[] {
   const { now, before, resources } = comparison;
   const replacements = new Map<string, Replacement>();
   const namespaces = Object.keys({ ...before.resources, ...now.resources }).filter(
     (urn) => typeOf(urn) === APPLICATION_NAMESPACE,
   );
-  // In the order of registration, so a resource's sources come first.
+  // Resources are visited in the order of registration, so that those which a resource depends on come first.
   return [...resources.removed, ...Object.keys(now.resources)].flatMap((urn) => {
-    // The stack file's keys describe how Palisade's other resources change.
+    // Apart from data stores, stack file keys describe how Palisade's own resources change, so only their values and
+    // protections are compared.
     if (isFromStackFile(urn) && !isStore(urn) && urn in now.resources) return describeGuards(comparison, urn);
     const effects = urn in now.resources ? [] : [...describeRemoval(comparison, urn)];
     const isKept = urn in now.resources && urn in before.resources;
@@ -57,7 +62,7 @@ export function findResourceEffects(comparison: Comparison): readonly ResourceEf
       effects.push(...describeReplacement(comparison, urn, replacement));
       effects.push(...describeGuards(comparison, urn, replacement));
     }
-    // A component's changes are those of its children.
+    // A component with children is skipped, because its changes are those of its children.
     if (!isFromStackFile(urn) && (typeOf(urn).includes("/") || holdsData(now, urn) || holdsData(before, urn))) {
       effects.push(...describeRest(comparison, urn, effects));
     }
@@ -66,7 +71,8 @@ export function findResourceEffects(comparison: Comparison): readonly ResourceEf
       const [first = create(urn, "access", nameChange(comparison, urn)), ...rest] = effects;
       return [{ ...first, causes: [grants], inputs: [] }, ...rest];
     }
-    // The line of an ApplicationNamespace says what its labels and network policies do.
+    // An ApplicationNamespace's access effect already says what its labels and network policies do, so they get no
+    // effect of their own.
     const owner = findOwningNamespace(urn, namespaces);
     const isExplained = owner !== undefined && compareGrants(comparison, owner) !== undefined;
     if (isExplained && effects.every(({ kind }) => kind === "access" || kind === "in-place")) return [];
@@ -83,7 +89,10 @@ export function findResourceEffects(comparison: Comparison): readonly ResourceEf
   });
 }
 
-/** Undefined if they are the same, or if the baseline's release didn't record them. */
+/**
+ * Returns the change of the access that a team's resource grants. Returns undefined if the grants are the same, or if
+ * the baseline's release didn't record them.
+ */
 function compareGrants({ before, now }: Comparison, urn: string): SettingChange | undefined {
   const [old, current] = [before, now].map((side) => (urn in side.resources ? side.lifecycles?.[urn]?.grants : []));
   if (old === undefined || current === undefined || isFromStackFile(urn)) return undefined;
@@ -103,7 +112,10 @@ function hasOption(side: Side, urn: string, option: string): boolean {
   return side.properties?.[urn]?.[`option ${option}`] !== undefined;
 }
 
-/** Of Palisade's resources only the known stores have data that it cannot create again. */
+/**
+ * Checks whether a resource may hold data. Among Palisade's own resources, only the known data stores and namespaces
+ * have data that it cannot create again.
+ */
 function holdsData(side: Side, urn: string): boolean {
   return isFromStackFile(urn) ? isStore(urn) || typeOf(urn) === NAMESPACE : mayHoldData(urn, side.lifecycles?.[urn]);
 }
@@ -133,7 +145,10 @@ function describeRemoval({ before, resources }: Comparison, urn: string): readon
   return [...rejections, create(urn, "data", text + (hint && `. ${hint}`), { action: "deleted" })];
 }
 
-/** Pulumi gives a replacement a new name, unless the program sets one. */
+/**
+ * Checks whether the program sets a resource's name, and sets the same one in both reports. Without a fixed name,
+ * Pulumi gives a replacement a new one.
+ */
 function keepsName({ before, now }: Comparison, urn: string): boolean {
   const naming = new RegExp(`^(?:name|identifier|${shortType(urn).replace(/\W/g, "")}(?:Name|Id|Identifier)?)$`, "i");
   const names = Object.entries(now.properties?.[urn] ?? {}).filter(
@@ -148,10 +163,11 @@ function describeReplacement(comparison: Comparison, urn: string, replacement: R
   if (is === "none" || (!hasData && !typeOf(urn).includes("/"))) return [];
   if (is === "possible" && isInRelease(urn) && typeOf(urn).endsWith(":Secret")) return [];
   const warn = (text: string): ResourceEffect => create(urn, "capacity", text, { inputs, isWarning: true });
-  // Only Pulumi's provider replaces a ConfigMap for new data.
+  // A Helm release's ConfigMap is updated in place, because only Pulumi's provider replaces a ConfigMap for new data.
   if (isInRelease(urn) && typeOf(urn).endsWith(":ConfigMap")) return [];
   if (is === "certain" && isInRelease(urn)) return [warn("Helm doesn't replace objects, so the upgrade may fail")];
-  // The engine replaces a resource whose protection is removed in the same run.
+  // `protect` must be set in both reports, because the engine replaces a resource whose protection is removed in the
+  // same run.
   const isProtected = hasOption(before, urn, "protect") && hasOption(now, urn, "protect");
   const isRetained = hasOption(before, urn, "retainOnDelete");
   const guard = isProtected ? "protect" : isRetained ? undefined : findBlock(before, urn);
@@ -189,9 +205,11 @@ function describeReplacement(comparison: Comparison, urn: string, replacement: R
   return [...effects, create(urn, "data", text, { inputs, action: "replaced" })];
 }
 
+/** Returns the effects of a resource's changed values, and of its removed `protect` and `retainOnDelete` options. */
 function describeGuards(comparison: Comparison, urn: string, replacement?: Replacement): readonly ResourceEffect[] {
   const { now, before } = comparison;
-  // A rotation unprotects Palisade's certificates, which can be issued again from their keys.
+  // Palisade's certificates are exempt, because a rotation unprotects them and they can be issued again from their
+  // keys.
   const isRenewable = isFromStackFile(urn) && typeOf(urn).endsWith(":SelfSignedCert");
   const lostOptions = ["protect", "retainOnDelete"]
     .filter((option) => hasOption(before, urn, option) && !hasOption(now, urn, option) && !isRenewable)
@@ -200,7 +218,8 @@ function describeGuards(comparison: Comparison, urn: string, replacement?: Repla
     );
   const effects = listChangedValues(comparison, urn)
     .flatMap((change) => applyGuards(typeOf(urn), change, now.lifecycles?.[urn]?.guards))
-    // A new resource can have any size and version.
+    // Effects of a new size or version don't apply to a replaced resource, because its replacement can have any size
+    // and version.
     .filter(({ kind }) => (kind !== "rejected" && kind !== "capacity") || replacement?.is !== "certain");
   return [...grouped([...lostOptions, ...effects], ({ text }) => text).values()].map((same) => {
     const [first, causes] = [same[0], same.flatMap((effect) => effect.causes)];
@@ -210,7 +229,7 @@ function describeGuards(comparison: Comparison, urn: string, replacement?: Repla
   });
 }
 
-/** The types that answer requests, or lead to what does. */
+/** Matches the resource types that serve requests, or that route requests to those that do. */
 const SERVES =
   /^kubernetes:.*:(?:Deployment|DaemonSet|StatefulSet|Service|Ingress|\w+Route)$|^aws:(?:a?lb\/(?:loadBalancer|listener)|route53\/record|cloudfront\/distribution|lambda\/function|apigateway\w*\/(?:api|restApi|stage)):/;
 const CONTROLS_ACCESS =
@@ -224,7 +243,10 @@ function classify(type: string): Effect["kind"] {
   return CONTROLS_ACCESS.test(type) || CARRIES_DATA.test(type) ? "access" : SERVES.test(type) ? "capacity" : "in-place";
 }
 
-/** What `found` doesn't say about a team's resource. Its type chooses the section of the comment. */
+/**
+ * Returns the effect of whatever `found` doesn't yet cover of the change to a team's resource. The resource's type
+ * decides which section of the pull request comment shows it.
+ */
 function describeRest(
   comparison: Comparison,
   urn: string,
@@ -245,7 +267,7 @@ function describeRest(
   }
   if (changed.join() === "tags") return say("in-place", verb);
   if (verb !== "removed" && MOVES_NODES.test(type)) return say("nodes", "may terminate or drain nodes");
-  // A rule for a store that the same change creates has nothing to delete yet.
+  // An expiry rule doesn't count if the same change creates its data store, because there is nothing to delete yet.
   if (
     verb !== "removed" &&
     EXPIRES_DATA.test(type) &&

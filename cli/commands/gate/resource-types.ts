@@ -1,4 +1,4 @@
-/** What the gate knows about resource types: which inputs replace them, and which hold data. */
+/** Classifies resource types for the gate: which inputs replace a resource, and which types hold data. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { typeOf } from "../../../model/state";
@@ -6,16 +6,23 @@ import { isFromStackFile } from "../../../policy/stack/origin";
 import { ROOT } from "../../lib/root";
 import { isWithin } from "./values";
 
-/** By module: "aws:sqs Queue=name,other? ...;aws:ssm ...". With "?", a change may replace. "*" is every input. */
+/**
+ * The path of the generated table of inputs that replace a resource. It has one entry for each module, in the format
+ * "aws:sqs Queue=name,other? ...;aws:ssm ...". A "?" marks an input whose change may replace the resource, and "*"
+ * stands for every input.
+ */
 export const TABLE_FILE = join(ROOT, "cli", "commands", "gate", "replacing-inputs.txt");
 let table: readonly string[] | undefined;
 
-/** "rds:Instance", "apps:StatefulSet". */
+/** Shortens a type token to its module and name, such as "rds:Instance" or "apps:StatefulSet". */
 export function shortenType(type: string): string {
   return type.replace(/^(?:aws|kubernetes):([^/]+)\/[^:]+/, "$1");
 }
 
-/** Inputs that can delete data in place, or that replace a store only for values that the table's plans don't try. */
+/**
+ * The inputs that put a data store at risk, by type. They can delete data in place, or they replace the store only for
+ * values that the table's generator doesn't try.
+ */
 const AT_RISK: Readonly<Record<string, string>> = {
   "apps:StatefulSet": "spec.ordinals spec.persistentVolumeClaimRetentionPolicy spec.replicas",
   "core:PersistentVolume": "spec.claimRef spec.persistentVolumeReclaimPolicy",
@@ -49,8 +56,13 @@ const OTHER_STORES = [
   ...["memorydb:Cluster", "neptune:Cluster", "rds:Instance", "redshiftserverless:Namespace"],
   ...["sqs:Queue", "timestreamwrite:Database"],
 ];
+/** The resource types that are known to store data, in the form "module:Name". */
 export const STORES = [...Object.keys(AT_RISK), ...OTHER_STORES];
 
+/**
+ * Returns the inputs of a resource type whose change always replaces the resource, and those whose change may replace
+ * it or delete data.
+ */
 export function findReplacing(type: string): Readonly<Record<"always" | "sometimes", readonly string[]>> {
   table ??= readFileSync(TABLE_FILE, "utf8").split(/;|\r?\n/);
   const [module, name] = [`${type.split("/")[0]} `, `${type.split(":").at(-1)}=`];
@@ -67,14 +79,20 @@ export function findReplacing(type: string): Readonly<Record<"always" | "sometim
   };
 }
 
-/** Palisade's own resources of these types hold nothing that it cannot create again. */
+/**
+ * Matches the types that count as data stores only for a team. Palisade's own resources of these types hold nothing
+ * that it cannot create again.
+ */
 const TEAM_ONLY = /:(?:ec2\/instance:Instance|Parameter|Secret|StatefulSet|v1:Namespace)$/;
 
 export function isStore(urn: string): boolean {
   return STORES.includes(shortenType(typeOf(urn))) && !(TEAM_ONLY.test(typeOf(urn)) && isFromStackFile(urn));
 }
 
-/** Types whose removal gets no warning about data. No all-clear depends on this list. */
+/**
+ * The patterns of types whose removal gets no warning about data. The statement that no data is deleted doesn't depend
+ * on this list.
+ */
 const STATELESS = [
   /^(?:acm|a?lb|apigateway\w*|(?:app)?autoscaling|iam|lambda|pulumi|scheduler|sns|vpc|wafv2):/,
   /^(?:cloudfront:(?!Key)|cloudwatch:(?!EventArchive|Log(?:Group|Stream))|ec2:(?!Ami|.*Instance)|route53:(?!Zone$))/,
@@ -87,5 +105,5 @@ export function isStateless(type: string): boolean {
   return STATELESS.some((pattern) => pattern.test(shortenType(type)));
 }
 
-/** Types that set how long another resource keeps its data. */
+/** Matches the resource types that set how long another resource keeps its data. */
 export const EXPIRES_DATA = /^aws:.*(?:Lifecycle(?:Policy|Configuration)|BucketVersioning|BackupPolicy|backup\/plan:)/;

@@ -1,4 +1,4 @@
-/** The report as SARIF 2.1.0, for code scanning on GitHub and elsewhere. */
+/** Converts the gate's report to SARIF 2.1.0, for code scanning on GitHub and elsewhere. */
 import type { Log, ReportingDescriptor, Result } from "sarif";
 import { resourceName } from "../../../model/state";
 import { describeAssumptions } from "../../../policy/assumptions";
@@ -8,7 +8,10 @@ import type { Source } from "../../evaluate/verdict";
 import { createLocator } from "./locations";
 import type { GateReport, ReportedFinding } from "./report";
 
-/** GitHub sorts by these numbers: critical from 9.0, high from 7.0, medium from 4.0. */
+/**
+ * The SARIF score and level of each severity. GitHub rates a score as critical from 9.0, high from 7.0, and medium from
+ * 4.0.
+ */
 const SEVERITIES = {
   critical: { score: "9.5", level: "error" },
   high: { score: "8.0", level: "error" },
@@ -28,7 +31,8 @@ export function sarifLog(report: GateReport, version: string): Log {
           driver: { name: "Palisade", semanticVersion: version, rules: used.map((name) => descriptor(name, report)) },
         },
         automationDetails: { id: `palisade/${report.stack}/` },
-        // Not results: GitHub would open an alert for each.
+        // Warnings and assumptions are notifications rather than results, because GitHub would open an alert for each
+        // result.
         invocations: [
           {
             executionSuccessful: true,
@@ -40,7 +44,8 @@ export function sarifLog(report: GateReport, version: string): Log {
           },
         ],
         columnKind: "utf16CodeUnits",
-        // GitHub ignores `suppressions` (github/codeql-action issue 1230), so accepted findings would become open alerts.
+        // Suppressed findings are left out, because GitHub ignores `suppressions` (github/codeql-action issue 1230) and
+        // would open alerts for them.
         results: report.findings
           .filter(({ suppression }) => suppression === undefined)
           .map((finding) => result(finding, used.indexOf(finding.policy), locate(finding))),

@@ -1,4 +1,7 @@
-/** A resource's inputs without what differs between two previews of the same project, also in another folder. */
+/**
+ * Normalizes a resource's inputs, so that they are the same in two previews of the same project, even in different
+ * folders.
+ */
 import { createHash } from "node:crypto";
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
@@ -9,12 +12,18 @@ import { withoutPublicKeys } from "../../offline/new-in-each-run";
 
 type Inputs = Readonly<Record<string, unknown>>;
 
-/** Kubeconfigs name Palisade's start file by this path, which depends on where npm installed the package. */
+/** The path by which kubeconfigs name Palisade's start file. It depends on where npm installed the package. */
 const START_FILE = relative(PROJECT_FOLDER, join(ROOT, "cli", "start.mjs")).replaceAll("\\", "/");
-/** Downloads are named by their digest, and may be missing in an offline preview. */
+/**
+ * The folder of downloaded charts. Their contents aren't read, because they are named by their digest and may be
+ * missing in an offline preview.
+ */
 const DOWNLOADS = ".palisade/charts/";
 
-/** Sorts keys, replaces secrets and temporary keys by their kind, and replaces the paths of assets by their content. */
+/**
+ * Returns the inputs with sorted keys, placeholders for secrets and temporary keys, and content digests for the paths
+ * of assets.
+ */
 export function stabilizeInputs(inputs: Inputs): Inputs {
   return Object.fromEntries(
     Object.keys(inputs)
@@ -30,28 +39,31 @@ function stabilize(value: unknown): unknown {
   const { [SIGNATURE_KEY]: signature, path, hash } = value;
   if (signature === SECRET_SIGNATURE) return "[secret]";
   if (signature === undefined || typeof path !== "string" || path.includes(DOWNLOADS)) return stabilizeInputs(value);
-  // An exported state has the engine's hash of an asset.
+  // An exported state already has the engine's hash of an asset, so the file is read only without one.
   return hash ?? digestPath(resolve(PROJECT_FOLDER, path)) ?? stabilizeText(path);
 }
 
 function stabilizeText(text: string): string {
   return (
     withoutPublicKeys(text)
-      // The token issuer's JSON Web Key Set.
+      // Mask the keys in the token issuer's JSON Web Key Set.
       .replace(/"(kid|n)":"[\w-]{43,}"/g, '"$1":"[KEY]"')
       .replaceAll(START_FILE, "cli/start.mjs")
       .replaceAll(`${PROJECT_FOLDER}/`, "")
   );
 }
 
-/** Undefined for a path that doesn't exist, such as the output of a build that hasn't run. */
+/**
+ * Returns a digest of the contents of a file or folder. Returns undefined if the path doesn't exist, such as the output
+ * of a build that hasn't run.
+ */
 function digestPath(path: string): string | undefined {
   const found = statSync(path, { throwIfNoEntry: false });
   if (found?.isFile()) return createHash("sha256").update(readFileSync(path)).digest("hex");
   if (!found?.isDirectory()) return undefined;
   const hash = createHash("sha256");
   for (const entry of readdirSync(path, { withFileTypes: true }).sort((a, b) => (a.name < b.name ? -1 : 1))) {
-    // A link may lead back to a folder above.
+    // Symbolic links aren't followed, because one may lead back to a parent folder.
     hash.update(`${entry.name}\0${entry.isSymbolicLink() ? "" : digestPath(join(path, entry.name))}\0`);
   }
   return hash.digest("hex");

@@ -1,4 +1,7 @@
-/** What a reviewer reads, in the order of its importance. The comment and the terminal show the same. */
+/**
+ * Summarizes a gate report for a reviewer, with the most important sections first. The pull request comment and the
+ * terminal show the same summary.
+ */
 
 import type { SettingChange } from "../../../config/schema/change";
 import type { EffectKind } from "../../../config/schema/effects";
@@ -21,10 +24,10 @@ export interface Section {
 }
 
 export interface Summary {
-  /** Follows "prod passed". Begins with a space or a comma, or is empty. */
+  /** The text that follows a headline such as "prod passed". It begins with a space or a comma, or is empty. */
   readonly remarks: string;
   readonly sections: readonly Section[];
-  /** What is known not to happen, as a sentence. May be empty. */
+  /** A sentence about what the change is known not to do, such as "No node is replaced." It may be empty. */
   readonly allClear: string;
 }
 
@@ -53,7 +56,8 @@ export function summarize(report: GateReport, difference: Difference | undefined
     for (const cause of effects.flatMap(({ causes }) => causes)) shown.add(cause);
     return lines;
   };
-  // Until the change can be deployed, what it would do to the rest says little.
+  // The sections on nodes, ports, cost and other changes are left out until the change can be deployed, because they
+  // mean little before.
   const isPossible = impact.rejected.length === 0;
   const sections: readonly Section[] = [
     { title: "Cannot be deployed", lines: describeRejections(impact, style) },
@@ -102,21 +106,23 @@ function listRemarks({ accepted, lowered, known, impact }: Difference): string {
 }
 
 /**
- * The flows cover neither pods nor the interfaces that a managed service creates. A label, a prefix list or another
- * security group can open those, so nothing is known about ports once a team's resource changes.
+ * Checks whether the change may open ports that the flows don't show. The flows cover neither pods nor the network
+ * interfaces that a managed service creates. A label, a prefix list or another security group can open those, so
+ * nothing is known about ports once a team's resource changes.
  */
 function mayOpenPorts({ resources: { added, changed, removed }, impact }: Difference): boolean {
   if (impact.resourceEffects.some(({ urn }) => !isFromStackFile(urn))) return true;
   return [...added, ...changed, ...removed].some((urn) => /kubernetes:[^$]*(?:NetworkPolicy::|:Gateway::)/.test(urn));
 }
 
+/** Returns the sentence about what the change is known not to do, or "" if nothing can be ruled out. */
 function describeAllClear(difference: Difference): string {
   const { effects, isComplete, keepsData, opened, unexplained, unknown, upgradeKeepsNodes } = difference.impact;
   const lacks = (kind: EffectKind): boolean => effects.every((effect) => effect.kind !== kind);
   const keepsNodes = lacks("nodes") && effects.every((effect) => effect.kind !== "capacity" || "urn" in effect);
   if (!lacks("rejected") || unknown.length > 0) return "";
   if (!isComplete || unexplained.length > 0) return keepsNodes && upgradeKeepsNodes ? "No node is replaced." : "";
-  // Helm values can do whatever the chart can.
+  // Changed Helm values of an add-on may open ports, because they can do whatever the chart can.
   const hasNewValues = effects.some(({ causes }) => causes.some(({ key }) => /^addOns\..*\.values$/.test(key)));
   const sentence = new Intl.ListFormat("en").format([
     ...(keepsNodes ? ["no node is replaced"] : []),
@@ -137,7 +143,7 @@ function describeRejections({ rejected }: Impact, style: Style): readonly string
   ];
 }
 
-/** One line for each mistake, however many resources show it. */
+/** Describes findings with one line for each mistake, however many resources have it. */
 export function describeFindings(findings: readonly ReportedFinding[], { code, text }: Style): readonly string[] {
   return alikeFindings(worstFirst(findings)).map(({ first, findings: group, what, names }) => {
     const { id, policy, outcome, remediation, suppression, deferred } = first;
@@ -150,6 +156,10 @@ export function describeFindings(findings: readonly ReportedFinding[], { code, t
   });
 }
 
+/**
+ * Describes what the change lets pass: new suppressions, accepted rejections, lowered policies and the findings that
+ * those hide.
+ */
 function describeConcessions({ accepted, lowered, hidden, impact }: Difference, style: Style): readonly string[] {
   const { code, text } = style;
   const entries = grouped(accepted, ({ suppression }) => {
@@ -168,7 +178,10 @@ function describeConcessions({ accepted, lowered, hidden, impact }: Difference, 
   ];
 }
 
-/** A missing or lowered pin is the usual cause of lowered policies, and one line undoes it. */
+/**
+ * Returns the advice to raise the requirements pin, if that would restore lowered policies. A missing or lowered pin is
+ * their usual cause, and one line in the stack file undoes it.
+ */
 function advisePin({ rules, requirements }: GateReport, { lowered }: Difference, { code }: Style): readonly string[] {
   const deferred = rules
     .filter(({ policy }) => lowered.some((one) => one.policy === policy))

@@ -1,4 +1,4 @@
-/** The report as text for a terminal. */
+/** Renders the gate's report as text for a terminal. */
 
 import { visible } from "../../../config/read/visible-text";
 import { resourceName } from "../../../model/state";
@@ -32,7 +32,10 @@ export function gateText(
   ].join("\n")}\n`;
 }
 
-/** Only what the comment shows unfolded. `against` names the baseline. */
+/**
+ * Renders the summary of a change for `preview --against`: the pull request comment without its collapsed details.
+ * `against` is the name of the baseline.
+ */
 export function renderChange(
   report: GateReport,
   difference: Difference | undefined,

@@ -1,15 +1,21 @@
-/** The values of inputs that a report keeps, and that the comment shows. Free text may be a secret, and is left out. */
+/**
+ * Selects the input values that the gate's report stores and the pull request comment shows. Free text is left out,
+ * because it may be a secret.
+ */
 import { isObject } from "../../../config/read/schema-walk";
 import { SIGNATURE_KEY, UNKNOWN } from "../../offline/deployment";
 
-/** By path. */
+/** The values of a resource's inputs that a report stores, by a path such as "spec.replicas". */
 export type Values = Readonly<Record<string, number | boolean | string>>;
 
-/** Stands for a secret, an asset, or a value that is unknown offline. */
+/** The placeholder for a secret, an asset, or a value that is unknown offline. */
 export const HIDDEN = "(hidden)";
 const SHOWN_TEXT =
   /^(?:(?:metadata\.)?name|engine|family|tier|type|version|policyArn|cidr\w+(?:\.\d+)?|runtime|scheduleExpression|(?:[\w.]+\.)?(?:status|schedule)|\w+(?:Version|Class|Type))$|^spec\.(?:hard\.|limits\.\d+\.\w+\.|storageClassName$|.*\.(?:image|(?:limits|requests)\.\w+)$)/;
-/** Even a number in these may be a secret that nobody has marked. */
+/**
+ * Matches the names of inputs that are left out entirely, because even a number in them may be a secret that nobody has
+ * marked.
+ */
 const FREE_FORM =
   /^(?:(?:string|binary)?data|args|command|env|environment|values?|tags|labels|annotations|pin)$|passw|secret|token/i;
 const DEPTH = 8;
@@ -22,7 +28,10 @@ function parsePolicy(name: string, value: unknown): unknown {
   }
 }
 
-/** An IAM policy's permissions, each on a line. Conditions can hold a secret, such as an external ID. */
+/**
+ * Returns the permissions of an IAM policy's statements, one on each line. The contents of conditions are left out,
+ * because they can hold a secret such as an external ID.
+ */
 function listPermissions(statements: unknown): string {
   const list = (value: unknown): readonly unknown[] =>
     isObject(value) ? (SIGNATURE_KEY in value ? [HIDDEN] : Object.values(value).flatMap(list)) : [value ?? []].flat();
@@ -42,9 +51,13 @@ function listPermissions(statements: unknown): string {
   return [...new Set(lines)].sort().join("");
 }
 
+/**
+ * Returns the input values that are safe to store in a report: numbers, booleans, well-known strings and IAM
+ * permissions.
+ */
 export function readValues(inputs: object, above: readonly string[] = []): Values {
   const entries = Object.entries(inputs).flatMap(([name, given]): readonly (readonly [string, Values[string]])[] => {
-    // Cognito writes its deletion protection as a word.
+    // Cognito's deletion protection is the word "ACTIVE", which is stored as true like that of other services.
     const value = (name === "deletionProtection" && given === "ACTIVE") || parsePolicy(name, given);
     const path = [...above, name].join(".");
     if (FREE_FORM.test(name) || above.length === DEPTH) return [];
@@ -57,6 +70,7 @@ export function readValues(inputs: object, above: readonly string[] = []): Value
   return Object.fromEntries(entries);
 }
 
+/** Checks whether an input path equals `outer` or lies below it. "*" contains every path. */
 export function isWithin(path: string, outer: string): boolean {
   return outer === "*" || `${path}.`.startsWith(`${outer}.`);
 }

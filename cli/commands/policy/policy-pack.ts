@@ -1,4 +1,7 @@
-/** `npm run policy`: makes sure that the Pulumi engine can load the policy pack. In a checkout it compiles the pack. The installed package has a compiled one. */
+/**
+ * The `policy` command makes sure that the Pulumi engine can load the policy pack. In a checkout of Palisade it
+ * compiles the pack, while the installed package has a compiled one.
+ */
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
@@ -13,16 +16,19 @@ import { PROJECT_FOLDER, ROOT } from "../../lib/root";
 const PACK = join(ROOT, "policy");
 const PROJECT = join(PACK, "tsconfig.json");
 const COMPILED = join(PACK, "dist");
-/** A file beside the JavaScript, with the digest of the sources that it was compiled from. */
+/** The name of the file in the compiled pack that holds the digest of the sources that it was compiled from. */
 const STAMP = "sources.sha256";
 
 interface PackOptions {
   readonly silent?: boolean;
-  /** For `up`, in which an expired suppression is no problem. */
+  /** Whether expired suppressions are tolerated, as they are during `up`. */
   readonly allowsExpired?: boolean;
 }
 
-/** Throws ExpectedError if a file of the project's pack is missing, or if its accepted findings or levels have a problem. */
+/**
+ * Compiles the policy pack in a checkout of Palisade, or else validates the project's pack, and returns the exit code.
+ * Throws ExpectedError if a file of the pack is missing, or if its suppressions or enforcement levels are invalid.
+ */
 export function preparePolicyPack({ silent = false, allowsExpired = false }: PackOptions = {}): number {
   if (existsSync(PROJECT)) return compilePolicyPack({ silent });
   const folder = join(PROJECT_FOLDER, "policy");
@@ -43,8 +49,9 @@ export function preparePolicyPack({ silent = false, allowsExpired = false }: Pac
 }
 
 /**
- * Compiles the pack if its sources have changed. Throws ExpectedError if that fails. Then tsc has printed why, and the last compiled pack is still there.
- * `silent`: prints nothing if it succeeds.
+ * Compiles the policy pack if its sources have changed, and returns the exit code. With `silent`, it prints nothing on
+ * success. Throws ExpectedError if compiling fails, in which case tsc has printed why and the last compiled pack is
+ * still there.
  */
 export function compilePolicyPack({ silent = false }: { readonly silent?: boolean } = {}): number {
   const sources = sourcesDigest();
@@ -65,7 +72,10 @@ function sourcesDigest(): string {
   return hash.digest("hex");
 }
 
-/** Compiles into a new folder, and then replaces the old one, because an engine may be loading that. */
+/**
+ * Compiles the pack into a new folder and then swaps that for the old one, because a Pulumi engine may be loading the
+ * old one.
+ */
 function compile(sources: string): void {
   const beside = join(ROOT, ".palisade", `policy-${process.pid}`);
   const [fresh, former] = [join(beside, "fresh"), join(beside, "former")];

@@ -1,4 +1,7 @@
-/** `preview --against`: evaluates an earlier commit with its own program and packages, and shows what changes. */
+/**
+ * Implements `preview --against`, which evaluates an earlier commit with its own program and packages, and shows what
+ * has changed since.
+ */
 import { spawn } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, realpathSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -19,12 +22,15 @@ import { evaluateSubject, subjectOf } from "../gate/gate";
 import { renderChange } from "../gate/text";
 import { findChangedLockfile, linkPackages } from "./base-packages";
 
-/** Each lockfile, with the command that installs from it. */
+/** The supported lockfiles, each with the command that installs packages from it. */
 const INSTALLS = [
   ["package-lock.json", "npm", "ci", "--no-audit", "--no-fund"],
   ["pnpm-lock.yaml", "pnpm", "install", "--frozen-lockfile"],
 ] as const;
 
+/**
+ * Compares the working tree with the Git commit `ref` as the gate would, prints the summary and returns the exit code.
+ */
 export async function previewChange(source: StackSource & EnvironmentSelection, ref: string): Promise<number> {
   try {
     const commit = await resolveCommit(ref);
@@ -54,7 +60,10 @@ async function resolveCommit(ref: string): Promise<string> {
   });
 }
 
-/** Undefined if the commit lacks the environment. */
+/**
+ * Checks out a commit into a temporary folder, runs the gate there and returns its report. Returns undefined if the
+ * commit has no stack file for the environment.
+ */
 async function evaluateCommit(commit: string, environment: string, ref: string): Promise<Baseline | undefined> {
   const folder = mkdtempSync(join(tmpdir(), "palisade-base-"));
   const remove = (): void => rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
@@ -62,7 +71,7 @@ async function evaluateCommit(commit: string, environment: string, ref: string):
   const top = await runGit(PROJECT_FOLDER, ["rev-parse", "--show-toplevel"]);
   const tree = join(folder, "tree");
   const locate = (path: string): string => join(tree, relative(top, path));
-  // An index of its own leaves the repository untouched, also after Ctrl-C.
+  // A separate Git index leaves the user's repository untouched, even after Ctrl-C.
   const index = { GIT_INDEX_FILE: join(folder, "index") };
   await runGit(top, ["read-tree", commit], index);
   await runGit(top, ["checkout-index", "--all", `--prefix=${tree}/`], index);
@@ -105,15 +114,18 @@ async function evaluateCommit(commit: string, environment: string, ref: string):
   return baseline;
 }
 
-/** From the project up to the repository's root: where npm may have put the lockfile and the packages. */
+/**
+ * Lists the folders from the project up to the repository's root, where npm may have put the lockfile and the packages.
+ */
 function listFolders(folder: string, top: string): readonly string[] {
   return relative(top, folder) === "" || folder === dirname(folder)
     ? [folder]
     : [folder, ...listFolders(dirname(folder), top)];
 }
 
+/** Runs a child process to its end, and returns its exit code and standard error. */
 function run(program: string, args: readonly string[], cwd: string): Promise<{ code: number | null; errors: string }> {
-  // The type errors of the earlier commit don't matter.
+  // Turn off type checking, because the type errors of the earlier commit don't matter.
   const env = { ...process.env, PULUMI_NODEJS_TRANSPILE_ONLY: "true" };
   const child = spawn(program, args, { cwd, env, stdio: ["ignore", "ignore", "pipe"] });
   let errors = "";
@@ -124,7 +136,8 @@ function run(program: string, args: readonly string[], cwd: string): Promise<{ c
     child.once("error", ({ message }) => resolve({ code: null, errors: message }));
     child.once("close", (code) => resolve({ code, errors }));
   });
-  // Its folder can only be removed when it has stopped writing.
+  // On a signal, wait for the child to end, because the temporary folder can be removed only when it has stopped
+  // writing.
   const forget = cleanUpOnSignal(async () => {
     child.kill();
     await ended;

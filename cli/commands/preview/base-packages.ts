@@ -1,10 +1,12 @@
-/** Gives the files of an earlier commit the packages that are installed today, if its lockfile is the same. */
+/** Lets the checkout of an earlier commit use the packages that are installed now, if its lockfile is the same. */
 import { existsSync, mkdirSync, readdirSync, readFileSync, realpathSync, symlinkSync } from "node:fs";
 import { isAbsolute, join, relative, sep } from "node:path";
 
 const LOCKFILES = ["package-lock.json", "npm-shrinkwrap.json", "pnpm-lock.yaml", "yarn.lock", "bun.lock"];
 
-/** The name of the file that pins other packages in `earlier` than in `folder`. */
+/**
+ * Returns the name of a lockfile that differs between `folder` and the `earlier` checkout, or undefined if none does.
+ */
 export function findChangedLockfile(folder: string, earlier: string): string | undefined {
   const read = (where: string, name: string): string | undefined =>
     existsSync(join(where, name)) ? readFileSync(join(where, name), "utf8") : undefined;
@@ -12,7 +14,10 @@ export function findChangedLockfile(folder: string, earlier: string): string | u
   return present.find((name) => read(folder, name) !== read(earlier, name));
 }
 
-/** A package that is a folder of the repository `top`, as in a workspace, is taken from the earlier `tree`. */
+/**
+ * Links the packages in the folder `installed` into the earlier checkout `tree`. A package that is a folder of the
+ * repository `top`, as in a workspace, is linked to its earlier version in `tree`.
+ */
 export function linkPackages(installed: string, top: string, tree: string): void {
   const target = join(tree, relative(top, installed));
   if (!existsSync(installed) || existsSync(target)) return;

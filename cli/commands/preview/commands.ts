@@ -1,4 +1,4 @@
-/** `npm run preview`: arguments, options and help. */
+/** Defines the arguments, options and help of the `preview` command. */
 import { type Command, Option } from "commander";
 import { spellCommand } from "../../../policy/spelling";
 import type { EnvironmentSelection } from "../../lib/environment";
@@ -11,7 +11,7 @@ import {
   selectionOf,
 } from "../../lib/options";
 
-/** Runs the preview on Pulumi's own engine. Resolves with the exit code. */
+/** A function that runs the preview on Pulumi's own engine, and resolves with the exit code. */
 export type EnginePreview = (
   selection: EnvironmentSelection & { readonly json: boolean; readonly download: boolean },
 ) => Promise<number>;

@@ -1,4 +1,7 @@
-/** Adds to the policies' verdict what only the stack file and the program's source show. The preview and the gate share it. */
+/**
+ * Completes the result of the policies with what only the stack file and the program's source show. Both the preview
+ * and the gate use it.
+ */
 import { addDeploymentWarnings } from "../../evaluate/deployment-warnings";
 import type { State } from "../../evaluate/judge";
 import { addTypeErrors, type TypeCheck } from "../../evaluate/type-check";
@@ -6,6 +9,7 @@ import type { Verdict } from "../../evaluate/verdict";
 import type { LoadedEnvironment } from "../../lib/environment";
 import { addStandbyWarnings } from "./standby-warnings";
 
+/** Adds deployment warnings, standby warnings and the program's type errors to the result of the policies. */
 export function completeVerdict(
   verdict: Verdict,
   loaded: LoadedEnvironment,

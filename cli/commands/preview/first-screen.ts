@@ -1,4 +1,4 @@
-/** The summary of a preview in under 40 lines. --full prints the rest. */
+/** Renders the summary of a preview in under 40 lines. `--full` prints the rest. */
 
 import { nameMockFile } from "../../../config/read/mock-file";
 import { grouped } from "../../../model/grouped";
@@ -23,20 +23,20 @@ import { paint, WIDTH, wrapped } from "../../lib/terminal";
 
 export interface FirstScreen {
   readonly plan: Plan;
-  /** Name of the stack file. */
+  /** The name of the stack file. */
   readonly source: string;
   readonly verdict: Verdict;
   readonly flows: readonly ReachableFlow[];
   readonly proof: Pick<Proof, "matrix" | "differences">;
   readonly cost: Cost;
-  /** The folder of the preview's files. */
+  /** The folder to which the preview wrote its files. */
   readonly folder: string;
 }
 
 type Row = readonly [title: string, ...texts: readonly string[]];
 
 const TITLE = 11;
-/** The most lines for failed policies. */
+/** The most lines that failed policies may take up. The first failure is shown even if it is longer. */
 const ROOM = 14;
 
 export function renderFirstScreen(screen: FirstScreen): string {
@@ -65,7 +65,7 @@ export function renderFirstScreen(screen: FirstScreen): string {
       ),
       ...describeUncoveredTypes(verdict.notEvaluated, (types) => firstNames(types, 4)),
     ],
-    // If the stack fails, the failures are enough to read.
+    // Advice is shown only if the stack passed, because otherwise the failures are enough to read.
     ...(verdict.passed ? [["Advice", ...few([...costAdvice(plan), ...advice(verdict)], 3)] as const] : []),
     ["Pin", ...describeOlderPin(verdict)],
     ["Lowered", ...lowered(environment, verdict)],
@@ -81,7 +81,10 @@ export function renderFirstScreen(screen: FirstScreen): string {
   ].join("\n")}\n`;
 }
 
-/** Advice, lowered and accepted policies are on separate lines below it. */
+/**
+ * Renders the PASSED or FAILED line with the policy counts. Advice, lowered policies and suppressions have their own
+ * rows.
+ */
 function headline({ environment, facts }: Plan, { passed, counts }: Verdict): string {
   const word = passed ? paint.green("PASSED") : paint.red("FAILED");
   const counted = `${counts.pass} policies passed, ${counts.fail} failed, ${counts.inconclusive} undecided${counts.assumed === 0 ? "" : `, ${counts.assumed} assumed`}`;
@@ -94,7 +97,7 @@ function few(texts: readonly string[], most: number): readonly string[] {
 }
 
 function renderRow([title, ...texts]: Row): readonly string[] {
-  // If there are several texts, the indent shows where each one begins.
+  // If a row has several texts, their continuation lines are indented to show where each text begins.
   const indent = texts.length > 1 ? "  " : "";
   const lines = texts.flatMap((text) =>
     wrapped(text, WIDTH - TITLE - indent.length).map((line, index) => (index === 0 ? line : `${indent}${line}`)),
@@ -146,7 +149,7 @@ function waysIn({ access, facts, network: { vpcId } }: Plan): readonly string[] 
   return ways.length === 0 ? ["none: only from inside the VPC"] : ways;
 }
 
-/** Parts of the cluster itself. */
+/** The names that flows use for the cluster's own parts. */
 const INSIDE = new Set([
   "control-plane",
   "worker",
@@ -171,10 +174,10 @@ const SERVICES: Readonly<Record<string, string>> = {
   "8444": "applications",
   "50000": "Talos API",
 };
-/** The most callers to name. The command `reach` lists all of them. */
+/** The most sources of connections that the summary names. The `reach` command lists all of them. */
 const SHOWN = 5;
 
-/** Who can connect to the cluster from outside its nodes, and what its nodes can reach on the internet. */
+/** Describes who can connect to the cluster from outside its nodes, and what the nodes can reach on the internet. */
 function reachable({ verdict, flows, proof: { matrix, differences } }: FirstScreen): readonly string[] {
   const out = flows.filter(({ to }) => to === "internet");
   const isPrivateToo = flows.some(({ to, assumed }) => to === "other-networks" && assumed);
@@ -184,7 +187,8 @@ function reachable({ verdict, flows, proof: { matrix, differences } }: FirstScre
       ({ from }) => from,
     ),
   ];
-  // The flows don't include what AWS services expose themselves. A suppressed finding is still public.
+  // Public AWS resources are taken from the findings, including suppressed ones, because the flows don't cover what AWS
+  // services expose themselves.
   const exposed = verdict.findings.filter(({ id, outcome }) => id === "INF-23" && outcome === "fail");
   const names = [...new Set(exposed.map(({ urn }) => resourceName(urn)))];
   return [
@@ -201,7 +205,10 @@ function reachable({ verdict, flows, proof: { matrix, differences } }: FirstScre
   ];
 }
 
-/** Sources share an entry only if they reach the same ports: "443/tcp from control-plane, worker". */
+/**
+ * Describes egress, such as "443/tcp from control-plane, worker". Sources share an entry only if they reach the same
+ * ports.
+ */
 function describeEgress(flows: readonly ReachableFlow[]): string {
   const sources = [...grouped(flows, ({ from }) => from)].map(([from, own]) => ({ from, ports: servicesOf(own) }));
   return [...grouped(sources, ({ ports }) => ports)]
@@ -220,7 +227,7 @@ function servicesOf(flows: readonly ReachableFlow[]): string {
   return [...new Set(named)].join(", ");
 }
 
-/** Every new project gets this advice, so only --full has it. */
+/** The advisory policies that only `--full` shows, because every new project gets their advice. */
 const OPTIONAL_HARDENING = ["volume-keys-must-not-follow-from-the-node", "images-must-be-signed-by-somebody-known"];
 
 function advice({ rules, findings }: Verdict): readonly string[] {
@@ -231,7 +238,10 @@ function advice({ rules, findings }: Verdict): readonly string[] {
   });
 }
 
-/** Names the file that lowers them, because nothing else in the output explains it. */
+/**
+ * Describes the lowered and disabled policies. It names the file that lowers them, because nothing else in the output
+ * explains it.
+ */
 function lowered(environment: string, { rules }: Verdict): readonly string[] {
   const file = `${LEVELS_FOLDER}/${environment}.json`;
   const advisory = rules.filter((rule) => rule.lowered === true).map(({ policy }) => policy);
@@ -252,7 +262,7 @@ function accepted({ findings }: Verdict): readonly string[] {
       ];
 }
 
-/** The worst failures first, as many as fit. */
+/** Renders as many failures as fit, the worst first. */
 function failures(verdict: Verdict): readonly string[] {
   const groups = alikeFindings(worstFirst(failing(verdict)));
   const shown: string[] = [];

@@ -1,4 +1,7 @@
-/** `npm run preview`: runs the program offline, records and judges its resources, prints a summary and writes files. */
+/**
+ * The `preview` command runs the program offline, records its resources, evaluates the policies, prints a summary and
+ * writes files.
+ */
 import { relative } from "node:path";
 import { RULES } from "../../../policy/catalogue";
 import { proofOf } from "../../../policy/reachability/proof";
@@ -29,11 +32,14 @@ import type { ThrowAwayKeys } from "../../offline/throw-away-keys";
 import { completeVerdict } from "./complete-verdict";
 import { renderFirstScreen } from "./first-screen";
 
-/** Milliseconds for each phase. `start` is the time before the command begins. */
+/**
+ * The duration of each phase of a preview in milliseconds. `start` is the time from the start of the process to the
+ * command.
+ */
 type Timings = Readonly<Record<"start" | "plan" | "record" | "judge", number>>;
 
 interface Preview extends LoadedEnvironment {
-  /** Name of the stack file. */
+  /** The name of the stack file. */
   readonly source: string;
   readonly recorded: RecordedStack;
   readonly verdict: Verdict;
@@ -41,7 +47,10 @@ interface Preview extends LoadedEnvironment {
   readonly timings: Timings;
 }
 
-/** `keys`: for the simulated tls provider. The caller starts to make them before it loads this module. */
+/**
+ * Runs the offline preview and returns the exit code. `selection.keys` is for the simulated tls provider: the caller
+ * starts to generate the keys before it loads this module.
+ */
 export async function preview(
   selection: EnvironmentSelection & {
     readonly json: boolean;

@@ -1,4 +1,7 @@
-/** What a failover to a standby would lack. The warnings name places and never quote an input, which may be a secret. */
+/**
+ * Warns of what would be missing after a failover to a standby. The warnings name keys and resources, and never quote
+ * an input, which may be a secret.
+ */
 import { readText } from "../../../config/read/json-text";
 import { NAMESPACE } from "../../../config/read/namespace";
 import { renderBelow } from "../../../config/read/secret-text";
@@ -28,28 +31,31 @@ import { PROJECT_FOLDER } from "../../lib/root";
 import { describeMissingCopies } from "../../lib/standby-copies";
 import { isStore, shortenType } from "../gate/resource-types";
 
+/** What the checks read about a standby environment and its primary. */
 interface Standby {
   readonly config: StackConfig;
   readonly stackFile: StackFile;
-  /** Undefined if its stack file is missing or invalid. */
+  /** The primary environment. Undefined if its stack file is missing or invalid. */
   readonly primary: LoadedEnvironment | undefined;
-  /** The primary's region. Undefined if it is the standby's own. */
+  /** The primary's region. Undefined if the standby is in the same region. */
   readonly oldRegion: string | undefined;
-  /** The program's own resources, with their inputs. */
+  /** The resources that the team's program adds, with their inputs. */
   readonly resources: readonly ResourceView[];
-  /** Its Kubernetes objects, including those of rendered charts. */
+  /** The Kubernetes objects that the team's program adds, including those of rendered charts. */
   readonly objects: readonly KubernetesObject[];
-  /** The images of its pods that are in ECR, and the ECR sources of `applications.images`. */
+  /** The ECR images that the team's pods use. */
   readonly images: readonly EcrSource[];
+  /** The ECR sources that `applications.images` allows, including the primary's until the failover. */
   readonly sources: readonly EcrSource[];
-  /** The prefixes of the images that admission redirects. */
+  /** The image prefixes that the standby's admission policy redirects. */
   readonly redirected: readonly string[];
 }
 
 type Check = (standby: Standby) => readonly string[];
 
-/** These checks hold after a failover too. */
+/** The checks for dependencies on the primary's region, which still apply after a failover. */
 const DEPENDENCIES: readonly Check[] = [checkImageRegions, checkRegionNames];
+/** The checks that apply only until the failover. */
 const PREPARATIONS: readonly Check[] = [
   checkPrimary,
   checkReplicatedImages,
@@ -62,14 +68,17 @@ const PREPARATIONS: readonly Check[] = [
   describeUnseen,
 ];
 
-/** Returns the verdict unchanged for an environment that is no standby. */
+/**
+ * Adds the standby warnings to an evaluation result. Returns the result unchanged if the environment is not a standby.
+ */
 export function addStandbyWarnings(verdict: Verdict, { config, stackFile }: LoadedEnvironment, state: State): Verdict {
   if (config.standby === undefined) return verdict;
   const { region, stage } = config.standby;
   const primaryFile = readPrimaryFile(stackFile, PROJECT_FOLDER);
   const primary = primaryFile && attempt(() => checkedEnvironment(primaryFile));
   const objects = kubernetesObjects(stackOf(state)).objects.filter(({ resource }) => !isFromStackFile(resource.urn));
-  // Until the failover, manifests in Git and in backups name the primary's sources, which the standby may not allow.
+  // Until the failover, the primary's image sources count too, because manifests in Git and in backups name them and
+  // the standby may not allow them.
   const ofPrimary = stage === "active" ? [] : (primary?.config.applications.images ?? []);
   const references = objects
     .flatMap((object) => podOf(object)?.containers ?? [])
@@ -95,7 +104,7 @@ export function addStandbyWarnings(verdict: Verdict, { config, stackFile }: Load
   return { ...verdict, warnings: [...verdict.warnings, ...warnings] };
 }
 
-/** Returns no warning without names. */
+/** Returns one warning that lists `names` between a subject and advice, or no warning if there are no names. */
 function warnOf(subject: string, names: readonly string[], advice: string): readonly string[] {
   return names.length === 0 ? [] : [`${subject}: ${[...new Set(names)].sort().join(", ")}. ${advice}`];
 }
@@ -104,7 +113,7 @@ function nameResource({ type, name }: ResourceView): string {
   return `${name} (${shortenType(type.replace(/^(\w+):index\/\w+/, "$1"))})`;
 }
 
-/** Whether the admission policy of a standby replaces the beginning of this image in each pod. */
+/** Checks whether the standby's admission policy replaces the beginning of this image reference in each pod. */
 function isRewritten({ redirected }: Standby, image: string): boolean {
   return redirected.some((prefix) => image.startsWith(prefix));
 }
@@ -113,7 +122,7 @@ function nameImage({ host, prefix }: EcrSource): string {
   return `${host}/${prefix}`;
 }
 
-/** Returns the images of the program's pods, and the allowed sources that none of them stands for. */
+/** Returns the ECR images of the program's pods, and each allowed source that none of those images comes from. */
 function listImages({ images, sources }: Standby): readonly EcrSource[] {
   const isUsed = (source: EcrSource): boolean =>
     images.some(({ account, prefix }) => account === source.account && prefix.startsWith(source.prefix));
@@ -147,9 +156,10 @@ function checkReplicatedImages(standby: Standby): readonly string[] {
   );
 }
 
-/** These keys name the primary's region on purpose. */
+/** Matches the stack file keys that name the primary's region on purpose. */
 const NAMES_PRIMARY = /^palisade:(?:standby|applications\.images|talos\.imageVerification)\b/;
 
+/** Warns of stack file keys and resource inputs whose values contain the primary's region. */
 function checkRegionNames(standby: Standby): readonly string[] {
   const { oldRegion, resources, stackFile } = standby;
   if (oldRegion === undefined) return [];
@@ -160,7 +170,7 @@ function checkRegionNames(standby: Standby): readonly string[] {
   ): (readonly PropertyKey[])[] => {
     if (typeof value === "string") {
       const isImage = mayBeImage && isRewritten(standby, value);
-      // checkImageRegions reports the images of containers.
+      // The images of containers are skipped here, because `checkImageRegions` reports them.
       const isReported = mayBeImage && path.at(-1) === "image" && /[cC]ontainers$/.test(String(path.at(-3)));
       return value.includes(oldRegion) && !isImage && !isReported ? [path] : [];
     }
@@ -185,7 +195,10 @@ function checkRegionNames(standby: Standby): readonly string[] {
   );
 }
 
-/** A standby that differs in one of these may not run what the primary runs. */
+/**
+ * The settings that are compared with the primary's. A standby that differs in one of them may not run what the primary
+ * runs.
+ */
 const COMPARED: Readonly<Record<string, (config: StackConfig) => unknown>> = {
   "kubernetes.version": ({ kubernetes }) => kubernetes.version,
   "the pools of workers": ({ workers }) => workers.map(({ name, labels, taints }) => [name, labels, taints]),
@@ -217,7 +230,7 @@ function checkPrimary({ config, primary, stackFile }: Standby): readonly string[
   ];
 }
 
-/** The input with a name that is unique across regions, by type. */
+/** The input that holds a name which is unique across regions, by resource type. */
 const GLOBAL_NAMES: Readonly<Record<string, string>> = {
   "iam:InstanceProfile": "name",
   "iam:Policy": "name",
@@ -227,8 +240,10 @@ const GLOBAL_NAMES: Readonly<Record<string, string>> = {
 };
 
 /**
- * A process can run the program only once, so the primary's resources are unknown here. A name is taken to be the same
- * unless it contains something that differs between the two stacks.
+ * Warns of IAM resources and S3 buckets that would have the same name as the primary's.
+ *
+ * A process can run the program only once, so the primary's resources are unknown here. A name is assumed to be the
+ * same unless it contains something that differs between the two stacks.
  */
 function checkGlobalNames({ config, oldRegion, primary, resources, stackFile }: Standby): readonly string[] {
   const { environment, account } = config;
@@ -253,17 +268,20 @@ function checkGlobalNames({ config, oldRegion, primary, resources, stackFile }: 
   );
 }
 
-/** Inputs with which the AWS provider fills a new store from a backup or from another store. */
+/** The inputs with which the AWS provider fills a new data store from a backup or from another store. */
 const SOURCES = [
   ...["backupId", "globalClusterIdentifier", "globalReplicationGroupId", "importTable", "replicateSourceDb"],
   ...["replicationSourceIdentifier", "restoreBackupArn", "restoreSourceName", "restoreSourceTableArn"],
   ...["restoreToPointInTime", "s3Import", "snapshotArn", "snapshotArns", "snapshotArnsToRestore", "snapshotId"],
   ...["snapshotIdentifier", "snapshotName"],
 ];
-/** Nothing reads old logs, and the program gives a parameter its value. */
+/** The data store types that may start empty: nothing reads old logs, and the program gives a parameter its value. */
 const NEEDS_NO_DATA = ["cloudwatch:LogGroup", "ssm:Parameter"];
 
-/** A failover restores what is in Kubernetes, so only AWS resources count. */
+/**
+ * Warns of data stores that would be new and empty. Only AWS resources count, because a failover restores what is in
+ * Kubernetes.
+ */
 function checkEmptyStores({ resources }: Standby): readonly string[] {
   const empty = resources.filter(
     ({ type, urn, props }) =>
@@ -287,7 +305,7 @@ function checkGeneratedValues({ resources }: Standby): readonly string[] {
   );
 }
 
-/** The names of these decide which PVC a pod gets. */
+/** The Kubernetes types whose names decide which PVC a pod gets. */
 const NAMES_VOLUMES = ["core:Namespace", "core:PersistentVolumeClaim", "apps:StatefulSet"];
 
 function checkGeneratedNames({ resources }: Standby): readonly string[] {
@@ -314,7 +332,10 @@ function checkJobs({ objects }: Standby): readonly string[] {
   );
 }
 
-/** The Kubernetes provider implements these components itself, and fails without a cluster (provider_construct.go). */
+/**
+ * Matches the components that the Kubernetes provider implements itself, and that fail without a cluster
+ * (provider_construct.go).
+ */
 const NEEDS_CLUSTER = /^kubernetes:(?:helm\.sh\/v4|yaml\/v2|kustomize\/v2):/;
 
 function checkClusterComponents({ resources }: Standby): readonly string[] {

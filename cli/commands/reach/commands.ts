@@ -1,4 +1,4 @@
-/** `npm run reach`: arguments, options and help. */
+/** Defines the arguments, options and help of the `reach` command. */
 import type { Command } from "commander";
 import { defined } from "../../../model/defined";
 import { spellCommand } from "../../../policy/spelling";
@@ -53,7 +53,10 @@ Exit codes:
     });
 }
 
-/** If the environment is left out, the first word is `from`. Throws ExpectedError with the right command. */
+/**
+ * Throws ExpectedError with the corrected command if the first word isn't an environment. The user has then probably
+ * left it out, and begun with `from`.
+ */
 function refuseMissing(words: readonly string[]): void {
   const [environment = ""] = words;
   if (ENVIRONMENTS.includes(environment) || ENVIRONMENTS.length === 0) return;

@@ -13,19 +13,26 @@ import {
 } from "../../../policy/reachability/survey";
 import { covers, EVERY_TCP, intersection, isEmpty, NONE, type Traffic } from "../../../policy/reachability/traffic";
 
+/** The result of tracing traffic from one part of the network to another. */
 export interface Answer {
-  /** "assumed": reachable if routes and network ACLs that others manage allow it. */
+  /**
+   * Whether the traffic gets through. "assumed" means that it does if the routes and network ACLs that others manage
+   * allow it.
+   */
   readonly state: "reachable" | "assumed" | "blocked" | "undecided";
   /** The part of the requested traffic that is possible, or may be. */
   readonly traffic: Traffic;
-  /** The steps of one connection that shows the answer. Empty if there is no route at all. */
+  /** The steps of one connection that demonstrates the result. Empty if there is no route at all. */
   readonly steps: readonly Step[];
-  /** The traffic that the steps are about, if other ports take other steps. */
+  /** The example traffic that `steps` traces. Set only if other ports may take other steps. */
   readonly packet?: Traffic;
   readonly pair: Pair | undefined;
 }
 
-/** Users can name an end by its destination in the stack file, its name, its role, or one of its resources. */
+/**
+ * Returns a test for the connection ends that `name` refers to. Users can name an end by its destination in the stack
+ * file, its name, its role, or one of its resources.
+ */
 function matchEnds({ network, matrix }: Proof, name: string): (end: End) => boolean {
   const peer = matrix?.destinations?.find((destination) => destination.name === name)?.peer;
   if (peer === "internet") return (end) => nameOf(end) === peer;
@@ -36,13 +43,13 @@ function matchEnds({ network, matrix }: Proof, name: string): (end: End) => bool
     ("place" in end && (end.place.role === name || end.place.resources.some((one) => one.name === name)));
 }
 
-/** The ports of a destination of the stack file; undefined for any other name. */
+/** Returns the ports of the stack file's destination with this name, or undefined if there is no such destination. */
 export function findDeclaredTraffic({ matrix }: Proof, name: string): Traffic | undefined {
   const destination = matrix?.destinations?.find((candidate) => candidate.name === name);
   return destination && listTraffic(destination);
 }
 
-/** Undefined if an end has the name. Otherwise the names of all sources or destinations, sorted. */
+/** Returns the sorted names of all sources or destinations if `name` matches none of them, and otherwise undefined. */
 export function suggestNames(proof: Proof, side: "source" | "destination", name: string): string[] | undefined {
   const ends: readonly End[] = (side === "source" ? sources : destinations)(proof.network);
   if (ends.some(matchEnds(proof, name))) return undefined;
@@ -50,7 +57,10 @@ export function suggestNames(proof: Proof, side: "source" | "destination", name:
   return [...new Set([...ends.map(nameOf), ...declared.map((one) => one.name)])].sort();
 }
 
-/** The answer is "reachable" if any of the traffic gets from any end with the first name to any with the second. */
+/**
+ * Traces traffic between two named parts of the network. The result is "reachable" if any of the traffic gets from any
+ * end with the first name to any end with the second.
+ */
 export function answer(proof: Proof, from: string, to: string, traffic: Traffic): Answer {
   const { network, pairs } = proof;
   const [isCaller, isCalled] = [matchEnds(proof, from), matchEnds(proof, to)];
@@ -73,8 +83,8 @@ export function answer(proof: Proof, from: string, to: string, traffic: Traffic)
       ...(covers(packet, flows) ? {} : { packet }),
     };
   }
-  // The connection that gets furthest explains best what blocks it. Connections through a load balancer are only a last choice, because they say nothing about
-  // ports that it doesn't forward.
+  // The connection that gets furthest explains best what blocks the traffic. Connections through a load balancer are
+  // the last choice, because they show nothing about ports that it doesn't forward.
   const callers = sources(network).filter(isCaller);
   const called = destinations(network).filter(isCalled);
   const asked = pairsOf(network, callers, called, () => true);
@@ -84,17 +94,20 @@ export function answer(proof: Proof, from: string, to: string, traffic: Traffic)
   const stopped = best?.steps.at(-1)?.traffic;
   const blocked = { state: "blocked", traffic: NONE } as const;
   if (best === undefined) return { ...blocked, steps: [], pair: undefined };
-  // If the last step blocks all of the traffic, no example is needed.
+  // If the last step blocks all of the traffic, no example port is needed.
   if (stopped === undefined || covers(stopped, traffic)) return { ...blocked, ...best };
   const packet = firstOf(stopped);
   return { ...blocked, ...way(best.pair, packet), packet };
 }
 
-/** A single port as an example: the lowest one, but not 0 if there is another, because nothing listens on port 0. */
+/**
+ * Picks a single port of the traffic as an example: the lowest one, but not port 0 if there is another, because nothing
+ * listens on it.
+ */
 function firstOf(traffic: Traffic): Traffic {
   const [first, end] = traffic;
   if (first === undefined || end === undefined) return NONE;
-  // EVERY_TCP begins with port 0 of TCP, and ends with port 0 of UDP.
+  // The two bounds in `EVERY_TCP` are port 0 of TCP and port 0 of UDP, so this tests for port 0 of either protocol.
   const port = EVERY_TCP.includes(first) && end > first + 1 ? first + 1 : first;
   return [port, port + 1];
 }

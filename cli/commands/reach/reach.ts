@@ -1,4 +1,7 @@
-/** `npm run reach`: lists the possible connections in a stack's network, or explains whether one part reaches another. */
+/**
+ * The `reach` command lists the possible connections in a stack's network, or explains whether one part reaches
+ * another.
+ */
 import { describeAssumptions, listAssumptions } from "../../../policy/assumptions";
 import { reachability } from "../../../policy/network/reachability";
 import { type Proof, proofOf } from "../../../policy/reachability/proof";
@@ -23,7 +26,10 @@ export interface ReachArgs {
   readonly json: boolean;
 }
 
-/** Returns the exit code for the answer. Throws ExpectedError for an unknown name or an invalid port. */
+/**
+ * Runs the `reach` command and returns the exit code for its answer. Throws ExpectedError for an unknown name or an
+ * invalid port.
+ */
 export async function reach({ source, question, json }: ReachArgs): Promise<number> {
   const stack = stackOf(await stateOf(source).finally(progressDone));
   const assumptions = describeAssumptions(
@@ -42,7 +48,8 @@ export async function reach({ source, question, json }: ReachArgs): Promise<numb
   const declared = findDeclaredTraffic(proof, to);
   const found = answer(proof, from, to, port === undefined ? (declared ?? ALL) : trafficOf(port));
   const { pair } = found;
-  // A destination's addresses may have another name too, such as "internet".
+  // A destination of the stack file keeps the name that the user gave, because its addresses may have another name too,
+  // such as "internet".
   const asked = {
     from: pair === undefined ? from : nameOf(pair.from),
     to: pair === undefined || declared !== undefined ? to : nameOf(pair.to),
@@ -88,7 +95,7 @@ function refuseUnknown(proof: Proof, from: string, to: string): void {
   if (problems.length > 0) throw new ExpectedError(problems.join("\n"));
 }
 
-/** "50000", "2379-2380", "8472/udp", "icmp". */
+/** Parses a port argument such as "50000", "2379-2380", "8472/udp" or "icmp". Throws ExpectedError if it is invalid. */
 function trafficOf(text: string): Traffic {
   const [, from, to = from, protocol = "tcp"] = /^(\d{1,5})(?:-(\d{1,5}))?(?:\/(tcp|udp))?$/.exec(text) ?? [];
   if (from !== undefined && Number(from) <= Number(to) && Number(to) <= 65535) {

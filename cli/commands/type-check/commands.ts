@@ -1,4 +1,7 @@
-/** `palisade type-check`. The preview and the gate run it beside their evaluation (cli/evaluate/type-check.ts). */
+/**
+ * Defines the options and help of the `type-check` command. The preview and the gate run this command in a second
+ * process while they evaluate the policies (cli/evaluate/type-check.ts).
+ */
 import type { Command } from "commander";
 import { spellCommand, spellDocs } from "../../../policy/spelling";
 

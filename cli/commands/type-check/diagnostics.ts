@@ -1,4 +1,4 @@
-/** Finds the type errors that stop ts-node, with which Pulumi compiles a program. */
+/** Finds the type errors that would stop ts-node, which Pulumi uses to compile a program. */
 import { existsSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import type * as TypeScript from "typescript";
@@ -7,10 +7,11 @@ import { requireFromSdk } from "../../evaluate/program-mode";
 import { digestFiles, type TypeCheck, type TypeProblem } from "../../evaluate/type-check";
 import { listFoldersAbove } from "../../lib/package-manager";
 
-/** Pulumi's defaults. They also override what a tsconfig.json inherits with `extends`. */
+/** Pulumi's default compiler options. They also override what a tsconfig.json inherits with `extends`. */
 const DEFAULTS = { module: "nodenext", moduleResolution: "nodenext" };
-/** ts-node ignores errors about `rootDir` and about an empty list of files, and these options. */
+/** The codes of the diagnostics that ts-node ignores: those about `rootDir` and about an empty list of files. */
 const IGNORED_CODES = [6059, 18002, 18003];
+/** The compiler options that ts-node ignores. */
 const IGNORED_OPTIONS = [
   "composite",
   "declaration",
@@ -26,6 +27,7 @@ const IGNORED_OPTIONS = [
 ];
 const LOCKFILES = ["package-lock.json", "pnpm-lock.yaml", "yarn.lock"];
 
+/** The Pulumi program to check: its project folder, entry file and tsconfig.json, and whether it is an ES module. */
 export interface Subject {
   readonly project: string;
   readonly entry: string;
@@ -33,7 +35,10 @@ export interface Subject {
   readonly isModule: boolean;
 }
 
-/** The part of tsconfig.json that only a project's own ts-node reads. The one in Pulumi's SDK is older. */
+/**
+ * The "ts-node" section of tsconfig.json. Only a project's own ts-node reads it, because the one in Pulumi's SDK is
+ * older.
+ */
 interface TsNodeSettings {
   readonly transpileOnly?: boolean;
   readonly swc?: boolean;
@@ -42,6 +47,10 @@ interface TsNodeSettings {
   readonly compilerOptions?: object;
 }
 
+/**
+ * Type-checks a program with the settings that Pulumi uses. Returns the errors, and digests of the files that they
+ * depend on.
+ */
 export function checkTypes({ project, entry, tsconfig, isModule }: Subject): TypeCheck {
   const fromSdk = requireFromSdk(project);
   const ts: typeof TypeScript = fromSdk("typescript");
@@ -75,7 +84,7 @@ export function checkTypes({ project, entry, tsconfig, isModule }: Subject): Typ
         message: `TS${code}: ${ts.flattenDiagnosticMessageText(messageText, "\n").split("\n")[0]?.replace(/\.$/, "")}`,
       }),
     );
-  // A library counts by its package.json, because some have thousands of files.
+  // A library is represented by its package.json, because some have thousands of files.
   const sources = program
     .getSourceFiles()
     .map(({ fileName }) => fileName.replace(/^(.*\/node_modules\/(?:@[^/]+\/)?[^/]+)\/.*/, "$1/package.json"));
@@ -93,8 +102,8 @@ export function checkTypes({ project, entry, tsconfig, isModule }: Subject): Typ
 }
 
 /**
- * Returns the files that Node would load from `entries`. ts-node compiles a file only then, so the errors of one that is
- * imported just for its types don't count.
+ * Returns the files that Node would load from `entries`. ts-node compiles a file only when it is loaded, so errors in a
+ * file that is imported just for its types don't count.
  */
 function followImports(
   ts: typeof TypeScript,
@@ -105,7 +114,8 @@ function followImports(
   const paths = new Set(entries);
   let program = ts.createProgram([...paths, ...ambient], options);
   for (const path of paths) {
-    // The compiler doesn't follow `require`, and emits nothing for a workspace's package unless it is a root.
+    // Create the program again with this file as a root if needed, because the compiler doesn't follow `require`, and
+    // emits nothing for a workspace package that isn't a root.
     const known = program.getSourceFile(path);
     if (known === undefined || program.isSourceFileFromExternalLibrary(known))
       program = ts.createProgram([...paths, ...ambient], options, undefined, program);

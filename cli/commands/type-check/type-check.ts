@@ -6,7 +6,10 @@ import { PROJECT_FOLDER } from "../../lib/root";
 import { formatJson, print, progress, progressDone } from "../../lib/terminal";
 import { checkTypes } from "./diagnostics";
 
-/** Returns the exit code. Throws ExpectedError or ConfigError. */
+/**
+ * Runs the `type-check` command: prints the program's type errors and returns the exit code. Throws ExpectedError or
+ * ConfigError if the check can't run.
+ */
 export function reportTypeErrors(asJson: boolean): number {
   const { entry, tsconfig, format } = readProgramMode(PROJECT_FOLDER);
   const subject = { project: PROJECT_FOLDER, entry, isModule: format !== "commonjs" };
