@@ -82,8 +82,9 @@ async function openAsUser(loaded: LoadedEnvironment, role: TalosRole, listener: 
  */
 function isKubeconfigOutdated(authority: string): boolean {
   const data = /"certificate-authority-data":"([^"]+)"/.exec(process.env["KUBERNETES_EXEC_INFO"] ?? "")?.[1];
-  const sort = (pem: string): string => splitCertificates(pem).toSorted().join();
-  return data !== undefined && sort(Buffer.from(data, "base64").toString()) !== sort(authority);
+  if (data === undefined) return false;
+  const normalize = (pem: string): string => splitCertificates(pem).toSorted().join();
+  return normalize(Buffer.from(data, "base64").toString()) !== normalize(authority);
 }
 
 /**

@@ -26,7 +26,8 @@ export function locateFile(
   role: string | undefined,
   kind: "kubeconfig" | "refusal" | "session",
 ): string {
-  return join(PROJECT_FOLDER, FOLDER, [environment, role ?? [], kind].flat().join("."));
+  const name = role === undefined ? `${environment}.${kind}` : `${environment}.${role}.${kind}`;
+  return join(PROJECT_FOLDER, FOLDER, name);
 }
 
 /**

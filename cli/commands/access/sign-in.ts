@@ -74,7 +74,8 @@ export async function signIn(
   }
   const caller = await showProgress(mfa, requireCaller(config.account));
   const file = locateFile(config.environment, role, "session");
-  const saved = mfa?.mfaCode === undefined ? readSession(file, caller, mfa ? COMMAND_MINUTES : 1) : undefined;
+  const minutesNeeded = mfa ? COMMAND_MINUTES : 1;
+  const saved = mfa?.mfaCode === undefined ? readSession(file, caller, minutesNeeded) : undefined;
   const credentials = saved ?? (await assumeRole(loaded, role, caller, mfa, savesSession ? file : undefined));
   const person = await prove();
   adoptCredentials(credentials);
@@ -139,8 +140,8 @@ async function assumeRole(
       return reject(`enter an MFA code in ${spellCommand("kubeconfig", config.environment, "--role", role)}, or `);
     if (process.stdin.isTTY !== true) return reject("give your MFA code with --mfa-code, or ");
   }
-  const session =
-    (await assume(await askForMfa(connect(IAM, config.account), caller, mfa))) ?? reject("try the next MFA code, or ");
+  const mfaParameters = await askForMfa(connect(IAM, config.account), caller, mfa);
+  const session = (await assume(mfaParameters)) ?? reject("try the next MFA code, or ");
   if (file === undefined) return session;
   mkdirSync(dirname(file), { recursive: true, mode: PRIVATE_FOLDER });
   rmSync(file, { force: true });

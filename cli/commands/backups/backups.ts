@@ -74,8 +74,8 @@ export async function backups(environment: string, options: BackupsOptions): Pro
   for (const { id, reason } of all.slice(0, SHOWN)) if (reason !== undefined) tell(`${id} is rejected: ${reason}`);
   process.stdout.write(options.json ? formatJson(all) : listOf(all, options.all ? all.length : SHOWN));
   const hours = backup.alarm.overdueHours ?? 0;
-  if (all.some((one) => isAccepted(one) && Date.now() - one.taken.getTime() < hours * 3_600_000))
-    return ExitCode.passed;
+  const isRecent = ({ taken }: ReviewedBackup): boolean => Date.now() - taken.getTime() < hours * 3_600_000;
+  if (all.some((one) => isAccepted(one) && isRecent(one))) return ExitCode.passed;
   tell(`No complete backup in the last ${hours} hours; add --now to create one, or to see why that fails.`);
   return ExitCode.failed;
 }
@@ -92,5 +92,6 @@ function listOf(all: readonly ReviewedBackup[], most: number): string {
       one.isWhole ? "complete" : "incomplete",
       one.signature ?? "unchecked",
     ]);
-  return `${table(COLUMNS, rows)}\n${all.length > most ? `and ${all.length - most} older ones: add --all\n` : ""}`;
+  const footer = all.length > most ? `and ${all.length - most} older ones: add --all\n` : "";
+  return `${table(COLUMNS, rows)}\n${footer}`;
 }

@@ -80,5 +80,7 @@ async function findCurrentRun({ config }: LoadedEnvironment): Promise<FailedRun 
   const run = loadFailedRun(config.environment);
   if (run === undefined) return undefined;
   const state = await withProgress(new Backend(config).findStateObject()).catch(() => undefined);
-  return (state?.LastModified?.getTime() ?? 0) > Date.parse(run.ended) + SKEW_MILLISECONDS ? undefined : run;
+  const stateWritten = state?.LastModified?.getTime() ?? 0;
+  const isOutdated = stateWritten > Date.parse(run.ended) + SKEW_MILLISECONDS;
+  return isOutdated ? undefined : run;
 }

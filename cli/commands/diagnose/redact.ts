@@ -52,7 +52,8 @@ function redactLine(whole: string): string {
 
 /** Hides the value of each assignment in a line whose name suggests a secret. Booleans, null and ARNs stay. */
 function hideAssigned(line: string): string {
-  let [result, end] = ["", 0];
+  let result = "";
+  let end = 0;
   for (const { 0: start, 1: name = "", index } of line.matchAll(ASSIGNMENT)) {
     if (index < end || !hidesValue(name)) continue;
     const from = index + start.length;
@@ -73,13 +74,19 @@ function hideWord(word: string): string {
   if (looksSecret(word)) return HIDDEN;
   if (word.startsWith("arn:")) return word;
   return word.replace(RANDOM_WORD, (run, index: number) => {
-    if (word.endsWith("sha256:", index)) return run;
-    // A name in camel case has whole words, and rarely changes between upper case, lower case and digits.
-    const changes = run.match(/[a-z][A-Z\d]|[A-Z][A-Z\d]|\d[A-Za-z]/g)?.length ?? 0;
-    const isName = changes <= run.length / 5 && (run.match(/[a-z]{4,}/g)?.length ?? 0) >= 3;
-    const isRandom = /[A-Z]/.test(run) && /[a-z]/.test(run) && !isName;
-    return isRandom || /[0-9a-f]{32}|[A-Z0-9]{24}/.test(run) ? HIDDEN : run;
+    const isDigest = word.endsWith("sha256:", index);
+    return !isDigest && looksRandom(run) ? HIDDEN : run;
   });
+}
+
+/** Returns whether a long run of characters looks like a generated key or token rather than a name. */
+function looksRandom(run: string): boolean {
+  // A name in camel case has whole words, and rarely changes between upper case, lower case and digits.
+  const caseChanges = run.match(/[a-z][A-Z\d]|[A-Z][A-Z\d]|\d[A-Za-z]/g)?.length ?? 0;
+  const wholeWords = run.match(/[a-z]{4,}/g)?.length ?? 0;
+  const isName = caseChanges <= run.length / 5 && wholeWords >= 3;
+  const hasMixedCase = /[A-Z]/.test(run) && /[a-z]/.test(run);
+  return (hasMixedCase && !isName) || /[0-9a-f]{32}|[A-Z0-9]{24}/.test(run);
 }
 
 /** Matches the keys of free-form settings, which are omitted entirely because no pattern finds every secret in them. */

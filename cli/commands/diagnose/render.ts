@@ -12,7 +12,8 @@ const COLORS: Readonly<Record<Status, (text: string) => string>> = {
   fail: paint.red,
   unknown: paint.yellow,
 };
-const [STATUS, CHECK] = [8, 15];
+const STATUS = 8;
+const CHECK = 15;
 const MOST_LINES = 12;
 const LONGEST_LINE = 1200;
 
@@ -76,7 +77,8 @@ export function renderDiagnosis(results: readonly CheckResult[]): string {
   const unknown = results.filter(({ status }) => status === "unknown");
   // Warnings get no details if a check has failed, because they would distract from the failure.
   const others = first?.status === "fail" ? [] : results.filter(({ status }) => status === "warn");
-  const hints = first === undefined ? [...new Map(unknown.map((one) => [one.next, one])).values()] : [];
+  const unknownByNextStep = new Map(unknown.map((one) => [one.next, one]));
+  const hints = first === undefined ? [...unknownByNextStep.values()] : [];
   const outcome = others.length === 0 ? "No problem found" : "Nothing has failed";
   const caveats = [
     ...(others.length === 0 ? [] : ["see the warnings"]),

@@ -45,7 +45,8 @@ export function findPrimary({ account, standby }: StackConfig, options: Restorat
   const config = standby?.of === undefined ? undefined : loadForOperation({ environment: standby.of }).config;
   const home = config?.account.region ?? standby?.region ?? account.region;
   const copies = config?.account.backupRegions ?? [];
-  if (config !== undefined && config.account.id !== account.id && (options.profile ?? options.file) === undefined) {
+  const usesDeployRole = (options.profile ?? options.file) === undefined;
+  if (config !== undefined && config.account.id !== account.id && usesDeployRole) {
     throw new ExpectedError(
       `--profile: is needed, because the backups of ${config.environment} are in another account; name an AWS profile that may read them`,
     );

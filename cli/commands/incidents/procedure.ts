@@ -78,7 +78,8 @@ export function withoutRepeats(): Log {
  * procedure, unless the step is independent.
  */
 async function take({ steps, afterwards }: Procedure, record: IncidentRecord): Promise<number> {
-  let [isWhole, isStopped] = [true, false];
+  let isWhole = true;
+  let isStopped = false;
   for (const [index, { text, run, isIndependent, hasOwnOutput }] of steps.entries()) {
     const problems: string[] = [];
     tell(text, `[${index + 1}/${steps.length}] `);

@@ -30,10 +30,9 @@ export type RebuildOptions = IncidentOptions & SourceOptions & RebuildChoices & 
 
 /** Plans the rebuild of etcd, and runs it after the user has confirmed. Returns the exit code. */
 export function rebuild(environment: string, options: RebuildOptions): Promise<number> {
-  if (
-    options.backup === SURVIVOR &&
-    (options.from ?? options.region ?? options.secondAccount ?? options.before) !== undefined
-  ) {
+  const selectsEarlierBackup =
+    (options.from ?? options.region ?? options.secondAccount ?? options.before) !== undefined;
+  if (options.backup === SURVIVOR && selectsEarlierBackup) {
     throw new ExpectedError(
       `--backup ${SURVIVOR}: restores no earlier backup; omit --before, --from, --region and --second-account`,
     );

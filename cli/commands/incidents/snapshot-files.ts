@@ -74,11 +74,10 @@ export async function readSnapshotFile<T>(
 
 /** Returns the path of the snapshot with this ID that `rebuild` saved on this machine, or undefined. */
 export function findSavedFile(id: string): string | undefined {
-  const name = existsSync(FOLDER)
-    ? readdirSync(FOLDER)
-        .toSorted()
-        .findLast((one) => one.endsWith(`-${id}.db.age`))
-    : undefined;
+  if (!existsSync(FOLDER)) return undefined;
+  const name = readdirSync(FOLDER)
+    .toSorted()
+    .findLast((one) => one.endsWith(`-${id}.db.age`));
   return name && join(FOLDER, name);
 }
 

@@ -36,18 +36,17 @@ export async function machineConfigs(environment: string, options: MachineConfig
     node,
     text: renderMachineConfig(cluster, node, bundle),
   }));
+  const measureUserData = (node: (typeof configs)[number]["node"]): string => {
+    if (node.role !== "worker") return "never user data";
+    const canonical = renderCanonical(machineDocuments(cluster, node, bundle));
+    const userData = encodeUserData(canonical, `workers (${node.pool})`);
+    return String(Buffer.from(userData, "base64").length);
+  };
   const rows = configs.map(({ node, text }) => [
     `${node.name}.yaml`,
     node.role === "control-plane" ? node.address : "-",
     String(Buffer.byteLength(text)),
-    node.role === "worker"
-      ? String(
-          Buffer.from(
-            encodeUserData(renderCanonical(machineDocuments(cluster, node, bundle)), `workers (${node.pool})`),
-            "base64",
-          ).length,
-        )
-      : "never user data",
+    measureUserData(node),
   ]);
   await waitingSignals();
   writePrivateFolder(options.out, Object.fromEntries(configs.map(({ node, text }) => [`${node.name}.yaml`, text])));

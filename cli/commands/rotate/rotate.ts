@@ -120,11 +120,13 @@ async function checkCluster(
 /** Has the reconcile Lambda function encrypt all Secrets with the new key. Returns the Secrets that failed. */
 async function rewriteSecrets(plan: Plan): Promise<readonly string[]> {
   const failed: string[] = [];
-  let [count, from] = [0, ""];
+  let count = 0;
+  let from = "";
   do {
     const page = await callFunction<Rewritten>(plan, { request: "rewrite-secrets", from });
     failed.push(...page.failed);
-    [count, from] = [count + page.count, page.next];
+    count += page.count;
+    from = page.next;
     tell(`${count - failed.length} Secrets are encrypted with the new key.`);
   } while (from !== "");
   return failed;

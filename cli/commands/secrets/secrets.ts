@@ -91,6 +91,7 @@ export async function secretsEncrypt(file: string, options: WriteOptions): Promi
 }
 
 function verdict(file: string, { keys, problems, warnings }: Omit<BadBundle, "isBundle">): string {
+  const problemCount = problems.length === 1 ? "1 problem" : `${problems.length} problems`;
   const lines = [
     ...(keys.length === 0 ? [] : [keyTable(keys), "", fingerprintTable(keys), ""]),
     ...warnings.map((warning) => `${paint.yellow("warning")} ${formatProblem(warning)}`),
@@ -98,7 +99,7 @@ function verdict(file: string, { keys, problems, warnings }: Omit<BadBundle, "is
     ...(warnings.length + problems.length === 0 ? [] : [""]),
     problems.length === 0
       ? `${paint.green("PASSED")} ${inputName(file)}: all keys of a cluster, each with its certificate`
-      : `${paint.red("FAILED")} ${inputName(file)}: ${problems.length === 1 ? "1 problem" : `${problems.length} problems`}`,
+      : `${paint.red("FAILED")} ${inputName(file)}: ${problemCount}`,
   ];
   return `${lines.join("\n")}\n`;
 }
@@ -112,7 +113,8 @@ function put(output: string, content: string, recipients: readonly string[]): vo
   }
   writeNewFile(output, content, { encrypted: recipients.length > 0 });
   const count = new Set(recipients).size;
-  const readers = count === 0 ? "plain text" : `encrypted to ${count === 1 ? "1 recipient" : `${count} recipients`}`;
+  const recipientCount = count === 1 ? "1 recipient" : `${count} recipients`;
+  const readers = count === 0 ? "plain text" : `encrypted to ${recipientCount}`;
   process.stdout.write(`written: ${visible(output)} (${readers})\n`);
 }
 

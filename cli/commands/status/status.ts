@@ -47,7 +47,7 @@ export async function showStatus(environment: string, options: StatusOptions): P
       refreshes: () => listRefreshes(plan),
     }),
   );
-  const state = (["failed", "unknown"] as const).find((one) => checks.some((row) => row.state === one)) ?? "ok";
+  const state = findWorstState(checks);
   process.stdout.write(
     options.json
       ? formatJson({ environment: plan.environment, state, checks })
@@ -78,6 +78,12 @@ async function signIn(loaded: LoadedEnvironment, options: StatusOptions): Promis
     }
   }
   throw outages[0];
+}
+
+function findWorstState(checks: readonly StatusRow[]): "failed" | "unknown" | "ok" {
+  if (checks.some(({ state }) => state === "failed")) return "failed";
+  if (checks.some(({ state }) => state === "unknown")) return "unknown";
+  return "ok";
 }
 
 function formatChecks(checks: readonly StatusRow[]): string {

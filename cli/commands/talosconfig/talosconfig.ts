@@ -67,8 +67,9 @@ function wishOf({ plan }: LoadedEnvironment, options: TalosconfigOptions): Wish 
   const hours = Number(options.hours ?? TALOS_ROLES[role].hours);
   const nodes = plan.reconcile.target.controlPlanes;
   const address = nodes.find(({ identity }) => identity === options.node)?.address ?? options.node;
+  const areHoursValid = hours > 0 && hours <= mostHours;
   const problems = [
-    !(hours > 0 && hours <= mostHours) &&
+    !areHoursValid &&
       `--hours: must be above 0 and at most ${mostHours} for ${options.role}, got ${JSON.stringify(options.hours)}; request new credentials when they expire`,
     !isIPv4(address) &&
       `--node: is not a node, got ${JSON.stringify(address)}; use ${nodes.map(({ identity }) => identity).join(", ")} or an address`,

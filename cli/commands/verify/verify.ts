@@ -63,7 +63,8 @@ async function verifyAsUser(
   try {
     const name = plan.access.kubernetes.serverName;
     const endpoint = { server: await reach(name, API_PORT), name, authority, client };
-    const api = (await readyRelease(endpoint).catch(() => undefined)) === undefined ? undefined : endpoint;
+    const release = await readyRelease(endpoint).catch(() => undefined);
+    const api = release === undefined ? undefined : endpoint;
     return await verifyCluster(
       { config, controlPlanes: plan.reconcile.target.controlPlanes, talos: { ...talos, reach }, api },
       args,
