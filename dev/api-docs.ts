@@ -1,5 +1,5 @@
 /**
- * docs/reference/api.md, generated from what the package exports. Doc comments may have the tags `@param`, `@default`
+ * Generates docs/reference/api.md from what the package exports. Doc comments may have the tags `@param`, `@default`
  * and `@example`. `@public` adds a type that is not exported to the page, and `@opaque` leaves out a type's members.
  */
 import { readFileSync } from "node:fs";
@@ -33,6 +33,7 @@ export function renderApiReference(): string {
   return `${[INTRODUCTION, contents.join("\n"), ...sections].filter((block) => block !== "").join("\n\n")}\n`;
 }
 
+/** Returns the import name and the parsed source file of each module that package.json exports with types. */
 function listEntryPoints(): readonly (readonly [string, ts.SourceFile])[] {
   const { name, exports } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8")) as {
     readonly name: string;
@@ -50,7 +51,10 @@ function listEntryPoints(): readonly (readonly [string, ts.SourceFile])[] {
   );
 }
 
-/** Functions come first, and each item is followed by the public types that it names. Arguments go with their class. */
+/**
+ * Lists the declarations that the page describes for a module. Functions come first, and each declaration is followed
+ * by the public types that it names. An `...Args` interface is left out, because it is shown with its class.
+ */
 function listItems(file: ts.SourceFile): readonly Declaration[] {
   const exported = listExports(file);
   const args = exported.map(findArgs);
@@ -70,6 +74,7 @@ function listItems(file: ts.SourceFile): readonly Declaration[] {
   return [...items];
 }
 
+/** Returns the `...Args` interface that a class's constructor takes, or undefined if there is none. */
 function findArgs(item: Declaration): ts.InterfaceDeclaration | undefined {
   if (!ts.isClassDeclaration(item)) return undefined;
   return listParameters(item)
@@ -138,7 +143,7 @@ function renderDefinition(item: Declaration, described: ReadonlySet<Declaration>
       ];
 }
 
-/** A member whose type has documented members of its own gets a table below. */
+/** Renders a table of members. A member whose type has documented members of its own gets another table below. */
 function renderMembers(
   title: string,
   members: readonly Member[],
@@ -165,9 +170,9 @@ function renderMembers(
   ];
 }
 
-/** Links to the first type in it that the page describes. */
+/** Renders a type as code, with a link to the first type in it that the page describes. */
 function renderType(type: ts.TypeNode | undefined, described: ReadonlySet<Declaration>): string {
-  // Only constants lack an annotation.
+  // A member without a type annotation is a constant, because all other members have one.
   if (type === undefined) return "constant";
   const target = listReferences(type).find((one) => described.has(one));
   return target === undefined
@@ -175,7 +180,7 @@ function renderType(type: ts.TypeNode | undefined, described: ReadonlySet<Declar
     : `[\`${shorten(type)}\`](#${toAnchor(target.name?.text ?? "")})`;
 }
 
-/** One line, without comments, `readonly`, `Readonly<>` and `pulumi.`. */
+/** Returns a node's source text on one line, without doc comments, `readonly`, `Readonly<>` and `pulumi.`. */
 function shorten(node: ts.Node): string {
   const wrapped =
     ts.isTypeReferenceNode(node) && node.typeName.getText() === "Readonly" ? node.typeArguments?.[0] : undefined;

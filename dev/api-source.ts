@@ -1,6 +1,6 @@
 /**
- * Reads declarations and their doc comments from the source. It only parses: a type checker would load the declarations
- * of `@pulumi/aws`, which takes many seconds.
+ * Reads declarations and their doc comments from TypeScript source. The files are only parsed, because a type checker
+ * would load the declarations of `@pulumi/aws`, which takes many seconds.
  */
 import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -13,21 +13,25 @@ export type Declaration =
   | ts.TypeAliasDeclaration;
 
 export interface DocComment {
-  /** Markdown, up to the first tag. */
+  /** The comment's Markdown text, up to the first tag. */
   readonly text: string;
-  /** The text after each tag, by `default`, `example`, `param NAME` and so on. */
+  /** The text after each tag, keyed by `default`, `example`, `param NAME` and so on. */
   readonly tags: ReadonlyMap<string, string>;
 }
 
 const files = new Map<string, ts.SourceFile>();
 
+/** Parses a TypeScript file, or returns the cached result. */
 export function parseFile(path: string): ts.SourceFile {
   const file = files.get(path) ?? ts.createSourceFile(path, readFileSync(path, "utf8"), ts.ScriptTarget.Latest, true);
   files.set(path, file);
   return file;
 }
 
-/** Its own declarations and those that it re-exports. Throws for any other export, so that none is left out silently. */
+/**
+ * Lists the functions, classes and types that a file exports or re-exports. Throws for any other export, so that no
+ * export is silently left out of the API page.
+ */
 export function listExports(file: ts.SourceFile): readonly Declaration[] {
   return file.statements.flatMap((statement) => {
     const isExported = ts.canHaveModifiers(statement) && hasModifier(statement, ts.SyntaxKind.ExportKeyword);
@@ -41,7 +45,7 @@ export function listExports(file: ts.SourceFile): readonly Declaration[] {
   });
 }
 
-/** Follows imports and re-exports within the repository. */
+/** Returns the declaration of a name that a file uses, following imports and re-exports within the repository. */
 export function findDeclaration(file: ts.SourceFile, name: string): Declaration | undefined {
   for (const statement of file.statements) {
     if (isDeclaration(statement) && statement.name?.text === name) return statement;
@@ -55,7 +59,7 @@ export function findDeclaration(file: ts.SourceFile, name: string): Declaration 
   return undefined;
 }
 
-/** The declarations of the repository that the types below a node name. */
+/** Lists the repository's declarations that the type references in a syntax node refer to. */
 export function listReferences(node: ts.Node): readonly Declaration[] {
   const own = ts.isTypeReferenceNode(node) ? findDeclaration(node.getSourceFile(), node.typeName.getText()) : undefined;
   const found = own === undefined ? [] : [own];
@@ -67,9 +71,9 @@ export function hasModifier(node: ts.HasModifiers, kind: ts.SyntaxKind): boolean
   return ts.getModifiers(node)?.some((modifier) => modifier.kind === kind) === true;
 }
 
-/** The comment before a node, or the first one of a file. */
+/** Returns the doc comment before a syntax node. For a source file, returns its first doc comment. */
 export function readDocComment(node: ts.Node): DocComment {
-  // The comment of a union's alternative stands before its "|", and so is not part of the node.
+  // The comment of a union's alternative comes before its "|", so the search starts at the previous alternative's end.
   const siblings = ts.isSourceFile(node) || !ts.isUnionTypeNode(node.parent) ? [] : node.parent.types;
   const start =
     siblings.length === 0 ? node.pos : (siblings.findLast(({ end }) => end <= node.pos)?.end ?? node.parent.pos);

@@ -1,4 +1,7 @@
-/** `npm run bench`: times previews as whole processes, in turn with the same program under Pulumi's own mocks. It only prints figures. */
+/**
+ * The `bench` command runs the benchmarks and only prints their figures. This file also times previews as whole
+ * processes, alternating with the same program under Pulumi's own mocks.
+ */
 
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { availableParallelism, cpus, tmpdir } from "node:os";
@@ -20,11 +23,11 @@ import { processRun, type Run, spreadOf } from "./bench/process-run";
 import { reachabilityReport } from "./bench/reachability";
 import { reportStateTraffic } from "./bench/state-traffic";
 
-/** About the number of resources for which the goal of 1 ms a resource is set. */
+/** The approximate number of resources of the large stack, for which the goal of 1 ms a resource is set. */
 const LARGE = 5000;
-/** Rounds for a figure of a few milliseconds. */
+/** The minimum number of runs for timing a machine configuration, which takes only a few milliseconds. */
 const MACHINE_CONFIG_RUNS = 15;
-/** Staging's resources besides worker pools. */
+/** The number of resources in the sample `staging`, besides its worker pools. */
 const BESIDE_POOLS = 290;
 
 interface PreviewOutput {
@@ -38,6 +41,7 @@ interface Subject {
   readonly args: readonly string[];
 }
 
+/** Runs all benchmarks, or the part that `--only` names, and prints their reports. Returns the exit code. */
 export async function bench(options: { readonly runs: string; readonly only?: BenchPart }): Promise<number> {
   const runs = runsOf(options.runs);
   const parts: Readonly<Record<BenchPart, () => Promise<string>>> = {
@@ -71,7 +75,8 @@ async function previewsReport(runs: number): Promise<string> {
     writeFileSync(large, largeStackFile(staging, LARGE - BESIDE_POOLS));
     const subjects = subjectsOf(large);
     const measured = new Map(subjects.map((subject) => [subject, [] as Run[]]));
-    // In turn, so that the machine's load affects all of them alike. The first round fills the compile caches, and isn't counted.
+    // The commands take turns, so that the machine's load affects all of them alike. The first round fills the compile
+    // caches, and isn't counted.
     for (let round = 0; round <= runs; round++) {
       for (const [subject, results] of measured) {
         progress(`round ${round} of ${runs}: ${subject.title} ...`);
@@ -184,6 +189,7 @@ function short(milliseconds: number): string {
 
 const PHASES = ["start", "plan", "record", "judge"] as const;
 
+/** Returns the median milliseconds of each phase of a preview, followed by the rest of the process's time. */
 function phasesOf(results: readonly Run[]): readonly string[] {
   const median = (phase: (typeof PHASES)[number]) =>
     spreadOf(results.map(({ output }) => (output as PreviewOutput).timings[phase] ?? 0)).median;

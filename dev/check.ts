@@ -1,4 +1,7 @@
-/** The checks besides tests: types, lint and format, generated pages. All of them run, and the exit code says whether one failed. */
+/**
+ * The `check` command checks types, lint, format and the generated pages. All checks run even if an earlier check
+ * fails, and the exit code shows whether any failed.
+ */
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { ExitCode } from "../cli/lib/exit";

@@ -1,4 +1,7 @@
-/** docs/reference/checklist.md: the checklist with its policies, the hardening of nodes, and kube-bench's results. */
+/**
+ * Generates docs/reference/checklist.md: the checklist with its policies, the hardening of nodes, and kube-bench's
+ * expected results.
+ */
 import {
   type ExpectedResult,
   KUBE_BENCH,

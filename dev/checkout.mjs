@@ -1,4 +1,7 @@
-/** Installs what a checkout needs before a command can run, and lists the test suites. cli/start.mjs loads it. It is plain JavaScript, because nothing may be installed yet. */
+/**
+ * Installs what a checkout needs before a command can run, and lists the test suites. cli/start.mjs loads this file,
+ * which is plain JavaScript because nothing may be installed yet.
+ */
 import { createHash } from "node:crypto";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -7,12 +10,17 @@ import { fail, npm } from "../cli/node-binary.mjs";
 
 const ROOT = dirname(dirname(fileURLToPath(import.meta.url)));
 
-/** If one of these packages is missing, no command can start. */
+/** The packages without which no command can start. If any is missing, the dependencies are installed again. */
 const NEEDED = ["esbuild", "commander", "jest"];
-/** Commands that `pulumi up` runs. Its program is using the installed modules then, so they must not be reinstalled. */
+/**
+ * The commands that `pulumi up` runs. They must not reinstall the modules, because the Pulumi program is using them.
+ */
 const RUN_IN_PULUMI = ["cluster-access", "charts"];
 
-/** Commands that run tests: Jest's configuration, and the real programs that dev/tools/build.mjs must build first. */
+/**
+ * The commands that run tests, each with its Jest configuration and the programs that dev/tools/build.mjs must build
+ * first.
+ */
 const SUITES = {
   test: { programs: [], config: "jest.config.js", withoutArguments: "test/support/jest/batched.config.js" },
   "test:commands": {
@@ -58,7 +66,8 @@ const SUITES = {
 };
 
 /**
- * Runs `npm ci`, unless there is a complete install from the same lockfile. The stamp is written last, so an install that was interrupted is repeated.
+ * Runs `npm ci`, unless there is a complete install from the same lockfile. The stamp file is written last, so that an
+ * interrupted install is repeated.
  */
 export function installOnce(command) {
   const lock = createHash("sha256").update(lockfile()).digest("hex");
@@ -83,7 +92,10 @@ function lockfile() {
   }
 }
 
-/** Node's arguments for each process of a suite. They run in turn until one fails. Undefined for other commands, and for --help. */
+/**
+ * Returns Node's arguments for each process of a test suite. The processes run in turn until one fails. Returns
+ * undefined for other commands, and for --help.
+ */
 export function suite(name, rest) {
   if (rest.includes("--help") || rest.includes("-h")) return undefined;
   const found = SUITES[name] ?? Object.values(SUITES).find(({ alias }) => alias === name);

@@ -1,25 +1,30 @@
-/** docs/reference/commands.md, generated from the commands and help texts of the installed package. */
+/** Generates docs/reference/commands.md from the commands and help texts of the installed package. */
 import { execFileSync } from "node:child_process";
 import type { Argument, Command, Option } from "commander";
 import { ROOT } from "../cli/lib/root";
 import { renderTable } from "./markdown";
 
-/** The package's spelling is chosen when policy/spelling.ts is loaded, so this needs a process of its own. */
+/**
+ * The script that prints the page. It needs a process of its own, because policy/spelling.ts decides when it is loaded
+ * whether commands are written as in the package or as in a checkout.
+ */
 const PRINT_PAGE = `
   globalThis.PALISADE_IS_PACKAGE = true;
   const addInit = require("./cli/commands/init/commands").initCommands;
   process.stdout.write(require("./dev/command-docs").renderProgram(require("./cli/commands").commands({ addInit })));`;
 
-/** A line such as "Examples:", and the indented lines below it. */
+/** Matches a heading line of a help text, such as "Examples:", and the indented lines below it. */
 const INDENTED_PART = /^(\S.*):\n((?: {2}.*\n?)+)/m;
-/** Options, file names and placeholders, without the punctuation after them. */
+/** Matches what the page shows as code: options, file names and placeholders, without the punctuation after them. */
 const CODE = /`[^`]*`|(?<![^\s(])(?:--?[a-z][a-z-]*|[^\s(]*[<*{$]\S*?(?=[.,;:)]*(?:\s|$)))/g;
 
+/** Returns the text of docs/reference/commands.md, which a child process renders. */
 export function renderCommands(): string {
   const args = ["--require", "./cli/loader.cjs", "--eval", PRINT_PAGE];
   return execFileSync(process.execPath, args, { cwd: ROOT, encoding: "utf8" });
 }
 
+/** Renders the reference page for all commands of a command line. */
 export function renderProgram(program: Command): string {
   const groups = [...new Set(program.commands.map((command) => command.helpGroup()))];
   const listGroup = (group: string): readonly Command[] =>
@@ -73,7 +78,7 @@ function renderCommand(command: Command, above: readonly string[]): readonly str
   ];
 }
 
-/** What `addHelpText` has added. Commander gives it away only by printing the help. */
+/** Returns the text that `addHelpText` has added to a command. Commander exposes it only by printing the help. */
 function readHelpText(command: Command): string {
   let printed = "";
   const writeOut = (part: string): void => {
@@ -99,7 +104,9 @@ function renderHelpText(text: string): readonly string[] {
   return [...prose, `${renderInline(title)}:`, body, ...renderHelpText(text.slice(part.index + whole.length))];
 }
 
-/** Help starts a description in lower case. Names of programs stay so. */
+/**
+ * Turns a lower-case description from the help into a sentence. The program names age and kubectl stay in lower case.
+ */
 function renderSentence(text: string): string {
   return `${renderInline(text).replace(/^(?!age |kubectl)[a-z]/, (letter) => letter.toUpperCase())}.`;
 }

@@ -1,4 +1,4 @@
-/** The commands of a checkout: those for users, and those for people who work on Palisade. */
+/** Declares the commands of a checkout: those for users, and those for developers of Palisade. */
 
 import { Argument, type Command, Option } from "commander";
 import { commands } from "../cli/commands/index";

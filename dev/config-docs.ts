@@ -1,4 +1,4 @@
-/** docs/reference/configuration.md, generated from the schema. */
+/** Generates docs/reference/configuration.md from the stack file's schema. */
 import { isDeepStrictEqual } from "node:util";
 import { parse, stringify } from "yaml";
 import { z } from "zod";
@@ -10,11 +10,12 @@ import { hasKeysBelow, summarizeKey } from "../model/change/key-effects";
 import { LAYOUT, type SectionLayout } from "./config-examples";
 import { toAnchor } from "./markdown";
 
+/** A key of the stack file, as the configuration reference describes it. */
 export interface KeyRow {
-  /** "network.vpcCidr", "workers[].taints[].key". */
+  /** The key's path, such as "network.vpcCidr" or "workers[].taints[].key". */
   readonly path: string;
   readonly type: string;
-  /** The default as YAML, "required", "optional", or what happens without the key. */
+  /** The key's default as YAML, or "required", or "optional", or a description of what happens without the key. */
   readonly fallback: string;
   readonly doc: KeyDoc | undefined;
 }
@@ -33,7 +34,7 @@ function typeOf(schema: z.ZodType): string {
 function fallbackOf(schema: z.ZodType, doc: KeyDoc | undefined): string {
   if (schema instanceof z.ZodDefault) {
     const inner = unwrapped(schema);
-    // Then each of its keys shows its own default.
+    // A map with only optional keys shows no default value, because each of its keys shows its own default.
     const hasOnlyOptionalKeys = inner instanceof z.ZodObject && inner.safeParse({}).success;
     return hasOnlyOptionalKeys ? (doc?.absent ?? "optional") : code(schema.def.defaultValue);
   }
@@ -47,7 +48,7 @@ function code(value: unknown): string {
     .replace(/^\[ (.*) \]$/, "[$1]")}\``;
 }
 
-/** Every key below a schema, with sections before their keys. Alternatives of a union share a row. */
+/** Lists every key below a schema, with each section before its keys. The alternatives of a union share a row. */
 export function keyRows(schema: z.ZodType, path = ""): readonly KeyRow[] {
   const inner = unwrapped(schema);
   if (inner instanceof z.ZodArray) return keyRows(inner.element as z.ZodType, `${path}[]`);
@@ -106,10 +107,10 @@ pulumi config set --secret palisade:alarmWebhook
 pulumi config set --secret --path 'palisade:registryPasswords["docker.io"]'
 \`\`\``;
 
-/** A longer default gets a line of its own. */
+/** The most characters of a default that is shown in its key's line. A longer default gets a line of its own. */
 const LONGEST_INLINE_DEFAULT = 30;
 
-/** A section, or one of its topics. */
+/** A part of the page with its own heading: a section of the stack file, or one of that section's topics. */
 interface Part {
   readonly title: string;
   readonly example: string;
@@ -137,6 +138,7 @@ export function generate(): string {
   ].join("\n\n")}\n`;
 }
 
+/** Splits a section's keys into the main part and one part for each topic. */
 function splitSection(name: string, { example, topics = [] }: SectionLayout, all: readonly KeyRow[]): readonly Part[] {
   const own = all.filter(({ path }) => isAtOrBelow(path, name));
   const parts = topics.map((topic) => ({
@@ -192,16 +194,19 @@ function renderKey(row: KeyRow, all: readonly KeyRow[], isInExample: boolean): s
 
 function listDetails({ path, type, doc }: KeyRow): readonly string[] {
   const change = summarizeKey(path);
-  // The gate compares only the presence of a key whose own keys have effects.
+  // If the keys below a key have their own effects, the gate compares only whether the key itself is present.
   const when = !hasKeysBelow(path) ? "Change" : `Adding or removing ${type.startsWith("list") ? "an entry" : "it"}`;
-  // The page states these two rules once. Error messages need them at each key.
+  // The rules about prefix bits and the shared limit are shortened here, because the page states them once. The schema
+  // repeats them at each key for error messages.
   const limits = doc?.limits
     ?.replace(", no bits beyond the prefix", "")
     .replace(SHARED_ENTRIES, "the [shared limit](#rules-for-the-whole-file)");
   return [...(limits === undefined ? [] : [`Limits: ${limits}.`]), ...(change ? [`${when}: ${change}.`] : [])];
 }
 
-/** The limits describe the form of strings and numbers, but not that of a map. */
+/**
+ * Returns whether a key's example is shown. The limits describe the form of strings and numbers, but not that of a map.
+ */
 function needsExample({ type, doc }: KeyRow): boolean {
   return (
     doc?.example !== undefined &&
@@ -209,7 +214,9 @@ function needsExample({ type, doc }: KeyRow): boolean {
   );
 }
 
-/** An earlier key that has the same keys below it. */
+/**
+ * Returns an earlier key that has the same keys below it, so that the page can refer to it instead of repeating them.
+ */
 function findTwin(row: KeyRow, all: readonly KeyRow[]): KeyRow | undefined {
   const own = listBelow(row, all);
   if (own.length === 0) return undefined;
@@ -217,13 +224,14 @@ function findTwin(row: KeyRow, all: readonly KeyRow[]): KeyRow | undefined {
   return first === row ? undefined : first;
 }
 
+/** Lists the keys below `row` whose change has another effect than that of the same key below `twin`. */
 function listOwnChanges(row: KeyRow, twin: KeyRow, all: readonly KeyRow[]): readonly string[] {
   return listBelow(row, all)
     .filter(({ path }) => summarizeKey(row.path + path) !== summarizeKey(twin.path + path))
     .map(({ path }) => `Change of \`${path.replace(/^(?:\[\])?\./, "")}\`: ${summarizeKey(row.path + path)}.`);
 }
 
-/** With paths that continue the parent's, such as ".id" or "[].name". */
+/** Lists the keys below a key, with paths relative to it, such as ".id" or "[].name". */
 function listBelow({ path }: KeyRow, all: readonly KeyRow[]): readonly KeyRow[] {
   return all
     .filter((row) => row.path !== path && isAtOrBelow(row.path, path))

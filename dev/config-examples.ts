@@ -1,16 +1,17 @@
-/** The headings and examples of docs/reference/configuration.md. The tests in test/docs check each example. */
+/** Defines the headings and examples of docs/reference/configuration.md. The tests in test/docs check each example. */
 import type { ConfigSections } from "../config/schema/schema";
 
+/** A group of a section's keys that has its own heading and example on the page. */
 export interface Topic {
   readonly title: string;
-  /** Keys of the section, or of a list's entries. Each includes the keys below it. */
+  /** The topic's keys, relative to the section or to a list's entries. Each includes the keys below it. */
   readonly keys: readonly string[];
-  /** YAML, as it stands below the section's name. */
+  /** The topic's example in YAML, as it is written below the section's name. */
   readonly example: string;
 }
 
 export interface SectionLayout {
-  /** Of the keys that no topic has. */
+  /** The YAML example for the section's keys that belong to no topic. */
   readonly example: string;
   readonly topics?: readonly Topic[];
 }

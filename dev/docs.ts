@@ -1,4 +1,6 @@
-/** The generated pages in docs/. Each follows only from the source that it describes. */
+/**
+ * The `docs` command generates the reference pages in docs/. Each page depends only on the source that it describes.
+ */
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { ExitCode } from "../cli/lib/exit";
@@ -18,7 +20,7 @@ const PAGES: readonly (readonly [string, () => string])[] = [
   ["docs/reference/port-matrix.md", portMatrixDocument],
 ];
 
-/** Writes the pages. With `check` it only compares them, and lists the outdated ones. */
+/** Writes the generated pages, and returns the exit code. With `check`, it only lists the pages that are outdated. */
 export function generateDocs(options: { readonly check: boolean }): number {
   const stale = PAGES.filter(([page, render]) => {
     const file = join(ROOT, page);

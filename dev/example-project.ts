@@ -1,16 +1,19 @@
-/** An example as a project of its own, in which this checkout takes the place of the installed package. */
+/** Sets up an example as a project of its own, in which this checkout takes the place of the installed package. */
 import { cpSync, mkdirSync, mkdtempSync, realpathSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ROOT } from "../cli/lib/root";
 
-/** Node's arguments for `npx palisade`. The checkout's own start script would work in the checkout. */
+/**
+ * Node's arguments that stand for `npx palisade` in an example project. The checkout's own start script isn't used,
+ * because it would run the command in the checkout's folder.
+ */
 export const PALISADE: readonly string[] = [
   ...["cli/guard.cjs", "cli/loader.cjs"].flatMap((file) => ["--require", join(ROOT, file)]),
   join(ROOT, "cli", "main.ts"),
 ];
 
-/** Returns a temporary folder, which the caller removes. */
+/** Copies an example to a temporary project, and returns its folder. The caller removes the folder. */
 export function copyExample(name: string): string {
   const folder = realpathSync(mkdtempSync(join(tmpdir(), `palisade-${name}-`)));
   cpSync(join(ROOT, "examples", name), folder, { recursive: true });
@@ -19,7 +22,7 @@ export function copyExample(name: string): string {
   symlinkSync(join(ROOT, "node_modules", "@pulumi"), join(modules, "@pulumi"));
   const entry = JSON.stringify(join(ROOT, "program", "deploy.ts"));
   writeFileSync(join(modules, "palisade.js"), `module.exports = require(${entry});\n`);
-  // The gate checks the program's types.
+  // The mock package needs type declarations too, because the gate checks the program's types.
   writeFileSync(join(modules, "palisade.d.ts"), `export * from ${entry.replace(/\.ts"$/, '"')};\n`);
   symlinkSync(join(ROOT, "node_modules", "@types"), join(modules, "@types"));
   return folder;

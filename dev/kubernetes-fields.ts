@@ -1,6 +1,6 @@
 /**
- * Generates operations/etcd/fields.ts from the k8s.io modules that dev/tools/lab pins. The .proto files have each field's
- * number and type, and only the Go structs have its name in JSON.
+ * Generates operations/etcd/fields.ts from the k8s.io modules that dev/tools/lab pins. The .proto files have each
+ * field's number and type, but only the Go structs have its name in JSON.
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -23,9 +23,12 @@ const KINDS: Readonly<Record<string, readonly string[]>> = {
   "rbac.v1": ["ClusterRoleBinding", "Role", "RoleBinding"],
 };
 const META = "k8s.io.apimachinery.pkg.apis.meta.v1";
-/** Their JSON doesn't follow their fields, so the decoder has a case for each. */
+/** Matches the protobuf types whose JSON form doesn't follow from their fields, so the decoder has a case for each. */
 const SCALARS = /\b(Quantity|IntOrString|Time|FieldsV1)$/;
 
+/**
+ * Returns the source of operations/etcd/fields.ts: the protobuf fields of the Kubernetes kinds that Palisade decodes.
+ */
 export function renderFields(): string {
   const roots = Object.fromEntries(
     ["api", "apimachinery"].map((name) => [name, moduleSources("lab", `k8s.io/${name}`)]),
@@ -36,7 +39,7 @@ export function renderFields(): string {
     Object.entries(KINDS).flatMap(([group, kinds]) => kinds.map((kind) => `k8s.io.api.${group}.${kind}`)),
   );
   const messages: string[] = [];
-  // The set grows while it is read.
+  // The loop also visits the messages that it adds to the set, which are the types of the fields.
   for (const message of wanted) {
     const [, , module = "", ...path] = message.split(".");
     const name = path.pop();
@@ -64,7 +67,10 @@ export const FIELDS: string = \`${messages.toSorted().join("\n\n")}\`;
 `;
 }
 
-/** A PersistentVolume is never exported. Of its sources, `restore-namespace` reads only those of EBS. */
+/**
+ * Returns whether the decoder skips a field of a PersistentVolume's source. A PersistentVolume is never exported, and
+ * `restore-namespace` reads only its EBS sources.
+ */
 function isUnread(message: string | undefined, field: string): boolean {
   return message === "PersistentVolumeSource" && !["csi", "awsElasticBlockStore"].includes(field);
 }
@@ -80,6 +86,7 @@ function readPackage(folder: string): readonly [ReturnType<typeof parse>, string
   return [parse(read("generated.proto"), { keepCase: true }), files.map(read).join("\n")];
 }
 
+/** Returns a field's JSON name from its Go struct tag, and whether JSON keeps the field's zero value. */
 function readTag(struct: string, field: Field): { readonly json: string; readonly isKept: boolean } {
   const line = struct.split("\n").find((one) => new RegExp(`^\\t[^/].*protobuf:"\\w+,${field.id}[,"]`).test(one));
   if (line === undefined) throw new Error(`${field.fullName} has no field in its Go struct`);

@@ -1,13 +1,13 @@
-/** Markdown that the generated references share. */
+/** Renders Markdown tables and anchors for the generated reference pages. */
 
-/** One block, or none for a table without rows. */
+/** Returns a Markdown table as a list of one block, or an empty list if the table has no rows. */
 export function renderTable(head: readonly string[], rows: readonly (readonly string[])[]): readonly string[] {
   const toLine = (cells: readonly string[]): string =>
     `| ${cells.map((cell) => cell.replaceAll("|", "\\|").replaceAll("\n", " ")).join(" | ")} |`;
   return rows.length === 0 ? [] : [[toLine(head), `|${"---|".repeat(head.length)}`, ...rows.map(toLine)].join("\n")];
 }
 
-/** The anchor that GitHub derives from a heading. */
+/** Returns the anchor that GitHub derives from a heading. */
 export function toAnchor(heading: string): string {
   return heading
     .toLowerCase()

@@ -1,19 +1,22 @@
 /**
- * For `npm run preview --json`, npm doesn't pass on --json, and sets npm_config_json instead. The command would then
- * silently do something else: `npm run docs --check` would write files.
+ * Detects options that npm kept for itself. For `npm run preview --json`, npm doesn't pass on --json, and sets
+ * npm_config_json instead. The command would then silently do something else: `npm run docs --check` would write files.
  */
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import type { Command } from "commander";
 import { ExpectedError } from "../cli/lib/exit";
 
-/** Whoever types these expects that nothing changes, also from a command that only passes them on or lacks them. */
+/**
+ * The options that are checked for every command, because a user who types them expects that nothing changes, even if
+ * the command only passes them on or lacks them.
+ */
 const HARMLESS_RUN = ["--dry-run", "--preview-only"];
 
-/** Throws ExpectedError if npm kept an option of the command. */
+/** Throws ExpectedError if npm kept an option of the command for itself, because the user left out `--`. */
 export function refuseKeptOptions(program: Command, args: readonly string[], env: NodeJS.ProcessEnv): void {
   const [script] = args;
-  // The variables may also be inherited from another `npm run`.
+  // npm's variables count only if npm runs this very script, because they may be inherited from another `npm run`.
   if (script === undefined || env["npm_lifecycle_event"] !== script) return;
   const command = args.reduce(
     (above, word) => above.commands.find((below) => [below.name(), ...below.aliases()].includes(word)) ?? above,
@@ -37,11 +40,14 @@ function toVariable(option: string): string {
   return `npm_config_${option.replace(/^--?/, "").replaceAll("-", "_")}`;
 }
 
-/** The variables that npm was started with, which the user has exported. Undefined without Linux' /proc. */
+/**
+ * Returns the names of the environment variables that npm was started with, which are those that the user has exported.
+ * Returns undefined without Linux's /proc.
+ */
 function readNpmVariables(pid = process.ppid): readonly string[] | undefined {
   const read = (file: string): string => readFileSync(`/proc/${pid}/${file}`, "utf8");
   try {
-    // npm sets its title to "npm run preview".
+    // The npm process is recognized by its title, such as "npm run preview".
     if (read("cmdline").startsWith("npm ")) return read("environ").match(/(?<=^|\0)\w+/g) ?? [];
     return readNpmVariables(Number(/^PPid:\s*(\d+)/m.exec(read("status"))?.[1]));
   } catch {
@@ -49,7 +55,10 @@ function readNpmVariables(pid = process.ppid): readonly string[] | undefined {
   }
 }
 
-/** npm also sets the variable for a setting in an .npmrc, which is no mistake. */
+/**
+ * Returns whether npm has set the variable for an option. A setting in an .npmrc sets the variable too, but doesn't
+ * count, because it is no mistake.
+ */
 function isKept(option: string, env: NodeJS.ProcessEnv): boolean {
   const key = option.replace(/^--?/, "");
   const { [toVariable(option)]: value, ...others } = env;

@@ -1,6 +1,7 @@
 /**
- * Creates dist/ for the npm package: compiled JavaScript, type declarations for what programs import, and the few files that are read at run time. npm runs this
- * script (`prepare`) before it packs a checkout or a clone from git. npm also runs it when it installs in a checkout, which doesn't need dist/.
+ * Creates dist/ for the npm package: compiled JavaScript, type declarations for what programs import, and the few files
+ * that are read at run time. npm runs this script (`prepare`) before it packs a checkout or a clone from git. npm also
+ * runs it when it installs in a checkout, which doesn't need dist/.
  */
 import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
@@ -14,15 +15,21 @@ const require = createRequire(import.meta.url);
 /** The files that package.json exports. */
 const ENTRY_POINTS = ["program/deploy.ts", "program/components.ts", "policy/start.ts"];
 const MAIN = "cli/main.ts";
-/** It creates a file that the package already has. */
+/**
+ * The modules that are left out of the package. operations/bundle.ts builds the Lambda functions' bundle, which the
+ * package already contains.
+ */
 const LEFT_OUT = [join(ROOT, "operations", "bundle.ts")];
-/** Every preview loads these, which have 400 files with their dependencies. No program shares their objects with Palisade. */
+/**
+ * The libraries that are bundled because every preview loads them, and they have 400 files with their dependencies.
+ * Bundling is safe, because no program shares their objects with Palisade.
+ */
 const LARGE = ["@peculiar/x509", "junit-report-builder", "yaml", "zod"];
-/** These are only ES modules, which Jest cannot require in a team's tests. */
+/** The libraries that are bundled because they are only ES modules, which Jest cannot require in a team's tests. */
 const ES_MODULES = ["@marcbachmann/cel-js", "@noble/ciphers", "@noble/curves", "@scure/base", "age-encryption"];
 const BUNDLED = [...LARGE, ...ES_MODULES];
 const TARGET = { absWorkingDir: ROOT, platform: "node", format: "cjs", target: "node22" };
-/** Files that are used without compiling them. */
+/** The files that are copied to dist/ without being compiled. */
 const COPIED = [
   "cli/guard.cjs",
   "cli/commands/gate/replacing-inputs.txt",
@@ -33,10 +40,10 @@ const COPIED = [
   "cli/loader.cjs",
   "policy/suppressions.yaml",
 ];
-/** Tells policy/spelling.ts that it runs in a team's project. */
+/** The constant from which policy/spelling.ts learns that it runs as the installed package in a team's project. */
 const DEFINED = { PALISADE_IS_PACKAGE: "true" };
 
-// npm sets npm_package_resolved when it makes a package. An install runs this script too, but doesn't need dist/.
+// npm sets npm_package_resolved when it creates a package. An install runs this script too, but doesn't need dist/.
 if (process.env.npm_lifecycle_event !== "prepare" || process.env.npm_package_resolved !== undefined)
   await makePackage();
 
@@ -53,8 +60,9 @@ async function makePackage() {
 }
 
 /**
- * One file has all of Palisade's code, because Node takes longer to find and link 600 modules than to run them. A module
- * still runs only when it is first required, and only once: a command and the program that it loads share their state.
+ * Bundles all of Palisade's code into one file, because Node takes longer to find and link 600 modules than to run
+ * them. A module still runs only when it is first required, and only once, so a command and the program that it loads
+ * share their state.
  */
 async function writeCode() {
   const { build } = require("esbuild");
@@ -78,11 +86,13 @@ async function writeCode() {
   for (const { entryPoint, exports } of Object.values(metafile.outputs)) {
     const lines = [
       `module.exports = require("../palisade.js")["${entryPoint}"]();`,
-      // esbuild renames a class if another module has the same name. Its option keepNames would slow every function.
+      // The exports get their original names back, because esbuild renames a class if another module has the same name.
+      // Its option keepNames would slow every function.
       "for (const [value, one] of Object.entries(module.exports)) {",
       '  if (typeof one === "function") Object.defineProperty(one, "name", { value });',
       "}",
-      // Node finds the names that an ES module can import from CommonJS by reading this text.
+      // This dead code lists the exports, because Node reads it to find the names that an ES module can import from
+      // CommonJS.
       `0 && (module.exports = { ${exports.join(", ")} });\n`,
     ];
     write(join(DIST, entryPoint.replace(/ts$/, "js")), lines.join("\n"));
@@ -101,7 +111,10 @@ function collectLicenses(files) {
   return ["palisade.js includes these libraries.\n", ...texts].join("\n");
 }
 
-/** A module finds the copied files from the folder that it has in a checkout. */
+/**
+ * Defines `__dirname` in a bundled module as the folder below dist/ that matches its folder in a checkout, so that the
+ * module finds the copied files.
+ */
 function keepDirname({ path }) {
   const source = readFileSync(path, "utf8");
   if (!source.includes("__dirname")) return undefined;
@@ -117,7 +130,10 @@ function write(file, text) {
   writeFileSync(file, text);
 }
 
-/** For the entry points and what they import. Checking the types too would slow down each install from git. */
+/**
+ * Writes the type declarations of the entry points and of what they import. The types aren't checked, because that
+ * would slow down each install from git.
+ */
 function writeDeclarations() {
   const ts = require("typescript");
   const { options } = ts.convertCompilerOptionsFromJson(require("../tsconfig.json").compilerOptions, ROOT);

@@ -1,7 +1,7 @@
-/** The port matrix as a page: docs/reference/port-matrix.md. */
+/** Generates docs/reference/port-matrix.md from the port matrix. */
 import { conditionsOf, MATRIX, type MatrixRow, POD_ROWS, PORT_CONDITIONS } from "../model/network/ports";
 
-/** The whole text of docs/reference/port-matrix.md. */
+/** Returns the text of docs/reference/port-matrix.md. */
 export function portMatrixDocument(): string {
   const rows = MATRIX.map((row) => [
     row.from,

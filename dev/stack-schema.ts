@@ -1,6 +1,6 @@
 /**
- * The JSON Schema of a stack file, for editors. It has names, types and documentation, and accepts every valid file.
- * Formats and rules across keys are left to the preview.
+ * Generates the JSON Schema of a stack file, for editors. The schema has names, types and documentation, and accepts
+ * every valid file. Formats and rules across keys are left to the preview.
  */
 import { z } from "zod";
 import { NAMESPACE } from "../config/read/namespace";
@@ -25,7 +25,7 @@ export function generateStackSchema(): Schema {
   });
   const sections = Object.entries(properties as Readonly<Record<string, Schema>>).map(([name, section]) => [
     `${NAMESPACE}:${name}`,
-    // `pulumi config set` without --path writes JSON in a string.
+    // A section may also be a string, because `pulumi config set` without --path writes JSON in a string.
     {
       ...section,
       type: [section["type"], "string"],
@@ -50,25 +50,28 @@ export function generateStackSchema(): Schema {
       config: {
         type: "object",
         properties: Object.fromEntries([...sections, ...secrets]),
-        // Other namespaces, and Pulumi's other spellings of a key.
+        // Any value is allowed for keys of other namespaces, and for Pulumi's other forms of a key.
         patternProperties: { [`^(?!${NAMESPACE}:[^:]*$)`]: {} },
         additionalProperties: false,
       },
     },
-    // Pulumi's own keys. A key with a namespace belongs below config.
+    // Pulumi's own top-level keys are allowed. A key with a namespace is not, because it belongs below config.
     patternProperties: { "^[^:]*$": {} },
     additionalProperties: false,
   };
 }
 
+/** Adapts the JSON Schema that zod generated for one key, in place, for use in editors. */
 function adapt(schema: Schema, definition: object): void {
   const doc = schema["key"] as KeyDoc | undefined;
-  // Only in the description: completion would insert the defaults of all keys below a section, and so pin them.
+  // The default appears only in the description, because an editor's completion would insert the defaults of all keys
+  // below a section, and so pin them.
   const fallback = schema["default"];
   const absent = fallback === undefined || typeof fallback === "object" ? "" : `\`${fallback}\``;
   if (doc !== undefined) Object.assign(schema, describe({ absent, ...doc }));
   if ("coerce" in definition && definition.coerce === true) schema["type"] = ["string", "number"];
-  // No key is required, because Pulumi.yaml can supply any. So a map may match several forms.
+  // No key is required, because Pulumi.yaml can supply any key. A map may then match several forms, so oneOf becomes
+  // anyOf.
   if ("oneOf" in schema) schema["anyOf"] = schema["oneOf"];
   for (const name of ["key", "onChange", "required", "oneOf", "default"]) delete schema[name];
 }
@@ -80,7 +83,7 @@ function describe({ meaning, limits, absent, example }: KeyDoc): Schema {
     absent && `Default: ${absent}.`,
     example !== undefined && `Example: \`${JSON.stringify(example)}\``,
   ];
-  // Links are relative to the manual.
+  // Markdown links are reduced to their text, because their targets are relative to the manual.
   const description = parts
     .filter(Boolean)
     .join("\n\n")

@@ -1,7 +1,10 @@
-/** Help for `npm test` and for the suites with real programs. start.mjs runs them itself, and passes all options but --help on to Jest. */
+/**
+ * Declares the help of `npm test` and of the other test suites. cli/start.mjs runs the suites itself, and passes all
+ * options but --help on to Jest.
+ */
 import type { Command } from "commander";
 
-/** The end of the help of suites that need no other program. */
+/** The end of the help text of the test suites that need no other program. */
 const SUITE_HELP = `
 Other options are Jest's: node_modules/.bin/jest --help
 

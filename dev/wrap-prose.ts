@@ -5,7 +5,10 @@ export const PAGE_WIDTH = 120;
 const FENCE = /^\s*```/;
 const NOT_PROSE = /^\s*(?:$|[#|<]|\[[^\]]+\]: )/;
 const LIST_MARKER = /^\s*(?:-|\d+\.) /;
-/** Code spans and link texts stay on one line, so that a search finds them. */
+/**
+ * Matches a word that is never broken. Code spans and link texts count as one word, so that a search finds them on one
+ * line.
+ */
 const WORD = /(?:`[^`]*`|\[[^\]]*\]|\S)+/g;
 
 export function wrapProse(page: string): string {

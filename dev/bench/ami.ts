@@ -1,4 +1,7 @@
-/** The peak memory of `palisade ami` for a small and a large sparse disk, against a server that discards the blocks. */
+/**
+ * Measures the peak memory of the `ami` command for a small and a large sparse disk, against a mock AWS server that
+ * discards the uploaded blocks.
+ */
 import { randomBytes } from "node:crypto";
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -54,7 +57,10 @@ export async function measureAmi(): Promise<string> {
   }
 }
 
-/** The sample disk with its backup partition table at the new end, and a tenth of random data. */
+/**
+ * Writes a sparse disk image: the sample disk, enlarged to `bytes`, with its backup partition table at the new end. A
+ * tenth of the disk is random data.
+ */
 function writeDisk(file: string, bytes: number): void {
   const sample = readSampleDisk();
   const last = bytes / SECTOR - 1;

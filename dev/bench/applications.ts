@@ -13,7 +13,10 @@ interface Subject {
   resources: number;
 }
 
-/** Each namespace calls the database and the next namespace, so that every `allow` is followed to another. */
+/**
+ * Returns the source of a program with `count` application namespaces. Each namespace calls the database and the next
+ * namespace, so that every `allow` is followed to another.
+ */
 function writeProgram(count: number): string {
   return `import { ApplicationNamespace, deploy } from "palisade";
 export = async () => {
@@ -43,7 +46,8 @@ export async function measureApplications(runs: number): Promise<string> {
   const subjects = [bare, shop, few, many];
   const args = ["--require", join(__dirname, "cpu-time.cjs"), ...PALISADE, "preview", "staging", "--json"];
   try {
-    // In turn, so that load affects all alike. The first round fills the compile caches, and isn't counted.
+    // The programs take turns, so that the machine's load affects all of them alike. The first round fills the compile
+    // caches, and isn't counted.
     for (let round = 0; round <= runs; round++) {
       for (const subject of subjects) {
         progress(`round ${round} of ${runs}: ${subject.title} ...`);

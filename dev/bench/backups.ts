@@ -1,4 +1,4 @@
-/** Backup and restore of a large etcd on a lab node, beside talosctl, age and etcdutl. */
+/** Measures the backup and restore of a large etcd on a lab node, and compares them with talosctl, age and etcdutl. */
 import { createReadStream, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { cpus, loadavg } from "node:os";
 import { dirname, join } from "node:path";
@@ -77,6 +77,7 @@ async function run(site: Site, [program = "", ...args]: readonly string[], input
   if (code !== 0) throw new ExpectedError(`${program} exited with ${code}: ${stderr.slice(-2000)}`);
 }
 
+/** Adds `mib` MiB of random values to the lab node's etcd. */
 async function fill(site: Site, mib: number): Promise<void> {
   const authority = site.secrets.certs.etcd;
   const client = await clientCertificate({
@@ -100,7 +101,8 @@ async function measure(site: Site): Promise<string[][]> {
   };
   for (const folder of [parts, work]) empty(folder);
   const meter = [join(__dirname, "usage.py"), usage];
-  // rebuild backs up before and after its work. Those two backups are left out, because the first row has their time.
+  // `rebuild` creates a backup before and after its work. Those two calls get a mock response, because the table's
+  // first row already has the time of a backup.
   site.fault = (call) =>
     call.url.includes("etcd-backup/invocations") ? { text: JSON.stringify(saved) } : serveSnapshot(site, parts, call);
   const saved = (await callFunction(site, "backup", meter)) as SavedBackup;
@@ -168,7 +170,10 @@ async function callFunction(site: Site, handler: "backup" | "restoreTest", meter
   return answer;
 }
 
-/** Keeps the snapshot's parts in files. moto would hold them in memory, and be the slowest step. */
+/**
+ * Serves the S3 requests for a snapshot from files, because moto would keep the parts in memory and be the slowest
+ * step. Returns undefined for other requests.
+ */
 async function serveSnapshot(site: Site, folder: string, { method, url, body }: AwsCall): Promise<Reply | undefined> {
   if (!url.includes(FILES.snapshot)) return undefined;
   async function* readParts(): Bytes {

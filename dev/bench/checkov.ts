@@ -1,4 +1,7 @@
-/** Runs one version of checkov from PyPI on the resources that the policies judge, for its findings and its time. Needs Python 3. */
+/**
+ * Runs a pinned version of checkov from PyPI on the resources that Palisade's policies evaluate, to compare findings
+ * and time. It needs Python 3.
+ */
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -13,13 +16,16 @@ const VERSION = "3.3.30";
 const FOLDER = join(ROOT, ".palisade", "tools", `checkov-${VERSION}`);
 const PROGRAM = join(FOLDER, "bin", "checkov");
 
-/** A failed check on one resource. */
+/** A checkov check that failed on one resource. */
 export interface CheckovFinding {
   readonly check: string;
   readonly resource: string;
 }
 
-/** Installs it once. Undefined without Python or a connection to PyPI. */
+/**
+ * Installs checkov unless it is installed, and returns its version. Returns undefined if that fails, for example
+ * without Python or a connection to PyPI.
+ */
 export function findCheckov(): string | undefined {
   if (existsSync(PROGRAM)) return VERSION;
   progress(`installing checkov ${VERSION} from PyPI, about a minute ...`);
@@ -43,7 +49,7 @@ export function writeForCheckov(folder: string, state: State): void {
   }
 }
 
-/** Times the whole process from start to exit. It uses no network. */
+/** Runs checkov on a folder, offline, and returns its findings and the time from its start to its exit. */
 export function checkovRun(folder: string): {
   readonly milliseconds: number;
   readonly findings: readonly CheckovFinding[];

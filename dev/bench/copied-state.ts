@@ -1,12 +1,18 @@
-/** Makes a large state from a recorded one, by copying its buckets, keys, roles, secrets, functions and alarms many times. */
+/**
+ * Builds a large Pulumi state from a recorded state, by copying its buckets, keys, roles, secrets, Lambda functions and
+ * alarms many times.
+ */
 import type { State } from "../../cli/evaluate/judge";
 import type { StateResource } from "../../cli/evaluate/state-view";
 
-/** Types that aren't copied, because a stack has only one environment, network and set of nodes. */
+/**
+ * Matches the resource types that aren't copied, because a stack has only one environment, network and set of nodes.
+ */
 const ONCE = /^(?:pulumi:|palisade:|talos:|aws:(?:autoscaling|cloudtrail|ec2\w*|lb|route53|vpc)\/)/;
-/** Outputs that other resources use to refer to a resource. */
+/** The outputs by which other resources refer to a resource. Each copy gets its own values. */
 const IDENTITIES = ["id", "arn", "name", "keyId", "bucket"];
 
+/** Returns the state with renamed copies of its resources added, until it has `count` resources. */
 export function copiedState({ deployment: { resources } }: State, count: number): State {
   const copied = resources.filter(({ type }) => !ONCE.test(type));
   const identities = new Set(

@@ -1,4 +1,7 @@
-/** Loaded into a measured process. Writes its CPU time in milliseconds, which other load on the machine hardly changes. */
+/**
+ * Writes a process's CPU time in milliseconds when it exits. Benchmarks load this file into the measured process,
+ * because other load on the machine hardly changes CPU time.
+ */
 const { writeFileSync } = require("node:fs");
 
 process.on("exit", () => {

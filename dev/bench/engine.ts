@@ -1,4 +1,4 @@
-/** Compares the real engine with the offline preview, with the same program and policy pack, in turn. Times are milliseconds. */
+/** Times previews on Pulumi's real engine and offline previews in turn, with the same program and policy pack. */
 import { existsSync, mkdtempSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -14,23 +14,24 @@ import { spreads } from "./spreads";
 const ENVIRONMENTS = ["staging", "prod"] as const;
 const USAGE_HOOK = join(ROOT, "dev", "bench", "program-usage.cjs");
 
+/** The measured times of the engine benchmark, in milliseconds. */
 export interface EngineTimes {
   readonly version: string;
   readonly previews: readonly {
     readonly environment: string;
-    /** The whole process of `npm run preview`, from start to exit. */
+    /** The times of the offline preview's whole process, from start to exit. */
     readonly offline: readonly number[];
-    /** Only the engine's preview, without our own code around it. */
+    /** The times of the engine's preview alone, without Palisade's code around it. */
     readonly engine: readonly number[];
-    /** The program's own share of it, without the time that it waits for the engine or a plugin. */
+    /** The Pulumi program's share of each engine preview, without the time that it waits for the engine or a plugin. */
     readonly own: readonly number[];
     readonly processor: readonly number[];
   }[];
-  /** The first `up` of staging, and the preview after it. */
+  /** The times of the first `up` of staging, and of the preview after it. */
   readonly rehearsal: readonly number[];
 }
 
-/** Undefined if the CLI isn't built (npm run test:engine builds it). */
+/** Runs the engine benchmark. Returns undefined if the Pulumi CLI isn't built (`npm run test:engine` builds it). */
 export async function engineTimes(runs: number): Promise<EngineTimes | undefined> {
   if (!existsSync(join(ROOT, ".palisade", "tools", "pulumi"))) return undefined;
   const pulumi = await findPulumi("tools");
@@ -48,7 +49,7 @@ export async function engineTimes(runs: number): Promise<EngineTimes | undefined
         progress(`${environment} on the engine, round ${round} of ${runs} ...`);
         const ours = await processRun([join(ROOT, "cli", "start.mjs"), "preview", environment, "--json"]);
         const theirs = measured(await stack.preview({ variables }));
-        // The first round fills caches.
+        // The first round only fills caches, and isn't counted.
         if (round === 0) continue;
         offline.push(ours.milliseconds);
         engine.push(theirs);

@@ -1,9 +1,13 @@
-/** Runs in a lab node's network, and adds random values to its etcd. The API server would keep them all in memory. */
+/**
+ * Adds random values to a lab node's etcd, from inside the node's network namespace. It writes to etcd directly,
+ * because the API server would keep all values in memory.
+ */
 import { randomBytes, randomUUID } from "node:crypto";
 import { json } from "node:stream/consumers";
 import { Client, credentials } from "@grpc/grpc-js";
 import { Writer } from "protobufjs";
 
+/** The input of this script: the TLS credentials for etcd, and how many MiB to add. */
 export interface Filling {
   readonly ca: string;
   readonly crt: string;
@@ -11,7 +15,7 @@ export interface Filling {
   readonly mib: number;
 }
 
-/** With its key and bbolt's headers, a value then takes 1 MiB. */
+/** The size of each value, chosen so that it takes 1 MiB together with its key and bbolt's headers. */
 const VALUE_BYTES = 2 ** 20 - 1024;
 
 async function fill(): Promise<void> {
@@ -22,7 +26,7 @@ async function fill(): Promise<void> {
     "grpc.enable_http_proxy": 0,
   });
   for (let count = 0; count < mib; count++) {
-    // Fields 1 and 2 of etcd's PutRequest.
+    // The tags 10 and 18 encode fields 1 (key) and 2 (value) of etcd's PutRequest.
     const request = Writer.create()
       .uint32(10)
       .string(`/bench/${randomUUID()}`)

@@ -1,4 +1,7 @@
-/** Times the installed package's gate as whole processes: on a state and with a baseline, beside checkov and a preview. */
+/**
+ * Times the installed package's `gate` command as whole processes, on a state and with a baseline, and compares it with
+ * checkov and with a preview.
+ */
 import { execFileSync } from "node:child_process";
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -11,7 +14,10 @@ import { recordStaging } from "./recorded-staging";
 import { spreads } from "./spreads";
 
 const START = join("node_modules", "palisade", "dist", "cli", "start.mjs");
-/** The goals: checkov's time divided by the gate's, and the gate's divided by a preview's. */
+/**
+ * The benchmark's goals. A speedup is checkov's time divided by the gate's, and the overhead is the gate's time divided
+ * by a preview's.
+ */
 const LEAST_SPEEDUP = 5;
 const LEAST_SPEEDUP_WITH_BASELINE = 3;
 const MOST_OVERHEAD = 1.2;
@@ -25,7 +31,10 @@ export async function measureGate(runs: number): Promise<string> {
   }
 }
 
-/** A pull request's workflow runs the package, not a checkout. Returns a project with the sample `staging`. */
+/**
+ * Creates a project with the packed package and the sample `staging`, and returns its folder. The package is measured
+ * because a pull request's workflow runs the package, not a checkout.
+ */
 function installProject(folder: string): string {
   progress("packing and installing the package, about a minute ...");
   const project = join(folder, "project");
@@ -73,7 +82,7 @@ async function compare(folder: string, runs: number): Promise<string> {
     writeFileSync(program, `${source}// Change ${round}\n`);
     changed.push(await timeGate());
   }
-  // The first round fills caches.
+  // The first round only fills caches, so its times are dropped.
   for (const times of [previews, compared, states, checkov]) times.shift();
 
   const divide = (a: readonly number[], b: readonly number[]) => (spreadOf(a).median / spreadOf(b).median).toFixed(2);

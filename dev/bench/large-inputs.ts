@@ -1,4 +1,7 @@
-/** Measures parsing and secret detection on large inputs, and on inputs of a quarter of the size. */
+/**
+ * Measures parsing and secret detection on large inputs and on inputs of a quarter of the size, which shows whether the
+ * time grows linearly.
+ */
 
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -17,7 +20,7 @@ import { secretsIn } from "../../policy/keys/plain-secrets";
 import { matchesWildcard } from "../../policy/stack/wildcard";
 import { measureCpu, spreadOf } from "./process-run";
 
-/** Prefixes that partially match a secret pattern. Repeating them exposes backtracking. */
+/** Prefixes that partially match a pattern for secrets. Repeating them exposes backtracking in the patterns. */
 const SECRET_STARTS = [
   ":",
   "://",
@@ -98,7 +101,8 @@ function checkPatch(documents: number, create: (index: number) => string): void 
     writeFileSync(join(directory, "a.yaml"), text);
     checkConfig({ environment, values, isSecret: () => false, directory }, planProblems);
   } catch (error) {
-    // The size of the result is checked after all documents are applied.
+    // An error about the patched configuration's size is ignored, because that check comes after all documents are
+    // applied.
     if (!(error instanceof ConfigError && error.message.includes("exceeds"))) throw error;
   } finally {
     rmSync(directory, { recursive: true });

@@ -1,14 +1,19 @@
-/** A stack file of about 5,000 resources: staging with many worker pools. */
+/** Builds a stack file for benchmarks with thousands of resources: the sample `staging` with many worker pools. */
 import { parse, stringify } from "yaml";
 
 interface StackFileContent {
   readonly config: Readonly<Record<string, unknown>>;
 }
 
-/** Each pool adds a launch template and an Auto Scaling group for each of staging's two zones. */
+/**
+ * The number of resources of a worker pool: a launch template and an Auto Scaling group in each of staging's two zones.
+ */
 const RESOURCES_OF_A_POOL = 4;
 
-/** The text of a stack file, with enough pools to make about this many `resources`. */
+/**
+ * Returns the text of a stack file whose worker pools are replaced by enough pools to create about `resources`
+ * resources.
+ */
 export function largeStackFile(text: string, resources: number): string {
   const content = parse(text) as StackFileContent;
   const pools = Array.from({ length: Math.ceil(resources / RESOURCES_OF_A_POOL) }, (_, index) => ({

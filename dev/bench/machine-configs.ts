@@ -1,4 +1,4 @@
-/** Compares Palisade's machine configurations with `talosctl gen config`, in turn. Milliseconds for one configuration, and for one process. */
+/** Times Palisade's rendering of one machine configuration and one `talosctl gen config` process, in turn. */
 import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
@@ -11,17 +11,25 @@ import { renderBundle } from "../../pki/bundle-yaml";
 import { newBundle } from "../../pki/new-bundle";
 
 const TALOSCTL = join(ROOT, ".palisade", "tools", "talosctl");
-/** Configurations for one figure, because the time for a single one is too short to measure. */
+/**
+ * How often all machine configurations are rendered for one figure, because a single rendering is too short to measure.
+ */
 const REPEATS = 20;
 
+/** The measured times of the machine configuration benchmark, in milliseconds, with one value for each run. */
 export interface MachineConfigTimes {
-  /** Average for one configuration over all nodes of both environments. Documents that nodes share are built again for each. */
+  /**
+   * Palisade's average time for one configuration, over all nodes of both environments. Documents that nodes share are
+   * built again for each node.
+   */
   readonly ours: readonly number[];
-  /** One talosctl process for one configuration, from start to exit. */
+  /** The time of one talosctl process that generates one configuration, from start to exit. */
   readonly talosctl: readonly number[];
 }
 
-/** Undefined if talosctl isn't built (npm run test:talos builds it). */
+/**
+ * Runs the machine configuration benchmark. Returns undefined if talosctl isn't built (`npm run test:talos` builds it).
+ */
 export async function machineConfigTimes(runs: number): Promise<MachineConfigTimes | undefined> {
   if (!existsSync(TALOSCTL)) return undefined;
   const bundle = await newBundle(new Date());
@@ -34,7 +42,7 @@ export async function machineConfigTimes(runs: number): Promise<MachineConfigTim
     let rendered = 0;
     for (let repeat = 0; repeat < REPEATS; repeat++) {
       for (const machines of plans) {
-        // A new cluster object, so that nothing cached from an earlier round is used.
+        // The cluster's plan is cloned, so that nothing that an earlier round has cached for it is used.
         const cluster = structuredClone(machines.cluster);
         for (const node of allMachines(machines)) {
           renderMachineConfig(cluster, node, bundle);
@@ -44,7 +52,7 @@ export async function machineConfigTimes(runs: number): Promise<MachineConfigTim
     }
     const perConfig = (performance.now() - start) / rendered;
     const process = await talosctlRun(secrets);
-    // The first round warms both up.
+    // The first round only warms up Palisade and talosctl, and isn't counted.
     if (round > 0) {
       ours.push(perConfig);
       talosctl.push(process);
@@ -53,7 +61,10 @@ export async function machineConfigTimes(runs: number): Promise<MachineConfigTim
   return { ours, talosctl };
 }
 
-/** Passes the bundle through a shell's pipe. Node would pass a socket, and /dev/stdin can't be opened then. */
+/**
+ * Runs `talosctl gen config`, and returns its time in milliseconds. The secrets bundle goes through a shell's pipe,
+ * because Node would pass a socket, which can't be opened as /dev/stdin.
+ */
 async function talosctlRun(secrets: string): Promise<number> {
   const args = ["gen", "config", "bench", "https://api.bench.internal:6443", "--with-secrets", "/dev/stdin"];
   const more = ["--with-docs=false", "--with-examples=false", "--output-types", "controlplane", "-o", "-"];

@@ -1,6 +1,7 @@
 /**
- * The program that the offline preview is compared with: the same one, run with the mocks that Pulumi documents for tests (`pulumi.runtime.setMocks`). It records
- * and judges nothing. Run it as a process: `mocked-program.ts <stack> [stack file]`. It prints the number of resources and the peak memory as JSON.
+ * Runs Palisade's Pulumi program with the mocks that Pulumi documents for tests (`pulumi.runtime.setMocks`), as the
+ * baseline for timing the offline preview. It records no resources and evaluates no policies. Run it as a process:
+ * `mocked-program.ts <stack> [stack file]`. It prints the number of resources and the peak memory as JSON.
  */
 import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";

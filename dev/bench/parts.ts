@@ -1,4 +1,4 @@
-/** The parts of `npm run bench`. `--only` chooses one. */
+/** The benchmarks that the `bench` command runs, in order. Its option `--only` selects one of them. */
 export const BENCH_PARTS = [
   "previews",
   "applications",

@@ -1,4 +1,7 @@
-/** Loaded into a measured process and its children. Each process adds a line with its peak memory in MiB. */
+/**
+ * Appends a line with a process's peak memory in MiB to a file when the process exits. Benchmarks load this file into a
+ * measured process and its children.
+ */
 const { appendFileSync } = require("node:fs");
 
 process.on("exit", () => {

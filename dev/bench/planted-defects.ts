@@ -1,6 +1,7 @@
 /**
- * A small stack in another style than ours, with planted defects from the checklist. Each defect is on one resource and belongs to one item. The tests require
- * the policies to find them all, and the benchmark runs checkov on the same resources.
+ * Defines a small stack that is written in another style than Palisade's, with planted defects from the checklist. Each
+ * defect is on one resource and belongs to one checklist item. The tests require the policies to find all defects, and
+ * the benchmark runs checkov on the same resources.
  */
 
 import type { State } from "../../cli/evaluate/judge";
@@ -9,7 +10,7 @@ import type { ItemId } from "../../policy/checklist/checklist";
 
 export interface PlantedDefect {
   readonly item: ItemId;
-  /** Name of the resource with the defect. */
+  /** The name of the resource that has the defect. */
   readonly resource: string;
   readonly what: string;
 }

@@ -1,4 +1,7 @@
-/** Times the whole policy pack: in this process, and as a gate on a large stack. Compares its findings with checkov's. */
+/**
+ * Times the whole policy pack, in this process and as a gate on a large stack, and compares its findings with
+ * checkov's.
+ */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -14,9 +17,9 @@ import { processRun, spreadOf } from "./process-run";
 import { recordStaging } from "./recorded-staging";
 import { spreads } from "./spreads";
 
-/** Rounds for a figure that is a fraction of a second. */
+/** The minimum number of runs for timing the pack in this process, which takes only a fraction of a second. */
 const JUDGE_RUNS = 15;
-/** Together with staging's own resources about 5,000. */
+/** The number of worker pool resources that brings the sample `staging` to about 5,000 resources. */
 const LARGE_POOL_RESOURCES = 4710;
 const START = join(ROOT, "cli", "start.mjs");
 const PEAK_HOOK = join(ROOT, "dev", "bench", "peak-memory.cjs");
@@ -36,7 +39,10 @@ export async function policiesReport(runs: number): Promise<string> {
   }
 }
 
-/** Copies the stack for each round, because rules cache their results by its objects. */
+/**
+ * Times the policy pack on a state in this process. The state is copied for each round, because policies cache their
+ * results by its objects.
+ */
 function inProcess(state: State, rounds: number): string {
   const text = JSON.stringify(state);
   const milliseconds: number[] = [];
@@ -45,7 +51,7 @@ function inProcess(state: State, rounds: number): string {
     const fresh = JSON.parse(text) as State;
     const start = performance.now();
     judge(fresh);
-    // The first round includes compilation.
+    // The first round includes compilation, and isn't counted.
     if (round > 0) milliseconds.push(performance.now() - start);
   }
   const resources = state.deployment.resources.length;
@@ -57,7 +63,7 @@ function inProcess(state: State, rounds: number): string {
   ].join("\n");
 }
 
-/** Resources of states that grow: the time for each must stay the same. */
+/** The numbers of resources of the growing states. The time for each resource must stay the same. */
 const SIZES = [4_000, 8_000, 40_000];
 
 function growth(state: State): string {
@@ -115,7 +121,9 @@ async function largeStack(folder: string, runs: number): Promise<string> {
   }
 }
 
-/** For each planted defect, whether the policies and checkov find it on its resource. */
+/**
+ * Returns a table that shows for each planted defect whether Palisade's policies and checkov find it on its resource.
+ */
 function defects(folder: string): string {
   const version = findCheckov();
   if (version === undefined) return "checkov could not be installed: it needs Python 3 and PyPI.";
@@ -142,11 +150,14 @@ function defects(folder: string): string {
   ].join("\n");
 }
 
-/** checkov's failed checks on the resource, whatever they are about. Names are like "aws_vpc.main" and "Namespace.default.shop". */
+/**
+ * Lists checkov's failed checks on a resource, whatever they are about. checkov names resources like "aws_vpc.main" and
+ * "Namespace.default.shop".
+ */
 function checksOf(findings: readonly CheckovFinding[], resource: string): readonly string[] {
   const planted = PLANTED_STACK.deployment.resources.find(({ urn }) => urn.endsWith(`::${resource}`));
   const { kind = "", metadata } = (planted?.inputs ?? {}) as { readonly kind?: string; readonly metadata?: Manifest };
-  // For a manifest, checkov prints the object's name in the cluster.
+  // checkov names a Kubernetes object by its `metadata.name`, not by the Pulumi resource's name.
   const name = metadata?.name ?? resource;
   return findings
     .filter((finding) => finding.resource.startsWith(kind) && finding.resource.endsWith(`.${name}`))

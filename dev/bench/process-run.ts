@@ -1,15 +1,19 @@
-/** Runs a command as a whole process, and times it from start to exit. */
+/** Times a Node process from start to exit, measures CPU time, and summarizes the measured values. */
 import { spawn } from "node:child_process";
 import { ExpectedError } from "../../cli/lib/exit";
 import { ROOT } from "../../cli/lib/root";
 
+/** The duration and output of a measured process. */
 export interface Run {
   readonly milliseconds: number;
-  /** Its standard output, parsed as JSON. */
+  /** The process's standard output, parsed as JSON. */
   readonly output: unknown;
 }
 
-/** Rejects with ExpectedError if the command doesn't exit with 0 or doesn't print JSON. `variables` are added to the environment. */
+/**
+ * Runs Node with `args`, and returns its duration and JSON output. `variables` are added to the environment. Rejects if
+ * the process doesn't exit with 0 (with an ExpectedError) or doesn't print JSON.
+ */
 export async function processRun(
   args: readonly string[],
   variables: Readonly<Record<string, string>> = {},
@@ -38,7 +42,7 @@ export interface Spread {
   readonly max: number;
 }
 
-/** Throws for an empty list. */
+/** Returns the minimum, median and maximum of the values. Throws for an empty list. */
 export function spreadOf(values: readonly number[]): Spread {
   const sorted = values.toSorted((a, b) => a - b);
   const [min, max] = [sorted[0], sorted.at(-1)];
@@ -49,7 +53,7 @@ export function spreadOf(values: readonly number[]): Spread {
   return { min, median: (below + above) / 2, max };
 }
 
-/** Returns the CPU time of this process during the call, in milliseconds. */
+/** Returns the CPU time that this process uses while `work` runs, in milliseconds. */
 export function measureCpu(work: () => unknown): number {
   const before = process.cpuUsage();
   work();

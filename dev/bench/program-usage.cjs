@@ -1,8 +1,11 @@
-/** Loaded into the program of a measured engine run. Writes how long the program worked, and how long it waited for others. */
+/**
+ * Records a Pulumi program's CPU time, and its running time without the time that it waited for other processes. The
+ * engine benchmark loads this file into the program.
+ */
 const { appendFileSync } = require("node:fs");
 
 process.on("exit", () => {
-  // Plugins and the policy pack inherit the same variables.
+  // Only the program's own process is recorded, although plugins and the policy pack inherit the same variables.
   if (!/@pulumi.pulumi.cmd.run$/.test(process.argv[1] ?? "")) return;
   const { user, system } = process.cpuUsage();
   const wall = performance.now();

@@ -1,4 +1,4 @@
-/** Times the reachability proof on a made-up network with 1,000 security group rules. */
+/** Times the reachability proof on a synthetic network with 1,000 security group rules. */
 
 import { reachableFlows } from "../../cli/evaluate/flows";
 import { outputsView, type StateResource } from "../../cli/evaluate/state-view";
@@ -17,12 +17,15 @@ function resource(type: string, name: string, inputs: Inputs): StateResource {
   return { urn: `urn:pulumi:bench::palisade::${type}::${name}`, type, id: name, inputs, outputs: inputs };
 }
 
-/** Roles with subnets and network ACLs of their own. Every other rule names a group, and the rest a network outside or inside. */
+/**
+ * Builds a network of roles, each with its own security group, subnets and network ACL. Half of the security group
+ * rules name another group, and the rest name a CIDR block outside or inside the VPC.
+ */
 function network(): readonly StateResource[] {
   const roles = Array.from({ length: ROLES }, (_, index) => index);
   const rules = Array.from({ length: RULES }, (_, index): StateResource => {
     const direction = index % 2 === 0 ? "Ingress" : "Egress";
-    // A flow needs two rules: out of one group, and into the other.
+    // Rules come in pairs, because a flow needs an egress rule of one group and an ingress rule of the other.
     const pair = [(index >> 1) % ROLES, ((index >> 1) * 7 + 3) % ROLES];
     const [own = 0, other = 0] = direction === "Ingress" ? pair : pair.toReversed();
     const peer =
@@ -57,6 +60,7 @@ function network(): readonly StateResource[] {
   ];
 }
 
+/** Returns a role's subnet in one zone, with its route table association and an instance. */
 function placesOf(role: number, zone: number): readonly StateResource[] {
   const name = `${role}-${zone}`;
   return [
@@ -82,12 +86,12 @@ export function reachabilityReport(runs: number): string {
   let flows = 0;
   for (let round = 0; round <= Math.max(runs, ROUNDS); round++) {
     progress(`proving, round ${round} ...`);
-    // The stack caches what has been proven.
+    // Each round gets a new `StackView`, because the view caches what has been proven.
     const stack = new StackView(resources);
     const elapsed = measureCpu(() => {
       flows = reachableFlows(stack).length;
     });
-    // The first round includes compilation.
+    // The first round includes compilation, and isn't counted.
     if (round > 0) milliseconds.push(elapsed);
   }
   const { min, median, max } = spreadOf(milliseconds);

@@ -1,4 +1,7 @@
-/** Staging as the policies get it, with the values of its throw-away secrets. A process can record only once. */
+/**
+ * Records the sample `staging` as the policies see it, with the values of its throw-away secrets. The result is cached,
+ * because a process can record a program only once.
+ */
 
 import type { State } from "../../cli/evaluate/judge";
 import { recordProgram } from "../../cli/evaluate/program";

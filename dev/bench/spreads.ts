@@ -1,7 +1,7 @@
 import { table } from "../../cli/lib/terminal";
 import { spreadOf } from "./process-run";
 
-/** A table of the figures of several runs, with one row for each subject. */
+/** Renders a table with the minimum, median and maximum of several runs, with one row for each measurement. */
 export function spreads(rows: readonly (readonly [string, readonly number[]])[]): string {
   return table(
     [

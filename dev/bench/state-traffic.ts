@@ -41,14 +41,14 @@ async function measure(variables: NodeJS.ProcessEnv): Promise<Traffic> {
     await project.start(readFileSync(STACK_FILE, "utf8"));
     await run("bootstrap");
     const { Bucket } = new Backend(project.load().config).bucket;
-    // moto would keep every version in memory.
+    // Versioning is suspended, because moto would keep every version of the state in memory.
     await new S3(project.moto.settings).putBucketVersioning({
       Bucket,
       VersioningConfiguration: { Status: "Suspended" },
     });
     const traffic = { uploads: 0, bytes: 0 };
     project.intercept = ({ action, url, body }) => {
-      // A copy within the bucket has no body.
+      // Only uploads of Pulumi's state are counted. A PUT without a body is a copy within the bucket.
       if (action !== "s3:PUT" || !url.includes("/.pulumi/") || body.length === 0) return undefined;
       traffic.uploads += 1;
       traffic.bytes += body.length;

@@ -1,9 +1,12 @@
-/** Converts a state's resources to checkov's input: a Terraform plan as JSON, and Kubernetes manifests. For comparisons only. */
+/**
+ * Converts a Pulumi state's resources to checkov's input: a Terraform plan as JSON, and Kubernetes manifests. It serves
+ * only to compare Palisade with checkov.
+ */
 import type { State } from "../../cli/evaluate/judge";
 
 type Properties = Readonly<Record<string, unknown>>;
 
-/** Terraform names that don't follow from Pulumi's module and type. */
+/** The Terraform resource types whose names don't follow from Pulumi's module and type. */
 const TYPES: Readonly<Record<string, string>> = {
   "aws:autoscaling/group:Group": "aws_autoscaling_group",
   "aws:cloudtrail/trail:Trail": "aws_cloudtrail",
@@ -17,10 +20,10 @@ const TYPES: Readonly<Record<string, string>> = {
   "aws:lb/loadBalancer:LoadBalancer": "aws_lb",
   "aws:ssm/document:Document": "aws_ssm_document",
 };
-/** Modules whose types have no prefix in Terraform. */
+/** The Pulumi modules whose name is not part of their resources' Terraform types. */
 const WITHOUT_PREFIX = new Set(["ec2", "vpc"]);
 
-/** Blocks that have a plural name in Pulumi. */
+/** The Terraform names of the blocks that have a plural name in Pulumi. */
 const BLOCKS: Readonly<Record<string, string>> = {
   advancedEventSelectors: "advanced_event_selector",
   ebsBlockDevices: "ebs_block_device",
@@ -30,10 +33,10 @@ const BLOCKS: Readonly<Record<string, string>> = {
   subnetMappings: "subnet_mapping",
   transitions: "transition",
 };
-/** Maps of strings. They aren't blocks, so they aren't wrapped in a list. */
+/** The inputs that are maps of strings. They aren't Terraform blocks, so they aren't wrapped in a list. */
 const MAPS = new Set(["tags", "tagsAll", "variables", "parameters"]);
 
-/** Leaves out resources of other providers. */
+/** Converts a state's AWS resources to a Terraform plan. Resources of other providers are left out. */
 export function terraformPlan(state: State): Properties {
   const made = state.deployment.resources.flatMap((resource) => {
     const type = terraformType(resource.type);
@@ -71,7 +74,10 @@ export function terraformPlan(state: State): Properties {
   };
 }
 
-/** References between resources, which several of checkov's checks need. */
+/**
+ * Returns the Terraform expressions for the inputs that refer to other resources, which several of checkov's checks
+ * need.
+ */
 function referencesOf(inputs: Properties, owners: ReadonlyMap<string, string>): Properties {
   return Object.fromEntries(
     Object.entries(inputs).flatMap(([name, value]) => {
@@ -85,7 +91,7 @@ function referencesOf(inputs: Properties, owners: ReadonlyMap<string, string>): 
   );
 }
 
-/** Objects with their apiVersion, kind and metadata. */
+/** Lists the manifests of a state's Kubernetes objects, each with its apiVersion, kind and metadata. */
 export function manifests(state: State): readonly Properties[] {
   return state.deployment.resources
     .filter(({ type, inputs }) => type.startsWith("kubernetes:") && typeof inputs["kind"] === "string")

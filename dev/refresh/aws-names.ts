@@ -1,4 +1,7 @@
-/** Adds the instance families and regions of the installed SDKs. It removes none, because stack files may name them. */
+/**
+ * Adds the instance families and regions that the installed AWS SDKs list to Palisade's tables. No family or region is
+ * removed, because stack files may still use it.
+ */
 import { familyOf, isInstanceType, isMac, isNitro } from "../../config/schema/instance-type";
 import { checkRegion } from "../../config/schema/regions";
 import type { Refreshed } from "./tables";
@@ -15,6 +18,7 @@ export function listSdkRegions(): readonly string[] {
 
 const FAMILY_LIST = /(?<== `\n)[^`]*(?=\n`)/;
 
+/** Adds the missing families of usable instance types to `text`, the source of config/schema/instance-families.ts. */
 export function addFamilies(text: string, instanceTypes: readonly string[]): Refreshed {
   const known = FAMILY_LIST.exec(text)?.[0].split(/\s+/) ?? [];
   const usable = instanceTypes.filter((type) => isInstanceType(type) && isNitro(type) && !isMac(type));
@@ -32,7 +36,10 @@ export function addFamilies(text: string, instanceTypes: readonly string[]): Ref
 
 const REGION_ROWS = /(?:^ {2}"[a-z0-9-]+": "[a-h]+",\n)+/m;
 
-/** No SDK lists zones. A region has at least three, which are usually a, b and c. */
+/**
+ * Adds the missing regions to `text`, the source of config/schema/regions.ts. No SDK lists zones, so a new region gets
+ * the zones a, b and c: a region has at least three, which usually have those letters.
+ */
 export function addRegions(text: string, regions: readonly string[]): Refreshed {
   const rows = REGION_ROWS.exec(text)?.[0] ?? "";
   const added = regions.filter((region) => checkRegion(region) === undefined && !rows.includes(`"${region}"`));

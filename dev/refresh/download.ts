@@ -1,6 +1,9 @@
 import { ExpectedError } from "../../cli/lib/exit";
 
-/** Yields the lines as they arrive, because EC2's price list has hundreds of megabytes for each region. */
+/**
+ * Downloads a text file, and yields its lines as they arrive, because EC2's price list has hundreds of megabytes for
+ * each region.
+ */
 export async function* downloadLines(url: string): AsyncGenerator<string> {
   try {
     const { ok, status, body } = await fetch(url);

@@ -1,4 +1,6 @@
-/** Updates the patch release and the end of support of each Kubernetes minor version, from the data of kubernetes.io. */
+/**
+ * Updates the patch release and the end of support of each Kubernetes minor version, from the data of kubernetes.io.
+ */
 import { parse } from "yaml";
 import { z } from "zod";
 import { ExpectedError } from "../../cli/lib/exit";
@@ -11,7 +13,7 @@ const series = z.array(
     release: z.string().regex(/^1\.\d+$/),
     endOfLifeDate: z.iso.date(),
     finalPatchRelease: patch.optional(),
-    /** The newest first. */
+    /** The minor version's patch releases, newest first. */
     previousPatches: z.array(z.object({ release: z.string() })).optional(),
   }),
 );
@@ -19,7 +21,8 @@ const series = z.array(
 async function readSeries(url: string, key: string): Promise<z.infer<typeof series>> {
   const lines: string[] = [];
   for await (const line of downloadLines(url)) lines.push(line);
-  // With another schema, an unquoted 1.30 would be the number 1.3.
+  // YAML's failsafe schema reads every value as a string. With another schema, an unquoted 1.30 would be the number
+  // 1.3.
   const result = series.safeParse(parse(lines.join("\n"), { schema: "failsafe" })?.[key]);
   if (result.success) return result.data;
   throw new ExpectedError(`${url}: has no list of releases in "${key}"; adapt dev/refresh/kubernetes.ts to its format`);
@@ -35,7 +38,7 @@ export async function refreshKubernetes(source: string, origin: string): Promise
     const newest = one.previousPatches?.find(({ release }) => patch.safeParse(release).success)?.release;
     const release = one.finalPatchRelease ?? newest ?? `${one.release}.0`;
     const row = `{ minor: ${minor}, release: "${release}", supportedUntil: "${one.endOfLifeDate}" }`;
-    // Talos' releases begin with "v".
+    // The pattern matches only Kubernetes' rows, because Talos' releases begin with "v".
     const current = new RegExp(`\\{ minor: ${minor}, release: "1\\.[^}]*\\}`);
     if (current.test(text)) text = text.replace(current, row);
     else if (supported.includes(one)) notes.push(`Add ${row} when a supported Talos version runs it.`);

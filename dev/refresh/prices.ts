@@ -8,15 +8,16 @@ import type { Refreshed } from "./tables";
 
 const SERVICES = ["AmazonEC2", "AmazonVPC", "AWSELB"];
 
+/** The charge in the AWS Price List that a row of Palisade's price tables is read from. */
 interface Charge {
-  /** Without the region's prefix. */
+  /** The charge's usage type, without the region's prefix. */
   readonly usageType: string;
-  /** Needed if products share the usage type. */
+  /** The charge's operation, which is needed if several products share the usage type. */
   readonly operation?: string;
   readonly divisor?: number;
 }
 
-/** By row of the tables. Every other row is an instance family. */
+/** The charge for each row of Palisade's price tables. A row that is not listed here is an instance family. */
 const CHARGES: Readonly<Record<string, Charge>> = {
   natGateway: { usageType: "NatGateway-Hours" },
   interfaceEndpoint: { usageType: "VpcEndpoint-Hours" },
@@ -25,7 +26,7 @@ const CHARGES: Readonly<Record<string, Charge>> = {
   clientVpnSubnet: { usageType: "ClientVPN-EndpointHours" },
   gib: { usageType: "EBS:VolumeUsage.gp3" },
   iops: { usageType: "EBS:VolumeP-IOPS.gp3" },
-  // AWS lists it for each GiB/s.
+  // AWS lists the price of throughput for each GiB/s, so it is divided to get the price of a MiB/s.
   throughput: { usageType: "EBS:VolumeP-Throughput.gp3", divisor: 1024 },
 };
 
@@ -58,9 +59,9 @@ async function readPriceList(url: string): Promise<PriceList> {
   return { published, rates };
 }
 
-/** Null for an instance family that the region lacks. */
+/** Returns a row's price in a region, or null for an instance family that the region lacks. */
 function findPrice(row: string, region: string, rates: readonly Rate[]): number | null {
-  // This operation is Linux without further software.
+  // The operation RunInstances stands for Linux without further software.
   const charge: Charge = CHARGES[row] ?? { usageType: `BoxUsage:${row}.large`, operation: "RunInstances" };
   const { usageType, operation, divisor = 1 } = charge;
   const matches = rates.filter(

@@ -1,4 +1,7 @@
-/** `npm run refresh`: rewrites a table from its source. It writes nothing if a source fails. */
+/**
+ * The `refresh` command rewrites a table of AWS or Kubernetes data from its source. It writes nothing if a source
+ * fails.
+ */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { ExitCode } from "../../cli/lib/exit";

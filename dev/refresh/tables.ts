@@ -1,4 +1,4 @@
-/** What `npm run refresh` can update, and the file that has it. */
+/** The tables that the `refresh` command can update, each with the file that contains it. */
 export const TABLES = {
   families: "config/schema/instance-families.ts",
   regions: "config/schema/regions.ts",
@@ -8,9 +8,10 @@ export const TABLES = {
 
 export type Table = keyof typeof TABLES;
 
+/** The result of updating a table. */
 export interface Refreshed {
-  /** The new source of the table's file. */
+  /** The new source code of the table's file. */
   readonly text: string;
-  /** What changed, or what is left to do by hand. */
+  /** Notes for the developer on what changed, or on what is left to do by hand. */
   readonly notes: readonly string[];
 }

@@ -1,21 +1,25 @@
-/** What keeps a commit from being a release, as far as its files and Git show it. Each problem says what to do. */
+/**
+ * Finds the problems that keep a commit from being a release, as far as its files and Git show them. Each problem
+ * includes its fix.
+ */
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describeSupport, PRODUCT_NAMES, type Product } from "../../config/schema/releases";
 
+/** The checkout that is to be released, and the time of the check. */
 export interface Candidate {
   readonly root: string;
   readonly now: Date;
-  /** The tag that started the release, if one did. */
+  /** The Git tag that started the release, if a tag did. */
   readonly tag?: string | undefined;
 }
 
 interface Release extends Candidate {
   readonly version: string;
-  /** Empty for a file that doesn't exist. */
+  /** Returns the text of a file of the checkout, or "" if the file doesn't exist. */
   read(file: string): string;
-  /** The lines that Git prints. */
+  /** Runs Git in the checkout, and returns the lines that it prints. */
   git(...args: readonly string[]): readonly string[];
 }
 
@@ -78,7 +82,10 @@ function checkChangelog({ version, now, read }: Release): readonly string[] {
   );
 }
 
-/** The tests of upgrades find a release by its commit, which its entry names in its first line. */
+/**
+ * Checks that the changelog lists every earlier release, and that test/e2e/released has its files. The upgrade tests
+ * find a release by its commit, which the first line of its changelog entry names.
+ */
 function checkEarlierReleases({ version, read, git }: Release): readonly string[] {
   const entries = [...read("CHANGELOG.md").matchAll(/^## (\d\S*).*\n+(.*)/gm)];
   const listed = entries.map(([, name]) => name);
@@ -98,7 +105,10 @@ function checkEarlierReleases({ version, read, git }: Release): readonly string[
   ];
 }
 
-/** Data that outlives the release which wrote it: its row in the changelog, and the file that has its format number. */
+/**
+ * The kinds of stored data that outlive the release that wrote them. Each key is a row of the changelog's table, and
+ * each value is the file that has the format's number.
+ */
 export const STORED_FORMATS = {
   Backups: "operations/backup/store.ts",
   "Incident records": "cli/commands/incidents/procedure.ts",
@@ -119,7 +129,9 @@ function checkFormats({ read }: Release): readonly string[] {
   });
 }
 
-/** With a URL in the lockfile, npm would ask that host instead of the user's registry. */
+/**
+ * Checks that the lockfile names no registry. With a URL in it, npm would ask that host instead of the user's registry.
+ */
 function checkLockfile({ read }: Release): readonly string[] {
   return when(
     /"resolved": "http/.test(read("package-lock.json")),
@@ -127,7 +139,10 @@ function checkLockfile({ read }: Release): readonly string[] {
   );
 }
 
-/** The versions that new users start with, and the oldest one that the policy calls supported. */
+/**
+ * Checks that support hasn't ended for the Talos and Kubernetes versions that new users start with, or for the oldest
+ * Kubernetes version that the policy pack treats as supported.
+ */
 function checkSupport({ now, read, git }: Release): readonly string[] {
   const samples = git("ls-files", "Pulumi.*.yaml", "examples/*/Pulumi.*.yaml", "cli/commands/init/template.ts");
   const policy = "policy/machine-config/node-features.ts";

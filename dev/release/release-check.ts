@@ -1,4 +1,7 @@
-/** `npm run release-check`: reports everything that keeps this commit from being a release. It tags and publishes nothing. */
+/**
+ * The `release-check` command reports everything that keeps this commit from being a release. It tags and publishes
+ * nothing.
+ */
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { ExitCode } from "../../cli/lib/exit";

@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
-/** Besides the entry points of package.json. */
+/** The files that the package must contain, besides the entry points of package.json. */
 const NEEDED = [
   ...["README.md", "CHANGELOG.md", "LICENSE", "SECURITY.md", "docs/guides/getting-started.md"],
   ...["dist/operations/functions.bundle.js", "dist/cli/commands/init/workflows/palisade-gate.yml"],

@@ -1,10 +1,14 @@
 /**
- * Compares the exports of two versions of a module. Programs both build and read these types, so each member must be
- * assignable in both directions: a wider type breaks whoever reads it, and a narrower one whoever builds it.
+ * Compares the exported types of two versions of a module. Programs both build and read values of these types, so each
+ * member must be assignable in both directions: a wider type breaks the code that reads it, and a narrower type breaks
+ * the code that builds it.
  */
 import ts from "typescript";
 
-/** The manual doesn't describe the plan's types, and programs only pass their values on. */
+/**
+ * Matches the files whose types aren't compared, because the manual doesn't describe the plan's types, and programs
+ * only pass their values on.
+ */
 const OPAQUE =
   /\/(?:model|pki|operations|policy|components\/run)\/|\/config\/(?!schema\/(?:allow|quota-schema)\.ts)|application-home\.ts$/;
 
@@ -30,7 +34,8 @@ export function compareExports(program: ts.Program, oldFile: string, newFile: st
 
   const visited = new Set<ts.Type>();
   const compare = (name: string, old: ts.Type, now: ts.Type): readonly string[] => {
-    // Objects are assignable although one lacks an optional member, so they are always compared member by member.
+    // Object types are always compared member by member, because they are assignable even if one of them lacks an
+    // optional member.
     const isObject = Boolean(checker.getNonNullableType(old).flags & ts.TypeFlags.Object);
     if (old === now || (!isObject && checker.isTypeAssignableTo(old, now) && checker.isTypeAssignableTo(now, old)))
       return [];
@@ -45,7 +50,7 @@ export function compareExports(program: ts.Program, oldFile: string, newFile: st
     if (!(before.flags & after.flags & ts.TypeFlags.Object)) return [`${name} has another type`];
     visited.add(before);
     const [members, current] = [listMembers(before), listMembers(after)];
-    // Programs read the instances of classes, and never build them.
+    // A class may gain required members, because programs only read its instances and never build them.
     const isClass = Boolean((after.getSymbol()?.flags ?? 0) & ts.SymbolFlags.Class);
     const added = [...current].filter(([key, one]) => !members.has(key) && !(one.flags & ts.SymbolFlags.Optional));
     return [
@@ -65,7 +70,7 @@ export function compareExports(program: ts.Program, oldFile: string, newFile: st
   const readType = (symbol: ts.Symbol): ts.Type =>
     symbol.flags & ts.SymbolFlags.Type ? checker.getDeclaredTypeOfSymbol(symbol) : checker.getTypeOfSymbol(symbol);
   const exports = [...readExports(oldFile)];
-  // Functions come last, so that a difference is named after its type, not after a function that returns it.
+  // Functions are compared last, so that a difference is named after its type, not after a function that returns it.
   const isFunction = ([, symbol]: readonly [string, ts.Symbol]): number =>
     Number(!(symbol.flags & ts.SymbolFlags.Type));
   return exports

@@ -1,4 +1,7 @@
-/** Checks that programs of earlier releases still compile. Pulumi checks types, so one that doesn't cannot be deployed. */
+/**
+ * Checks that programs written for earlier releases still compile. Pulumi checks types, so a program that doesn't
+ * compile cannot be deployed.
+ */
 import { execFileSync } from "node:child_process";
 import { existsSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -6,12 +9,16 @@ import { join, relative } from "node:path";
 import ts from "typescript";
 import { compareExports } from "./type-differences";
 
-/** The releases that were a package, and so exported types. */
+/** The commits of the releases that were an npm package, and so exported types. */
 const RELEASES = { "0.2.0": "7b8e0db", "0.3.0": "2c7d39eb", "0.4.0": "61c245cf" };
 const ENTRY_POINTS = { palisade: "program/deploy.ts", "palisade/components": "program/components.ts" };
-/** Each line is a difference that a released version has introduced, or whose repair is in the changelog. */
+/**
+ * The file of accepted type differences. Each line is a difference that a released version has introduced, or whose fix
+ * the changelog describes.
+ */
 const ACCEPTED = "dev/release/accepted-type-differences.txt";
 
+/** Lists the compile errors of earlier releases' programs, and the incompatible changes of exported types. */
 export function findTypeProblems(root: string): readonly string[] {
   const folder = mkdtempSync(join(tmpdir(), "palisade-releases-"));
   try {
@@ -24,6 +31,7 @@ export function findTypeProblems(root: string): readonly string[] {
   }
 }
 
+/** Extracts the files of a commit into a new folder. Returns false if that fails. */
 function extract(root: string, commit: string, target: string): boolean {
   mkdirSync(target);
   try {
@@ -36,7 +44,7 @@ function extract(root: string, commit: string, target: string): boolean {
 }
 
 function check(root: string, folder: string): readonly string[] {
-  // The programs of the tests' released projects, and the examples of each release.
+  // The programs to compile are those of the released projects in test/e2e/released, and each release's examples.
   const sources = [
     ...globSync("test/e2e/released/*/index.ts.txt", { cwd: root }).map((file) => join(root, file)),
     ...globSync("*/examples/*/index.ts", { cwd: folder }).map((file) => join(folder, file)),

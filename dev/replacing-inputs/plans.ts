@@ -1,11 +1,15 @@
 /**
- * Plans changes of every input of every AWS type. Pulumi's schema would not do: the Plugin Framework's resources decide
- * on a replacement in code.
+ * Has Terraform's AWS provider plan a change of every input of every resource type, to find the inputs that replace a
+ * resource. Pulumi's schema is not enough, because resources of the Plugin Framework decide on a replacement in code.
  */
 import { type Block, createEmpty, REGION, startProvider, UNKNOWN } from "./terraform";
 
+/** What the provider's plans show about one input of a Terraform resource type. */
 export interface Input {
-  /** Whether each plan replaces the resource for this input. Null if the provider made no plan. */
+  /**
+   * Whether a change of this input replaces the resource, for each plan. The value is null if the provider returned no
+   * plan.
+   */
   readonly plans: Readonly<Record<string, boolean | null>>;
   readonly isSet?: boolean;
   readonly fields?: Inputs;
@@ -15,19 +19,25 @@ export type Inputs = Readonly<Record<string, Input>>;
 type Sample = "absent" | "unset" | "unknown" | "first" | "second";
 type Type = string | readonly ["list" | "set" | "map", Type] | readonly ["object", Record<string, Type>];
 
-/** An unknown value is valid for every input. The two directions show what depends on the value. */
+/**
+ * The plans to request, each with its sample values before and after the change. An unknown value is valid for every
+ * input. The plans `up` and `down` show whether a replacement depends on the value.
+ */
 const PLANS: Readonly<Record<string, readonly [Sample, Sample]>> = {
   unknown: ["unset", "unknown"],
   up: ["first", "second"],
   down: ["second", "first"],
   added: ["absent", "unknown"],
 };
-/** Of blocks. A plan for a type with more, such as a web ACL, takes minutes: each of its inputs "may replace". */
+/**
+ * The limits on the nesting depth and on the number of a type's blocks. A plan for a type with more blocks, such as a
+ * web ACL, takes minutes, so each of its inputs counts as "may replace".
+ */
 const [DEPTH, MOST_BLOCKS] = [3, 200];
 const countBlocks = ({ blockTypes }: Block): number =>
   blockTypes.reduce((sum, { block }) => sum + countBlocks(block), 1);
 const SKIPPED = ["id", "region", "tags_all", "timeouts"];
-/** Without these the provider makes no plan. Unknown values crash it. */
+/** The input values without which the provider returns no plan for a type. Unknown values crash it for these types. */
 const NEEDED: Readonly<Record<string, object>> = {
   aws_dynamodb_table: {
     billing_mode: "PAY_PER_REQUEST",
@@ -54,6 +64,7 @@ function createValue(name: string, type: Type, number: number): unknown {
   return type[0] === "map" ? { key: element } : [element];
 }
 
+/** Returns the values of a block in which every settable input has the sample's value. */
 function fill(block: Block, sample: Sample, depth = 0): Record<string, unknown> {
   const values = createEmpty(block);
   if (sample === "absent") return values;
@@ -81,7 +92,7 @@ function listInputs(block: Block, read: (path: readonly string[]) => Input["plan
   ]);
 }
 
-/** By Terraform's names. */
+/** Returns the results of the plans for the inputs of each matching resource type, keyed by Terraform's names. */
 export async function planInputs(types = /./): Promise<Readonly<Record<string, Inputs>>> {
   const provider = await startProvider();
   const result: Record<string, Inputs> = {};
@@ -93,7 +104,8 @@ export async function planInputs(types = /./): Promise<Readonly<Record<string, I
     for (const [plan, samples] of countBlocks(block) > MOST_BLOCKS ? [] : Object.entries(PLANS)) {
       if (type in NEEDED && samples.includes("unknown")) continue;
       const sides = samples.map((sample) => fill(block, sample));
-      // All inputs at once, and halves of them where the provider rejects a value or a combination.
+      // All inputs are changed in one plan first. If the provider rejects a value or a combination, they are split in
+      // halves.
       const parts = [plan === "added" ? names.filter((name) => Array.isArray(empty[name])) : names];
       for (const part of parts) {
         if (part.length === 0) continue;

@@ -1,4 +1,7 @@
-/** Generates the gate's table of replacing inputs. cli/commands/gate/resource-types.ts describes its format. */
+/**
+ * Generates the gate's table of the inputs whose change replaces a resource. cli/commands/gate/resource-types.ts
+ * describes the table's format.
+ */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { ROOT } from "../../cli/lib/root";
@@ -17,10 +20,13 @@ import type { Input, Inputs } from "./plans";
 
 type Row = readonly [module: string, name: string, entries: readonly string[]];
 
-/** Pulumi gives lists plural names. */
+/** Returns a name without its plural ending, because Pulumi gives lists plural names. */
 const stem = (name: string): string => flatten(name).replace(/(?:ie|y|e|s)+$/, "");
 
-/** Terraform's attribute for each of Pulumi's inputs. Pulumi shortens some, such as `rest_api_id` and `alarm_name`. */
+/**
+ * Maps each of Pulumi's inputs to Terraform's attribute. Pulumi shortens some names, such as `rest_api_id` and
+ * `alarm_name`.
+ */
 function pairNames(shape: Shape, inputs: Inputs, renamed: Readonly<Record<string, string>> = {}) {
   const pairs = new Map<string, string>();
   const free = new Set(Object.keys(inputs));
@@ -39,7 +45,10 @@ function pairNames(shape: Shape, inputs: Inputs, renamed: Readonly<Record<string
   return pairs;
 }
 
-/** By its name, or else the one type whose name ends alike and that has most nearly the same inputs. */
+/**
+ * Returns the Terraform type of a Pulumi resource type: the type with the same name, or else the single type whose name
+ * ends alike and whose inputs match best.
+ */
 function findTerraformType(
   path: string,
   shape: Shape,
@@ -62,6 +71,7 @@ function findTerraformType(
   return best?.rank === second?.rank ? undefined : best?.type;
 }
 
+/** Returns whether a change of an input always, sometimes or never replaces its resource. */
 function decide({ plans: { unknown, up, down, added }, fields }: Input): "always" | "sometimes" | "never" {
   const answers = [unknown, up, down].filter((answer) => answer !== null);
   if (answers.length === 0) return "sometimes";
@@ -77,10 +87,12 @@ function listAwsRows(planned: Readonly<Record<string, Inputs>>): readonly Row[] 
     return [...shape].flatMap(([name, declared]) => {
       const input = inputs[pairs.get(name) ?? ""];
       if (depth === 0 && name === "region") return [name];
-      // Pulumi's package is newer than the provider, or the block is too deep.
+      // An input without a plan may replace the resource. Either Pulumi's package is newer than the provider, or the
+      // block is nested too deeply.
       if (input === undefined) return name === "tagsAll" ? [] : [`${name}?`];
       const own = decide(input);
-      // A plan names a set as a whole, whichever of its fields replaces the resource.
+      // A set only may replace the resource, because a plan names the set as a whole, whichever of its fields is the
+      // cause.
       if (own === "always") return [input.isSet ? `${name}?` : name];
       const inner = shapes.get(/inputs\.([\w.]+)/.exec(declared)?.[1] ?? "");
       const below = inner && input.fields ? listEntries(inner, input.fields, depth + 1) : [];
@@ -110,7 +122,10 @@ function listAwsRows(planned: Readonly<Record<string, Inputs>>): readonly Row[] 
     });
 }
 
-/** From `forceNew` in the provider's diff.go, for version v1 of each group. */
+/**
+ * Lists the replacing fields of Kubernetes kinds from `forceNew` in the provider's diff.go, for version v1 of each
+ * group.
+ */
 function listKubernetesRows(): readonly Row[] {
   const sources = moduleSources("kubernetes-provider", "github.com/pulumi/pulumi-kubernetes/provider/v4");
   const go = readFileSync(join(sources, "pkg/provider/diff.go"), "utf8");
@@ -118,7 +133,8 @@ function listKubernetesRows(): readonly Row[] {
   const split = (text: string, key: RegExp) =>
     text.split(key).flatMap((part, index, all) => (index % 2 === 0 ? [] : [[part, all[index + 1] ?? ""] as const]));
   const expand = (text: string): string => text.replace(/^\w+(?=[,}])/, read);
-  // `forceNewProperties` has this rule in its code, above the table.
+  // The ConfigMap's row is written here, because the provider has it in the code of `forceNewProperties`, not in the
+  // table.
   const configMap: Row = ["kubernetes:core", "ConfigMap", ["binaryData", "data"]];
   const rows = split(read("forceNew"), /^\t"([\w.]+)": +/m).flatMap(([group, versions]) => {
     const kinds = new Map(split(expand(versions), /"(v\d\w*)": +/)).get("v1") ?? "";

@@ -1,4 +1,7 @@
-/** Calls Terraform's AWS provider by its plugin protocol. Its requests go to a local server that rejects them. */
+/**
+ * Calls Terraform's AWS provider through its plugin protocol. The provider's AWS requests go to a local server that
+ * rejects them.
+ */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { globSync } from "node:fs";
@@ -11,9 +14,11 @@ import { loadSync } from "protobufjs";
 import { moduleSources } from "../../test/rigs/lab/programs";
 import { confineTo, installTerraformProvider } from "../../test/rigs/providers/plugins";
 
+/** Stands for a value that is unknown when Terraform plans. */
 export const UNKNOWN = Symbol("unknown");
 export const REGION = "us-east-1";
 
+/** The schema of a Terraform resource type or of a nested block, as the provider returns it. */
 export interface Block {
   readonly attributes: readonly {
     name: string;
@@ -22,7 +27,7 @@ export interface Block {
     optional: boolean;
     writeOnly: boolean;
   }[];
-  /** `nesting`: 1 for an object, 2 for a list, 3 for a set. */
+  /** The nested blocks. `nesting` is 1 for an object, 2 for a list, and 3 for a set. */
   readonly blockTypes: readonly { typeName: string; block: Block; nesting: number }[];
 }
 
@@ -33,7 +38,7 @@ interface Response {
   readonly requiresReplace: readonly { steps: readonly { attributeName?: string }[] }[];
 }
 
-/** MessagePack, with numbers below 128. */
+/** Encodes a value as MessagePack. Numbers must be below 128. */
 function pack(value: unknown): readonly number[] {
   const head = (tag: number, { length }: { length: number }) => [tag, length >> 8, length & 255];
   if (value === UNKNOWN) return [0xd4, 0, 0];
@@ -45,6 +50,7 @@ function pack(value: unknown): readonly number[] {
   return head(0xde, Object.keys(value)).concat(...Object.entries(value).flat().map(pack));
 }
 
+/** Returns the values of a block in which no attribute or nested block is set. */
 export function createEmpty({ attributes, blockTypes }: Block): Record<string, unknown> {
   return Object.fromEntries([
     ...attributes.map(({ name }) => [name, null]),
@@ -52,12 +58,15 @@ export function createEmpty({ attributes, blockTypes }: Block): Record<string, u
   ]);
 }
 
+/**
+ * Starts Terraform's AWS provider, and returns its resource schemas and the functions to plan a change and to stop it.
+ */
 export async function startProvider() {
   const sources = moduleSources("bridge", "github.com/hashicorp/terraform-plugin-go");
   const protocol = loadSync(join(sources, "tfprotov5/internal/tfplugin5/tfplugin5.proto"));
   const program = globSync(`${installTerraformProvider("aws")}_v*`);
   const server = createServer(({ headers }, response) => {
-    // The plan for a table looks it up.
+    // DescribeTable gets "not found" instead of a denial, because the plan for a DynamoDB table looks the table up.
     if (!String(headers["x-amz-target"]).endsWith(".DescribeTable")) response.writeHead(403).end();
     else response.writeHead(400).end('{"__type":"ResourceNotFoundException"}');
   }).listen(0, "127.0.0.1");
@@ -102,7 +111,7 @@ export async function startProvider() {
   return {
     types: schema.resourceSchemas,
     stop: () => stop(),
-    /** The paths that replace the resource, without indexes. */
+    /** Plans a change, and returns the paths of the inputs that replace the resource, without list indexes. */
     async plan(typeName: string, old: object, now: object): Promise<readonly string[] | "rejected" | "crashed"> {
       const id = "id" in old ? { id: "test" } : {};
       const [priorState, proposedNewState, config] = [{ ...old, ...id }, { ...now, ...id }, now].map(encode);

@@ -1,8 +1,11 @@
 /**
- * Builds the real programs that judge and run what Palisade writes: `node dev/tools/build.mjs judge-1.13 judge-1.14 talosctl pulumi engine-judge`.
- * `lab` stands for all that the lab of Talos nodes runs.
- * Each is pinned, checksums included, by the go.mod and go.sum beside this file, and lands in .palisade/tools/ (ignored by git).
- * What is built already is left alone. Exit code 0, or 2 with the reason on standard error.
+ * Builds the real programs that validate and run what Palisade writes:
+ *
+ *     node dev/tools/build.mjs judge-1.13 judge-1.14 talosctl pulumi engine-judge
+ *
+ * The name `lab` stands for all programs that the lab of Talos nodes runs. Each program is pinned, with checksums, by a
+ * go.mod and go.sum in the folders beside this file, and is written to .palisade/tools/ (ignored by git). A program
+ * that is already built is skipped. The exit code is 0, or 2 with the reason on standard error.
  */
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
@@ -16,7 +19,7 @@ const OUTPUT = join(ROOT, ".palisade", "tools");
 
 const TALOS_TAGS = "tcell_minimal,grpcnotrace";
 
-/** Programs of Kubernetes ask each other for their versions. */
+/** The version variables that are linked into Kubernetes' programs, because they ask each other for their versions. */
 const KUBERNETES_VERSION = {
   module: "k8s.io/kubernetes",
   variables: (version) => {
@@ -35,7 +38,7 @@ function kubernetes(name, folder = "kubernetes") {
   };
 }
 
-/** Our own, and small: what the lab needs around Talos. */
+/** Describes one of Palisade's own small programs that the lab needs around Talos. */
 function ofLab(name) {
   return { sources: ["lab", `lab/${name}`], package: `./${name}`, time: "1 minute" };
 }
@@ -44,7 +47,7 @@ function containerd(name) {
   return { sources: ["lab"], package: `github.com/containerd/containerd/v2/cmd/${name}`, time: "2 minutes" };
 }
 
-/** All that the lab of Talos nodes runs. */
+/** The programs that the lab of Talos nodes runs. */
 const LAB = {
   machined: {
     sources: ["lab"],
@@ -69,7 +72,7 @@ const LAB = {
   kubectl: kubernetes("kubectl"),
 };
 
-/** The minor versions before the lab's, from which the drill `version-upgrade` starts. */
+/** The programs of the minor versions before the lab's, from which the drill `version-upgrade` starts. */
 const PREVIOUS = {
   ...Object.fromEntries(
     ["kube-apiserver", "kubelet", "kube-controller-manager", "kube-scheduler"].map((name) => [
@@ -87,7 +90,10 @@ function buildFromCilium(path, time) {
   return { sources: ["cilium"], package: `${module}/${path}`, time, version: { module, variables } };
 }
 
-/** What the lab also runs with real add-ons. They share one module, so their libraries are compiled once. */
+/**
+ * The programs that the lab also runs with real add-ons. The add-ons share one Go module, so their libraries are
+ * compiled once.
+ */
 const ADD_ONS = {
   "cilium-agent": buildFromCilium("daemon", "10 minutes"),
   "cilium-operator-generic": { ...buildFromCilium("operator", "2 minutes"), tags: "ipam_provider_operator" },
@@ -113,7 +119,10 @@ function buildFrom(folder, path, time = "1 minute") {
 
 const CSI = "github.com/kubernetes-csi";
 
-/** The other add-ons that run in `first-up`, Pebble and SOPS. A module's first program compiles its libraries. */
+/**
+ * The other add-ons that run in the test `first-up`, and Pebble and SOPS. A module's first program takes longer,
+ * because it compiles the module's libraries.
+ */
 const WORKLOADS = {
   "aws-ebs-csi-driver": buildFrom("add-ons", "github.com/kubernetes-sigs/aws-ebs-csi-driver/cmd", "4 minutes"),
   "csi-snapshotter": buildFrom("add-ons", `${CSI}/external-snapshotter/v8/cmd/csi-snapshotter`),
@@ -133,17 +142,20 @@ const WORKLOADS = {
   "metrics-server": buildFrom("metrics-server", "sigs.k8s.io/metrics-server/cmd/metrics-server", "3 minutes"),
 };
 
-/** Folders beside this file whose Go sources a program is made of; the first has its go.mod. Times are of two cores. */
+/**
+ * All programs that can be built. `sources` lists the folders beside this file that have a program's Go sources, and
+ * the first folder has its go.mod. `time` is the build time on two cores.
+ */
 const PROGRAMS = {
   "judge-1.13": { sources: ["talos-1.13", "judge"], package: ".", time: "2 minutes" },
   "judge-1.14": { sources: ["talos-1.14", "judge"], package: ".", time: "2 minutes" },
-  // Nothing of ours is in it: the judge may change without another build of this one.
+  // talosctl contains none of Palisade's code, so a change in the folder `judge` doesn't build it again.
   talosctl: { sources: ["talos-1.13"], package: "github.com/siderolabs/talos/cmd/talosctl", time: "5 minutes" },
   pulumi: {
     sources: ["pulumi"],
     package: "github.com/pulumi/pulumi/pkg/v3/cmd/pulumi",
     time: "5 minutes",
-    // Without a version the Automation API takes the program for one that is too old.
+    // The version is linked in, because the Automation API rejects a CLI without a version as too old.
     version: {
       module: "github.com/pulumi/pulumi/pkg/v3",
       variables: (version) => [["github.com/pulumi/pulumi/sdk/v3/go/common/version.Version", version]],
@@ -155,7 +167,7 @@ const PROGRAMS = {
     package: "./kubelet-config",
     time: "8 minutes",
   },
-  // The version that the Kubernetes provider is built with.
+  // Helm is built in the version that the Kubernetes provider is built with.
   helm: { sources: ["kubernetes-provider"], package: "helm.sh/helm/v3/cmd/helm", time: "5 minutes" },
   "pulumi-resource-kubernetes": { sources: ["kubernetes-provider"], package: ".", time: "6 minutes" },
   "engine-judge": { sources: ["pulumi", "pulumi/engine-judge"], package: "./engine-judge", time: "3 minutes" },
@@ -166,7 +178,7 @@ const PROGRAMS = {
   ...WORKLOADS,
 };
 
-/** Names for several programs at once. */
+/** The names that stand for several programs on the command line. */
 const GROUPS = {
   lab: Object.keys(LAB),
   previous: Object.keys(PREVIOUS),
@@ -174,13 +186,17 @@ const GROUPS = {
   workloads: Object.keys(WORKLOADS),
 };
 
-/** Test programs are compiled for longer than they run: no debug information, and inlining only in the standard library. */
+/**
+ * The flags of `go build`. Test programs take longer to compile than to run, so they get no debug information, and
+ * inlining only in the standard library.
+ */
 const FLAGS = ["-trimpath", "-buildvcs=false", "-mod=readonly", "-gcflags=all=-l -dwarf=false", "-gcflags=std="];
 
 class BuildError extends Error {}
 
 function go(directory, args) {
-  // A workspace file somewhere above would change the versions, and C would tie the program to this machine.
+  // Go workspaces are off, because a go.work in a parent folder would change the versions. cgo is off, because C would
+  // tie the program to this machine.
   const env = { GOGC: "400", ...process.env, CGO_ENABLED: "0", GOWORK: "off" };
   const run = spawnSync("go", args, { cwd: join(TOOLS, directory), env, encoding: "utf8", maxBuffer: 2 ** 28 });
   if (run.error) throw run.error;
@@ -199,7 +215,7 @@ function isOlder(version, than) {
   return at >= 0 && (a[at] ?? 0) < b[at];
 }
 
-/** Version and platform of the Go that builds the module. */
+/** Returns the version and platform of the Go toolchain that builds the module. Throws if Go is missing or too old. */
 function toolchain(directory) {
   const wanted = wantedGo(directory);
   const advice = `install Go ${wanted} or newer (go.dev/dl)`;
@@ -235,7 +251,7 @@ function flagsOf(program) {
   return [...FLAGS, ...(program.tags === undefined ? [] : ["-tags", program.tags]), linkerFlags(program)];
 }
 
-/** What the linker leaves out, and the version that it writes in: the one that go.mod pins. */
+/** Returns the linker's flags, which strip the symbols and debug information, and set the version that go.mod pins. */
 function linkerFlags({ sources: [directory], version }) {
   if (version === undefined) return "-ldflags=-s -w";
   const pinned = readFileSync(join(TOOLS, directory, "go.mod"), "utf8")
@@ -252,7 +268,10 @@ function linkerFlags({ sources: [directory], version }) {
   return `-ldflags=-s -w ${settings.join(" ")}`;
 }
 
-/** The stamp names the program's own digest, too: one that was cut short or changed is built again. */
+/**
+ * Returns whether a program is built from the current sources. Its stamp file has the program's own digest too, so that
+ * a truncated or changed program is built again.
+ */
 function isBuilt(file, stamp) {
   if (!existsSync(file) || !existsSync(`${file}.stamp`)) return false;
   const [, digest] = readFileSync(`${file}.stamp`, "utf8").split(" ");
@@ -276,7 +295,8 @@ function build(name) {
 
   process.stderr.write(`tools: building ${name}, up to ${program.time} the first time\n`);
   mkdirSync(OUTPUT, { recursive: true });
-  // Beside its place, because only there a rename is at once; named by process, because two may build at a time.
+  // The temporary file is beside the target, because only there a rename is atomic. Its name has the process ID,
+  // because two processes may build at the same time.
   const beside = `${file}.${process.pid}`;
   try {
     const run = go(directory, ["build", ...flagsOf(program), "-o", beside, program.package]);
