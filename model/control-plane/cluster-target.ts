@@ -1,158 +1,193 @@
 /**
- * What the function `reconcile` is told, and what it answers. The target is an environment variable of the function:
- * plain data from the plan, without secrets. Every request is answered with the cluster's status.
+ * Defines the input and the response of the `reconcile` Lambda function. The input, called the cluster target, is in an
+ * environment variable of the Lambda function, and is plain data from the plan, without secrets. The response is the
+ * cluster's status.
  */
 import { z } from "zod";
 import { spellCommand } from "../../policy/spelling";
 
-/** Name of the environment variable that holds the target as JSON. */
+/** The name of the `reconcile` Lambda function's environment variable that contains the `ClusterTarget` as JSON. */
 export const CLUSTER_TARGET_VARIABLE = "PALISADE_CLUSTER";
 
-/** Tags of instances. */
+/** The EC2 tag that records the digest of a control plane instance's machine configuration. */
 export const CONFIGURATION_TAG = "palisade:configuration";
+/** The EC2 tag that marks a node that the `isolate` command has cut off, and the snapshots of that node. */
 export const ISOLATED_TAG = "palisade:isolated";
 
-/** Name of the hook at which a group's new workers wait until they are Ready. */
+/** Returns the name of the lifecycle hook at which an Auto Scaling group's new workers wait until they are Ready. */
 export function arrivalHookOf(group: string): string {
   return `${group}-ready`;
 }
 
-/** Of the first and the second gateway. All differ, so a new load balancer can be created before an old one is deleted. */
+/**
+ * The name suffixes of the gateways' load balancers, by kind of gateway: one for the first gateway and one for the
+ * second. All four differ, so that a new load balancer can be created before an old one is deleted.
+ */
 export const GATEWAY_BALANCERS = { internal: ["web", "web2"], public: ["web-public", "web2-pub"] } as const;
 
-/** All possible names, so that adding a gateway changes neither the function nor the permissions boundary. */
+/**
+ * Returns every name that a gateway's target group can have. Unused names are included, so that adding a gateway
+ * changes neither the `reconcile` Lambda function nor the permissions boundary.
+ */
 export function listGatewayTargetGroups(clusterName: string): readonly string[] {
   return Object.values(GATEWAY_BALANCERS)
     .flat()
     .map((name) => `${clusterName}-${name}`);
 }
 
+/** The Talos and Kubernetes versions of a cluster. */
 export interface Releases {
   readonly talos: string;
   readonly kubernetes: string;
 }
 
+/** A planned control plane node, as the `reconcile` Lambda function receives it in its cluster target. */
 export interface ControlPlaneTarget {
-  /** "a", "b", "c", ...: the value of the instance's tag `palisade:identity`. */
+  /** The node's letter ("a", "b", "c", ...), which is the value of the instance's `palisade:identity` tag. */
   readonly identity: string;
-  /** The instance's tag `Name`. */
+  /** The value of the instance's `Name` tag. */
   readonly name: string;
   /** The planned IPv4 address, which stays the same when the instance is replaced. */
   readonly address: string;
-  /** ARN of the machine configuration in Secrets Manager. */
+  /** The ARN of the Secrets Manager secret that contains the node's machine configuration. */
   readonly configSecret: string;
-  /** Its zone is `account.unavailableZone`. Absent otherwise, because earlier releases reject unknown keys. */
+  /**
+   * True if the node's zone is `account.unavailableZone`. The key is otherwise absent, because earlier releases of
+   * Palisade reject unknown keys.
+   */
   readonly isUnavailable?: true;
 }
 
+/** The desired cluster, which the `reconcile` Lambda function reads from its environment. */
 export interface ClusterTarget {
   readonly version: 1;
   readonly environment: string;
   readonly region: string;
-  /** Name of the cluster in its machine configurations: "palisade-<environment>". */
+  /** The cluster's name in its machine configurations: "palisade-<environment>". */
   readonly clusterName: string;
-  /** https URL of the Kubernetes API, as in the machine configurations. */
+  /** The HTTPS URL of the Kubernetes API, as written in the machine configurations. */
   readonly endpoint: string;
   readonly controlPlanes: readonly ControlPlaneTarget[];
-  /** Bucket that keeps the record of the one bootstrap. */
+  /** The S3 bucket with the marker object that records that etcd was bootstrapped, which happens only once. */
   readonly markerBucket: string;
-  /** Prefix of the record's key, with its slash: "cluster/". */
+  /** The prefix of the bootstrap marker's S3 key, including the trailing slash: "cluster/". */
   readonly markerPrefix: string;
-  /** Whether the function repairs nodes and etcd by itself. */
+  /** Whether the `reconcile` Lambda function repairs nodes and etcd automatically. */
   readonly autoHeal?: boolean;
-  /** Falco is turned off, so no node misses it. */
+  /** True if Falco is turned off, so that no node is reported for lacking a Falco pod. */
   readonly withoutFalco?: true;
+  /** True if the `logs` add-on is turned off, so that no node is reported for lacking a log forwarder pod. */
   readonly withoutLogForwarder?: true;
-  /** Names of the target groups of the API's load balancers. */
+  /** The names of the target groups of the Kubernetes API's load balancers. */
   readonly targetGroups?: readonly string[];
-  /** Name of the function that backs up etcd, if the environment has backups. */
+  /** The name of the Lambda function that backs up etcd, if the environment has backups. */
   readonly backupFunction?: string;
 }
 
 /**
- * - `none`: etcd was never started
- * - `forming`: etcd was started, but no planned control plane votes yet
- * - `whole`: every planned control plane votes, and there are no other members
- * - `degraded`: anything else
+ * The states that the `reconcile` Lambda function reports for the cluster's etcd.
+ *
+ * - `none`: etcd was never started.
+ * - `forming`: etcd was started, but no planned control plane node votes yet.
+ * - `whole`: the cluster is healthy. Every planned control plane node votes, and there are no other members.
+ * - `degraded`: any other situation.
  */
 export const CLUSTER_STATES = ["none", "forming", "whole", "degraded"] as const;
 export type ClusterState = (typeof CLUSTER_STATES)[number];
 
 /**
- * - `absent`: there is no instance
- * - `booting`: there is an instance, but Talos doesn't answer
- * - `waiting`: Talos waits for its configuration
- * - `configured`: Talos has its configuration, but isn't a member of etcd yet
- * - `learning`: a member that doesn't vote yet
- * - `voting`: a member that votes
+ * The states that the `reconcile` Lambda function reports for a control plane node.
+ *
+ * - `absent`: there is no instance.
+ * - `booting`: there is an instance, but Talos doesn't respond.
+ * - `waiting`: Talos is in maintenance mode, and waits for its machine configuration.
+ * - `configured`: Talos has its machine configuration, but the node isn't a member of etcd yet.
+ * - `learning`: the node is an etcd learner, which doesn't vote yet.
+ * - `voting`: the node is a voting member of etcd.
  */
 export const CONTROL_PLANE_STATES = ["absent", "booting", "waiting", "configured", "learning", "voting"] as const;
 export type ControlPlaneState = (typeof CONTROL_PLANE_STATES)[number];
 
+/** The observed state of one planned control plane node. */
 export interface ControlPlaneStatus {
   readonly identity: string;
   readonly state: ControlPlaneState;
-  /** ID of the instance, if there is one. */
+  /** The ID of the node's EC2 instance, if there is one. */
   readonly instance?: string;
-  /** The instance's tag with the digest of its configuration. */
+  /** The digest of the node's machine configuration, read from the instance's `palisade:configuration` tag. */
   readonly configuration?: string;
-  /** It votes, but its own API server isn't ready. */
+  /** True if the node is a voting member of etcd, but its own API server isn't ready. */
   readonly apiDown?: true;
-  /** It serves the API, but these are not Ready: control plane pods, or "Node". */
+  /**
+   * What is not Ready on a node that serves the Kubernetes API: its control plane pods, or "Node" for its Node object.
+   */
   readonly unready?: readonly string[];
-  /** The command isolate has cut it off. */
+  /** True if the `isolate` command has cut the node off. */
   readonly isolated?: true;
-  /** It doesn't vote, and a majority of etcd's members does. */
+  /** True if the node doesn't vote and a majority of etcd's members does, so etcd can do without the node. */
   readonly dispensable?: true;
 }
 
+/** A failure that the `reconcile` Lambda function reports, with advice for the user. */
 export interface ClusterProblem {
-  /** Identity of the control plane that has the problem. */
+  /** The identity of the control plane node that has the problem. */
   readonly node?: string;
-  /** What the function was doing: the name of a step in its log. */
+  /** What the Lambda function was doing when the problem occurred, as the name of a step in its log. */
   readonly step: string;
   readonly message: string;
-  /** What to do. */
+  /** The advice that tells the user what to do about the problem. */
   readonly next: string;
 }
 
+/** The state of the cluster, as the `reconcile` Lambda function reports it. */
 export interface ClusterStatus {
   readonly version: 1;
   readonly cluster: ClusterState;
   /**
-   * Whether every member votes, planned or not, no other is about to join, and etcd has no alarm. Also true if etcd
-   * was never started. A planned node may still be missing: model/control-plane/roll.ts has the whole rule.
+   * Whether every etcd member votes (planned or not), no other member is about to join, and etcd has no alarm. The
+   * value is also true if etcd was never started. A planned node may still be missing, so model/control-plane/roll.ts
+   * has the full condition for changing nodes.
    */
   readonly settled: boolean;
-  /** Whether some control plane's Kubernetes API reports itself ready. */
+  /** Whether the Kubernetes API server of at least one control plane node reports that it is ready. */
   readonly apiReady: boolean;
-  /** The oldest release among the API servers that are ready, such as "v1.36.2". */
+  /** The oldest Kubernetes version among the API servers that are ready, such as "v1.36.2". */
   readonly kubernetes?: string;
-  /** The oldest Talos release among the configured control planes. */
+  /** The oldest Talos version among the control plane nodes that have a machine configuration. */
   readonly talos?: string;
-  /** SHA-256 of the Talos CA's certificate in the stored configurations. */
+  /** The SHA-256 digest of the Talos CA's certificate in the stored machine configurations. */
   readonly authority?: string;
-  /** Digests of their other secrets that must not change (pki/key-digests.ts). */
+  /** The digests of the stored machine configurations' other secrets that must not change (pki/key-digests.ts). */
   readonly keys?: Readonly<Record<string, string>>;
-  /** Absent while the cluster has its first keys and certificates. The names are those of key-rotation.ts. */
+  /**
+   * The progress of a key rotation or certificate renewal, in the stage names of key-rotation.ts. The field is absent
+   * while the cluster has its original keys and certificates.
+   */
   readonly rotation?: {
-    /** The keys in the first stored configuration. */
+    /** The rotation stage of the keys in the first stored machine configuration. */
     readonly stored: string;
-    /** The addresses of the instances by the keys that they run, if those were read. */
+    /**
+     * The addresses of the instances, grouped by the rotation stage that they run. Absent if the stages weren't read.
+     */
     readonly nodes?: Readonly<Record<string, readonly string[]>>;
   };
-  /** Every planned control plane, in the order of the plan. */
+  /** The status of every planned control plane node, in the order of the plan. */
   readonly controlPlanes: readonly ControlPlaneStatus[];
-  /** Names of etcd members that aren't in the plan. */
+  /** The names of the etcd members that aren't in the plan. */
   readonly extraMembers: readonly string[];
-  /** Identities of nodes that serve the API, but are not known to be in every load balancer. */
+  /**
+   * The identities of nodes that serve the Kubernetes API, but aren't known to be registered with every load balancer.
+   */
   readonly unregistered?: readonly string[];
-  /** The function is of a release whose stacks have components/nodes/member-guard.ts. */
+  /**
+   * True if the Lambda function comes from a release of Palisade whose stacks guard the removal of etcd members
+   * (components/nodes/member-guard.ts).
+   */
   readonly guardsMembers?: true;
   readonly problem?: ClusterProblem;
 }
 
-/** Contains all problems of the text. */
+/** Thrown for a cluster target or cluster status that can't be parsed. The message lists every problem found. */
 export class ClusterTargetError extends Error {
   override readonly name = "ClusterTargetError";
 }
@@ -201,7 +236,7 @@ const status = z.strictObject({
   authority: words.exactOptional(),
   keys: z.record(words, words).exactOptional(),
   rotation: z.object({ stored: words, nodes: z.record(z.string(), z.array(words)).exactOptional() }).exactOptional(),
-  // Not strict: `pulumi up` first asks the function of the previous version.
+  // The nodes' schema allows unknown keys, because `pulumi up` first calls the Lambda function of the previous release.
   controlPlanes: z.array(
     z.object({
       identity: words,
@@ -222,12 +257,17 @@ const status = z.strictObject({
     .exactOptional(),
 }) satisfies z.ZodType<ClusterStatus>;
 
-/** Reads the target from the environment variable. Throws a ClusterTargetError. */
+/**
+ * Parses the cluster target from the text of its environment variable. Throws a `ClusterTargetError` if it is invalid.
+ */
 export function parseClusterTarget(text: string | undefined): ClusterTarget {
   return parsed(clusterTarget, text, CLUSTER_TARGET_VARIABLE, `run ${spellCommand("up")} to write it`);
 }
 
-/** Reads an answer of the function. Throws a ClusterTargetError for anything else, such as the report of a crashed function. */
+/**
+ * Parses a response of the `reconcile` Lambda function. Throws a `ClusterTargetError` for anything but a cluster
+ * status, such as the error report of a crashed Lambda function.
+ */
 export function parseClusterStatus(text: string | undefined): ClusterStatus {
   return parsed(status, text, "the answer of the function", "read the function's log");
 }
@@ -248,11 +288,12 @@ function jsonOf(text: string, subject: string, next: string): unknown {
   }
 }
 
-/** Sorts releases, oldest first: "v1.36.2" comes before "v1.36.10". */
+/** Compares two versions numerically, to sort the oldest first: "v1.36.2" comes before "v1.36.10". */
 export function byRelease(one: string, other: string): number {
   return one.localeCompare(other, "en", { numeric: true });
 }
 
+/** Returns the minor number of a version: 36 for "v1.36.2". */
 export function minorOf(release: string): number {
   return Number(release.split(".")[1]);
 }

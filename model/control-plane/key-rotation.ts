@@ -1,28 +1,38 @@
 /**
- * A rotation is data for the roll. Each machine configuration names its keys in an annotation, so another stage replaces
- * the node, and every Node shows the stage that it runs.
+ * Names the stages of a key rotation, and checks that the cluster may move to the planned stage. A rotation uses the
+ * ordinary rolling update: each machine configuration names its stage in a Node annotation, so a new stage replaces the
+ * node, and every Node shows the stage that it runs.
  */
 import { isAllowedStep, type KeySettings, parseRotation, ROTATION_RUNBOOK } from "../../config/schema/keys-schema";
 import type { ClusterStatus } from "./cluster-target";
 
 export { parseRotation };
 
+/** The Node annotation that names the key rotation stage that the node runs. */
 export const KEYS_ANNOTATION = "palisade/keys";
-/** Of a node without the annotation. */
+/**
+ * The rotation stage of a node that has no `palisade/keys` annotation, and so still has the cluster's original keys.
+ */
 export const FIRST_KEYS = "original";
-/** Of an instance without a Node. */
+/** The rotation stage that is reported for an EC2 instance that has no Kubernetes Node. */
 export const UNKNOWN_KEYS = "unknown";
 
-/** Such as "2-issue" or "2-drop, renewed on 2026-12-01". */
+/**
+ * Returns the name of the rotation stage in the `keys` setting, such as "2-issue" or "2-drop, renewed on 2026-12-01".
+ */
 export function nameKeys({ rotation = FIRST_KEYS, renewedOn }: KeySettings = {}): string {
   return renewedOn === undefined ? rotation : `${rotation}, renewed on ${renewedOn}`;
 }
 
+/** Returns the Node annotation that names the rotation stage, or undefined if the stack file has no `keys` setting. */
 export function annotateKeys(keys: KeySettings | undefined): Readonly<Record<string, string>> | undefined {
   return keys && { [KEYS_ANNOTATION]: nameKeys(keys) };
 }
 
-/** "10.0.1.5 and 2 more are at 1-accept", for each stage that `isListed`. */
+/**
+ * Returns a phrase such as "10.0.1.5 and 2 more are at 1-accept" for each rotation stage that `isListed` accepts.
+ * `nodes` contains the nodes' addresses by stage.
+ */
 export function describeNodes(
   nodes: Readonly<Record<string, readonly string[]>>,
   isListed: (keys: string) => boolean,
@@ -38,11 +48,14 @@ export function describeNodes(
 interface KeyChange {
   readonly keys: KeySettings | undefined;
   readonly controlPlaneCount: number;
-  /** The run only repairs nodes. */
+  /** True if this run only repairs nodes, and leaves the other nodes as they are. */
   readonly isHeld?: boolean;
 }
 
-/** For `up`: a node would be locked out, or keys would be lost or return. An instance that failed to join blocks no revert. */
+/**
+ * Returns the reasons why `up` must not move to the planned rotation stage: a node would be locked out, or keys would
+ * be lost or come back into use. An instance that failed to join the cluster doesn't block a revert.
+ */
 export function listRotationRejections(
   { rotation }: ClusterStatus,
   { keys, controlPlaneCount, isHeld }: KeyChange,
@@ -64,7 +77,8 @@ export function listRotationRejections(
       "that skips a stage, or reverts one unsafely",
       "update your checkout, and let the command rotate write this key",
     );
-  // The bundle and the published keys would go ahead of the nodes.
+  // A run that only repairs nodes must not advance the stage, because the secrets bundle and the published keys would
+  // get ahead of the nodes.
   if (isHeld && countSteps(stored) > 0) return reject("this run cannot replace every node", repair);
   if (rotation === undefined || countSteps(stored) === 0) return [];
   if (rotation.nodes === undefined)

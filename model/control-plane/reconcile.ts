@@ -1,4 +1,6 @@
-/** The function `reconcile`, which joins control planes to the cluster: what it's told, and what triggers it. */
+/**
+ * Plans the `reconcile` Lambda function, which joins control plane nodes to the cluster: its input and its triggers.
+ */
 
 import { isEnabled } from "../../config/schema/add-ons-schema";
 import type { StackConfig } from "../../config/schema/schema";
@@ -11,19 +13,23 @@ import type { ControlPlaneNodePlan } from "../nodes";
 import type { ClusterTarget, ControlPlaneTarget, Releases } from "./cluster-target";
 
 /**
- * Heartbeat timeout of the terminating hook. AWS holds an instance for at most 100 timeouts and 48 hours. A destroy can
- * delete the function's trigger before the groups, and then waits for one timeout.
+ * The heartbeat timeout of the lifecycle hook that delays a worker's termination while the worker is drained. AWS keeps
+ * an instance waiting for at most 100 timeouts, and at most 48 hours. A destroy can delete the Lambda function's
+ * trigger before the Auto Scaling groups, and then waits for one timeout.
  */
 export const DRAIN_SECONDS = { protected: 1800, disposable: 420 } as const;
-/** How long a new worker may take to become Ready. In a new cluster it waits for the add-ons. */
+/** How long a new worker may take to become Ready. In a new cluster, this includes waiting for the add-ons. */
 export const ARRIVAL_SECONDS = 1800;
 
-/** The target without the ARNs of secrets, because AWS chooses how those end. */
+/**
+ * The `ClusterTarget` as far as it is known at preview. It lacks the ARNs of secrets, because AWS chooses their
+ * suffixes.
+ */
 export interface PlannedTarget extends Omit<ClusterTarget, "controlPlanes"> {
   readonly controlPlanes: readonly Omit<ControlPlaneTarget, "configSecret">[];
 }
 
-/** An EventBridge rule that calls the function. */
+/** An EventBridge rule that invokes the `reconcile` Lambda function. */
 export interface TriggerPlan {
   readonly key: `reconcile-${string}`;
   readonly name: string;
@@ -32,6 +38,7 @@ export interface TriggerPlan {
   readonly when: { readonly eventPattern: Readonly<Record<string, unknown>> } | { readonly scheduleExpression: string };
 }
 
+/** The plan of the `reconcile` Lambda function: its name, its cluster target and its EventBridge rules. */
 export interface ReconcilePlan {
   readonly name: string;
   readonly arn: string;
@@ -41,6 +48,7 @@ export interface ReconcilePlan {
   readonly triggers: readonly TriggerPlan[];
 }
 
+/** Plans the `reconcile` Lambda function, with its cluster target and the EventBridge rules that invoke it. */
 export function planReconcile(
   config: StackConfig,
   cluster: Pick<ClusterPlan, "name" | "endpoint">,
@@ -73,7 +81,8 @@ export function planReconcile(
     },
     triggers: [
       trigger(config, "reconcile-instances", "An instance started: it may be a control plane", {
-        // The event has no tags, so the function finds out whose instance it is.
+        // EC2's state-change event has no tags, so the rule matches every instance, and the Lambda function looks up
+        // whether the instance is one of the cluster's.
         eventPattern: {
           source: ["aws.ec2"],
           "detail-type": ["EC2 Instance State-change Notification"],

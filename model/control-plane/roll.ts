@@ -1,51 +1,69 @@
 /**
- * The rule for everything that reaches a node: instances, stored machine configurations, launch templates and the add-ons
- * that depend on the Kubernetes version change only while every planned control plane node votes and is Ready, with
- * its control plane pods, each in its own turn. The exception is the repair of a node that is down.
+ * Decides when nodes may change during `up`. Instances, stored machine configurations, launch templates and the add-ons
+ * that depend on the Kubernetes version change only while every planned control plane node votes in etcd and is Ready,
+ * including its control plane pods. Control plane nodes change one at a time, each in its own turn. The exception is
+ * the repair of a node that is down. A node or resource that must not change in this run is called "held".
  *
- * `planRoll` applies it to the status at the start of a run, `isTurnOver` between two turns.
+ * `planRollingUpdate` applies these conditions to the status at the start of a run, and `canStartNextNodeUpdate`
+ * applies them between two turns.
  */
 
 import { spellCommand } from "../../policy/spelling";
 import { byRelease, type ClusterProblem, type ClusterStatus, type ControlPlaneStatus } from "./cluster-target";
 
+/** A planned control plane node, with the facts that the rolling update needs about it. */
 export interface PlannedNode {
   readonly identity: string;
-  /** Of its planned machine configuration. */
+  /** The digest of the node's planned machine configuration. */
   readonly digest?: string | undefined;
-  /** It is in `account.unavailableZone`. */
+  /** True if the node is in the zone that `account.unavailableZone` names. */
   readonly isUnavailable?: boolean | undefined;
-  /** The stack's state has an instance for it. */
+  /** True if the stack's state has an EC2 instance for the node. */
   readonly hasInstance?: boolean | undefined;
 }
 
+/** The order in which a run of `up` updates the control plane nodes, and the nodes that it must leave unchanged. */
 export interface Roll {
-  /** Whether there is, or was, a cluster. Without one, nothing is held and no node waits for another's vote. */
+  /**
+   * Whether a cluster exists, or has existed. If not, no node is held back, and none waits for another to join etcd.
+   */
   readonly clusterExists: boolean;
-  /** The order in which nodes are updated, by identity. */
+  /** The identities of the control plane nodes, in the order in which they are updated. */
   readonly order: readonly string[];
-  /** Nodes that are neither replaced nor stopped in this run. */
+  /** The identities of the control plane nodes that are neither replaced nor stopped in this run. */
   readonly held: ReadonlySet<string>;
-  /** Nodes that keep their stored machine configuration, because the planned one may not fit their AMI. */
+  /** The nodes that keep their stored machine configuration, because the planned one may not fit their AMI. */
   readonly heldConfigurations: ReadonlySet<string>;
-  /** Why this run only repairs nodes, and what to do. Launch templates and version-bound add-ons are then held too. */
+  /**
+   * Why this run only repairs nodes, with advice for the user. If this is set, launch templates and the add-ons that
+   * depend on the Kubernetes version stay unchanged too.
+   */
   readonly reason?: string;
 }
 
-/** In `unready`, if the node's pods or its Node can't be read. That is no reason to replace it. */
+/**
+ * The entry in a node's `unready` list if its pods or its Node can't be read. That is no reason to replace the node.
+ */
 export const UNREADABLE = "status unreadable";
 
 const AGAIN = `Run ${spellCommand("up")} again when every node votes and is Ready`;
 
+/**
+ * Returns the rolling update for a cluster that doesn't exist yet: all nodes in the given order, and none held back.
+ */
 export function planCreation(planned: readonly PlannedNode[]): Roll {
   const order = planned.map(({ identity }) => identity);
   return { clusterExists: false, order, held: new Set(), heldConfigurations: new Set() };
 }
 
-/** `status` is of the deployed plan, so it lacks the nodes that this run adds. */
+/**
+ * Decides which control plane nodes may change in this run, and in which order. `status` describes the deployed plan,
+ * so it lacks the nodes that this run adds.
+ */
 export function planRoll(status: ClusterStatus, planned: readonly PlannedNode[]): Roll {
   if (status.controlPlanes.length === 0) return holdEverything(planned, `${describeOutage(status)}. ${AGAIN}`);
-  // A configured node may have data of a cluster that people started themselves.
+  // A node that has a machine configuration doesn't count as empty, because it may have the data of a cluster that
+  // users started themselves.
   const isEmpty = ({ state }: ControlPlaneStatus): boolean => ["absent", "booting", "waiting"].includes(state);
   if (status.cluster === "none" && status.controlPlanes.every(isEmpty)) return planCreation(planned);
 
@@ -54,15 +72,20 @@ export function planRoll(status: ClusterStatus, planned: readonly PlannedNode[])
   const reason = findObstacle(status, existing, added.length);
   if (reason !== undefined) {
     const held = existing.filter((node) => node.isUnavailable || !isRepairable(node.identity, status, existing));
-    // Nodes that an unfinished scale-down took out of the function's plan may still vote.
+    // Nodes that an unfinished scale-down removed from the Lambda function's cluster target may still vote in etcd, so
+    // they stay unchanged too.
     const unobserved = added.filter(({ hasInstance }) => hasInstance);
     return holdNodes(planned, [...held, ...unobserved], reason, status);
   }
-  // New nodes first: the others then change while every planned node votes, and a bad AMI costs no member.
+  // New nodes come first, so that the existing nodes change while every planned node votes, and so that a bad AMI costs
+  // no etcd member.
   return { ...planCreation([...added, ...existing]), clusterExists: true };
 }
 
-/** For a run that can't evaluate the rule, or can't remove a member safely. */
+/**
+ * Returns a rolling update that leaves every control plane node unchanged. It is used when a run can't tell whether the
+ * cluster is healthy, or can't remove an etcd member safely.
+ */
 export function holdEverything(planned: readonly PlannedNode[], reason: string, status?: ClusterStatus): Roll {
   return holdNodes(planned, planned, reason, status);
 }
@@ -73,7 +96,8 @@ function holdNodes(
   reason: string,
   status: ClusterStatus | undefined,
 ): Roll {
-  // Secrets and the addresses of other nodes are not in the digest, and may change. The only node keeps its AMI for good.
+  // A node whose digest is unchanged may get a new stored configuration, because the digest leaves out secrets and
+  // other nodes' addresses. So may the only control plane node, because it keeps its AMI permanently.
   const outdated = held.filter(
     ({ identity, digest }) => planned.length > 1 && findNode(status, identity)?.configuration !== digest,
   );
@@ -86,43 +110,48 @@ function holdNodes(
   };
 }
 
+/** Returns the reason why this run may only repair nodes, with advice, or undefined if all nodes may change. */
 function findObstacle(status: ClusterStatus, existing: readonly PlannedNode[], added: number): string | undefined {
   const unavailable = existing.find(({ isUnavailable }) => isUnavailable);
   if (unavailable !== undefined)
     return `${unavailable.identity} is in account.unavailableZone. Remove that key when the zone has returned`;
   if (!status.settled || !existing.every(({ identity }) => isHealthy(findNode(status, identity))))
     return `${describeOutage(status)}. ${AGAIN}`;
-  // The function reaches etcd only through planned nodes, so the only one can't be replaced. It changes in place.
+  // The Lambda function reaches etcd only through planned nodes, so a single control plane node can't be replaced. It
+  // is changed in place instead.
   return existing.length === 1 && added + countLeaving(status, existing) > 0
     ? `controlPlane.count changes to or from 1, which takes a run of its own. Run ${spellCommand("up")} again for other changes`
     : undefined;
 }
 
-/** Whether the node is down, and the others can do without its disk. */
+/** Returns whether a control plane node may be replaced as a repair: it is down, and etcd can do without its disk. */
 function isRepairable(identity: string, status: ClusterStatus, existing: readonly PlannedNode[]): boolean {
   const node = findNode(status, identity);
   const voters = existing.filter((one) => findNode(status, one.identity)?.state === "voting").length;
   if (node?.state === "absent") return true;
   if (node?.unready?.includes(UNREADABLE)) return false;
-  // Its removal would be rejected, and the run would never reach the node without an API server.
+  // A serving node is not repaired while another node isn't serving, because its removal from etcd would be rejected,
+  // and the run would never reach the node without an API server.
   if (isServing(node) && existing.some(({ identity }) => !isServing(findNode(status, identity)))) return false;
   if (node?.state === "voting") return !isHealthy(node) && status.settled && voters === existing.length && voters > 2;
   if (node?.dispensable === true) return true;
-  // The function of 0.2.0 doesn't report that, so the rest infers it.
+  // The Lambda function of release 0.2.0 doesn't report `dispensable`, so the remaining checks infer it.
   if (voters === 0) return false;
-  // Every member votes, so this node is not a member, or it is moving and still votes at its previous address.
+  // If every etcd member votes, this node is either not a member, or is moving and still votes at its previous address.
   if (status.settled) return true;
-  // Members that leave the plan stay until this node votes, so they count. Extra members are not known to vote.
+  // Members that leave the plan count toward the quorum, because they stay until this node votes. Extra members (those
+  // outside the deployed plan) don't count as voters, because it isn't known whether they vote.
   const leaving = countLeaving(status, existing);
   const leavingVoters = leaving - status.extraMembers.length;
-  // Without a majority it may have data that the others lack, even in maintenance mode: a member with a certificate of
-  // another CA looks the same.
+  // The node is replaced only if a majority votes without it. Otherwise it may have data that the others lack, even if
+  // it seems to be in maintenance mode, because a member with a certificate from another CA looks the same.
   return voters + leavingVoters > (existing.length + leaving) / 2;
 }
 
 /**
- * Whether the next turn may begin: the cluster is no worse than at the start of the run, and the node whose turn it was is
- * healthy. A node that was down and that the run has not replaced holds up nothing.
+ * Returns whether the next control plane node may be updated: the cluster is no worse than at the start of the run, and
+ * the node that was just updated (`identity`) is healthy. A node that was already down, and that the run has not
+ * replaced, doesn't block the next update.
  */
 export function isTurnOver(before: ClusterStatus, now: ClusterStatus, identity?: string): boolean {
   const lost = now.controlPlanes.filter(
@@ -132,26 +161,33 @@ export function isTurnOver(before: ClusterStatus, now: ClusterStatus, identity?:
   return (
     now.controlPlanes.length > 0 &&
     (now.settled || !before.settled) &&
-    // A node that moves to another address is an extra member until its turn.
+    // One lost vote is allowed for each extra member, because a node that moves to another address is an extra member
+    // until it is updated.
     lost.length <= now.extraMembers.length &&
     now.controlPlanes.every((one) => one.apiDown !== true || wasDown(before, one, isServing)) &&
-    // Only this node must be Ready: in a key rotation, the kubelets of later nodes can be locked out until their turns.
+    // Only the node that was just updated must be Ready, because in a key rotation the kubelets of later nodes can be
+    // locked out until they are updated too.
     (node === undefined || isHealthy(node) || wasDown(before, node))
   );
 }
 
-/** Whether a node that a run is about to repair votes by now, and the rule would hold it in a new run. */
+/**
+ * Returns whether a node that the run is about to repair has become a voting member, and a new run would leave it
+ * unchanged.
+ */
 export function isNeededAgain(identity: string, now: ClusterStatus, planned: readonly PlannedNode[]): boolean {
   return findNode(now, identity)?.state === "voting" && planRoll(now, planned).held.has(identity);
 }
 
 /**
- * Whether the run may go on to the add-ons and applications: every planned node is healthy, except those that were down
- * and won't come back by waiting. No member may have to leave, because the run then deletes its instance.
+ * Returns whether the run may go on to the add-ons and applications: every planned node is healthy, except for those
+ * that were already down and won't come back by waiting. No etcd member may still have to leave, because the run then
+ * deletes its instance.
  */
 export function isRollOver(before: ClusterStatus | undefined, now: ClusterStatus): boolean {
   const { controlPlanes, problem } = now;
-  // A node that has only just started has no problem yet, and the function configures one that waits.
+  // A node that has only just started isn't stuck, because no problem is reported yet. The Lambda function configures a
+  // node in maintenance mode, so that node is stuck only if the reported problem names it.
   const isStuck = ({ identity, state }: ControlPlaneStatus): boolean =>
     state === "absent" || (state === "waiting" ? problem?.node === identity : problem !== undefined);
   const missing = controlPlanes.filter(({ state }) => state !== "voting");
@@ -166,18 +202,21 @@ export function isRollOver(before: ClusterStatus | undefined, now: ClusterStatus
   );
 }
 
-/** Whether the function has given up on a replacement that this run launched. */
+/**
+ * Returns whether the `reconcile` Lambda function has given up on a replacement instance that this run launched, and
+ * that is still booting.
+ */
 export function hasFailedToBoot(before: ClusterStatus | undefined, now: ClusterStatus): boolean {
   const [former, node] = [before, now].map((status) => findNode(status, now.problem?.node ?? ""));
   return former?.instance !== undefined && node?.state === "booting" && node.instance !== former.instance;
 }
 
-/** Whether kubelets of this version would be newer than an API server. */
+/** Returns whether kubelets of version `kubernetes` would be newer than the API server's version, `running`. */
 export function isAhead(kubernetes: string, running: string | undefined): boolean {
   return running !== undefined && byRelease(running, `v${kubernetes}`) < 0;
 }
 
-/** The nodes that were down at the start of the run, and that it has neither replaced nor repaired. */
+/** Returns the nodes that were down at the start of the run, and that the run has neither replaced nor repaired. */
 export function listStillDown(before: ClusterStatus | undefined, now: ClusterStatus): readonly ControlPlaneStatus[] {
   return now.controlPlanes.filter((node) => !isHealthy(node) && wasDown(before, node));
 }
@@ -186,7 +225,10 @@ export function findNode(status: ClusterStatus | undefined, identity: string): C
   return status?.controlPlanes.find((node) => node.identity === identity);
 }
 
-/** The later status, in which a node that was healthy in the earlier one still counts as Ready. */
+/**
+ * Returns the later of two statuses, except that a node that was healthy in the earlier one still counts as Ready. This
+ * keeps a single failed probe from causing a node's replacement.
+ */
 export function confirmUnready(earlier: ClusterStatus, later: ClusterStatus): ClusterStatus {
   const controlPlanes = later.controlPlanes.map(({ unready, ...node }) =>
     unready === undefined || isHealthy(findNode(earlier, node.identity)) ? node : { ...node, unready },
@@ -194,6 +236,7 @@ export function confirmUnready(earlier: ClusterStatus, later: ClusterStatus): Cl
   return { ...later, controlPlanes };
 }
 
+/** Returns a phrase such as "a is not Ready (Node)" in a list, or an empty list if the node reports nothing unready. */
 export function describeUnready({ identity, unready }: ControlPlaneStatus): readonly string[] {
   return unready === undefined ? [] : [`${identity} is not Ready (${unready.join(", ")})`];
 }
@@ -202,11 +245,12 @@ function isHealthy(node: ControlPlaneStatus | undefined): boolean {
   return isServing(node) && node?.unready === undefined;
 }
 
+/** Returns whether a control plane node is a voting etcd member whose API server is ready. */
 export function isServing(node: ControlPlaneStatus | undefined): boolean {
   return node?.state === "voting" && node.apiDown !== true;
 }
 
-/** Whether this very instance, or the lack of one, was down at the start of the run. */
+/** Returns whether the node was down at the start of the run, and still has the same instance (or still has none). */
 function wasDown(
   before: ClusterStatus | undefined,
   { identity, instance }: ControlPlaneStatus,
@@ -216,12 +260,13 @@ function wasDown(
   return former !== undefined && !isUp(former) && former.instance === instance;
 }
 
-/** Members that the new plan lacks. */
+/** Counts the etcd members that the new plan no longer contains. */
 function countLeaving({ controlPlanes, extraMembers }: ClusterStatus, existing: readonly PlannedNode[]): number {
   const isPlanned = ({ identity }: ControlPlaneStatus): boolean => existing.some((node) => node.identity === identity);
   return extraMembers.length + controlPlanes.filter((node) => !isPlanned(node) && node.state === "voting").length;
 }
 
+/** Describes why the cluster isn't healthy: the reported problem, or else the nodes that are down or not Ready. */
 export function describeOutage({ controlPlanes, problem }: ClusterStatus): string {
   if (problem !== undefined) return problemText(problem);
   const down = controlPlanes
@@ -232,6 +277,7 @@ export function describeOutage({ controlPlanes, problem }: ClusterStatus): strin
 
 type Problem = Omit<ClusterProblem, "node"> & { readonly node?: string | undefined };
 
+/** Formats a problem that the `reconcile` Lambda function reported as one line, with its node, step and advice. */
 export function problemText({ node, step, message, next }: Problem): string {
   return `${node === undefined ? "" : `control plane node ${node}: `}${step}: ${message}; ${next}`;
 }

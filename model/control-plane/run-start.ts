@@ -1,4 +1,7 @@
-/** What a run of `pulumi up` decides from the plan, the stack's state and the function's first answer. */
+/**
+ * Decides what a run of `pulumi up` may change, from the plan, the stack's state and the first response of the
+ * `reconcile` Lambda function.
+ */
 
 import { readPath } from "../../config/read/schema-walk";
 import { architectureOf } from "../../config/schema/instance-type";
@@ -21,15 +24,24 @@ import {
 } from "./roll";
 import { refusalsOf } from "./upgrade";
 
-/** `no-function`: it doesn't exist yet. Any other failure says nothing about the cluster, and the next call may succeed. */
+/**
+ * The result of asking the `reconcile` Lambda function for the cluster's status. `no-function` means that the Lambda
+ * function doesn't exist yet. Any other failure reveals nothing about the cluster, and the next call may succeed.
+ */
 export type Answer = ClusterStatus | "no-function" | { readonly failure: string };
 
-/** `unmanaged`: from release 27aa7bf, which had no function and no `revoke`. Later releases tag nodes with their cluster. */
+/**
+ * The kind of nodes that already exist in the environment. `unmanaged` nodes come from release 27aa7bf, which had no
+ * `reconcile` Lambda function and no `revoke` command. Later releases tag nodes with their cluster.
+ */
 export type ExistingNodes = "none" | "unmanaged" | "managed";
 
 const UNKNOWN = "An earlier release of Palisade created them, and it isn't known yet whether they form a cluster";
 const UNGUARDED = "This run adds the backup and quorum check that precede each replacement";
 
+/**
+ * Returns each planned control plane node with its configuration digest, and whether the state has an instance for it.
+ */
 export function listPlannedNodes({ controlPlane, machines }: Plan, deployed?: Deployed): readonly PlannedNode[] {
   const digests = configurationDigests(machines);
   return controlPlane.nodes.map(({ identity, isUnavailable }) => ({
@@ -40,6 +52,10 @@ export function listPlannedNodes({ controlPlane, machines }: Plan, deployed?: De
   }));
 }
 
+/**
+ * Plans the rolling update at the start of a run. If nodes may exist and the cluster's status is unknown, every control
+ * plane node stays unchanged.
+ */
 export function planStart(plan: Plan, answer: Answer, nodes: ExistingNodes, deployed?: Deployed): Roll {
   const planned = listPlannedNodes(plan, deployed);
   const again = `Run ${spellCommand("up", plan.environment)} again after this run`;
@@ -57,12 +73,15 @@ export function planStart(plan: Plan, answer: Answer, nodes: ExistingNodes, depl
     : holdEverything(planned, `${UNGUARDED}. ${again}`, answer);
 }
 
-/** For a run that asks nothing, so that it can overwrite stored machine configurations that are lost or wrong. */
+/**
+ * Plans a run that doesn't ask for the cluster's status. The run replaces no node, but it can overwrite stored machine
+ * configurations that are lost or wrong.
+ */
 export function planUncheckedStart(plan: Plan, reason: string): Roll {
   return { ...holdEverything(listPlannedNodes(plan), reason), heldConfigurations: new Set() };
 }
 
-/** Reasons to change nothing, each with what to do. */
+/** Returns the reasons why this run of `up` must change nothing, each with advice for the user. */
 export function listStartRejections(
   plan: Plan,
   roll: Roll,
@@ -70,7 +89,8 @@ export function listStartRejections(
   deployed: Deployed | undefined,
 ): readonly string[] {
   const isHeld = roll.reason !== undefined && deployed !== undefined;
-  // If no API server reports, the state still shows a downgrade.
+  // If no API server reports its version, the cloud controller's version in the stack's state still reveals a
+  // downgrade.
   const reached = minorOf(deployed?.cloudController ?? plan.versions.kubernetes);
   const known = reached > minorOf(plan.versions.kubernetes) ? { kubernetes: `v1.${reached}.0`, ...status } : status;
   return [
@@ -87,9 +107,9 @@ export function listStartRejections(
 }
 
 /**
- * The oldest release of Kubernetes that an API server may run. During an upgrade, a held node that doesn't report its
- * release can return with the previous minor version. The cloud controller has that version until the upgrade ends,
- * unless its image is pinned.
+ * Returns the oldest Kubernetes version that an API server may run. During an upgrade, a node that the run leaves
+ * unchanged and that doesn't report its version can come back with the previous minor version. The cloud controller has
+ * that version until the upgrade ends, unless its image is pinned.
  */
 export function findOldestRelease(
   { addOns, versions }: Plan,
@@ -110,7 +130,10 @@ export function findOldestRelease(
     : status?.kubernetes;
 }
 
-/** Pulumi holds only the inputs that a launch template already has. */
+/**
+ * Returns the changes of worker pools that a run that only repairs nodes must reject, because it can't postpone them:
+ * Pulumi can only keep the inputs that a launch template already has.
+ */
 function listUnholdable(
   { workers, versions }: Plan,
   oldest: string | undefined,
@@ -130,13 +153,19 @@ function listUnholdable(
   return [...new Set(problems)];
 }
 
-/** The add-ons for the oldest API server. A skipped minor version is rejected, so it is at most one behind. */
+/**
+ * Returns the add-ons that fit the oldest API server. That server is at most one minor version behind the plan, because
+ * an upgrade that skips a minor version is rejected.
+ */
 export function selectAddOns(plan: Plan, oldest: string | undefined): AddOnsPlan {
   const isBehind = oldest !== undefined && minorOf(oldest) < minorOf(plan.versions.kubernetes);
   return isBehind ? plan.addOnsBeforeUpgrade : plan.addOns;
 }
 
-/** Whether the run stops a control plane instance for a new type. The removal of a member pauses healing by itself. */
+/**
+ * Returns whether the run stops a control plane instance to change its instance type. Replacements aren't counted,
+ * because the removal of an etcd member pauses automatic healing by itself.
+ */
 export function restartsNodes({ controlPlane }: Plan, deployed: Deployed | undefined): boolean {
   return deployed?.configuration.controlPlane?.some((node) => node.instanceType !== controlPlane.instanceType) === true;
 }

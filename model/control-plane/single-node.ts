@@ -1,26 +1,32 @@
-/** What the function `reconcile` reports about the only control plane node. */
+/** Defines what the `reconcile` Lambda function reports about a cluster's only control plane node. */
 import { type Document, parseAllDocuments } from "yaml";
 import { z } from "zod";
 
-/** Settings that the node's disk or the objects in etcd depend on, by their keys in the stack file. */
+/** The settings that a single control plane node's disk or the objects in etcd depend on, by their stack file keys. */
 const fixedSettings = z.object({
   "encryption.diskKey": z.string().optional(),
   "network.podCidr": z.string().optional(),
   "network.serviceCidr": z.string().optional(),
 });
 
-/** The answer of the function `reconcile` to the request `single-node`. */
+/** The schema of the `reconcile` Lambda function's response to a `single-node` request. */
 export const nodeReportSchema = z.object({
-  /** The node's machine configuration, compared with the stored one. `unknown`: the node doesn't answer. */
+  /**
+   * Whether the node's machine configuration equals the stored one. The value is `unknown` if the node doesn't respond.
+   */
   configuration: z.enum(["current", "outdated", "unknown"]),
   apiReady: z.boolean(),
   fixed: fixedSettings,
 });
 export type NodeReport = z.infer<typeof nodeReportSchema>;
 
+/**
+ * Reads the settings that can't change in place (the disk key, and the pod and service CIDRs) from the YAML text of a
+ * machine configuration.
+ */
 export function readFixedSettings(text: string): NodeReport["fixed"] {
   const documents = parseAllDocuments(text) as Document[];
-  // Talos 1.14 has a document for what 1.13 keeps in `cluster.network`.
+  // Talos 1.14 keeps the subnets in a separate document, and Talos 1.13 keeps them in `cluster.network`.
   const readSubnet = (name: string): string | undefined =>
     documents
       .map((document) => document.getIn([name, 0]) ?? document.getIn(["cluster", "network", name, 0]))

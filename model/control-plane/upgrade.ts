@@ -1,13 +1,17 @@
-/** When a running cluster may change. */
+/** Checks whether `up` may change a running cluster, given its versions and its isolated nodes. */
 
 import { spellCommand, spellDocs } from "../../policy/spelling";
 import { listRejections } from "../change/compare";
 import { defined } from "../defined";
 import type { ClusterStatus, Releases } from "./cluster-target";
 
-/** Reasons why `pulumi up` must change nothing, each with what to do. */
+/**
+ * Returns the reasons why `pulumi up` must change nothing, each with advice: a Talos or Kubernetes version change that
+ * isn't allowed, or an isolated control plane node.
+ */
 export function refusalsOf(status: ClusterStatus, planned: Releases): readonly string[] {
-  // The status has the oldest running versions, so a roll that stopped halfway can go on or be reverted.
+  // The comparison starts from the oldest running versions, so that a rolling update that stopped halfway can be
+  // continued or reverted.
   const running = defined({
     "talos.version": status.talos,
     "kubernetes.version": status.kubernetes?.replace(/^v/, ""),
