@@ -1,4 +1,7 @@
-/** The `aws:` keys of a stack. Pulumi gives them to the default AWS provider only, and Palisade creates its own. */
+/**
+ * Reads the `aws:` keys of a stack file. Pulumi passes these keys only to the default AWS provider, and Palisade
+ * creates its own provider.
+ */
 import { z } from "zod";
 import { readText } from "./json-text";
 
@@ -7,15 +10,23 @@ const ignoreTagsSchema = z.strictObject({
   keyPrefixes: z.array(z.string()).default([]),
 });
 
+/** The value of `aws:ignoreTags`: the tag keys and key prefixes that the AWS provider ignores. */
 export type IgnoreTags = z.infer<typeof ignoreTagsSchema>;
 
+/** The stack's `aws:` keys, split into the one that Palisade uses and those that it doesn't use. */
 export interface AwsSettings {
   readonly ignoreTags?: IgnoreTags;
-  /** Names without the namespace, sorted. `ignoreTags` is among them if it is invalid or a secret. */
+  /**
+   * The names of the `aws:` keys that Palisade doesn't use, sorted and without the `aws:` prefix. The list includes
+   * `ignoreTags` if its value is invalid or a secret.
+   */
   readonly unused: readonly string[];
 }
 
-/** Undefined if there is no key but `aws:region`, which must equal `account.region`. */
+/**
+ * Returns the stack's `aws:` settings, or undefined if it has none. `aws:region` doesn't count as a setting, because it
+ * must equal `account.region`.
+ */
 export function readAwsSettings(
   values: Readonly<Record<string, string>>,
   isSecret: (key: string) => boolean,

@@ -1,4 +1,7 @@
-/** Checks an environment's configuration without Pulumi. Returns its sections, or throws one error with every problem. */
+/**
+ * Validates an environment's configuration without Pulumi. The result is either the parsed configuration or one error
+ * that lists every problem.
+ */
 
 import { ConfigError, type Problem } from "../error";
 import { ACCESS_RULES } from "../rules/access";
@@ -27,25 +30,32 @@ import { validPart } from "./valid-part";
 
 export { NAMESPACE };
 
+/** The raw configuration values of a stack, before validation. */
 export interface ConfigValues {
-  /** Name of the Pulumi stack. */
+  /** The name of the Pulumi stack. */
   readonly environment: string;
-  /** Full keys ("palisade:network"); objects and lists as JSON. */
+  /** The values by their key with its namespace, such as "palisade:network". Maps and lists are JSON text. */
   readonly values: Readonly<Record<string, string>>;
   isSecret(key: string): boolean;
-  /** The time for checking the certificates of a secrets bundle. Needed if secrets have their real values. */
+  /**
+   * The time at which the certificates of a secrets bundle must be valid. It is required if secrets have their real
+   * values instead of placeholders.
+   */
   readonly now?: Date;
-  /** The folder that patch files are relative to. By default the working directory. */
+  /** The folder that the paths of patch files are relative to. The default is the working directory. */
   readonly directory?: string;
 }
 
+/** A configuration that has passed validation. */
 export interface CheckedConfig {
   readonly config: StackConfig;
-  /** Secret keys that have a value. */
+  /** The names of the secret keys that the stack has set. */
   readonly secretKeys: readonly SecretKey[];
 }
 
-/** Finds problems that only show in the plan. It gets a configuration that is otherwise valid. */
+/**
+ * A function that finds the problems that only show in the plan. It receives a configuration that is otherwise valid.
+ */
 export type PlanCheck = (config: StackConfig) => readonly Problem[];
 
 const RULES: readonly Rule[] = [
@@ -59,10 +69,17 @@ const RULES: readonly Rule[] = [
   ...REGISTRY_RULES,
 ];
 const SECTIONS: readonly string[] = [...shapeOf(configSchema).keys()];
-/** Names that an environment can't have, because a preview replaces `.palisade/<environment>/`. `dev/tools/` has built programs, `rehearsals/` the kept rehearsals. */
+/**
+ * The folder names in `.palisade/` that an environment can't have as its name, because a preview replaces
+ * `.palisade/<environment>/`. `tools/` has the programs built from `dev/tools/`, and `rehearsals/` has the lifecycle
+ * tests that were kept.
+ */
 const OTHER_FOLDERS: readonly string[] = ["tools", "rehearsals"];
 
-/** Checks the stack's name. It is part of every physical name, and some of these must be short (32 characters for a load balancer). */
+/**
+ * Validates the stack's name. The name is part of every physical resource name, and some of those must be short (32
+ * characters for a load balancer).
+ */
 export function environmentProblems(environment: string): readonly Problem[] {
   if (OTHER_FOLDERS.includes(environment)) {
     return [
@@ -95,11 +112,11 @@ interface Read {
   readonly input: Readonly<Record<string, unknown>>;
   readonly secretKeys: readonly SecretKey[];
   readonly problems: readonly Problem[];
-  /** Paths of sections that could not be read. */
+  /** The paths of the sections whose JSON has a duplicate key or is nested too deeply. */
   readonly refused: readonly string[];
 }
 
-/** Keys of other namespaces are only checked for secrets in plain text. */
+/** Checks a key outside the `palisade:` namespace. Such a key is only checked for secrets in plain text. */
 function foreignProblems(fullKey: string, text: string): readonly Problem[] {
   const read = readText(text);
   const value = "value" in read ? read.value : text;
@@ -110,6 +127,7 @@ function foreignProblems(fullKey: string, text: string): readonly Problem[] {
   }));
 }
 
+/** Sorts the stack's keys into parsed sections and secrets, and collects the problems of single keys. */
 function read({ values, isSecret, now }: ConfigValues): Read {
   const sections: [string, unknown][] = [];
   const secrets = new Map<SecretKey, SecretValue>();
@@ -149,7 +167,10 @@ function read({ values, isSecret, now }: ConfigValues): Read {
   return { input: Object.fromEntries(sections), secretKeys: [...secrets.keys()], problems, refused };
 }
 
-/** Unchecked. An unknown or unreadable section is null, so that it doesn't pass for an absent one. */
+/**
+ * Returns the `palisade:` sections without validating them against the schema. An unknown or unreadable section is
+ * null, so that callers don't mistake it for an absent section.
+ */
 export function readSections(source: ConfigValues): Readonly<Record<string, unknown>> {
   const keys = Object.keys(source.values).filter((key) => key.startsWith(`${NAMESPACE}:`));
   const names = keys.map((key) => key.slice(NAMESPACE.length + 1)).filter((name) => !isSecretKey(name));
@@ -169,6 +190,7 @@ function droppedProblems(input: unknown): readonly Problem[] {
   return droppedPaths(configSchema, input).map((path) => ({ path: renderPath(path), message: wrong, fix }));
 }
 
+/** Runs the validation rules that compare keys, and adds the offending value to each problem. */
 function ruleProblems(sections: Sections, input: unknown): readonly Problem[] {
   return RULES.flatMap((rule) => rule(sections)).map(({ path, wrong, fix }) => {
     const given = placeAt(configSchema, input, path).value;
@@ -177,7 +199,10 @@ function ruleProblems(sections: Sections, input: unknown): readonly Problem[] {
   });
 }
 
-/** An alarm that reaches nobody is worse than none, because people rely on it. */
+/**
+ * Requires an email address or a webhook for alarms, unless the environment is disposable. An alarm that reaches nobody
+ * is worse than no alarm, because operators rely on it.
+ */
 function listenerProblems({ logs, protection }: Sections, secretKeys: readonly SecretKey[]): readonly Problem[] {
   if (logs?.alarmEmails?.length !== 0 || protection?.disposable !== false) return [];
   if (secretKeys.includes("alarmWebhook")) return [];
@@ -191,10 +216,11 @@ function listenerProblems({ logs, protection }: Sections, secretKeys: readonly S
   ];
 }
 
+/** Checks that `aws:region`, if it is set, equals `account.region`. */
 function regionProblems({ values, isSecret }: ConfigValues, region: string | undefined): readonly Problem[] {
   const given = partOf(values, "aws:region");
   if (typeof given !== "string" || region === undefined || given === region) return [];
-  // A preview without the Pulumi CLI can't read the secret's value.
+  // An offline preview can't decrypt a secret `aws:region`, so it can't compare the regions.
   if (isSecret("aws:region") && given === SECRET_PLACEHOLDER) return [];
   return [
     {
@@ -206,7 +232,9 @@ function regionProblems({ values, isSecret }: ConfigValues, region: string | und
   ];
 }
 
-/** Removes duplicates. For a path with a secret in plain text, only that problem is kept. */
+/**
+ * Removes duplicate problems. If a path has a secret in plain text, the other problems of that path are dropped too.
+ */
 function distinct(problems: readonly Problem[], secret: ReadonlySet<string>): readonly Problem[] {
   const seen = new Map<string, Problem>();
   for (const problem of problems) {
@@ -217,7 +245,10 @@ function distinct(problems: readonly Problem[], secret: ReadonlySet<string>): re
   return [...seen.values()];
 }
 
-/** Throws ConfigError with every problem. The plan is only checked if there is no other problem. */
+/**
+ * Validates a stack's configuration and returns it parsed. Throws a `ConfigError` that lists every problem. The plan is
+ * checked only if nothing but the patches has a problem.
+ */
 export function checkConfig(source: ConfigValues, planProblems: PlanCheck = () => []): CheckedConfig {
   const subject = `configuration of stack ${render(source.environment)}`;
   const { input, secretKeys, problems: keyProblems, refused } = read(source);
@@ -232,7 +263,7 @@ export function checkConfig(source: ConfigValues, planProblems: PlanCheck = () =
       ...keyProblems,
       ...plainText,
       ...droppedProblems(input),
-      // A section that could not be read is not reported as missing too.
+      // A section that is already reported as unreadable must not be reported as missing too.
       ...schemaProblems.filter((problem) => !told.has(problem.path)),
       ...ruleProblems(sections, input),
       ...listenerProblems(sections, secretKeys),

@@ -1,4 +1,7 @@
-/** Reads a stack file or patch file that the user names. It must be a regular file, because reading a pipe or a device might never end. */
+/**
+ * Reads a stack file or patch file that the user names. The file must be a regular file, because reading a pipe or a
+ * device might never end.
+ */
 import { readFileSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import type { Fault } from "../schema/key";
@@ -13,7 +16,11 @@ function faultOf(error: unknown, noun: string): Fault {
   return { wrong, fix: isDenied ? "get permission to read it" : `put a ${noun} there, or name another` };
 }
 
-/** `noun` is what messages call the file. A relative path starts at `directory`, or at the working directory. */
+/**
+ * Returns the text of a UTF-8 file of at most 1 MiB, or the reason why the file can't be read.
+ * @param noun What messages call the file.
+ * @param directory The folder that a relative path starts at. The default is the working directory.
+ */
 export function readFileText(
   file: string,
   noun = "stack file",

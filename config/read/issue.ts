@@ -1,4 +1,4 @@
-/** Turns zod's issues into problems that name the path, what is wrong, the value and a fix. */
+/** Converts zod's validation issues into problems that name the path, what is wrong, the value and a fix. */
 import { z } from "zod";
 import { spellDocs } from "../../policy/spelling";
 import type { Problem } from "../error";
@@ -20,6 +20,7 @@ const TYPE_NAMES: ReadonlyMap<string, string> = new Map([
   ["record", "a map of keys"],
 ]);
 
+/** Converts the zod issues of one input into problems, and uses the schema's documentation to suggest fixes. */
 export class IssueReader {
   readonly #root: z.ZodType;
   readonly #input: unknown;
@@ -61,7 +62,7 @@ export class IssueReader {
     return { path: renderPath(path), message: "is missing", fix: this.#hint(path, "set it") };
   }
 
-  /** The value of an unknown key is not shown, because it could be a password. */
+  /** Reports an unknown key. The problem doesn't show the key's value, because the value could be a password. */
   #unknown(name: string, path: Path, schema: z.ZodType | undefined, value: unknown): Problem {
     return {
       path: renderPath([...path, name]),
@@ -70,7 +71,10 @@ export class IssueReader {
     };
   }
 
-  /** A fix with the example and limits from the key's documentation. For an element of a list they may come from the list. */
+  /**
+   * Builds a fix from the example and the limits in the key's documentation. A key without documentation, such as an
+   * element of a list, uses that of its parent.
+   */
   #hint(path: Path, verb = "correct it"): string {
     for (const part of [path, path.slice(0, -1)]) {
       const { doc } = placeAt(this.#root, this.#input, part);
@@ -89,6 +93,7 @@ export class IssueReader {
     return value === null && doc?.example === undefined ? "write a text in quotes, or remove it" : this.#hint(path);
   }
 
+  /** Returns the message and the fix for a value that is not one of the allowed values. */
   #notListed(values: readonly unknown[], value: unknown, path: Path): readonly [string, string] {
     if (path.at(-1) === "count") {
       if (typeof value === "number" && value % 2 === 0)
@@ -103,13 +108,17 @@ export class IssueReader {
     return [`must be one of ${list}`, typeof value === "string" ? allowedNameFix(value, names) : "use one of them"];
   }
 
+  /**
+   * Reports a value that matches no option of a union. Where possible, it reports the issues of the option that the
+   * user probably meant.
+   */
   #union(
     issue: z.core.$ZodIssueInvalidUnion,
     path: Path,
     schema: z.ZodType | undefined,
     value: unknown,
   ): readonly Problem[] {
-    // zod reports a wrong discriminator at its own key, one level below the union.
+    // zod reports a wrong discriminator at the discriminator's own key, so the union is one level up.
     if (issue.discriminator !== undefined && path.at(-1) === issue.discriminator) {
       const above = placeAt(this.#root, this.#input, path.slice(0, -1));
       return this.#union(issue, path.slice(0, -1), above.schema, above.value);
@@ -141,7 +150,10 @@ export class IssueReader {
   }
 }
 
-/** The fix for a key that isn't indented enough: the section where it belongs. Undefined if no section has such a key. */
+/**
+ * Returns the fix for a key that isn't indented enough, which names the sections that have such a key. Returns
+ * undefined if no section has it.
+ */
 export function placeFix(schema: z.ZodType | undefined, path: Path, name: string): string | undefined {
   const homes = sectionsOf(schema).filter(([, child]) => sectionsOf(child).some(([known]) => known === name));
   if (homes.length === 0) return undefined;
@@ -156,7 +168,10 @@ function sectionsOf(schema: z.ZodType | undefined): readonly (readonly [string, 
 const EDGE_SPACE = /^[\s\u200b\ufeff]+|[\s\u200b\ufeff]+$/g;
 const CURLY_QUOTES = /^[\u201c\u201d\u201e\u2018\u2019\u00ab\u00bb]|[\u201c\u201d\u2018\u2019\u00ab\u00bb]$/g;
 
-/** Finds mistakes in how a value is written: quotes around a number, curly quotes, or spaces that nobody sees. */
+/**
+ * Finds mistakes in how a value is written: quotes around a number or boolean, curly quotes, or spaces at the start or
+ * end.
+ */
 function slipIn(schema: z.ZodType, value: unknown): Pick<Fault, "wrong" | "fix"> | undefined {
   if (typeof value !== "string") return undefined;
   const plain = /^(?:true|false|-?\d{1,15}(?:\.\d+)?)$/.test(value)
@@ -174,12 +189,12 @@ function slipIn(schema: z.ZodType, value: unknown): Pick<Fault, "wrong" | "fix">
     : { wrong: "has curly quotes, which are part of the text in YAML", fix: "use straight ones, or none" };
 }
 
-/** Removes leading zeros, which JSON doesn't allow. */
+/** Removes the leading zeros of a number, which JSON doesn't allow. */
 function plainNumber(text: string): string {
   return text.replace(/^(-?)0+(?=\d)/, "$1");
 }
 
-/** Whether the value has the right type, even if something else is wrong with it. */
+/** Returns whether a value has the type that the schema expects, even if it fails another constraint. */
 function isOfType(schema: z.ZodType, value: unknown): boolean {
   const { success, error } = schema.safeParse(value);
   return success || !error.issues.some(({ code }) => code === "invalid_type" || code === "invalid_value");

@@ -1,28 +1,35 @@
-/** Parses a value of the flat configuration map, in which maps and lists are JSON. */
+/** Parses a value of Pulumi's flat configuration map, in which maps and lists are JSON text. */
 import { spellDocs } from "../../policy/spelling";
 
-/** Sections have at most six levels. The limit keeps recursive functions from exhausting the stack. */
+/**
+ * The maximum nesting depth of a configuration value. The limit keeps recursive functions from overflowing the call
+ * stack. Valid sections have at most six levels.
+ */
 export const DEEPEST = 32;
 
+/** A mistake in a JSON value: what is wrong, how to fix it, and its path inside the value. */
 export interface TextFault {
   readonly wrong: string;
   readonly fix: string;
   readonly at: readonly PropertyKey[];
 }
 
+/** The message and the fix for a value that is nested too deeply. */
 export const TOO_DEEP = {
   wrong: `is nested deeper than ${DEEPEST} levels`,
   fix: `${spellDocs("docs/reference/configuration.md")} describes its keys`,
 } as const;
 
 interface Container {
-  /** Undefined for a list. */
+  /** The keys that this JSON object has had so far, or undefined if the container is a list. */
   readonly names: Set<string> | undefined;
-  /** Name or index of the current part. */
+  /** The key or list index that the scan has reached in this container. */
   part: PropertyKey;
 }
 
-/** Finds duplicate keys and deep nesting in valid JSON. JSON.parse silently keeps the last of two equal keys. */
+/**
+ * Finds a duplicate key or too deep nesting in valid JSON. `JSON.parse` would silently keep the last of two equal keys.
+ */
 function faultOf(json: string): TextFault | undefined {
   const open: Container[] = [];
   for (const [token, text] of json.matchAll(/("[^"\\]*(?:\\.[^"\\]*)*")\s*:|"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\],]/gs)) {
@@ -42,7 +49,10 @@ function faultOf(json: string): TextFault | undefined {
   return undefined;
 }
 
-/** Returns text that isn't JSON as it is. */
+/**
+ * Parses a configuration value that is a JSON map or list, and returns any other text unchanged. Returns a fault for a
+ * duplicate key or too deep nesting.
+ */
 export function readText(text: string): { readonly value: unknown } | { readonly fault: TextFault } {
   if (!/^\s*[[{]/.test(text)) return { value: text };
   let value: unknown;

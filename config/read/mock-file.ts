@@ -1,4 +1,7 @@
-/** Reads the values that offline commands use for stack references, `.get()` and provider functions. */
+/**
+ * Reads `mocks.<environment>.yaml`, which has the values that offline commands use for stack references, `.get()` calls
+ * and provider functions.
+ */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
@@ -13,13 +16,20 @@ const MOCK = z.strictObject(
   "must be a map with only read, args and outputs",
 );
 
+/**
+ * One entry of a mock file: the outputs that an offline command returns for a stack reference, a `.get()` call or a
+ * provider function.
+ */
 export type Mock = z.infer<typeof MOCK>;
 
 export function nameMockFile(environment: string): string {
   return `mocks.${environment}.yaml`;
 }
 
-/** Empty without the file. Throws ConfigError, which quotes no value: another stack's outputs may hold secrets. */
+/**
+ * Returns the mocks of an environment, or an empty list if it has no mock file. Throws a `ConfigError` if the file is
+ * invalid. Schema errors quote no value, because another stack's outputs may contain secrets.
+ */
 export function readMockFile(directory: string, environment: string): readonly Mock[] {
   const name = nameMockFile(environment);
   if (!existsSync(join(directory, name))) return [];

@@ -1,2 +1,4 @@
-/** Namespace of the program's keys in a stack file. Apart from check.ts, which takes long to load. */
+/**
+ * The namespace of Palisade's keys in a stack file. The constant has its own module because check.ts is slow to load.
+ */
 export const NAMESPACE = "palisade";

@@ -11,43 +11,57 @@ import { normalizeLineEnds, readStackYaml, syntaxProblems } from "./stack-yaml";
 
 export const PROJECT_FILE = "Pulumi.yaml";
 
+/** The parts of `Pulumi.yaml` that Palisade uses. */
 export interface Project {
-  /** Part of every URN, and the namespace of keys that have none. */
+  /**
+   * The project's name. It is part of every URN, and the namespace of configuration keys that are written without one.
+   */
   readonly name: string;
   readonly main: string;
   readonly backendUrl?: string;
-  /** The options of the Node.js runtime that decide how the program is compiled. */
+  /** The options of Pulumi's Node.js runtime that decide how the program is compiled. */
   readonly runtime?: { readonly typescript?: boolean; readonly tsconfig?: string; readonly nodeargs?: string };
-  /** Where the CLI looks for stack files, relative to the project's folder. */
+  /** The folder in which the Pulumi CLI looks for stack files, relative to the project's folder. */
   readonly stackConfigDir: string;
-  /** In the order in which the CLI applies them. */
+  /** The settings below `config`, in the order in which the Pulumi CLI applies them. */
   readonly settings: readonly ProjectSetting[];
 }
 
-/** A value for all stacks. */
+/** A configuration value in `Pulumi.yaml`, which is the default for all stacks. */
 export interface ProjectSetting {
-  /** With its namespace. It may be a path, as in `palisade:encryption.wireGuard`. */
+  /** The setting's key with its namespace. The key may be a path, as in `palisade:encryption.wireGuard`. */
   readonly key: string;
   readonly value: unknown;
-  /** Parts of the value that the CLI may read differently. They count only in a stack that gets it. */
+  /**
+   * The problems of the value, such as parts that the Pulumi CLI may read differently. They are reported only for a
+   * stack that inherits the value.
+   */
   readonly problems: readonly Problem[];
 }
 
+/** The project that is assumed for a folder without a project file. */
 export const DEFAULT_PROJECT: Project = { name: NAMESPACE, main: ".", stackConfigDir: ".", settings: [] };
 
 const ATTRIBUTES = ["value", "default", "type", "items", "description", "secret"];
-/** The runtimes that run `main` as JavaScript or TypeScript. */
+/** The Pulumi runtimes that run the project's `main` as JavaScript or TypeScript. */
 const RUNTIMES: readonly unknown[] = ["nodejs", "bun"];
 
-/** Keys without a namespace belong to the project. Pulumi also accepts `aws:config:region` for `aws:region`. */
+/**
+ * Returns a configuration key as `namespace:name`. A key without a namespace belongs to the project, and Pulumi also
+ * accepts `aws:config:region` for `aws:region`.
+ */
 export function qualifyKey(name: string, project: string): string {
   return name.includes(":") ? name.replace(/^([^:]+):config:/, "$1:") : `${project}:${name}`;
 }
 
-/** Throws ConfigError if the file is invalid, or if the CLI would read another. */
+/**
+ * Reads the `Pulumi.yaml` of a folder, or returns the default project if the folder has no project file. Throws a
+ * `ConfigError` if the file is invalid, or if the Pulumi CLI would read `Pulumi.json` or `Pulumi.yml` instead.
+ */
 export function readProjectFile(directory: string): Project {
   const file = join(directory, PROJECT_FILE);
-  // The CLI takes the first of .json, .yaml and .yml, and then reads only stack files with the same ending.
+  // The Pulumi CLI uses the first project file that exists, in this order, and then reads only stack files with the
+  // same extension.
   const other = ["Pulumi.json", PROJECT_FILE, "Pulumi.yml"].find((name) => existsSync(join(directory, name)));
   if (other === undefined) return DEFAULT_PROJECT;
   if (other !== PROJECT_FILE) {
@@ -60,7 +74,7 @@ export function readProjectFile(directory: string): Project {
   throw new ConfigError("the project", [{ path: PROJECT_FILE, message: read.fault.wrong, fix: read.fault.fix }]);
 }
 
-/** Throws ConfigError with every problem. */
+/** Parses the text of `Pulumi.yaml`. Throws a `ConfigError` that lists every problem. */
 export function parseProjectFile(text: string): Project {
   const { name, main, runtime, stackConfigDir, config, backend } = parseRoot(text);
   const project = typeof name === "string" ? name : NAMESPACE;
@@ -70,7 +84,7 @@ export function parseProjectFile(text: string): Project {
     ...entries.flatMap(([key, entry]) => checkEntry(key, entry, project)),
   ];
   if (problems.length > 0) throw new ConfigError(PROJECT_FILE, problems);
-  // A text below `config` is the older spelling of stackConfigDir.
+  // A string as the value of `config` is the older form of `stackConfigDir`.
   const folder = [stackConfigDir, config].find((value) => typeof value === "string");
   return {
     name: project,
@@ -96,12 +110,15 @@ function readRuntimeOptions(options: Readonly<Record<string, unknown>>): NonNull
   };
 }
 
-/** Throws ConfigError if the CLI would read another stack file than the one beside Pulumi.yaml. */
+/**
+ * Throws a `ConfigError` if `stackConfigDir` makes the Pulumi CLI read a different stack file than the one beside
+ * `Pulumi.yaml`, which Palisade reads.
+ */
 export function checkStackConfigDir(directory: string, { stackConfigDir }: Project, environment: string): void {
   const name = `Pulumi.${environment}.yaml`;
   if (resolve(directory, stackConfigDir) === resolve(directory)) return;
   const [own, theirs] = [directory, join(directory, stackConfigDir)].map((folder) => readFileText(join(folder, name)));
-  // A link, or a copy that is up to date.
+  // Two stack files with the same text are accepted: one is a link to the other, or an up-to-date copy.
   if (own && theirs && "text" in own && "text" in theirs && own.text === theirs.text) return;
   throw new ConfigError(PROJECT_FILE, [
     {
@@ -113,7 +130,10 @@ export function checkStackConfigDir(directory: string, { stackConfigDir }: Proje
   ]);
 }
 
-/** More lenient than the reader of stack files: most of this file is only the CLI's business. */
+/**
+ * Parses the YAML of `Pulumi.yaml`. It is more lenient than the parser of stack files, because most of this file
+ * concerns only the Pulumi CLI.
+ */
 function parseRoot(given: string): Readonly<Record<string, unknown>> {
   const text = normalizeLineEnds(given);
   try {
@@ -130,6 +150,7 @@ function parseRoot(given: string): Readonly<Record<string, unknown>> {
   }
 }
 
+/** Finds the parts of one setting that the Pulumi CLI may read differently than Palisade does. */
 function findAmbiguities(text: string, key: string): readonly Problem[] {
   const place = `${PROJECT_FILE}: ${renderName(key)}`;
   const locate = ([first, second]: readonly PropertyKey[]) => (first === "config" && second === key ? place : "");
@@ -142,7 +163,10 @@ function checkRuntime(runtime: unknown): readonly Problem[] {
   return [{ path: `${PROJECT_FILE}: runtime`, message, got: render(runtime), fix: "use nodejs" }];
 }
 
-/** The forms with which the CLI loads no project, and which would otherwise be guessed at here. */
+/**
+ * Checks an entry below `config` for the forms that keep the Pulumi CLI from loading the project. Palisade would
+ * otherwise have to guess what they mean.
+ */
 function checkEntry(key: string, entry: unknown, project: string): readonly Problem[] {
   if (!isObject(entry)) return [];
   const path = `${PROJECT_FILE}: ${renderName(key)}`;

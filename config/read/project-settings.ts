@@ -6,20 +6,24 @@ import { renderBelow, renderName } from "./secret-text";
 
 type Step = string | number;
 
+/** A stack's configuration values after the settings of `Pulumi.yaml` have been added. */
 export interface MergedSettings {
-  /** By full key. */
+  /** The merged values, by their key with its namespace. */
   readonly values: ReadonlyMap<string, unknown>;
-  /** The paths, as problems have them, whose values are the project's. */
+  /** The paths whose values come from `Pulumi.yaml`, in the format of `Problem.path`. */
   readonly inherited: readonly string[];
   readonly problems: readonly Problem[];
 }
 
-/** Pulumi's property paths: `name`, `.name`, `[0]` and `["any name"]`. */
+/** Matches one part of a Pulumi property path: `name`, `.name`, `[0]` or `["any name"]`. */
 const STEP = /(?:^|\.)([^.[]+)|\[(\d+)\]|\["((?:\\"|[^"])*)"\]/gy;
-/** The CLI allocates a list up to the index. */
+/** The largest list index in a property path. It is limited because the Pulumi CLI allocates a list up to the index. */
 const LARGEST_INDEX = 1000;
 
-/** A stack that has a setting's key or path keeps its own value, whole: maps are not merged. */
+/**
+ * Adds the project's settings to a stack's values. If the stack already has a setting's key or path, it keeps its own
+ * value entirely, because maps are not merged.
+ */
 export function mergeProjectSettings(
   stack: ReadonlyMap<string, unknown>,
   settings: readonly ProjectSetting[],
@@ -39,7 +43,7 @@ export function mergeProjectSettings(
     const root = namespace + name;
     if (values.has(root) && hasPath(values.get(root), path)) continue;
     problems.push(...ambiguities);
-    // At the first level, the CLI replaces what is no map or list.
+    // At the first level of a path, the Pulumi CLI replaces a value that is neither a map nor a list.
     const before = typeof values.get(root) === "object" ? values.get(root) : undefined;
     const after = setPath(before, path, path.length === 0 ? value : coerce(value));
     if (after === undefined) reject("does not fit the value that the stack has there", "correct the path");
@@ -49,7 +53,7 @@ export function mergeProjectSettings(
   return { values, inherited, problems };
 }
 
-/** Empty if the text is no path. */
+/** Splits a Pulumi property path into names and indexes. Returns an empty list if the text is not a valid path. */
 function parsePath(text: string): readonly Step[] {
   const matches = [...text.matchAll(STEP)];
   if (text.startsWith(".") || matches.map(([match]) => match).join("") !== text) return [];
@@ -69,7 +73,10 @@ function createContainer(step: Step | undefined): unknown {
   return typeof step === "number" ? Array<null>(step + 1).fill(null) : {};
 }
 
-/** Undefined where the CLI fails too. */
+/**
+ * Returns a copy of a map or list with the value set at the path. Returns undefined if the path doesn't fit the
+ * existing value, in which case the Pulumi CLI fails too.
+ */
 function setPath(given: unknown, [step, ...rest]: readonly Step[], value: unknown): unknown {
   if (step === undefined) return value;
   const container = given ?? createContainer(step);
@@ -83,7 +90,10 @@ function setPath(given: unknown, [step, ...rest]: readonly Step[], value: unknow
   return child === undefined ? undefined : { ...container, [step]: child };
 }
 
-/** Below a key, the CLI reads such a text as a boolean or an integer, even in quotes. */
+/**
+ * Converts a string such as "true" or "42" to a boolean or an integer. The Pulumi CLI does so for a value that is set
+ * by a path, even if the value is in quotes.
+ */
 function coerce(value: unknown): unknown {
   if (value === "true" || value === "false") return value === "true";
   return typeof value === "string" && /^(?:0|[1-9]\d*|[-+]\d+)$/.test(value) ? Number(value) : value;

@@ -1,27 +1,35 @@
-/** The secret `registryPasswords`: a map from each entry of `registryLogins` to its password. Messages quote no part of it. */
+/**
+ * Parses and validates the secret `registryPasswords`, which maps each registry in `registryLogins` to its password.
+ * Messages quote no part of the secret.
+ */
 import type { Problem } from "../error";
 import { isObject } from "./schema-walk";
 
-/** Workers' user data holds 16 KiB in all. */
+/**
+ * The maximum length of a registry password. It is limited because a worker's entire user data must fit into 16 KiB.
+ */
 const LONGEST_PASSWORD = 2048;
 
 function suggestCommand(registry: string): string {
   return `run pulumi config set --secret --path 'palisade:registryPasswords["${registry}"]'`;
 }
 
-/** Undefined if the text is no map of passwords. */
+/** Parses the JSON map from registries to passwords. Returns undefined if the text is not such a map. */
 export function parsePasswords(text: string): Readonly<Record<string, string>> | undefined {
   try {
     const value: unknown = JSON.parse(text);
     const isMap = isObject(value) && Object.values(value).every((password) => typeof password === "string");
     return isMap ? (value as Readonly<Record<string, string>>) : undefined;
   } catch {
-    // The parser's message would quote the text.
+    // The error of `JSON.parse` is dropped, because its message would quote the passwords.
     return undefined;
   }
 }
 
-/** `text` is the secret's value, if it is set. */
+/**
+ * Checks that each registry login has a valid password, and that each password belongs to a login.
+ * @param text The value of the secret `registryPasswords`, if it is set.
+ */
 export function findPasswordProblems(
   logins: readonly ({ readonly registry?: string | undefined } | undefined)[],
   text: string | undefined,

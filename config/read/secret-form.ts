@@ -1,12 +1,16 @@
-/** Recognises secrets in text: by the form of services' tokens, by a name such as "password" before them, and in URLs. Every expression takes linear time. */
+/**
+ * Detects secrets in text: by the formats of services' tokens, by a preceding name such as "password", and in URLs.
+ * Every regular expression here runs in linear time.
+ */
 
-/** Forms that are always secrets, anywhere in a text. */
+/** The patterns that always indicate a secret, anywhere in a text. */
 const KNOWN_FORMS: readonly RegExp[] = [
   /-----BEGIN [A-Z0-9 ]{0,40}PRIVATE KEY/i,
   /PuTTY-User-Key-File-\d/i,
   /AGE-SECRET-KEY-/i,
   /(?<![A-Z0-9])(?:AKIA|ASIA)[A-Z0-9]{16}(?![A-Z0-9])/,
-  // Tokens of GitHub, GitLab, Slack, Vault, Pulumi, Stripe, Anthropic, OpenAI, npm, PyPI, Docker, Google, SendGrid, Grafana, Hugging Face, Atlassian, Tailscale, DigitalOcean, Shopify, Telegram.
+  // The next patterns match the tokens of GitHub, GitLab, Slack, Vault, Pulumi, Stripe, Anthropic, OpenAI, npm, PyPI,
+  // Docker, Google, SendGrid, Grafana, Hugging Face, Atlassian, Tailscale, DigitalOcean, Shopify and Telegram.
   /(?<![A-Za-z0-9])gh[pousr]_[A-Za-z0-9]{20}/,
   /(?<![A-Za-z0-9])github_pat_\w{20}/,
   /(?<![A-Za-z0-9])gl(?:pat|ptt|dt|rt|cbt|soat|agent)-[\w-]{16}/,
@@ -27,36 +31,44 @@ const KNOWN_FORMS: readonly RegExp[] = [
   /(?<![A-Za-z0-9])do[opr]_v1_[0-9a-f]{64}/,
   /(?<![A-Za-z0-9])shp[a-z]{2}_[0-9A-Fa-f]{32}/,
   /(?<![A-Za-z0-9])\d{8,10}:[\w-]{35}(?![\w-])/,
-  // JSON web tokens, and tokens after "Bearer".
+  // The next two patterns match JSON Web Tokens, and tokens after the word "Bearer".
   /(?<![\w-])eyJ[\w-]{4,}\.eyJ/,
   /\bBearer\s{1,3}(?=[\w.~+/-]{0,200}\d)[\w.~+/-]{16}/i,
-  // Webhooks: anyone who knows the URL can post there.
+  // Webhook URLs are secrets, because anyone who knows the URL can post to it.
   /hooks\.slack\.com\/(?:services|workflows|triggers)\/\w/i,
   /webhook\.office\.com\/webhook/i,
   /discord(?:app)?\.com\/api\/webhooks\//i,
   /hooks\.zapier\.com\/hooks\//i,
   /events\.pagerduty\.com\/integration\//i,
-  // Talos and kubeadm tokens. Without a digit, two labels of this length are a domain name.
+  // This pattern matches Talos and kubeadm join tokens. It requires a digit, because two labels of these lengths
+  // without one are a domain name.
   /(?<![\w.-])[a-z0-9]{6}\.(?=[a-z]{0,15}\d)[a-z0-9]{16}(?![\w-]|\.\w)/,
-  // A URL with a password, or with a token as its user. A plain user name, as in a git remote, is not a secret.
+  // The next two patterns match a URL with a password, or with a token as its user name. A plain user name, as in a Git
+  // remote, is not a secret.
   /:\/\/[^/\s@:?#]*:[^/\s@?#]+@/,
   /:\/\/(?=[^/\s@:?#]{0,200}\d)[^/\s@:?#]{20,200}@/,
-  // Keys and signatures in the query of a URL. ASSIGNED finds names such as "secret" there.
+  // This pattern matches keys and signatures in the query of a URL. `SECRET_ASSIGNMENT` covers query parameters with
+  // names such as "secret".
   /[?&;](?:key|sig|signature|code|auth|jwt|x-(?:amz|goog)-(?:signature|credential))=(?![a-z]{1,10}-\d{1,7}(?:[&\s#]|$))[^&\s#]{8}/i,
 ];
 
 const NAME = "(?:pass(?:word|wd|phrase)s?|secret|tokens?|(?:api|access|secret|private|auth)[-_. ]?key|authorization)";
 const SECRET_NAME = new RegExp(`(?:${NAME}|(?:^|[^a-z])pwd)$`, "i");
-/** `name=value` or `name: value`. A colon without a space only counts after "password", because ARNs contain `secret:`. */
+/**
+ * Matches `name=value` or `name: value` where the name suggests a secret. A colon without a space counts only after
+ * "password", "passwd" or "passphrase", because ARNs contain `secret:`.
+ */
 const ASSIGNED = new RegExp(
   `(?:${NAME}|(?<![a-z])pwd)["']?(?:\\s{0,3}=\\s{0,3}|:\\s{1,3}|(?<=pass(?:word|wd|phrase)["']?):)["']?([^\\s"',;&]{4,})`,
   "gi",
 );
-/** Values after such a name that are not secrets. */
+/**
+ * Matches the values that are not secrets even after a name such as "password": switches, references and placeholders.
+ */
 const NO_SECRET =
   /^(?:true|false|yes|no|none|null|on|off|enabled?|disabled?|required|optional|managed|rotated|external|vault|sso|oidc|n\/a|-|\[secret\]|arn:.*|[<$*].*)?$/is;
 
-/** The beginning of PEM in base64, for certificates as well as keys. */
+/** The base64 encoding of "-----BEGIN", with which encoded PEM certificates and keys both start. */
 const ENCODED_PEM = "LS0tLS1CRUdJTi";
 
 function decodedPem(rest: string): string {
@@ -70,37 +82,54 @@ function holdsEncodedKey(text: string): boolean {
     .some((rest) => decodedPem(rest).includes("PRIVATE KEY"));
 }
 
-/** Removes certificates and public keys, because their base64 could look like a secret. */
+/**
+ * Removes PEM blocks, such as certificates and public keys, from a text, because their base64 could look like a secret.
+ */
 function withoutPem(text: string): string {
   return text
     .replace(/-----BEGIN (?:[A-Z0-9 ]{0,40})-----[A-Za-z0-9+/=\s]*/g, " ")
     .replace(/LS0tLS1CRUdJTi[A-Za-z0-9+/=\s]*/g, " ");
 }
 
-/** An AWS secret access key: 40 characters of base64 that are not a hexadecimal digest. */
+/**
+ * Returns whether a text contains what looks like an AWS secret access key: 40 base64 characters with both letter cases
+ * and a digit, which excludes hexadecimal digests.
+ */
 function holdsSecretAccessKey(text: string): boolean {
   return [...text.matchAll(/(?<![A-Za-z0-9+/=])[A-Za-z0-9+/]{40}(?![A-Za-z0-9+/=])/g)].some(
     ([word]) => /[A-Z]/.test(word) && /[a-z]/.test(word) && /\d/.test(word),
   );
 }
 
-/** 32 bytes in base64: secretbox and AES keys, cluster id and secret of a Talos secrets bundle. */
+/**
+ * Matches 32 bytes in base64, the format of secretbox and AES keys, and of the cluster ID and secret in a Talos secrets
+ * bundle.
+ */
 const KEY_OF_32_BYTES = /^\s*[A-Za-z0-9+/]{43}=\s*$/;
 
-/** Placeholders for secrets, and the examples in AWS' and kubeadm's documentation. */
+/** Matches placeholders for secrets, and the example credentials in the AWS and kubeadm documentation. */
 const PLACEHOLDERS =
   /<[^<>\s]{0,80}>|\$\{[^{}\s]{0,80}\}|\$[A-Z_]{1,80}|\*{3,80}|\.{3}|x{8,80}|AKIA(?:IOSFODNN7EXAMPLE|X{16})|abcdef\.0123456789abcdef/gi;
 
-/** Removes placeholders for secrets from a text that people wrote. */
+/**
+ * Removes placeholders such as `<token>` and example credentials from a text, so that they aren't reported as secrets.
+ */
 export function withoutPlaceholders(text: string): string {
   return text.replace(PLACEHOLDERS, "");
 }
 
-/** Whether a text has something that can only be a secret. For text that people write, such as comments. */
+/**
+ * Returns whether a text contains something that can only be a secret, such as a private key or a service's token. It
+ * uses no heuristics, so it suits free text such as comments.
+ */
 export function holdsKnownSecret(text: string): boolean {
   return KNOWN_FORMS.some((form) => form.test(text)) || holdsEncodedKey(text);
 }
 
+/**
+ * Returns whether a text probably contains a secret: a known token format, something shaped like a key, or an
+ * assignment such as `password=...`.
+ */
 export function looksSecret(text: string): boolean {
   if (holdsKnownSecret(text)) return true;
   const bare = withoutPem(text);
@@ -111,24 +140,37 @@ export function looksSecret(text: string): boolean {
   );
 }
 
-/** Names of counts, and of references to Kubernetes secrets. */
+/**
+ * Matches names that end like a secret's name, but denote a count (`maxTokens`) or a reference to a Kubernetes Secret
+ * (`imagePullSecret`).
+ */
 const NO_SECRET_NAME = /(?:^|[^a-z])(?:max|min|num|uses|image-?pull)-?[a-z]*$/i;
 
-/** Whether a name such as `password`, `aws:secretKey` or `example.com/api-token` means that its value is a secret, whatever its form. */
+/**
+ * Returns whether a name such as `password`, `aws:secretKey` or `example.com/api-token` implies that its value is a
+ * secret, whatever the value's format.
+ */
 export function isSecretName(name: string): boolean {
   const words = name.replace(/([a-z\d])([A-Z])/g, "$1-$2").replace(/[-_.]?\d{1,4}$/, "");
   return SECRET_NAME.test(words) && !NO_SECRET_NAME.test(words);
 }
 
-/** Whether the value of such a name is not a secret after all: a switch, a reference or nothing. */
+/**
+ * Returns whether a value is harmless even under a name such as `password`, because it is a switch, a reference or
+ * empty.
+ */
 export function isNoSecret(value: string): boolean {
   return NO_SECRET.test(value.trim());
 }
 
-/** Pulumi's ciphertexts have a version, a nonce and a text. Older ones are a single word, longer than any key in base64. */
+/**
+ * Matches a value that Pulumi has encrypted: a version, a nonce and the ciphertext. The older format is a single base64
+ * word that is longer than any key in base64.
+ */
 const CIPHERTEXT =
   /^(?:v\d+:[A-Za-z0-9+/]+={0,2}:[A-Za-z0-9+/]+={0,2}|(?:AAAB[A-Za-z0-9+/]{36,}|[A-Za-z0-9+/]{45,})={0,2})$/;
 
+/** Returns whether a text has the format of a value that Pulumi has encrypted. */
 export function isCiphertext(text: string): boolean {
   return CIPHERTEXT.test(text) && !holdsEncodedKey(text);
 }

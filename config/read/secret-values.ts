@@ -1,4 +1,4 @@
-/** Checks the values of the secret keys. Messages never contain them. */
+/** Validates the values of Palisade's secret configuration keys. The messages never contain those values. */
 
 import { isAgeFile } from "../../pki/age";
 import { readAuthority } from "../../pki/authority-text";
@@ -7,27 +7,32 @@ import type { Problem } from "../error";
 import { SECRET_KEYS, type SecretKey } from "../schema/schema";
 import { renderPath } from "./secret-text";
 
-/** Replaces the value of a secret that can't be decrypted, as in an offline preview. */
+/** The text that replaces the value of a secret that can't be decrypted, as in an offline preview. */
 export const SECRET_PLACEHOLDER = "[secret]";
 
+/** The value that a stack has for one of Palisade's secret keys. */
 export interface SecretValue {
   readonly text: string;
-  /** Whether Pulumi holds it as a secret. */
+  /** Whether the value is stored as a Pulumi secret, and not in plain text. */
   readonly secret: boolean;
-  /** The stack renews or replaces its CAs. */
+  /** Whether expired certificates in a secrets bundle are accepted, because the stack renews or replaces its CAs. */
   readonly mayBeExpired?: boolean;
 }
 
-/** Has only the keys that are set. */
+/** The values of the secret keys that a stack has set, by key name. */
 export type SecretValues = ReadonlyMap<SecretKey, SecretValue>;
 
 type Fault = Omit<Problem, "path" | "got">;
 
+/** Returns whether a key name, without its namespace, is one of Palisade's secret keys. */
 export function isSecretKey(name: string): name is SecretKey {
   return SECRET_KEYS.some((secretKey) => secretKey === name);
 }
 
-/** Returns every problem. `now` is for checking certificates, and is needed if a secrets bundle has its real value. */
+/**
+ * Validates the values of the secret keys, and returns every problem.
+ * @param now The time at which certificates must be valid. It is required if a secrets bundle has its real value.
+ */
 export function secretValueProblems(values: SecretValues, now: Date | undefined): readonly Problem[] {
   return [...values].flatMap(([name, value]) => {
     const path = renderPath([name]);
@@ -54,6 +59,7 @@ function faultsOf(
   return FORMS[name](text, values, now);
 }
 
+/** The function that validates the format of each secret key's value. */
 const FORMS: Readonly<
   Record<SecretKey, (text: string, values: SecretValues, now: Date | undefined) => readonly Fault[]>
 > = {
@@ -66,7 +72,7 @@ const FORMS: Readonly<
             fix: "run pulumi config set --secret palisade:alarmWebhook with the whole URL",
           },
         ],
-  // Checked together with the logins, in registry-passwords.ts.
+  // The passwords are validated together with the registry logins, in registry-passwords.ts.
   registryPasswords: () => [],
   secretsBundle: bundleFaults,
   secretsBundleIdentity: identityFaults,

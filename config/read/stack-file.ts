@@ -1,4 +1,4 @@
-/** Reads `Pulumi.<environment>.yaml`, for previews without the Pulumi CLI. */
+/** Reads the stack file `Pulumi.<environment>.yaml`, for previews that run without the Pulumi CLI. */
 import { createHash } from "node:crypto";
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
@@ -23,22 +23,32 @@ import { SECRET_PLACEHOLDER } from "./secret-values";
 import { readStackYaml } from "./stack-yaml";
 import { unknownNameFix } from "./suggestion";
 
+/** A parsed stack file with the settings of `Pulumi.yaml` added. Its secrets are not decrypted. */
 export interface StackFile {
   readonly environment: string;
-  /** As `pulumi.runtime.allConfig()` returns them: with full keys, and with maps and lists as JSON. Secrets are SECRET_PLACEHOLDER. */
+  /**
+   * The configuration values as `pulumi.runtime.allConfig()` returns them: keys have their namespace, and maps and
+   * lists are JSON text. Secrets are replaced by `SECRET_PLACEHOLDER`.
+   */
   readonly values: Readonly<Record<string, string>>;
-  /** Full keys whose value is or contains a secret. */
+  /** The keys, with their namespace, whose value is or contains a secret. */
   readonly secretKeys: readonly string[];
-  /** Digests of their encrypted values, and of `secretsprovider` and `encryptedkey` by those names. */
+  /**
+   * A digest of each encrypted value, by its key. The stack file's `secretsprovider` and `encryptedkey` also have
+   * digests, under those names.
+   */
   readonly digests?: Readonly<Record<string, string>>;
-  /** Paths whose values are from Pulumi.yaml. */
+  /** The paths of the values that the stack inherits from `Pulumi.yaml`. */
   readonly inherited?: readonly string[];
 }
 
-/** The top-level keys of a stack file. The Pulumi CLI writes all but `config`, and they don't affect the plan. */
+/**
+ * The top-level keys of a stack file. The Pulumi CLI writes all of them except `config`, and only `config` affects the
+ * plan.
+ */
 const FILE_KEYS = ["config", "encryptedkey", "encryptionsalt", "secretsprovider"] as const;
 
-/** The environments with a stack file in the folder, sorted. */
+/** Returns the sorted names of the environments that have a stack file in the folder. */
 export function environmentsIn(directory: string): readonly string[] {
   return readdirSync(directory, { withFileTypes: true })
     .filter((entry) => !entry.isDirectory())
@@ -48,11 +58,15 @@ export function environmentsIn(directory: string): readonly string[] {
     .sort();
 }
 
+/** Returns whether a value is `{ secure: "..." }`, the form in which a stack file stores a secret. */
 function isSecure(value: unknown): value is { readonly secure: string } {
   return isObject(value) && Object.keys(value).length === 1 && typeof value["secure"] === "string";
 }
 
-/** What `pulumi config set --secret --path` writes: the registries' names are readable, and each password is encrypted. */
+/**
+ * Returns whether a value is `registryPasswords` as `pulumi config set --secret --path` writes it: the registries'
+ * names are readable, and each password is encrypted.
+ */
 function isPasswordMap(key: string, value: unknown): value is Readonly<Record<string, unknown>> {
   return key === `${NAMESPACE}:registryPasswords` && isObject(value) && Object.values(value).every(isSecure);
 }
@@ -77,7 +91,10 @@ function problem(path: string, message: string, fix: string, got?: unknown): Pro
   return { path, message, ...(got === undefined ? {} : { got: render(got) }), fix };
 }
 
-/** Throws ConfigError if the file is missing or isn't a valid stack file. */
+/**
+ * Reads and parses the stack file of an environment. Throws a `ConfigError` if the file is missing or isn't a valid
+ * stack file.
+ */
 export function readStackFile(directory: string, environment: string): StackFile {
   const wrongName = environmentProblems(environment);
   if (wrongName.length > 0) throw new ConfigError(`stack ${render(environment)}`, wrongName);
@@ -101,12 +118,15 @@ export function readStackFile(directory: string, environment: string): StackFile
   throw new ConfigError(`stack ${render(environment)}`, [problem(name, read.fault.wrong, read.fault.fix)]);
 }
 
-/** Whether a file was probably meant to have this name, which the Pulumi CLI looks for. People and editors use other endings and capitals. */
+/**
+ * Returns whether a file name differs from the expected stack file name only in letter case or extension (`.yml`,
+ * `.yaml.txt`). Users and editors produce such names, but the Pulumi CLI looks only for the exact name.
+ */
 function isNearly(file: string, name: string): boolean {
   return file.toLowerCase().replace(/\.(?:yml|yaml\.txt|yml\.txt)$/, ".yaml") === name.toLowerCase();
 }
 
-/** Parses the text of a stack file, and adds the project's settings. `file` is its name in messages. */
+/** Parses the text of a stack file, and adds the project's settings. `file` is the file's name in messages. */
 export function parseStackFile(
   file: string,
   environment: string,
@@ -161,7 +181,10 @@ export function parseStackFile(
   };
 }
 
-/** The CLI decrypts such a value with each stack's own key, and then doesn't tell the program that it is a secret. */
+/**
+ * Adds a problem to a `palisade:` setting of `Pulumi.yaml` that has an encrypted value. The Pulumi CLI would decrypt
+ * the value with each stack's own key, and pass it to the program without marking it as a secret.
+ */
 function rejectSecure(setting: ProjectSetting): ProjectSetting {
   const { key, value, problems } = setting;
   if (!key.startsWith(`${NAMESPACE}:`) || !holdsSecure(value)) return setting;
@@ -169,14 +192,17 @@ function rejectSecure(setting: ProjectSetting): ProjectSetting {
   return { ...setting, problems: [...problems, problem(`${PROJECT_FILE}: ${renderName(key)}`, "is encrypted", fix)] };
 }
 
-/** The whole value of these keys must be a secret. A secret in one part isn't enough. */
+/**
+ * Returns whether a key, with its namespace, is one of Palisade's secret keys. The entire value of such a key must be a
+ * secret, not just one part of it.
+ */
 function isSecretKey(key: string): boolean {
   return SECRET_KEYS.some((name) => key === `${NAMESPACE}:${name}`);
 }
 
 const SECTIONS = shapeOf(configSchema);
 
-/** Whether a key belongs below config. */
+/** Returns whether a top-level key of the stack file is a setting, which belongs below `config`. */
 function isSetting(key: string): boolean {
   return key.includes(":") || SECTIONS.has(key);
 }
@@ -185,6 +211,7 @@ function hasSettingsAtTop(root: Readonly<Record<string, unknown>>): boolean {
   return !Object.hasOwn(root, "config") && Object.keys(root).some(isSetting);
 }
 
+/** Checks the top-level keys of a stack file. */
 function fileKeyProblems(name: string, root: Readonly<Record<string, unknown>>): readonly Problem[] {
   const atTop = hasSettingsAtTop(root)
     ? [problem(name, "has its settings at the top", "put config: above them, and indent them below it")]
@@ -206,7 +233,7 @@ function fileKeyProblems(name: string, root: Readonly<Record<string, unknown>>):
       ];
     if (!FILE_KEYS.some((known) => known === key))
       return [problem(path, "is not a key of a stack file", unknownNameFix(key, FILE_KEYS))];
-    // Salts and encrypted keys can be any base64, so this only looks for text that must be a secret.
+    // A salt or an encrypted key can be any base64, so only text in a known secret format is reported.
     if (typeof value === "string" && !holdsKnownSecret(value)) return [];
     return typeof value === "string"
       ? [problem(path, "is a secret in plain text", `${EXPOSED}: anyone who can read the stack file knows it`)]
@@ -217,7 +244,10 @@ function fileKeyProblems(name: string, root: Readonly<Record<string, unknown>>):
 
 const EXPOSED = "remove it, and replace the secret";
 
-/** Finds keys in two spellings. Pulumi would silently use one of them. */
+/**
+ * Finds keys that are written twice in different forms, such as with and without their namespace. Pulumi would silently
+ * use only one of the values.
+ */
 function spellingProblems(names: readonly string[], project: string): readonly Problem[] {
   const first = new Map<string, string>();
   return names.flatMap((name) => {
@@ -236,7 +266,7 @@ function spellingProblems(names: readonly string[], project: string): readonly P
   });
 }
 
-/** Finds values below `secure` that Pulumi did not encrypt, and plain secrets beside encrypted ones. */
+/** Finds values below `secure` that Pulumi did not encrypt, and plain-text secrets beside encrypted ones. */
 function secureProblems(key: string, value: unknown): readonly Problem[] {
   const own = key.startsWith(`${NAMESPACE}:`) && !isSecretKey(key);
   const clear = securePaths(value).map((path) =>

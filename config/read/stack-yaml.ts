@@ -1,4 +1,6 @@
-/** Parses the YAML of a stack file. A value that YAML reads differently than a person would is reported as a problem. */
+/**
+ * Parses the YAML of a stack file, and reports the values that YAML reads differently than their author would expect.
+ */
 import {
   type Document,
   type ErrorCode,
@@ -20,23 +22,30 @@ import { renderName } from "./secret-text";
 
 type Path = readonly PropertyKey[];
 
-/** Names places in the file, for messages. */
+/** Formats locations in a YAML file for messages. */
 interface Places {
-  /** The file. */
+  /** The name of the file. */
   readonly name: string;
   position(offset: number): string;
   path(path: Path): string;
 }
 
+/** The parsed value of a YAML file, and the problems of the values that may be read in an unexpected way. */
 export interface StackYaml {
   readonly value: unknown;
   readonly problems: readonly Problem[];
 }
 
-/** How many nodes aliases may repeat: more than any stack file has, but not enough to fill the memory. */
+/**
+ * The maximum number of nodes that YAML aliases may repeat. It is more than any stack file needs, but too few to
+ * exhaust the memory.
+ */
 const MOST_REPEATED = 10_000;
 
-/** Messages for the library's error codes. Its own messages quote the line, which may have a secret. */
+/**
+ * A description of each error code of the `yaml` library. The library's own messages aren't used, because they quote
+ * the line, which may contain a secret.
+ */
 const YAML_CODES: Readonly<Record<ErrorCode, string>> = {
   ALIAS_PROPS: "an alias with an anchor or a tag",
   BAD_ALIAS: "an alias without a name",
@@ -65,7 +74,11 @@ const YAML_CODES: Readonly<Record<ErrorCode, string>> = {
 
 const CORE_TAGS = ["str", "int", "float", "bool", "null", "map", "seq"].map((name) => `tag:yaml.org,2002:${name}`);
 
-/** Throws ConfigError if the text isn't YAML. `problems` has the values that YAML may read in an unexpected way. `pathOf` writes the path of a value. */
+/**
+ * Parses the YAML of a stack file. Throws a `ConfigError` if the text isn't valid YAML or has a secret in a comment.
+ * The result's `problems` are the values that YAML may read in an unexpected way.
+ * @param pathOf Formats the path of a value for messages.
+ */
 export function readStackYaml(name: string, given: string, pathOf: (path: Path) => string): StackYaml {
   const text = normalizeLineEnds(given);
   const problems = commentProblems(text, name);
@@ -80,7 +93,8 @@ export function readStackYaml(name: string, given: string, pathOf: (path: Path) 
       return `${name}:${line}:${col}`;
     },
   };
-  // Walk finds duplicate keys. The library is slow at it, because it compares each key with every other.
+  // `YamlValueReader` finds duplicate keys, because the library's own check is slow: it compares each key with every
+  // other key.
   const document = parseDocument(text, { lineCounter, prettyErrors: false, uniqueKeys: false });
   const errors = [...document.errors, ...document.warnings.filter(({ code }) => code !== "TAG_RESOLVE_FAILED")];
   if (errors.length > 0 || problems.length > 0)
@@ -91,14 +105,17 @@ export function readStackYaml(name: string, given: string, pathOf: (path: Path) 
   return { value, problems: walk.problems };
 }
 
-/** Fixes for wrong indentation. */
+/** The fix for each YAML error code that indicates wrong indentation. */
 const INDENTATION: Readonly<Partial<Record<ErrorCode, string>>> = {
   TAB_AS_INDENT: "indent with spaces",
   BAD_INDENT: "indent all keys of a section equally",
   BLOCK_AS_IMPLICIT_KEY: "indent all keys of a section equally, and put text with a colon in quotes",
 };
 
-/** Returns one problem for each line. Wrong indentation is returned alone, because it causes errors in all lines after it. */
+/**
+ * Converts YAML syntax errors into problems, at most one for each line. An indentation error is returned alone, because
+ * it causes errors in all lines after it.
+ */
 export function syntaxProblems(errors: readonly YAMLError[], places: Pick<Places, "position">): readonly Problem[] {
   const indented = errors.find(({ code }) => code === "TAB_AS_INDENT") ?? errors[0];
   const fix = indented === undefined ? undefined : INDENTATION[indented.code];
@@ -114,21 +131,30 @@ export function syntaxProblems(errors: readonly YAMLError[], places: Pick<Places
   return [...lines.values()];
 }
 
-/** Most often it is the @ of a patch file. */
+/**
+ * The fix for a YAML value that begins with a reserved character, which is most often the `@` before a patch file's
+ * name.
+ */
 const IN_QUOTES = { fix: "put the value in quotes" } as const;
 
 function invalid(path: string, what: string): Problem {
   return { path, message: `is not valid YAML (${what})`, fix: "correct the line or the one above it" };
 }
 
-/** YAML and Go's parser take a lone CR for a line end. The library doesn't. */
+/**
+ * Replaces CRLF and a lone CR by LF. The YAML specification and Go's parser treat a lone CR as a line end, but the
+ * `yaml` library doesn't.
+ */
 export function normalizeLineEnds(text: string): string {
   return text.replace(/\r\n?/g, "\n");
 }
 
-/** What editors and web pages leave in a file. Each causes YAML errors that don't name it. */
+/**
+ * The stray characters that editors and web pages leave in a file, each with its message and fix. They cause YAML
+ * errors that don't name the real cause.
+ */
 const TEXT_FAULTS: readonly (readonly [form: RegExp, message: string, fix: string])[] = [
-  // In a UTF-16 file, every second character is one.
+  // In a file that was saved as UTF-16, every second character is a control character.
   [/(?![\t\x85])\p{Cc}/u, "has a control character", "remove it, and save the file as UTF-8"],
   [/^(?:```|~~~)/, "has a Markdown code fence", "remove this line and the closing one"],
   [
@@ -138,7 +164,10 @@ const TEXT_FAULTS: readonly (readonly [form: RegExp, message: string, fix: strin
   ],
 ];
 
-/** The first line with each fault. `locate` names a line, from 1. */
+/**
+ * Finds control characters, Markdown code fences and misplaced no-break spaces, and reports the first line with each.
+ * @param locate Formats a line number, counted from 1, for messages.
+ */
 export function findTextProblems(text: string, locate: (line: number) => string): readonly Problem[] {
   const lines = text.split("\n");
   return TEXT_FAULTS.flatMap(([form, message, fix]) => {
@@ -147,7 +176,7 @@ export function findTextProblems(text: string, locate: (line: number) => string)
   });
 }
 
-/** Finds secrets in comments, which are as readable as any other line. */
+/** Finds secrets in YAML comments, where they are as exposed as in any other line. */
 function commentProblems(text: string, name: string): readonly Problem[] {
   return text.split("\n").flatMap((line, index) => {
     const start = line.indexOf("#");
@@ -162,24 +191,32 @@ function commentProblems(text: string, name: string): readonly Problem[] {
   });
 }
 
-/** Suggests another way to write a number. Digits after a zero are an identifier, so they only need quotes. */
+/**
+ * Returns the end of a fix that suggests another way to write a number. It is empty for digits with a leading zero,
+ * because they are an identifier and only need quotes.
+ */
 function otherWay(value: number, source: string): string {
   if (/^[-+]?0\d/.test(source)) return "";
   return Math.abs(value) <= Number.MAX_SAFE_INTEGER ? `, or write ${value}` : ", or write a number with fewer digits";
 }
 
-/** Text without quotes that the Pulumi CLI reads as something else, because it uses an older version of YAML. */
+/**
+ * The patterns of unquoted text that the Pulumi CLI reads as a number or a date, because it uses an older version of
+ * YAML.
+ */
 const OTHER_READINGS: readonly (readonly [form: RegExp, reading: string])[] = [
   [/^[-+]?(?:0b[01_]+|\d[\d_]*_[\d_]*(?:\.\d*)?)$/i, "number"],
   [/^\d{4}-\d\d?-\d\d?(?:[Tt ].*)?$/, "date"],
 ];
 
+/** Converts a parsed YAML document into plain values, and collects the problems that it finds on the way. */
 class Walk {
   readonly problems: Problem[] = [];
   readonly syntax: Problem[] = [];
   readonly #places: Places;
-  /** The last node with each anchor so far. `#open` has the nodes that are still being read. */
+  /** The most recent YAML node with each anchor name. */
   readonly #anchors = new Map<string, Node>();
+  /** The maps and lists that are still being read. An alias of one of them would be a cycle. */
   readonly #open = new Set<Node>();
   readonly #aliasProblem: Problem;
   #aliases = 0;

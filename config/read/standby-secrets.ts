@@ -1,4 +1,7 @@
-/** The secrets that a standby needs from its primary. Each stack encrypts with its own key, so they can't be copied. */
+/**
+ * Finds the secrets that a standby environment needs from its primary. Their encrypted values can't be copied, because
+ * each stack encrypts with its own key.
+ */
 import { ConfigError } from "../error";
 import type { SecretKey } from "../schema/schema";
 import { readText } from "./json-text";
@@ -8,12 +11,18 @@ import { readStackFile, type StackFile } from "./stack-file";
 
 const CLUSTER_SECRETS: readonly SecretKey[] = ["secretsBundle", "secretsBundleIdentity", "talosAuthority"];
 
-/** Returns whether a full key holds keys of the cluster itself. A standby creates its own. */
+/**
+ * Returns whether a configuration key, with its namespace, stores the cluster's own keys, such as the secrets bundle. A
+ * standby doesn't share these with its primary, but creates its own.
+ */
 export function isClusterSecret(key: string): boolean {
   return CLUSTER_SECRETS.some((name) => key === `${NAMESPACE}:${name}`);
 }
 
-/** Returns the stack file that `standby.of` names. Undefined without that key, or if the file is missing or invalid. */
+/**
+ * Returns the stack file of the primary environment that `standby.of` names. Returns undefined if that key isn't set,
+ * or if the file is missing or invalid.
+ */
 export function readPrimaryFile({ values }: StackFile, directory: string): StackFile | undefined {
   const section = readText(values[`${NAMESPACE}:standby`] ?? "{}");
   const name = "value" in section ? partOf(section.value, "of") : undefined;
@@ -25,14 +34,18 @@ export function readPrimaryFile({ values }: StackFile, directory: string): Stack
   }
 }
 
-/** Returns the full keys of the primary's secrets that the standby has not set. An assumed secret has no digest. */
+/**
+ * Returns the keys of the primary's secrets that the standby needs, but has not set. A placeholder from
+ * `addPrimarySecretPlaceholders` has no digest, so it counts as not set.
+ */
 export function listMissingSecrets(standby: StackFile, primary: StackFile): readonly string[] {
   return primary.secretKeys.filter((key) => !isClusterSecret(key) && standby.digests?.[key] === undefined);
 }
 
 /**
- * A stack can't hold a secret before `bootstrap` has created its KMS key. Until then, a standby gets placeholders for its
- * primary's secrets, so that the gate and `bootstrap` can run a program that requires them.
+ * Adds placeholders for the primary's secrets to a standby's stack file, so that the gate and `bootstrap` can run a
+ * program that requires those secrets. It does so only until `bootstrap` has created the stack's KMS key, because the
+ * stack can't store a secret before that.
  */
 export function assumePrimarySecrets(stackFile: StackFile, directory: string): StackFile {
   const primary = stackFile.digests?.["secretsprovider"] === undefined && readPrimaryFile(stackFile, directory);

@@ -1,5 +1,6 @@
-/** Finds the known name that an unknown one was probably meant to be. */
+/** Suggests the known name that a misspelled name was probably meant to be. */
 
+/** Returns the Levenshtein distance of two strings. */
 function distance(left: string, right: string): number {
   let row = Array.from({ length: right.length + 1 }, (_, column) => column);
   for (let i = 1; i <= left.length; i++) {
@@ -13,7 +14,10 @@ function distance(left: string, right: string): number {
   return row[right.length] ?? 0;
 }
 
-/** Undefined if no name is close enough. Two edits are allowed, or a third of a long name, but always less than half of the name. */
+/**
+ * Returns the known name that is most similar to `name`, or undefined if none is close enough. Two edits are allowed,
+ * or a third of a long name's length, but always fewer than half the length of the longer name.
+ */
 export function nearest(name: string, known: readonly string[]): string | undefined {
   if (name.length > 64) return undefined;
   const limit = Math.max(2, Math.floor(name.length / 3));
@@ -23,7 +27,7 @@ export function nearest(name: string, known: readonly string[]): string | undefi
     .sort((left, right) => left.edits - right.edits)[0]?.candidate;
 }
 
-/** The fix for an unknown name. */
+/** Returns the fix for an unknown key: a "did you mean" suggestion, or else the list of known keys. */
 export function unknownNameFix(name: string, known: readonly string[]): string {
   const near = nearest(name, known);
   return near === undefined ? `remove it, known keys are ${known.join(", ")}` : `did you mean "${near}"?`;

@@ -1,4 +1,7 @@
-/** Reads a stack file that has problems, for commands that operate what is deployed. */
+/**
+ * Reads the usable parts of a stack file that has problems, for commands that operate an environment that is already
+ * deployed.
+ */
 import { z } from "zod";
 import { ConfigError } from "../error";
 import { configSchema, type StackConfig } from "../schema/schema";
@@ -9,9 +12,11 @@ import { renderPath } from "./secret-text";
 type Path = readonly PropertyKey[];
 
 /**
- * Reading a malformed key throws ConfigError, and so does reading a default beside an unknown key, which may be its
- * misspelling. A value that only fails a rule for deployments stays as written, because a cluster may run with it.
- * @param error What `checkConfig` threw.
+ * Returns a configuration that has failed validation, in which the well-formed keys can still be read. Reading a
+ * malformed key throws a `ConfigError`. So does reading a default value beside an unknown key, because the unknown key
+ * may be a misspelling of it. A value that only fails a validation rule for deployments stays as written, because a
+ * cluster may be running with it.
+ * @param error The error that `checkConfig` threw.
  */
 export function readUsableConfig(source: ConfigValues, error: ConfigError): StackConfig {
   if (environmentProblems(source.environment).length > 0) throw error;
@@ -24,7 +29,7 @@ export function readUsableConfig(source: ConfigValues, error: ConfigError): Stac
   };
   const read = (schema: z.ZodType, value: unknown, path: Path): unknown => {
     const below = issues.filter((issue) => path.every((part, index) => issue.path[index] === part));
-    // The account decides where a command acts, so its rules count too.
+    // The `account` section decides where a command acts, so it must pass its validation rules as well as the schema.
     const isMisplaced = path[0] === "account" && listProblems(path).length > 0;
     if (below.length === 0 && !isMisplaced && path.length > 0) return schema.parse(value);
     const [inner, own] = [unwrapped(schema), below.filter((issue) => issue.path.length === path.length)];
@@ -38,7 +43,7 @@ export function readUsableConfig(source: ConfigValues, error: ConfigError): Stac
     }
     return result;
   };
-  // Only a deployment needs these two.
+  // Reading `patches` or `aws` throws, because only a deployment needs these two properties.
   const unread = { get: () => reject([]) };
   const environment = { value: source.environment, enumerable: true };
   return Object.defineProperties(read(configSchema, input, []) as StackConfig, {

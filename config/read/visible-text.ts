@@ -1,8 +1,11 @@
-/** Makes text safe to print. It could otherwise move the cursor, fake a line or reverse the direction of writing. */
+/**
+ * Makes text safe to print in a terminal. Unescaped text could move the cursor, fake a line or reverse the writing
+ * direction.
+ */
 
 const HIDDEN = /[\p{Cc}\p{Cf}\p{Cs}\p{Co}\p{Zl}\p{Zp}]/gu;
 
-/** Writes control, formatting and direction characters as `\uXXXX`. */
+/** Escapes control, formatting and text direction characters as `\uXXXX`. */
 export function visible(text: string): string {
   return text.replace(HIDDEN, (character) =>
     Array.from(
