@@ -1,4 +1,4 @@
-/** Checks that the ways in are complete and fit the network. */
+/** Validates that the access methods in a stack file are complete and fit the network. */
 import { architectureOf } from "../schema/instance-type";
 import { destinations, isBehindTransitGateway } from "./destinations";
 import { usesTransitGateway } from "./egress";
@@ -13,7 +13,10 @@ const wayIn: Rule = ({ access }) =>
     "add access.bastion or access.clientVpn",
   );
 
-/** Either mistake would deny every pod its IAM role. */
+/**
+ * Checks that `access.podRoleVpcArns` has an STS endpoint to go with it, and names only VPCs in the environment's
+ * region. Either mistake would deny every pod its IAM role.
+ */
 const podRoleVpcs: Rule = ({ access, account, network }) => [
   ...when(
     access?.podRoleVpcArns !== undefined && network?.endpoints === "s3",
@@ -31,6 +34,7 @@ const podRoleVpcs: Rule = ({ access, account, network }) => [
   ),
 ];
 
+/** Checks that admin networks have a transit gateway, and that a transit gateway has a network behind it. */
 const transitGateway: Rule = (sections) => {
   const { access } = sections;
   const networks = access?.adminCidrs;
@@ -66,7 +70,10 @@ const isolatedApi: Rule = ({ access, network }) =>
     'use "private": there is no internet gateway',
   );
 
-/** In a /20, the subnets for associations are only /27. */
+/**
+ * The prefix length of the smallest VPC that can have a Client VPN. In a /20, the subnets for the VPN's associations
+ * are only /27.
+ */
 const SMALLEST_WITH_VPN = 19;
 
 const vpnSubnets: Rule = (sections) => {
@@ -104,6 +111,7 @@ const bastionArchitecture: Rule = ({ access }) => {
   );
 };
 
+/** The validation rules for the `access` section. */
 export const ACCESS_RULES: readonly Rule[] = [
   wayIn,
   transitGateway,

@@ -1,4 +1,4 @@
-/** Checks that region, zones and ARNs match. */
+/** Validates that the zones, backup regions and ARNs in a stack file match its account and region. */
 import { arnPartition, isKnownRegion, suggestRegion, zonesOf } from "../schema/regions";
 import { type Finding, type Rule, type Sections, when } from "./rule";
 
@@ -15,7 +15,7 @@ const zones: Rule = ({ account, protection }) => {
       `use zones of ${known.join(", ")}`,
     ),
   );
-  // If the zones are those of a similar region, the typo is in the region's name.
+  // If all zones belong to a region with a similar name, the typo is in `account.region` and not in the zones.
   const near = region === undefined || isKnownRegion(region) ? undefined : suggestRegion(region);
   const misspelled = when(
     near !== undefined && named.every((zone) => zone?.slice(0, -1) === near),
@@ -72,7 +72,10 @@ const secondAccount: Rule = ({ account, backups }) => {
   ];
 };
 
-/** `arn:<partition>:<service>:<region>:<account>:...`; an empty region or account is not compared. */
+/**
+ * Checks that an ARN (`arn:<partition>:<service>:<region>:<account>:...`) is in the environment's partition, region and
+ * account. An empty region, as in IAM ARNs, is not compared.
+ */
 function foreign(path: Finding["path"], arn: string | undefined, own: Sections["account"]): readonly Finding[] {
   const { region, id: account } = own ?? {};
   const [, partition, , arnRegion, arnAccount] = arn?.split(":") ?? [];
@@ -124,4 +127,5 @@ const arns: Rule = ({ access, account, logs }) => {
   ];
 };
 
+/** The validation rules for the zones, regions and ARNs that must match the `account` section. */
 export const ACCOUNT_RULES: readonly Rule[] = [zones, backupRegions, secondAccount, arns];

@@ -1,8 +1,12 @@
-/** Checks that the add-ons' settings have an effect, and that pools scale safely. */
+/** Validates that the settings of add-ons have an effect, and that worker pools can scale safely. */
 import type { AddOnName } from "../schema/add-ons-schema";
 import { architectureOf, sizeOf } from "../schema/instance-type";
 import { type Finding, type Rule, when } from "./rule";
 
+/**
+ * Rejects settings for add-ons that are not installed, and checks that cert-manager has the IAM roles for service
+ * accounts that it needs.
+ */
 const checkInstalled: Rule = ({ addOns, applications, disabledParts, gitOps, workers }) => {
   const requireKey = (name: AddOnName, isAbsent: boolean, fix: string): readonly Finding[] =>
     when(
@@ -36,7 +40,10 @@ const checkInstalled: Rule = ({ addOns, applications, disabledParts, gitOps, wor
   ];
 };
 
-/** The autoscaler takes a group's first type for all of them, and all boot the same AMI. */
+/**
+ * Checks that a pool's additional instance types are distinct, and have the architecture and size of its main type. The
+ * cluster autoscaler assumes a group's first type for all of its nodes, and all types boot the same AMI.
+ */
 const checkAdditionalTypes: Rule = ({ workers }) =>
   (workers ?? []).flatMap((pool, index) =>
     (pool?.additionalInstanceTypes ?? []).flatMap((type, place, types) => {
@@ -55,4 +62,5 @@ const checkAdditionalTypes: Rule = ({ workers }) =>
     }),
   );
 
+/** The validation rules for add-ons and for the instance types of autoscaled pools. */
 export const ADD_ON_RULES: readonly Rule[] = [checkInstalled, checkAdditionalTypes];

@@ -1,4 +1,6 @@
-/** Checks that what lets people reach applications is complete, and fits the network and the pools. */
+/**
+ * Validates that the settings that expose applications to users are complete, and fit the network and the worker pools.
+ */
 
 import { renderPath } from "../read/secret-text";
 import { checkAllow } from "../schema/allow";
@@ -12,7 +14,10 @@ import { lacksPrivateRoutes } from "./vpc";
 const PATH = ["applications"];
 const OPTIONAL = ["hostedZoneId", "additionalNames", "dnsRecord", "redirectHttp", "allowList", "secondGateway"];
 
-/** Without exposure, the other keys have no effect: somebody who sets them expects to be reachable. */
+/**
+ * Checks that exposed applications have a pool and a domain. With `exposure: none` it rejects the gateway's keys,
+ * because they have no effect, and a user who sets them expects applications to be reachable.
+ */
 const complete: Rule = ({ applications }) => {
   const exposure = applications?.exposure;
   if (applications === undefined || exposure === undefined) return [];
@@ -32,6 +37,7 @@ const complete: Rule = ({ applications }) => {
   });
 };
 
+/** Checks that the client networks in `applications.cidrs` have an internal gateway and a route. */
 const ownNetworks: Rule = (sections) => {
   const { exposure, cidrs } = sections.applications ?? {};
   if (exposure === undefined || cidrs === undefined || cidrs.length === 0) return [];
@@ -89,9 +95,12 @@ const checkGateways: Rule = ({ applications = {} }) => {
   ];
 };
 
-/** A name has one record, and Let's Encrypt rejects an order with a name that one of its wildcards covers. */
+/**
+ * Checks that no DNS name of a gateway is listed twice or covered by one of that gateway's wildcards. A name can have
+ * only one record, and Let's Encrypt rejects an order with a name that one of its wildcards covers.
+ */
 const checkNames: Rule = ({ applications }) => {
-  // A longer list is an error already, and may be as long as a file.
+  // The names are truncated, because the schema already rejects a longer list, and the list may be as long as a file.
   const gateways = listGateways(applications).map(({ names }) => names.slice(0, MOST_NAMES + 1));
   return gateways.flatMap((names) =>
     names.flatMap((own) => {
@@ -114,6 +123,7 @@ const knownPool: Rule = ({ applications, workers }) => {
   return when(!names.includes(pool), [...PATH, "pool"], "is not a worker pool", `use one of ${names.join(", ")}`);
 };
 
+/** Rejects the features that need the internet if `network.mode` is `isolated`. */
 const isolated: Rule = ({ access, applications, gitOps, network }) => {
   if (network?.mode !== "isolated") return [];
   const reject = (isSet: boolean, path: Finding["path"], fix: string): readonly Finding[] =>
@@ -148,6 +158,9 @@ const isolated: Rule = ({ access, applications, gitOps, network }) => {
   ];
 };
 
+/**
+ * Checks each GitOps repository's `allow` list against the declared destinations, and its routing against the gateways.
+ */
 const checkRepositories: Rule = ({ applications = {}, gitOps, network }) => {
   const declared = network !== undefined && !("destinations" in network) ? [] : network?.destinations;
   const valid = declared?.flatMap((entry) =>
@@ -167,6 +180,7 @@ const checkRepositories: Rule = ({ applications = {}, gitOps, network }) => {
   );
 };
 
+/** The validation rules for the `applications` and `gitOps` sections. */
 export const APPLICATION_RULES: readonly Rule[] = [
   complete,
   ownNetworks,

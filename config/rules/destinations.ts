@@ -1,4 +1,7 @@
-/** Checks the networks that nodes send data to. Each needs a route, and must not overlap the cluster's networks. */
+/**
+ * Validates the networks of the log collector and the registry mirrors. Each network needs a route, and must not
+ * overlap the cluster's networks.
+ */
 
 import { renderPath } from "../read/secret-text";
 import { type Cidr, contains, formatAddress, isPrivate, overlaps, parseCidr } from "../schema/cidr";
@@ -9,7 +12,7 @@ import { lacksPrivateRoutes } from "./vpc";
 
 type Blocks = readonly (string | undefined)[] | undefined;
 
-/** Valid networks of the log collector and of registry mirrors. */
+/** Returns the valid CIDR blocks of the log collector (`logs.siem`) and of the registry mirrors. */
 export function destinations({ logs, registryMirrors }: Sections): readonly KeyBlock[] {
   return [
     ...readBlocks(["logs", "siem", "cidrs"], logs?.siem?.cidrs),
@@ -19,7 +22,10 @@ export function destinations({ logs, registryMirrors }: Sections): readonly KeyB
   ];
 }
 
-/** Undefined if the VPC's own block is not valid. */
+/**
+ * Returns whether a CIDR block is private and outside the VPC, so that it is reached through the transit gateway.
+ * Returns undefined if `network.vpcCidr` is invalid.
+ */
 export function isBehindTransitGateway({ network }: Sections, block: Cidr): boolean | undefined {
   const vpc = parseCidr(network?.vpcCidr);
   return vpc === undefined ? undefined : isPrivate(block) && !contains(vpc, block);
@@ -90,7 +96,10 @@ const mirrorPorts: Rule = ({ network, registryMirrors }) =>
     ];
   });
 
-/** A host that is an IP address must be in the networks that its port is opened to. Not checked if one of these is invalid. */
+/**
+ * Checks that an endpoint whose host is an IP address lies in the `cidrs` that its port is opened to. The check is
+ * skipped if one of those CIDR blocks is invalid.
+ */
 const literalAddresses: Rule = ({ logs, network, registryMirrors }) => {
   const hosts: readonly (readonly [readonly PropertyKey[], string | undefined, Blocks])[] = [
     [["logs", "siem"], logs?.siem?.endpoint, logs?.siem?.cidrs],
@@ -111,7 +120,8 @@ const literalAddresses: Rule = ({ logs, network, registryMirrors }) => {
         `add "${address.text}" to them, or correct the address`,
       ),
       ...when(
-        // In an isolated network every mirror must list its networks, which another rule checks.
+        // An isolated network is left out here, because `checkMirrorEndpoints` already requires every mirror there to
+        // list its networks.
         blocks.length === 0 && isPrivate(address) && network?.mode === "public-egress",
         cidrsPath,
         `must name the network of ${formatAddress(address.first)}`,
@@ -121,4 +131,5 @@ const literalAddresses: Rule = ({ logs, network, registryMirrors }) => {
   });
 };
 
+/** The validation rules for the networks of the log collector and the registry mirrors. */
 export const DESTINATION_RULES: readonly Rule[] = [routes, disjoint, mirrorPorts, literalAddresses];

@@ -1,4 +1,7 @@
-/** Checks `network.destinations`: each entry is of one kind, has a route, and can be told from the others. */
+/**
+ * Validates `network.destinations`: each destination must be of one kind, have a route, and be distinguishable from the
+ * others.
+ */
 
 import { renderPath } from "../read/secret-text";
 import { type Cidr, isPrivate, isPublic, overlaps, parseCidr } from "../schema/cidr";
@@ -12,7 +15,10 @@ import { hasExistingVpc, lacksPrivateRoutes } from "./vpc";
 const LIST = ["network", "destinations"] as const;
 const KINDS = ["subnets", "cidrs", "hosts"] as const;
 
-/** Names that `palisade reach` and `allow` already give to other ends. A feature's peer is reserved only with it. */
+/**
+ * Returns the names that a destination can't have, because `palisade reach` and `allow` already use them for other
+ * peers. The peers of an existing VPC and of an allowlist are reserved only if the stack file uses that feature.
+ */
 export function listReservedNames(sections: Sections): readonly string[] {
   return [
     ...["admin", "control-plane", "worker", "management-function", "endpoint", "vpn-clients"],
@@ -43,7 +49,7 @@ function parseBlock(path: Path, text: string | undefined): readonly Block[] {
 }
 
 function parseBlocks(path: Path, texts: readonly (string | undefined)[] = []): readonly Block[] {
-  // The schema refuses longer lists, and comparing them in pairs would be slow.
+  // The list is truncated, because the schema rejects a longer list, and comparing all of its pairs would be slow.
   return texts.slice(0, MAX_DESTINATION_RULES).flatMap((text, index) => parseBlock([...path, index], text));
 }
 
@@ -56,7 +62,7 @@ function listEntries({ network }: Sections): readonly Entry[] {
   });
 }
 
-/** Whether a destination is routed to the transit gateway, or may be once its CIDR blocks are valid. */
+/** Returns whether any destination is routed through the transit gateway, or may be once its CIDR blocks are valid. */
 export function usesTransitGateway(sections: Sections): boolean {
   return listEntries(sections).some(
     ({ destination, blocks }) =>
@@ -98,7 +104,10 @@ const checkKinds: Rule = (sections) =>
     ];
   });
 
-/** The policies admit only the cluster's own clients to these, in every security group. */
+/**
+ * The ports of etcd, the Kubernetes API, the kubelet and Talos. In every security group, the CrossGuard policies allow
+ * only the cluster's own clients to reach these ports.
+ */
 const RESERVED_PORTS: readonly number[] = [2379, 2380, 6443, 10250, 50000, 50001];
 
 const checkPorts: Rule = (sections) =>
@@ -160,9 +169,13 @@ function checkRoute(sections: Sections, { path, block }: Block, isPeered: boolea
   );
 }
 
+/**
+ * Checks that the CIDR blocks of each destination have a route, and overlap no network that they would conflict with.
+ */
 const checkNetworks: Rule = (sections) => {
   const { access, applications, logs, network, registryMirrors = [] } = sections;
-  // The rest of an existing VPC has other teams' resources, which only addresses can name.
+  // In an existing VPC only the listed subnets count as a conflict, because the rest has other teams' resources, which
+  // a destination can name only by address.
   const vpc = hasExistingVpc(sections)
     ? (network?.subnets ?? [])
         .slice(0, MAX_SUBNETS)
@@ -183,7 +196,8 @@ const checkNetworks: Rule = (sections) => {
     const isPeered = "peeringConnectionId" in destination;
     return blocks.flatMap((own, index) => {
       const earlier = blocks.slice(0, index).filter(({ block }) => block.text !== own.block.text);
-      // Only the load balancer's subnets have routes to its clients, so a wider block of those is no conflict.
+      // Only the load balancer's subnets have routes to application clients, so a client block that is wider than the
+      // destination's block is no conflict.
       const routed = [...transit, ...clients.filter(({ block }) => block.prefix >= own.block.prefix)];
       const found = [
         ...findOverlaps(own, vpc, "for resources in this VPC, use subnets instead of cidrs"),
@@ -202,7 +216,10 @@ function findSharedPort(left: Destination, right: Destination): number | undefin
   return left.ports?.find((port) => port !== undefined && ports.has(port));
 }
 
-/** A network policy sees only address and port, so allowing one of two such destinations would allow both. */
+/**
+ * Checks that no two destinations share an address and a port, and that overlapping ones have the same route. A network
+ * policy matches only address and port, so allowing one of two such destinations would allow both.
+ */
 const checkPairs: Rule = (sections) =>
   listEntries(sections).flatMap(({ path, destination, blocks }, index, entries) =>
     entries
@@ -223,7 +240,10 @@ const checkPairs: Rule = (sections) =>
       .slice(0, 1),
   );
 
-/** These limits are reported with all other problems. The plan's exact counts are only known for a valid file. */
+/**
+ * Checks the numbers of security group rules and CIDR blocks that the destinations need. The plan has the exact counts,
+ * but only for a valid stack file, so these limits are checked here to be reported with all other problems.
+ */
 const checkQuotas: Rule = (sections) => {
   const entries = listEntries(sections);
   const rules = entries.reduce(
@@ -247,7 +267,10 @@ const checkQuotas: Rule = (sections) => {
   ];
 };
 
-/** Accounts can use only some zones of these regions, so no second zone is safe to choose for them. */
+/**
+ * The regions in which an AWS account can use only some of the zones, so that Palisade can't safely choose a second
+ * database zone by itself.
+ */
 const PARTIAL_REGIONS: readonly (string | undefined)[] = ["ap-northeast-1", "us-west-1"];
 
 const checkDatabaseZones: Rule = (sections) => {
@@ -287,6 +310,7 @@ const checkDatabaseZones: Rule = (sections) => {
   ];
 };
 
+/** The validation rules for `network.destinations` and `network.databaseZones`. */
 export const EGRESS_RULES: readonly Rule[] = [
   checkNames,
   checkKinds,

@@ -1,4 +1,4 @@
-/** Checks that machine images are available in the region and fit the nodes. */
+/** Validates that the machine images (AMIs) are available in the region and fit the nodes. */
 
 import { spellCommand } from "../../policy/spelling";
 import { AMAZON_LINUX_OWNER, TALOS_IMAGE_OWNER } from "../schema/contracts";
@@ -13,7 +13,7 @@ interface Named {
   readonly architecture: string | undefined;
 }
 
-/** Images of nodes: everybody's, and those of single pools. */
+/** Returns the image settings of nodes: `talos.image`, and the `image` of each worker pool. */
 function nodeImages({ talos, workers }: Sections): readonly Named[] {
   return [
     { path: ["talos", "image"], image: talos?.image, architecture: talos?.architecture },
@@ -25,9 +25,11 @@ function nodeImages({ talos, workers }: Sections): readonly Named[] {
   ];
 }
 
+/** Checks that the name of an official Talos image has the stack file's Talos version, region and architecture. */
 const officialImage: Rule = (sections) => {
   const { account, talos } = sections;
-  // In another partition the owner is wrong too, and only that is reported.
+  // Outside the commercial partition the region in the name is not checked, because the image's owner is wrong there
+  // too, and only the owner is reported.
   const region = account?.region !== undefined && arnPartition(account.region) === "aws" ? account.region : undefined;
   return nodeImages(sections).flatMap(({ path: place, image, architecture }) => {
     if (image === undefined || !("owner" in image) || image.owner !== TALOS_IMAGE_OWNER || image.name === undefined)
@@ -58,7 +60,10 @@ const officialImage: Rule = (sections) => {
   });
 };
 
-/** The accounts that publish Talos and Amazon Linux are in the commercial partition. */
+/**
+ * Rejects the official Talos and Amazon Linux images outside the commercial AWS partition, because the accounts that
+ * publish them are in that partition.
+ */
 const partition: Rule = (sections) => {
   const { access, account } = sections;
   const region = account?.region;
@@ -89,7 +94,10 @@ const bastionImage: Rule = ({ access }) => {
   ];
 };
 
-/** Compares what `palisade ami` has recorded of an AMI with what its nodes need. */
+/**
+ * Checks that the contents that `palisade ami` has recorded for an AMI match what its nodes need: the Talos version,
+ * the architecture, the TPM and the ECR extension.
+ */
 export const checkImageContents: Rule = (sections) => {
   const { applications, encryption, registryMirrors = [], talos, workers = [] } = sections;
   const needsEcr =
@@ -133,4 +141,5 @@ export const checkImageContents: Rule = (sections) => {
   });
 };
 
+/** The validation rules for the images of nodes and of the bastion. */
 export const IMAGE_RULES: readonly Rule[] = [officialImage, partition, bastionImage, checkImageContents];

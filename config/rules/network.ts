@@ -1,4 +1,7 @@
-/** Checks that networks don't overlap, that the private zone hides no name, and that there are addresses for every node. */
+/**
+ * Validates that networks don't overlap, that the private hosted zone hides no DNS name, and that there are addresses
+ * for every node.
+ */
 
 import { renderPath } from "../read/secret-text";
 import { overlaps, parseCidr } from "../schema/cidr";
@@ -15,12 +18,14 @@ const disjoint: Rule = (sections) => {
     ...readBlocks(["access", "adminCidrs"], sections.access?.adminCidrs),
     ...readBlocks(["applications", "cidrs"], sections.applications?.cidrs),
   ];
-  // Builds texts only for overlaps, and compares no pairs of outside networks, because their lists may be as long as a file.
+  // The lists of outside networks may be as long as a file, so they aren't compared with each other here, and messages
+  // are built only for overlaps.
   return [...own, ...outside].flatMap((right, index) =>
     own
       .slice(0, index)
       .filter((left) => overlaps(left.block, right.block))
-      // The load balancer hides its clients' addresses from nodes, and the VPC's own route is the more specific one.
+      // A block in `applications.cidrs` may be wider than a cluster network that it overlaps, because the load balancer
+      // hides its clients' addresses from nodes, and the VPC's own route is more specific.
       .filter((left) => right.path[0] !== "applications" || right.block.prefix >= left.block.prefix)
       .map((left) => ({
         path: right.path,
@@ -30,7 +35,10 @@ const disjoint: Rule = (sections) => {
   );
 };
 
-/** Only checked if every pool is valid, because a sum with a missing part would be wrong. */
+/**
+ * Checks that Kubernetes' node limit, the pod network and the worker subnets allow the maximum number of nodes. The
+ * check is skipped if a pool's `max` is invalid, because the sum would be wrong.
+ */
 const room: Rule = (sections) => {
   const { account, network, controlPlane, workers } = sections;
   const pod = parseCidr(network?.podCidr);
@@ -41,7 +49,7 @@ const room: Rule = (sections) => {
   const nodes = workerNodes + controlPlane.count;
   const zones = account?.zones?.length;
   const podRoom = pod === undefined ? undefined : 2 ** (24 - pod.prefix);
-  // The prefix of a worker subnet is the VPC's plus 4, and AWS reserves five addresses in each.
+  // A worker subnet's prefix length is the VPC's plus 4, and AWS reserves five addresses in each subnet.
   const workerRoom =
     vpc === undefined || zones === undefined || zones === 0 ? undefined : zones * (2 ** (32 - vpc.prefix - 4) - 5);
   return [
@@ -88,7 +96,10 @@ const isolatedEndpoints: Rule = ({ network }) =>
     "use all: there is no other way to AWS",
   );
 
-/** VPN clients share the bastion's security group, which without endpoints has access to the internet. */
+/**
+ * Requires all VPC endpoints with a Client VPN. VPN clients share the bastion's security group, which has internet
+ * access if there are no endpoints.
+ */
 const vpnEndpoints: Rule = ({ access, network }) =>
   when(
     access?.clientVpn !== undefined && network?.endpoints === "s3",
@@ -97,6 +108,7 @@ const vpnEndpoints: Rule = ({ access, network }) =>
     "use all, or a bastion without a Client VPN",
   );
 
+/** The validation rules for the `network` section. */
 export const NETWORK_RULES: readonly Rule[] = [
   disjoint,
   ...VPC_RULES,

@@ -1,4 +1,7 @@
-/** Checks that versions match, that instance types have the image's architecture, that control planes survive the loss of a zone, and that pods can run. */
+/**
+ * Validates that the Talos and Kubernetes versions match, that instance types have the image's architecture, that the
+ * control plane survives the loss of a zone, and that pods can be scheduled.
+ */
 
 import { spellDocs } from "../../policy/spelling";
 import { OLDEST_KUBERNETES } from "../schema/add-ons-schema";
@@ -56,6 +59,7 @@ const architectures: Rule = ({ talos, controlPlane, workers }) => {
   ];
 };
 
+/** Rejects a single control plane node and burstable instance types, unless the environment is disposable. */
 const lastingControlPlane: Rule = ({ controlPlane, protection }) => {
   if (protection?.disposable !== false) return [];
   const type = controlPlane?.instanceType;
@@ -75,6 +79,10 @@ const lastingControlPlane: Rule = ({ controlPlane, protection }) => {
   ];
 };
 
+/**
+ * Checks that `controlPlane.placement` names one of the account's zones for each node, and spreads the nodes over the
+ * zones.
+ */
 const placement: Rule = ({ account, controlPlane, protection }) => {
   const placed = controlPlane?.placement;
   if (placed === undefined) return [];
@@ -129,7 +137,10 @@ const unavailableZone: Rule = ({ account }) => {
     : when(true, path, "is not in account.zones", `use one of ${zones.join(", ")}`);
 };
 
-/** Control planes are tainted, so a pool must take ordinary pods. Not checked if a pool is invalid. */
+/**
+ * Checks that at least one worker pool accepts pods without tolerations, because control plane nodes are tainted. The
+ * check is skipped if a pool is invalid.
+ */
 const schedulable: Rule = ({ workers }) => {
   const pools = workers?.map((pool) => {
     const effects = pool?.taints?.map((taint) => (taint?.key === undefined ? undefined : taint.effect));
@@ -152,7 +163,7 @@ const doubleEncryption: Rule = ({ encryption }) =>
     "keep one: both encrypt the same packets, and each reduces the MTU",
   );
 
-/** Whether nodes use the discovery service. Undefined if that is not known. */
+/** Returns whether nodes use Talos' discovery service, or undefined if the keys that decide it are invalid. */
 function discovers({ talos, network }: Sections): boolean | undefined {
   if (talos === undefined || network?.mode === undefined) return undefined;
   return network.mode !== "isolated" && talos.discovery !== "off";
@@ -173,6 +184,7 @@ const discovery: Rule = (sections) => [
   ),
 ];
 
+/** Checks that the Talos and Kubernetes versions are new enough for a key rotation. */
 const checkRotation: Rule = ({ keys, talos, kubernetes }) => {
   const requireMinor = (version: string | undefined, minor: number, wrong: string): ReturnType<Rule> =>
     when(
@@ -187,6 +199,7 @@ const checkRotation: Rule = ({ keys, talos, kubernetes }) => {
   ];
 };
 
+/** The validation rules for the versions, images, instance types and placement of nodes. */
 export const NODE_RULES: readonly Rule[] = [
   kubernetesRange,
   ...IMAGE_RULES,

@@ -1,4 +1,7 @@
-/** Checks the private hosted zone. It hides all other names at and below it from the VPC, so nodes must not need any of them. */
+/**
+ * Validates the name of the private hosted zone. Inside the VPC, the zone hides all other DNS names at and below its
+ * own name, so nodes must not need any of those names.
+ */
 
 import { renderPath } from "../read/secret-text";
 import { listGateways } from "../schema/gateways";
@@ -9,13 +12,16 @@ import type { Finding, Rule, Sections } from "./rule";
 
 interface Domain {
   readonly name: string;
-  /** What the domain is for. In messages it follows the name. */
+  /** A phrase that describes what the domain is used for. Messages print it after the domain's name. */
   readonly role: string;
-  /** Under an older pin, hiding it only warns. */
+  /** The requirements version from which hiding this domain is an error. With an older pin, it is only a warning. */
   readonly since?: RequirementsVersion;
 }
 
-/** The zone must not be below one of these either. It could hide a service's endpoint, or a registry's host for logins or layers. */
+/**
+ * The domains that the private zone must neither contain nor be below. A zone below one of them could hide a service's
+ * endpoint, or the host that a registry uses for logins or image layers.
+ */
 const RESERVED: readonly Domain[] = [
   ...REQUIRED_MIRRORS.map((name) => ({ name, role: "which nodes pull from" })),
   { name: "discovery.talos.dev", role: "through which nodes find each other" },
@@ -24,16 +30,23 @@ const RESERVED: readonly Domain[] = [
   { name: "cluster.local", role: "which the cluster's own DNS answers" },
 ];
 
+/** A host that the stack file names and the cluster connects to, with the path of the key that names it. */
 export interface NamedHost extends Domain {
   readonly path: readonly PropertyKey[];
   readonly url: string;
-  /** If all nodes call it, the control plane, which reaches less. Flux's pods run on control plane nodes. */
+  /**
+   * The part of the cluster that connects to the host. A host that all nodes call has "control-plane", because control
+   * plane nodes can reach less than workers. Flux's pods run on control plane nodes.
+   */
   readonly caller: "control-plane" | "worker" | "flux";
-  /** Its key opens the way to it. */
+  /** Whether the host's section in the stack file has `cidrs`, which open the network path to the host. */
   readonly hasCidrs?: boolean;
 }
 
-/** The hosts that the cluster calls. egress.ts checks those of destinations. */
+/**
+ * Returns the hosts that the cluster connects to: the log collector, mirrors, the identity provider, Git repositories
+ * and registries. The hosts of `network.destinations` are checked in egress.ts instead.
+ */
 export function listNamedHosts(sections: Sections): readonly NamedHost[] {
   const { access, applications, gitOps, logs, registryLogins = [], registryMirrors = [] } = sections;
   const describe = (path: NamedHost["path"], url: string | undefined, caller: NamedHost["caller"], hasCidrs = false) =>
@@ -64,7 +77,10 @@ export function listNamedHosts(sections: Sections): readonly NamedHost[] {
   ];
 }
 
-/** Each name once, with the first key that has it. */
+/**
+ * Reports the DNS names that the cluster needs and that the private zone would hide. Each name is reported once, for
+ * the first key that has it.
+ */
 export function findHiddenNames(sections: Sections, pin: RequirementsVersion): readonly Finding[] {
   const { applications, network = {} } = sections;
   const zone = network.dnsZone;
@@ -72,7 +88,7 @@ export function findHiddenNames(sections: Sections, pin: RequirementsVersion): r
   const served = listGateways(applications).flatMap(({ names }) => names.map(({ name }) => name.replace("*.", "")));
   const needed: readonly Domain[] = [
     ...served.map((name) => ({ name, role: "the domain of applications" })),
-    // An existing zone may have their records.
+    // Hosts are not checked against an existing hosted zone, because that zone may have their records.
     ...("hostedZoneId" in network ? [] : listNamedHosts(sections)),
   ];
   const seen = new Set<string>();
@@ -88,6 +104,7 @@ export function findHiddenNames(sections: Sections, pin: RequirementsVersion): r
     }));
 }
 
+/** The validation rules for `network.dnsZone`. */
 export const PRIVATE_ZONE_RULES: readonly Rule[] = [
   (sections) => findHiddenNames(sections, sections.requirements?.version ?? DEFAULT_PIN),
 ];

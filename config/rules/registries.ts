@@ -1,4 +1,7 @@
-/** Checks that nodes can reach the ECR sources, and that each registry login would be used. */
+/**
+ * Validates that nodes can reach the ECR registries in `applications.images`, and that each registry login would be
+ * used.
+ */
 import { isEcrHost, listEcrSources } from "../schema/ecr";
 import { hostOf } from "../schema/host-schema";
 import { arnPartition, checkRegion } from "../schema/regions";
@@ -35,7 +38,10 @@ const ecrSources: Rule = ({ account, applications, network, registryMirrors }) =
   return [...misspelled, ...unreachable];
 };
 
-/** Talos looks a login up by the host and port that it connects to, as the mirror's URL writes them. */
+/**
+ * Rejects registry logins for ECR, and logins that nodes would not use. Talos looks up a login by the host and port
+ * that it connects to, exactly as they are written in the mirror's URL.
+ */
 const logins: Rule = ({ registryLogins, registryMirrors }) => {
   const mirrors = (registryMirrors ?? []).flatMap((mirror) =>
     mirror?.endpoint === undefined
@@ -64,4 +70,5 @@ const logins: Rule = ({ registryLogins, registryMirrors }) => {
   });
 };
 
+/** The validation rules for ECR image sources and registry logins. */
 export const REGISTRY_RULES: readonly Rule[] = [ecrSources, logins];

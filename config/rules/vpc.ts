@@ -1,4 +1,7 @@
-/** Checks the keys of an existing VPC and of central egress, as far as that is possible without AWS. */
+/**
+ * Validates the keys for an existing VPC and for central egress through a transit gateway, as far as that is possible
+ * without calling AWS.
+ */
 
 import { spellCommand } from "../../policy/spelling";
 import { renderPath } from "../read/secret-text";
@@ -9,8 +12,12 @@ import { MAX_SUBNETS, REQUIRED_TIERS, SHAREABLE_TIERS, TIERS, type Tier } from "
 import { type Finding, type Rule, type Sections, when } from "./rule";
 
 const LIST = ["network", "subnets"] as const;
+/** The number of addresses that AWS reserves in each subnet. */
 const RESERVED_ADDRESSES = 5;
-/** Below it, a zone's subnet is too small for endpoints and load balancers. */
+/**
+ * The prefix length of the smallest VPC that Palisade creates. In a smaller VPC, a zone's subnet is too small for
+ * endpoints and load balancers.
+ */
 const SMALLEST_OWN_VPC = 20;
 
 interface Entry {
@@ -21,18 +28,21 @@ interface Entry {
   readonly block: Cidr | undefined;
 }
 
-/** Also if the ID is invalid. */
+/** Returns whether the stack file sets `network.vpcId`, even if the ID is invalid. */
 export function hasExistingVpc({ network }: Sections): boolean {
   return network !== undefined && "vpcId" in network;
 }
 
-/** Whether private networks outside the VPC are known to be out of reach. An existing VPC has its owner's routes. */
+/**
+ * Returns whether private networks outside the VPC are known to be unreachable, because no transit gateway is set. It
+ * is false for an existing VPC, whose owner provides the routes.
+ */
 export function lacksPrivateRoutes(sections: Sections): boolean {
   return sections.access !== undefined && !("transitGatewayId" in sections.access) && !hasExistingVpc(sections);
 }
 
 function listEntries({ network }: Sections): readonly Entry[] {
-  // The schema rejects a longer list, and comparing it in pairs would be slow.
+  // The list is truncated, because the schema rejects a longer list, and comparing all of its pairs would be slow.
   return (network?.subnets ?? []).slice(0, MAX_SUBNETS).map((subnet, index) => ({
     path: [...LIST, index],
     tier: subnet?.tier,
@@ -42,6 +52,7 @@ function listEntries({ network }: Sections): readonly Entry[] {
   }));
 }
 
+/** Checks a VPC that Palisade creates: it must be large enough, and have none of the keys for an existing VPC. */
 const checkOwnVpc: Rule = (sections) => {
   const { network } = sections;
   if (network === undefined || hasExistingVpc(sections)) return [];
@@ -61,7 +72,7 @@ const checkOwnVpc: Rule = (sections) => {
   ];
 };
 
-/** These keys would add something to the VPC that only its owner may add. */
+/** Rejects the keys that would add something to an existing VPC that only the VPC's owner may add. */
 const checkForeignKeys: Rule = (sections) => {
   const { access = {}, network = {} } = sections;
   if (!hasExistingVpc(sections)) return [];
@@ -143,7 +154,7 @@ const checkPairs: Rule = (sections) =>
       .slice(0, 1),
   );
 
-/** The keys that ask for an internet-facing load balancer. */
+/** Returns the paths of the keys that require an internet-facing load balancer. */
 function listPublicKeys({ access, applications }: Sections): readonly (readonly PropertyKey[])[] {
   return [
     ...(access?.api?.exposure === "allow-list" ? [["access", "api", "exposure"]] : []),
@@ -152,6 +163,7 @@ function listPublicKeys({ access, applications }: Sections): readonly (readonly 
   ];
 }
 
+/** Checks that an existing VPC has a subnet of every required tier in every zone. */
 const checkTiers: Rule = (sections) => {
   const { account, network = {} } = sections;
   const entries = listEntries(sections);
@@ -160,7 +172,8 @@ const checkTiers: Rule = (sections) => {
     const fix = `list a subnet for each tier and zone; ${spellCommand("init --vpc")} looks them up`;
     return [{ path: LIST, wrong: "is needed with network.vpcId", fix }];
   }
-  // An entry that can't be read may be the missing one.
+  // A subnet entry with an invalid tier or zone counts as a match, because it may be the subnet that seems to be
+  // missing.
   const covers = (tier: Tier, zone: string): boolean =>
     entries.some((entry) => (entry.tier ?? tier) === tier && (entry.zone ?? zone) === zone);
   const needed: readonly Tier[] = listPublicKeys(sections).length > 0 ? [...REQUIRED_TIERS, "public"] : REQUIRED_TIERS;
@@ -181,7 +194,11 @@ const checkTiers: Rule = (sections) => {
   ];
 };
 
-/** Earlier zones get the remainder of each pool. A rolling replacement starts a node before it terminates one. */
+/**
+ * Checks that each worker subnet has enough addresses for its zone's share of every pool. Earlier zones get the
+ * remainder when a pool is divided among zones. Each share needs one extra address, because a rolling replacement
+ * starts a node before it terminates one.
+ */
 const checkWorkerRoom: Rule = (sections) => {
   const { account, workers = [] } = sections;
   const zones = (account?.zones ?? []).filter((zone) => zone !== account?.unavailableZone);
@@ -200,7 +217,10 @@ const checkWorkerRoom: Rule = (sections) => {
   });
 };
 
-/** They may be in the VPC, but Cilium would take packets for an address of the pod or service network. */
+/**
+ * Checks that `network.endpointCidrs` overlap neither the pod nor the service network, because Cilium would intercept
+ * packets for those addresses. The blocks may be inside the VPC.
+ */
 const checkEndpointCidrs: Rule = ({ network = {} }) =>
   (network.endpointCidrs ?? []).flatMap((text, index) =>
     (["podCidr", "serviceCidr"] as const).flatMap((name) => {
@@ -214,6 +234,7 @@ const checkEndpointCidrs: Rule = ({ network = {} }) =>
     }),
   );
 
+/** Checks that `network.nat: transit-gateway` has a transit gateway, and that nothing needs a public subnet. */
 const checkCentralEgress: Rule = (sections) => {
   const { network } = sections;
   if (network?.nat !== "transit-gateway" || network.mode !== "public-egress" || hasExistingVpc(sections)) return [];
@@ -232,6 +253,7 @@ const checkCentralEgress: Rule = (sections) => {
   ];
 };
 
+/** The validation rules for an existing VPC, the size of a new VPC, and central egress. */
 export const VPC_RULES: readonly Rule[] = [
   checkOwnVpc,
   checkForeignKeys,

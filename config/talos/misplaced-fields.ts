@@ -1,10 +1,13 @@
-/** Fields that Talos knows, but rejects beside the documents that Palisade writes or on a worker. */
+/** Finds the patched fields that Talos knows, but rejects beside the documents that Palisade writes, or on a worker. */
 import type { Problem } from "../error";
 import { partOf } from "../read/schema-walk";
 import type { PatchStep } from "./patch-reader";
 import { getTalosTypes, MAIN_KIND } from "./types";
 
-/** Fields of the v1alpha1 document, and what replaces them. From the V1Alpha1ConflictValidate methods of Talos' types. */
+/**
+ * Maps each field of Talos' v1alpha1 document to the newer document that replaces it. The source is the
+ * `V1Alpha1ConflictValidate` methods of Talos' Go types.
+ */
 const MOVED_IN_1_13: Readonly<Record<string, string>> = {
   "machine.features.stableHostname": "HostnameConfig",
   "machine.network.disableSearchDomain": "ResolverConfig.searchDomains.disableDefault",
@@ -55,10 +58,17 @@ const MOVED_IN_1_14: Readonly<Record<string, string>> = {
   "machine.nodeTaints": "KubeNodeConfig.taints",
 };
 
-/** Advising a patch for these would only lead to the next error (model/machine/managed-settings.ts). */
+/**
+ * Matches the Talos documents and fields that Palisade manages itself. Advising a patch for one of them would only lead
+ * to the next error (model/machine/managed-settings.ts).
+ */
 const MANAGED_DOCUMENT =
   /^(?:Discovery|Hostname|TimeSync|Volume|Kube(?:Cluster|EtcdEncryption|Network|Prism|Proxy|ServiceAccount|Span))|CAConfig|nameservers|nodeIP|FQDN/;
 
+/**
+ * Reports the fields of a patch step that this Talos version has moved to another document, and control plane settings
+ * in a patch that applies to workers.
+ */
 export function findMisplacedFields(step: PatchStep, minor: string, reachesWorkers: boolean): readonly Problem[] {
   const isTouched = (field: string): boolean =>
     step.kind === MAIN_KIND &&

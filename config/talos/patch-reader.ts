@@ -1,4 +1,7 @@
-/** Reads a strategic merge patch as Talos' loader does (configloader/internal/decoder), and reports every mistake. */
+/**
+ * Reads a strategic merge patch as Talos' configuration loader does (configloader/internal/decoder), and reports every
+ * mistake.
+ */
 
 import type { Problem } from "../error";
 import { render, renderName } from "../read/secret-text";
@@ -8,17 +11,24 @@ import { type Locate, type PatchNode, parsePatchYaml } from "./patch-yaml";
 import { isNull, readScalar, resolveScalar } from "./scalars";
 import { ANY, dereference, findType, getTalosTypes, MAIN_KIND, type TalosType } from "./types";
 
+/** The fields of a Talos document, or of a map inside one, by name. */
 export type Fields = Readonly<Record<string, unknown>>;
 
-/** What a patch does to one document. Talos takes a document's deletions first, and then merges the rest. */
+/**
+ * One merge into, or one deletion from, a Talos document. Talos applies a document's deletions first, and then merges
+ * the rest.
+ */
 export type PatchStep = {
   readonly kind: string;
   readonly name?: string;
-  /** For messages. */
+  /** The location of the step in the stack file or patch file, for messages. */
   readonly where: string;
 } & (
   | { readonly merge: Fields }
-  /** An empty path deletes the document. With `element`, the path is a list, and that field identifies the entry. */
+  /**
+   * A deletion of the field at the path `delete`, or of the entire document if the path is empty. With `element`, the
+   * path names a list, and the entry with that key and value is deleted.
+   */
   | { readonly delete: readonly string[]; readonly element?: { readonly key: string; readonly value: string } }
 );
 
@@ -27,13 +37,19 @@ type Path = readonly (string | number)[];
 type Target = Pick<PatchStep, "kind" | "name">;
 
 const KUBELET_CONFIGURATION = /^(?:machine\.kubelet\.extraConfig|KubeletConfig\.config)$/;
-/** Talos' parser rejects these in the JSON of user data, or reads them as line ends. */
+/** Matches the characters that Talos' parser rejects in the JSON of user data, or reads as line ends. */
 const UNWRITABLE = /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]|\p{Cs}/u;
 
-/** talhelper substitutes environment variables in patches, so its users double the dollar sign. */
+/**
+ * The key `$$patch`, and the fix for it. Users of talhelper double the dollar sign of `$patch`, because talhelper
+ * substitutes environment variables in patches.
+ */
 export const ESCAPED_PATCH = { key: "$$patch", fix: "write $patch: only talhelper needs the second $" } as const;
 
-/** `minor` is a supported Talos version, such as "1.14". A document with a problem yields no step. */
+/**
+ * Parses a patch into its steps, and validates them against Talos' types. A document with a problem yields no step.
+ * @param minor A supported Talos version, such as "1.14".
+ */
 export function readPatch(
   text: string,
   minor: string,
@@ -43,7 +59,7 @@ export function readPatch(
   const readers = documents
     .filter((node) => node.is !== "scalar" || !isNull(node))
     .map((node) => new DocumentReader(minor, locate).read(node));
-  // Talos takes the deletions in the v1alpha1 document first, wherever they are in the patch.
+  // Talos applies the deletions in the v1alpha1 document first, wherever they are in the patch.
   const isFirst = (step: PatchStep): number => Number(step.kind === MAIN_KIND && "delete" in step);
   const steps = readers
     .flatMap((reader) => (reader.problems.length === 0 ? reader.steps : []))
@@ -60,7 +76,10 @@ export function readPatch(
   return { steps, problems: [...problems, ...readers.flatMap((reader) => reader.problems), ...repeats] };
 }
 
-/** "machine.kubelet.image", "KubeletConfig.image", "VolumeConfig[STATE].encryption". */
+/**
+ * Formats the path of a field in a Talos document for messages, such as "machine.kubelet.image", "KubeletConfig.image"
+ * or "VolumeConfig[STATE].encryption".
+ */
 export function formatField({ kind, name }: Target, path: Path): string {
   const start = kind === MAIN_KIND ? "" : name === undefined ? kind : `${kind}[${name}]`;
   return (start + path.map((part) => (typeof part === "number" ? `[${part}]` : `.${part}`)).join("")).replace(
@@ -74,6 +93,7 @@ function getText(node: MapNode, key: string): string | undefined {
   return value?.is === "scalar" && !isNull(value) ? value.text : undefined;
 }
 
+/** Reads one YAML document of a patch, and collects its steps and problems. */
 class DocumentReader {
   readonly steps: PatchStep[] = [];
   readonly problems: Problem[] = [];
@@ -95,6 +115,10 @@ class DocumentReader {
     return this;
   }
 
+  /**
+   * Determines the document's kind and name, and returns its Talos type. Reports a problem and returns undefined if the
+   * document has no valid kind.
+   */
   #identify(node: PatchNode): TalosType | undefined {
     const first = node.is === "list" ? node.items[0] : node;
     if (first?.is === "map" && first.entries.has("op") && first.entries.has("path"))
@@ -126,7 +150,10 @@ class DocumentReader {
     return known.type;
   }
 
-  /** Returns the node without its `$patch: delete` parts. A map or list that had nothing else goes with them. */
+  /**
+   * Records the `$patch: delete` parts of a node as steps, and returns the node without them. A map or list that had
+   * nothing else is removed too.
+   */
   #takeDeletions(node: PatchNode, path: Path): PatchNode | undefined {
     if (node.is === "scalar") return node;
     if (node.is === "list") {
@@ -162,7 +189,10 @@ class DocumentReader {
     return undefined;
   }
 
-  /** Undefined for null, which Talos reads as "not set". Keys are sorted, so that their order changes nothing. */
+  /**
+   * Converts a YAML node into a value of its Talos type. A null in a typed field becomes undefined, because Talos reads
+   * it as "not set". Map keys are sorted, so that their order changes nothing.
+   */
   #readValue(node: PatchNode, given: TalosType, path: Path, isJson: boolean): unknown {
     const type = this.#refine(dereference(given), node);
     if (node.is === "scalar") return this.#readScalar(node, type, path, isJson);
@@ -187,7 +217,10 @@ class DocumentReader {
     return Object.fromEntries(entries.sort(([left], [right]) => (left < right ? -1 : 1)));
   }
 
-  /** The types that take values of several shapes. */
+  /**
+   * Narrows a Talos type that accepts several shapes (any value, or a command-line argument) to the shape that the node
+   * has.
+   */
   #refine(type: TalosType, node: PatchNode): TalosType {
     if (type.is === "any" && node.is !== "scalar") return { is: node.is, of: ANY };
     const isArguments = type.is === "scalar" && type.name.endsWith(".ArgValue") && node.is === "list";
@@ -236,6 +269,9 @@ class DocumentReader {
     return this.#reportField(node, path, `is not a field of Talos ${this.#minor}`, fix);
   }
 
+  /**
+   * Returns a fix that names a supported Talos version that has this kind or field, or undefined if no version has it.
+   */
   #findOtherVersion(kind: string, path: readonly string[]): string | undefined {
     const other = CONTRACTS.find(({ talos }) => {
       const type = findType(getTalosTypes(talos).kinds.get(kind)?.type, path);

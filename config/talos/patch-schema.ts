@@ -1,10 +1,14 @@
-/** The keys that hold Talos configuration patches. config/talos/patches.ts checks their contents. */
+/**
+ * Defines the schema of the stack file keys that list Talos configuration patches. config/talos/patches.ts validates
+ * the patches' contents.
+ */
 import { z } from "zod";
 import type { KeyEffect } from "../schema/effects";
 import { checked, key } from "../schema/key";
 
 const MOST_PATCHES = 50;
 
+/** Creates the schema of an optional list of Talos patches, with its documentation and the effects of changing it. */
 export function createPatchesKey(
   meaning: string,
   onChange: readonly KeyEffect[],

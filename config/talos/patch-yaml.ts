@@ -1,4 +1,6 @@
-/** Parses the YAML of a patch. Scalars stay text, because only Talos' types say what they mean. */
+/**
+ * Parses the YAML of a Talos patch. Scalars stay text, because their meaning depends on the Talos type of their field.
+ */
 import { isAlias, isScalar, isSeq, LineCounter, type ParsedNode, parseAllDocuments } from "yaml";
 import type { Problem } from "../error";
 import { DEEPEST } from "../read/json-text";
@@ -7,18 +9,26 @@ import { renderName } from "../read/secret-text";
 import { findTextProblems, normalizeLineEnds, syntaxProblems } from "../read/stack-yaml";
 import type { Scalar } from "./scalars";
 
+/** A scalar, list or map in the YAML of a patch, with its line number. */
 export type PatchNode = { readonly line: number } & (
   | ({ readonly is: "scalar" } & Scalar)
   | { readonly is: "list"; readonly items: readonly PatchNode[] }
   | { readonly is: "map"; readonly entries: ReadonlyMap<string, PatchNode> }
 );
 
-/** Names a place in a patch for messages: its key in the stack file, and its file and line if it has them. */
+/**
+ * A function that formats a location in a patch for messages: the patch's key in the stack file, and its file and line
+ * if it has them.
+ */
 export type Locate = (line?: number) => string;
 
-/** More than fit into a machine configuration. It bounds what aliases can repeat. */
+/**
+ * The maximum number of YAML nodes in a patch, which limits how much aliases can repeat. It is more than fit into a
+ * machine configuration.
+ */
 const MOST_NODES = 50_000;
 
+/** The error that ends the conversion of a patch's YAML at the first problem. */
 class Rejection extends Error {
   readonly problem: Problem;
 
@@ -28,6 +38,9 @@ class Rejection extends Error {
   }
 }
 
+/**
+ * Parses the text of a patch into one tree for each YAML document. If there is a problem, no documents are returned.
+ */
 export function parsePatchYaml(
   given: string,
   locate: Locate,

@@ -1,4 +1,4 @@
-/** Reads the Talos patches of a stack file, inline or from their files. */
+/** Reads the Talos patches of a stack file, which are either inline or in files of their own. */
 
 import type { Problem } from "../error";
 import { readFileText } from "../read/file-text";
@@ -10,18 +10,21 @@ import { findMisplacedFields } from "./misplaced-fields";
 import { ESCAPED_PATCH, formatField, type PatchStep, readPatch } from "./patch-reader";
 import type { Locate } from "./patch-yaml";
 
-/** The steps for each group of nodes, in the order in which they are applied. */
+/** The patch steps for the control plane and for each worker pool, in the order in which they are applied. */
 export interface NodePatches {
   readonly controlPlane: readonly PatchStep[];
-  /** In the order of `workers`. */
+  /** The patch steps of each worker pool, in the order of `workers` in the stack file. */
   readonly pools: readonly (readonly PatchStep[])[];
-  /** Patches that are valid, but don't do what their author expects. Undefined without any. */
+  /**
+   * Warnings about patches that are valid, but don't do what their author expects. The property is absent if there are
+   * none.
+   */
   readonly warnings?: readonly Problem[];
 }
 
 type Entries = readonly unknown[] | undefined;
 
-/** The valid part of the stack file, as far as it is read here. */
+/** The keys of a stack file that reading the patches depends on. An invalid key is undefined. */
 interface PatchKeys {
   readonly talos?:
     | { readonly version?: string | undefined; readonly patches?: Entries; readonly workerPatches?: Entries }
@@ -36,12 +39,19 @@ interface Read {
   readonly warnings?: readonly Problem[];
 }
 
-/** Four times what Secrets Manager stores for a control plane node, to leave room for comments. */
+/**
+ * The maximum length of a patch's text. It is four times what Secrets Manager stores for a control plane node, to leave
+ * room for comments.
+ */
 const LONGEST = 256 * 1024;
 
 const EXPOSED = "remove it, and replace the secret: patches appear in previews and in user data";
 
-/** `patches` is missing if there is none. Files are relative to `directory`, or to the working directory. */
+/**
+ * Reads and validates all Talos patches of a stack file. The result has no `patches` if there are neither steps nor
+ * warnings.
+ * @param directory The folder that the paths of patch files are relative to. The default is the working directory.
+ */
 export function readPatches(
   { talos, controlPlane, workers }: PatchKeys,
   directory?: string,
@@ -81,8 +91,10 @@ function reject(path: string, message: string, fix: string): Read {
   return { steps: [], problems: [{ path, message, fix }] };
 }
 
+/** Reads one entry of a list of patches, which is a map, YAML text or the name of a file. */
 function readEntry(entry: unknown, key: string, minor: string, directory: string | undefined): Read {
-  // The check of the whole stack file reports these.
+  // An entry with a plain-text secret is skipped, because `checkConfig` already reports such secrets for the entire
+  // stack file.
   if (secretPaths(entry).length > 0) return { steps: [], problems: [] };
   if (typeof entry === "object" && entry !== null) {
     const unsafe = findUnsafeValue(entry);
@@ -91,7 +103,7 @@ function readEntry(entry: unknown, key: string, minor: string, directory: string
   }
   if (typeof entry !== "string" || entry.trim() === "")
     return reject(key, `is not a patch, got ${render(entry)}`, 'write a map, YAML text, or "@file" in quotes');
-  // As in talosctl, a single word is a file even without the @.
+  // As in talosctl, a single word is a file name even without the `@`.
   if (!entry.startsWith("@") && /[\n ]|^[[{]/.test(entry))
     return readText(entry, minor, (line) => (line === undefined ? key : `${key} (line ${line})`));
   const file = entry.replace(/^@/, "");
@@ -102,7 +114,10 @@ function readEntry(entry: unknown, key: string, minor: string, directory: string
   return reject(locate(), wrong, wrong.includes("ENOENT") ? `${fix}, relative to the folder of Pulumi.yaml` : fix);
 }
 
-/** A command reads the stack file, and then its program does. Parsing thousands of documents takes a second. */
+/**
+ * A cache of parsed long patches. A command reads the stack file and then its program reads it again, and parsing
+ * thousands of documents takes a second.
+ */
 const longTexts = new Map<string, Read>();
 
 function readText(text: string, minor: string, locate: Locate): Read {
@@ -134,7 +149,7 @@ function parseText(text: string, minor: string, locate: Locate): Read {
 function warnOfIneffectiveSteps(steps: readonly PatchStep[], locate: Locate): readonly Problem[] {
   if (steps.every((step) => "merge" in step && Object.keys(step.merge).length === 0))
     return [{ path: locate(), message: "has no settings", fix: "restore its contents, or remove it from the list" }];
-  // In a map that takes any key, the reader has no reason to reject it.
+  // `$$patch` needs a warning here, because `parseTalosPatch` accepts it in a map that allows any key.
   return steps
     .filter((step) => "merge" in step && JSON.stringify(step.merge).includes(`"${ESCAPED_PATCH.key}":`))
     .map(({ where }) => ({
@@ -144,7 +159,10 @@ function warnOfIneffectiveSteps(steps: readonly PatchStep[], locate: Locate): re
     }));
 }
 
-/** Finds what the Pulumi CLI passes to the program differently than it is written: null, and the order of keys. */
+/**
+ * Finds the parts of an inline patch that the Pulumi CLI passes to the program differently than they are written: null
+ * values, and keys whose order matters. Returns the message for the first such part.
+ */
 function findUnsafeValue(value: unknown, isElement = false): string | undefined {
   if (value === null) return "has a key without a value, which the Pulumi CLI may turn into an empty string";
   if (typeof value !== "object") return undefined;

@@ -1,11 +1,15 @@
-/** Reads scalars as Talos' YAML library (go.yaml.in/yaml/v4) does: the field's type decides what a text means. */
+/**
+ * Reads YAML scalars as Talos' YAML library (go.yaml.in/yaml/v4) does, where the type of a field decides what its text
+ * means.
+ */
 import { isValid as isAddress, isValidCIDR } from "ipaddr.js";
 import type { Fault } from "../schema/key";
 import type { TalosType } from "./types";
 
+/** A YAML scalar as it is written, before it is converted to the type of its field. */
 export interface Scalar {
   readonly text: string;
-  /** Written without quotes. */
+  /** Whether the scalar is written without quotes. */
   readonly isPlain: boolean;
 }
 
@@ -15,7 +19,7 @@ export function isNull({ text, isPlain }: Scalar): boolean {
   return isPlain && /^(?:~|null|Null|NULL|)$/.test(text);
 }
 
-/** The value of a scalar in a field without a type. A leading zero means octal, as in YAML 1.1. */
+/** Returns the value of a YAML scalar in a field that accepts any type. A leading zero means octal, as in YAML 1.1. */
 export function resolveScalar(scalar: Scalar): ScalarValue {
   const { text, isPlain } = scalar;
   if (!isPlain) return text;
@@ -30,10 +34,13 @@ export function resolveScalar(scalar: Scalar): ScalarValue {
 const isDuration = (text: string): boolean => /^[-+]?(?:(?:\d+(?:\.\d*)?|\.\d+)(?:ns|us|µs|ms|s|m|h))+$/.test(text);
 const isSize = (text: string): boolean => /^-?\d[\d,]*(?:\.\d+)? ?(?:[kmgtpe]i?)?b?$/i.test(text);
 const isUrl = (text: string): boolean => URL.canParse(text) && !/\s/.test(text);
-// ipaddr.js also takes the short and octal forms of IPv4, which Go rejects.
+// This check is needed because ipaddr.js also accepts the short and octal forms of IPv4 addresses, which Go rejects.
 const isFullAddress = (text: string): boolean => /:|^(?:(?:0|[1-9]\d*)(?:\.|\/|$)){4}/.test(text);
 
-/** By the Go type's name without its package. Other types take any text. */
+/**
+ * The text format that each Go type requires, by the type's name without its package. Types that aren't listed accept
+ * any text.
+ */
 const FORMS: Readonly<Record<string, readonly [isValid: (text: string) => boolean, what: string, example: string]>> = {
   Duration: [isDuration, "a duration", "90s"],
   ByteSize: [isSize, "a size", "10GiB"],
@@ -46,7 +53,10 @@ const FORMS: Readonly<Record<string, readonly [isValid: (text: string) => boolea
   Base64Bytes: [(text) => /^[A-Za-z0-9+/\n]*={0,2}\n?$/.test(text), "base64", "LS0t..."],
 };
 
-/** `isJson`: Kubernetes reads the value as JSON, where 1 is no string and "yes" no boolean. */
+/**
+ * Converts a YAML scalar to the Talos type of its field, or returns a fault if it doesn't fit.
+ * @param isJson Whether Kubernetes reads the value as JSON, where 1 is not a string and "yes" is not a boolean.
+ */
 export function readScalar(
   scalar: Scalar,
   type: Extract<TalosType, { is: "scalar" | "enum" }>,

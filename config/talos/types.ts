@@ -1,18 +1,20 @@
 /**
- * The types of Talos' documents. They decide which fields a patch may have, and how it is merged. The table is
- * generated from Talos' Go types, with one declaration on each line:
+ * Parses the types of Talos' configuration documents, which decide what fields a patch may have and how it is merged.
+ * The table of types is generated from Talos' Go types, with one declaration on each line:
  *
  *     kind KIND STRUCT [named] [control-plane]
  *     struct NAME FIELD:TYPE...
  *     enum NAME ZERO_VALUE VALUE...
  *
  * A type's prefixes are `*` (pointer), `[]` (list), `{}` (map), `<Name>` (a list or map with a Merge method) and `!`
- * (the field has the tag `merge:"replace"`). A line that only some versions have ends with them, as in ` # 1.14`.
+ * (the field has the tag `merge:"replace"`). A line that applies only to some Talos versions ends with those versions,
+ * as in ` # 1.14`.
  */
 import { MINORS, TABLE } from "./table";
 
+/** The Go type of a value in a Talos document. `merger` names a list or map type that has its own Merge method. */
 export type TalosType =
-  /** `isWhole`: Talos replaces and deletes it only as a whole. */
+  /** A Go struct. If `isWhole` is true, Talos replaces or deletes the entire struct, never single fields of it. */
   | { readonly is: "struct"; readonly fields: ReadonlyMap<string, TalosField>; readonly isWhole: boolean }
   | { readonly is: "pointer"; readonly of: TalosType }
   | { readonly is: "list" | "map"; readonly of: TalosType; readonly merger?: string }
@@ -22,26 +24,35 @@ export type TalosType =
 
 export interface TalosField {
   readonly type: TalosType;
+  /**
+   * Whether the field has the Go tag `merge:"replace"`, so that a patch replaces its value instead of merging into it.
+   */
   readonly replaces: boolean;
 }
 
+/** A kind of Talos document: its type, whether it needs a `name`, and whether only control plane nodes may have it. */
 export interface TalosKind {
   readonly type: TalosType;
   readonly isNamed: boolean;
   readonly isForControlPlane: boolean;
 }
 
+/** The document kinds of one Talos version, and the type of the kubelet's configuration. */
 export interface TalosTypes {
   readonly kinds: ReadonlyMap<string, TalosKind>;
   readonly kubeletConfiguration: TalosType;
 }
 
-/** Talos' name for the document that has no `kind`. */
+/** Talos' name for the main configuration document, which has no `kind` field. */
 export const MAIN_KIND = "v1alpha1";
 
+/** The type of a Talos field that accepts any value. */
 export const ANY: TalosType = { is: "any" };
 
-/** These have decoders of their own, so reflection doesn't show their fields. */
+/**
+ * The declarations of Talos' PEM structs. They are written by hand because these structs have their own decoders, so
+ * reflection doesn't show their fields.
+ */
 const PEM_STRUCTS = `
 struct x509.PEMEncodedCertificateAndKey crt:v1alpha1.Base64Bytes key:v1alpha1.Base64Bytes
 struct x509.PEMEncodedCertificate crt:v1alpha1.Base64Bytes
@@ -49,7 +60,7 @@ struct x509.PEMEncodedKey key:v1alpha1.Base64Bytes`;
 
 const parsed = new Map<string, TalosTypes>();
 
-/** `minor` is a supported version, such as "1.14". */
+/** Returns the document types of a supported Talos minor version, such as "1.14". Throws for any other version. */
 export function getTalosTypes(minor: string): TalosTypes {
   if (!MINORS.includes(minor)) throw new Error(`Talos ${minor} has no table of types`);
   const types = parsed.get(minor) ?? parseTable(listDeclarations(minor).join("\n") + PEM_STRUCTS);
@@ -57,6 +68,7 @@ export function getTalosTypes(minor: string): TalosTypes {
   return types;
 }
 
+/** Returns the lines of the generated type table that apply to a Talos minor version. */
 export function listDeclarations(minor: string): readonly string[] {
   return TABLE.split("\n").flatMap((line) => {
     const [declaration, minors = minor] = line.split(" # ");
@@ -92,11 +104,12 @@ function parseTable(table: string): TalosTypes {
   return { kinds: new Map(kinds), kubeletConfiguration: parseType("v1beta1.KubeletConfiguration") };
 }
 
+/** Returns the type that a Go pointer points to. Any other type is returned unchanged. */
 export function dereference(type: TalosType): TalosType {
   return type.is === "pointer" ? type.of : type;
 }
 
-/** The type at a path of field names and map keys. Undefined if Talos has no such field. */
+/** Returns the type at a path of field names and map keys, or undefined if Talos has no such field. */
 export function findType(type: TalosType | undefined, path: readonly string[]): TalosType | undefined {
   const [name, ...rest] = path;
   if (type === undefined || name === undefined || type.is === "any") return type;
