@@ -1,4 +1,4 @@
-/** Compares two configurations of an environment, and returns what deploying the second does to the first. */
+/** Compares two configurations of an environment, and returns the effects of deploying the second over the first. */
 
 import type { Setting } from "../../config/schema/change";
 import { AWS_PARTS, type OptionalPart } from "../../config/schema/optional-parts";
@@ -15,11 +15,14 @@ import { comparePermissions } from "./permissions";
 import { compareSubnets } from "./subnet-effects";
 import { compareWorkers } from "./worker-effects";
 
-/** In the same account and region, every changed key is a cause of at least one effect. */
+/**
+ * Returns the effects of changing an environment from one configuration to another. Unless the account or region
+ * changes, every changed key is the cause of at least one effect.
+ */
 export function compareConfigurations(before: Configuration, after: Configuration): readonly Effect[] {
   const comparison = createComparison(before, after);
   const declared = listDeclared(comparison);
-  // Every node and store would be new, so comparing them says nothing.
+  // In another account or region every node and data store would be new, so they aren't compared.
   if (declared.some(({ key }) => key === "account.id" || key === "account.region")) {
     return declared.filter(({ key }) => key !== "account.stateBucket");
   }
@@ -40,7 +43,10 @@ export function compareConfigurations(before: Configuration, after: Configuratio
   return [...effects, ...others.map((change): Effect => ({ kind: "in-place", causes: [change], text: "" }))];
 }
 
-/** For `up`: a line for each effect that cannot be deployed, except those of the `accepted` keys. */
+/**
+ * Returns a message for each effect that can't be deployed, for the `up` command. Rejections of the `accepted` keys are
+ * left out.
+ */
 export function listRejections(
   deployed: Configuration,
   planned: Configuration,
@@ -52,13 +58,17 @@ export function listRejections(
   });
 }
 
-/** For `up`: a line for each changed key that takes serving capacity away, as far as the state shows the key. */
+/**
+ * Returns a message for each changed key that removes serving capacity, for the `up` command. Only the keys whose
+ * deployed value can be read from the state are compared.
+ */
 export function listOutages(deployed: Configuration, planned: Configuration): readonly string[] {
   return listDeclared(createComparison(deployed, planned)).flatMap(({ kind, causes, text }) =>
     kind === "capacity" ? causes.map(({ key }) => `${nameChange(key, causes)} ${text}`) : [],
   );
 }
 
+/** Returns the start of a message about a changed key, such as "palisade:network.vpcCidr: the change from A to B". */
 function nameChange(key: string, causes: Effect["causes"]): string {
   const format = (value: Setting): string => (typeof value === "object" ? JSON.stringify(value) : String(value));
   const change = causes.find((cause) => cause.key === key && cause.before !== null && cause.after !== null);
@@ -69,6 +79,7 @@ function nameChange(key: string, causes: Effect["causes"]): string {
   return `palisade:${key}: the change${values}`;
 }
 
+/** Returns the effects that the changed keys declare in the schema. */
 function listDeclared({ changes, after }: Comparison): readonly Effect[] {
   return changes.flatMap((change) =>
     (findKeyEffects(change.key) ?? []).flatMap(({ kind, describe }) => {
@@ -78,6 +89,7 @@ function listDeclared({ changes, after }: Comparison): readonly Effect[] {
   );
 }
 
+/** Returns the stack file key whose change removes a load balancer. */
 function findExposureKey(balancer: string, findChange: Comparison["findChange"]): string {
   const isGateway = (place: 0 | 1): boolean =>
     Object.values(GATEWAY_BALANCERS).some((names) => balancer.endsWith(`-${names[place]}`));
@@ -85,7 +97,10 @@ function findExposureKey(balancer: string, findChange: Comparison["findChange"])
   return isGateway(0) || isGateway(1) ? "applications.exposure" : "access.api.exposure";
 }
 
-/** The provider replaces a network load balancer that loses a subnet, unless it gains more. It deletes it first. */
+/**
+ * Returns the effects of load balancers that are deleted or replaced. The AWS provider replaces a Network Load Balancer
+ * that loses a subnet, unless it gains more subnets than it loses, and deletes the old one first.
+ */
 function compareLoadBalancers({ before, after, findChange }: Comparison): readonly Effect[] {
   if (before.loadBalancers === undefined || after.loadBalancers === undefined) return [];
   const lost = before.loadBalancers.flatMap(({ name, zones, isProtected }) => {
@@ -108,7 +123,10 @@ function compareLoadBalancers({ before, after, findChange }: Comparison): readon
   });
 }
 
-/** The key that decides whether a store exists, by the store's name. */
+/**
+ * Maps the name pattern of a data store, such as a bucket or log group, to the stack file key that decides whether the
+ * store exists.
+ */
 const STORE_KEYS: readonly (readonly [RegExp, string])[] = [
   [new RegExp(`^${GENERATED_KEYS}$`), "secretsBundle"],
   [new RegExp(`^${SIGNING_KEY}$`), "disabledParts"],
@@ -118,10 +136,12 @@ const STORE_KEYS: readonly (readonly [RegExp, string])[] = [
   [/-backups-\d{12}-|^the KMS key of the backups /, "account.backupRegions"],
 ];
 
+/** Returns the effects of data stores that the change deletes. Deleting a store that Pulumi protects is rejected. */
 function compareStores({ before, after, findChange }: Comparison): readonly Effect[] {
   if (before.stores === undefined || after.stores === undefined) return [];
   const lost = before.stores.filter(({ name }) => !after.stores?.some((other) => other.name === name));
-  // What else can go are the log groups of the backup functions, and the keys of copied volume snapshots.
+  // The other stores that a change can delete are the log groups of the backup Lambda functions, and the KMS keys of
+  // copied volume snapshots.
   const otherKey = after.settings["backups"] === null ? "backups" : "account.backupRegions";
   const parts: readonly OptionalPart[] = Object.values(AWS_PARTS);
   const isOptional = (name: string): boolean => parts.some(({ keys }) => keys?.test(name.replace(/.*\//, "")));
@@ -142,7 +162,10 @@ function noteKeptImages({ before, after, findChange }: Comparison): readonly Eff
   return text === undefined ? [] : [{ kind: "nodes", causes: findChange("talos.version"), text }];
 }
 
-/** Talos itself leaves it off in an upgrade, but Palisade's nodes are new. */
+/**
+ * Notes that an upgrade from Talos 1.13 to 1.14 turns on workload isolation. Talos leaves it off when it upgrades a
+ * node in place, but Palisade replaces nodes with new ones.
+ */
 function noteWorkloadIsolation({ findChange }: Comparison): readonly Effect[] {
   return findChange("talos.version")
     .filter(({ before, after }) => String(before).startsWith("v1.13.") && String(after).startsWith("v1.14."))
@@ -153,6 +176,7 @@ function noteWorkloadIsolation({ findChange }: Comparison): readonly Effect[] {
     }));
 }
 
+/** Returns an effect if the change adds or removes IAM permissions, so that `bootstrap` must run again. */
 function compareDeployRole({ before, after, findCauses }: Comparison): readonly Effect[] {
   if (before.permissions === undefined || after.permissions === undefined) return [];
   const when = comparePermissions(before.permissions, after.permissions);

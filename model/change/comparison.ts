@@ -1,4 +1,4 @@
-/** Both sides of a change, and the keys that differ. */
+/** Pairs the configurations before and after a change with the keys that differ between them. */
 
 import type { SettingChange } from "../../config/schema/change";
 import type { Subject } from "../../config/schema/effects";
@@ -6,13 +6,17 @@ import type { Configuration } from "./configuration";
 import { findKeyEffects } from "./key-effects";
 import { listChanges } from "./settings";
 
+/** The configurations before and after a change, and the keys that differ between them. */
 export interface Comparison {
   readonly before: Configuration;
   readonly after: Configuration;
   readonly changes: readonly SettingChange[];
-  /** The changed keys that declare the subject. With `pools`, without the keys of other pools. */
+  /**
+   * Returns the changed keys that declare an effect on a part of the environment, such as the control plane. If `pools`
+   * is given, the keys of other worker pools are left out.
+   */
   findCauses(subject: Subject, pools?: readonly string[]): readonly SettingChange[];
-  /** Empty if the key doesn't change. */
+  /** Returns a list with the change of one key, or an empty list if the key doesn't change. */
   findChange(key: string): readonly SettingChange[];
 }
 

@@ -1,6 +1,7 @@
 /**
- * One side of a change: the stack file's values, and the parts of the plan that several keys decide together. The gate's
- * report stores it, so each side is described by its own version of Palisade. Whatever is missing is unknown.
+ * Builds the snapshot of a configuration that is one side of a comparison: the stack file's values, and the parts of
+ * the plan that several keys decide together. The gate's report stores the snapshot, so each side is described by its
+ * own version of Palisade. A property that a snapshot lacks is treated as unknown.
  */
 import { z } from "zod";
 import type { Setting } from "../../config/schema/change";
@@ -13,19 +14,21 @@ import { digestValue, listSettings, nameImage } from "./settings";
 
 const instance = z.object({
   name: z.string(),
-  /** A control plane node's address, or the bastion's zone. */
+  /** The instance's location: the IP address of a control plane node, or the zone of a bastion. */
   place: z.string(),
   image: z.string().optional(),
   instanceType: z.string().optional(),
   volumeGiB: z.number().optional(),
-  /** Digests. */
+  /** The digest of the node's Talos machine configuration. */
   configuration: z.string().optional(),
+  /** The digest of the instance's user data. */
   userData: z.string().optional(),
-  /** It is in `account.unavailableZone`, and stays as it is. */
+  /** Whether the instance is in `account.unavailableZone`, where a deployment leaves it unchanged. */
   isHeld: z.boolean().optional(),
-  /** It has termination protection, which the provider may not lift. */
+  /** Whether the instance has termination protection that the AWS provider is not allowed to turn off. */
   isLocked: z.boolean().optional(),
 });
+/** The properties of a control plane node or bastion that decide whether a change replaces or restarts it. */
 export type Instance = z.infer<typeof instance>;
 
 const group = z.object({
@@ -33,16 +36,19 @@ const group = z.object({
   pool: z.string(),
   zone: z.string(),
   image: z.string(),
-  /** Digests of the launch template, and of the instance types and the share of Spot Instances. */
+  /** The digest of the group's launch template. */
   template: z.string(),
+  /** The digest of the group's instance types and its share of Spot Instances. */
   mix: z.string(),
   min: z.number(),
   size: z.number(),
   max: z.number(),
 });
+/** The properties of a worker Auto Scaling group that a comparison needs. */
 export type Group = z.infer<typeof group>;
 
 const guarded = z.object({ name: z.string(), isProtected: z.boolean() });
+/** A resource that stores data, such as a bucket or a log group, and whether Pulumi protects it from deletion. */
 export type Store = z.infer<typeof guarded>;
 
 export const configurationSchema = z.object({
@@ -51,29 +57,40 @@ export const configurationSchema = z.object({
   bastions: z.array(instance).optional(),
   groups: z.array(group).optional(),
   loadBalancers: z.array(guarded.extend({ zones: z.array(z.string()) })).optional(),
-  /** Log groups and buckets by their names in AWS, the KMS keys of other regions, and GENERATED_KEYS. */
+  /**
+   * The resources whose deletion loses data: log groups and buckets by their names in AWS, the KMS keys of other
+   * regions, the signing key, and the cluster's generated keys.
+   */
   stores: z.array(guarded).optional(),
   permissions: z.array(permissionSchema).optional(),
 });
+/** One side of a comparison: the stack file's values and a summary of the planned or deployed resources. */
 export type Configuration = z.infer<typeof configurationSchema>;
 
-/** The CAs and tokens that Pulumi creates without `secretsBundle`. */
+/**
+ * The name under which a snapshot lists the CAs and tokens that Pulumi generates if the stack has no `secretsBundle`.
+ */
 export const GENERATED_KEYS = "the generated keys of the cluster";
+/** The name under which a snapshot lists the KMS key that signs users' certificates. */
 export const SIGNING_KEY = "the KMS key that signs users' certificates";
 
+/** The kind of data that is copied to another region. */
 export type Copies = "backups" | "volume snapshots";
 
+/** Returns the name under which a snapshot lists the KMS key that encrypts the copies in another region. */
 export function nameRegionalKey(copies: Copies, region: string): string {
   return `the KMS key of the ${copies} in ${region}`;
 }
 
+/** What a snapshot needs besides the configuration and the plan. */
 export interface Surroundings {
-  /** A digest of each secret key's ciphertext. */
+  /** A digest of the ciphertext of each secret key, by the key's name. */
   readonly secrets: Readonly<Record<string, string>>;
-  /** The types of the program's resources, which decide the deploy role's permissions. */
+  /** The types of the program's resources, which decide the deploy role's IAM permissions. */
   readonly types: readonly string[];
 }
 
+/** Builds the complete snapshot of a configuration and its plan. */
 export function describeConfiguration(
   config: StackConfig,
   plan: Plan,
@@ -88,7 +105,10 @@ export function describeConfiguration(
   };
 }
 
-/** As much as `up` compares with the state. A program may have a plan without the configuration. */
+/**
+ * Builds the part of a snapshot that `up` compares with the state. It uses only the plan, because a program may have a
+ * plan without the configuration.
+ */
 export function describePlan(plan: Plan, hasSecretsBundle: boolean): Configuration {
   const { account, audit, controlPlane, machines, storage } = plan;
   const digests = configurationDigests(machines);
@@ -141,7 +161,10 @@ export function describePlan(plan: Plan, hasSecretsBundle: boolean): Configurati
   };
 }
 
-/** With the AMI that a lookup found for the control plane's image. Without one, an image that has only a name is unknown. */
+/**
+ * Returns a snapshot whose control plane image is the AMI ID that a lookup found. If there is no such ID and the stack
+ * file has only the image's name, the image becomes unknown.
+ */
 export function resolveImage(planned: Configuration, ami: string | undefined): Configuration {
   const { "talos.image": named, ...settings } = planned.settings;
   const image = ami ?? (/^ami-\w+$/.test(String(named)) ? String(named) : undefined);
@@ -163,7 +186,8 @@ function listBastions({ access: { bastion } }: Plan): Instance[] {
 }
 
 function listGroups({ machines, workers }: Plan): Group[] {
-  // User data has the password itself, so a login's revision doesn't change it.
+  // Each registry's name replaces its password in the digest. A worker's user data contains the password itself, so a
+  // login's revision doesn't change the user data.
   const logins = machines.cluster.logins?.map((login) => ({ ...login, password: login.registry }));
   const cluster = { ...machines.cluster, ...(logins && { logins }) };
   const userData = new Map(machines.workers.map((node) => [node.pool, digestNode(cluster, node)]));

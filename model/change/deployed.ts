@@ -1,6 +1,6 @@
 /**
- * The configuration that a stack's state shows. It is read from the resources themselves, and from no stored copy of the
- * stack file, so it also holds after a failed run and for the state of every release.
+ * Reads the deployed configuration from a stack's Pulumi state. It uses the resources themselves instead of a stored
+ * copy of the stack file, so that the result is also correct after a failed run, and for the state of every release.
  */
 
 import { isObject, partOf, readPath } from "../../config/read/schema-walk";
@@ -22,41 +22,56 @@ import {
 import type { NodeImages } from "./kept-images";
 import { digestValue } from "./settings";
 
-/** The URN has the type. */
+/** A resource in the Pulumi state. It needs no `type` property, because its URN contains the type. */
 export type DeployedResource = Omit<StateResource, "type" | "inputs" | "outputs"> & {
   readonly inputs?: unknown;
   readonly outputs?: unknown;
 };
 
+/** What the state records about a worker Auto Scaling group and its launch template. */
 export interface DeployedGroup {
-  /** Of its launch template. */
+  /** The instance type in the group's launch template. */
   readonly instanceType?: string;
   readonly imageId?: string;
-  /** What its launch template puts on volumes and network interfaces. */
+  /** The tags that the group's launch template puts on volumes and network interfaces. */
   readonly launchTags?: Readonly<Record<string, string>>;
-  /** The launch template that the group uses, and its version. */
+  /** The ID of the launch template that the group uses. */
   readonly templateId?: string;
+  /** The version of the launch template that the group uses. */
   readonly version?: string;
-  /** Only the launch template exists, so a change of it replaces nothing. */
+  /** Whether only the launch template exists, without its group. Changing the template then replaces no node. */
   readonly hasNoGroup?: boolean;
 }
 
+/** What the Pulumi state records about a deployed environment. */
 export interface Deployed {
   readonly configuration: Configuration;
-  /** Apart from the configuration, because its Talos version is the last run's, which a revert may go back from. */
+  /**
+   * The nodes' AMIs and the Talos version of the last run. They are kept apart from `configuration`, because a revert
+   * may go back from that version.
+   */
   readonly images: NodeImages;
-  /** The state has no resource of the environment. */
+  /** Whether the state has no resource of the environment. */
   readonly isEmpty: boolean;
-  /** The Kubernetes API has answered once, or may have. Until then there is nothing to lose. */
+  /**
+   * Whether the Kubernetes API has answered at least once, or may have. Until then, the cluster has no data to lose.
+   */
   readonly hasCluster: boolean;
-  /** Its image tag, which gets a minor version of Kubernetes only after every API server. */
+  /**
+   * The image tag of the AWS cloud controller manager. It moves to a new Kubernetes minor version only after every API
+   * server has.
+   */
   readonly cloudController?: string | undefined;
-  /** By the name of the Auto Scaling group, which is also that of its launch template. */
+  /** The worker groups by the name of their Auto Scaling group, which is also the name of their launch template. */
   readonly workerGroups: Readonly<Record<string, DeployedGroup>>;
-  /** The replacement triggers of control plane instances, by name. */
+  /** The Pulumi `replacementTrigger` of each control plane instance, by resource name. */
   readonly triggers?: Readonly<Record<string, string | undefined>>;
 }
 
+/**
+ * Reads the deployed environment from the resources in a stack's state. Resources that are marked for deletion or
+ * pending replacement are ignored.
+ */
 export function readDeployed(state: readonly DeployedResource[]): Deployed {
   const live = state.filter((resource) => resource.delete !== true && resource.pendingReplacement !== true);
   const own = live.filter(({ urn }) => urn.includes("palisade:index:Environment"));
@@ -68,14 +83,16 @@ export function readDeployed(state: readonly DeployedResource[]): Deployed {
       ? readOwnVpc(select("Network$aws:ec2/vpc:Vpc")[0], select("aws:ec2/subnet:Subnet"))
       : readExistingVpc(existing);
   const recordName = readText(select("Dns$aws:route53/record:Record")[0]?.inputs, "name");
-  // Only a run that has member guards replaces nodes; an earlier state first gets the option that lifts the protection.
+  // Nodes count as locked by termination protection only if the state has `MemberGuard` resources, because only a run
+  // with those guards replaces nodes. An older state first gets the option that lifts the protection.
   const isGuarded = select("palisade:aws:MemberGuard").length > 0;
   const instances = select("ControlPlane$aws:ec2/instance:Instance");
   const templates = select("Workers$aws:ec2/launchTemplate:LaunchTemplate");
   const nodes = instances.map((node) =>
     describeNode(node, select("ControlPlane$aws:ec2/networkInterface:NetworkInterface"), isGuarded),
   );
-  // Only the first keys can be imported. Those of a rotation have its number in their names.
+  // Only the cluster's first keys can be imported from a secrets bundle, so the keys of a rotation, whose names have
+  // its number, are left out.
   const keys = own.filter(({ urn }) => urn.includes("palisade:talos:Secrets$") && !/::talos-secrets-\d/.test(urn));
   const [first] = nodes;
   const settings = defined({
@@ -103,7 +120,8 @@ export function readDeployed(state: readonly DeployedResource[]): Deployed {
   const loadBalancers = select("aws:lb/loadBalancer:LoadBalancer").map(({ inputs, outputs }) => ({
     name: readText(inputs, "name") ?? "",
     zones: readList(inputs, "subnets").flatMap((id) => zones.get(String(id)) ?? []),
-    // A refresh finds a protection that was turned off by hand.
+    // The output takes precedence over the input, because a refresh records there that deletion protection was turned
+    // off by hand.
     isProtected: (partOf(outputs, "enableDeletionProtection") ?? partOf(inputs, "enableDeletionProtection")) === true,
   }));
   const controller = select(":Release").find(
@@ -132,8 +150,9 @@ export function readDeployed(state: readonly DeployedResource[]): Deployed {
 }
 
 interface DeployedVpc {
-  /** The zone of each subnet, by its ID. */
+  /** The availability zone of each subnet, by subnet ID. */
   readonly zones: ReadonlyMap<string | undefined, string | undefined>;
+  /** The deployed values of the stack file keys for the account and the VPC. */
   readonly place: Readonly<Record<string, Setting | undefined>>;
 }
 
@@ -151,7 +170,7 @@ function readOwnVpc(vpc: DeployedResource | undefined, subnets: readonly Deploye
   };
 }
 
-/** An existing VPC has no resources in the state, only the outputs of its component. */
+/** Reads an existing VPC from the outputs of its component, because such a VPC has no resources in the state. */
 function readExistingVpc({ outputs }: DeployedResource): DeployedVpc {
   const account = partOf(outputs, "account");
   const subnets = readList(outputs, "subnets").map(String);
@@ -175,7 +194,8 @@ function describeGroups(
   templates: readonly DeployedResource[],
   groups: readonly DeployedResource[],
 ): Deployed["workerGroups"] {
-  // By template, because a run can fail before the group exists, as when the organization requires another tag.
+  // The entries come from the launch templates, because a run can fail before the group exists, as when the AWS
+  // organization requires another tag.
   const entries = templates.map(({ inputs }) => {
     const name = readText(inputs, "name") ?? "";
     const group = groups.find((one) => readText(one.inputs, "name") === name);
@@ -193,11 +213,18 @@ function describeGroups(
   return Object.fromEntries(entries);
 }
 
-/** Release 27aa7bf left it to users to start etcd, so its state doesn't show whether they did. It set no cluster tag. */
+/**
+ * Returns whether an instance has no Kubernetes cluster tag, which means that release 27aa7bf created it. That release
+ * left it to users to start etcd, so its state doesn't show whether a cluster exists.
+ */
 function isUnmanaged({ inputs }: DeployedResource): boolean {
   return !Object.keys(partOf(inputs, "tags") ?? {}).some((tag) => tag.startsWith("kubernetes.io/cluster/"));
 }
 
+/**
+ * Returns the worker pool that receives application traffic, which is the pool of the first group with load balancer
+ * target groups.
+ */
 function findGatewayPool(groups: readonly DeployedResource[]): string | undefined {
   const serving = groups.find(({ inputs }) => readList(inputs, "targetGroupArns").length > 0);
   const tag = readList(serving?.inputs, "tags").find((one) => readText(one, "key") === "palisade:pool");
@@ -238,7 +265,10 @@ function describeStore({ inputs, protect }: DeployedResource, input: string): St
   return { name: readText(inputs, input) ?? "", isProtected: protect === true };
 }
 
-/** Undefined also for a secret, which stays encrypted. */
+/**
+ * Returns a property if it is a string, and otherwise undefined. A secret yields undefined too, because it stays
+ * encrypted in the state.
+ */
 function readText(values: unknown, name: string): string | undefined {
   const value = partOf(values, name);
   return typeof value === "string" ? value : undefined;

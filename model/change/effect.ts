@@ -1,27 +1,33 @@
-/** What a change of the configuration does to a running environment. */
+/** Defines the effects that a configuration change has on a running environment. */
 
 import type { SettingChange } from "../../config/schema/change";
 import type { EffectKind } from "../../config/schema/effects";
 
-/** What happens to a machine, a load balancer or a data store. `deferred`: a later run replaces it. */
+/**
+ * What a change does to one instance, worker group, load balancer or data store. The action `deferred` means that a
+ * later run changes it.
+ */
 export interface Step {
   readonly target: "control-plane" | "workers" | "bastion" | "load-balancer" | "store";
   readonly name: string;
   readonly action: "replaced" | "restarted" | "removed" | "deferred";
 }
 
+/** One consequence of a configuration change, such as replaced nodes or deleted data. */
 export interface Effect {
   readonly kind: EffectKind;
-  /** Empty if no key changes, as after an upgrade of Palisade. */
+  /** The changed keys that cause the effect. The list is empty if no key changes, as after an upgrade of Palisade. */
   readonly causes: readonly SettingChange[];
-  /** Continues a sentence whose subject is the change: "replaces the bastion". Plain text. */
+  /** The effect in plain text, as the rest of a sentence whose subject is the change: "replaces the bastion". */
   readonly text: string;
   readonly steps?: readonly Step[];
-  /** Of a rejection: the key by which it can be accepted, and the way that works. */
+  /** The stack file key by which a user can accept this effect, if the effect is a rejection. */
   readonly key?: string;
+  /** The advice on how to make the change in a way that works, if the effect is a rejection. */
   readonly fix?: string;
 }
 
+/** Joins words as an English list, such as "a, b and c". */
 export function listWords(words: readonly string[]): string {
   return new Intl.ListFormat("en-GB").format(words);
 }

@@ -1,4 +1,7 @@
-/** What a change does to control plane nodes and bastions. components/nodes/control-plane.ts sets the matching options. */
+/**
+ * Computes what a change does to control plane nodes and bastions. components/nodes/control-plane.ts sets the Pulumi
+ * resource options that match these effects.
+ */
 
 import { NEW_ENVIRONMENT } from "../../config/schema/effects";
 import { spellDocs } from "../../policy/spelling";
@@ -12,10 +15,15 @@ interface Pair {
   readonly now: Instance;
 }
 
+/** The properties whose change replaces an instance. */
 const REPLACING = ["place", "image", "configuration", "userData"] as const;
 const SINGLE = spellDocs("docs/guides/upgrades.md#a-single-node");
+/** The name of the environment variable that lets a single control plane node restart without a backup. */
 export const SKIP_BACKUP = "PALISADE_SKIP_BACKUP";
 
+/**
+ * Returns whether a property of an instance changes. A value that is unknown on either side doesn't count as a change.
+ */
 function differs({ old, now }: Pair, field: keyof Instance): boolean {
   return old[field] !== undefined && now[field] !== undefined && old[field] !== now[field];
 }
@@ -24,12 +32,17 @@ function listPairs(before: readonly Instance[], after: readonly Instance[]): rea
   return after.flatMap((now) => before.filter(({ name }) => name === now.name).map((old) => ({ old, now })));
 }
 
-/** Whether `up` holds control plane nodes and launch templates even in a healthy cluster (model/control-plane/roll.ts). */
+/**
+ * Returns whether `up` defers changes of control plane nodes and launch templates to a later run, even in a healthy
+ * cluster (model/control-plane/roll.ts). It does so while a node is in the unavailable zone, and when the control plane
+ * grows from or shrinks to one node.
+ */
 export function holdsNodes(before: readonly Instance[] = [], after: readonly Instance[] = []): boolean {
   const counts = [before.length, after.length];
   return after.some(({ isHeld }) => isHeld) || (Math.min(...counts) === 1 && Math.max(...counts) > 1);
 }
 
+/** Returns which instances a change replaces, restarts, removes or defers to a later run. */
 export function listSteps(
   target: Step["target"],
   before: readonly Instance[],
@@ -65,6 +78,9 @@ export function compareBastions({ before, after, findCauses }: Comparison): read
   return steps.length === 0 ? [] : [{ kind: "nodes", causes: findCauses("bastion"), text, steps }];
 }
 
+/**
+ * Returns the effects of a change on the control plane nodes, including the rejections of changes that they can't take.
+ */
 export function compareControlPlane(comparison: Comparison): readonly Effect[] {
   const [before, after] = [comparison.before.controlPlane, comparison.after.controlPlane];
   if (before === undefined || after === undefined) return [];
@@ -85,7 +101,8 @@ export function compareControlPlane(comparison: Comparison): readonly Effect[] {
     text: "terminates a control plane node that has termination protection",
     fix: "first set protection.deletionProtection to false, and deploy that",
   };
-  // With an unknown image the node may be replaced, and a new one can have any size.
+  // A node whose image is unknown doesn't count as keeping its disk, because it may be replaced, and a new node's
+  // volume can have any size.
   const staying = pairs.filter(({ now }) => now.image !== undefined && !steps.some(isNewDisk(now.name)));
   const sizes = staying.length > 0 || steps.length === 0 ? [] : comparison.findChange("controlPlane.volume.sizeGiB");
   return [
@@ -109,7 +126,11 @@ function rejectSmallerVolume({ findChange }: Comparison, staying: readonly Pair[
   return [{ kind: "rejected", key, causes: findChange(key), text: "shrinks an EBS volume, which can only grow", fix }];
 }
 
-/** Replacing the only node would delete etcd. `fix`: for a key that several nodes can take. */
+/**
+ * Rejects the changes that would replace the only control plane node, because that would delete etcd, and the change
+ * that would shrink its volume.
+ * @param fix The advice for a change that a control plane with several nodes could take.
+ */
 function rejectNewDisk(comparison: Comparison, pair: Pair, fix: string): readonly Effect[] {
   return [
     ...comparison.findCauses("single-node").map((cause) => ({
@@ -134,7 +155,10 @@ function rejectNewDisk(comparison: Comparison, pair: Pair, fix: string): readonl
   ];
 }
 
-/** The only node changes in place or not at all. It keeps its user data. */
+/**
+ * Returns the effects of a change on a control plane with a single node. That node changes in place or not at all, and
+ * keeps its user data.
+ */
 function compareSingleNode(comparison: Comparison, pair: Pair): readonly Effect[] {
   const causes = comparison.findCauses("control-plane");
   const rejections = rejectNewDisk(comparison, pair, "first set controlPlane.count to 3, and deploy that");

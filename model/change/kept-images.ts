@@ -1,11 +1,18 @@
-/** Finds nodes whose AMI stays the same although `talos.version` changes. Only an official AMI's name shows its version. */
+/**
+ * Finds the nodes whose AMI stays the same although `talos.version` changes. This is worth a notice, because only an
+ * official AMI's name shows which Talos version it has.
+ */
 import { minorOf } from "../control-plane/cluster-target";
 import type { Configuration } from "./configuration";
 import { listWords } from "./effect";
 
+/** The Talos version of an environment, and the images that its nodes run. */
 export interface NodeImages {
   readonly talos: string | undefined;
-  /** Without `pool`, a control plane node. Both sides of a comparison name an image in the same way. */
+  /**
+   * The image of each node or worker group. An entry without `pool` is a control plane node. Both sides of a comparison
+   * must name an image in the same way.
+   */
   readonly nodes: readonly { readonly pool?: string | undefined; readonly image?: string | undefined }[];
 }
 
@@ -14,7 +21,11 @@ export function listNodeImages({ settings, controlPlane = [], groups = [] }: Con
   return { talos: typeof talos === "string" ? talos : undefined, nodes: [...controlPlane, ...groups] };
 }
 
-/** Continues a sentence whose subject is the change. No rejection, because the AMI may have the new version already. */
+/**
+ * Describes the nodes that keep their AMI although the Talos version changes, as the rest of a sentence whose subject
+ * is the change. Returns undefined if there are none. This is a notice and not a rejection, because the AMI may already
+ * have the new version.
+ */
 export function describeKeptImages(before: NodeImages, after: NodeImages): string | undefined {
   if (before.talos === undefined || after.talos === undefined || before.talos === after.talos) return undefined;
   const kept = after.nodes.filter(

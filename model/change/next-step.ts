@@ -1,16 +1,21 @@
-/** Chooses the next step of an upgrade, and says until when it can be reverted. */
+/** Chooses the next step of a Talos and Kubernetes upgrade, and explains until when that step can be reverted. */
 import { contractOf } from "../../config/schema/contracts";
 import { findSeries, type Product, RELEASES } from "../../config/schema/releases";
 import { spellCommand } from "../../policy/spelling";
 import { byRelease, type ClusterStatus, minorOf } from "../control-plane/cluster-target";
 
-/** As the stack file writes them: "v1.14.1" and "1.36.2". */
+/** A Talos and a Kubernetes version, written as in the stack file: "v1.14.1" and "1.36.2". */
 export type Versions = Readonly<Record<Product, string>>;
 
-/** The newest release of each minor version, oldest first. */
+/**
+ * The Talos and Kubernetes releases that an upgrade can choose: the newest release of each minor version, oldest first.
+ */
 export type Available = Readonly<Record<Product, readonly string[]>>;
 
-/** `talos`: the releases that have AMIs. They replace the table's release of their minor version. */
+/**
+ * Returns the releases that an upgrade can choose, from Palisade's table of releases.
+ * @param talos The Talos releases that have AMIs. The newest of each minor version replaces the table's release.
+ */
 export function listAvailable(talos: readonly string[] = []): Available {
   const sorted = talos.toSorted(byRelease);
   return {
@@ -19,7 +24,10 @@ export function listAvailable(talos: readonly string[] = []): Available {
   };
 }
 
-/** The newest release of a minor version, and never an older one of it than `current`. */
+/**
+ * Returns the newest release of a minor version. `current` is a candidate too, so the result is never an older patch
+ * release of the current minor version.
+ */
 export function findNewest(releases: readonly string[], minor: number, current: string): string | undefined {
   return [...releases, current]
     .filter((release) => minorOf(release) === minor)
@@ -28,8 +36,9 @@ export function findNewest(releases: readonly string[], minor: number, current: 
 }
 
 /**
- * Talos goes first if its next minor version runs the current Kubernetes. Patch releases come last, because a new minor
- * version replaces the same nodes. Returns `current` if nothing is newer.
+ * Returns the versions of the next upgrade step, or the current versions if nothing is newer. Talos goes first if its
+ * next minor version supports the current Kubernetes. Patch releases come last, because a new minor version replaces
+ * the same nodes anyway.
  */
 export function chooseStep(current: Versions, available: Available): Versions {
   const advance = (product: Product, minors: number): string | undefined =>
@@ -52,12 +61,15 @@ function isCompatible({ talos, kubernetes }: Versions): boolean {
   return range !== undefined && range.lowest <= minorOf(kubernetes) && minorOf(kubernetes) <= range.highest;
 }
 
-/** The oldest versions among the control plane nodes. */
+/** Returns the oldest Talos and Kubernetes versions that the control plane nodes run. */
 export function readRunning({ talos, kubernetes }: ClusterStatus): Readonly<Record<Product, string | undefined>> {
   return { talos, kubernetes: kubernetes?.replace(/^v/, "") };
 }
 
-/** Why the control plane is not ready for another step. Its versions only count while every node reports them. */
+/**
+ * Returns the reasons why the control plane is not ready for another upgrade step: it runs other versions than the
+ * stack file has, or it isn't healthy. The running versions are reliable only while every node reports them.
+ */
 export function listUnfinished(status: ClusterStatus, planned: Versions, environment: string): readonly string[] {
   const running = readRunning(status);
   const differences = (["talos", "kubernetes"] as const).flatMap((product) => {
@@ -81,9 +93,10 @@ export function listUnfinished(status: ClusterStatus, planned: Versions, environ
 }
 
 /**
- * etcd raises its cluster version as soon as every member has a newer one (decideClusterVersion in its
- * etcdserver/version/monitor.go), and then admits no older member (isCompatibleWithVers in etcdserver/cluster_util.go).
- * For Kubernetes, `up` compares the stack file with the oldest API server that is ready.
+ * Returns a message for each moment after which an upgrade can no longer be reverted. etcd raises its cluster version
+ * as soon as every member has a newer one (decideClusterVersion in its etcdserver/version/monitor.go), and then admits
+ * no older member (isCompatibleWithVers in etcdserver/cluster_util.go). For Kubernetes, `up` compares the stack file
+ * with the oldest API server that is ready.
  */
 export function listPointsOfNoReturn(before: Versions, after: Versions, isSingle: boolean): readonly string[] {
   const points: string[] = [];

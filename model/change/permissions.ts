@@ -1,4 +1,7 @@
-/** What `bootstrap` writes for an environment, to tell whether a change needs it again. */
+/**
+ * Lists and compares the IAM permissions that the `bootstrap` command writes for an environment, to find out whether a
+ * change needs `bootstrap` to run again.
+ */
 
 import { z } from "zod";
 import type { StackConfig } from "../../config/schema/schema";
@@ -13,23 +16,32 @@ import { arn, nameStateBucket, PROJECT } from "../names";
 import { digestValue } from "./settings";
 
 export const permissionSchema = z.object({
-  /** Digest of the policy's holder, the effect and the condition. */
+  /** A digest of the IAM policy's holder (the role or a boundary), and of the statement's effect and condition. */
   scope: z.string(),
   /**
-   * The same digest without the values that the condition lists, and digests of those by their key. A statement covers
-   * one with the same shape and fewer values. Reports of 0.4.0 and earlier lack both.
+   * The same digest as `scope`, but without the values that the condition lists. A statement covers another statement
+   * that has the same shape and fewer values. Gate reports of 0.4.0 and earlier lack this property.
    */
   shape: z.string().optional(),
+  /**
+   * Digests of the values that the condition lists, by operator and condition key. Gate reports of 0.4.0 and earlier
+   * lack this property.
+   */
   values: z.record(z.string(), z.array(z.string())).optional(),
   isDenial: z.boolean(),
   actions: z.array(z.string()),
   resources: z.array(z.string()),
 });
+/** An IAM policy statement, reduced to what a comparison needs. */
 export type Permission = z.infer<typeof permissionSchema>;
 
+/**
+ * Returns the IAM statements that `bootstrap` writes for the deploy role and the permissions boundaries, given the
+ * types of the program's resources.
+ */
 export function listPermissions(config: StackConfig, types: readonly string[]): Permission[] {
   const { permissionsBoundaryArn, podBoundaryArn, deployBoundaryArn } = config.account;
-  // The ids of the keys are the same on both sides of a change.
+  // A placeholder ARN represents the KMS keys, because their IDs are the same on both sides of a change.
   const key = arn(config, "kms", "key/any");
   const backend = { project: PROJECT, bucket: nameStateBucket(config), stateKeyArn: key, configKeyArn: key };
   const known = [...types.filter((type) => type in TYPE_ACTIONS), ...DATA_SOURCES];
@@ -60,7 +72,8 @@ function describeCondition(owner: unknown, condition: object = {}): Pick<Permiss
     Object.entries(keys).map(([key, value]: [string, unknown]) => ({
       name: `${operator} ${key}`,
       values: [value].flat().map(digestValue),
-      // With a negated operator, more values match fewer requests.
+      // The values of a negated operator stay part of the shape, because with such an operator more values match fewer
+      // requests.
       isList: !operator.includes("Not"),
     })),
   );
@@ -70,7 +83,10 @@ function describeCondition(owner: unknown, condition: object = {}): Pick<Permiss
   };
 }
 
-/** `first`: the role only gains permissions. `afterwards`: it only loses some. `both`: one `bootstrap` would do both. */
+/**
+ * Returns when `bootstrap` must run, relative to `up`: "first" if the role only gains permissions, "afterwards" if it
+ * only loses some, and "both" if one `bootstrap` would do both. Returns undefined if the permissions stay the same.
+ */
 export function comparePermissions(
   before: readonly Permission[],
   after: readonly Permission[],
@@ -82,6 +98,7 @@ export function comparePermissions(
   return loses ? "afterwards" : undefined;
 }
 
+/** Returns the statements of `wanted` that the statements of `present` don't fully cover. */
 function listMissing(wanted: readonly Permission[], present: readonly Permission[]): readonly Permission[] {
   const [scopes, shapes] = [grouped(present, ({ scope }) => scope), grouped(present, ({ shape }) => shape)];
   return wanted.filter(({ scope, shape, values = {}, actions, resources }) => {

@@ -1,4 +1,7 @@
-/** The stack file's values by key, in a form in which only a change of meaning is a difference. */
+/**
+ * Flattens the stack file's values into a map by key, normalized so that two values differ only if their meaning
+ * differs.
+ */
 import { createHash } from "node:crypto";
 import { isObject, readPath } from "../../config/read/schema-walk";
 import type { Setting, SettingChange, Settings } from "../../config/schema/change";
@@ -12,25 +15,30 @@ import { getEtcdQuotaGiB } from "../nodes";
 import type { Plan } from "../plan";
 import { hasKeysBelow, KEY_EFFECTS } from "./key-effects";
 
-/** The lists whose entries are compared one by one, with the key that identifies an entry. */
+/** Maps each list whose entries are compared one by one to the key that identifies an entry. */
 const NAMED_BY: Readonly<Record<string, string>> = {
   workers: "name",
   "network.destinations": "name",
   "gitOps.repositories": "namespace",
 };
 
-/** The order of every other list means nothing. */
+/** Matches the keys of the lists whose order matters. Every other list is sorted before it is compared. */
 const ORDERED = /(?:\.placement|\.imageVerification|\.additionalInstanceTypes|[pP]atches)$/;
 
+/** Returns the first 16 hexadecimal digits of the SHA-256 digest of a value's JSON. */
 export function digestValue(value: unknown): string {
   return createHash("sha256").update(JSON.stringify(value)).digest("hex").slice(0, 16);
 }
 
+/** Returns an image's AMI ID, or else its name and owner. */
 export function nameImage(image: StackConfig["talos"]["image"]): string {
   return "id" in image ? image.id : `${image.name} of ${image.owner}`;
 }
 
-/** `secrets`: a digest of each secret key's ciphertext. */
+/**
+ * Returns the normalized value of every stack file key that a comparison checks.
+ * @param secrets A digest of the ciphertext of each secret key.
+ */
 export function listSettings(config: StackConfig, plan: Plan, secrets: Readonly<Record<string, string>>): Settings {
   const settings: Record<string, Setting> = {};
   const resolved = resolveDefaults(config, plan);
@@ -43,7 +51,7 @@ export function listSettings(config: StackConfig, plan: Plan, secrets: Readonly<
         settings[`${name}.${below}`] = normalize(key, readPath(entry, below));
       }
     }
-    // Tells a missing entry from an unknown one.
+    // This marker shows that the list is known, so that a missing entry counts as absent and not as unknown.
     settings[`${path}[]`] = true;
   }
   for (const key of Object.keys(KEY_EFFECTS).filter((one) => !one.includes("[]"))) {
@@ -55,7 +63,10 @@ export function listSettings(config: StackConfig, plan: Plan, secrets: Readonly<
   return settings;
 }
 
-/** A default that is written out is no change. Patches and certificates are too long to show, and become digests. */
+/**
+ * Returns the configuration with its computed defaults filled in, so that writing out a default is not a change.
+ * Patches and certificates become digests, because they are too long to show.
+ */
 function resolveDefaults(config: StackConfig, plan: Plan): object {
   const { access, account, applications, controlPlane, logs, network, talos } = config;
   const steps = [config.patches?.controlPlane ?? [], ...(config.patches?.pools ?? [])].flat();
@@ -103,7 +114,8 @@ function resolveDefaults(config: StackConfig, plan: Plan): object {
         path: one.path.replace(/(?<=[^./])\/+$/, ""),
       })),
     },
-    // These have no default in the schema, because rules and warnings ask whether they are set.
+    // The defaults of these `applications` keys aren't in the schema, because validation rules and warnings check
+    // whether the keys are set.
     applications: {
       ...resolveGateway(applications),
       secondGateway: applications.secondGateway && resolveGateway(applications.secondGateway),
@@ -116,10 +128,13 @@ function resolveDefaults(config: StackConfig, plan: Plan): object {
   };
 }
 
-/** "@patches/sysctls.yaml (0a1b2c3d)". The digest is of what the patch does, so a new comment in it changes nothing. */
+/**
+ * Returns a label for each patch, such as "@patches/sysctls.yaml (0a1b2c3d)". The digest covers what the patch does, so
+ * a new comment in the patch changes nothing.
+ */
 function namePatches(key: string, entries: readonly unknown[] = [], steps: readonly PatchStep[]): readonly string[] {
   return entries.map((entry, index) => {
-    // Each pool has the steps of the shared patches again.
+    // The set removes duplicates, because every pool repeats the steps of the shared patches.
     const own = [...new Set(steps.filter(({ where }) => where.startsWith(`palisade:${key}[${index}]`)))];
     const isFile = typeof entry === "string" && !/[\n ]|^[[{]/.test(entry);
     const name = isFile ? entry : [...new Set(own.map(({ kind }) => kind || "v1alpha1"))].join(", ");
@@ -127,7 +142,10 @@ function namePatches(key: string, entries: readonly unknown[] = [], steps: reado
   });
 }
 
-/** Sorts keys and lists. An empty list or map is the same as none. */
+/**
+ * Sorts the keys of a value, and a list whose order doesn't matter. An empty list or map becomes null, like a key that
+ * isn't set.
+ */
 function normalize(key: string, value: unknown): Setting {
   const sorted = sortKeys(value);
   if (typeof sorted !== "object" || sorted === null) return sorted;
@@ -143,7 +161,10 @@ function sortKeys(value: unknown): Setting {
   return Object.fromEntries(keys.sort().map((key) => [key, sortKeys(value[key])]));
 }
 
-/** The keys that both sides know, and that differ. A section or entry that appears or disappears is one change. */
+/**
+ * Returns the changes of the keys that both sides know. A section or list entry that appears or disappears is a single
+ * change.
+ */
 export function listChanges(before: Settings, after: Settings): readonly SettingChange[] {
   const read = (side: Settings, key: string): Setting | undefined =>
     key in side ? side[key] : side[key.replace(/\[[^\]]+\]$/, "[]")] && null;

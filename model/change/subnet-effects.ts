@@ -1,4 +1,4 @@
-/** Which changes of an existing VPC's subnets a running cluster can follow. */
+/** Finds the changes of an existing VPC's subnets that a running cluster can't follow. */
 
 import type { Setting } from "../../config/schema/change";
 import type { Comparison } from "./comparison";
@@ -9,8 +9,9 @@ function toWords(value: Setting | undefined): readonly string[] {
 }
 
 /**
- * Nodes admit each other by subnet, and are replaced one at a time. So old and new nodes must both know the subnets of
- * every zone that either of them is in. Public and database subnets have no nodes.
+ * Rejects a change of `network.subnets` in a zone that the cluster uses. Nodes admit each other by subnet, and are
+ * replaced one at a time, so old and new nodes must both know the subnets of every zone that either of them is in.
+ * Public and database subnets may change, because they have no nodes.
  */
 export function compareSubnets({ before, after, findChange }: Comparison): readonly Effect[] {
   const key = "network.subnets";

@@ -1,4 +1,4 @@
-/** What a change does to the Auto Scaling groups of workers. */
+/** Computes what a change does to the Auto Scaling groups of workers. */
 import { grouped } from "../grouped";
 import type { Comparison } from "./comparison";
 import type { Group } from "./configuration";
@@ -7,10 +7,11 @@ import { holdsNodes } from "./instance-effects";
 
 interface Pair {
   readonly old: Group;
-  /** Undefined if the group is removed. */
+  /** The Auto Scaling group after the change, or undefined if the change removes it. */
   readonly now: Group | undefined;
 }
 
+/** Returns the effects of a change on workers: the nodes that it replaces, and the capacity that it removes. */
 export function compareWorkers(comparison: Comparison): readonly Effect[] {
   const [before, after] = [comparison.before.groups, comparison.after.groups];
   if (before === undefined || after === undefined) return [];
@@ -45,7 +46,10 @@ function toSteps(groups: readonly Pair[], action: Step["action"]): readonly Step
   return groups.map(({ old }) => ({ target: "workers", name: old.name, action }));
 }
 
-/** A group keeps its size, whatever `size` says, until a bound cuts it. */
+/**
+ * Returns the capacity that a pool loses because its groups are removed or get a lower `max`. A change of `size` has no
+ * such effect, because a group keeps its current size until a bound cuts it.
+ */
 function compareBounds({ findCauses }: Comparison, pool: string, groups: readonly Pair[]): readonly Effect[] {
   const removed = groups.filter(({ now }) => now === undefined);
   const cut = groups.filter(({ old, now }) => (now?.max ?? 0) < old.max);
