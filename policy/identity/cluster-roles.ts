@@ -1,4 +1,7 @@
-/** The IAM roles of nodes, functions and add-ons have the permissions that the stack file gives them, and no others. */
+/**
+ * Checks that the IAM roles of nodes, Lambda functions and add-ons have only the permissions that the stack file gives
+ * them.
+ */
 import { type Check, eachRule, fail, inconclusive, PASS } from "../rule";
 import { spellDocs } from "../spelling";
 import { ROLE } from "../stack/aws-types";
@@ -10,7 +13,10 @@ import { allowStatements } from "./iam";
 
 const INLINE = "aws:iam/rolePolicy:RolePolicy";
 
-/** The property that names the role, by type. The exclusive types also remove policies, and so Palisade's denials. */
+/**
+ * The resource types that change the permissions of an IAM role, each with the property that names the role. The
+ * "Exclusive" types also remove IAM policies from the role, including Palisade's Deny statements.
+ */
 export const ROLE_PROPERTIES: Readonly<Record<string, string>> = {
   [INLINE]: "role",
   "aws:iam/rolePolicyAttachment:RolePolicyAttachment": "role",
@@ -30,24 +36,28 @@ export const clusterRoles = eachRule({
   check: (resource, stack) => (isAddedByTeam(stack, resource) ? checkTarget(stack, resource) : [PASS]),
 });
 
+/** Checks that a team's inline policy or policy attachment changes none of Palisade's IAM roles. */
 function checkTarget(stack: StackView, resource: ResourceView): readonly Check[] {
   if (onlyDenies(stack, resource)) return [PASS];
   const property = ROLE_PROPERTIES[resource.type] ?? "";
   const { resources, externalIds, unknown } = stack.refer(resource, [property], ROLE);
-  // IAM compares the names of roles without regard to case.
+  // Role names are compared in lower case, because IAM ignores their case.
   const named = new Set(externalIds.map((name) => name.toLowerCase()));
   const own = stack
     .ofType(ROLE)
     .filter((role) => isFromStackFile(role.urn) && (resources.includes(role) || named.has(String(role.props["name"]))))
     .map(({ name }) => name);
-  // `bootstrap` creates the deploy role, so it is not in the stack.
+  // The deploy role is recognized by its name, because the `bootstrap` command creates it outside the stack.
   const deploy = named.has(`palisade-${policyFactsOf(stack).environment}-deploy`) ? ["deploy"] : [];
   const changed = [...own, ...deploy];
   if (changed.length > 0) return [fail(`changes the permissions of Palisade's role ${changed.join(", ")}`)];
   return [unknown && resources.length === 0 ? inconclusive(`${property} is not known, and may be Palisade's`) : PASS];
 }
 
-/** An inline policy with the name of one of Palisade's would replace it. */
+/**
+ * Returns whether a resource is an inline IAM policy that can only take permissions away. It must have no Allow
+ * statement, and must not have the name of one of Palisade's inline policies, which it would replace.
+ */
 function onlyDenies(stack: StackView, { type, props }: ResourceView): boolean {
   if (type !== INLINE || allowStatements(at(props, "policy"))?.length !== 0) return false;
   return !stack.ofType(INLINE).some((other) => isFromStackFile(other.urn) && other.props["name"] === props["name"]);

@@ -1,3 +1,7 @@
+/**
+ * Checks that the resource policies of buckets, secrets, KMS keys, topics and queues admit no other AWS account, and
+ * that the cluster's buckets and secrets require TLS.
+ */
 import { auditBuckets, backupBuckets } from "../backups/buckets";
 import { type Check, fail, inconclusive, type Judgement, judged, judgeEach, must, PASS, stackRule } from "../rule";
 import { isBlockedInAccount } from "../stack/account-defaults";
@@ -34,13 +38,20 @@ export const dataPolicies = stackRule({
   ],
 });
 
+/**
+ * The resource types that set the resource policy of a bucket, secret or KMS key. `property` names that target, and
+ * `targets` lists the types that it may have.
+ */
 const POLICY_RESOURCES = [
   { type: "aws:s3/bucketPolicy:BucketPolicy", property: "bucket", targets: [BUCKET] },
   { type: "aws:secretsmanager/secretPolicy:SecretPolicy", property: "secretArn", targets: [SECRET] },
   { type: "aws:kms/keyPolicy:KeyPolicy", property: "keyId", targets: KEY_TYPES },
 ] as const;
 
-/** Policies that a team sets on a bucket, secret or key outside the stack. The others are evaluated with their resource. */
+/**
+ * Evaluates the resource policies that a team sets on a bucket, secret or KMS key outside the stack. A resource policy
+ * whose target is in the stack is evaluated together with that target instead.
+ */
 function judgeExternalPolicies(stack: StackView): readonly Judgement[] {
   return POLICY_RESOURCES.flatMap(({ type, property, targets }) =>
     stack
@@ -57,6 +68,10 @@ const NOT_KNOWN = inconclusive(
   "its policy is not known, is no policy document, or is set twice (AWS keeps the last one)",
 );
 
+/**
+ * Checks the resource policy of a bucket or secret. Those of the cluster must deny requests without TLS and requests
+ * from other accounts. A team's own must only stay closed to the public and to other accounts.
+ */
 function checkStore(stack: StackView, store: ResourceView): readonly Check[] {
   const statements = policyOn(stack, store);
   if (statements === "unknown") return [NOT_KNOWN];
@@ -83,13 +98,19 @@ function checkStore(stack: StackView, store: ResourceView): readonly Check[] {
   ];
 }
 
+/**
+ * Returns whether a bucket or secret serves the cluster: it has a `palisade:role` tag, or holds backups or audit logs.
+ */
 function isForCluster(stack: StackView, store: ResourceView): boolean {
   return (
     tagOf(store, "palisade:role") !== undefined || [...backupBuckets(stack).all, ...auditBuckets(stack)].includes(store)
   );
 }
 
-/** By default a bucket or secret admits only its own account, so an application's store needs no policy. */
+/**
+ * Checks that the resource policy of a team's own bucket or secret admits neither the public nor another account. No
+ * Deny statement is required, because by default a bucket or secret admits only its own account.
+ */
 function checkTeamStore(stack: StackView, store: ResourceView, statements: readonly Statement[]): readonly Check[] {
   const isBucket = store.type.startsWith("aws:s3/");
   const isHarmless = (statement: Statement): boolean =>
@@ -101,13 +122,19 @@ function checkTeamStore(stack: StackView, store: ResourceView, statements: reado
   ];
 }
 
-/** An OIDC issuer's discovery document and signing keys are public by design. */
+/**
+ * Returns whether a statement allows at most reading an OIDC issuer's discovery document and signing keys, which are
+ * public by design.
+ */
 function opensDiscoveryOnly(statement: Statement): boolean {
   const isDiscovery = /\/(?:\.well-known\/openid-configuration|jwks(?:\.json)?|keys\.json)$/;
   return opensFilesOnly(statement) && statement.resources.every((name) => isDiscovery.test(name));
 }
 
-/** Holds the public keys of an identity provider, which everybody must be able to read. */
+/**
+ * Returns whether a bucket hosts an OIDC issuer's discovery document. Such a bucket holds the issuer's public keys,
+ * which everybody must be able to read.
+ */
 function isIssuer(stack: StackView, store: ResourceView): boolean {
   const objects = ["aws:s3/bucketObject:BucketObject", "aws:s3/bucketObjectv2:BucketObjectv2"].flatMap(
     (type) => stack.referrers(store, type, "bucket").resources,
@@ -115,33 +142,42 @@ function isIssuer(stack: StackView, store: ResourceView): boolean {
   return objects.some(({ props }) => props["key"] === ".well-known/openid-configuration");
 }
 
+/** Returns whether a statement allows nothing but `s3:GetObject` on objects that it names without wildcards. */
 function opensFilesOnly({ effect, actions, allBut, resources, allResourcesBut }: Statement): boolean {
   if (effect === "Deny") return true;
   const isReading = !allBut && actions.every((action) => action.toLowerCase() === "s3:getobject");
   return isReading && !allResourcesBut && resources.every((name) => !/[*?]/.test(name));
 }
 
-/** For everybody, every action and the whole store. A bucket has objects below it. */
+/**
+ * Returns whether a statement denies every action to every principal on the entire secret, or on the bucket and all of
+ * its objects. The statement's conditions are ignored.
+ */
 function deniesEverything(statement: Statement, store: ResourceView): boolean {
   const { actions, allBut, resources, allResourcesBut } = statement;
   if (allBut || allResourcesBut || !deniesEverybody(statement)) return false;
   if (!actions.some((action) => matchesEveryAction(action) || matchesWholeService(action))) return false;
   if (store.type === SECRET) return isAboutSecret(statement, store);
-  // "<bucket>*" means the bucket and its objects, "<bucket>/*" the objects only; a longer path is a part of them.
+  // "<bucket>*" covers the bucket and its objects. "<bucket>/*" covers only the objects, so the bucket must be listed
+  // too. A longer path covers only some of the objects.
   return resources.some((name) => {
     const [, bucket = "", objects] = /^([^/]*?)(\/?)\*+$/.exec(name) ?? [];
     return objects === "" || (objects === "/" && resources.includes(bucket));
   });
 }
 
+/** Matches the negated string and ARN condition operators, such as StringNotEquals, in lower case. */
 const DIFFERS = /^(?:string|arn)not(?:equals|equalsignorecase|like)(?:ifexists)?$/;
 
-/** Accounts, organisations and principals that a Deny leaves out; undefined where it is about something else, or leaves out more. */
+/**
+ * Returns the accounts, organizations or principals that the conditions of a Deny statement exempt. Returns undefined
+ * unless exactly one condition names callers and any other condition only exempts AWS services.
+ */
 function sparedCallers(conditions: readonly Condition[]): readonly string[] | undefined {
   const callers = conditions.filter(
     ({ operator, key }) => /^aws:principal(?:account|arn|orgid)$/.test(key) && DIFFERS.test(operator),
   );
-  // Services call without an account of their own; an Allow says what each may do.
+  // AWS services may be exempt, because they call without an account of their own and still need an Allow statement.
   const isAboutServices = (one: Condition) =>
     isBool(one, "aws:principalisawsservice", "false") ||
     (one.key === "aws:principalservicename" && DIFFERS.test(one.operator));
@@ -149,7 +185,11 @@ function sparedCallers(conditions: readonly Condition[]): readonly string[] | un
   return callers.length === 1 && others.length === 0 ? callers[0]?.values : undefined;
 }
 
-/** KMS answers over TLS only. None of these answers another account that its policy does not name. */
+/**
+ * Checks that the resource policy of a KMS key, topic or queue names no other account. No Deny statement is required,
+ * because KMS accepts only TLS, and none of the three services admits an account that the resource policy does not
+ * name.
+ */
 function checkNamed(stack: StackView, target: ResourceView): Check {
   const statements = policyOn(stack, target);
   return statements === "unknown"
@@ -157,6 +197,7 @@ function checkNamed(stack: StackView, target: ResourceView): Check {
     : checkAccounts(stack, statements === "absent" ? [] : statements.flatMap(callersOf));
 }
 
+/** Returns the principals that an Allow statement names, and the values of its conditions on the caller. */
 function callersOf({ effect, principals, conditions }: Statement): readonly string[] {
   const named = conditions.filter(({ key }) =>
     /^(?:aws:(?:principal(?:account|arn)|sourceowner)|kms:calleraccount)$/.test(key),
@@ -164,6 +205,7 @@ function callersOf({ effect, principals, conditions }: Statement): readonly stri
   return effect === "Deny" ? [] : [...principals.map(({ name }) => name), ...named.flatMap(({ values }) => values)];
 }
 
+/** Checks that each account in a list of ARNs and account IDs is one that the stack is deployed to. */
 function checkAccounts(stack: StackView, names: readonly string[]): Check {
   const own = accountsOf(stack);
   const accounts = names.flatMap((name) => accountOf(name) ?? []);

@@ -1,4 +1,7 @@
-/** `bootstrap` creates the deploy role outside the stack, so these rules read what the stack file says about it. */
+/**
+ * Checks that the deploy role cannot become an administrator. The `bootstrap` command creates that role outside the
+ * stack, so these policies read its settings in the stack file instead of a resource.
+ */
 import { eachRule, inconclusive, must } from "../rule";
 import { spellDocs } from "../spelling";
 import { ENVIRONMENT, isProduction, policyFactsOf } from "../stack/environment";
@@ -50,7 +53,7 @@ export const deployPermissions = eachRule({
   },
 });
 
-/** They hand out access to accounts, or lift the organization's limits, whichever resource they name. */
+/** The IAM actions that grant access to accounts or lift the organization's limits, whichever resource they name. */
 const ORGANIZATION_ACTIONS = [
   ...["AttachPolicy", "DetachPolicy", "LeaveOrganization", "MoveAccount", "UpdatePolicy"].map(
     (name) => `organizations:${name}`,
@@ -62,9 +65,13 @@ const ORGANIZATION_ACTIONS = [
   "sts:AssumeRoot",
 ];
 
-/** Writing the policy of one identity is enough: it can be given every permission, whatever its name or tags. */
+/**
+ * Matches the IAM actions that write or attach a policy, or delete a permissions boundary. Allowing them on a single
+ * identity is enough to escalate, because that identity can be given every permission, whatever its name or tags.
+ */
 const WRITES_POLICY = /^iam:(?:(?:Attach|Put)\w+Policy|CreatePolicyVersion|Delete\w+Boundary)$/;
 
+/** Returns the actions of an Allow statement with which the deploy role could become an administrator. */
 function listEscalations(statement: Statement): readonly string[] {
   const { resources, conditions } = statement;
   const reaches = (action: string) =>

@@ -1,3 +1,6 @@
+/**
+ * Checks that workers don't share the IAM role of control plane nodes, and cannot read the secret with the CA's key.
+ */
 import { authoritySecrets } from "../keys/authority";
 import { type Check, fail, inconclusive, type Judgement, judged, PASS, stackRule } from "../rule";
 import { INSTANCE, LAUNCH_TEMPLATE, ROLE } from "../stack/aws-types";
@@ -10,6 +13,7 @@ import { statementsOfRole } from "./role-permissions";
 
 const PROFILE = "aws:iam/instanceProfile:InstanceProfile";
 const READ = "secretsmanager:GetSecretValue";
+/** The AWS managed policies that allow reading every secret. */
 const READ_ALL = ["AdministratorAccess", "PowerUserAccess", "SecretsManagerReadWrite"];
 const SHARED = "has the IAM role of control plane nodes; give it one of its own";
 
@@ -27,7 +31,7 @@ export const nodeRoles = stackRule({
     const controlPlanes = new Set(nodes.filter(({ kind }) => kind === "control-plane").map(({ role }) => role));
     return nodes.flatMap(({ node: { urn }, kind, role }): readonly Judgement[] => {
       if (kind === "worker") return judged(urn, checkWorker(stack, role, controlPlanes));
-      // Instances that are no nodes may have any role but this one.
+      // An instance that is not a node may have any IAM role except that of the control plane nodes.
       if (kind === "control-plane" || typeof role === "string" || !controlPlanes.has(role)) return [];
       const unclear =
         "has the IAM role of control plane nodes, but neither its machine configuration nor a tag says that it is one";
@@ -36,6 +40,7 @@ export const nodeRoles = stackRule({
   },
 });
 
+/** The IAM role of an instance or launch template. "unknown" also stands for a role that is not in the stack. */
 type Role = ResourceView | "none" | "unknown";
 
 function checkWorker(stack: StackView, role: Role, controlPlanes: ReadonlySet<Role>): readonly Check[] {
@@ -51,7 +56,10 @@ function checkWorker(stack: StackView, role: Role, controlPlanes: ReadonlySet<Ro
   ];
 }
 
-/** By the machine configuration that it boots with; a tag counts where that is not known. */
+/**
+ * Returns whether an instance or launch template is a control plane node, a worker or something else. Its machine
+ * configuration decides, and the `palisade:role` tag is used if the configuration is not known.
+ */
 function kindOf(stack: StackView, node: ResourceView): NodeRole | "other" | "unknown" {
   const tag = tagOf(node, "palisade:role");
   const kind = rolesByConfig(stack).get(node.urn) ?? tag;
@@ -59,6 +67,7 @@ function kindOf(stack: StackView, node: ResourceView): NodeRole | "other" | "unk
   return typeof tag === "string" ? "other" : "unknown";
 }
 
+/** Returns the IAM role in the instance profile of an instance or launch template. */
 function roleOf(stack: StackView, node: ResourceView): Role {
   const profile = at(node.props, "iamInstanceProfile");
   if (profile === undefined || profile === "") return "none";
@@ -70,6 +79,7 @@ function roleOf(stack: StackView, node: ResourceView): Role {
     : (stack.refer(found, ["role"], ROLE).resources[0] ?? "unknown");
 }
 
+/** Checks that a worker's IAM role cannot read any secret that holds the CA's key. */
 function reading(stack: StackView, role: ResourceView): Check {
   const { statements, ofAws, isPartial } = statementsOfRole(stack, role);
   const secrets = authoritySecrets(stack);
@@ -80,14 +90,20 @@ function reading(stack: StackView, role: ResourceView): Check {
   return isPartial ? inconclusive(`not all permissions of its role ${role.name} are known`) : PASS;
 }
 
-/** Conditions are ignored: this rule does not check which requests meet them. */
+/**
+ * Returns whether an IAM statement may allow reading a secret. Its conditions are ignored, because this policy does not
+ * check which requests meet them.
+ */
 function mayRead(statement: Statement, secret: ResourceView): boolean {
   const { effect, resources, allResourcesBut } = statement;
   const isMeant = allResourcesBut || resources.some((pattern) => mayName(pattern, secret));
   return effect === "Allow" && covers(statement, READ) && isMeant;
 }
 
-/** AWS adds characters to the name of a secret, so a pattern names it if one begins as the other does. */
+/**
+ * Returns whether a resource pattern may match the ARN of a secret. AWS adds random characters to the secret's name, so
+ * it is enough that the name and the pattern's literal start begin alike.
+ */
 function mayName(pattern: string, { props }: ResourceView): boolean {
   const [, , service = "*", , , kind = "*", ...rest] = pattern.split(":");
   if (!matchesWildcard(service, "secretsmanager") || !matchesWildcard(kind, "secret")) return false;

@@ -1,4 +1,7 @@
-/** The roles that a team's pods assume. Whoever takes over a pod has them, so they must name their resources. */
+/**
+ * Checks the IAM roles that a team's pods assume. Whoever takes over a pod gets its role, so the role's permissions
+ * must name their resources.
+ */
 import { type Check, fail, judged, stackRule } from "../rule";
 import { FUNCTION, ROLE } from "../stack/aws-types";
 import { policyFactsOf } from "../stack/environment";
@@ -20,20 +23,29 @@ export const podRoles = stackRule({
   judge: (stack) => listPodRoles(stack).flatMap((role) => judged(role.urn, checkRole(stack, role))),
 });
 
-/** Roles that trust a service account, and those that such a role may assume in turn. */
+/**
+ * Returns the team's IAM roles that trust a Kubernetes service account, and the roles that those may assume in turn.
+ */
 function listPodRoles(stack: StackView): readonly ResourceView[] {
   const roles = stack.ofType(ROLE).filter(({ urn }) => !isFromStackFile(urn));
   const found = new Set(roles.filter((role) => readTrust(role).some((one) => trustsPods(stack, one))));
-  // The loop also visits the roles that it adds.
+  // Iterating over a Set also visits the roles that the loop adds, so it follows chains of roles to their end.
   for (const caller of found) for (const role of roles) if (trustsRole(role, caller)) found.add(role);
   return [...found];
 }
 
-/** ACC-05 reports a trust policy that is not known. */
+/**
+ * Returns the Allow statements of an IAM role's trust policy. It returns none if the trust policy is not known, because
+ * `trust-must-name-who-and-when` (ACC-05) reports that.
+ */
 function readTrust({ props }: ResourceView): readonly Statement[] {
   return allowStatements(at(props, "assumeRolePolicy")) ?? [];
 }
 
+/**
+ * Returns whether a trust policy statement admits pods: through EKS Pod Identity, the cluster's OIDC provider, or a
+ * condition on a Kubernetes subject.
+ */
 function trustsPods(stack: StackView, { principals, conditions }: Statement): boolean {
   const issuers = stack
     .ofType("aws:iam/openIdConnectProvider:OpenIdConnectProvider")
@@ -45,6 +57,7 @@ function trustsPods(stack: StackView, { principals, conditions }: Statement): bo
   );
 }
 
+/** Returns whether the trust policy of `role` names the role `caller`, as a principal or in a condition. */
 function trustsRole(role: ResourceView, caller: ResourceView): boolean {
   const isCaller = (arn: string): boolean => arn.includes(":role/") && arn.split("/").at(-1) === caller.props["name"];
   return readTrust(role).some(({ principals, conditions }) =>
@@ -53,8 +66,9 @@ function trustsRole(role: ResourceView, caller: ResourceView): boolean {
 }
 
 /**
- * AWS managed policies whose documents, as moto 5.2.1 ships them, fail this policy. A stack does not show those
- * documents, so this is a selection of the common ones. `permissions-must-be-named` rejects the wider ones.
+ * The AWS managed policies that are too broad for a pod's role, according to their documents in moto 5.2.1. A stack
+ * does not show those documents, so this is a selection of the common ones. `permissions-must-be-named` rejects the
+ * even broader ones.
  */
 const WIDE_POLICIES: ReadonlySet<string> = new Set(
   `AWSBackupServiceRolePolicyForBackup AWSBackupServiceRolePolicyForS3Backup AWSCodeBuildAdminAccess
@@ -71,7 +85,10 @@ const WIDE_POLICIES: ReadonlySet<string> = new Set(
   SecurityAudit SupportUser`.split(/\s+/),
 );
 
-/** `permissions-must-be-named` reports a document that is not known. */
+/**
+ * Returns a failure for each permission of a pod's IAM role that is too broad. Policy documents that are not known are
+ * skipped, because `permissions-must-be-named` reports them.
+ */
 function checkRole(stack: StackView, role: ResourceView): readonly Check[] {
   const { statements, ofAws } = statementsOfRole(stack, role);
   const isDenied = (action: string): boolean => statements.some((statement) => refuses(statement, action));
@@ -87,6 +104,7 @@ function checkRole(stack: StackView, role: ResourceView): readonly Check[] {
   return problems.map((problem) => fail(`allows ${problem}`));
 }
 
+/** Describes the sensitive permissions that a statement grants too broadly, such as "s3:GetObject on every bucket". */
 function describeGrants(
   stack: StackView,
   statement: Statement,
@@ -106,14 +124,18 @@ function describeGrants(
   });
 }
 
-/** Undefined if the statement names resources of the team's. */
+/**
+ * Describes the resources on which a statement allows a group of sensitive actions, such as "every bucket". Returns
+ * undefined if the statement names only specific resources that are not Palisade's.
+ */
 function describeReach(stack: StackView, statement: Statement, group: SensitiveActions): string | undefined {
   const { resources, allResourcesBut } = statement;
   const reaches = (name: string): boolean =>
     group.formats.some((format) => resources.some((pattern) => matchesNamed(pattern, format, name)));
   if (allResourcesBut || reaches(ANY_NAME)) return `every ${group.noun}`;
   const { environment } = policyFactsOf(stack);
-  // The prefixes of model/names.ts. A parameter's ARN drops the first slash.
+  // Palisade's resource names start with these prefixes (see model/names.ts). The ARN of an SSM parameter drops the
+  // leading slash of its name.
   const prefixes = [`palisade-${environment}-`, `palisade/${environment}/`, `/palisade/${environment}/`];
   if (environment !== undefined && prefixes.some((prefix) => reaches(`${prefix}${ANY_NAME}`)))
     return `every ${group.noun} of Palisade`;
@@ -121,17 +143,23 @@ function describeReach(stack: StackView, statement: Statement, group: SensitiveA
   return functions.some(({ props }) => reaches(String(props["name"]))) ? "a function of Palisade" : undefined;
 }
 
-/** For services that the table lacks: "timestream:*" on "database/*". */
+/**
+ * Returns whether a statement allows every action of a service on every resource of a type, such as "timestream:*" on
+ * "database/*". This covers the services that `SENSITIVE_ACTIONS` does not list.
+ */
 function allowsWholeType({ actions, resources }: Statement): boolean {
   const services = actions.filter(matchesWholeService).map((action) => action.toLowerCase().split(":")[0]);
   return resources.some((pattern) => {
     const [, , service, , , ...rest] = pattern.split(":");
-    // In S3 the first part is the name of a bucket, not a type.
+    // S3 is excluded, because its ARNs have a bucket name where other services have the resource type.
     return service !== "s3" && services.includes(service) && /^[\w-]+[/:]\*$/.test(rest.join(":"));
   });
 }
 
-/** Keys that select some resources of a type, or the service on whose behalf a key is used. */
+/**
+ * Matches the IAM condition keys that select some resources of a type, or the service on whose behalf a KMS key is
+ * used.
+ */
 const SELECTING_KEYS =
   /^(?:[\w-]+:resourcetag\/.+|s3:(?:existingobjecttag\/.+|dataaccesspointarn)|kms:(?:viaservice|resourcealiases|requestalias|encryptioncontext:.+)|secretsmanager:secretid|ecs:cluster|elasticfilesystem:accesspointarn)$/;
 

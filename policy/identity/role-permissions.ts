@@ -1,4 +1,4 @@
-/** What roles may do: no more than their work needs. */
+/** Checks that IAM policies are not overly broad, and collects the permissions of a role for other checks. */
 import { type Check, fail, inconclusive, must, resourceRule } from "../rule";
 import { ROLE } from "../stack/aws-types";
 import type { ResourceView, StackView } from "../stack/stack";
@@ -18,6 +18,7 @@ import {
 } from "./iam";
 import { ANY_NAME } from "./sensitive-actions";
 
+/** The resource types whose `policy` property is an identity-based IAM policy document. */
 const DOCUMENTS = [
   "aws:iam/policy:Policy",
   "aws:iam/rolePolicy:RolePolicy",
@@ -25,7 +26,7 @@ const DOCUMENTS = [
   "aws:iam/groupPolicy:GroupPolicy",
 ];
 const EXCLUSIVE = "aws:iam/rolePolicyAttachmentsExclusive:RolePolicyAttachmentsExclusive";
-/** Property that names managed policies, by type. */
+/** The resource types that attach managed IAM policies, each with the property that holds the policy ARNs. */
 const ATTACHMENTS: Readonly<Record<string, string>> = {
   [ROLE]: "managedPolicyArns",
   "aws:iam/rolePolicyAttachment:RolePolicyAttachment": "policyArn",
@@ -62,7 +63,10 @@ function checkDocument(document: Value | undefined, path: string): readonly Chec
   return statements.flatMap((statement) => checkStatement(statement, path));
 }
 
-/** Whether this policy reports the statement, so that no other needs to. */
+/**
+ * Returns whether `permissions-must-be-named` rejects an Allow statement, so that other policies need not report it
+ * again.
+ */
 export function isRejectedOutright(statement: Statement): boolean {
   return checkStatement(statement, "").some(({ outcome }) => outcome === "fail");
 }
@@ -85,7 +89,7 @@ function checkStatement(statement: Statement, path: string): readonly Check[] {
   ];
 }
 
-/** Each of these leads to every other right, directly or through a machine that has it. */
+/** The IAM actions that lead to every other permission, directly or through a machine that has it. */
 const ESCALATING = [
   ...["AddUserToGroup", "AttachGroupPolicy", "AttachRolePolicy", "AttachUserPolicy", "CreateAccessKey"],
   ...["CreateLoginProfile", "CreatePolicyVersion", "DeleteRolePermissionsBoundary", "DeleteUserPermissionsBoundary"],
@@ -93,19 +97,27 @@ const ESCALATING = [
   ...["PutUserPolicy", "SetDefaultPolicyVersion", "UpdateAssumeRolePolicy", "UpdateLoginProfile"],
 ].map((name) => `iam:${name}`);
 
-/** Whether a pattern stands for everything of a kind, in whatever partition, region and account. A path or the beginning of a name does not. */
+/**
+ * Returns whether an ARN pattern matches every resource of one type, in whichever partition, region and account. A
+ * pattern that names a path or the start of a name does not.
+ *
+ * @param kind The ARN from the service up to the resource's name, such as "iam::0:role/".
+ */
 export function matchesAny(pattern: string, kind: string): boolean {
   const [arn, , service, , , ...name] = pattern.split(":");
   const anywhere = name.length === 0 ? pattern : [arn, "*", service, "*", "*", ...name].join(":");
   return matchesWildcard(anywhere, `arn:aws:${kind}${ANY_NAME}`);
 }
 
-/** The actions by which a statement hands over the account; none where it names the identities, or conditions limit what they get. */
+/**
+ * Returns the actions with which a statement allows taking over the account. Returns none if the statement names the
+ * identities that it applies to, or if a condition limits those identities or what they can be given.
+ */
 export function escalatingActions(statement: Statement): readonly string[] {
   const { resources, allResourcesBut } = statement;
   const isAnybody = (pattern: string) =>
     ["role", "user", "group", "policy"].some((kind) => matchesAny(pattern, `iam::0:${kind}/`));
-  // To attach only AWS's administrator policy is no limit.
+  // A condition that permits attaching a broad AWS managed policy, such as AdministratorAccess, is no real limit.
   const conditions = statement.conditions.filter(
     ({ values }) => !values.some((arn) => WIDE.test(awsPolicyOf(arn) ?? "")),
   );
@@ -114,14 +126,17 @@ export function escalatingActions(statement: Statement): readonly string[] {
   return ESCALATING.filter((action) => covers(statement, action));
 }
 
-/** Each reads what others keep secret, where it holds for every key or secret. */
+/** The IAM actions that expose other users' secrets if they are allowed on every KMS key or on every secret. */
 const READING = [
   { action: "kms:Decrypt", kind: "kms:r:0:key/" },
   { action: "kms:ReEncryptFrom", kind: "kms:r:0:key/" },
   { action: "secretsmanager:GetSecretValue", kind: "secretsmanager:r:0:secret:" },
 ] as const;
 
-/** The actions by which a statement reads every secret; none where a condition says which, or through what service. */
+/**
+ * Returns the actions with which a statement allows reading every secret. Returns none for a statement with any
+ * condition, because that may select the secrets or the service through which they are read.
+ */
 function readingActions(statement: Statement): readonly string[] {
   const { resources, allResourcesBut, conditions } = statement;
   if (conditions.length > 0) return [];
@@ -131,10 +146,11 @@ function readingActions(statement: Statement): readonly string[] {
   ).map(({ action }) => action);
 }
 
-/** AWS managed policies for whole services, every secret, or administrators. */
+/** Matches the names of AWS managed policies that grant entire services, every secret, or administrator access. */
 const WIDE =
   /(?:Full_?Access(?:_?V\d+)?|PowerUser(?:Access)?|ReadWrite|Administrators?(?:Access)?(?:-\w+)?)$|SecretsManager/;
 
+/** Checks that a resource attaches no overly broad AWS managed policy. `property` holds the policy ARNs. */
 function checkAttached({ props }: ResourceView, property: string): readonly Check[] {
   const arns = elements(at(props, property));
   if (isHidden(arns) || arns.some(isHidden)) return [inconclusive(`${property} is not known`)];
@@ -146,14 +162,16 @@ function checkAttached({ props }: ResourceView, property: string): readonly Chec
 
 const MANAGED = "aws:iam/policy:Policy";
 
+/** The permissions of an IAM role, as far as the stack shows them. */
 export interface RoleStatements {
   readonly statements: readonly Statement[];
-  /** Names of AWS's own policies that it has. */
+  /** The names of the AWS managed policies that are attached to the role. */
   readonly ofAws: readonly string[];
-  /** There is more that is not known, or that is not in the stack. */
+  /** True if the role may have more permissions, from IAM policies that are not known or not in the stack. */
   readonly isPartial: boolean;
 }
 
+/** Collects the permissions of an IAM role from its inline policies and from the managed policies attached to it. */
 export function statementsOfRole(stack: StackView, role: ResourceView): RoleStatements {
   const beside = stack.referrers(role, "aws:iam/rolePolicy:RolePolicy", "role");
   const attached = [
@@ -177,6 +195,10 @@ export function statementsOfRole(stack: StackView, role: ResourceView): RoleStat
   };
 }
 
+/**
+ * Returns the managed IAM policies that a property names: the documents of those in the stack, and the names of AWS's
+ * own.
+ */
 function attachedPolicies(stack: StackView, resource: ResourceView, property: string) {
   const { resources, externalIds, unknown } = stack.refer(resource, [property], MANAGED);
   const ofAws = externalIds.flatMap((arn) => awsPolicyOf(arn) ?? []);
@@ -187,7 +209,7 @@ function attachedPolicies(stack: StackView, resource: ResourceView, property: st
   };
 }
 
-/** Whether a role may do something, somewhere and under some condition. */
+/** Returns whether an IAM role may perform an action on at least one resource, under at least some conditions. */
 export function mayDo({ statements }: Pick<RoleStatements, "statements">, action: string): boolean {
   const isAllowed = statements.some((statement) => statement.effect === "Allow" && covers(statement, action));
   return isAllowed && !statements.some((statement) => refuses(statement, action));

@@ -1,4 +1,6 @@
-/** Who may act in the account: roles only, each for somebody who is named. */
+/**
+ * Checks who may act in the AWS account: there are no IAM users, and each role's trust policy names who may assume it.
+ */
 import { type Check, eachRule, fail, inconclusive, must, PASS, property, resourceRule } from "../rule";
 import { accountOf, accountsOf } from "../stack/accounts";
 import { ROLE } from "../stack/aws-types";
@@ -15,7 +17,10 @@ import {
 
 const NOT_KNOWN = inconclusive("assumeRolePolicy is not known or not a policy document");
 
-/** What makes an IAM user, lets one in, or gives one something. */
+/**
+ * The resource types that create an IAM user or give one credentials or permissions, each with its description for
+ * messages.
+ */
 const OF_USERS: Readonly<Record<string, string>> = {
   "aws:iam/user:User": "an IAM user",
   "aws:iam/accessKey:AccessKey": "an access key, which works until somebody deletes it",
@@ -79,12 +84,18 @@ function checkPrincipal(statement: Statement, { kind, name }: Principal): Check 
   );
 }
 
-/** "BoolIfExists" would also let in requests without the key. */
+/**
+ * Returns whether a statement requires multi-factor authentication. Only the Bool operator counts, because BoolIfExists
+ * would also admit requests without the condition key.
+ */
 export function asksSecondFactor({ conditions }: Statement): boolean {
   return conditions.some((one) => one.operator === "bool" && isBool(one, "aws:multifactorauthpresent", "true"));
 }
 
-/** Services that assume a role for anybody's resource, and say whose it is. EC2, S3 and CloudTrail don't say: a condition would lock them out. */
+/**
+ * Matches the AWS services that assume a role on behalf of any account's resource, and pass that resource's account in
+ * the request. EC2, S3 and CloudTrail don't pass it, so a condition on the source would lock them out.
+ */
 const SAY_FOR_WHOM = /^(?:events|scheduler|states|vpc-flow-logs)\.amazonaws\.com$/;
 
 function checkService(statement: Statement, name: string): Check {
@@ -95,8 +106,9 @@ function checkService(statement: Statement, name: string): Check {
 }
 
 /**
- * A provider such as GitHub's vouches for everybody who has an account there, and the audience is the same for all of them. A SAML provider is the
- * company's own, and says so by the audience.
+ * Checks that a trust policy limits which identities of a federated provider may assume the role. An OIDC provider
+ * needs a condition on the subject, because a provider such as GitHub issues tokens to all of its users, with the same
+ * audience. A SAML provider is the company's own, so a condition on the audience is enough.
  */
 function checkProvider({ conditions }: Statement, name: string): Check {
   const isOpenId = name.includes(":oidc-provider/");
@@ -113,15 +125,21 @@ function checkProvider({ conditions }: Statement, name: string): Check {
   );
 }
 
-/** What comes before the organisation in the subjects of GitHub, GitLab and Terraform. */
+/** Matches the prefix before the organization's name in the OIDC subjects of GitHub, GitLab and Terraform. */
 const BEFORE_ORGANISATION = /^(?:repo:|project_path:|organization:)/;
-/** A cluster vouches for its own accounts only, so a namespace or a name is enough. */
+/**
+ * The prefix of the OIDC subject of a Kubernetes service account. A cluster issues tokens only to its own service
+ * accounts, so naming either the namespace or the name is specific enough.
+ */
 const SERVICE_ACCOUNT = "system:serviceaccount:";
 
-/** "repo:*" is everybody, and so is "repo:<any>/name:*": anybody can give a repository that name. */
+/**
+ * Returns whether an OIDC subject pattern names its organization, or the namespace or name of a service account.
+ * "repo:*" admits everybody, and so does "repo:<any>/name:*", because anybody can give a repository that name.
+ */
 function isSubject(value: string): boolean {
   if (value.startsWith(SERVICE_ACCOUNT)) return /[^*?:]/.test(value.slice(SERVICE_ACCOUNT.length));
-  // GitHub appends "@" and the owner's ID, and no name contains that character.
+  // In a GitHub subject "@" also ends the owner's name: GitHub appends it with the owner's ID, and no name contains it.
   const end = value.startsWith("repo:") ? /[:/@]/ : /[:/]/;
   const [organisation = ""] = value.replace(BEFORE_ORGANISATION, "").split(end);
   return /^[^*?]+$/.test(organisation);

@@ -1,15 +1,16 @@
 /**
- * Actions that read or change data, run code, open a session, or hand out access, with their resources.
- * The selection is Palisade's. test/policy/identity/sensitive-actions.test.ts compares names and ARN formats with AWS'
- * Service Authorization Reference. Actions that only accept `Resource: "*"` are not listed.
+ * Lists the IAM actions that read or change data, run code, open a session or grant access, with the ARN formats of
+ * their resources. The selection is Palisade's. test/policy/identity/sensitive-actions.test.ts compares the names and
+ * ARN formats with AWS's Service Authorization Reference. Actions that only accept `Resource: "*"` are not listed.
  */
 import { matchesWildcard } from "../stack/wildcard";
 
+/** The sensitive IAM actions of one service that apply to the same kind of resource. */
 export interface SensitiveActions {
   readonly actions: readonly string[];
-  /** For messages: "every <noun>". */
+  /** The word for the kind of resource in messages, such as "bucket" in "every bucket". */
   readonly noun: string;
-  /** "<service>:<resource>" of the ARNs, with NAME for each variable part. */
+  /** The ARN formats of the resources, written as "<service>:<resource>" with NAME for each variable part. */
   readonly formats: readonly string[];
 }
 
@@ -17,7 +18,7 @@ function define(prefix: string, noun: string, formats: string, names: string): S
   return { actions: names.split(/\s+/).map((name) => `${prefix}:${name}`), noun, formats: formats.split(" ") };
 }
 
-/** These run code with the function's role. */
+/** The IAM actions that replace a Lambda function's code or configuration, and so can run any code with its role. */
 export const FUNCTION_CODE = define(
   "lambda",
   "function",
@@ -55,7 +56,8 @@ export const SENSITIVE_ACTIONS: readonly SensitiveActions[] = [
     "sqs:NAME",
     "ReceiveMessage SendMessage DeleteMessage PurgeQueue DeleteQueue AddPermission SetQueueAttributes",
   ),
-  // Not Publish: a text message to a phone number has no ARN, and needs it on every resource.
+  // sns:Publish is not listed, because sending a text message to a phone number needs it on every resource: a phone
+  // number has no ARN.
   define("sns", "topic", "sns:NAME", "Subscribe DeleteTopic AddPermission SetTopicAttributes"),
   define("kinesis", "stream", "kinesis:stream/NAME", "GetRecords PutRecord PutRecords DeleteStream PutResourcePolicy"),
   define("firehose", "stream", "firehose:deliverystream/NAME", "PutRecord PutRecordBatch UpdateDestination"),
@@ -115,7 +117,7 @@ export const SENSITIVE_ACTIONS: readonly SensitiveActions[] = [
   ),
 
   FUNCTION_CODE,
-  // GetFunction returns the code and the environment variables.
+  // lambda:GetFunction is sensitive because it returns the function's code and environment variables.
   define(
     "lambda",
     "function",
@@ -130,7 +132,8 @@ export const SENSITIVE_ACTIONS: readonly SensitiveActions[] = [
   define("states", "state machine", "states:stateMachine:NAME", "StartExecution StartSyncExecution UpdateStateMachine"),
   define("glue", "job", "glue:job/NAME", "StartJobRun UpdateJob"),
   define("ec2", "launch template", "ec2:launch-template/NAME", "CreateLaunchTemplateVersion ModifyLaunchTemplate"),
-  // User data is an attribute, and that of a worker has the token with which it joins.
+  // Reading instance attributes is sensitive because they include user data, which for a worker holds the token with
+  // which it joins the cluster.
   define(
     "ec2",
     "instance",
@@ -151,20 +154,26 @@ export const SENSITIVE_ACTIONS: readonly SensitiveActions[] = [
   define("eks", "cluster", "eks:cluster/NAME", "CreateAccessEntry"),
 ];
 
-/** No name has this character, so only a wildcard matches it. */
+/**
+ * A resource name that only a wildcard matches, because no real name contains "~". It is used to test whether an ARN
+ * pattern covers every resource.
+ */
 export const ANY_NAME = "~".repeat(64);
 
-/** Whether a policy's `Resource` matches the resource of that name, in any partition, region and account. */
+/**
+ * Returns whether a `Resource` pattern of an IAM policy matches the resource called `name`, in any partition, region
+ * and account. `format` is the resource's ARN format, such as "s3:NAME/NAME".
+ */
 export function matchesNamed(pattern: string, format: string, name: string): boolean {
-  // IAM completes a short ARN with wildcards.
+  // The missing parts of a shortened ARN count as wildcards, as they do in IAM.
   const [, , service = "*", , , ...rest] = pattern.split(":");
   const [ownService = "", ...parts] = format.split(":");
   if (!matchesWildcard(service, ownService)) return false;
   const wanted = parts.join(":").replace("NAME", name).replaceAll("NAME", ANY_NAME);
   const given = rest.length === 0 ? "*" : rest.join(":");
   if (matchesWildcard(given, wanted)) return true;
-  // One folder of every bucket is still in every bucket.
+  // A pattern for one folder in every bucket still reaches every bucket, so only its bucket part is compared.
   if (format === "s3:NAME/NAME") return given.includes("/") && matchesWildcard(given.replace(/\/.*/s, ""), name);
-  // The console and the SDKs write the ARN of a log group with ":*".
+  // A log group's ARN is also tried with a trailing colon, because the console and the SDKs end it with ":*".
   return ownService === "logs" && matchesWildcard(given, `${wanted}:`);
 }

@@ -1,4 +1,4 @@
-/** Who may do what in the Talos API: roles are enforced, and each client configuration of the stack has one. */
+/** Checks that the Talos API enforces roles, and that each talosconfig in the stack has exactly one role. */
 
 import { parseCertificate } from "../keys/certificates";
 import { mustBe, truth } from "../machine-config/machine-config";
@@ -11,7 +11,10 @@ import { yamlDocuments } from "../stack/yaml-documents";
 
 const ADMIN = "os:admin";
 
-/** Talos 1.13 ignores the field and always enforces roles. Older releases obey it, and somebody who switches it off means it. */
+/**
+ * Requires that no machine configuration turns off RBAC in the Talos API. Talos 1.13 ignores the field and always
+ * enforces roles, but older releases obey it, and setting it to false shows the intent to turn them off.
+ */
 export const talosRoles = machineRule({
   id: "ACC-01",
   name: "talos-roles-must-be-enforced",
@@ -24,7 +27,10 @@ export const talosRoles = machineRule({
   ],
 });
 
-/** People's own talosconfigs come from a command and last a day. No stack has them. */
+/**
+ * Requires each talosconfig in the stack to have one role, which is not os:admin. Users' own talosconfigs are never in
+ * a stack: a command issues them, and they last a day.
+ */
 export const talosconfigs = stackRule({
   id: "ACC-02",
   name: "talosconfigs-must-have-one-role",
@@ -35,13 +41,17 @@ export const talosconfigs = stackRule({
   judge: (stack) => stack.resources.flatMap((resource) => judgeTexts(resource, resource === clusterOf(stack))),
 });
 
+/** Checks that a talosconfig has exactly one role, and that this is not the administrator role. */
 function checkRoles(roles: readonly string[] | undefined, what: string, isAdmin: string): Check {
   if (roles === undefined) return inconclusive(`the roles of ${what} are not known`);
   if (roles.length !== 1) return fail(`${what} must have one role`);
   return must(roles[0] !== ADMIN, isAdmin);
 }
 
-/** `isCluster`: a cluster whose stack holds no talosconfig is as it should be. */
+/**
+ * Evaluates the talosconfigs and Talos client certificates in a resource's properties. A resource without any gets no
+ * result, except the cluster (`isCluster`), which passes because a stack needs no talosconfig.
+ */
 function judgeTexts({ urn, type, props }: ResourceView, isCluster: boolean): readonly Judgement[] {
   const checks = Object.entries(props).flatMap(([name, value]) => {
     const shared = `${name} holds a talosconfig with the role ${ADMIN}, which everybody who reads it shares`;
@@ -49,7 +59,7 @@ function judgeTexts({ urn, type, props }: ResourceView, isCluster: boolean): rea
     const certificate = type.startsWith("talos:") ? at(value, "clientCertificate") : undefined;
     return [
       ...found.map((roles) => checkRoles(roles, `the talosconfig in ${name}`, shared)),
-      // The Talos provider configures nodes, and only an administrator can.
+      // The Talos provider's own certificate may have the administrator role, which it needs to configure nodes.
       ...(typeof certificate === "string" && rolesOf(certificate)?.length !== 1
         ? [fail(`the certificate in ${name} must have one role`)]
         : []),
@@ -58,7 +68,10 @@ function judgeTexts({ urn, type, props }: ResourceView, isCluster: boolean): rea
   return checks.length === 0 && !isCluster ? [] : judged(urn, checks);
 }
 
-/** Roles of each context of a talosconfig; nothing for any other text. A kubeconfig has a list of contexts, and no `crt`. */
+/**
+ * Returns the roles of each context in a talosconfig, or an empty list for any other text. A kubeconfig is not mistaken
+ * for one, because its contexts are a list and have no `crt`.
+ */
 function talosconfigRoles(text: string): readonly (readonly string[] | undefined)[] {
   if (!/^[ {"]*contexts"?:/m.test(text) || !text.includes("crt")) return [];
   const read = yamlDocuments(text);
@@ -70,10 +83,14 @@ function talosconfigRoles(text: string): readonly (readonly string[] | undefined
   });
 }
 
-/** Organizations of a certificate, in PEM or in base64 of it; undefined where it cannot be read. */
+/**
+ * Returns the Talos roles of a client certificate, which are the organizations in its subject. The certificate is PEM
+ * or base64-encoded PEM. Returns undefined if it cannot be parsed.
+ */
 function rolesOf(certificate: string): readonly string[] | undefined {
   const isClear = certificate.includes("-----BEGIN");
   const subject = parseCertificate(isClear ? certificate : Buffer.from(certificate, "base64"))?.subject;
-  // Go writes several as one part of the name, which OpenSSL prints on one line.
+  // The subject is also split at " + ", because Go writes several organizations as one part of the name, which OpenSSL
+  // prints on one line.
   return subject?.split(/\n| \+ /).flatMap((line) => (line.startsWith("O=") ? [line.slice(2)] : []));
 }

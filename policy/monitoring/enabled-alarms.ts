@@ -1,11 +1,14 @@
-/** An environment's own alarms and triggers. A team may disable those that it has added. */
+/** Checks that an environment's own alarms and triggers are enabled. A team may disable those that it has added. */
 import { must, property, resourceRule } from "../rule";
 import { spellCommand } from "../spelling";
 import { ENVIRONMENT } from "../stack/environment";
 import { at, flag, UNKNOWN } from "../stack/value";
 import { EVENT_RULE, isOn } from "./security-alarms";
 
-/** Other policies report the disabled rule of a job or of a security event. */
+/**
+ * Matches the names of the EventBridge rules that this policy requires to be enabled. Other policies report a disabled
+ * rule of a job or of a security event.
+ */
 const TRIGGERS = /^(?:reconcile-.+|alarms-refresh-failed|alarms-snapshots-stopped)$/;
 const DETECTOR = "aws:guardduty/detector:Detector";
 
@@ -19,7 +22,7 @@ export const enabledAlarms = resourceRule({
   types: ["aws:cloudwatch/metricAlarm:MetricAlarm", EVENT_RULE, DETECTOR],
   check: (resource) => {
     const { urn, type, name, props } = resource;
-    // A region has one detector, whoever creates it.
+    // A GuardDuty detector is checked whoever creates it, because a region has only one.
     if (type === DETECTOR) return [property(resource, "enable", (on) => flag(on) !== false, "not be false")];
     if (!urn.includes(`${ENVIRONMENT}$palisade:`)) return undefined;
     if (type === EVENT_RULE)
@@ -28,7 +31,7 @@ export const enabledAlarms = resourceRule({
     const enabled = flag(at(props, "actionsEnabled")) ?? true;
     return [
       must(typeof enabled === "boolean" ? enabled : UNKNOWN, "actionsEnabled must be true"),
-      // The topic's ARN is unknown in a first preview.
+      // An unknown `alarmActions` passes, because the topic's ARN is not known in a first preview.
       must(!Array.isArray(actions) || actions.length > 0, "alarmActions must not be empty"),
     ];
   },

@@ -1,4 +1,7 @@
-/** Functions, topics and queues: maintained, encrypted, and open to nobody who is not named. */
+/**
+ * Checks that Lambda functions use maintained runtimes, and that Lambda functions, SNS topics and SQS queues are
+ * encrypted and open only to named callers.
+ */
 import { admitsEverybody, matchesEveryResource, statementsOf } from "../identity/iam";
 import { secretsIn } from "../keys/plain-secrets";
 import {
@@ -20,8 +23,8 @@ import { isGiven, type ResourceView } from "../stack/stack";
 import { anyOf, at, flag, isHidden, isObject, type Known, SECRET, UNKNOWN, type Value } from "../stack/value";
 
 /**
- * Runtimes of Lambda that get security updates, as AWS lists them in December 2026 (Lambda Developer Guide, "Lambda runtimes"). The next to end are
- * ruby3.3 in March and nodejs22.x in spring 2027.
+ * Matches the Lambda runtimes that get security updates, as AWS lists them in December 2026 (Lambda Developer Guide,
+ * "Lambda runtimes"). The next to lose support are ruby3.3 in March and nodejs22.x in spring 2027.
  */
 const MAINTAINED =
   /^(?:nodejs(?:22|24|26)\.x|python3\.1[1-5]|java(?:8\.al2(?:023)?|11|11\.al2023|17|17\.al2023|21|25)|dotnet10|ruby(?:3\.[34]|4\.0)|provided\.al2023)$/;
@@ -41,7 +44,7 @@ export const functionRuntime = resourceRule({
       const isSigned = (type: Value | undefined) => type === "AWS_IAM";
       return [property(resource, "authorizationType", isSigned, "be AWS_IAM: the URL is open to the internet")];
     }
-    // An image brings a runtime of its own.
+    // A Lambda function that is packaged as a container image brings its own runtime, so there is none to check.
     if (at(resource.props, "packageType") === "Image") return [PASS];
     return [property(resource, "runtime", (name) => MAINTAINED.test(String(name)), "be one that AWS maintains")];
   },
@@ -58,7 +61,7 @@ export const functionCallers = stackRule({
   judge: (stack) => [
     ...judgeEach(stack.ofType(FUNCTION), (one) => [environment(one)]),
     ...judgeEach(stack.ofType("aws:lambda/permission:Permission"), (one) => {
-      // Members of an organisation are no strangers.
+      // A permission that is limited to an AWS organization may name other accounts, because its members are trusted.
       const names = isGiven(one, "principalOrgId") === true ? [] : ["principal", "sourceArn", "sourceAccount"];
       const own = accountsOf(stack);
       return [permission(one), ...names.map((name) => checkOwner(at(one.props, name), name, own))];
@@ -66,11 +69,14 @@ export const functionCallers = stackRule({
   ],
 });
 
-/** Lambda always encrypts variables, but with AWS's own key everybody who may look at the function reads them. */
+/**
+ * Checks that a Lambda function with sensitive environment variables has its own KMS key. Lambda always encrypts the
+ * variables, but with AWS's default key everybody who may view the function can read them.
+ */
 function environment(resource: ResourceView): Check {
   const variables = at(resource.props, "environment", "variables");
   const entries = isObject(variables) ? Object.entries(variables) : [];
-  // Palisade's own functions have a key, whatever their variables are.
+  // Palisade's own Lambda functions need a KMS key for any environment variable, whether or not it looks sensitive.
   const needsKey = isHidden(variables)
     ? UNKNOWN
     : anyOf(entries.map(([name, value]) => isFromStackFile(resource.urn) || isSensitive(name, value)));
@@ -82,12 +88,16 @@ function environment(resource: ResourceView): Check {
   );
 }
 
+/** Matches the names of environment variables that probably hold a credential. */
 const SENSITIVE_NAME =
   /passw|passphrase|secret|token|credential|webhook|connection_?str|key$|(?:^|_)(?:pass|pwd?|auth|dsn|salt|pat)(?:_|$)/i;
-/** Such a variable says where a credential is stored. */
+/** Matches the names of environment variables that point to a credential instead of holding it, such as SECRET_ARN. */
 const REFERENCE_NAME = /_(?:arn|id|name|path|file|param(?:eter)?)$/i;
 
-/** An output that is not known yet, such as a new queue's URL, counts by its name until a later run knows it. */
+/**
+ * Returns whether an environment variable appears to hold a credential, by its name or its value. A value that is not
+ * known yet, such as a new queue's URL, is assessed by the name alone until a later run knows it.
+ */
 function isSensitive(name: string, value: Value): Known<boolean> {
   if (typeof value === "string" && value.startsWith("arn:")) return false;
   const words = name.replaceAll(/(?<=[a-z])(?=[A-Z])/g, "_");
@@ -95,6 +105,9 @@ function isSensitive(name: string, value: Value): Known<boolean> {
   return value === SECRET ? UNKNOWN : typeof value === "string" && secretsIn(value).size > 0;
 }
 
+/**
+ * Checks that a Lambda permission for "*" or for an AWS service is limited to a source ARN, account or organization.
+ */
 function permission(resource: ResourceView): Check {
   const given = at(resource.props, "principal");
   if (isHidden(given)) return inconclusive("principal is not known");
@@ -122,7 +135,7 @@ export const messageEncryption = eachRule({
   remediation: "Set kmsMasterKeyId, whose key policy allows the services that publish.",
   types: [TOPIC, QUEUE],
   check: (resource) => {
-    // SQS encrypts a new queue with a key of its own, unless that is switched off.
+    // SQS encrypts a new queue with an SQS-managed key, unless `sqsManagedSseEnabled` is false.
     const isManaged = resource.type === QUEUE && flag(at(resource.props, "sqsManagedSseEnabled")) !== false;
     const hasKey = isGiven(resource, "kmsMasterKeyId") ?? UNKNOWN;
     return [isManaged ? PASS : must(hasKey, "kmsMasterKeyId must name a key")];
@@ -140,7 +153,7 @@ export const messagePrincipals = resourceRule({
   types: [TOPIC, QUEUE, "aws:sns/topicPolicy:TopicPolicy", "aws:sqs/queuePolicy:QueuePolicy"],
   check: ({ type, props }) => {
     const document = at(props, "policy");
-    // Without a policy of its own only principals of the account may use it.
+    // A topic or queue without a resource policy passes, because only principals of its own account may use it.
     if (document === undefined && (type === TOPIC || type === QUEUE)) return [PASS];
     const statements = statementsOf(document);
     if (statements === undefined) return [inconclusive("policy is not known or not a policy document")];

@@ -1,4 +1,4 @@
-/** Logs: flow logs of each VPC, log groups that are encrypted and kept long enough, and the API's audit log off the node. */
+/** Checks that each VPC has a flow log, and that log groups are encrypted and keep their events long enough. */
 import { bucketsAt, settingOf } from "../backups/buckets";
 import { customerKey } from "../keys/kms-keys";
 import { best, type Check, eachRule, fail, inconclusive, must, property, resourceRule } from "../rule";
@@ -19,7 +19,7 @@ export const flowLogs = eachRule({
   types: [VPC],
   check: (vpc, stack) => {
     const { resources, unknown } = stack.referrers(vpc, "aws:ec2/flowLog:FlowLog", "vpcId");
-    // Others may record less.
+    // One compliant flow log is enough, so the VPC's other flow logs may record less.
     if (resources.length > 0) return best(resources.map((log) => checkFlowLog(stack, log)));
     return [
       unknown
@@ -29,11 +29,14 @@ export const flowLogs = eachRule({
   },
 });
 
-/** Who spoke to whom, on which port, and whether it was let through; behind a gateway the packet's own address says who. */
+/**
+ * The fields that a flow log's format must have: source, destination, port, protocol, and whether the packet was
+ * accepted. The "pkt-" addresses count too, because behind a gateway they identify the real host.
+ */
 const FIELDS = [/\{(?:pkt-)?srcaddr\}/, /\{(?:pkt-)?dstaddr\}/, /\{dstport\}/, /\{protocol\}/, /\{action\}/];
 
 function checkFlowLog(stack: StackView, log: ResourceView): readonly Check[] {
-  // Without a format of its own a flow log has them all.
+  // A flow log without a custom format uses AWS's default format, which has all the required fields.
   const hasFields = (format: Value | undefined) => !format || FIELDS.every((field) => field.test(String(format)));
   const [group] = ["logDestination", "logGroupName"].flatMap((name) => stack.refer(log, [name], LOG_GROUP).resources);
   const [bucket] = bucketsAt(stack, { on: log, path: ["logDestination"] }).resources;
@@ -47,6 +50,7 @@ function checkFlowLog(stack: StackView, log: ResourceView): readonly Check[] {
 
 const ELSEWHERE = inconclusive("its flow log goes to a place that is not in the stack");
 
+/** Checks that the log group of a flow log has a KMS key and a retention. */
 function checkGroup(group: ResourceView): readonly Check[] {
   const days = group.props["retentionInDays"];
   const wanted = (name: string) => `log group ${group.name} of its flow log must have ${name}`;
@@ -57,14 +61,14 @@ function checkGroup(group: ResourceView): readonly Check[] {
 }
 
 function checkBucket(stack: StackView, bucket: ResourceView): readonly Check[] {
-  // S3 encrypts every bucket by default.
+  // Only the bucket's lifecycle is checked and not its encryption, because S3 encrypts every bucket by default.
   const hasLifecycle = settingOf(stack, bucket, "lifecycle") !== undefined;
   return [must(hasLifecycle, `bucket ${bucket.name} of its flow log has no lifecycle configuration`)];
 }
 
 const PRODUCTION_DAYS = 365;
 
-/** Days that a log group of this resource's stack must keep its events. */
+/** Returns the minimum retention of a log group in days, which depends on whether its stack is a production stack. */
 function leastDays(urn: string): number {
   return isProduction(urn) ? PRODUCTION_DAYS : 1;
 }
@@ -80,13 +84,14 @@ export const logRetention = resourceRule({
   types: [LOG_GROUP],
   check: (group) => {
     const least = leastDays(group.urn);
-    // Without a value, and with 0, events are kept for ever, but personal data in logs must be deleted some day.
+    // A missing retention or 0 keeps events forever, which is rejected because personal data in logs must be deleted
+    // eventually.
     const isSet = (days: Value | undefined) => typeof days === "number" && days > 0;
     const set = property(group, "retentionInDays", isSet, "be set: without it events are never deleted");
     if (set.outcome !== "pass") return [set];
     return [property(group, "retentionInDays", (days) => Number(days) >= least, `be ${least} or more in production`)];
   },
-  // Only upwards: what is kept for ever now would be deleted.
+  // Remediation only raises a retention. Setting one on a log group that keeps its events forever would delete events.
   remediate: ({ urn, props: { retentionInDays: days } }) =>
     typeof days === "number" && days > 0 && days < leastDays(urn)
       ? [{ path: ["retentionInDays"], value: leastDays(urn) }]

@@ -1,4 +1,7 @@
-/** Workloads that must be on the nodes: one that watches what runs there, and one that sends the API's audit log away. */
+/**
+ * Checks for two workloads that must run on the nodes: a runtime sensor, and an agent that ships the Kubernetes API's
+ * audit log.
+ */
 import {
   HELM_RELEASE,
   kubernetesObjects,
@@ -14,11 +17,15 @@ import { hasDigest, repositoryOf } from "../stack/image-references";
 import type { StackView } from "../stack/stack";
 import { at, listStrings } from "../stack/value";
 
-/** Ends of repositories: a mirror keeps them. */
+/**
+ * Matches the image repositories of the runtime sensors Falco and Tetragon. Only the end of the name is matched,
+ * because a mirror keeps that part.
+ */
 const SENSORS = /\/(?:falcosecurity\/falco(?:-no-driver|-driverless)?|cilium\/tetragon(?:-ci)?)$/;
-/** Programs that carry events, or the logs of all pods, off the node. */
+/** Matches the image repositories of programs that send events, or the logs of all pods, off the node. */
 const COLLECTORS =
   /\/(?:falcosidekick|fluent-bit|fluentd[\w-]*|vector|alloy|promtail|filebeat|opentelemetry-collector[\w-]*|cloudwatch-agent)$/;
+/** Matches the name or archive file of the Falco or Tetragon Helm chart. */
 const CHART = /(?:^|\/)(?:falco|tetragon)(?:-[\d.]+(?:-sha256-\w+)?\.tgz)?$/;
 
 export const runtimeSensor = stackRule({
@@ -30,7 +37,7 @@ export const runtimeSensor = stackRule({
   remediation: "Install Falco or Tetragon as a DaemonSet that tolerates control plane nodes, with a log collector.",
   judge: (stack) => {
     const sensors = sensorsOf(stack);
-    // One that is on every node is enough: others may watch less.
+    // One runtime sensor that passes every check is enough, so the other sensors may watch fewer nodes.
     const whole = sensors.filter(({ checks }) => checks.every(({ outcome }) => outcome === "pass"));
     const told = whole.length > 0 ? whole : sensors;
     if (told.length > 0) return told.flatMap(({ urn, checks }) => judged(urn, checks));
@@ -38,6 +45,7 @@ export const runtimeSensor = stackRule({
   },
 });
 
+/** Finds the runtime sensors in the stack, as workloads or as Helm releases, and returns the check results of each. */
 function sensorsOf(stack: StackView): readonly { readonly urn: string; readonly checks: readonly Check[] }[] {
   const { objects } = kubernetesObjects(stack);
   const pods = objects.map(podOf).filter((pod) => pod !== undefined && !pod.object.partial) as readonly Pod[];
@@ -50,7 +58,8 @@ function sensorsOf(stack: StackView): readonly { readonly urn: string; readonly 
         ? []
         : [{ urn: pod.object.resource.urn, checks: checkSensor(pod, image, isCollected) }];
     }),
-    // Palisade's release is reviewed, and kubernetes-objects-must-be-in-the-stack reports one that wasn't rendered.
+    // A sensor's Helm release passes if it wasn't rendered: Palisade's own release is reviewed, and
+    // `kubernetes-objects-must-be-in-the-stack` reports a release that wasn't rendered.
     ...stack
       .ofType(HELM_RELEASE)
       .filter(({ urn, props }) => CHART.test(String(props["chart"])) && !rendered.has(urn))
@@ -58,6 +67,9 @@ function sensorsOf(stack: StackView): readonly { readonly urn: string; readonly 
   ];
 }
 
+/**
+ * Returns the `image` field of the pod's first container whose repository matches `images`, ignoring init containers.
+ */
 function imageOf({ containers }: Pod, images: RegExp): Section | undefined {
   return containers
     .filter(({ field }) => !field.includes("initContainers"))
@@ -77,7 +89,10 @@ function checkSensor({ object, spec }: Pod, { field, value }: Section, isCollect
   ];
 }
 
-/** What Talos itself sends, the logs of its services and the kernel, is judged with its configuration: it speaks no TLS. */
+/**
+ * Requires a DaemonSet that sends the Kubernetes API's audit log to a collector over TLS. The service and kernel logs
+ * that Talos itself sends can't use TLS, and are evaluated with the machine configuration instead.
+ */
 export const auditShipping = stackRule({
   id: "MON-05",
   name: "audit-log-must-leave-the-node-over-tls",
@@ -95,7 +110,11 @@ export const auditShipping = stackRule({
 
 const AUDIT_LOG = "/var/log/audit/kube/";
 
-/** DaemonSets that mount the folder of the audit log. One that mounts a folder around it is for metrics or other logs, unless it names this one. */
+/**
+ * Returns the DaemonSets that ship the audit log, recognized by mounting its folder from the host. A DaemonSet that
+ * mounts a parent folder such as /var/log is taken to collect metrics or other logs, unless its configuration mentions
+ * "/audit".
+ */
 function logShippers(stack: StackView): readonly Pod[] {
   return kubernetesObjects(stack).objects.flatMap((object) => {
     const pod = object.kind === "DaemonSet" ? podOf(object) : undefined;
@@ -108,7 +127,10 @@ function logShippers(stack: StackView): readonly Pod[] {
   });
 }
 
-/** What configures a workload: arguments, variables, and the ConfigMaps that it mounts. */
+/**
+ * Returns the strings that configure a workload: those of its containers, such as arguments and environment variables,
+ * and the data of the ConfigMaps that it mounts.
+ */
 function textsOf(stack: StackView, pod: Pod | undefined): readonly string[] {
   if (pod === undefined) return [];
   const mounted = listed(within(pod.spec, "volumes")).map((volume) => within(volume, "configMap", "name").value);
@@ -120,10 +142,13 @@ function textsOf(stack: StackView, pod: Pod | undefined): readonly string[] {
   );
 }
 
-/** An address with TLS in it, and switches of Fluent Bit, Vector and Fluentd: `tls on`, `tls.enabled: true`. */
+/**
+ * Matches a log shipper's configuration that uses TLS: a URL with a TLS scheme, or a setting of Fluent Bit, Vector or
+ * Fluentd such as `tls on` or `tls.enabled: true`.
+ */
 const ENCRYPTED =
   /\b(?:https|tls|tcp\+tls|syslog\+tls|grpcs):\/\/|^\s*(?:tls|use_ssl)(?:\.enabled)?\s*[:= ]\s*"?(?:on|true)\b/im;
-/** Switches that turn off TLS or the check of the certificate. */
+/** Matches the settings of a log shipper that turn off TLS or certificate verification. */
 const WEAKENED =
   /^\s*(?:tls|use_ssl)(?:\.enabled)?\s*[:= ]\s*"?(?:off|false)\b|^\s*(?:tls\.verify|verify_certificate|ssl_verify)\s*[:= ]\s*"?(?:off|false|no)\b|^\s*insecure(?:_?skip_?verify)?\s*[:= ]\s*"?(?:on|true|yes)\b/im;
 

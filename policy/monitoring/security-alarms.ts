@@ -1,4 +1,7 @@
-/** Whether an event raises an alarm: an EventBridge rule matches it and sends it to a target with a subscriber. */
+/**
+ * Checks that security events raise an alarm: an EventBridge rule must match the event and send it to a Lambda function
+ * or to a topic with a subscriber.
+ */
 import { covers, policyOn, type Statement } from "../identity/iam";
 import { isAwsKey, keysAt } from "../keys/kms-keys";
 import { type Check, fail, inconclusive, judged, must, PASS, stackRule } from "../rule";
@@ -13,8 +16,11 @@ import { matchesEvent, memberOf, type Sample, SECURITY_EVENTS } from "./security
 export const EVENT_RULE = "aws:cloudwatch/eventRule:EventRule";
 const EVENT_TARGET = "aws:cloudwatch/eventTarget:EventTarget";
 const SENDER = "events.amazonaws.com";
-/** Where sign-ins of the root user and calls of global services are events, in AWS's main partition. */
+/**
+ * The region of AWS's main partition that receives the events for root user sign-ins and for calls to global services.
+ */
 const GLOBAL_REGION = "us-east-1";
+/** The state in which an EventBridge rule also receives read-only API calls. */
 const WITH_READS = "ENABLED_WITH_ALL_CLOUDTRAIL_MANAGEMENT_EVENTS";
 
 export const securityAlarms = stackRule({
@@ -35,12 +41,16 @@ export const securityAlarms = stackRule({
   },
 });
 
+/** Returns the worst of several check results: a failure, else an undecided result, else a pass. */
 export function worst(checks: readonly Check[]): Check {
   const order = ["fail", "inconclusive", "pass"];
   return checks.toSorted((a, b) => order.indexOf(a.outcome) - order.indexOf(b.outcome))[0] ?? PASS;
 }
 
-/** One finding for each reason why no alarm is raised, with everything that has it. */
+/**
+ * Merges the results of alarm checks into one result for each reason why no alarm is raised. Its message lists every
+ * event with that reason, after the introductory words in `when`.
+ */
 export function silences(checks: readonly { readonly what: string; readonly check: Check }[], when: string) {
   const reasons = new Set(checks.map(({ check }) => `${check.outcome} ${check.message}`));
   return [...reasons].flatMap((reason): readonly Check[] => {
@@ -61,7 +71,9 @@ interface EventRule {
   readonly pattern: Value;
 }
 
-/** Rules on the default bus, where AWS sends its own events, with their patterns. */
+/**
+ * Returns the EventBridge rules on the default event bus, where AWS sends its own events, with their parsed patterns.
+ */
 const eventRules = oncePerStack((stack): readonly EventRule[] =>
   stack.ofType(EVENT_RULE).flatMap((rule) => {
     const pattern = at(rule.props, "eventPattern");
@@ -70,12 +82,18 @@ const eventRules = oncePerStack((stack): readonly EventRule[] =>
   }),
 );
 
-/** Rules that may see an event whose details are left open (OWN): asked once, where many events differ in those alone. */
+/**
+ * Returns the EventBridge rules whose pattern may match a sample event. For many events that differ only in one detail,
+ * call it once with `OWN_ACCOUNT_VALUE` in the place of that detail.
+ */
 export function rulesFor(stack: StackView, event: Sample): readonly EventRule[] {
   return eventRules(stack).filter(({ pattern }) => matchesEvent(pattern, event) !== false);
 }
 
-/** The problem of the alarm that is nearest to a pass; `fail("")` if there is no alarm. */
+/**
+ * Checks that an event raises an alarm through at least one EventBridge rule. If none does, it returns the result of
+ * the rule that comes closest, or a failure with an empty message if no rule gives a result.
+ */
 export function alarmOn(stack: StackView, event: Sample, rules = eventRules(stack)): Check {
   const checks: Check[] = [];
   for (const one of rules) {
@@ -85,12 +103,19 @@ export function alarmOn(stack: StackView, event: Sample, rules = eventRules(stac
   return nearest(checks, fail(""));
 }
 
-/** The check that is nearest to a pass: one way is enough. */
+/**
+ * Returns the best of several alternative check results: a pass, else an undecided result, else a failure. Returns
+ * `otherwise` for an empty list.
+ */
 export function nearest(checks: readonly Check[], otherwise: Check): Check {
   const of = (outcome: Check["outcome"]) => checks.find((check) => check.outcome === outcome);
   return of("pass") ?? of("inconclusive") ?? of("fail") ?? otherwise;
 }
 
+/**
+ * Checks whether one EventBridge rule turns an event into an alarm. Returns no result if the rule does not match the
+ * event.
+ */
 function alarmOfRule(stack: StackView, { rule, pattern }: EventRule, event: Sample): readonly Check[] {
   const { name, props } = rule;
   const matches = matchesEvent(pattern, event);
@@ -99,7 +124,7 @@ function alarmOfRule(stack: StackView, { rule, pattern }: EventRule, event: Samp
   if (enabled === false) return [fail(`event rule ${name} is off`)];
   if (matches === UNKNOWN) return [inconclusive(`what event rule ${name} sees is not known`)];
   if (enabled === UNKNOWN) return [inconclusive(`whether event rule ${name} is on is not known`)];
-  // EventBridge goes by the beginning of the call's name.
+  // EventBridge recognizes a read-only API call by the start of its name.
   const isRead = /^(?:Describe|Get|List)/.test(String(memberOf(memberOf(event, "detail"), "eventName")));
   if (isRead && at(props, "state") !== WITH_READS)
     return [fail(`event rule ${name} does not see calls that only read: its state must be ${WITH_READS}`)];
@@ -115,25 +140,32 @@ function alarmOfRule(stack: StackView, { rule, pattern }: EventRule, event: Samp
     });
 }
 
-/** Of a rule or a schedule: on, unless something says otherwise. */
+/** Returns whether an EventBridge rule or a schedule is enabled, which it is by default. */
 export function isOn({ props }: ResourceView): Known<boolean> {
   const state = at(props, "state");
-  // The provider still accepts the deprecated isEnabled.
+  // `isEnabled` is deprecated in favor of `state`, but the AWS provider still accepts it.
   if (state === undefined && at(props, "isEnabled") === false) return false;
   return state === "DISABLED" ? false : isHidden(state) ? UNKNOWN : true;
 }
 
+/** Indexes the stack's EventBridge targets by the name and region of their rule. */
 const targetsByName = oncePerStack((stack) => {
   const targets = new Map<string, ResourceView[]>();
   for (const target of stack.ofType(EVENT_TARGET)) push(targets, keyOf(target, "rule"), target);
   return targets;
 });
 
-/** Regions may each have a rule of the same name. */
+/**
+ * Returns a map key for an EventBridge rule: the value of the property `name`, and the region, because each region may
+ * have a rule of the same name.
+ */
 function keyOf({ props }: ResourceView, name: string): string {
   return `${String(at(props, name))} ${String(at(props, "region"))}`;
 }
 
+/**
+ * Returns the targets of an EventBridge rule, found by the rule's name and region, or else by a reference to the rule.
+ */
 export function targetsOf(stack: StackView, rule: ResourceView): readonly ResourceView[] {
   const named = typeof at(rule.props, "name") === "string" ? targetsByName(stack).get(keyOf(rule, "name")) : undefined;
   const { resources } = stack.referrers(rule, EVENT_TARGET, "rule");
@@ -142,7 +174,10 @@ export function targetsOf(stack: StackView, rule: ResourceView): readonly Resour
   );
 }
 
-/** Whether the event comes to the rule's region, or is handed on to it. Where the region is not known, it counts as coming. */
+/**
+ * Returns whether an event arrives in the region of an EventBridge rule, directly or forwarded from us-east-1. If the
+ * rule's region is not known, the event is assumed to arrive.
+ */
 function comesTo(stack: StackView, rule: ResourceView, event: Sample): boolean {
   const region = regionOf(stack, rule);
   const isGlobal = ["aws.signin", "aws.iam"].includes(String(memberOf(event, "source")));
@@ -156,23 +191,30 @@ function comesTo(stack: StackView, rule: ResourceView, event: Sample): boolean {
   );
 }
 
-/** What is forwarded to another region is an event there: the rules there raise the alarm, or none does. */
+/**
+ * Returns whether an EventBridge target is an event bus in one of the stack's accounts. Such a target raises no alarm
+ * itself: it forwards the event to another region, where a rule has to raise it.
+ */
 function isOwnBus(stack: StackView, { props }: ResourceView): boolean {
   const arn = at(props, "arn");
   return typeof arn === "string" && arn.includes(":event-bus/") && accountsOf(stack).has(accountOf(arn) ?? "");
 }
 
-/** EventBridge needs the permission of the topic and of the topic's key, and no event tells that it had none. */
+/**
+ * Returns why EventBridge cannot publish to a target's SNS topic, or undefined if nothing is known to prevent it.
+ * EventBridge needs permission from both the topic and its KMS key, and no event reports that it was denied.
+ */
 function refusalOf(stack: StackView, target: ResourceView): string | undefined {
   const [topic] = stack.refer(target, ["arn"], TOPIC).resources;
-  // With a role of its own EventBridge calls as any principal of the account.
+  // A target with an IAM role is not checked, because EventBridge then calls like any other principal of the account.
   if (topic === undefined || at(target.props, "roleArn") !== undefined) return undefined;
   const admits = (resource: ResourceView, action: string) => {
     const statements = policyOn(stack, resource);
     const isMeant = (one: Statement) =>
       one.effect === "Allow" &&
       covers(one, action) &&
-      // The policy that AWS gives a topic lets in everybody of the account, which a service is not.
+      // "*" counts only without conditions, because a topic's default policy limits it to the account's principals,
+      // which excludes AWS services.
       one.principals.some(({ name }) => name === SENDER || (name === "*" && one.conditions.length === 0));
     return statements === "unknown" || (statements !== "absent" && statements.some(isMeant));
   };
@@ -184,14 +226,16 @@ function refusalOf(stack: StackView, target: ResourceView): string | undefined {
   return `the key of topic ${topic.name} does not let ${SENDER} encrypt`;
 }
 
-/** What a value names must be a topic with a subscription, or a function. */
+/** Checks that the property at `path` names a Lambda function, or an SNS topic that has a subscriber. */
 export function reachesSomebody(stack: StackView, on: ResourceView, path: Path): Check {
   const [place] = stack.refer(on, path, TOPIC, FUNCTION).resources;
   if (place === undefined) return inconclusive(`what ${on.name} sends to is not in the stack`);
   return place.type === TOPIC ? hasListener(stack, place) : PASS;
 }
 
-/** A disposable environment needs nobody who waits for its alarms. */
+/**
+ * Checks that an SNS topic has a subscription without a filter policy. A disposable environment needs no subscriber.
+ */
 export function hasListener(stack: StackView, topic: ResourceView): Check {
   const { resources, unknown } = stack.referrers(topic, "aws:sns/topicSubscription:TopicSubscription", "topic");
   if (resources.some(({ props }) => (at(props, "filterPolicy") ?? "") === "")) return PASS;
@@ -201,7 +245,7 @@ export function hasListener(stack: StackView, topic: ResourceView): Check {
   return must(environmentFacts(stack)?.disposable === true, `nobody subscribes to topic ${topic.name}`);
 }
 
-/** Whether a CloudWatch alarm tells anybody. */
+/** Checks that a CloudWatch alarm has enabled actions that notify a subscriber or a Lambda function. */
 export function actionsOf(stack: StackView, alarm: ResourceView): Check {
   const enabled = flag(at(alarm.props, "actionsEnabled"));
   if (enabled === false) return fail(`the actions of alarm ${alarm.name} are off`);

@@ -1,12 +1,21 @@
-/** Events as AWS sends them when something happens that somebody must know at once, and the patterns that match them. */
+/**
+ * Defines samples of the AWS security events that must raise an alarm, and matches EventBridge patterns against them.
+ */
 import { allOf, anyOf, isHidden, isObject, type Known, UNKNOWN, type Value } from "../stack/value";
 
-/** A value that belongs to the account: a pattern that names one means that one. */
+/**
+ * A placeholder in a sample event for a value that is specific to the account, such as its ID or region. It matches
+ * whichever value an event pattern names there, because the pattern is assumed to name the right one.
+ */
 export const OWN: unique symbol = Symbol("own");
 
+/** A sample EventBridge event, or a part of one, in which `OWN_ACCOUNT_VALUE` may take the place of a value. */
 export type Sample = Value | typeof OWN | readonly Sample[] | { readonly [key: string]: Sample };
 
-/** UNKNOWN: the pattern is not known, or has a filter that is not read here (suffix, wildcard, cidr and others). */
+/**
+ * Returns whether an EventBridge event pattern matches a sample event. Returns `UNKNOWN` if the pattern is not known,
+ * or uses a filter that is not implemented here, such as suffix, wildcard or cidr.
+ */
 export function matchesEvent(pattern: Value, event: Sample | undefined): Known<boolean> {
   if (!isObject(pattern)) return isHidden(pattern) ? UNKNOWN : false;
   return allOf(
@@ -19,11 +28,13 @@ export function matchesEvent(pattern: Value, event: Sample | undefined): Known<b
   );
 }
 
+/** Returns a field of a sample event, or undefined if the event has no such field. */
 export function memberOf(event: Sample | undefined, key: string): Sample | undefined {
   if (typeof event !== "object" || event === null || !Object.hasOwn(event, key)) return undefined;
   return (event as Readonly<Record<string, Sample>>)[key];
 }
 
+/** Returns whether one entry of an event pattern's list, a literal value or a filter, matches the event's value. */
 function matchesValue(wanted: Value, found: Sample | undefined): Known<boolean> {
   if (isHidden(wanted)) return UNKNOWN;
   if (!isObject(wanted)) return found === OWN || found === wanted;
@@ -42,22 +53,23 @@ function matchesValue(wanted: Value, found: Sample | undefined): Known<boolean> 
   return Number(found) > limit || (operator === ">=" && found === limit);
 }
 
+/** A security incident that must raise an alarm, with samples of the events that AWS sends for it. */
 export interface SecurityEvent {
-  /** "the root user makes a call" */
+  /** The description of the incident in messages, such as "the root user makes a call". */
   readonly when: string;
-  /** Each must raise an alarm. */
+  /** The sample events for the incident, each of which must raise an alarm. */
   readonly events: readonly Sample[];
 }
 
 type Fields = Readonly<Record<string, Sample>>;
 
-/** What EventBridge puts around a service's own record. */
+/** Wraps a service's own record in the envelope of an EventBridge event. */
 function event(source: string, type: string, detail: Fields): Sample {
   return { source, "detail-type": type, account: OWN, region: OWN, detail };
 }
 
 const ACCOUNT: Fields = { accountId: OWN, principalId: "AIDAEXAMPLE" };
-/** Somebody whom no rule can have meant to leave out. */
+/** The CloudTrail identity of an arbitrary assumed role, which no EventBridge rule could have excluded on purpose. */
 const SOMEBODY: Fields = {
   ...ACCOUNT,
   type: "AssumedRole",
@@ -75,6 +87,7 @@ const USER: Fields = {
 };
 const ROOT: Fields = { ...ACCOUNT, type: "Root", arn: "arn:aws:iam::000000000000:root" };
 
+/** Builds the CloudTrail record of an API call or sign-in. */
 const record = (service: string, eventName: string, userIdentity: Fields, more: Fields): Fields => ({
   eventSource: `${service}.amazonaws.com`,
   eventName,
@@ -134,7 +147,10 @@ export const SECURITY_EVENTS: readonly SecurityEvent[] = [
   },
 ];
 
-/** Reading a secret under one name, by a role and by a user, whose record has no session. No rule can have meant to leave them out. */
+/**
+ * Builds sample events for reading a secret: one by an assumed role, and one by an IAM user, whose record has no
+ * session. Both readers are arbitrary, so no EventBridge rule could have excluded them on purpose.
+ */
 export function readsOf(secretId: string | typeof OWN): readonly Sample[] {
   return [SOMEBODY, USER].map((reader) =>
     call("secretsmanager", "GetSecretValue", reader, { requestParameters: { secretId } }),

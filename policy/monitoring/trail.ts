@@ -1,4 +1,4 @@
-/** CloudTrail: what a trail records, and the bucket that it writes to. */
+/** Checks what CloudTrail records, and that the bucket it writes to is protected. */
 import {
   auditBuckets,
   backupBuckets,
@@ -16,18 +16,23 @@ import { policyFactsOf } from "../stack/environment";
 import { isGiven, type ResourceView, type StackView } from "../stack/stack";
 import { allOf, anyOf, at, elements, flag, isHidden, type Known, listOf, UNKNOWN, type Value } from "../stack/value";
 
+/** Returns whether a CloudTrail trail has logging enabled, which it has by default. */
 export function isLogging({ props }: ResourceView): Known<boolean> {
   const enabled = flag(props["enableLogging"]);
   return isHidden(enabled) ? UNKNOWN : enabled !== false;
 }
 
+/** One field selector in an advanced event selector of CloudTrail. */
 interface Field {
   readonly name: string;
-  /** Operators and their values: equals, startsWiths, notEquals. */
+  /** The values that the field selector lists for each operator, such as equals, startsWiths or notEquals. */
   readonly operators: Readonly<Record<string, readonly Value[]>>;
 }
 
-/** Selectors of a trail, each a list of fields. UNKNOWN: they are not known, or written in the older form, which is not read. */
+/**
+ * Returns the advanced event selectors of a trail, each as a list of field selectors. Returns `UNKNOWN` if they are not
+ * known, or if the trail uses the older `eventSelectors`, which are not parsed.
+ */
 function selectorsOf({ props }: ResourceView): Known<readonly (readonly Field[])[]> {
   const selectors = elements(props["advancedEventSelectors"]);
   if (isHidden(selectors) || listOf(props["eventSelectors"]).length > 0) return UNKNOWN;
@@ -43,14 +48,17 @@ function selectorsOf({ props }: ResourceView): Known<readonly (readonly Field[])
   );
 }
 
-/** Whether a field has one operator, whose values all pass. */
+/** Returns whether the field selector called `name` uses `operator` and no other, with values that all pass a test. */
 function has(fields: readonly Field[], name: string, operator: string, holds: (value: Value) => Known<boolean>) {
   const found = fields.find((field) => field.name === name);
   const values = found?.operators[operator];
   return values !== undefined && Object.keys(found?.operators ?? {}).length === 1 && allOf(values.map(holds));
 }
 
-/** Whether all management events are recorded, reads and KMS's too. Without a selector they are. */
+/**
+ * Returns whether a trail records all management events, including reads and those of KMS. A trail without selectors
+ * does so by default.
+ */
 export function recordsManagement(trail: ResourceView): Known<boolean> {
   const selectors = selectorsOf(trail);
   if (selectors === UNKNOWN || selectors.length === 0) return selectors === UNKNOWN ? UNKNOWN : true;
@@ -61,13 +69,16 @@ export function recordsManagement(trail: ResourceView): Known<boolean> {
   );
 }
 
-/** Whether reads and changes of a bucket's objects are recorded, except the trail's own deliveries: each would cause another event. */
+/**
+ * Returns whether a trail records reads and changes of a bucket's objects. For its own bucket the trail may leave out
+ * PutObject, because recording each of its deliveries would cause another event.
+ */
 function recordsObjects(stack: StackView, trail: ResourceView, bucket: ResourceView): Known<boolean> {
   const selectors = selectorsOf(trail);
   if (selectors === UNKNOWN) return UNKNOWN;
   const isOwn = bucketsAt(stack, { on: trail, path: ["s3BucketName"] }).resources.includes(bucket);
   const isNamed = (trail.propertyDependencies["advancedEventSelectors"] ?? []).includes(bucket.urn);
-  // Values are beginnings of ARNs: one that names a part of the bucket leaves the rest out.
+  // The selector's values are ARN prefixes, and a prefix that names only a part of the bucket doesn't cover it.
   const isBucket = (prefix: Value) =>
     isHidden(prefix)
       ? isNamed || UNKNOWN
@@ -98,18 +109,22 @@ export const trail = stackRule({
   judge: (stack) => {
     const trails = stack.ofType(TRAIL).filter((candidate) => isLogging(candidate) !== false);
     if (trails.length === 0) {
-      // The configuration may say that another stack has the trail, the organisation's for example. Nothing here can check it.
+      // The stack file may declare that the trail exists elsewhere, for example in the organization. Such a trail can't
+      // be checked here.
       const isElsewhere = policyFactsOf(stack).trail === "existing";
       return isElsewhere ? [] : judgedIf(clusterOf(stack), [fail("has no trail that is switched on")]);
     }
     const judgements = trails.map((one) => ({ urn: one.urn, checks: checkTrail(stack, one, trails) }));
-    // Others may record less.
+    // One compliant trail is enough, so only the best one is reported and the other trails may record less.
     const enough = best(judgements.map(({ checks }) => checks));
     return judgements.filter(({ checks }) => checks === enough).flatMap(({ urn, checks }) => judged(urn, checks));
   },
 });
 
-/** Events of objects are many: they may have a trail of their own. */
+/**
+ * Checks the settings of one trail. Any of `trails` may record the access to backup objects, because such data events
+ * are numerous and may have a trail of their own.
+ */
 function checkTrail(stack: StackView, one: ResourceView, trails: readonly ResourceView[]): readonly Check[] {
   return [
     must(isLogging(one), "enableLogging must be true"),
@@ -130,7 +145,10 @@ function checkTrail(stack: StackView, one: ResourceView, trails: readonly Resour
   ];
 }
 
-/** A new bucket has a public access block by S3's own default, but without a resource nothing keeps it. */
+/**
+ * Requires the trail's bucket to be private, versioned and locked, with access to it recorded. S3 blocks public access
+ * to a new bucket by default, but an explicit resource is required because nothing else maintains that setting.
+ */
 export const auditBucket = stackRule({
   id: "MON-03",
   name: "audit-bucket-must-be-private-and-locked",
