@@ -1,30 +1,39 @@
-/** The API server's arguments. Audit policy, admission and authorization have fields of their own, which arguments would disable. */
+/**
+ * Builds the Kubernetes API server's arguments. The audit policy, admission and authorization are not set by arguments,
+ * because they have their own fields in the machine configuration, which arguments would disable.
+ */
 import { SIGN_ON_PREFIX } from "../kubernetes/people";
 import { type Arguments, checkedArguments } from "./arguments";
 import type { ClusterPlan } from "./plan";
 
 /**
- * Days, files and megabytes of audit log that a node keeps. CIS asks for 30, 10 and 100. These are also Talos' current
- * defaults, made explicit here.
+ * The days, files and megabytes of audit log that a node keeps. The CIS benchmark asks for 30, 10 and 100. These are
+ * also Talos' current defaults, which are set explicitly here.
  */
 const AUDIT_LOG = { "audit-log-maxage": "30", "audit-log-maxbackup": "10", "audit-log-maxsize": "100" } as const;
 
-/** Where Talos stores the cluster's CA for the API server, in both contracts (render_secrets_static_pod.go). */
+/** The path at which Talos 1.13 and 1.14 store the cluster's CA for the API server (render_secrets_static_pod.go). */
 const CLUSTER_CA = "/system/secrets/kubernetes/kube-apiserver/ca.crt";
 
+/** Returns the extra arguments of kube-apiserver. Throws if Talos would deny one of them. */
 export function apiServerArguments(cluster: ClusterPlan): Arguments {
   const { contract, endpoint, issuer } = cluster;
   return checkedArguments(contract, "kube-apiserver", {
     ...AUDIT_LOG,
-    // Without this, the API server would accept anything that answers at a node's address as its kubelet.
+    // The API server verifies kubelets against the cluster's CA. It would otherwise accept anything that responds at a
+    // node's address as that node's kubelet.
     "kubelet-certificate-authority": CLUSTER_CA,
-    // On by default in Talos' Kubernetes: a bound token would be valid for a year instead of an hour.
+    // Extended expiration is on by default in Talos' Kubernetes, and makes a bound service account token valid for a
+    // year instead of an hour.
     "service-account-extend-token-expiration": "false",
-    // Whoever requests a token chooses its lifetime, which may be ten years without a limit. Tokens of pods are valid for an hour.
+    // Token lifetimes are capped, because the requester chooses the lifetime and could otherwise ask for ten years. The
+    // tokens of pods are valid for an hour.
     "service-account-max-token-expiration": "24h",
-    // Where the issuer's public keys will be, for clients that can't ask the API. The path is the same as the API's own.
+    // Clients that can't call the Kubernetes API fetch the token issuer's public keys from this URL. It has the same
+    // path as the API server's own JWKS endpoint.
     "service-account-jwks-uri": `${issuer}/openid/v1/jwks`,
-    // 1.14 sets both itself or in a document, and wouldn't start with the arguments.
+    // Only Talos 1.13 gets the issuer, TLS and OIDC arguments. Talos 1.14 sets these values itself or in a document,
+    // and wouldn't start with the arguments.
     ...(contract === "1.13"
       ? {
           "service-account-issuer": issuersOf({ issuer, endpoint }),
@@ -48,26 +57,29 @@ function signOnArguments({ singleSignOn }: ClusterPlan): Arguments {
 }
 
 /**
- * The first one issues tokens. In clusters that are older than the bucket, the endpoint was the issuer, and its tokens
- * are still accepted. Both sign with the same key.
+ * Returns the issuers of service account tokens that the API server accepts. The first issues new tokens. The second is
+ * the API's endpoint, which was the issuer in clusters that are older than the issuer's bucket, and whose tokens are
+ * still accepted. Both sign with the same key.
  */
 export function issuersOf({ issuer, endpoint }: Pick<ClusterPlan, "issuer" | "endpoint">): readonly [string, string] {
   return [issuer, endpoint];
 }
 
 /**
- * The scheduler reads the profiling setting from its configuration file, where it's on by default. It ignores the
- * argument that Talos uses to switch it off (cmd/kube-scheduler/app/options in Kubernetes).
+ * The kube-scheduler configuration, which turns profiling off. The scheduler reads this setting from its configuration
+ * file, where it is on by default, and ignores the argument that Talos uses to turn it off
+ * (cmd/kube-scheduler/app/options in Kubernetes).
  */
 export const SCHEDULER_CONFIGURATION = { enableProfiling: false } as const;
 
+/** Returns the image of a Kubernetes component, such as kube-apiserver, in the cluster's Kubernetes version. */
 export function componentImage(component: string, { kubernetes }: Pick<ClusterPlan, "kubernetes">): string {
   return `registry.k8s.io/${component}:v${kubernetes}`;
 }
 
 /**
- * Pod Security admission for namespaces that set nothing themselves. It enforces `baseline`; pods that don't meet
- * `restricted` cause an audit record and a warning.
+ * The Pod Security admission defaults for namespaces that set no level themselves. The `baseline` level is enforced,
+ * and pods that don't meet `restricted` cause an audit record and a warning.
  */
 export const POD_SECURITY = {
   apiVersion: "pod-security.admission.config.k8s.io/v1",
@@ -80,6 +92,6 @@ export const POD_SECURITY = {
     warn: "restricted",
     "warn-version": "latest",
   },
-  // Talos' own pods and the CNI run there.
+  // kube-system is exempt, because Talos' own pods and the CNI run there.
   exemptions: { usernames: [], runtimeClasses: [], namespaces: ["kube-system"] },
 } as const;

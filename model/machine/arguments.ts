@@ -1,17 +1,22 @@
 /**
- * Arguments of the Kubernetes components and of etcd that Talos reserves for itself. Talos merges the arguments of a
- * machine configuration on the node, and a denied argument stops the merge there. So `talosctl validate` passes, but
- * the component never starts. Based on Talos' sources (control_plane_static_pod.go and kubelet_spec.go of v1.13.0,
- * control_plane_final.go and kubelet_spec.go of v1.14.1, services/etcd.go).
+ * Lists the arguments of the Kubernetes components and of etcd that Talos reserves for itself. Talos merges the
+ * arguments of a machine configuration on the node, and a denied argument stops the merge there. As a result, `talosctl
+ * validate` passes, but the component never starts. The lists are based on Talos' sources (control_plane_static_pod.go
+ * and kubelet_spec.go of v1.13.0, control_plane_final.go and kubelet_spec.go of v1.14.1, services/etcd.go).
  */
 import type { Contract } from "./contract";
 
+/** A Kubernetes component that takes extra arguments from the machine configuration. */
 export type ArgumentComponent = "kube-apiserver" | "kube-controller-manager" | "kube-scheduler" | "kubelet";
 
-/** `additive`: appended to Talos' own with commas, so that none of those can be removed. Any other argument replaces Talos' own. */
+/**
+ * How Talos treats an extra argument that it reserves. An `additive` argument is appended to Talos' own values with
+ * commas, so none of those can be removed. A `denied` argument keeps the component from starting. An argument that has
+ * no merge policy replaces Talos' own.
+ */
 export type MergePolicy = "additive" | "denied";
 
-/** A list repeats the argument. */
+/** The command-line arguments of a component, by name. A list of values repeats the argument once for each value. */
 export type Arguments = Readonly<Record<string, string | readonly string[]>>;
 
 type Policies = Readonly<Record<string, MergePolicy>>;
@@ -67,6 +72,7 @@ const KUBELET = policies([
   "kubeconfig",
 ]);
 
+/** The merge policy of each argument that Talos reserves, by Talos minor version and component. */
 export const MERGE_POLICIES: Readonly<Record<Contract, Readonly<Record<ArgumentComponent, Policies>>>> = {
   "1.13": {
     "kube-apiserver": policies(API_SERVER_DENIED, [...API_SERVER_ADDITIVE, "tls-cipher-suites"]),
@@ -75,7 +81,8 @@ export const MERGE_POLICIES: Readonly<Record<Contract, Readonly<Record<ArgumentC
     kubelet: KUBELET,
   },
   "1.14": {
-    // There, Talos' own minimum is TLS 1.3. A KubeAuthenticationConfig sets the file.
+    // Talos 1.14 denies two more arguments: its own minimum TLS version is 1.3, and a KubeAuthenticationConfig document
+    // sets the authentication file.
     "kube-apiserver": policies([...API_SERVER_DENIED, "authentication-config", "tls-min-version"], API_SERVER_ADDITIVE),
     "kube-controller-manager": CONTROLLER_MANAGER,
     "kube-scheduler": SCHEDULER,
@@ -83,7 +90,7 @@ export const MERGE_POLICIES: Readonly<Record<Contract, Readonly<Record<ArgumentC
   },
 };
 
-/** KubeAPIServerConfig of 1.14 refuses arguments that start with these, because other documents set them. */
+/** The prefixes of the arguments that Talos 1.14 rejects in a KubeAPIServerConfig, because other documents set them. */
 const REFUSED_BY_DOCUMENT = [
   "anonymous-auth",
   "authentication-config",
@@ -93,6 +100,7 @@ const REFUSED_BY_DOCUMENT = [
   "oidc-",
 ];
 
+/** Returns whether this Talos version denies an extra argument of a Kubernetes component. */
 export function isDeniedArgument(contract: Contract, component: ArgumentComponent, name: string): boolean {
   return (
     MERGE_POLICIES[contract][component][name] === "denied" ||
@@ -102,12 +110,15 @@ export function isDeniedArgument(contract: Contract, component: ArgumentComponen
   );
 }
 
-/** Returns the arguments after checking that Talos accepts them all. Throws if not, which means that the document's builder is wrong. */
+/**
+ * Returns the arguments after checking that Talos accepts all of them. Throws if one is denied or empty, which means
+ * that the code that builds the document is wrong.
+ */
 export function checkedArguments(contract: Contract, component: ArgumentComponent, args: Arguments): Arguments {
   for (const [name, value] of Object.entries(args)) {
     if (isDeniedArgument(contract, component, name))
       throw new Error(`${component} argument ${name} is denied by Talos ${contract}: the component would never start`);
-    // An empty value removes Talos' own argument.
+    // An empty value is rejected, because it would remove Talos' own argument of that name.
     if ([value].flat().every((text) => text === ""))
       throw new Error(`${component} argument ${name} has no value: Talos would drop its own`);
   }

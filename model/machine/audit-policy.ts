@@ -1,7 +1,6 @@
 /**
- * Audit policy of the API server (audit.k8s.io/v1). The first matching rule decides, so specific rules come before
- * general ones. Bodies with credentials are never logged: writes of secrets, token requests and token reviews stay at
- * Metadata for everyone.
+ * The Kubernetes resources whose request or response bodies contain credentials. The audit policy never logs those
+ * bodies: writes of Secrets, token requests and token reviews stay at the Metadata level for all users.
  */
 const CREDENTIALS = [
   { group: "", resources: ["secrets", "serviceaccounts/token"] },
@@ -9,8 +8,9 @@ const CREDENTIALS = [
 ];
 
 /**
- * Kubernetes' own components renew leases every few seconds to show that they're alive. On a quiet cluster that is four
- * fifths of the log. These are two rules, because one with both users and groups would only match if both do.
+ * The shared part of the audit rules that leave out lease renewals. Kubernetes' own components renew leases every few
+ * seconds to show that they are alive, which is four fifths of the log on a quiet cluster. There are two such rules,
+ * because a rule with both users and groups would match only if both match.
  */
 const RENEWALS = {
   level: "None",
@@ -18,16 +18,20 @@ const RENEWALS = {
   resources: [{ group: "coordination.k8s.io", resources: ["leases"] }],
 } as const;
 
-/** A request without a valid identity belongs to no group, not even `system:unauthenticated`. The last rule logs it. */
+/**
+ * The audit policy of the Kubernetes API server. The first matching rule decides, so specific rules come before general
+ * ones. A request without a valid identity belongs to no group, not even `system:unauthenticated`, and the last rule
+ * logs it.
+ */
 export const AUDIT_POLICY = {
   apiVersion: "audit.k8s.io/v1",
   kind: "Policy",
-  // The stage before the response adds nothing to what the response's stage says.
+  // The RequestReceived stage is omitted, because it adds nothing to the event that is logged with the response.
   omitStages: ["RequestReceived"],
   rules: [
     { ...RENEWALS, users: ["system:apiserver", "system:kube-controller-manager", "system:kube-scheduler"] },
     { ...RENEWALS, userGroups: ["system:nodes", "system:serviceaccounts:kube-system"] },
-    // A read has no body of its own: `Request` shows the selectors of the request.
+    // Reads of Secrets are logged at the `Request` level, which shows their selectors. A read has no request body.
     { level: "Request", verbs: ["get", "list", "watch"], resources: [{ group: "", resources: ["secrets"] }] },
     { level: "Metadata", resources: CREDENTIALS },
     {

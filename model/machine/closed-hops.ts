@@ -1,4 +1,4 @@
-/** Whether the planned network stops a connection that a node opens. */
+/** Checks whether the planned security groups or route tables block a connection that a node opens. */
 import { isPrivate, isSpecial, parseCidr } from "../../config/schema/cidr";
 import type { StackConfig } from "../../config/schema/schema";
 import { cidrContains } from "../network/cidr";
@@ -7,12 +7,14 @@ import { peerCidrs } from "../network/peers";
 import type { Flow } from "../network/ports";
 import type { MachineNodePlan } from "./plan";
 
+/** The protocol, host and port that a node connects to. */
 export interface Address {
   readonly protocol: "tcp" | "udp";
   readonly host: string;
   readonly port: number;
 }
 
+/** The configuration, network plan and open flows that decide where a node can connect. */
 export interface PlannedNetwork {
   readonly config: StackConfig;
   readonly network: NetworkPlan;
@@ -21,7 +23,7 @@ export interface PlannedNetwork {
 
 const DEFAULT_PORTS: Readonly<Record<string, number>> = { "http:": 80, "https:": 443, "socks5:": 1080 };
 
-/** A URL, or `host:port`. Undefined for a socket's path, and if the port isn't known. */
+/** Parses a URL or `host:port`. Returns undefined for the path of a Unix socket, and if the port isn't known. */
 export function parseAddress(text: string): Address | undefined {
   const full = text.includes("://") ? text : `http://${text}`;
   if (!URL.canParse(full)) return undefined;
@@ -31,7 +33,10 @@ export function parseAddress(text: string): Address | undefined {
   return { protocol: url.protocol === "udp:" ? "udp" : "tcp", host: url.hostname.toLowerCase(), port };
 }
 
-/** Undefined if the connection may succeed. A name may have any address, so only its port counts. */
+/**
+ * Returns what blocks a node's connection to an address (its security group or its route table), or undefined if the
+ * connection may succeed. A host name may resolve to any address, so only its port is checked.
+ */
 export function findClosedHop(
   { config, network, flows }: PlannedNetwork,
   role: MachineNodePlan["role"],
@@ -44,14 +49,16 @@ export function findClosedHop(
   const address = parseCidr(`${host}/32`);
   if (address === undefined) return open.length === 0 ? "security group" : undefined;
   const isIn = (cidrs: readonly string[]): boolean => cidrs.some((cidr) => cidrContains(cidr, host));
-  // These stay on the node or its link, or travel inside a tunnel between nodes.
+  // Packets to special addresses, pods, services and KubeSpan peers are never blocked, because they stay on the node or
+  // its link, or travel inside a tunnel between nodes.
   const { podCidr, serviceCidr } = config.network;
   const tunneled = config.encryption.kubeSpan ? (["control-plane", "worker"] as const) : [];
   const inside = [podCidr, serviceCidr, ...tunneled.flatMap((peer) => peerCidrs(config, network, peer))];
   if (isSpecial(address) || isIn(inside)) return undefined;
   if (!open.some(({ to }) => to !== "s3" && isIn(peerCidrs(config, network, to)))) return "security group";
   if (network.vpcId !== undefined) return undefined;
-  // Only a transit gateway's default route may lead to private networks.
+  // A default route counts only if it targets a transit gateway, because no other default route leads to private
+  // networks.
   const routed = network.routeTables
     .filter(({ segment }) => segment === role)
     .flatMap(({ routes }) => routes)

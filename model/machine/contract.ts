@@ -1,11 +1,12 @@
-/** The Talos minor version decides the form of a machine configuration. Only documents.ts asks for it. */
+/** Determines the version contract: the Talos minor version, which decides the format of a machine configuration. */
 import type { StackConfig } from "../../config/schema/schema";
 
+/** A supported Talos minor version, which decides the format of a machine configuration. */
 export type Contract = "1.13" | "1.14";
 
 const CONTRACTS: readonly Contract[] = ["1.13", "1.14"];
 
-/** Throws for a release that the configuration's schema refuses. */
+/** Returns the version contract of `talos.version`. Throws for an unsupported version, which the schema rejects too. */
 export function contractOf({ talos }: Pick<StackConfig, "talos">): Contract {
   const minor = /^v(\d+\.\d+)\./.exec(talos.version)?.[1];
   const contract = CONTRACTS.find((candidate) => candidate === minor);
@@ -13,7 +14,10 @@ export function contractOf({ talos }: Pick<StackConfig, "talos">): Contract {
   return contract;
 }
 
-/** A configuration doesn't name its Talos version, but 1.14 has a document for what 1.13 keeps in `cluster`. */
+/**
+ * Detects the Talos minor version that a machine configuration was written for. The text doesn't name its version, but
+ * Talos 1.14 has a KubeClusterConfig document for what 1.13 keeps in `cluster`.
+ */
 export function readContract(configuration: string): Contract {
   return /^kind: KubeClusterConfig$/m.test(configuration) ? "1.14" : "1.13";
 }

@@ -1,4 +1,7 @@
-/** Creates a document of a machine configuration other than the v1alpha1 one. Talos tells them apart by their kind. */
+/**
+ * Creates a typed document of a Talos machine configuration, which is any but the main v1alpha1 document. Talos tells
+ * these documents apart by their `kind`.
+ */
 export function document<Kind extends string, Fields extends object>(
   kind: Kind,
   fields: Fields,

@@ -1,4 +1,7 @@
-/** All documents of one node, in the order in which they're written. Only this file chooses the form by contract. */
+/**
+ * Assembles all documents of a node's machine configuration, in the order in which they are written. This file chooses
+ * between the document layouts of Talos 1.13 and 1.14.
+ */
 import { partOf } from "../../config/read/schema-walk";
 import type { SecretsBundle } from "../../pki/bundle";
 import { renderDocuments, sortBy } from "../user-data";
@@ -11,7 +14,10 @@ import { imageVerification, registryMirrors, renderLogins, trustedRoots } from "
 import { applySteps } from "./strategic-merge";
 import { v1alpha1Of113, v1alpha1Of114 } from "./v1alpha1";
 
-/** Pure: the same plan and secrets give the same documents. Those of a worker contain no private key. */
+/**
+ * Returns all documents of a node's machine configuration, with its patches applied. The same plan and secrets always
+ * give the same documents. A worker's documents contain no private key.
+ */
 export function machineDocuments(
   cluster: ClusterPlan,
   node: MachineNodePlan,
@@ -20,7 +26,8 @@ export function machineDocuments(
   const base = createBaseDocuments(cluster, node, secrets);
   if (node.patches === undefined) return base;
   const patched = applySteps(base, node.patches, cluster.contract);
-  // Order matters only within a kind. Sorting the added documents keeps reordered patches from replacing nodes.
+  // The documents that patches add are sorted by kind, so that reordering patches replaces no node. The order of
+  // documents matters only within a kind.
   const getKind = (document: object): string => String(partOf(document, "kind"));
   const getId = (document: object): string => `${getKind(document)} ${partOf(document, "name")}`;
   const own = new Set(base.map(getId));
@@ -28,7 +35,7 @@ export function machineDocuments(
   return firstAdded < 0 ? patched : [...patched.slice(0, firstAdded), ...sortBy(patched.slice(firstAdded), getKind)];
 }
 
-/** The documents before the node's patches. */
+/** Returns the documents of a node's machine configuration before its patches are applied. */
 export function createBaseDocuments(
   cluster: ClusterPlan,
   node: MachineNodePlan,
@@ -42,7 +49,7 @@ export function createBaseDocuments(
   ];
 }
 
-/** The documents as one YAML text. */
+/** Returns a node's complete machine configuration as one multi-document YAML text. */
 export function renderMachineConfig(cluster: ClusterPlan, node: MachineNodePlan, secrets: SecretsBundle): string {
   return renderDocuments(machineDocuments(cluster, node, secrets));
 }
@@ -59,7 +66,10 @@ function of114(cluster: ClusterPlan, node: MachineNodePlan, secrets: SecretsBund
   ];
 }
 
-/** Creates the documents that all nodes of a cluster share only once. Their text is then also written only once (renderDocuments). */
+/**
+ * Caches a builder's result for each cluster, so that the documents that all nodes share are created only once.
+ * `renderDocuments` then also serializes them only once.
+ */
 function once(build: (cluster: ClusterPlan) => readonly object[]): (cluster: ClusterPlan) => readonly object[] {
   const made = new WeakMap<ClusterPlan, readonly object[]>();
   return (cluster) => {

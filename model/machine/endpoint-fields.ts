@@ -1,36 +1,46 @@
 /**
- * The fields of a machine configuration that name something for the node to connect to. Name servers, time servers and
- * the other fields in managed-settings.ts aren't here, because a patch can't change them.
+ * Finds the fields of a machine configuration that name something for the node to connect to. Name servers, time
+ * servers and the other fields in managed-settings.ts aren't listed, because a patch can't change them.
  */
 import { isObject, partOf } from "../../config/read/schema-walk";
 import { formatField } from "../../config/talos/patch-reader";
 import { MAIN_KIND } from "../../config/talos/types";
 import { spellDocs } from "../../policy/spelling";
 
+/**
+ * A group of machine configuration fields that name endpoints for the same purpose, with the texts of their warning.
+ */
 export interface EndpointUse {
-  /** Each begins with the kind. `*` stands for any key of a map, and lists are searched. */
+  /**
+   * The paths of the fields. Each begins with the document's kind, `*` stands for any key of a map, and every item of a
+   * list is searched.
+   */
   readonly fields: readonly string[];
-  /** What happens if the connection fails. */
+  /** The phrase that tells the user what happens if the node can't connect to the endpoint. */
   readonly effect: string;
   readonly fix: string;
 }
 
+/** A URL or `host:port` that a field of a machine configuration names. */
 export interface Endpoint {
   readonly use: EndpointUse;
-  /** As formatField writes it, without positions in lists. */
+  /** The path of the field as `formatField` writes it, without list indexes. */
   readonly field: string;
   readonly text: string;
 }
 
 const OPEN_FOR_WORKERS = `for workers, open the port in palisade:network.destinations (${spellDocs("docs/guides/network.md")})`;
 
-/** Has no fields, because `listProxies` finds the variables anywhere. */
+/**
+ * The warning texts for an HTTP proxy. No fields are listed, because `findProxyVariables` searches the entire document.
+ */
 export const PROXY: EndpointUse = {
   fields: [],
   effect: "requests through the proxy fail",
   fix: `remove it: Palisade does not support a proxy for nodes; to pull images from your own network, set palisade:registryMirrors; to inspect traffic, route it through a transit gateway (${spellDocs("docs/guides/network.md")})`,
 };
 
+/** The machine configuration fields that name an endpoint, grouped by what fails if the endpoint is unreachable. */
 export const ENDPOINT_USES: readonly EndpointUse[] = [
   {
     fields: ["KmsgLogConfig.url", "v1alpha1.machine.logging.destinations.endpoint"],
@@ -76,7 +86,7 @@ export const ENDPOINT_USES: readonly EndpointUse[] = [
 
 const PATHS = ENDPOINT_USES.flatMap((use) => use.fields.map((field) => ({ use, path: field.split(".") })));
 
-/** Takes a whole document, or what a step merges into one. */
+/** Returns the endpoints and proxies that a document names. It also accepts the part that a patch merges into one. */
 export function listEndpoints(document: object): readonly Endpoint[] {
   const { kind = MAIN_KIND, name } = document as { readonly kind?: string; readonly name?: string };
   const target = { kind, ...(name === undefined ? {} : { name }) };
@@ -99,10 +109,16 @@ export function listEndpoints(document: object): readonly Endpoint[] {
 }
 
 const PROXY_VARIABLE = /^(?:https?|all)_proxy$/i;
-/** In a list of variables, a kernel argument such as talos.environment, or a file. */
+/**
+ * Matches a proxy variable written as NAME=VALUE: in a list of variables, in a kernel argument such as
+ * talos.environment, or in a file.
+ */
 const PROXY_ASSIGNMENT = /(?:^|[\s=])((?:https?|all)_proxy)=["']?([^\s"']+)/gi;
 
-/** The three ways to write a variable: as a key, as NAME=VALUE, and as Kubernetes' `name` and `value`. */
+/**
+ * Finds the proxy environment variables in a value. A variable can be written in three ways: as a map key, as
+ * NAME=VALUE, or with Kubernetes' `name` and `value` fields.
+ */
 function listProxies(value: unknown, path: readonly string[]): readonly { path: readonly string[]; text: string }[] {
   if (Array.isArray(value)) return value.flatMap((item) => listProxies(item, path));
   if (typeof value === "string") {

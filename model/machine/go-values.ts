@@ -1,13 +1,17 @@
-/** Parses the texts that the kubelet reads as quantities, durations and lists of CPUs. Undefined where it fails. */
+/**
+ * Parses quantities, durations, percentages and CPU lists as the kubelet's Go code does. Each parser returns undefined
+ * for a text that the kubelet can't parse.
+ */
 import { parseQuantity as parseAmount } from "../../policy/admission/quantity";
 
+/** A parsed Kubernetes resource quantity, such as "500Mi". */
 export interface Quantity {
   readonly value: number;
-  /** Whether Quantity.AsInt64 succeeds. It goes by the spelling, and fails for 1.5Gi. */
+  /** Whether Go's Quantity.AsInt64 succeeds. That depends on how the quantity is written: it fails for 1.5Gi. */
   readonly isInt64: boolean;
 }
 
-/** As ParseQuantity in k8s.io/apimachinery, which reads missing digits as 0. */
+/** Parses a Kubernetes quantity like ParseQuantity in k8s.io/apimachinery, which reads missing digits as 0. */
 export function parseQuantity(text: string): Quantity | undefined {
   const [match, sign, whole, fraction = "", suffix = ""] = /^([-+]?)(\d*)(?:\.(\d*))?([a-z]\S*)?$/i.exec(text) ?? [];
   const [amount, unit] = [parseAmount(`0${whole}.${fraction}${suffix}`), parseAmount(`1${suffix}`)];
@@ -19,7 +23,7 @@ export function parseQuantity(text: string): Quantity | undefined {
 const NANOSECONDS: Readonly<Record<string, number>> = { ns: 1, us: 1e3, ms: 1e6, s: 1e9, m: 60e9, h: 3600e9 };
 const DURATION_PART = /(\d+(?:\.\d*)?|\.\d+)(ns|us|ms|s|m|h)/g;
 
-/** In seconds, as Go's time.ParseDuration reads it. */
+/** Parses a duration such as "1m30s" like Go's time.ParseDuration, and returns it in seconds. */
 export function parseDuration(text: string): number | undefined {
   const parts = text.replace(/^[-+]/, "").replace(/[µμ]/g, "u");
   if (parts === "0") return 0;
@@ -31,13 +35,15 @@ export function parseDuration(text: string): number | undefined {
   return (text.startsWith("-") ? -total : total) / 1e9;
 }
 
-/** The fraction that a text such as "10%" stands for. */
+/** Parses a percentage such as "10%", and returns it as a fraction (0.1). */
 export function parsePercentage(text: string): number | undefined {
   const [, number] = /^([-+]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[-+]?\d+)?)%+$/i.exec(text) ?? [];
   return number === undefined ? undefined : Number(number) / 100;
 }
 
-/** The highest CPU of a list such as "0-1,4", as k8s.io/utils/cpuset reads it. */
+/**
+ * Returns the highest CPU number of a list such as "0-1,4", or undefined if k8s.io/utils/cpuset can't parse the list.
+ */
 export function findHighestCpu(text: string): number | undefined {
   const ends = text.split(",").map((range) => {
     const [, first, last = first] = /^\+?(\d+)(?:-\+?(\d+))?$/.exec(range) ?? [];

@@ -1,6 +1,6 @@
 /**
- * The hardening guide, measure by measure: the document and field that implement each one, by contract. The values are
- * read from the documents themselves.
+ * Maps each measure of the hardening guide to the machine configuration field that implements it, for each Talos minor
+ * version. The table has no values, because those are read from the generated documents.
  */
 
 import { partOf } from "../../config/read/schema-walk";
@@ -8,29 +8,33 @@ import { defined } from "../defined";
 import type { Contract } from "./contract";
 import type { SYSCTLS } from "./host";
 
-/** A field of a document ("v1alpha1" for the one without a kind). `name` selects one of several documents of a kind. */
+/**
+ * The location of a field in a machine configuration. `document` is the document's kind, or "v1alpha1" for the document
+ * without a kind. `name` selects one of several documents of a kind.
+ */
 export interface Place {
   readonly document: string;
   readonly name?: string;
-  /** Keys and list indexes. */
+  /** The keys and list indexes that lead from the document's root to the field. */
   readonly path: readonly (string | number)[];
 }
 
-/** For measures that Talos takes by itself, where the field would break the node or do nothing. */
+/** A hardening measure that Talos applies by itself, and for which a field would break the node or have no effect. */
 export interface TalosOwn {
   readonly own: string;
 }
 
+/** A measure of the hardening guide, with the machine configuration field that implements it. */
 export interface HardeningRow {
-  /** Heading in the guide. */
+  /** The heading of the hardening guide's section that describes the measure. */
   readonly section: string;
   readonly measure: string;
-  /** Nodes whose configuration includes it. */
+  /** The nodes whose machine configuration includes the measure: control plane nodes, or all nodes. */
   readonly role: "control-plane" | "node";
-  /** Items in the pre-production checklist. */
+  /** The IDs of the pre-production checklist's items that the measure belongs to. */
   readonly items: readonly string[];
   readonly at: Readonly<Record<Contract, Place | TalosOwn>>;
-  /** Configuration key that asks for this measure. Without it, the field may be absent. */
+  /** The stack file key that turns the measure on. If that key isn't set, the measure's field may be absent. */
   readonly setting?: string;
 }
 
@@ -82,7 +86,9 @@ function firewall(service: string): HardeningRow["at"] {
   return both(named("NetworkRuleConfig", service, "ingress"));
 }
 
-/** Describes every kernel parameter that is set: one without a description doesn't compile. */
+/**
+ * The description of each kernel parameter that Palisade sets. The type makes a missing description a compile error.
+ */
 const KERNEL_MEASURES: Readonly<Record<keyof typeof SYSCTLS, string>> = {
   "kernel.kptr_restrict": "Kernel addresses are hidden",
   "kernel.dmesg_restrict": "Only root can read the kernel log",
@@ -186,7 +192,7 @@ export const HARDENING: readonly HardeningRow[] = [
   row(NODES, "Time from Amazon's link-local time service", "node", ["MON-05"], both(place("TimeSyncConfig", "ntp", "servers"))),
 ];
 
-/** The value at a place; undefined if the documents don't have it. */
+/** Returns the value of a field in a machine configuration's documents, or undefined if they don't have the field. */
 export function valueAt(documents: readonly object[], { document, name, path }: Place): unknown {
   const found = documents.find((candidate) => {
     const { kind, name: own } = candidate as { readonly kind?: string; readonly name?: string };
@@ -195,7 +201,7 @@ export function valueAt(documents: readonly object[], { document, name, path }: 
   return path.reduce<unknown>(partOf, found);
 }
 
-/** The place in the form that people write: "KubeAPIServerConfig extraArgs.audit-log-maxage". */
+/** Formats a field's location for users, such as "KubeAPIServerConfig extraArgs.audit-log-maxage". */
 export function placeText({ document, name, path }: Place): string {
   const field = path.map((part) => (typeof part === "number" ? `[${part}]` : `.${part}`)).join("");
   return `${document}${name === undefined ? "" : ` ${name}`} ${field.replace(/^\./, "")}`.trimEnd();

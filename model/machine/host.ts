@@ -1,12 +1,14 @@
-/** The node itself: its name, clock, links, volumes, logs and kernel parameters. */
+/**
+ * Builds the machine configuration for the host itself: its name, clock, KubeSpan, DNS, volumes and kernel parameters.
+ */
 import { document } from "./document";
 import type { ClusterPlan } from "./plan";
 
-/** Amazon's time service, on the link: no packet leaves the host, and no port has to be opened. */
+/** The link-local address of the Amazon Time Sync Service. No packet leaves the host, so no port has to be opened. */
 const TIME_SERVER = "169.254.169.123";
 
 export function hostname(): object {
-  // The name from EC2 comes first. This applies only if there is none.
+  // The host name from EC2 takes precedence. Talos generates a stable name only if EC2 provides none.
   return document("HostnameConfig", { auto: "stable" });
 }
 
@@ -14,28 +16,32 @@ export function timeSync(): object {
   return document("TimeSyncConfig", { ntp: { servers: [TIME_SERVER] } });
 }
 
+/** Returns the document that turns KubeSpan on, or no document if KubeSpan is off. */
 export function kubeSpan({ kubeSpan }: ClusterPlan): readonly object[] {
   return kubeSpan ? [document("KubeSpanConfig", { enabled: true })] : [];
 }
 
 /**
- * Off switches both off: Talos refuses a disabled resolver that forwards. Forwarding is always off, because an overlay
- * may drop its link-local address.
+ * Returns the settings of Talos' host DNS resolver. Forwarding of cluster DNS to the host is always off, because an
+ * overlay network may drop the resolver's link-local address. Talos also rejects forwarding if the resolver is
+ * disabled.
  */
 export function hostDns({ hostDns }: ClusterPlan): object {
   return { enabled: hostDns, forwardKubeDNSToHost: false };
 }
 
 /**
- * Encryption of the system volumes (LUKS2), inside the EBS volume that KMS encrypts. STATE contains the machine configuration and doesn't support lockToState. EPHEMERAL, which has etcd's data on control
- * planes, can only be opened beside its own STATE.
+ * Returns the documents that encrypt the system volumes with LUKS2, inside the EBS volume that KMS encrypts. STATE
+ * contains the machine configuration, and doesn't support `lockToState`. EPHEMERAL, which has etcd's data on control
+ * plane nodes, can be unlocked only together with its own STATE.
  */
 export function volumes({ contract, diskKey }: ClusterPlan): readonly object[] {
   return [
     volume("STATE", { provider: "luks2", keys: [key(diskKey)] }),
     {
       ...volume("EPHEMERAL", { provider: "luks2", keys: [{ ...key(diskKey), lockToState: true }] }),
-      // Nothing on it may be a device or gain privileges. 1.14 sets this for new clusters.
+      // A secure mount means that no file on EPHEMERAL can be a device or gain privileges. Talos 1.14 sets this for new
+      // clusters.
       ...(contract === "1.14" ? { mount: { secure: true } } : {}),
     },
   ];
@@ -50,7 +56,7 @@ function key(diskKey: ClusterPlan["diskKey"]): object {
 }
 
 /**
- * Kernel parameters from the hardening guide. None is weaker than Talos' own (pkg/kernel/kspp and its
+ * The kernel parameters from the hardening guide. None is weaker than Talos' own value (pkg/kernel/kspp and its
  * kernel_param_defaults), which a machine configuration would override with only a line in the log. Reverse-path
  * filtering is left alone, because its strict mode drops overlay packets.
  */

@@ -1,6 +1,6 @@
 /**
- * Documents that a patch adds without the fields that Talos requires. This covers the common kinds, from their Validate
- * methods. It is not all of Talos' validation: docs/guides/nodes.md shows how to run that.
+ * Finds documents that a patch adds without the fields that Talos requires. The check covers the common kinds, and is
+ * based on their Validate methods. It isn't Talos' full validation: docs/guides/nodes.md shows how to run that.
  */
 import type { Problem } from "../../config/error";
 import { partOf } from "../../config/read/schema-walk";
@@ -12,7 +12,7 @@ import { identifyDocument } from "./strategic-merge";
 const DISK = "provisioning.diskSelector.match";
 const PARTITION = [DISK, "provisioning.minSize or provisioning.maxSize"];
 
-/** By kind, or by kind and `volumeType`. */
+/** The fields that Talos requires in a document, keyed by the document's kind, or by its kind and `volumeType`. */
 const REQUIRED: Readonly<Record<string, readonly string[]>> = {
   EventSinkConfig: ["endpoint"],
   ExistingVolumeConfig: ["discovery.volumeSelector.match"],
@@ -33,7 +33,10 @@ const SYSTEM_VOLUMES: Readonly<Record<Contract, readonly string[]>> = {
   "1.14": [...VOLUMES_OF_1_13, "ETCD", "CRI", "KUBELET", "LOG"],
 };
 
-/** `documents` are the result of all `steps`. A problem names the last step for its document. */
+/**
+ * Reports patched documents that lack a required field, or that name an unknown system volume. `documents` are the
+ * result of all `steps`. Each problem points to the last step that patches its document.
+ */
 export function findIncompleteDocuments(
   documents: readonly object[],
   steps: readonly PatchStep[],

@@ -1,6 +1,7 @@
 /**
- * Settings with which the kubelet exits: ValidateKubeletConfiguration, and what it parses later while it starts.
- * test/e2e/talos/kubelet.judge.ts compares the result with Kubernetes' code. docs/guides/nodes.md lists what isn't covered.
+ * Finds the settings that make the kubelet exit: those that Kubernetes' ValidateKubeletConfiguration rejects, and those
+ * that the kubelet fails to parse later in its startup. test/e2e/talos/kubelet.judge.ts compares the result with
+ * Kubernetes' code. docs/guides/nodes.md lists what isn't covered.
  */
 import type { Problem } from "../../config/error";
 import { partOf } from "../../config/read/schema-walk";
@@ -14,7 +15,9 @@ import {
   type Setting,
 } from "./kubelet-settings";
 
-/** What the value must be, if it isn't. */
+/**
+ * Checks a value. Returns undefined if the value is valid, and otherwise a phrase for what it must be: "at least 2".
+ */
 type Check = (value: unknown) => string | undefined;
 
 const must =
@@ -33,6 +36,7 @@ const toAmount = (text: unknown): number => parseQuantity(String(text))?.value ?
 const NOT_NEGATIVE = duration((seconds) => seconds >= 0, 'a duration that is not negative, such as "90s"');
 const GRACE_PERIOD = duration((seconds) => seconds === 0 || seconds >= 1, "0s, or at least 1s");
 
+/** The check for each KubeletConfiguration field that has a single value, by the field's path. */
 const VALUES: Readonly<Record<string, Check>> = {
   containerLogMaxFiles: atLeast(2),
   containerLogMaxSize: must((text) => parseQuantity(text)?.isInt64 === true, 'a whole quantity, such as "50Mi"'),
@@ -63,7 +67,7 @@ const VALUES: Readonly<Record<string, Check>> = {
   nodeLeaseDurationSeconds: atLeast(1),
   nodeStatusMaxImages: atLeast(-1),
   oomScoreAdj: between(-1000, 1000),
-  // The loader resolves a relative path, which normalizes it.
+  // A relative `podLogsDir` needn't be normalized, because the kubelet's loader resolves it, which normalizes it.
   podLogsDir: must(
     (text) => /^[ -~]*$/.test(text) && !(text.startsWith("/") && /\/\/|\/\.\.?(?:\/|$)|.\/$/.test(text)),
     "a normalized path in ASCII",
@@ -85,7 +89,10 @@ const VALUES: Readonly<Record<string, Check>> = {
   ),
 };
 
-/** The oldest minor version that is known to have the check. Older kubelets may accept or ignore the value. */
+/**
+ * The oldest Kubernetes minor version whose kubelet is known to check each field. Older kubelets may accept or ignore
+ * an invalid value.
+ */
 const CHECKED_SINCE: Readonly<Record<string, number>> = {
   "crashLoopBackOff.maxContainerRestartPeriod": 34,
   imageMinimumGCAge: 36,
@@ -108,6 +115,7 @@ const RECLAIM = must(
 const RESOURCE = oneOf("cpu", "memory", "ephemeral-storage", "pid");
 const AMOUNT = must((text) => toAmount(text) >= 0, 'a quantity that is not negative, such as "500m" or "1Gi"');
 
+/** The checks for the keys and the values of each KubeletConfiguration field that is a map. */
 const MAPS: Readonly<Record<string, readonly [key: Check, value: Check]>> = {
   evictionHard: [SIGNAL, THRESHOLD],
   evictionMinimumReclaim: [SIGNAL, RECLAIM],
@@ -121,12 +129,13 @@ const MAPS: Readonly<Record<string, readonly [key: Check, value: Check]>> = {
   systemReserved: [RESOURCE, AMOUNT],
 };
 
-/** The fields that have a check of their own. */
+/** The KubeletConfiguration fields whose values are checked individually, without comparing them with other fields. */
 export const CHECKED_FIELDS: readonly string[] = [...Object.keys(VALUES), ...Object.keys(MAPS)];
 
 const EXITS = "the kubelet does not start";
 const CORRECT = `correct it: ${EXITS}`;
 
+/** Returns a problem for each setting, or combination of settings, with which the kubelet would not start. */
 export function findKubeletProblems(settings: KubeletSettings): readonly Problem[] {
   return [
     checkFlags,
@@ -165,19 +174,24 @@ function checkMaps(settings: KubeletSettings): readonly Problem[] {
     [...settings.readEntries(field)].flatMap(([key, entry]) => {
       const keys = checkKey(key);
       if (keys !== undefined) return reportSetting(entry, "is not known to the kubelet", `use ${keys}: ${EXITS}`);
-      // The kubelet replaces the amount with the number of reserved CPUs before it parses it.
+      // The reserved `cpu` amount isn't checked if `reservedSystemCPUs` is set, because the kubelet then replaces the
+      // amount with the number of reserved CPUs before it parses it.
       const wanted = key === "cpu" && settings.read("reservedSystemCPUs").value ? undefined : checkValue(entry.value);
       return wanted === undefined ? [] : reportSetting(entry, `must be ${wanted}`, CORRECT);
     }),
   );
 }
 
-/** Reports at the setting that was patched last. `wrong` has the words for each of the two. */
+/**
+ * Reports a conflict between two settings at the one that was patched last. `complaints` has the phrase for reporting
+ * at the first setting, and the phrase for reporting at the second.
+ */
 function reportPair(first: Setting, second: Setting, wrong: readonly [string, string]): Problem {
   const [one, other, words] = first.step >= second.step ? [first, second, wrong[0]] : [second, first, wrong[1]];
   return reportSetting(one, `${words} ${describeSetting(other)}`, `change one of the two: ${EXITS}`);
 }
 
+/** Checks the pairs of settings in which one is a lower bound of the other. */
 function checkOrders(settings: KubeletSettings): readonly Problem[] {
   const toSeconds = ({ value }: Setting): number => parseDuration(String(value)) ?? Number.NaN;
   const [low, high] = [settings.read("imageGCLowThresholdPercent"), settings.read("imageGCHighThresholdPercent")];
@@ -195,6 +209,7 @@ type Condition = readonly [field: string, holds: (value: unknown) => boolean];
 
 const isPositiveDuration = (value: unknown): boolean => (parseDuration(String(value)) ?? 0) > 0;
 
+/** The pairs of conditions that the kubelet rejects if both are true. */
 const EXCLUSIONS: readonly (readonly [Condition, Condition])[] = [
   [
     ["maxParallelImagePulls", (count) => Number(count) > 1],
@@ -247,7 +262,7 @@ function checkEnforcement(settings: KubeletSettings): readonly Problem[] {
   ].flatMap((wrong) => (wrong === false ? [] : reportSetting(setting, wrong, CORRECT)));
 }
 
-/** The kubelet ignores a threshold with exactly these texts. */
+/** Returns whether an eviction threshold is turned off. The kubelet ignores exactly the texts "0%" and "100%". */
 export function isThresholdOff(text: string): boolean {
   return text === "0%" || text === "100%";
 }
@@ -261,7 +276,10 @@ function checkGracePeriods(settings: KubeletSettings): readonly Problem[] {
     );
 }
 
-/** The sum of `systemReserved` and `kubeReserved`, in CPUs or bytes. NaN if an amount is no quantity. */
+/**
+ * Returns the sum of a resource's amounts in `systemReserved` and `kubeReserved`, in CPUs or bytes. The result is NaN
+ * if an amount isn't a valid quantity.
+ */
 export function addUpReserved(settings: KubeletSettings, resource: "cpu" | "memory"): number {
   const read = (field: string): number => toAmount(settings.readEntries(field).get(resource)?.value ?? "0");
   return read("systemReserved") + read("kubeReserved");
@@ -279,7 +297,7 @@ function checkStaticMemory(settings: KubeletSettings): readonly Problem[] {
   const policy = settings.read("memoryManagerPolicy");
   if (policy.value !== "Static" || settings.readFlag("reserved-memory") !== undefined) return [];
   const threshold = settings.readHardThresholds()["memory.available"] ?? "0";
-  // NaN for a percentage, whose amount depends on the node.
+  // The required amount is NaN if the eviction threshold is a percentage, because the amount then depends on the node.
   const wanted = addUpReserved(settings, "memory") + (isThresholdOff(threshold) ? 0 : toAmount(threshold));
   const given = [settings.read("reservedMemory").value ?? []]
     .flat()

@@ -1,4 +1,7 @@
-/** The settings that a node's kubelet ends up with: flags over its file, over Talos' defaults, over its own. */
+/**
+ * Computes the effective settings of a node's kubelet. Flags take precedence over the configuration file, then come
+ * Talos' defaults, and then the kubelet's own defaults.
+ */
 import type { Problem } from "../../config/error";
 import { isObject, partOf, readValue } from "../../config/read/schema-walk";
 import { render, renderName } from "../../config/read/secret-text";
@@ -9,18 +12,19 @@ import { parseDuration } from "./go-values";
 import type { ClusterPlan, MachineNodePlan } from "./plan";
 import { identifyDocument } from "./strategic-merge";
 
+/** The effective value of one kubelet setting, and where that value comes from. */
 export interface Setting {
-  /** The field or flag, as a patch names it. */
+  /** The name of the field or flag, as it is written in a patch. */
   readonly name: string;
-  /** Undefined if it isn't set and has no default that a check needs. */
+  /** The effective value, or undefined if the setting isn't set and has no default that a check needs. */
   readonly value: unknown;
-  /** For messages: "Talos' default", or the place in a patch. */
+  /** The origin of the value, for messages: a text such as "Talos' default", or the location in a patch. */
   readonly source: string;
-  /** The position of the last step that sets it, or -1. */
+  /** The index of the last patch step that sets the value, or -1 if no patch sets it. */
   readonly step: number;
 }
 
-/** DefaultEvictionHard in Kubernetes' pkg/kubelet/eviction. */
+/** The kubelet's default hard eviction thresholds (DefaultEvictionHard in Kubernetes' pkg/kubelet/eviction). */
 export const DEFAULT_EVICTION: Readonly<Record<string, string>> = {
   "memory.available": "100Mi",
   "nodefs.available": "10%",
@@ -29,7 +33,10 @@ export const DEFAULT_EVICTION: Readonly<Record<string, string>> = {
   "imagefs.inodesFree": "5%",
 };
 
-/** Those that another field is compared with. From Kubernetes' pkg/kubelet/apis/config/v1beta1/defaults.go. */
+/**
+ * The kubelet's defaults for the fields that a check compares with another field. They come from Kubernetes'
+ * pkg/kubelet/apis/config/v1beta1/defaults.go.
+ */
 const KUBELET_DEFAULTS: Readonly<Record<string, unknown>> = {
   cgroupsPerQOS: true,
   enableSystemLogHandler: true,
@@ -40,7 +47,10 @@ const KUBELET_DEFAULTS: Readonly<Record<string, unknown>> = {
   imageMinimumGCAge: "2m",
 };
 
-/** From NewKubeletConfiguration in Talos' k8s controllers, which is the same in 1.13 and 1.14. */
+/**
+ * Returns Talos' defaults for the kubelet of a node with this role. They come from NewKubeletConfiguration in Talos'
+ * k8s controllers, which is the same in 1.13 and 1.14.
+ */
 export function getTalosDefaults(role: MachineNodePlan["role"]): Readonly<Record<string, unknown>> {
   const memory = role === "control-plane" ? "512Mi" : "384Mi";
   return {
@@ -51,7 +61,10 @@ export function getTalosDefaults(role: MachineNodePlan["role"]): Readonly<Record
   };
 }
 
-/** The flags of the fields that are checked. From AddKubeletConfigFlags in Kubernetes' cmd/kubelet/app/options. */
+/**
+ * The kubelet's command-line flag for each checked configuration field that has one. The names come from
+ * AddKubeletConfigFlags in Kubernetes' cmd/kubelet/app/options.
+ */
 export const KUBELET_FLAGS: Readonly<Record<string, string>> = {
   cgroupsPerQOS: "cgroups-per-qos",
   containerLogMaxFiles: "container-log-max-files",
@@ -95,22 +108,26 @@ export const KUBELET_FLAGS: Readonly<Record<string, string>> = {
   topologyManagerScope: "topology-manager-scope",
 };
 
+/** Where each Talos minor version keeps the kubelet's settings in the machine configuration. */
 const PLACES = {
   "1.13": { kind: MAIN_KIND, section: ["machine", "kubelet"], name: "machine.kubelet", file: "extraConfig" },
   "1.14": { kind: "KubeletConfig", section: [], name: "KubeletConfig", file: "config" },
 } as const;
 
+/** Reads the effective settings of a node's kubelet from its patched machine configuration. */
 export class KubeletSettings {
-  /** 36 for Kubernetes 1.36. */
+  /** The minor number of the Kubernetes version: 36 for Kubernetes 1.36. */
   readonly minor: number;
   readonly role: MachineNodePlan["role"];
   readonly #place: (typeof PLACES)[keyof typeof PLACES];
   readonly #type: TalosType;
   readonly #section: unknown;
-  /** What each step for the kubelet merges into the section. */
+  /**
+   * What each patch step merges into the kubelet's section of the machine configuration, and where the step is written.
+   */
   readonly #steps: readonly { readonly where: string; readonly section: unknown }[];
 
-  /** `documents` are the result of the node's patches. */
+  /** Finds the kubelet's section in `documents`, which must already have the node's patches applied. */
   constructor(cluster: ClusterPlan, node: MachineNodePlan, documents: readonly object[]) {
     const place = PLACES[cluster.contract];
     const findSection = (document: unknown): unknown => readValue(document, place.section);
@@ -127,7 +144,10 @@ export class KubeletSettings {
       .filter(({ section }) => section !== undefined);
   }
 
-  /** `rest` leads into the field, for example to a key of its map. */
+  /**
+   * Returns the effective setting of a KubeletConfiguration field. `rest` is a path inside the field, such as a map
+   * key.
+   */
   read(field: string, ...rest: readonly string[]): Setting {
     const flag = this.readFlag(KUBELET_FLAGS[field] ?? "");
     const type = findType(this.#type, [field]);
@@ -137,7 +157,7 @@ export class KubeletSettings {
     }
     const path = [this.#place.file, field];
     const given = readValue(this.#section, path);
-    // Talos keeps a 0 for the grace periods, which turns graceful shutdown off.
+    // A zero counts as set for the shutdown grace periods, because Talos keeps it, which turns graceful shutdown off.
     const keepsZero = field.startsWith("shutdownGracePeriod") && type?.is === "scalar" && given !== undefined;
     if (keepsZero || !isUnset(given, type)) return this.#locate([...path, ...rest], readValue(given ?? "0s", rest));
     const ofTalos = getTalosDefaults(this.role)[field];
@@ -149,7 +169,7 @@ export class KubeletSettings {
     };
   }
 
-  /** The entries of a field that is a map of texts. */
+  /** Returns the effective setting of each entry of a field that is a map of strings, such as `evictionHard`. */
   readEntries(field: string): ReadonlyMap<string, Setting & { readonly value: string }> {
     const { value } = this.read(field);
     return new Map(
@@ -160,7 +180,7 @@ export class KubeletSettings {
     );
   }
 
-  /** The text or texts of a flag in `extraArgs`. */
+  /** Returns a kubelet flag from `extraArgs` with its unparsed text or texts, or undefined if the flag isn't set. */
   readFlag(flag: string): Setting | undefined {
     const flags = partOf(this.#section, "extraArgs") ?? {};
     const key = Object.keys(flags).find((name) => name.replaceAll("_", "-") === flag);
@@ -168,7 +188,10 @@ export class KubeletSettings {
     return !key || [value].flat().length === 0 ? undefined : this.#locate(["extraArgs", key], value);
   }
 
-  /** The hard thresholds with the defaults that `mergeDefaultEvictionSettings` adds, which doesn't apply to the flag. */
+  /**
+   * Returns the hard eviction thresholds by signal, including the defaults that `mergeDefaultEvictionSettings` adds.
+   * That setting doesn't apply to the `eviction-hard` flag.
+   */
   readHardThresholds(): Readonly<Record<string, string>> {
     const merges =
       this.read("mergeDefaultEvictionSettings").value === true && this.readFlag("eviction-hard") === undefined;
@@ -183,7 +206,10 @@ export class KubeletSettings {
   }
 }
 
-/** Go can't tell a zero value from a missing one, unless the field is a pointer. Talos omits empty maps and lists. */
+/**
+ * Returns whether a configuration value counts as not set. Go can't tell a zero value from a missing one unless the
+ * field is a pointer, and Talos omits empty maps and lists.
+ */
 function isUnset(value: unknown, type: TalosType | undefined): boolean {
   if (value === undefined || value === null) return true;
   if (type?.is === "pointer") return false;
@@ -191,7 +217,10 @@ function isUnset(value: unknown, type: TalosType | undefined): boolean {
   return !value || (type?.is === "scalar" && type.name.endsWith("Duration") && parseDuration(String(value)) === 0);
 }
 
-/** Undefined if the kubelet can't parse it. A repeated flag adds to a map or list, and replaces a single value. */
+/**
+ * Parses the texts of a kubelet flag into its field's value, or returns undefined if the kubelet can't parse them. A
+ * repeated flag adds to a map or list, and replaces a single value.
+ */
 function parseFlag(texts: readonly string[], field: string, type: TalosType): unknown {
   const items = texts.filter((text) => text !== "").flatMap((text) => text.split(","));
   if (type.is === "list") return items;
@@ -207,16 +236,20 @@ function parseFlag(texts: readonly string[], field: string, type: TalosType): un
   if (name.endsWith("Duration")) return parseDuration(text) === undefined ? undefined : text;
   if (name === "bool") return /^(?:[01tfTF]|[tT]rue|TRUE|[fF]alse|FALSE)$/.test(text) ? /^[1tT]/.test(text) : undefined;
   if (!name.startsWith("int")) return text;
-  // Go reads the base from the prefix, as YAML does.
+  // An integer flag is parsed as a YAML scalar, because Go also takes the base from a prefix such as 0x.
   const number = /^[-+]?(?:0[xob][\da-f_]+|\d[\d_]*)$/i.test(text) ? resolveScalar({ text, isPlain: true }) : undefined;
   return typeof number === "number" ? number : undefined;
 }
 
-/** "imageGCLowThresholdPercent (80, the kubelet's default)", for the other half of a pair. */
+/**
+ * Describes a kubelet setting with its value and origin, for a message about another setting that conflicts with it:
+ * "imageGCLowThresholdPercent (80, the kubelet's default)".
+ */
 export function describeSetting({ name, value, source }: Setting): string {
   return `${renderName(name.replace(/^.*?\.(?:extraConfig|config)\./, ""))} (${render(value)}, ${source})`;
 }
 
+/** Creates a configuration problem about a kubelet setting, located where the setting's value comes from. */
 export function reportSetting({ name, value, source }: Setting, wrong: string, fix: string): Problem {
   return { path: source, message: `${renderName(name)} ${wrong}`, got: render(value), fix };
 }

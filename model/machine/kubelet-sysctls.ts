@@ -1,11 +1,14 @@
-/** Talos starts the kubelet with `protectKernelDefaults`, so it exits unless six kernel parameters have its own values. */
+/**
+ * Checks the six kernel parameters that the kubelet requires. Talos starts the kubelet with `protectKernelDefaults`, so
+ * the kubelet exits unless they have the values that it expects.
+ */
 import type { Problem } from "../../config/error";
 import { partOf } from "../../config/read/schema-walk";
 import type { PatchStep } from "../../config/talos/patch-reader";
 
 /**
- * From setupKernelTunables in Kubernetes' pkg/kubelet/cm. Talos also accepts names with slashes, but then overwrites the
- * first two with its own defaults.
+ * The kernel parameter values that the kubelet requires, from setupKernelTunables in Kubernetes' pkg/kubelet/cm. Talos
+ * also accepts names with slashes, but then overwrites the first two parameters with its own defaults.
  */
 const REQUIRED: Readonly<Record<string, number>> = {
   "vm.overcommit_memory": 1,
@@ -20,7 +23,10 @@ const REQUIRED: Readonly<Record<string, number>> = {
   "kernel/keys/root_maxbytes": 25_000_000,
 };
 
-/** `documents` are the result of all `steps`. A problem names the last step that sets the value. */
+/**
+ * Reports kernel parameters that a patch sets to a value with which the kubelet doesn't start. `documents` are the
+ * result of all `steps`. Each problem points to the last step that sets the value.
+ */
 export function findKubeletSysctlProblems(
   documents: readonly object[],
   steps: readonly PatchStep[],
@@ -28,7 +34,7 @@ export function findKubeletSysctlProblems(
   const main = documents.find((document) => partOf(document, "kind") === undefined);
   const findKind = (kind: string): unknown => documents.find((document) => partOf(document, "kind") === kind);
   const kubelet = findKind("KubeletConfig") ?? partOf(partOf(main, "machine"), "kubelet");
-  // The kubelet then sets the values itself.
+  // With `protect-kernel-defaults=false`, the kubelet sets the kernel parameters itself instead of exiting.
   if (String(partOf(partOf(kubelet, "extraArgs"), "protect-kernel-defaults")) === "false") return [];
   return Object.entries(REQUIRED).flatMap(([name, required]): readonly Problem[] => {
     const value = readSysctl(findKind("SysctlConfig"), name) ?? readSysctl(main, name);

@@ -1,10 +1,10 @@
-/** Settings with which the kubelet starts, but loses a protection or can't do what they say. */
+/** Warns about kubelet settings with which the kubelet starts, but loses a protection or can't behave as configured. */
 import type { Problem } from "../../config/error";
 import { parseQuantity } from "./go-values";
 import { isThresholdOff } from "./kubelet-problems";
 import { DEFAULT_EVICTION, getTalosDefaults, type KubeletSettings, reportSetting } from "./kubelet-settings";
 
-/** The addresses of a node's /24, without those of the network and of broadcasts. */
+/** The number of pod addresses in a node's /24, without the network and broadcast addresses. */
 const POD_ADDRESSES = 254;
 
 const VALUES: readonly (readonly [field: string, holds: (value: unknown) => boolean, wrong: string, fix: string])[] = [
@@ -35,6 +35,7 @@ const VALUES: readonly (readonly [field: string, holds: (value: unknown) => bool
   ["registerNode", (isOn) => isOn === false, "keeps the node from joining the cluster", "remove it"],
 ];
 
+/** Returns warnings about kubelet settings that turn off a protection or can't work as intended. */
 export function warnOfKubelet(settings: KubeletSettings): readonly Problem[] {
   return [
     ...VALUES.flatMap(([field, holds, wrong, fix]) => {
@@ -46,7 +47,7 @@ export function warnOfKubelet(settings: KubeletSettings): readonly Problem[] {
   ];
 }
 
-/** The signals that have a hard threshold by default, and none with these settings. */
+/** Returns the eviction signals that have a hard threshold by default, but have none with these kubelet settings. */
 export function listLostThresholds(settings: KubeletSettings): readonly string[] {
   const thresholds = settings.readHardThresholds();
   return Object.keys(DEFAULT_EVICTION).filter((signal) => isThresholdOff(thresholds[signal] ?? "0%"));

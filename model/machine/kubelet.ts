@@ -1,23 +1,33 @@
 /**
- * Kubelet settings that both contracts share. Talos enforces the rest (no anonymous access, webhook authorization,
- * rotated client certificate).
+ * Builds the kubelet settings that are the same for Talos 1.13 and 1.14. Talos itself enforces the rest: no anonymous
+ * access, webhook authorization, and a rotated client certificate.
  */
 import type { ClusterPlan, MachineNodePlan } from "./plan";
 
-/** CIS asks for a limit. The kernel's own pid_max leaves room for a hundred pods that reach this one. */
+/**
+ * The limit on a pod's processes, which the CIS benchmark asks for. The kernel's own pid_max leaves room for a hundred
+ * pods that reach this limit.
+ */
 const MOST_PROCESSES_OF_A_POD = 4096;
 
-/** KubeletConfiguration (kubelet.config.k8s.io/v1beta1), as far as Talos allows it to be set. */
+/**
+ * Returns the fields of the KubeletConfiguration (kubelet.config.k8s.io/v1beta1) that Palisade sets on a node. Talos
+ * allows only some fields to be set.
+ */
 export function kubeletConfiguration(node: MachineNodePlan): Readonly<Record<string, unknown>> {
   return {
     podPidsLimit: MOST_PROCESSES_OF_A_POD,
-    // Certificates from the cluster's CA instead of the kubelet's own self-signed ones. They need an approver.
+    // The kubelet requests its serving certificate from the cluster's CA instead of signing one itself. These
+    // certificate signing requests need an approver.
     serverTLSBootstrap: true,
     ...registeredTaints(node),
   };
 }
 
-/** A worker may not change its own taints once it's registered (NodeRestriction), so it registers with them. */
+/**
+ * Returns the `registerWithTaints` field of a worker that has taints. The worker must register with its taints, because
+ * NodeRestriction forbids it to change them later.
+ */
 function registeredTaints(node: MachineNodePlan): Readonly<Record<string, unknown>> {
   if (node.role !== "worker" || node.taints.length === 0) return {};
   return {
@@ -29,7 +39,10 @@ function registeredTaints(node: MachineNodePlan): Readonly<Record<string, unknow
   };
 }
 
-/** Networks that the node's own address is chosen from, never one of the overlay. */
+/**
+ * Returns the CIDR blocks from which the kubelet chooses the node's IP address, so that it never picks an overlay
+ * address.
+ */
 export function nodeIpSubnets(cluster: ClusterPlan, node: MachineNodePlan): readonly string[] {
   return [node.role === "control-plane" ? `${node.address}/32` : cluster.vpcCidr];
 }
@@ -38,7 +51,10 @@ export function kubeletImage({ kubernetes }: Pick<ClusterPlan, "kubernetes">): s
   return `ghcr.io/siderolabs/kubelet:v${kubernetes}`;
 }
 
-/** Labels of the node. Load balancers that the cluster creates leave out control planes, as in Talos' own configurations. */
+/**
+ * Returns the Kubernetes labels of a node. Control plane nodes are excluded from the load balancers that the cluster
+ * creates, as in the configurations that Talos generates.
+ */
 export function nodeLabels(node: MachineNodePlan): Readonly<Record<string, string>> {
   return node.role === "control-plane"
     ? { "node.kubernetes.io/exclude-from-external-load-balancers": "" }
@@ -46,8 +62,9 @@ export function nodeLabels(node: MachineNodePlan): Readonly<Record<string, strin
 }
 
 /**
- * CredentialProviderConfig for the program of the extension siderolabs/ecr-credential-provider. It runs in the host's
- * network namespace, so a hop limit of 1 lets it reach IMDS, and it asks ECR in the region of the image's name.
+ * The kubelet's CredentialProviderConfig for the binary of the siderolabs/ecr-credential-provider extension. The binary
+ * runs in the host's network namespace, so it can reach IMDS with a hop limit of 1. It calls ECR in the region that the
+ * image's name contains.
  */
 const ECR_CREDENTIALS = {
   apiVersion: "kubelet.config.k8s.io/v1",
@@ -56,20 +73,24 @@ const ECR_CREDENTIALS = {
     {
       name: "ecr-credential-provider",
       apiVersion: "credentialprovider.kubelet.k8s.io/v1",
-      // All registries, so that another source replaces no worker. The IAM role limits what they pull.
+      // The patterns match all ECR registries, so that adding an image source replaces no worker. The workers' IAM role
+      // limits what they can pull.
       matchImages: [
         "*.dkr.ecr.*.amazonaws.com",
         "*.dkr.ecr-fips.*.amazonaws.com",
         "*.dkr-ecr.*.on.aws",
         "*.dkr-ecr-fips.*.on.aws",
       ],
-      // Required, but the provider sends its own: half of the token's 12 hours.
+      // The kubelet requires a default cache duration, but the provider sends its own: half of the token's 12 hours.
       defaultCacheDuration: "6h",
     },
   ],
 } as const;
 
-/** Undefined without an ECR source, and on control plane nodes, which run no applications. */
+/**
+ * Returns the kubelet's ECR credential provider configuration. Returns undefined if no images come from ECR, and for
+ * control plane nodes, which run no applications.
+ */
 export function selectCredentialProviders({ hasEcr }: ClusterPlan, node: MachineNodePlan): object | undefined {
   return hasEcr && node.role === "worker" ? ECR_CREDENTIALS : undefined;
 }

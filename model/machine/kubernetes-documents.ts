@@ -1,4 +1,4 @@
-/** The Kubernetes documents of contract 1.14, with one builder each. */
+/** Builds the Kubernetes documents of a Talos 1.14 machine configuration. */
 import { createPublicKey } from "node:crypto";
 import type { SecretsBundle } from "../../pki/bundle";
 import { annotateKeys } from "../control-plane/key-rotation";
@@ -12,7 +12,7 @@ import { planBindAddress } from "./metrics-listeners";
 import { KUBE_PRISM_PORT } from "./network";
 import type { ClusterPlan, MachineNodePlan } from "./plan";
 
-/** For every node: what differs between nodes, and the CA. */
+/** Returns the Kubernetes documents that every node has but that differ between nodes, including the one for the CA. */
 export function nodeDocuments(cluster: ClusterPlan, node: MachineNodePlan, secrets: SecretsBundle): readonly object[] {
   const configuration = selectCredentialProviders(cluster, node);
   return [
@@ -37,12 +37,14 @@ function renderAuthority({ certs, accepted }: SecretsBundle, name: "k8s" | "k8sA
   return { issuingCA: { cert: crt, key }, ...(accepted && { acceptedCAs: [accepted.certs[name].crt] }) };
 }
 
-/** A text that isn't PEM is a placeholder. */
+/**
+ * Returns the public key of a private key in PEM. A text that isn't PEM is a placeholder, and is returned unchanged.
+ */
 function derivePublicKey(key: string): string {
   return key.startsWith("-----BEGIN ") ? String(createPublicKey(key).export({ type: "spki", format: "pem" })) : key;
 }
 
-/** For every node, and the same on all. */
+/** Returns the Kubernetes documents that are the same on every node of the cluster. */
 export function clusterDocuments(cluster: ClusterPlan): readonly object[] {
   return [
     document("KubeClusterConfig", { clusterName: cluster.name, endpoint: cluster.endpoint }),
@@ -62,7 +64,7 @@ function kubeNode(cluster: ClusterPlan, node: MachineNodePlan): object {
     taints: { "node-role.kubernetes.io/control-plane": "NoSchedule" },
   };
   return document("KubeNodeConfig", {
-    // The AWS cloud controller looks up an instance by this name.
+    // The node registers with its fully qualified name, because the AWS cloud controller looks up the instance by it.
     registerWithFQDN: true,
     nodeIP: { validSubnets: nodeIpSubnets(cluster, node) },
     ...defined({ annotations: annotateKeys(cluster.keys) }),
@@ -70,7 +72,10 @@ function kubeNode(cluster: ClusterPlan, node: MachineNodePlan): object {
   });
 }
 
-/** For control planes: keys. */
+/**
+ * Returns the documents with the keys that only control plane nodes get: the aggregator CA, the etcd encryption keys
+ * and the service account key.
+ */
 export function controlPlaneSecrets(cluster: ClusterPlan, secrets: SecretsBundle): readonly object[] {
   const { certs, accepted } = secrets;
   const publicKeys = accepted && [derivePublicKey(accepted.certs.k8sServiceAccount.key)];
@@ -80,13 +85,17 @@ export function controlPlaneSecrets(cluster: ClusterPlan, secrets: SecretsBundle
     etcdEncryption(secrets),
     document("KubeServiceAccountConfig", {
       issuer: { privateKey: certs.k8sServiceAccount.key, issuerURL: issuer },
-      // Without a list, the issuer would also be the audience. But API clients request tokens for its endpoint.
+      // The audience is set to the API's endpoint, because API clients request tokens for that endpoint. Without this
+      // list, the issuer would also be the audience.
       accepted: { issuers: olderIssuers, audiences: [cluster.endpoint], ...defined({ publicKeys }) },
     }),
   ];
 }
 
-/** For control planes, and the same on all. There's no KubeFlannelCNIConfig, because the CNI is an add-on. */
+/**
+ * Returns the Kubernetes documents that are the same on every control plane node. There is no KubeFlannelCNIConfig,
+ * because the CNI is an add-on.
+ */
 export function controlPlaneDocuments(cluster: ClusterPlan): readonly object[] {
   return [
     document("KubeAdmissionControlConfig", { name: "PodSecurity", configuration: POD_SECURITY }),
@@ -109,7 +118,10 @@ export function controlPlaneDocuments(cluster: ClusterPlan): readonly object[] {
   ];
 }
 
-/** Talos' default lets everyone read the API server's health. Here, nobody gets an answer without signing in. */
+/**
+ * Returns the API server's authentication document, which turns anonymous requests off. Talos' default would let anyone
+ * read the API server's health.
+ */
 function authentication({ singleSignOn }: ClusterPlan): object {
   return document("KubeAuthenticationConfig", {
     configuration: {
@@ -134,12 +146,16 @@ function apiServer(cluster: ClusterPlan): object {
     image: componentImage("kube-apiserver", cluster),
     extraArgs: apiServerArguments(cluster),
     certExtraSANs: [cluster.apiName],
-    // The probes are anonymous, so they'd get 401 and the kubelet would restart the API server again and again.
+    // The startup probes are off because they are anonymous. They would get a 401 response, and the kubelet would keep
+    // restarting the API server.
     startupProbes: false,
   });
 }
 
-/** The provider and the key's name are what Talos has written since 1.3. So a cluster that comes from there can read its secrets. */
+/**
+ * Returns the document that encrypts Kubernetes Secrets in etcd. The provider and the key's name are those that Talos
+ * has written since 1.3, so that a cluster that was created with them can still read its Secrets.
+ */
 function etcdEncryption({ secretboxEncryptionSecret, accepted, retired = [] }: SecretsBundle): object {
   const keys = [secretboxEncryptionSecret, accepted?.secretboxEncryptionSecret ?? [], retired].flat();
   return document("KubeEtcdEncryptionConfig", {
@@ -148,9 +164,11 @@ function etcdEncryption({ secretboxEncryptionSecret, accepted, retired = [] }: S
         {
           resources: ["secrets"],
           providers: [
-            // The API server tries providers with the same key name in turn, so a bundle needs no names for its keys.
+            // All encryption keys have the same name. The API server tries providers with the same key name in turn, so
+            // the secrets bundle needs no names for its keys.
             ...keys.map((secret) => ({ secretbox: { keys: [{ name: "key2", secret }] } })),
-            // For reading only: what an older cluster stored unencrypted, until it's written again.
+            // The identity provider is only for reading Secrets that an older cluster stored unencrypted, until they
+            // are written again.
             { identity: {} },
           ],
         },

@@ -1,4 +1,7 @@
-/** The settings that a patch may not change, because other resources or Palisade's operations depend on their values. */
+/**
+ * Rejects patches that change a machine configuration setting that Palisade manages, because other resources or
+ * Palisade's operations depend on its value.
+ */
 
 import { isDeepStrictEqual } from "node:util";
 import type { Problem } from "../../config/error";
@@ -13,16 +16,20 @@ import { type ArgumentComponent, isDeniedArgument } from "./arguments";
 import { SYSCTLS } from "./host";
 import type { ClusterPlan, MachineNodePlan } from "./plan";
 
+/** A group of fields that a patch may not change, with the advice for a user who tries. */
 interface Managed {
-  /** Fields as formatField writes them, each with all below it. `*` stands for a name or a part of one. */
+  /**
+   * The field paths as `formatField` writes them, separated by white space. Each path includes everything below it, and
+   * `*` stands for a name or a part of a name.
+   */
   readonly fields: string;
   readonly fix: string;
   readonly role?: MachineNodePlan["role"];
-  /** Managed only while `applications.scraper.components` has it. */
+  /** If this is set, the fields are managed only while `applications.scraper.components` lists this component. */
   readonly scraped?: ScrapedComponent;
 }
 
-/** The sections of each component in both contracts. */
+/** The section of the machine configuration for each Kubernetes component, in Talos 1.13 and in Talos 1.14. */
 const SECTIONS: Readonly<Record<ArgumentComponent, readonly string[]>> = {
   "kube-apiserver": ["cluster.apiServer", "KubeAPIServerConfig"],
   "kube-controller-manager": ["cluster.controllerManager", "KubeControllerManagerConfig"],
@@ -44,7 +51,7 @@ function listArguments(component: ArgumentComponent, names: string): string {
 const SCRAPED = "palisade:applications.scraper.components sets it, and the scraper reads that address";
 const KUBELET_FILES = ["machine.kubelet.extraConfig", "KubeletConfig.config"];
 
-/** The first entry that matches decides. */
+/** The fields that a patch may not change. The first entry that matches a field provides the advice. */
 const MANAGED: readonly Managed[] = [
   {
     fields: `machine.token machine.ca cluster.id cluster.secret cluster.token cluster.ca cluster.aggregatorCA
@@ -172,7 +179,7 @@ const MANAGED: readonly Managed[] = [
     fix: "add-ons and operations find control plane nodes by this label",
   },
   {
-    // ProtectedConfigurationFields in Talos' pkg/machinery/kubelet.
+    // These kubelet fields are the ProtectedConfigurationFields in Talos' pkg/machinery/kubelet.
     fields: listFields(
       KUBELET_FILES,
       `apiVersion authentication authorization cgroupRoot kind kubeletCgroups port protectKernelDefaults resolvConf
@@ -182,7 +189,7 @@ const MANAGED: readonly Managed[] = [
   },
 ];
 
-/** Talos 1.13 accepts these sections on a worker, and ignores them. */
+/** Matches the control plane sections that Talos 1.13 accepts in a worker's configuration, but ignores there. */
 const IGNORED_BY_WORKERS = /^cluster\.(?:apiServer|controllerManager|coreDNS|proxy|scheduler)\./;
 
 const PATTERNS = new Map<Managed, RegExp>();
@@ -195,7 +202,7 @@ function getPattern(managed: Managed): RegExp {
   return pattern;
 }
 
-/** The values by field. A list is one value, and an empty one is none. */
+/** Returns a document's values by field path. A list counts as one value, and an empty list is left out. */
 function flatten(document: object | undefined): ReadonlyMap<string, unknown> {
   const values = new Map<string, unknown>();
   const add = (value: unknown, field: string): void => {
@@ -207,7 +214,10 @@ function flatten(document: object | undefined): ReadonlyMap<string, unknown> {
   return values;
 }
 
-/** `before` and `after` are the step's document around the step. Repeating a managed value is no change. */
+/**
+ * Reports the changes of managed settings that a patch step would cause. `before` and `after` are the patched document
+ * before and after the step. A step that repeats a managed value is no change.
+ */
 export function findManagedChanges(
   step: PatchStep,
   before: object | undefined,
@@ -220,7 +230,8 @@ export function findManagedChanges(
   const changed = [...new Set([...old.keys(), ...next.keys()])].filter(
     (field) => !isDeepStrictEqual(old.get(field), next.get(field)),
   );
-  // Talos ignores zero values, such as `ingress: accept`. Their author should not believe that they apply.
+  // Zero values that Talos ignores in a merge, such as `ingress: accept`, count as changes too, so that the patch's
+  // author doesn't believe that they apply.
   const ignored = [...flatten("merge" in step ? step.merge : undefined)]
     .filter(([field, value]) => !Array.isArray(value) && next.has(field) && next.get(field) !== value)
     .map(([field]) => field);

@@ -1,30 +1,31 @@
-/** How nodes reach the API and each other. */
+/** Builds the machine configuration documents with which nodes find the Kubernetes API and each other. */
 import type { SecretsBundle } from "../../pki/bundle";
 import { document } from "./document";
 import type { ClusterPlan } from "./plan";
 
-/** Port of KubePrism on the node's loopback. */
+/** The port of KubePrism, Talos' local load balancer for the Kubernetes API, on each node's loopback interface. */
 export const KUBE_PRISM_PORT = 7445;
 
-/** Where nodes find each other. The service only sees ciphertext. */
+/** The URL of the Talos discovery service, through which nodes find each other. The service sees only ciphertext. */
 export const DISCOVERY_SERVICE = "https://discovery.talos.dev";
 
 /**
- * On control planes, the API's name stands for the control planes themselves. A joining etcd member uses it to find the
- * others, and without the discovery service it has no other way. DNS would return the load balancer, which control
- * planes can't reach.
+ * Returns the static host entries that resolve the Kubernetes API's name to the control plane nodes, for use on those
+ * nodes. A joining etcd member finds the other members by this name, and has no other way without the discovery
+ * service. DNS would return the load balancer, which control plane nodes can't reach.
  */
 export function apiHosts({ apiName, controlPlanes }: ClusterPlan): readonly object[] {
   return controlPlanes.map((address) => document("StaticHostConfig", { name: address, hostnames: [apiName] }));
 }
 
-/** In contract 1.14, the document's presence switches discovery on. */
+/** Returns the document that turns the discovery service on in Talos 1.14, or no document if discovery is off. */
 export function discoveryService({ discovery }: ClusterPlan): readonly object[] {
   return discovery === "service"
     ? [document("DiscoveryServiceConfig", { name: "default", endpoint: `${DISCOVERY_SERVICE}/` })]
     : [];
 }
 
+/** Returns the document with the cluster's ID and secret for node discovery. */
 export function discoveryIdentity({ cluster }: SecretsBundle): object {
   return document("DiscoveryIdentityConfig", { clusterID: cluster.id, clusterSecret: cluster.secret });
 }

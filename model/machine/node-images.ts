@@ -1,19 +1,23 @@
-/** What the stack file says about the AMIs of nodes, for the policies. */
+/** Summarizes what the stack file declares about the nodes' AMIs, for use by the policies. */
 import { TALOS_IMAGE_OWNER, TALOS_IMAGE_SCHEMATIC } from "../../config/schema/contracts";
 import { readContents } from "../../config/schema/image-contents";
 import { isAccelerated } from "../../config/schema/instance-type";
 import type { Image, StackConfig } from "../../config/schema/schema";
 
+/** The facts about the nodes' AMIs that the policies need. */
 export interface NodeImages {
-  /** The keys that name an official AMI by its owner. */
+  /** The stack file keys that select an official Talos AMI by its owner. */
   readonly official: readonly string[];
   readonly hasCustomSchematic: boolean;
   readonly needsTpm: boolean;
-  /** Pools with a GPU whose AMI is known to have no driver. Undefined without any. */
+  /** The worker pools with a GPU whose AMI is known to have no GPU driver. Undefined if there is no such pool. */
   readonly gpuPools?: readonly string[];
 }
 
-/** Kernel drivers among Sidero Labs' extensions. An extension of another publisher may be one too. */
+/**
+ * Matches a Talos extension that may be a GPU kernel driver: one of Sidero Labs' drivers, or any extension from another
+ * publisher.
+ */
 const DRIVER = /^(?!siderolabs\/)|nvidia-open-gpu|nonfree-kmod-nvidia|amdgpu/;
 
 function isOfficial(image: Image | undefined): boolean {
@@ -33,7 +37,8 @@ export function describeNodeImages({ talos, workers, encryption }: StackConfig):
     .filter(({ image }) => {
       const contents = readContents(image ?? talos.image);
       if (contents !== undefined) return contents.extensions?.some((name) => DRIVER.test(name)) === false;
-      // Without a record, an AMI that is named by its ID shows its extensions only through talos.schematic.
+      // If the AMI's contents aren't recorded, only `talos.schematic` reveals the extensions of an AMI that is selected
+      // by its ID.
       return isOfficial(image ?? talos.image) || (image === undefined && !hasCustomSchematic);
     })
     .map(({ name }) => name);

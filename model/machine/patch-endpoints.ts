@@ -1,4 +1,4 @@
-/** Patches that name an endpoint behind a closed port, or a proxy. */
+/** Reports patches that set a proxy, or that name an endpoint that the planned network blocks. */
 import type { Problem } from "../../config/error";
 import { partOf } from "../../config/read/schema-walk";
 import { renderName } from "../../config/read/secret-text";
@@ -10,7 +10,10 @@ import { type PatchedNode, type PatchFindings, readField } from "./patched-node"
 
 const MAIN = { kind: MAIN_KIND };
 
-/** An error only if the kubelet's image can't be pulled. A node runs without any of the other connections. */
+/**
+ * Reports the proxies and the unreachable endpoints in a node's patches. An endpoint is an error only if it keeps the
+ * node from pulling the kubelet's image. The rest are warnings, because a node runs without the other connections.
+ */
 export function checkEndpoints(patched: PatchedNode, planned: PlannedNetwork): PatchFindings {
   const { role } = patched.node;
   const hosts = readStaticHosts(patched);
@@ -30,7 +33,7 @@ export function checkEndpoints(patched: PatchedNode, planned: PlannedNetwork): P
       if (use === PROXY) warnings.push({ path: where, message: `${renderName(field)} sets a proxy`, fix: use.fix });
       continue;
     }
-    // Without the role where it makes no difference, so that a patch for all nodes is reported once.
+    // The message names the node's role only if the role matters, so that a patch for all nodes is reported once.
     const isForAll = findHop(text, "worker") === findHop(text, "control-plane");
     const nodes = isForAll ? "nodes" : role === "worker" ? "workers" : "control plane nodes";
     const isFatal = hasNoImage && imageHops.includes(text);
@@ -44,25 +47,31 @@ export function checkEndpoints(patched: PatchedNode, planned: PlannedNetwork): P
   return { problems, warnings };
 }
 
-/** Never the URL itself, which may have a password. */
+/**
+ * Describes an address by its protocol, port and host. Messages never show the URL, because it may contain a password.
+ */
 function describeAddress({ protocol, host, port }: Address): string {
   return `${protocol.toUpperCase()} port ${port} of ${renderName(host)}`;
 }
 
-/** The endpoints of the result that a patch sets, each with the last step that does. */
+/**
+ * Returns the endpoints that patches have set in a node's documents, each with the location of the last step that sets
+ * it.
+ */
 function listPatchedEndpoints({ steps, documents }: PatchedNode): readonly (Endpoint & { readonly where: string })[] {
   const places = new Map<string, string>();
   for (const step of steps)
     for (const { field, text } of "merge" in step ? listEndpoints(step.merge) : [])
       places.set(`${field} ${text}`, step.where).set(field, step.where);
   return documents.flatMap(listEndpoints).flatMap((endpoint) => {
-    // Talos merges a URL by its parts, so the result may be in no step.
+    // The lookup falls back to the field alone, because Talos merges a URL part by part, so the merged URL may appear
+    // in no patch step.
     const where = places.get(`${endpoint.field} ${endpoint.text}`) ?? places.get(endpoint.field);
     return where === undefined ? [] : { ...endpoint, where };
   });
 }
 
-/** Addresses by name, from the node's /etc/hosts. */
+/** Returns the IP address of each host name that the machine configuration adds to the node's /etc/hosts. */
 function readStaticHosts(patched: PatchedNode): ReadonlyMap<string, string> {
   const entries = [
     ...patched.documents.filter((document) => partOf(document, "kind") === "StaticHostConfig"),
@@ -77,7 +86,10 @@ function readStaticHosts(patched: PatchedNode): ReadonlyMap<string, string> {
   );
 }
 
-/** Returns the proxy for a URL, as golang.org/x/net/http/httpproxy chooses it. In doubt there is none. */
+/**
+ * Returns a function that finds the node's proxy for a URL, as golang.org/x/net/http/httpproxy chooses it. If it is
+ * unclear whether the proxy applies, the function returns undefined.
+ */
 function readProxy(patched: PatchedNode): (url: string) => string | undefined {
   const maps = [
     readField(patched, { kind: "EnvironmentConfig" }, "variables"),
@@ -104,7 +116,7 @@ function readProxy(patched: PatchedNode): (url: string) => string | undefined {
   };
 }
 
-/** The URLs that Talos tries for the kubelet's image (RegistryEndpoints in internal/pkg/containers/image). */
+/** Returns the URLs that Talos tries for the kubelet's image (RegistryEndpoints in internal/pkg/containers/image). */
 function listImageSources(patched: PatchedNode): readonly string[] {
   const [registry = ""] = kubeletImage(patched.cluster).split("/");
   const legacy = readField(patched, MAIN, "machine.registries.mirrors");

@@ -1,4 +1,4 @@
-/** Patches that need a disk, memory or CPUs that the node's instance type doesn't have. */
+/** Reports patches that need a disk, memory or CPUs that the node's instance type doesn't have. */
 import type { Problem } from "../../config/error";
 import { partOf } from "../../config/read/schema-walk";
 import { renderName } from "../../config/read/secret-text";
@@ -11,7 +11,10 @@ import { type KubeletSettings, reportSetting } from "./kubelet-settings";
 import { type PatchedNode, type PatchFindings, readField } from "./patched-node";
 import { identifyDocument } from "./strategic-merge";
 
-/** On Nitro, the root volume is the NVMe device nvme0n1, and its model is "Amazon Elastic Block Store". */
+/**
+ * Matches the disk selector terms that exclude the root volume. On Nitro instances, the root volume is the NVMe device
+ * nvme0n1, and its model is "Amazon Elastic Block Store".
+ */
 const OTHER_DISK = [
   /^!system_disk$|^system_disk==false$/,
   /^disk\.dev_path=="(?!\/dev\/nvme0n1")[^"]*"$/,
@@ -19,7 +22,10 @@ const OTHER_DISK = [
   /^disk\.model(?:==|\.\w+\()"[^"]*InstanceStorage[^"]*"\)?$/,
 ];
 
-/** The selector is CEL, which isn't evaluated here: only a conjunction with a term of OTHER_DISK is recognized. */
+/**
+ * Returns whether a disk selector excludes the system disk. The selector is a CEL expression, which isn't evaluated
+ * here: only a conjunction with a term from `OTHER_DISK_TERMS` is recognized.
+ */
 function excludesSystemDisk(selector: unknown): boolean {
   const text = String(selector).replace(/\s/g, "").replaceAll("'", '"');
   if (/\|\||\?|!\(/.test(text)) return false;
@@ -33,7 +39,10 @@ function needsOtherDisk(document: object): boolean {
   return partOf(document, "volumeType") === "disk" || excludesSystemDisk(partOf(selector, "match"));
 }
 
-/** Palisade gives a node one EBS volume, so only an instance store can be a second disk. */
+/**
+ * Reports patched volumes that need a second disk on instance types that have none. Palisade gives a node one EBS
+ * volume, so only an instance store can be a second disk.
+ */
 export function checkDisks(patched: PatchedNode): PatchFindings {
   const { node, steps, documents, instanceTypes } = patched;
   const types = instanceTypes.filter((type) => !mayHaveInstanceStore(type));
@@ -49,7 +58,8 @@ export function checkDisks(patched: PatchedNode): PatchFindings {
     const step = lastSteps.get(identifyDocument(document));
     if (step === undefined) continue;
     const isNeeded = step.kind === "VolumeConfig" && step.name === "EPHEMERAL";
-    // A program can attach a volume to a control plane node, but not to the nodes of an Auto Scaling group.
+    // A missing disk is an error only on workers, because a program can attach a volume to a control plane node, but
+    // not to the nodes of an Auto Scaling group.
     const isFatal = isNeeded && node.role === "worker" && types.length === instanceTypes.length;
     (isFatal ? problems : warnings).push(
       report(step.where, formatField(step, []), isNeeded ? "the node does not start" : "it is never created"),
@@ -61,7 +71,10 @@ export function checkDisks(patched: PatchedNode): PatchFindings {
   return { problems, warnings };
 }
 
-/** The kubelet exits if it reserves more than the node has (validateNodeAllocatable, getReservedCPUs). */
+/**
+ * Reports kubelet reservations that exceed the instance type's CPUs or memory, because the kubelet then exits
+ * (validateNodeAllocatable and getReservedCPUs in Kubernetes).
+ */
 export function checkCapacity(
   { instanceTypes: [type = ""] }: PatchedNode,
   settings: KubeletSettings,

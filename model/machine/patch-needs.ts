@@ -12,11 +12,14 @@ import type { PatchedNode, PatchFindings } from "./patched-node";
 import type { MachineNodePlan, MachinePlan } from "./plan";
 import { NAMED_SECRETS } from "./redaction";
 
-/** For patches in which findPatchProblems finds nothing. Each finding once, however many nodes have it. */
+/**
+ * Checks that nodes have the open ports, disks, memory and CPUs that their patches need. Call it only for patches in
+ * which `findPatchProblems` finds nothing. Each finding is reported once, however many nodes have it.
+ */
 export function checkPatchNeeds(config: StackConfig, { cluster, controlPlanes, workers }: MachinePlan): PatchFindings {
   if (config.patches === undefined) return { problems: [], warnings: [] };
   const planned = { config, network: planNetwork(config), flows: planFlows(config) };
-  // Control plane nodes share their patches, type and security group.
+  // Only the first control plane node is checked, because all share their patches, instance type and security group.
   const findings = [...controlPlanes.slice(0, 1), ...workers].flatMap((node): readonly PatchFindings[] => {
     if (node.patches === undefined) return [];
     const documents = machineDocuments(cluster, node, NAMED_SECRETS);

@@ -1,4 +1,4 @@
-/** The problems of patches that only show when they are applied to a node's documents. */
+/** Finds the problems of patches that appear only when the patches are applied to a node's documents. */
 import type { Problem } from "../../config/error";
 import { renderDocuments } from "../user-data";
 import { createBaseDocuments } from "./documents";
@@ -11,15 +11,22 @@ import { allMachines, type ClusterPlan, type MachineNodePlan, type MachinePlan }
 import { NAMED_SECRETS } from "./redaction";
 import { PatchError, Patcher } from "./strategic-merge";
 
-/** The largest value that Secrets Manager stores. */
+/** The size in bytes of the largest value that Secrets Manager stores. */
 const SECRET_LIMIT = 65_536;
-/** For the certificates and keys of a control plane node: in base64, five RSA 4096 keys and four certificates. */
+/**
+ * The bytes reserved for the keys in a control plane node's configuration: five RSA 4096 keys and four certificates, in
+ * base64.
+ */
 const KEYS_RESERVE = 32_768;
 
-/** A command checks the same plan again when it runs the program. */
+/**
+ * The last result of `findPatchProblems`, cached because a command checks the same plan again when it runs the program.
+ */
 let last: { readonly key: string; readonly problems: readonly Problem[] } | undefined;
 
-/** Each problem once, however many nodes have it. */
+/**
+ * Applies each node's patches, and returns their problems. Each problem is reported once, however many nodes have it.
+ */
 export function findPatchProblems(machines: MachinePlan): readonly Problem[] {
   if (allMachines(machines).every(({ patches }) => patches === undefined)) return [];
   const key = JSON.stringify(machines);
@@ -29,6 +36,7 @@ export function findPatchProblems(machines: MachinePlan): readonly Problem[] {
   return last.problems;
 }
 
+/** Returns the problems without duplicates, which are problems with the same path and message. */
 export function listDistinct(problems: readonly Problem[]): readonly Problem[] {
   return [...new Map(problems.map((problem) => [`${problem.path} ${problem.message}`, problem])).values()];
 }
@@ -42,7 +50,7 @@ function checkNode(cluster: ClusterPlan, node: MachineNodePlan): readonly Proble
       const { before, after } = patcher.preview(step);
       const changes = findManagedChanges(step, before, after, cluster, node);
       problems.push(...changes);
-      // A rejected step is left out, so that it causes no problems in those after it.
+      // A rejected patch step isn't applied, so that it causes no further problems in later steps.
       if (changes.length === 0) patcher.apply(step);
     } catch (error) {
       if (!(error instanceof PatchError)) throw error;
@@ -53,7 +61,7 @@ function checkNode(cluster: ClusterPlan, node: MachineNodePlan): readonly Proble
   problems.push(...findIncompleteDocuments(documents, node.patches, cluster.contract));
   problems.push(...findKubeletSysctlProblems(documents, node.patches));
   problems.push(...findKubeletProblems(new KubeletSettings(cluster, node, documents)));
-  // The limit of a worker is that of its user data, which planProblems checks.
+  // A worker's size isn't checked here, because its limit is that of its user data, which `planProblems` checks.
   const bytes = node.role === "worker" ? 0 : Buffer.byteLength(renderDocuments(documents));
   if (bytes > SECRET_LIMIT - KEYS_RESERVE)
     problems.push({

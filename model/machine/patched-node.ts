@@ -1,26 +1,28 @@
-/** A node with the result of its patches, for the checks that compare it with the rest of the environment. */
+/** Defines a node with its patches applied, for the checks that compare the node with the rest of the environment. */
 import type { Problem } from "../../config/error";
 import { readValue } from "../../config/read/schema-walk";
 import type { PatchStep } from "../../config/talos/patch-reader";
 import type { ClusterPlan, MachineNodePlan } from "./plan";
 import { identifyDocument } from "./strategic-merge";
 
+/** A node with its patch steps, and the machine configuration documents that result from them. */
 export interface PatchedNode {
   readonly cluster: ClusterPlan;
   readonly node: MachineNodePlan;
   readonly steps: readonly PatchStep[];
   readonly documents: readonly object[];
-  /** Every type that the node may have. The first has the size of all. */
+  /** Every EC2 instance type that the node may have. All have the same size as the first. */
   readonly instanceTypes: readonly string[];
 }
 
+/** The errors and warnings that a check finds in a node's patches. */
 export interface PatchFindings {
-  /** The node can't start. */
+  /** The problems that keep the node from starting. */
   readonly problems: readonly Problem[];
   readonly warnings: readonly Problem[];
 }
 
-/** The value at a path such as "machine.env" in the document of this kind and name. */
+/** Returns the value at a path such as "machine.env" in the node's document that has the target's kind and name. */
 export function readField({ documents }: PatchedNode, target: Pick<PatchStep, "kind" | "name">, path: string): unknown {
   const id = identifyDocument(target);
   const found = documents.find((document) => identifyDocument(document) === id);

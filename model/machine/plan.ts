@@ -1,4 +1,7 @@
-/** What machine configurations are made of, without their secrets: plain data from the configuration and the network. */
+/**
+ * Plans the inputs of the Talos machine configurations: plain data from the stack file and the network plan, without
+ * secrets.
+ */
 
 import type { ScrapedComponent } from "../../config/schema/applications-schema";
 import type { KeySettings } from "../../config/schema/keys-schema";
@@ -17,54 +20,60 @@ import { sortBy } from "../user-data";
 import { type Contract, contractOf } from "./contract";
 import { planRegistryAccess, type RegistrySettings } from "./registries";
 
+/** The cluster-wide settings from which every node's machine configuration is built. */
 export interface ClusterPlan extends RegistrySettings {
   readonly contract: Contract;
   readonly environment: string;
-  /** "palisade-<environment>". */
+  /** The cluster's name: "palisade-<environment>". */
   readonly name: string;
-  /** Name of the Kubernetes API in the private zone. It's the only name in its certificate besides those that Talos adds. */
+  /**
+   * The DNS name of the Kubernetes API in the private zone. It is the only name in the API server's certificate besides
+   * those that Talos adds.
+   */
   readonly apiName: string;
-  /** https URL of the Kubernetes API, and the audience of the tokens that it accepts. */
+  /** The HTTPS URL of the Kubernetes API, which is also the audience of the tokens that the API accepts. */
   readonly endpoint: string;
-  /** https URL that service account tokens name as their issuer. */
+  /** The HTTPS URL that service account tokens name as their issuer. */
   readonly issuer: string;
-  /** Kubernetes release without "v". */
+  /** The Kubernetes version, without a leading "v". */
   readonly kubernetes: string;
   readonly podCidr: string;
   readonly serviceCidr: string;
   readonly vpcCidr: string;
   readonly discovery: "service" | "off";
-  /** Addresses of all planned control planes, in the order of their identities. */
+  /** The IP addresses of all planned control plane nodes, in the order of their identities. */
   readonly controlPlanes: readonly string[];
   readonly hostDns: boolean;
   readonly kubeSpan: boolean;
   readonly diskKey: "node-id" | "tpm";
-  /** Undefined until the keys are rotated or renewed. */
+  /** The stack file's `keys` setting. It is undefined until the keys are rotated or renewed. */
   readonly keys?: KeySettings;
-  /** Undefined: people only have client certificates. */
+  /** The OIDC settings for single sign-on. If they are undefined, users authenticate only with client certificates. */
   readonly singleSignOn?: StackConfig["access"]["singleSignOn"];
-  /** `applications.scraper.components`. */
+  /** The components whose metrics the scraper reads, from `applications.scraper.components`. */
   readonly scrapedComponents?: readonly ScrapedComponent[];
-  /** Host firewall documents for each role, from the whole port matrix. */
+  /** The host firewall documents for each node role, generated from the entire port matrix. */
   readonly firewall: HostFirewallPlan;
 }
 
 interface NodePlan {
-  /** "control-plane-<identity>" or "worker-<pool>": the configuration's key everywhere. */
+  /** The name that identifies the machine configuration everywhere: "control-plane-<identity>" or "worker-<pool>". */
   readonly name: string;
-  /** Undefined without patches. */
+  /** The steps of the node's patches, or undefined if it has no patches. */
   readonly patches?: readonly PatchStep[];
 }
 
+/** The settings that are specific to the machine configuration of one control plane node. */
 export interface ControlPlaneMachinePlan extends NodePlan {
   readonly role: "control-plane";
   readonly identity: string;
   /** The node's fixed IPv4 address, which identifies its kubelet and its etcd member. */
   readonly address: string;
-  /** Undefined: etcd's default. */
+  /** The size limit of etcd's database. If it is undefined, etcd's default applies. */
   readonly etcdQuotaBytes?: number;
 }
 
+/** The settings that are specific to the machine configuration of one worker pool. */
 export interface WorkerMachinePlan extends NodePlan {
   readonly role: "worker";
   readonly pool: string;
@@ -74,14 +83,16 @@ export interface WorkerMachinePlan extends NodePlan {
 
 export type MachineNodePlan = ControlPlaneMachinePlan | WorkerMachinePlan;
 
+/** The inputs of all machine configurations of a cluster. */
 export interface MachinePlan {
   readonly cluster: ClusterPlan;
-  /** One per identity, because each contains the node's own address. */
+  /** One entry for each control plane node, because each machine configuration contains its node's own address. */
   readonly controlPlanes: readonly ControlPlaneMachinePlan[];
-  /** One per pool, because an Auto Scaling group gives all its nodes the same. */
+  /** One entry for each worker pool, because an Auto Scaling group gives all its nodes the same configuration. */
   readonly workers: readonly WorkerMachinePlan[];
 }
 
+/** Plans the inputs of the machine configuration of each control plane node and each worker pool. */
 export function planMachines(config: StackConfig, network: NetworkPlan, flows: readonly Flow[]): MachinePlan {
   const { nodes } = planControlPlane(config, network);
   const { etcdQuotaGiB } = config.controlPlane;
@@ -114,6 +125,7 @@ function planPatches(patches: readonly PatchStep[] = []): Pick<NodePlan, "patche
   return patches.length === 0 ? {} : { patches };
 }
 
+/** Returns the cluster's name and the URL of its Kubernetes API. */
 export function nameCluster(config: StackConfig): Pick<ClusterPlan, "name" | "endpoint"> {
   const { apiName, apiPort } = planDns(config);
   return { name: physicalName(config), endpoint: `https://${apiName}:${apiPort}` };
@@ -137,7 +149,8 @@ function planCluster(config: StackConfig): Omit<ClusterPlan, "controlPlanes" | "
     hostDns: talos.hostDns,
     kubeSpan: encryption.kubeSpan,
     diskKey: encryption.diskKey,
-    // Lists whose order means nothing are sorted, so that reordering them replaces no node.
+    // Mirrors and trusted roots are sorted, because their order has no meaning and reordering them must replace no
+    // node.
     mirrors: sortBy(config.registryMirrors, ({ registry }) => registry).map(({ registry, endpoint }) => ({
       registry,
       endpoint,
@@ -153,15 +166,20 @@ function planCluster(config: StackConfig): Omit<ClusterPlan, "controlPlanes" | "
   };
 }
 
+/** Returns `talos.discovery`, which defaults to "off" in an isolated network and to "service" otherwise. */
 export function discoveryOf({ network, talos }: Pick<StackConfig, "network" | "talos">): ClusterPlan["discovery"] {
   return talos.discovery ?? (network.mode === "isolated" ? "off" : "service");
 }
 
-/** Nodes with the same key have the same configuration: pools of a cluster differ only in labels, taints and patches. */
+/**
+ * Returns a key that is equal for nodes with identical machine configurations. The worker pools of a cluster differ
+ * only in their labels, taints and patches.
+ */
 export function configurationKey(node: MachineNodePlan): string {
   return node.role === "worker" ? JSON.stringify([node.labels, node.taints, node.patches]) : node.name;
 }
 
+/** Returns the plans of all control plane nodes, followed by those of all worker pools. */
 export function allMachines({ controlPlanes, workers }: MachinePlan): readonly MachineNodePlan[] {
   return [...controlPlanes, ...workers];
 }

@@ -1,10 +1,16 @@
-/** Configurations without secrets, for policies, previews and people. */
+/**
+ * Replaces the secrets of a secrets bundle, so that machine configurations can be shown to policies, previews and
+ * users.
+ */
 import type { CertificateAndKey, SecretsBundle } from "../../pki/bundle";
 
-/** Path of a secret or certificate in the bundle, as in talosctl's secrets.yaml: "certs.os.key". */
+/** The path of a secret or certificate in the secrets bundle, as in talosctl's secrets.yaml: "certs.os.key". */
 export type SecretPath = string;
 
-/** Returns the bundle with every text replaced. `replace` gets the path and the text. Paths of public certificates end with ".crt". */
+/**
+ * Returns a copy of the secrets bundle in which every value is the result of `replace`, which receives the value's path
+ * and text. The paths of public certificates end with ".crt".
+ */
 export function mapSecrets(bundle: SecretsBundle, replace: (path: SecretPath, text: string) => string): SecretsBundle {
   const { cluster, certs, accepted, retired } = bundle;
   const pair = (name: string, { crt, key }: CertificateAndKey): CertificateAndKey => ({
@@ -30,7 +36,10 @@ export function mapSecrets(bundle: SecretsBundle, replace: (path: SecretPath, te
 
 const NOTHING: CertificateAndKey = { crt: "", key: "" };
 
-/** Names in place of secrets. They're known before any secret exists, so that every preview can check a configuration. */
+/**
+ * A secrets bundle with placeholders such as "secret:certs.os.key" instead of secrets. The placeholders are known
+ * before any secret exists, so that every preview can check a machine configuration.
+ */
 export const NAMED_SECRETS: SecretsBundle = mapSecrets(
   {
     cluster: { id: "", secret: "" },

@@ -1,4 +1,7 @@
-/** Registry mirrors and logins, additional trusted roots, and the signatures that images need. */
+/**
+ * Builds the machine configuration for registry mirrors, registry logins, additional trusted roots and image
+ * signatures.
+ */
 
 import { createPublicKey } from "node:crypto";
 import { parsePasswords } from "../../config/read/registry-passwords";
@@ -9,19 +12,25 @@ import { listEcrRepositories } from "../registries";
 import { sortBy } from "../user-data";
 import { document } from "./document";
 
+/** The credentials with which nodes pull images from private registries. */
 export interface RegistryAccess {
-  /** Workers get the kubelet's credential provider for ECR. */
+  /** True if images come from ECR, in which case workers get the kubelet's credential provider for ECR. */
   readonly hasEcr?: true;
-  /** In the plan, `password` is a name for the secret and its revision. `insertPasswords` replaces it. */
+  /**
+   * The registry logins. In the plan, `password` is a placeholder that names the secret and its revision, and
+   * `insertRegistryPasswords` replaces it.
+   */
   readonly logins?: readonly { readonly registry: string; readonly username: string; readonly password: string }[];
 }
 
+/** The settings that decide where nodes pull images from, and which certificates and signatures they trust. */
 export interface RegistrySettings extends RegistryAccess {
   readonly mirrors: readonly { readonly registry: string; readonly endpoint: string }[];
   readonly trustedRoots: StackConfig["talos"]["trustedRoots"];
   readonly imageVerification: StackConfig["talos"]["imageVerification"];
 }
 
+/** Plans how nodes authenticate to registries, with placeholders instead of passwords. */
 export function planRegistryAccess(config: StackConfig): RegistryAccess {
   const logins = sortBy(config.registryLogins ?? [], ({ registry }) => registry).map(
     ({ registry, username, revision }) => ({
@@ -33,7 +42,10 @@ export function planRegistryAccess(config: StackConfig): RegistryAccess {
   return { ...(listEcrRepositories(config).length > 0 && { hasEcr: true }), ...(logins.length > 0 && { logins }) };
 }
 
-/** `secret` is the value of `registryPasswords`. */
+/**
+ * Returns the cluster's plan with the real passwords in its registry logins. `secret` is the value of
+ * `registryPasswords`. Throws if it has no password for one of the registries.
+ */
 export function insertPasswords<Cluster extends RegistryAccess>(cluster: Cluster, secret: string): Cluster {
   if (cluster.logins === undefined) return cluster;
   const passwords = parsePasswords(secret) ?? {};
@@ -56,13 +68,15 @@ export function registryMirrors({ mirrors }: RegistrySettings): readonly object[
     document("RegistryMirrorConfig", {
       name: registry,
       endpoints: [{ url: endpoint, ...(namesItsApi(endpoint) ? { overridePath: true } : {}) }],
-      // The mirror contains what was reviewed: an image that it doesn't have isn't pulled from elsewhere.
+      // Nodes don't fall back to the upstream registry, because the mirror contains the images that were reviewed.
       skipFallback: true,
     }),
   );
 }
 
-/** A path that includes the registry API's own `/v2` is complete. containerd adds it to any other path. */
+/**
+ * Returns whether a mirror's URL already includes the registry API's `/v2`. containerd adds `/v2` to any other path.
+ */
 function namesItsApi(endpoint: string): boolean {
   return /\/v2(?:\/|$)/.test(endpoint);
 }
@@ -82,8 +96,9 @@ export function imageVerification({ imageVerification: rules }: RegistrySettings
 }
 
 /**
- * The public key in PEM, or undefined if the text cannot be parsed. Talos names its field `certificate`, but parses only
- * a public key (internal/pkg/containers/image/verify). A key keeps its bytes, because other bytes replace nodes.
+ * Returns the public key of a PEM certificate or key, or undefined if the text can't be parsed. Talos names its field
+ * `certificate`, but parses only a public key (internal/pkg/containers/image/verify). A text that is already a key is
+ * returned unchanged, because different bytes would replace nodes.
  */
 export function readSigningKey(pem: string): string | undefined {
   try {

@@ -1,7 +1,8 @@
 /**
- * Talos' strategic merge (configpatcher/strategic.go, merge/merge.go and decoder/selector.go), on plain data. It keeps
- * Talos' surprises too, so that a patch means the same here as in talosctl. test/e2e/talos/patches.judge.ts compares them.
- * One difference: a patch can delete a document that it adds, as in Talos 1.14. Talos 1.13 cannot read its own result.
+ * Implements Talos' strategic merge (configpatcher/strategic.go, merge/merge.go and decoder/selector.go) on plain data.
+ * It reproduces Talos' surprising cases too, so that a patch means the same here as in talosctl.
+ * test/e2e/talos/patches.judge.ts compares the two. There is one difference: a patch can delete a document that it
+ * adds, as in Talos 1.14. Talos 1.13 cannot read its own result in that case.
  */
 import { isDeepStrictEqual } from "node:util";
 import type { Problem } from "../../config/error";
@@ -14,7 +15,7 @@ import type { Contract } from "./contract";
 type Path = readonly string[];
 type Deletion = Extract<PatchStep, { delete: Path }>;
 
-/** A step that Talos would reject. */
+/** Thrown for a patch step that Talos would reject. */
 export class PatchError extends Error {
   override readonly name = "PatchError";
   readonly problem: Problem;
@@ -25,7 +26,10 @@ export class PatchError extends Error {
   }
 }
 
-/** The fields that identify an entry, for the lists that Talos merges by entry. All other lists are appended to. */
+/**
+ * The fields that identify an entry in each list type that Talos merges entry by entry. Talos appends to all other
+ * lists.
+ */
 const ENTRY_KEYS: Readonly<Record<string, readonly string[]>> = {
   AdmissionPluginConfigList: ["name"],
   ConfigFileList: ["mountPath"],
@@ -34,10 +38,13 @@ const ENTRY_KEYS: Readonly<Record<string, readonly string[]>> = {
   VlanList: ["vlanId"],
 };
 
-/** Talos copies values of these types even when the patch omits them, which resets them. */
+/** The Go types whose values Talos copies from a patch even when the patch omits them, which resets those values. */
 const ALWAYS_COPIED: readonly string[] = ["bool", "block.ByteSize", "cel.Expression"];
 
-/** Returns new documents, and the same objects for those that don't change. Throws PatchError. */
+/**
+ * Applies patch steps to a machine configuration's documents. Returns new objects for the documents that change, and
+ * the same objects for the others. Throws a `PatchError` for a step that Talos would reject.
+ */
 export function applySteps(
   documents: readonly object[],
   steps: readonly PatchStep[],
@@ -48,9 +55,12 @@ export function applySteps(
   return patcher.list();
 }
 
-/** Applies steps in turn. A step's cost doesn't grow with the documents, because a patch can have thousands of steps. */
+/**
+ * Applies patch steps to a machine configuration, one at a time. The cost of a step doesn't grow with the size of the
+ * documents, because a patch can have thousands of steps.
+ */
 export class Patcher {
-  /** A deleted document leaves a gap, so that the positions stay valid. */
+  /** The current documents. A deleted document leaves an undefined entry, so that the others keep their positions. */
   readonly #documents: (object | undefined)[];
   readonly #positions = new Map<string, number>();
   readonly #contract: Contract;
@@ -65,12 +75,15 @@ export class Patcher {
     }
   }
 
-  /** Later steps may change the returned documents. */
+  /** Returns the current documents. Later patch steps may modify the returned objects. */
   list(): readonly object[] {
     return this.#documents.filter((document) => document !== undefined);
   }
 
-  /** Throws PatchError, and may then have applied a part of the step. `preview` throws the same without a change. */
+  /**
+   * Applies a patch step. If this throws a `PatchError`, a part of the step may have been applied. `preview` throws the
+   * same error without changing anything.
+   */
   apply(step: PatchStep): void {
     const id = identifyDocument(step);
     const position = this.#positions.get(id) ?? this.#documents.length;
@@ -80,7 +93,10 @@ export class Patcher {
     else this.#positions.set(id, position);
   }
 
-  /** The part of its document that the step can change, before and after. Undefined where there is no document. */
+  /**
+   * Returns the part of a document that a patch step can change, before and after the step, without applying the step.
+   * A value is undefined if the document doesn't exist at that point.
+   */
   preview(step: PatchStep): { readonly before: object | undefined; readonly after: object | undefined } {
     const document = this.#documents[this.#positions.get(identifyDocument(step)) ?? this.#documents.length];
     const touched = "merge" in step ? step.merge : step.delete.reduceRight<unknown>((to, key) => ({ [key]: to }), true);
@@ -110,12 +126,12 @@ export class Patcher {
   }
 }
 
-/** The same text for a document and for the steps that patch it. */
+/** Returns an ID made of the kind and the name, which is the same for a document and for the steps that patch it. */
 export function identifyDocument(documentOrStep: object): string {
   return `${partOf(documentOrStep, "kind") ?? MAIN_KIND} ${partOf(documentOrStep, "name") ?? ""}`;
 }
 
-/** Leaves out what a step with the fields of `touched` can neither read nor change. */
+/** Returns a value without the parts that a patch step with the fields of `touched` can neither read nor change. */
 function narrow(value: unknown, touched: unknown, given: TalosType): unknown {
   const type = dereference(given);
   if (!isObject(value) || (touched !== undefined && !isObject(touched))) return value;
@@ -125,7 +141,8 @@ function narrow(value: unknown, touched: unknown, given: TalosType): unknown {
     const field = type.is === "struct" ? type.fields.get(name) : undefined;
     const childType = field?.type ?? (type.is === "map" ? type.of : ANY);
     const [child, part] = [partOf(value, name), partOf(touched, name)];
-    // A merge also resets scalars that it omits (ALWAYS_COPIED), unless they are behind a pointer.
+    // Scalars and structs are kept even if the step omits them, because a merge resets some omitted scalars
+    // (`ALWAYS_COPIED_TYPES`) unless they are behind a pointer.
     if (child === undefined || (part === undefined && childType.is !== "scalar" && childType.is !== "struct"))
       return [];
     return [[name, field?.replaces === true ? child : narrow(child, part, childType)]];
@@ -133,10 +150,10 @@ function narrow(value: unknown, touched: unknown, given: TalosType): unknown {
   return Object.fromEntries(kept);
 }
 
-/** Returns the fields with the value set. Undefined removes the key. */
+/** Returns an object with one key set to a value. A value of undefined removes the key. */
 type SetField = (fields: unknown, key: string, value: unknown) => Fields;
 
-/** The setter copies an object on its first change, and changes its own copies in place. */
+/** Creates a copy-on-write setter, which copies an object on its first change, and then changes that copy in place. */
 function createSetter(): SetField {
   const copies = new Set<unknown>();
   return (fields, key, value) => {
@@ -154,6 +171,7 @@ function isEmpty(value: unknown): boolean {
   return typeof value === "object" && value !== null && Object.keys(value).length === 0;
 }
 
+/** Merges the fields of one patch step into a document. */
 class Merge {
   readonly #step: PatchStep;
   readonly #setField: SetField;
@@ -163,7 +181,10 @@ class Merge {
     this.#setField = setField;
   }
 
-  /** Undefined stands for Go's zero value, on both sides and in the result. */
+  /**
+   * Merges a patch's value (`right`) into the current value (`left`). Undefined stands for Go's zero value, in both
+   * arguments and in the result.
+   */
   merge(left: unknown, right: unknown, type: TalosType, path: Path): unknown {
     if (type.is === "struct") {
       if (type.isWhole) return right ?? left;
@@ -227,7 +248,8 @@ class Merge {
     const result = [...left];
     for (const entry of right) {
       const getKey = (item: unknown, name: string): unknown => partOf(item, name) || undefined;
-      // An entry without its key matches another without one, except among network devices.
+      // A list entry without its key matches another entry without one, except among network devices, which have two
+      // possible keys.
       const key = keys.find((name) => keys.length === 1 || getKey(entry, name) !== undefined);
       const isSame = (other: unknown): boolean =>
         key !== undefined && isDeepStrictEqual(getKey(other, key), getKey(entry, key));
@@ -245,16 +267,19 @@ function isUrl(type: TalosType): boolean {
   return type.is === "scalar" && /\.(?:URL|Endpoint)$/.test(type.name);
 }
 
-/** A zero value leaves what is there. */
+/**
+ * Merges a patch's scalar (`right`) into the current one (`left`). A zero value in the patch keeps the current value.
+ */
 function mergeScalar(left: unknown, right: unknown, type: TalosType): unknown {
   const name = type.is === "scalar" ? type.name : "";
   if (right === "" || right === 0 || (type.is === "enum" && right === type.names[0])) return left;
   if (name === "time.Duration" && !/[1-9]/.test(String(right))) return left;
   if (typeof left !== "string" || typeof right !== "string") return right;
-  // Talos keeps both forms of a size, and prefers the one in bytes.
+  // A percentage doesn't replace a size in bytes, because Talos keeps both forms of a size and prefers the one in
+  // bytes.
   if (name === "block.Size" && right.endsWith("%") && /[^%]$/.test(left)) return left;
   if (!isUrl(type)) return right;
-  // A URL is a struct, which is merged by its parts: scheme, host, path, query and fragment.
+  // Talos stores a URL as a struct, so it merges the scheme, host, path, query and fragment separately.
   const split = (url: string): readonly (string | undefined)[] =>
     /^([^:/?#]+:)?(\/\/[^/?#]*)?([^?#]*)(\?[^#]*)?(#.*)?$/.exec(url)?.slice(1) ?? [];
   return split(right)
@@ -262,6 +287,10 @@ function mergeScalar(left: unknown, right: unknown, type: TalosType): unknown {
     .join("");
 }
 
+/**
+ * Returns a value without the field or list entry that a deletion names. Throws a `PatchError` if Talos can't delete
+ * it.
+ */
 function deleteAt(value: unknown, given: TalosType, path: Path, step: Deletion, setField: SetField): unknown {
   const type = dereference(given);
   const [name, ...rest] = path;
@@ -285,7 +314,7 @@ function deleteAt(value: unknown, given: TalosType, path: Path, step: Deletion, 
         "is a list from which Talos cannot delete single entries",
         "delete the whole list, and add the other entries in a second patch",
       );
-    // Talos compares texts, so a number or a boolean never matches.
+    // Talos compares the identifying field as a string, so a number or a boolean never matches.
     const index = value.findIndex((item) => partOf(item, element.key) === element.value);
     if (index >= 0) return value.toSpliced(index, 1);
   }

@@ -1,4 +1,7 @@
-/** The v1alpha1 document: the whole node in contract 1.13, and what has no document of its own in 1.14. */
+/**
+ * Builds the main (v1alpha1) document of a machine configuration. In Talos 1.13 it has most of the node's settings, and
+ * in 1.14 only those without a document of their own.
+ */
 
 import type { CertificateAndKey, SecretsBundle } from "../../pki/bundle";
 import { annotateKeys } from "../control-plane/key-rotation";
@@ -19,8 +22,8 @@ function document(machine: Section, cluster: Section): Section {
 }
 
 /**
- * What both contracts have here. `certSANs` is empty because the Talos API is called by address, and Talos adds the
- * addresses to its certificate itself.
+ * Returns the fields of the `machine` section that Talos 1.13 and 1.14 share. `certSANs` is empty because the Talos API
+ * is called by IP address, and Talos adds the node's addresses to its certificate itself.
  */
 function machineBase(node: MachineNodePlan, secrets: SecretsBundle): Section {
   const { os } = secrets.certs;
@@ -34,19 +37,24 @@ function machineBase(node: MachineNodePlan, secrets: SecretsBundle): Section {
   };
 }
 
-/** Only its planned address: an overlay's interface, or one that was added manually, is never advertised to other members. */
+/**
+ * Returns the `etcd` section of a control plane node. The node advertises only its planned address to other members,
+ * and never the address of an overlay interface or of an interface that was added manually.
+ */
 function etcd(cluster: ClusterPlan, node: MachineNodePlan, secrets: SecretsBundle): Section {
   if (node.role !== "control-plane") return {};
   const { etcdQuotaBytes: bytes } = node;
   const quota = bytes === undefined ? {} : { [ETCD_QUOTA_ARGUMENT]: String(bytes) };
   const extraArgs = { ...quota, ...planEtcdListener(cluster, node) };
   const args = Object.keys(extraArgs).length === 0 ? {} : { extraArgs };
-  // Talos has no field for a second etcd CA. It signs with the first certificate, and gives etcd all of them to trust.
+  // During a rotation both etcd CA certificates go into one field, because Talos has no field for a second etcd CA.
+  // Talos signs with the first certificate, and has etcd trust all of them.
   const { crt, key } = secrets.certs.etcd;
   const ca = encodedPair({ crt: crt + (secrets.accepted?.certs.etcd.crt ?? ""), key });
   return { etcd: { ca, advertisedSubnets: [`${node.address}/32`], ...args } };
 }
 
+/** Returns the main (v1alpha1) document of a node's machine configuration for Talos 1.14. */
 export function v1alpha1Of114(cluster: ClusterPlan, node: MachineNodePlan, secrets: SecretsBundle): Section {
   return document(machineBase(node, secrets), {
     token: secrets.bootstrapToken,
@@ -55,6 +63,7 @@ export function v1alpha1Of114(cluster: ClusterPlan, node: MachineNodePlan, secre
   });
 }
 
+/** Returns the main (v1alpha1) document of a node's machine configuration for Talos 1.13. */
 export function v1alpha1Of113(cluster: ClusterPlan, node: MachineNodePlan, secrets: SecretsBundle): Section {
   const base = machineBase(node, secrets);
   const labels = nodeLabels(node);
@@ -64,7 +73,7 @@ export function v1alpha1Of113(cluster: ClusterPlan, node: MachineNodePlan, secre
       image: kubeletImage(cluster),
       defaultRuntimeSeccompProfileEnabled: true,
       disableManifestsDirectory: true,
-      // The AWS cloud controller looks up an instance by this name.
+      // The node registers with its fully qualified name, because the AWS cloud controller looks up the instance by it.
       registerWithFQDN: true,
       nodeIP: { validSubnets: nodeIpSubnets(cluster, node) },
       extraConfig: kubeletConfiguration(node),
@@ -115,7 +124,8 @@ function controlPlaneOf113(cluster: ClusterPlan, { certs, secretboxEncryptionSec
       image: componentImage("kube-apiserver", cluster),
       certSANs: [cluster.apiName],
       extraArgs: apiServerArguments(cluster),
-      // Both are Talos' defaults too. Written here, they're reviewed with the rest, and no argument can add another mode.
+      // The Node and RBAC authorizers are also Talos' defaults. They are explicit here, so that they are reviewed with
+      // the rest, and so that no argument can add another authorization mode.
       authorizationConfig: [
         { type: "Node", name: "node" },
         { type: "RBAC", name: "rbac" },
@@ -137,8 +147,8 @@ function controlPlaneOf113(cluster: ClusterPlan, { certs, secretboxEncryptionSec
 }
 
 /**
- * The v1alpha1 document stores PEM as base64 of the whole text. A text that isn't PEM is a placeholder (a name or a digest) and stays readable. Talos does the same with its own mark
- * for redacted values.
+ * Encodes a PEM text in base64, as the v1alpha1 document stores it. A text that isn't PEM is a placeholder (a name or a
+ * digest), and stays readable. Talos does the same with its own marker for redacted values.
  */
 function encoded(pem: string): string {
   return pem.startsWith("-----BEGIN ") ? Buffer.from(pem, "utf8").toString("base64") : pem;
@@ -148,7 +158,7 @@ function encodedPair({ crt, key }: CertificateAndKey): { readonly crt: string; r
   return { crt: encoded(crt), key: encoded(key) };
 }
 
-/** Only the certificate, without the key, which a worker must not have. */
+/** Encodes only a CA's certificate, and leaves the private key empty, because a worker must not have that key. */
 function encodedCertificate({ crt }: CertificateAndKey): { readonly crt: string; readonly key: string } {
   return { crt: encoded(crt), key: "" };
 }

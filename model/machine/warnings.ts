@@ -1,4 +1,7 @@
-/** Settings that Talos accepts and that then don't work. A cluster can run with them, so they are no errors. */
+/**
+ * Warns about machine configuration settings that Talos accepts, but that don't work. They aren't errors, because a
+ * cluster can run with them.
+ */
 import type { Problem } from "../../config/error";
 import { partOf } from "../../config/read/schema-walk";
 import { renderName } from "../../config/read/secret-text";
@@ -9,10 +12,13 @@ import { allMachines, type ClusterPlan, type MachineNodePlan, type MachinePlan }
 import { NAMED_SECRETS } from "./redaction";
 import { readSigningKey } from "./registries";
 
-/** Talos creates these after all system volumes (CompareVolumeConfigs in its block controllers). */
+/** The kinds of volume that Talos creates after all system volumes (CompareVolumeConfigs in its block controllers). */
 const LATER_VOLUMES = ["UserVolumeConfig", "RawVolumeConfig", "SwapVolumeConfig"];
 
-/** Each warning once, however many nodes it applies to. */
+/**
+ * Returns warnings about image signing keys that can't be parsed, and about volumes that would never be created. Each
+ * warning is reported once, however many nodes it applies to.
+ */
 export function warnOfMachines(machines: MachinePlan): readonly Problem[] {
   const volumes = allMachines(machines).flatMap((node) => warnOfVolumes(machines.cluster, node));
   return [...warnOfSigningKeys(machines.cluster), ...listDistinct(volumes)];
@@ -51,7 +57,10 @@ function warnOfVolumes(cluster: ClusterPlan, node: MachineNodePlan): readonly Pr
     }));
 }
 
-/** The selector is CEL, which isn't evaluated here: only a conjunction with the term `system_disk` is recognized. */
+/**
+ * Returns whether a volume's disk selector requires the system disk. The selector is a CEL expression, which isn't
+ * evaluated here: only a conjunction with the term `system_disk` is recognized.
+ */
 function needsSystemDisk(provisioning: unknown, defaultSelector: string): boolean {
   const selector = String(partOf(partOf(provisioning, "diskSelector"), "match") ?? defaultSelector);
   return !selector.includes("||") && selector.split("&&").some((term) => term.trim() === "system_disk");
