@@ -1,24 +1,31 @@
-/** Network load balancers for the Kubernetes API: always an internal one, plus an internet-facing one if there is an allow-list. */
+/**
+ * Plans the Network Load Balancers of the Kubernetes API: always an internal one, and also an internet-facing one if
+ * there is an allowlist.
+ */
 import type { StackConfig } from "../../config/schema/schema";
 import { physicalName } from "../names";
 import { ROLE_SEGMENTS, type Role } from "./ports";
 import type { SegmentName } from "./segments";
 
+/** A Network Load Balancer in front of the Kubernetes API. */
 export interface ApiLoadBalancerPlan {
   readonly key: "internal" | "public";
-  /** At most 32 characters (limit of Elastic Load Balancing), which an environment name of 12 characters uses up exactly. */
+  /**
+   * The load balancer's name. Elastic Load Balancing allows 32 characters, which an environment name of 12 characters
+   * uses up exactly.
+   */
   readonly name: string;
-  /** At most 32 characters. */
+  /** The target group's name, which may have at most 32 characters. */
   readonly targetGroupName: string;
   readonly role: Role;
   readonly internal: boolean;
-  /** Its interfaces are in this segment's subnets in every zone. */
+  /** The tier whose subnets contain the load balancer's network interfaces, in every zone. */
   readonly segment: SegmentName;
   readonly port: 6443;
   /**
-   * On, so that the API server's audit log has the caller's address, not the load balancer's. A target that calls
-   * itself through the load balancer would break, but the port matrix lets no control plane call one; nodes use
-   * KubePrism.
+   * Client IP preservation is on, so that the API server's audit log has the caller's address instead of the load
+   * balancer's. A target that calls itself through the load balancer would break, but the port matrix lets no control
+   * plane node call one. Nodes use KubePrism instead.
    */
   readonly preserveClientIp: true;
   readonly crossZone: true;

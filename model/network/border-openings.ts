@@ -1,6 +1,6 @@
 /**
- * What each segment's border must let through so that the flows of the matrix work: requests and replies, also through
- * gateways and with preserved client addresses.
+ * Computes the packets that each tier's network ACL must allow so that the flows of the port matrix work. This covers
+ * requests and replies, packets that pass through gateways, and packets with preserved client addresses.
  */
 import type { StackConfig } from "../../config/schema/schema";
 import { isPrivateCidr } from "./cidr";
@@ -12,25 +12,33 @@ import type { SegmentName } from "./segments";
 type Outside = Exclude<Flow["to"], Role>;
 type Range = readonly [number, number];
 type Direction = BorderOpening["direction"];
-/** Packets that may cross a segment's border. `cidr` is the far side, and the ports are the destination's. */
+/**
+ * Packets that a tier's network ACL must allow. `cidr` is the peer's address block, and the ports are the packets'
+ * destination ports.
+ */
 export interface BorderOpening {
   readonly direction: "ingress" | "egress";
   readonly protocol: "tcp" | "udp";
   readonly cidr: string;
   readonly fromPort: number;
   readonly toPort: number;
-  /** True if ports between this range and another were left out on purpose, so the ranges must not be joined. */
+  /**
+   * True if the ports between this range and another were left out on purpose, so that the ranges must not be joined.
+   */
   readonly exact: boolean;
 }
 
-/** The client chooses the port that replies go to. NAT gateways, load balancers and clients of any system stay within this range. */
+/**
+ * The ephemeral ports that replies go to. The client chooses the port, and NAT gateways, load balancers and clients of
+ * any operating system stay within this range.
+ */
 const REPLY_PORTS: readonly Range[] = [[1024, 65535]];
 
 /**
- * Ports for replies from outside the VPC to nodes, without those of etcd, the Kubernetes API, kubelets and Talos. Linux
- * picks ports from 32768 to 60999, and Talos reserves 50000 and 50001 on the host. Pods have a range of their own: a
- * pod that happens to pick 50000 or 50001 gets no reply from outside the VPC and has to connect again (2 of 28,232
- * ports).
+ * The ports for replies from outside the VPC to nodes, which leave out those of etcd, the Kubernetes API, kubelets and
+ * Talos. Linux picks ports from 32768 to 60999, and Talos reserves 50000 and 50001 on the host. Pods have their own
+ * range, so a pod that happens to pick 50000 or 50001 (2 of 28,232 ports) gets no reply from outside the VPC, and has
+ * to connect again.
  */
 const NODE_REPLY_PORTS: readonly Range[] = [
   [1024, 2378],
@@ -40,10 +48,16 @@ const NODE_REPLY_PORTS: readonly Range[] = [
   [50002, 65535],
 ];
 
-/** Linux's ephemeral ports. Lower ones would include VXLAN (8472), which has no authentication. */
+/**
+ * The ports for UDP replies to nodes, starting at Linux's ephemeral range. Lower ports would include VXLAN (8472),
+ * which has no authentication.
+ */
 const NODE_UDP_REPLY_PORTS: readonly Range[] = [[32768, 65535]];
 
-/** Both directions of every flow, at every segment border that its packets cross. */
+/**
+ * Returns the packets that each tier's network ACL must allow: both directions of every flow, at every tier that the
+ * packets enter or leave.
+ */
 export function borderOpenings(
   config: StackConfig,
   network: NetworkPlan,
@@ -51,7 +65,7 @@ export function borderOpenings(
 ): ReadonlyMap<SegmentName, BorderOpening[]> {
   const openings = new Map<SegmentName, BorderOpening[]>();
 
-  // etcd's metrics need no credentials, so replies from outside can't use their port either.
+  // etcd's metrics port is closed to replies from outside the VPC too, because the metrics need no credentials.
   const hasEtcdMetrics = flows.some(({ service }) => service === "etcd-metrics");
   const findNodeReplyPorts = (segment: SegmentName): readonly Range[] =>
     NODE_REPLY_PORTS.map(([from, to]) => [
@@ -71,10 +85,12 @@ export function borderOpenings(
       for (const cidr of peerCidrs(config, network, outside)) throughGateway(flow, inside, outside, cidr, requests);
     }
   }
-  // Nothing changes between a load balancer and its clients: only the target sees the client's address.
+  // Preserved client addresses need openings only in the target's tier, because only the target sees them. Nothing
+  // changes between a load balancer and its clients.
   for (const flow of preservedClientFlows(flows)) incoming(flow);
   return openings;
 
+  /** Opens the tier in which a flow starts, if its source is a role in the VPC. */
   function outgoing(flow: Flow): void {
     if (!isRole(flow.from)) return;
     const segment = ROLE_SEGMENTS[flow.from];
@@ -85,16 +101,21 @@ export function borderOpenings(
     }
   }
 
+  /** Opens the tier in which a flow ends, if its target is in the VPC. */
   function incoming(flow: Flow): void {
     const segment = isRole(flow.to) ? ROLE_SEGMENTS[flow.to] : flow.destination?.segment;
     if (segment === undefined) return;
-    // Only the security group has room for the public gateway's allow-list.
+    // The network ACL opens the public gateway to the internet, because only the security group has room for the
+    // gateway's allowlist.
     for (const cidr of peerCidrs(config, network, flow.from === "web-public-client" ? "internet" : flow.from)) {
       open(flow, segment, "ingress", cidr);
     }
   }
 
-  /** Resources with a destination's security group may be in different zones, such as an RDS proxy and its database. */
+  /**
+   * Opens a destination's tier to itself, because resources with the destination's security group may be in different
+   * zones, such as an RDS proxy and its database.
+   */
   function betweenMembers(flow: Flow): void {
     const segment = flow.destination?.segment;
     if (segment === undefined) return;
@@ -105,18 +126,19 @@ export function borderOpenings(
   }
 
   /**
-   * Gateways have interfaces in subnets too, whose ACLs see the packets: NAT in the public segment, the transit
-   * gateway's attachment in its own.
+   * Opens the tier of the gateway that a flow passes through. Gateways have network interfaces in subnets too, whose
+   * ACLs filter the packets: NAT gateways in the public tier, and the transit gateway's attachment in its own tier.
    */
   function throughGateway(flow: Flow, inside: Role, outside: Outside, cidr: string, requests: "leave" | "enter"): void {
-    // A peering connection has no interface in a subnet.
+    // A peering connection needs no opening, because it has no network interface in a subnet.
     if (flow.destination?.peeringConnectionId !== undefined) return;
     const own = segmentOf(network, ROLE_SEGMENTS[inside]);
     const gateway = gatewayTo(config, outside, cidr, requests);
     if (gateway === "transit" || (gateway === "nat" && config.network.nat === "transit-gateway")) {
       const transit = network.transitGateway;
       if (transit === undefined) return;
-      // For an attachment's subnet, AWS applies only these two: ingress by source from the VPC, and egress by destination into the VPC.
+      // In the subnet of a transit gateway's attachment, AWS applies only two kinds of ACL entry: ingress by source for
+      // packets from the VPC, and egress by destination for packets into the VPC.
       open(flow, transit.segment, requests === "leave" ? "ingress" : "egress", own.cidr);
     } else if (gateway === "nat" && network.natZoneKeys.length > 0) {
       open(flow, "public", "ingress", own.cidr);
@@ -124,13 +146,14 @@ export function borderOpenings(
     }
   }
 
-  /** Opens `direction` for the requests, and the other one for their replies. */
+  /** Opens a tier in `direction` for a flow's requests, and in the opposite direction for their replies. */
   function open(flow: Flow, segment: SegmentName, direction: Direction, cidr: string, replies = REPLY_PORTS): void {
     const { protocol, fromPort, toPort } = flow;
     const list = openings.get(segment) ?? [];
     openings.set(segment, list);
     list.push({ direction, protocol, cidr, fromPort, toPort, exact: false });
-    // UDP between nodes uses the same ports in both directions (a test checks that), so each direction has a flow of its own.
+    // UDP between nodes needs no reply ports. It uses the same ports in both directions (a test checks that), so each
+    // direction has its own flow.
     if (flow.protocol === "udp" && flow.destination === undefined) return;
     const back = direction === "ingress" ? "egress" : "ingress";
     for (const [from, to] of replies)
@@ -138,7 +161,10 @@ export function borderOpenings(
   }
 }
 
-/** Undefined if packets go through the load balancer or the S3 gateway endpoint, or stay within the VPC. */
+/**
+ * Returns the gateway that packets to or from an outside peer pass through. Returns undefined if they go through a load
+ * balancer or the S3 gateway endpoint, or stay within the VPC.
+ */
 function gatewayTo(
   config: StackConfig,
   outside: Outside,
@@ -150,7 +176,8 @@ function gatewayTo(
     case "web-client":
       return "transit";
     case "internet":
-      // What comes from there goes straight to a public address of the load balancer.
+      // Requests from the internet don't pass through NAT, because they go straight to a load balancer's public
+      // address.
       return requests === "leave" ? "nat" : undefined;
     case "api-client":
     case "web-public-client":

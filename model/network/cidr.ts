@@ -1,17 +1,19 @@
-/** IPv4 blocks as text. A block with host bits set counts as its network. */
+/** Calculates with IPv4 CIDR blocks that are given as strings. A block with host bits set is treated as its network. */
 import { type Cidr, contains, formatAddress, isPrivate, parseCidr } from "../../config/schema/cidr";
 
-/** Number of addresses of a block, 1 to 2^32. */
+/** Returns the number of addresses in a CIDR block, from 1 to 2^32. */
 export function cidrSize(cidr: string): number {
   return sizeOf(parse(cidr));
 }
 
-/** The block's canonical form, without host bits. */
+/** Returns a CIDR block in its canonical form, without host bits. */
 export function canonicalCidr(cidr: string): string {
   return format(parse(cidr));
 }
 
-/** Sub-block number `index` (0-based, by address) of prefix length `prefix`. */
+/**
+ * Splits a CIDR block into blocks of prefix length `prefix`, and returns the one at `index` (from 0, in address order).
+ */
 export function subCidr(cidr: string, prefix: number, index: number): string {
   const block = parse(cidr);
   const count = 2 ** (prefix - block.prefix);
@@ -24,7 +26,7 @@ export function subCidr(cidr: string, prefix: number, index: number): string {
   return format({ first: block.first + index * 2 ** (32 - prefix), prefix });
 }
 
-/** Address number `offset` (0 is the network address) of a block. */
+/** Returns the IP address at `offset` in a CIDR block, where 0 is the network address. */
 export function addressAt(cidr: string, offset: number): string {
   const block = parse(cidr);
   if (!Number.isInteger(offset) || offset < 0 || offset >= sizeOf(block)) {
@@ -33,7 +35,7 @@ export function addressAt(cidr: string, offset: number): string {
   return formatAddress(block.first + offset);
 }
 
-/** Whether every address of `inner` (a block or one address) is in `outer`. */
+/** Returns whether every address of `inner` (a CIDR block or a single address) is in the block `outer`. */
 export function cidrContains(outer: string, inner: string): boolean {
   return contains(parse(outer), parse(inner));
 }
@@ -42,7 +44,10 @@ export function isPrivateCidr(cidr: string): boolean {
   return isPrivate(parse(cidr));
 }
 
-/** The same addresses without overlaps, in address order. Neighbours aren't joined, so every entry is one of the given blocks. */
+/**
+ * Returns the CIDR blocks in address order, without those that another one contains. Adjacent blocks aren't joined, so
+ * every result is one of the given blocks.
+ */
 export function mergeCidrs(cidrs: readonly string[]): readonly string[] {
   const wideFirst = cidrs.map(parse).sort((a, b) => a.first - b.first || a.prefix - b.prefix);
   const kept: Cidr[] = [];
@@ -53,7 +58,7 @@ export function mergeCidrs(cidrs: readonly string[]): readonly string[] {
   return kept.map(format);
 }
 
-/** The smallest block that contains all of them. */
+/** Returns the smallest CIDR block that contains all of the given blocks. */
 export function coverCidrs(cidrs: readonly string[]): string {
   const blocks = cidrs.map(parse);
   const [first, last] = [Math.min(...blocks.map((one) => one.first)), Math.max(...blocks.map((one) => one.last))];
@@ -61,16 +66,19 @@ export function coverCidrs(cidrs: readonly string[]): string {
   return format({ first: first - (first % 2 ** (32 - prefix)), prefix });
 }
 
-/** A block as part of a logical name: "10.8.0.0/16" is "10-8-0-0-16". */
+/** Formats a CIDR block for use in a resource's logical name: "10.8.0.0/16" becomes "10-8-0-0-16". */
 export function cidrKey(cidr: string): string {
   return canonicalCidr(cidr).replace(/[./]/g, "-");
 }
 
-/** A plan compares the same few blocks thousands of times, and parsing them again would take half of its time. */
+/**
+ * A cache of parsed CIDR blocks. A plan compares the same few blocks thousands of times, and parsing them again would
+ * take half of its time.
+ */
 const parsed = new Map<string, Cidr>();
 const MOST_PARSED = 10_000;
 
-/** Throws for anything but a block or a single address, which counts as a block of its own. */
+/** Parses a CIDR block, or a single address as a /32 block. Throws for any other text. */
 function parse(text: string): Cidr {
   const known = parsed.get(text);
   if (known !== undefined) return known;

@@ -1,32 +1,45 @@
-/** The destinations of `network.destinations`, as network policies and the port matrix need them. */
+/**
+ * Plans the egress destinations of `network.destinations`, in the form that network policies and the port matrix need.
+ */
 import type { StackConfig } from "../../config/schema/schema";
 import { defined } from "../defined";
 import { mergeCidrs } from "./cidr";
 import { listTierCidrs } from "./existing-vpc";
 import { locateSegment } from "./network";
 
+/** An entry of `network.destinations`: addresses or host names that pods may connect to, and their ports. */
 export interface DestinationPlan {
   readonly name: string;
   readonly reason: string;
   readonly protocol: "tcp" | "udp";
   readonly ports: readonly number[];
-  /** Its addresses: the declared networks, or the whole segment of `subnets`. Empty for hosts. */
+  /**
+   * The destination's address blocks: its declared networks, or the entire tier that `subnets` names. The list is empty
+   * for a destination that is declared by `hosts`.
+   */
   readonly cidrs: readonly string[];
-  /** DNS names on the internet, each with an optional "*." or "**." in front. Empty unless `cidrs` is. */
+  /**
+   * The destination's DNS names on the internet, each with an optional "*." or "**." prefix. The list is empty if
+   * `cidrs` has entries.
+   */
   readonly hosts: readonly string[];
-  /** Set if it is in this VPC, and so has a security group. */
+  /** The destination's subnet tier. It is set only for a destination in this VPC, which then has a security group. */
   readonly segment?: "database" | "endpoints";
   readonly peeringConnectionId?: string;
 }
 
-/** A destination as a peer of the port matrix, and as the role of its security group. */
+/** The name of a destination as a peer in the port matrix, which is also the role of its security group. */
 export type DestinationPeer = `destination:${string}`;
 
-/** Hosts can have any address, so everything below the network policies treats them as the internet. */
+/**
+ * Returns the port matrix peer of a destination. Host names can resolve to any address, so every layer below the
+ * network policies treats them as the internet.
+ */
 export function toPeer({ name, hosts }: DestinationPlan): DestinationPeer | "internet" {
   return hosts.length > 0 ? "internet" : `destination:${name}`;
 }
 
+/** Returns the entries of `network.destinations`, with their address blocks resolved. */
 export function planDestinations(config: StackConfig): readonly DestinationPlan[] {
   const { destinations = [], vpcId } = config.network;
   const locate = (segment: "database" | "endpoints"): readonly string[] =>

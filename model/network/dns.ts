@@ -1,4 +1,4 @@
-/** The private hosted zone and the API's name, fixed before anything exists. */
+/** Plans the private hosted zone and the Kubernetes API's DNS name, which are known before any resource exists. */
 
 import { isEnforced } from "../../config/schema/requirements";
 import type { StackConfig } from "../../config/schema/schema";
@@ -7,14 +7,17 @@ import { PROJECT } from "../names";
 
 export interface DnsPlan {
   readonly zone: string;
-  /** An existing zone for the record. Without it, a private zone is created. */
+  /** The ID of an existing hosted zone for the API's record. If it isn't set, Palisade creates a private zone. */
   readonly hostedZoneId?: string;
-  /** api.<zone>. The cluster endpoint is https://<apiName>:6443. */
+  /** The Kubernetes API's DNS name, api.<zone>. The cluster endpoint is https://<apiName>:6443. */
   readonly apiName: string;
   readonly apiPort: 6443;
 }
 
-/** `network.dnsZone`, or "<environment>.palisade.internal": `internal` is reserved for private use and never delegated. */
+/**
+ * Plans the DNS zone and the Kubernetes API's name. The zone is `network.dnsZone`, and defaults to
+ * "<environment>.palisade.internal", because `internal` is reserved for private use and never delegated.
+ */
 export function planDns(config: StackConfig): DnsPlan {
   const zone = config.network.dnsZone ?? `${config.environment}.${PROJECT}.internal`;
   return { zone, ...defined({ hostedZoneId: config.network.hostedZoneId }), apiName: `api.${zone}`, apiPort: 6443 };
@@ -23,8 +26,8 @@ export function planDns(config: StackConfig): DnsPlan {
 export const DNS_PORT = 53;
 
 /**
- * Names of the destinations that CoreDNS may forward to, also from control plane nodes. None under an older pin,
- * because the further rules could exceed the quota of a network ACL.
+ * Returns the names of the destinations that CoreDNS may forward queries to, also from control plane nodes. The list is
+ * empty if the requirements are pinned before 0.4.0, because the additional rules could exceed a network ACL's quota.
  */
 export function listDnsServers(config: StackConfig, pin = config.requirements.version): readonly string[] {
   const destinations = isEnforced("0.4.0", pin) ? (config.network.destinations ?? []) : [];

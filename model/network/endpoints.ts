@@ -1,4 +1,4 @@
-/** VPC endpoints: which AWS services are reached privately, and what each endpoint allows. */
+/** Plans the VPC endpoints: which AWS services are reached privately, and what each endpoint's policy allows. */
 
 import type { StackConfig } from "../../config/schema/schema";
 import { hasOwnTrail } from "../arns";
@@ -7,40 +7,45 @@ import { bucketArn, bucketName } from "../names";
 import { ECR_PULL_ACTIONS, listEcrRepositories } from "../registries";
 
 export interface InterfaceEndpointPlan {
-  /** Short service name, e.g. "ssmmessages". The full name is com.amazonaws.<region>.<service>. */
+  /** The short service name, such as "ssmmessages". The full name is com.amazonaws.<region>.<service>. */
   readonly service: string;
   readonly serviceName: string;
   readonly reason: string;
   readonly policy: PolicyDocument;
 }
 
+/** The interface endpoints and the S3 gateway endpoint of the VPC. */
 export interface EndpointsPlan {
   readonly interfaces: readonly InterfaceEndpointPlan[];
   readonly s3: { readonly serviceName: string; readonly policy: PolicyDocument };
 }
 
 interface InterfaceService {
-  /** Up to the first dot, also the prefix of its IAM actions. */
+  /** The short service name. The part before the first dot is also the prefix of the service's IAM actions. */
   readonly service: string;
   readonly reason: string;
-  /** False if calls may legitimately reach resources of other accounts. */
+  /**
+   * Whether the endpoint allows only resources of the own accounts. It is false if calls may legitimately reach
+   * resources of other accounts.
+   */
   readonly ownResources: boolean;
 }
 
 /**
- * What nodes, the bastion and functions call. With `network.endpoints: all` the management segment has no other way to AWS, in both network modes.
- * ssmmessages is enough for current Session Manager agents; older ones also
- * need ec2messages (general knowledge, not run here).
+ * The AWS services that nodes, the bastion and Lambda functions call. With `network.endpoints: all`, the management
+ * tier has no other path to AWS, in both network modes. ssmmessages is enough for current Session Manager agents, but
+ * older agents also need ec2messages (this is general knowledge, and was not tested).
  */
 // biome-ignore format: one service per line, as a table
 const INTERFACE_SERVICES: readonly InterfaceService[] = [
-  // Describe calls return public images and snapshots of other accounts.
+  // The EC2 endpoint allows resources of other accounts, because Describe calls return their public images and
+  // snapshots.
   { service: "ec2", reason: "Nodes and functions describe instances and read console output", ownResources: false },
   { service: "kms", reason: "Functions decrypt, and sign with the environment's keys", ownResources: true },
   { service: "secretsmanager", reason: "Functions read the secrets bundle", ownResources: true },
   { service: "logs", reason: "Session logs and function logs reach their log groups", ownResources: true },
   { service: "sts", reason: "Instance and function roles prove and change their identity", ownResources: true },
-  // Session documents may belong to AWS.
+  // The SSM endpoint allows resources of other accounts, because session documents may belong to AWS.
   { service: "ssm", reason: "Bastion registers with Session Manager", ownResources: false },
   { service: "ssmmessages", reason: "Bastion carries sessions over its own outbound channel", ownResources: true },
   { service: "elasticloadbalancing", reason: "Functions read target health", ownResources: true },
@@ -50,25 +55,34 @@ const INTERFACE_SERVICES: readonly InterfaceService[] = [
   { service: "sns", reason: "Functions publish alarms", ownResources: true },
 ];
 
-/** Only for isolated environments. Other workers reach ECR through NAT, and its layers through the S3 endpoint. */
+/**
+ * The ECR services, which get interface endpoints only in isolated environments. In other environments, workers reach
+ * ECR through NAT, and its image layers through the S3 endpoint.
+ */
 // biome-ignore format: one service per line, as a table
 const ECR_SERVICES: readonly InterfaceService[] = [
   { service: "ecr.api", reason: "Workers sign in to ECR", ownResources: true },
   { service: "ecr.dkr", reason: "Workers pull images from ECR", ownResources: true },
 ];
 
-/** Without them all that calls AWS goes through the NAT gateways. */
+/**
+ * Returns whether AWS services are reached through interface endpoints. If not, those calls go through the NAT
+ * gateways.
+ */
 export function hasInterfaceEndpoints(config: StackConfig): boolean {
   return config.network.endpoints === "all";
 }
 
-/** The services that need an interface endpoint. In an existing VPC, its owner provides them. */
+/**
+ * Returns the AWS services that need an interface endpoint. In an existing VPC, the VPC's owner provides the endpoints.
+ */
 export function listEndpointServices(config: StackConfig): readonly InterfaceService[] {
   if (!hasInterfaceEndpoints(config)) return [];
   const pullsFromEcr = config.network.mode === "isolated" && listEcrRepositories(config).length > 0;
   return [...INTERFACE_SERVICES, ...(pullsFromEcr ? ECR_SERVICES : [])];
 }
 
+/** Plans the interface endpoints and the S3 gateway endpoint, each with its endpoint policy. */
 export function planEndpoints(config: StackConfig): EndpointsPlan {
   const { region } = config.account;
   const services = config.network.vpcId === undefined ? listEndpointServices(config) : [];
@@ -88,7 +102,7 @@ export function planEndpoints(config: StackConfig): EndpointsPlan {
           limitAccounts(listAccounts(config), ownResources),
         ),
         ...(service === "sts" ? [assumeRole(config)] : []),
-        // They may belong to other accounts.
+        // The ECR endpoints also allow pulls from the listed repositories, which may belong to other accounts.
         ...(service.startsWith("ecr.") ? [pull] : []),
       ),
     })),
@@ -101,8 +115,9 @@ function listAccounts({ account, network }: StackConfig): string | readonly stri
 }
 
 /**
- * An endpoint policy grants nothing. It only limits what IAM grants to callers of these accounts. "IfExists", because
- * calls without a resource (GetCallerIdentity, session channels) have no resource account.
+ * Returns the condition that limits an endpoint to callers of these accounts, and with `ownResources` to their
+ * resources too. An endpoint policy grants nothing, and only limits what IAM grants. The resource condition uses
+ * "IfExists", because calls without a resource (GetCallerIdentity, session channels) have no resource account.
  */
 function limitAccounts(id: string | readonly string[], ownResources: boolean): ConditionBlock {
   return {
@@ -112,9 +127,9 @@ function limitAccounts(id: string | readonly string[], ownResources: boolean): C
 }
 
 /**
- * Lets callers from another account (such as an identity account), or with an identity that AWS doesn't know before the
- * call, assume roles in this account. Through the VPN or the VPC resolver, these calls reach this endpoint too. The
- * role's own trust policy decides.
+ * Returns the STS endpoint's statement that lets outside callers assume roles in this account: callers from another
+ * account (such as an identity account), or with an identity that AWS doesn't know before the call. These calls reach
+ * this endpoint too, through the VPN or the VPC resolver. The role's own trust policy decides whether they succeed.
  */
 function assumeRole(config: StackConfig): Statement {
   const actions = ["sts:AssumeRole", "sts:AssumeRoleWithSAML", "sts:AssumeRoleWithWebIdentity"];
@@ -122,10 +137,11 @@ function assumeRole(config: StackConfig): Statement {
 }
 
 /**
- * All S3 traffic from nodes and functions to buckets of this region goes through this endpoint. That includes downloads
- * that another service redirects there, so those buckets must be listed. Their names are general knowledge about AWS
- * and the registries, not run here. The SSM agent's buckets are left out: the bastion's security group can't reach S3,
- * and the agent is part of its image.
+ * Returns the statements of the S3 gateway endpoint's policy. All S3 traffic from nodes and Lambda functions to buckets
+ * of this region goes through this endpoint. That includes downloads that another service redirects to S3, so those
+ * buckets must be listed. Their names are general knowledge about AWS and the registries, and were not tested. The SSM
+ * agent's buckets are left out, because the bastion's security group can't reach S3, and the agent is part of the
+ * bastion's image.
  */
 function s3Statements(config: StackConfig): readonly Statement[] {
   const { region } = config.account;
@@ -158,27 +174,30 @@ function s3Statements(config: StackConfig): readonly Statement[] {
       limitAccounts(config.account.id, true),
     ),
     ...workloads(config),
-    // ECR answers a pull with a signed URL for an AWS bucket. This applies in both modes, because ECR may be reached
-    // through another network's endpoints.
+    // ECR responds to a pull with a signed URL for a bucket of AWS. That bucket is allowed in both network modes,
+    // because ECR may be reached through another network's endpoints.
     publicRead("EcrLayers", [`prod-${region}-starport-layer-bucket`]),
-    // The registry signs the URL, so a condition on the caller's account wouldn't match.
+    // Reads of the public registries' layer buckets have no condition on the caller's account. It wouldn't match,
+    // because the registry signs the URL.
     ...(config.network.mode === "public-egress"
       ? [publicRead("RegistryLayers", Object.values(listLayerBuckets(region)).flat())]
       : []),
   ];
 }
 
-/** The S3 buckets that each registry of a planned image redirects layer downloads to, for clients in a region. */
+/**
+ * Returns the S3 buckets to which each registry of a planned image redirects layer downloads, for clients in a region.
+ */
 export function listLayerBuckets(region: string): Readonly<Record<string, readonly string[]>> {
   return {
-    // Source: cmd/archeio/internal/app/buckets.go in kubernetes/registry.k8s.io.
+    // These bucket names come from cmd/archeio/internal/app/buckets.go in kubernetes/registry.k8s.io.
     "registry.k8s.io": [
       `${region === "eu-west-2" ? "767373bbdcb8270361b96548387bf2a9ad0d48758c35" : "prod-registry-k8s-io"}-${region}`,
     ],
-    // Both are in us-east-1. Other regions reach them through NAT.
+    // The buckets of quay.io and docker.io are in us-east-1. Other regions reach them through NAT.
     "quay.io": ["quayio-production-s3"],
     "docker.io": ["docker-images-prod"],
-    // Not known to redirect to S3.
+    // The remaining registries are not known to redirect downloads to S3.
     "ghcr.io": [],
     "public.ecr.aws": [],
     "factory.talos.dev": [],
@@ -186,8 +205,9 @@ export function listLayerBuckets(region: string): Readonly<Record<string, readon
 }
 
 /**
- * Buckets that the configuration names. IAM decides what callers of this account may do with them. Reading is also open
- * to URLs signed by other accounts, such as a company registry that redirects to its bucket.
+ * Returns the S3 endpoint's statements for the buckets in `network.workloadBuckets`. IAM decides what callers of this
+ * account may do with them. Reads are also allowed with URLs that other accounts signed, such as those of a company
+ * registry that redirects to its bucket.
  */
 function workloads(config: StackConfig): readonly Statement[] {
   const buckets = config.network.workloadBuckets.map((name) => bucketArn(config, name));

@@ -1,4 +1,4 @@
-/** The subnets of an existing VPC, as segments of the plan. */
+/** Converts the declared subnets of an existing VPC into the tiers of the network plan. */
 import { zonesOf } from "../../config/schema/regions";
 import type { StackConfig } from "../../config/schema/schema";
 import type { Tier } from "../../config/schema/vpc-schema";
@@ -7,12 +7,15 @@ import type { ProvisioningPlan, SegmentName, SegmentPlan, SubnetPlan } from "./s
 
 const SEGMENTS = ["public", "control-plane", "worker", "management", "endpoints", "database"] as const;
 
-/** Includes zones that the environment doesn't use yet, so that running nodes admit a node that is added there. */
+/**
+ * Returns the CIDR blocks of an existing VPC's subnets in the given tiers. Zones that the environment doesn't use yet
+ * are included, so that running nodes accept a node that is added there later.
+ */
 export function listTierCidrs({ network }: StackConfig, ...tiers: readonly Tier[]): readonly string[] {
   return mergeCidrs((network.subnets ?? []).flatMap(({ tier, cidr }) => (tiers.includes(tier) ? [cidr] : [])));
 }
 
-/** Where the VPC's owner has interface endpoints of AWS services, if there are any. */
+/** Returns the CIDR blocks in which the owner of an existing VPC has interface endpoints for AWS services, if any. */
 export function listEndpointCidrs(config: StackConfig): readonly string[] {
   const { endpointCidrs } = config.network;
   return endpointCidrs === undefined ? listTierCidrs(config, "endpoints") : mergeCidrs(endpointCidrs);
@@ -33,11 +36,15 @@ export function planExistingSegments(config: StackConfig): readonly SegmentPlan[
   });
 }
 
+/** Returns the subnets of an existing VPC that are reserved for the `reconcile` Lambda function. */
 export function planExistingProvisioning(config: StackConfig): ProvisioningPlan {
   return { cidrs: listTierCidrs(config, "provisioning"), subnets: listSubnets(config, "provisioning", "management") };
 }
 
-/** "worker eu-central-1a subnet-0a1b2c3d 10.60.1.0/24", in which form the state keeps them and changes are compared. */
+/**
+ * Returns each declared subnet as a line such as "worker eu-central-1a subnet-0a1b2c3d 10.60.1.0/24". The stack's state
+ * keeps the subnets in this form, and changes are detected by comparing the lines.
+ */
 export function describeSubnets({ network }: StackConfig): readonly string[] {
   return (network.subnets ?? []).map(({ tier, zone, id, cidr }) => `${tier} ${zone} ${id} ${cidr}`).sort();
 }

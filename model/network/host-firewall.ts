@@ -1,4 +1,7 @@
-/** Talos host firewall documents (NetworkDefaultActionConfig, NetworkRuleConfig) from the port matrix. They contain no secret. */
+/**
+ * Generates the documents of Talos' host firewall (NetworkDefaultActionConfig and NetworkRuleConfig) from the port
+ * matrix. The documents contain no secrets.
+ */
 import type { StackConfig } from "../../config/schema/schema";
 import { grouped } from "../grouped";
 import { mergeCidrs } from "./cidr";
@@ -6,12 +9,14 @@ import type { NetworkPlan } from "./network";
 import { peerCidrs, preservedClientFlows } from "./peers";
 import { type Flow, POD_ROWS } from "./ports";
 
+/** The Talos document that blocks all ingress that no host firewall rule allows. */
 export interface NetworkDefaultActionConfig {
   readonly apiVersion: "v1alpha1";
   readonly kind: "NetworkDefaultActionConfig";
   readonly ingress: "block";
 }
 
+/** The Talos document for one host firewall rule, which opens a service's ports to a list of subnets. */
 export interface NetworkRuleConfig {
   readonly apiVersion: "v1alpha1";
   readonly kind: "NetworkRuleConfig";
@@ -25,19 +30,19 @@ export type HostFirewallDocument = NetworkDefaultActionConfig | NetworkRuleConfi
 export type HostFirewallPlan = Readonly<Record<"control-plane" | "worker", readonly HostFirewallDocument[]>>;
 
 /**
- * One rule per service. Sources are address blocks, so a rule is only as precise as a segment. Even in block mode,
- * Talos allows loopback, replies, a little ICMP, and what pods send to addresses in the pod and service networks.
- * Cilium handles packets to node ports and host ports before these rules see them: security groups and network ACLs
- * close those.
+ * Returns the host firewall of control plane nodes and of workers, with one rule for each service. Sources are address
+ * blocks, so a rule is only as precise as a tier. Even in block mode, Talos allows loopback traffic, replies, a little
+ * ICMP, and what pods send to addresses in the pod and service networks. Cilium handles packets to node ports and host
+ * ports before these rules apply, so security groups and network ACLs close those ports instead.
  */
 export function planHostFirewall(config: StackConfig, network: NetworkPlan, flows: readonly Flow[]): HostFirewallPlan {
   return project(config, network, [...flows, ...preservedClientFlows(flows)]);
 }
 
 /**
- * The firewall that a control plane boots with, before it has a machine configuration: it only opens the Talos API to
- * the reconcile function. It's user data, and changing that replaces the instance. So it contains no network that
- * someone may want to add on a working day.
+ * Returns the firewall that a control plane node boots with, before it has a machine configuration. It opens only the
+ * Talos API, and only to the `reconcile` Lambda function. The firewall is user data, and changing user data replaces
+ * the instance, so it contains no network that users may want to add in routine work.
  */
 export function planBootFirewall(
   config: StackConfig,
@@ -73,7 +78,7 @@ function project(config: StackConfig, network: NetworkPlan, flows: readonly Flow
     if (protocol === undefined || protocols.size > 1 || ports.size > 1) {
       throw new Error(`service ${service} must have one protocol and one port range`);
     }
-    // Talos refuses a rule with overlapping subnets.
+    // The source blocks are merged, because Talos rejects a rule with overlapping subnets.
     const subnets = mergeCidrs([...incoming.flatMap(({ from }) => peerCidrs(config, network, from)), ...pods]);
     return {
       apiVersion: "v1alpha1",

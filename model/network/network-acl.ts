@@ -1,15 +1,16 @@
 /**
- * Network ACLs per segment: the coarser, stateless second layer, from the same port matrix.
+ * Plans the network ACL of each tier from the port matrix. The ACLs are a coarser, stateless second layer behind the
+ * security groups.
  *
- * Every entry allows, and what no entry allows is refused, so the order of entries never matters. To stay within the
- * quota, entries are coarser than security groups. Peers are whole segments. Each peer has one range, from its lowest
- * to its highest port from 1024 up. S3 is any address, because its addresses are public and change, and an ACL can't
- * refer to a prefix list. Traffic inside one subnet isn't filtered, but the zones of a segment are different subnets,
- * so a segment's own block is a peer like any other.
+ * Every entry allows traffic, and what no entry allows is denied, so the order of entries never matters. To stay within
+ * the quota, entries are coarser than security group rules. Peers are entire tiers. Each peer has one port range, from
+ * its lowest to its highest port from 1024 up. S3 counts as any address, because its addresses are public and change,
+ * and an ACL can't refer to a prefix list. Traffic inside one subnet isn't filtered, but the zones of a tier are
+ * different subnets, so a tier's own block is a peer like any other.
  *
- * The public segment contains NAT gateways, which use any source port from 1024 up. Closing 6443 there to everyone
- * outside the allow-list would break one connection in 64,000. So the allow-list is enforced by the load balancer's
- * security group, and again by the control planes' ACL.
+ * The public tier contains NAT gateways, which use any source port from 1024 up. Closing port 6443 there to everyone
+ * outside the allowlist would break one connection in 64,000. The allowlist is therefore enforced by the load
+ * balancer's security group, and again by the ACL of the control plane tier.
  */
 import type { Problem } from "../../config/error";
 import type { StackConfig } from "../../config/schema/schema";
@@ -20,7 +21,7 @@ import type { Flow } from "./ports";
 import type { SegmentName } from "./segments";
 
 export interface NetworkAclEntry extends Omit<BorderOpening, "exact"> {
-  /** Stable within its ACL and direction, e.g. "tcp-10-8-0-0-16-6443-50000"; part of logical names. */
+  /** A key for the entry's logical name, which is stable within its ACL and direction: "tcp-10-8-0-0-16-6443-50000". */
   readonly key: string;
   readonly ruleNumber: number;
   readonly action: "allow" | "deny";
@@ -29,19 +30,23 @@ export interface NetworkAclEntry extends Omit<BorderOpening, "exact"> {
 export interface NetworkAclPlan {
   readonly segment: SegmentName;
   readonly entries: readonly NetworkAclEntry[];
-  /** The directions that also get the rule PATH_MTU_RULE. */
+  /** The directions in which the ACL also gets `PATH_MTU_RULE`, which allows Path MTU Discovery. */
   readonly pathMtu: readonly NetworkAclEntry["direction"][];
 }
 
-/** AWS' quota of rules per network ACL and direction. It can be raised to 40, at the cost of latency. */
+/** AWS' default quota of rules for each network ACL and direction. It can be raised to 40, at the cost of latency. */
 export const NETWORK_ACL_ENTRIES = 20;
 
 /**
- * "Fragmentation needed", which Path MTU Discovery depends on ("Path MTU Discovery and network ACLs" in the Amazon VPC
- * User Guide). Any router on a path may send it. The number is above those of all entries.
+ * The network ACL rule that allows ICMP "fragmentation needed", which Path MTU Discovery depends on ("Path MTU
+ * Discovery and network ACLs" in the Amazon VPC User Guide). Any router on a path may send that message. The rule's
+ * number is above those of all generated entries.
  */
 export const PATH_MTU_RULE = { ruleNumber: 32_500, protocol: "icmp", icmpType: 3, icmpCode: 4, cidrBlock: ANY_CIDR };
 
+/**
+ * Plans the network ACL of each tier, or none in an existing VPC. Throws if an ACL would exceed AWS' quota of entries.
+ */
 export function planNetworkAcls(
   config: StackConfig,
   network: NetworkPlan,
@@ -51,13 +56,14 @@ export function planNetworkAcls(
   const openings = borderOpenings(config, network, flows);
   const acls = network.segments.map(({ name }) => {
     const entries = entriesOf(openings.get(name) ?? []);
-    // The entries of a transit gateway's attachment name only the end that is inside the VPC.
+    // The transit tier always counts as leaving the VPC, because its entries name only the end of a connection that is
+    // inside the VPC.
     const leavesVpc = name === "transit" || entries.some(({ cidr }) => !cidrContains(config.network.vpcCidr, cidr));
     return { segment: name, entries, pathMtu: leavesVpc ? findDirectionsWithRoom(entries) : [] };
   });
   const [excess] = excesses(acls);
   if (excess !== undefined) {
-    // Callers that check networkAclProblems first never get here.
+    // Callers that run `findNetworkAclProblems` first never reach this error.
     throw new Error(
       `network ACL of ${excess.segment} needs ${excess.count} ${excess.direction} entries, AWS allows ${NETWORK_ACL_ENTRIES}`,
     );
@@ -65,7 +71,10 @@ export function planNetworkAcls(
   return acls;
 }
 
-/** Reports a configuration that exceeds the quota of a network ACL. Each listed network takes an entry in the control planes' ACL. */
+/**
+ * Reports a configuration that exceeds the quota of a network ACL. Each network that the stack file lists takes an
+ * entry in the ACL of the control plane tier.
+ */
 export function networkAclProblems(
   config: StackConfig,
   network: NetworkPlan,
@@ -97,7 +106,10 @@ export function networkAclProblems(
   ];
 }
 
-/** Reserves one entry, for the deny rule of `isolate` or for a new rule that is created before the old one is deleted. */
+/**
+ * Returns the directions in which an ACL has room for the Path MTU Discovery rule. One more entry stays free, for the
+ * deny rule of the `isolate` command, or for a new rule that is created before the old one is deleted.
+ */
 function findDirectionsWithRoom(entries: readonly NetworkAclEntry[]): NetworkAclPlan["pathMtu"] {
   return (["ingress", "egress"] as const).filter(
     (direction) => entries.filter((entry) => entry.direction === direction).length + 2 <= NETWORK_ACL_ENTRIES,
@@ -116,6 +128,10 @@ function excesses(acls: readonly Omit<NetworkAclPlan, "pathMtu">[]) {
     .filter(({ count }) => count > NETWORK_ACL_ENTRIES);
 }
 
+/**
+ * Converts a tier's openings into numbered network ACL entries. Port ranges are joined, and entries that another entry
+ * covers are dropped.
+ */
 export function entriesOf(openings: readonly BorderOpening[]): readonly NetworkAclEntry[] {
   const ranges = widened(openings);
   const needed = ranges.filter(
@@ -127,7 +143,10 @@ export function entriesOf(openings: readonly BorderOpening[]): readonly NetworkA
   );
 }
 
-/** One range per direction, protocol and peer, from its lowest to its highest port from 1024 up. Well-known ports stay as they are. */
+/**
+ * Joins the openings of each direction, protocol and peer into one range, from their lowest to their highest port.
+ * Openings that start below port 1024, and those marked `exact`, stay as they are.
+ */
 function widened(openings: readonly BorderOpening[]): readonly BorderOpening[] {
   const kept = openings.filter(({ exact, fromPort }) => exact || fromPort < 1024);
   const wide = new Map<string, BorderOpening>();
@@ -152,9 +171,9 @@ function covers(outer: BorderOpening, inner: BorderOpening): boolean {
 }
 
 /**
- * A rule's number depends only on the entry, not on its place in the list. If numbers were counted, removing one
- * network would give its number to the next entry, and AWS refuses to create that while the old entry still has the
- * number.
+ * Gives each entry a rule number that is derived from its key instead of its position in the list. With consecutive
+ * numbers, removing one network would give its number to the next entry, and AWS rejects that entry while the old one
+ * still has the number.
  */
 function numbered(openings: readonly BorderOpening[]): readonly NetworkAclEntry[] {
   const taken = new Set<number>();
@@ -175,7 +194,7 @@ function keyOf({ protocol, cidr, fromPort, toPort }: BorderOpening): string {
   return [protocol, peer, ...new Set([fromPort, toPort])].join("-");
 }
 
-/** FNV-1a, 32 bits. */
+/** Returns the 32-bit FNV-1a hash of a text. */
 function fnv1a(text: string): number {
   return [...text].reduce((hash, character) => Math.imul(hash ^ character.charCodeAt(0), 0x01000193) >>> 0, 0x811c9dc5);
 }

@@ -1,4 +1,4 @@
-/** Where the peers of the port matrix are: segments for roles, and address blocks for everything outside the VPC. */
+/** Resolves the peers of the port matrix to address blocks: a role to its tier, and an outside peer to its networks. */
 
 import { listGatewayKinds } from "../../config/schema/gateways";
 import type { StackConfig } from "../../config/schema/schema";
@@ -9,15 +9,17 @@ import { listEndpointCidrs } from "./existing-vpc";
 import { ANY_CIDR, type NetworkPlan, segmentOf } from "./network";
 import { type ExternalPeer, type Flow, ROLE_SEGMENTS, type Role } from "./ports";
 
+/** Returns whether a peer of the port matrix is a role, which has its own security group and tier. */
 export function isRole(peer: Flow["to"]): peer is Role {
   return peer in ROLE_SEGMENTS;
 }
 
+/** Returns whether a peer of the port matrix is an entry of `network.destinations`. */
 export function isDestination(peer: Flow["to"]): peer is DestinationPeer {
   return peer.startsWith("destination:");
 }
 
-/** The roles that exist in this configuration, in a stable order. */
+/** Returns the security group roles that exist in this configuration, in a stable order. */
 export function activeRoles(config: StackConfig): readonly Role[] {
   const { access, applications } = config;
   const exists: Readonly<Partial<Record<Role, boolean>>> = {
@@ -31,8 +33,8 @@ export function activeRoles(config: StackConfig): readonly Role[] {
 }
 
 /**
- * Address blocks of a peer outside the VPC, without overlaps. S3 has public addresses that AWS changes. Security groups
- * refer to its prefix list instead; network ACLs can't, so they allow any address.
+ * Returns the address blocks of an external peer, without overlaps. S3 has public addresses that AWS changes. Security
+ * groups refer to its prefix list instead, but network ACLs can't, so they allow any address.
  */
 export function externalCidrs(config: StackConfig, peer: ExternalPeer): readonly string[] {
   const { access, logs } = config;
@@ -57,16 +59,19 @@ export function externalCidrs(config: StackConfig, peer: ExternalPeer): readonly
   }
 }
 
-/** Address blocks of a peer, as packets show them. A role's is its whole segment, so that all zones are treated alike. */
+/**
+ * Returns the address blocks that a peer's packets come from or go to. A role has the blocks of its entire tier, so
+ * that all zones are treated alike.
+ */
 export function peerCidrs(config: StackConfig, network: NetworkPlan, peer: Flow["to"]): readonly string[] {
   if (isDestination(peer)) return planDestinations(config).find((one) => toPeer(one) === peer)?.cidrs ?? [];
   return isRole(peer) ? segmentOf(network, ROLE_SEGMENTS[peer]).cidrs : externalCidrs(config, peer);
 }
 
 /**
- * The flows as filters by address see them, because the load balancers preserve client addresses. A packet from a load
- * balancer has the client as its source, and the target replies to that client. Security groups need no rule for this:
- * they recognise the packet by the load balancer's group.
+ * Returns the additional flows that address-based filters see because the API's load balancers preserve client
+ * addresses. A packet from a load balancer has the client as its source, and the target replies to that client.
+ * Security groups need no rule for these flows, because they recognize the packet by the load balancer's group.
  */
 export function preservedClientFlows(flows: readonly Flow[]): readonly Flow[] {
   const forwards = flows.filter(({ from }) => from === "api-load-balancer" || from === "api-public-load-balancer");

@@ -1,14 +1,14 @@
 /**
- * The port matrix: the only place where a port is opened. Everything else (security groups, network ACLs, Talos host
- * firewall, docs) is derived from it.
+ * Defines the port matrix, which is the only place where a port is opened. The security groups, the network ACLs,
+ * Talos' host firewall and the docs are all derived from it.
  *
- * Some traffic has no row because neither security groups nor network ACLs filter it: the VPC resolver (base + 2 and
- * 169.254.169.253), the time service 169.254.169.123, DHCP, and instance metadata 169.254.169.254. No row has ICMP:
- * network ACLs have a rule for Path MTU Discovery, and only Cilium's health report depends on echo requests.
+ * Some traffic has no row, because neither security groups nor network ACLs filter it: the VPC resolver (base + 2 and
+ * 169.254.169.253), the time service 169.254.169.123, DHCP, and instance metadata 169.254.169.254. No row has ICMP,
+ * because network ACLs have a rule for Path MTU Discovery, and only Cilium's health report depends on echo requests.
  *
- * No row leads from a control plane to a load balancer of the API. Nodes reach the API through KubePrism on their own loopback. So
- * a control plane never calls itself through the load balancer, and client addresses can be preserved for the audit
- * log.
+ * No row leads from a control plane node to a load balancer of the API. Nodes reach the API through KubePrism on their
+ * own loopback interface. A control plane node therefore never calls itself through the load balancer, and client
+ * addresses can be preserved for the audit log.
  */
 import type { ScrapedComponent } from "../../config/schema/applications-schema";
 import {
@@ -25,30 +25,41 @@ import { type DestinationPeer, type DestinationPlan, planDestinations, toPeer } 
 import { DNS_PORT, listDnsServers } from "./dns";
 import type { SegmentName } from "./segments";
 
-/** Roles with a security group of their own. `admin`: people inside the VPC, through the SSM bastion or Client VPN. */
+/**
+ * A peer of the port matrix that has its own security group. `admin` stands for users inside the VPC, who come through
+ * the SSM bastion or the Client VPN.
+ */
 export type Role = keyof typeof ROLE_SEGMENTS;
 
-/** Peers outside the VPC's security groups. */
+/**
+ * A peer of the port matrix that is in none of Palisade's security groups, such as an admin network or the internet.
+ */
 export type ExternalPeer = (typeof NAMED_NETWORKS)[number] | "internet" | "s3";
 
+/** Traffic that the port matrix allows in one configuration: from one peer to another, on one port range. */
 export interface Flow {
-  /** Stable key, e.g. "worker-to-control-plane-trustd": logical names are built from it. */
+  /** A stable key from which logical names are built, such as "worker-to-control-plane-trustd". */
   readonly id: string;
   readonly from: Role | ExternalPeer;
   readonly to: Role | ExternalPeer | DestinationPeer;
-  /** What listens, e.g. "trustd". A service has one protocol and one port range. */
+  /** The name of the service that listens, such as "trustd". A service has one protocol and one port range. */
   readonly service: string;
   readonly protocol: "tcp" | "udp";
-  /** Inclusive range. */
+  /** The first port of the range. The range includes both `fromPort` and `toPort`. */
   readonly fromPort: number;
   readonly toPort: number;
-  /** Why it is open. This becomes the rule's description, for which AWS allows 255 characters of a limited set. */
+  /**
+   * Why the port is open. This text becomes the security group rule's description, for which AWS allows 255 characters
+   * from a limited set.
+   */
   readonly reason: string;
-  /** The entry of `network.destinations` that opens it. */
+  /**
+   * The entry of `network.destinations` that opens this flow, if the flow doesn't come from a row of the port matrix.
+   */
   readonly destination?: DestinationPlan;
 }
 
-/** The setting that opens a row that isn't always open. */
+/** The name of a condition on the stack file that opens an optional row of the port matrix. */
 export type PortCondition = keyof typeof PORT_CONDITIONS;
 
 interface Condition {
@@ -56,6 +67,7 @@ interface Condition {
   readonly holds: (config: StackConfig) => boolean;
 }
 
+/** Returns whether `applications.scraper.components` lists a component, so that its metrics are scraped. */
 export function isScraped({ applications }: StackConfig, component: ScrapedComponent): boolean {
   return applications.scraper?.components?.includes(component) === true;
 }
@@ -81,6 +93,7 @@ function requireSecond(kind: GatewayKind): Condition {
   };
 }
 
+/** The conditions that open the optional rows of the port matrix, each with its description for the docs. */
 export const PORT_CONDITIONS = {
   "admin-networks": {
     meaning: "access.adminCidrs names a network",
@@ -157,15 +170,19 @@ export const PORT_CONDITIONS = {
   wireguard: { meaning: "encryption.wireGuard is true", holds: (config) => config.encryption.wireGuard },
 } satisfies Readonly<Record<string, Condition>>;
 
+/** A row of the port matrix, which allows one peer to connect to a service of another. */
 export interface MatrixRow {
   readonly from: Role | ExternalPeer;
   readonly to: Role | ExternalPeer;
   readonly service: string;
   readonly protocol: "tcp" | "udp";
-  /** Inclusive range; or the port of `logs.siem.endpoint`; or one flow for each port of the mirrors whose networks are listed. */
+  /**
+   * The inclusive port range. "siem" stands for the port of `logs.siem.endpoint`. "registry-mirrors" stands for one
+   * flow for each port of the mirrors whose networks are listed.
+   */
   readonly ports: readonly [number, number] | "siem" | "registry-mirrors";
   readonly reason: string;
-  /** All of them must hold. Absent: always open. */
+  /** The conditions that must all be true for the row to be open. A row without conditions is always open. */
   readonly when?: PortCondition | readonly PortCondition[];
 }
 
@@ -191,7 +208,10 @@ const wireGuard: Service = { service: "cilium-wireguard", protocol: "udp", ports
 const kubeSpan: Service = { service: "kubespan", protocol: "udp", ports: [51820, 51820] };
 const http: Service = { service: "http", protocol: "tcp", ports: [80, 80] };
 const https: Service = { service: "https", protocol: "tcp", ports: [443, 443] };
-/** Where the nodes of one pool listen for requests to applications; above 1023, because lower ports need a right. */
+/**
+ * The port on which the nodes of one pool listen for requests to applications. It is above 1023, because binding a
+ * lower port needs a privilege.
+ */
 const gateway: Service = { service: "gateway", protocol: "tcp", ports: [8443, 8443] };
 const secondGateway: Service = { service: "second-gateway", protocol: "tcp", ports: [8444, 8444] };
 const siem: Service = { service: "siem", protocol: "tcp", ports: "siem" };
@@ -208,7 +228,10 @@ function betweenNodes(service: Service, reason: string, when?: PortCondition): r
   return NODE_PAIRS.map(([from, to]) => ({ from, to, ...service, reason, ...defined({ when }) }));
 }
 
-/** Every row of every configuration, in the order of the documentation. Anything without a row is closed. */
+/**
+ * The port matrix: every row of every configuration, in the order of the documentation. Anything without a row is
+ * closed.
+ */
 // biome-ignore format: one row per line, as a table
 export const MATRIX: readonly MatrixRow[] = [
   { from: "admin", to: "api-load-balancer", ...kubernetesApi, reason: "Administrators inside the VPC call the Kubernetes API by its name" },
@@ -256,7 +279,7 @@ export const MATRIX: readonly MatrixRow[] = [
   { from: "web-public-client", to: "web-public-load-balancer", ...http, reason: "Listed networks on the internet are redirected to HTTPS", when: ["gateway-listed", "redirect-public"] },
   { from: "web-public-load-balancer", to: "worker", ...gateway, reason: "Internet-facing load balancer forwards requests to applications and health-checks", when: "applications-internet" },
   { from: "web-public-load-balancer", to: "worker", ...secondGateway, reason: "Internet-facing load balancer forwards requests to applications and health-checks", when: "second-public" },
-  // What is open to everybody is open to what has a way to the internet too.
+  // A gateway that is open to everybody is also open to every role in the VPC that can reach the internet.
   { from: "control-plane", to: "web-public-load-balancer", ...https, reason: "Pods on control plane nodes call applications by their public names", when: "gateway-open" },
   { from: "worker", to: "web-public-load-balancer", ...https, reason: "Pods call applications by their public names", when: "gateway-open" },
   { from: "admin", to: "web-public-load-balancer", ...https, reason: "Bastion calls applications by their public names", when: ["gateway-open", "bastion-egress"] },
@@ -291,7 +314,7 @@ export const MATRIX: readonly MatrixRow[] = [
   { from: "worker", to: "registry-mirror", ...registryMirror, reason: "Workers pull images from registry mirrors", when: "registry-mirrors" },
 ];
 
-/** What a pod calls at the address of its own node. */
+/** A host firewall opening for a service that pods call at the address of their own node. */
 export interface PodRow extends Pick<MatrixRow, "service" | "protocol" | "reason"> {
   readonly to: "control-plane" | "worker";
   readonly ports: readonly [number, number];
@@ -299,8 +322,9 @@ export interface PodRow extends Pick<MatrixRow, "service" | "protocol" | "reason
 }
 
 /**
- * Such a packet keeps the pod's address and never leaves the node, so only the host firewall sees it. A packet to
- * another node has the address of the pod's own node, so the rows above apply.
+ * The services that pods may call on their own node. Such a packet keeps the pod's address and never leaves the node,
+ * so only the host firewall filters it. A packet to another node has the address of the pod's own node, so the rows of
+ * the port matrix apply.
  */
 // biome-ignore format: one row per line, as a table
 export const POD_ROWS: readonly PodRow[] = [
@@ -312,14 +336,17 @@ export const POD_ROWS: readonly PodRow[] = [
   { to: "worker", ...envoyMetrics, reason: "Scraper reads Envoy on its own node", when: "scraper-envoy" },
 ];
 
-/** The port of a service that has a single, fixed one. */
+/**
+ * Returns the port of a service in the port matrix. It is meant for services with one fixed port, and throws if the
+ * service is unknown or its port depends on the configuration.
+ */
 export function findPort(service: string): number {
   const ports = MATRIX.find((row) => row.service === service)?.ports;
   if (ports === undefined || typeof ports === "string") throw new Error(`the port matrix has no port for ${service}`);
   return ports[0];
 }
 
-/** The node ports that `applications.scraper.components` opens, in the matrix' order. */
+/** Returns the ports on nodes that `applications.scraper.components` opens, in the order of the port matrix. */
 export function listComponentPorts(config: StackConfig): readonly number[] {
   const rows = MATRIX.filter((row) =>
     conditionsOf(row).some((when) => when.startsWith("scraper-") && PORT_CONDITIONS[when].holds(config)),
@@ -327,7 +354,10 @@ export function listComponentPorts(config: StackConfig): readonly number[] {
   return [...new Set(rows.map(({ service }) => findPort(service)))];
 }
 
-/** The flows that are open for this configuration, in a stable order. */
+/**
+ * Returns the flows that are open in this configuration, from the port matrix and `network.destinations`, in a stable
+ * order.
+ */
 export function planFlows(config: StackConfig): readonly Flow[] {
   const dnsServers = listDnsServers(config);
   const toDestinations = planDestinations(config).flatMap((one) => [
@@ -337,7 +367,10 @@ export function planFlows(config: StackConfig): readonly Flow[] {
   return [...planMatrixFlows(config), ...toDestinations];
 }
 
-/** A pod's packets leave with its node's address. */
+/**
+ * Returns one flow for each port from nodes to a destination. The source is the node, because a pod's packets leave
+ * with its node's address.
+ */
 function planDestinationFlows(destination: DestinationPlan, from: Role, ports: readonly number[]): readonly Flow[] {
   const { name, protocol, reason } = destination;
   return ports.map((port) => ({
@@ -362,6 +395,7 @@ function planMatrixFlows(config: StackConfig): readonly Flow[] {
   );
 }
 
+/** Returns the conditions of a port matrix row as a list, which is empty for a row that is always open. */
 export function conditionsOf({ when = [] }: Pick<MatrixRow, "when">): readonly PortCondition[] {
   return typeof when === "string" ? [when] : when;
 }
@@ -376,7 +410,7 @@ function servicesOf(
   }
   if (ports !== "registry-mirrors") return [{ service, fromPort: ports[0], toPort: ports[1] }];
   const mirrors = config.registryMirrors.filter(({ cidrs }) => cidrs.length > 0);
-  // A service has one port, so each port of the mirrors is a service of its own.
+  // Each port of the registry mirrors becomes a separate service, because a service has only one port range.
   return [...new Set(mirrors.map(({ endpoint }) => portOf(endpoint)))]
     .toSorted((a, b) => a - b)
     .map((port) => ({ service: `${service}-${port}`, fromPort: port, toPort: port }));
@@ -389,7 +423,10 @@ function siemPort(config: StackConfig): number {
   return port;
 }
 
-/** Outside peers whose address blocks come from the configuration. The internet is everywhere, and AWS chooses the addresses of S3. */
+/**
+ * The external peers whose address blocks come from the configuration. The internet and S3 aren't among them, because
+ * the internet is any address, and AWS chooses the addresses of S3.
+ */
 export const NAMED_NETWORKS = [
   "admin-network",
   "api-client",
@@ -400,7 +437,7 @@ export const NAMED_NETWORKS = [
   "existing-endpoint",
 ] as const;
 
-/** The segment whose subnets contain a role's network interfaces. */
+/** The tier whose subnets contain the network interfaces of each security group role. */
 export const ROLE_SEGMENTS = {
   admin: "management",
   "api-load-balancer": "endpoints",

@@ -1,4 +1,7 @@
-/** AWS quotas that a valid configuration can exceed: https://docs.aws.amazon.com/vpc/latest/userguide/amazon-vpc-limits.html */
+/**
+ * Checks the AWS network quotas that a valid configuration can exceed:
+ * https://docs.aws.amazon.com/vpc/latest/userguide/amazon-vpc-limits.html
+ */
 import type { Problem } from "../../config/error";
 import type { StackConfig } from "../../config/schema/schema";
 import type { NetworkPlan } from "./network";
@@ -6,9 +9,9 @@ import { networkAclProblems } from "./network-acl";
 import type { Flow } from "./ports";
 import { planSecurityGroups } from "./security-groups";
 
-/** In each direction. The prefix list of S3 counts as one rule. */
+/** AWS' quota of rules for each security group and direction. The prefix list of S3 counts as one rule. */
 const SECURITY_GROUP_RULES = 60;
-/** The lowest default that AWS has had for static routes in a route table. */
+/** The quota of static routes in a route table. This is the lowest default that AWS has had. */
 const ROUTES = 50;
 
 /** Reports every quota of network ACLs, security groups and route tables that the plan exceeds. */

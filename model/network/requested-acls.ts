@@ -1,4 +1,4 @@
-/** The network ACL entries that the owner of an existing VPC must allow. They come from the port matrix. */
+/** Derives from the port matrix the network ACL entries that the owner of an existing VPC must allow. */
 import type { StackConfig } from "../../config/schema/schema";
 import type { Tier } from "../../config/schema/vpc-schema";
 import { type BorderOpening, borderOpenings } from "./border-openings";
@@ -9,17 +9,19 @@ import { entriesOf, NETWORK_ACL_ENTRIES, type NetworkAclEntry } from "./network-
 import type { Flow } from "./ports";
 import type { SegmentName, SegmentPlan } from "./segments";
 
+/** A network ACL that the owner of an existing VPC is asked to provide. */
 export interface RequestedAcl {
-  /** A subnet has one ACL, so tiers that share a subnet share it. */
+  /** The tiers that use this ACL. A subnet has only one ACL, so tiers that share a subnet share the ACL too. */
   readonly tiers: readonly Tier[];
   readonly ingress: readonly NetworkAclEntry[];
   readonly egress: readonly NetworkAclEntry[];
 }
 
-/** One entry in each direction is left for Path MTU Discovery. */
+/** The most entries that a requested ACL should have in each direction: AWS' quota, less one for Path MTU Discovery. */
 export const MOST_ENTRIES = NETWORK_ACL_ENTRIES - 1;
 const PRIVATE_BLOCKS = ["10.0.0.0/8", "100.64.0.0/10", "172.16.0.0/12", "192.168.0.0/16"];
 
+/** Plans the network ACLs to request from the owner of an existing VPC, with entries widened to fit AWS' quota. */
 export function planRequestedAcls(
   config: StackConfig,
   network: NetworkPlan,
@@ -38,7 +40,10 @@ export function planRequestedAcls(
   });
 }
 
-/** The matrix knows the owner's interface endpoints only by address. In the endpoints tier, its ACL must admit them. */
+/**
+ * Returns the flows, with those to the VPC owner's interface endpoints directed at the endpoints tier if the endpoints
+ * are in it. The port matrix has these endpoints only as addresses, but that tier's ACL must allow their traffic too.
+ */
 function addOwnEndpoints(config: StackConfig, flows: readonly Flow[]): readonly Flow[] {
   const tier = listTierCidrs(config, "endpoints");
   const cidrs = listEndpointCidrs(config);
@@ -49,6 +54,7 @@ function addOwnEndpoints(config: StackConfig, flows: readonly Flow[]): readonly 
   });
 }
 
+/** Groups the tiers that share a subnet, and therefore a network ACL. */
 function groupSegments(segments: readonly SegmentPlan[]): readonly (readonly SegmentName[])[] {
   const groups = segments.map(({ cidrs }) =>
     segments.filter((other) => other.cidrs.some((cidr) => cidrs.includes(cidr))).map(({ name }) => name),
@@ -56,14 +62,15 @@ function groupSegments(segments: readonly SegmentPlan[]): readonly (readonly Seg
   return groups.filter((names, index) => names[0] === segments[index]?.name);
 }
 
-/** Whether the subnets fill most of the block around them. */
+/** Returns whether a tier's subnets fill more than half of the smallest block that contains them. */
 function isCompact({ cidr, cidrs }: SegmentPlan): boolean {
   return 2 * cidrs.reduce((sum, one) => sum + cidrSize(one), 0) > cidrSize(cidr);
 }
 
 /**
- * Widens the peers only as far as the quota demands: compact tiers and single subnets, then the block around each tier,
- * around all of them, and at last whole private blocks. Security groups and host firewalls stay exact.
+ * Converts openings into ACL entries, and widens the peers only as far as the quota requires. It first tries compact
+ * tiers and single subnets, then the block around each tier, then the block around all tiers, and finally entire
+ * private ranges. Security groups and host firewalls stay exact.
  */
 function fitQuota(openings: readonly BorderOpening[], segments: readonly SegmentPlan[]): readonly NetworkAclEntry[] {
   const findTier = (cidr: string): string | undefined => segments.find(({ cidrs }) => cidrs.includes(cidr))?.cidr;

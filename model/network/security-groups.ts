@@ -1,4 +1,4 @@
-/** Security groups from the port matrix: one rule resource per flow, peer and direction. */
+/** Plans the security groups from the port matrix, with one rule resource for each flow, peer and direction. */
 import type { StackConfig } from "../../config/schema/schema";
 import { physicalName } from "../names";
 import { cidrKey } from "./cidr";
@@ -7,9 +7,10 @@ import { ANY_CIDR } from "./network";
 import { activeRoles, externalCidrs, isDestination, isRole } from "./peers";
 import type { Flow, Role } from "./ports";
 
-/** Whose security group it is: a role's, or that of a destination in the VPC. */
+/** The owner of a security group: a role of the port matrix, or a destination in the VPC. */
 export type GroupRole = Role | DestinationPeer;
 
+/** The source or destination of a security group rule. */
 export type RulePeer =
   | { readonly kind: "security-group"; readonly role: GroupRole }
   | { readonly kind: "cidr"; readonly cidr: string }
@@ -17,7 +18,7 @@ export type RulePeer =
   | { readonly kind: "client-list"; readonly id: string };
 
 export interface SecurityGroupRulePlan {
-  /** Stable within its group and direction; part of logical names. */
+  /** A key for the rule's logical name, which is stable within its security group and direction. */
   readonly key: string;
   readonly direction: "ingress" | "egress";
   readonly flowId: string;
@@ -35,7 +36,10 @@ export interface SecurityGroupPlan {
   readonly rules: readonly SecurityGroupRulePlan[];
 }
 
-/** A group's description can't be changed: AWS would replace the group, and every rule that refers to it. */
+/**
+ * The description of each role's security group. These texts must not change, because AWS would replace the group and
+ * every rule that refers to it.
+ */
 const DESCRIPTIONS: Readonly<Record<Role, string>> = {
   admin: "Administrators inside the VPC: SSM bastion and Client VPN associations",
   "api-load-balancer": "Internal load balancer of the Kubernetes API",
@@ -48,7 +52,7 @@ const DESCRIPTIONS: Readonly<Record<Role, string>> = {
   endpoint: "Interface endpoints of AWS services",
 };
 
-/** A role as part of logical and physical names. */
+/** Formats a security group's role for use in logical and physical names: "destination:db" becomes "destination-db". */
 export function toGroupKey(role: GroupRole): string {
   return role.replace(":", "-");
 }
@@ -72,7 +76,10 @@ export function planSecurityGroups(config: StackConfig, flows: readonly Flow[]):
   }));
 }
 
-/** Lets an RDS proxy reach its database, and a load balancer its targets, if both have the destination's group. */
+/**
+ * Returns the rules that let members of a destination's security group reach each other, such as an RDS proxy and its
+ * database, or a load balancer and its targets.
+ */
 function planMemberRules(role: GroupRole, { id, protocol, fromPort, toPort }: Flow): readonly SecurityGroupRulePlan[] {
   return (["ingress", "egress"] as const).map((direction) => ({
     key: `members-${protocol}-${fromPort}`,
@@ -86,6 +93,9 @@ function planMemberRules(role: GroupRole, { id, protocol, fromPort, toPort }: Fl
   }));
 }
 
+/**
+ * Returns the security group rules for one direction of a flow. A peer with several CIDR blocks gets a rule for each.
+ */
 function rulesOf(
   config: StackConfig,
   direction: "ingress" | "egress",
@@ -98,8 +108,8 @@ function rulesOf(
     return [{ ...rule, peer: { kind: "security-group", role: peer } }];
   }
   if (isDestination(peer) || flow.destination !== undefined) {
-    // Without the destination's name: after a rename, Pulumi would create the same rule again before it deletes the old
-    // one, and AWS refuses duplicates.
+    // The rule's key leaves out the destination's name. After a rename, Pulumi would otherwise create the same rule
+    // again before it deletes the old one, and AWS rejects duplicate rules.
     return (peer === "internet" ? [ANY_CIDR] : (flow.destination?.cidrs ?? [])).map((cidr) => ({
       ...rule,
       key: `${protocol}-${fromPort}-${cidrKey(cidr)}`,
@@ -114,15 +124,15 @@ function rulesOf(
   }
   return externalCidrs(config, peer).map((cidr) => ({
     ...rule,
-    // The internet is always the same block, so its key needs no address.
+    // The key of a rule for the internet needs no address, because the internet is always the same CIDR block.
     key: peer === "internet" ? flowId : `${flowId}-${cidrKey(cidr)}`,
     peer: { kind: "cidr", cidr },
   }));
 }
 
 /**
- * AWS refuses a second rule with the same direction, protocol, ports and peer. Two flows can be that similar, for
- * example if a collector listens on 443.
+ * Removes duplicate rules, because AWS rejects a second rule with the same direction, protocol, ports and peer. Two
+ * flows can produce the same rule, for example if a log collector listens on port 443.
  */
 function distinct(rules: readonly SecurityGroupRulePlan[]): readonly SecurityGroupRulePlan[] {
   const seen = new Set<string>();

@@ -1,4 +1,4 @@
-/** Proposes subnets and cluster ranges for a VPC that another team creates. */
+/** Proposes subnets, and CIDR blocks for pods and services, for a VPC that another team creates. */
 import { REQUIRED_TIERS, TIERS, type Tier } from "../../config/schema/vpc-schema";
 import { cidrContains, cidrSize, subCidr } from "./cidr";
 
@@ -8,7 +8,10 @@ export interface ProposedSubnet {
   readonly cidr: string;
 }
 
-/** Network ACLs treat provisioning and management as one peer, so these two are neighbors. */
+/**
+ * The order of tiers whose blocks have the same size. Provisioning and management are neighbors, because network ACLs
+ * treat them as one peer.
+ */
 const ORDER: readonly Tier[] = [
   "worker",
   "endpoints",
@@ -20,8 +23,9 @@ const ORDER: readonly Tier[] = [
 ];
 
 /**
- * Each tier gets one block for all its zones, so that one ACL entry can name it. Workers get up to half of the range,
- * and the other tiers their smallest size. Undefined if they don't fit.
+ * Divides an address range into a subnet for each tier and zone, or returns undefined if the subnets don't fit. Each
+ * tier gets one block for all its zones, so that one ACL entry can name it. Workers get up to half of the range, and
+ * the other tiers get their smallest size.
  */
 export function proposeSubnets(
   range: string,
@@ -34,7 +38,7 @@ export function proposeSubnets(
   if (left < measureSmallest("worker")) return undefined;
   const blocks = tiers
     .map((tier) => ({ tier, size: tier === "worker" ? 2 ** Math.floor(Math.log2(left)) : measureSmallest(tier) }))
-    // With the largest first, every block starts at a multiple of its size.
+    // The largest blocks come first, so that every block starts at a multiple of its size.
     .toSorted((a, b) => b.size - a.size);
   let offset = 0;
   return blocks.flatMap(({ tier, size }) => {
@@ -46,14 +50,17 @@ export function proposeSubnets(
   });
 }
 
-/** The zones that have a subnet of every tier that a cluster needs, sorted. */
+/** Returns the zones that have a subnet in every tier that a cluster needs, in sorted order. */
 export function listCompleteZones(subnets: readonly ProposedSubnet[]): readonly string[] {
   return [...new Set(subnets.map(({ zone }) => zone))]
     .filter((zone) => REQUIRED_TIERS.every((tier) => subnets.some((one) => one.zone === zone && one.tier === tier)))
     .sort();
 }
 
-/** The first are outside the blocks that companies use most. A /16 is enough for 256 nodes, a /20 for 4,094 Services. */
+/**
+ * The candidate CIDR blocks for pods and services, in order of preference. The first ones are outside the blocks that
+ * companies use most. A /16 is enough for 256 nodes, and a /20 for 4,094 Services.
+ */
 const CLUSTER_RANGES = {
   podCidr: ["100.96.0.0/16", "10.244.0.0/16", "172.28.0.0/16", "192.168.0.0/17"],
   serviceCidr: ["100.97.0.0/20", "10.96.0.0/20", "172.29.0.0/20", "192.168.128.0/20"],
@@ -62,8 +69,9 @@ const CLUSTER_RANGES = {
 export const CLUSTER_RANGE_KEYS = ["podCidr", "serviceCidr"] as const;
 
 /**
- * A range for pods or services outside `taken`, and if possible also outside `routed`: pods can't reach a host of the
- * company whose address is in one of the two ranges.
+ * Chooses a CIDR block for pods or services that is outside `taken`, and if possible also outside `routed`, because
+ * pods can't reach a company host whose address is in the pod or service block. Falls back to the first candidate if
+ * all are taken.
  */
 export function chooseClusterRange(
   key: keyof typeof CLUSTER_RANGES,
