@@ -1,4 +1,4 @@
-/** EC2 Auto Scaling: the worker groups. */
+/** Describes the EC2 Auto Scaling resource types of the worker groups, and the deploy role's permissions for them. */
 
 import { isObject } from "../../config/read/schema-walk";
 import type { StackConfig } from "../../config/schema/schema";
@@ -9,7 +9,10 @@ import { joinInputs } from "./ids";
 import { column, equal, ifAny } from "./query";
 import { type AwsService, type AwsTypes, type Inputs, listCalls, listDescribeCalls, readBlock } from "./service";
 
-/** Auto Scaling tries a launch with the caller's permissions before it accepts a launch template. */
+/**
+ * The actions of the trial launch that Auto Scaling performs with the caller's permissions before it accepts a launch
+ * template.
+ */
 const TRIAL_LAUNCH = "ec2:RunInstances ec2:CreateTags iam:PassRole";
 
 const TYPES: AwsTypes = {
@@ -57,7 +60,7 @@ const TYPES: AwsTypes = {
   },
 };
 
-/** The launch template that an Auto Scaling group of the program names. */
+/** Returns the ID and version of the launch template in an Auto Scaling group's mixed instances policy. */
 export function templateOf(group: Inputs): { readonly id: string; readonly version: string } {
   const policy = readBlock(group, "mixedInstancesPolicy", "launchTemplate", "launchTemplateSpecification");
   return { id: String(policy["launchTemplateId"]), version: String(policy["version"]) };
@@ -74,7 +77,8 @@ function workerGroupGrants(config: StackConfig): readonly Grant[] {
   return [
     grant("GroupReads", reads, "*", calledIn([config.account.region])),
     grant("GroupMake", "CreateAutoScalingGroup", groups, made(config)),
-    // Another environment's name may begin like this one's, but its groups have its own tag.
+    // The name pattern may also match the groups of an environment with a similar name, so an existing group's tag is
+    // checked too.
     grant("GroupTagMade", "CreateOrUpdateTags", groups, {
       ...made(config),
       StringEqualsIfExists: own(config)["StringEquals"] ?? {},

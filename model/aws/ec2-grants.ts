@@ -1,4 +1,7 @@
-/** The deploy role's statements for EC2. The IDs of its resources aren't known before they exist, so tags identify the environment. */
+/**
+ * Builds the deploy role's statements for EC2. The IDs of EC2 resources aren't known before they exist, so the
+ * statements identify the environment's resources by tag.
+ */
 
 import { arnPartition } from "../../config/schema/regions";
 import type { StackConfig } from "../../config/schema/schema";
@@ -11,12 +14,14 @@ const READS =
   "DescribeAccountAttributes DescribeAddresses DescribeAddressesAttribute DescribeAvailabilityZones DescribeClientVpnEndpoints DescribeFlowLogs DescribeIamInstanceProfileAssociations DescribeImages DescribeInstanceCreditSpecifications DescribeInstanceTypes DescribeInstances DescribeInternetGateways DescribeLaunchTemplateVersions DescribeLaunchTemplates DescribeNatGateways DescribeNetworkAcls DescribeNetworkInterfaces DescribePrefixLists DescribeRouteTables DescribeSecurityGroupRules DescribeSecurityGroups DescribeSubnets DescribeTags DescribeTransitGatewayVpcAttachments DescribeTransitGateways DescribeVolumes DescribeVolumesModifications DescribeVpcEndpoints DescribeVpcPeeringConnections DescribeVpcs GetTransitGatewayRouteTableAssociations GetTransitGatewayRouteTablePropagations";
 
 /**
- * AWS also checks a creating action against the resource that the new one is created in, which needs the environment's
- * tag (`ON_OWN`). Each group leaves out the types that its own actions create resources in. So a tag in the request can
- * never replace a missing tag on the resource.
+ * The EC2 actions that create resources, grouped by statement ID.
+ *
+ * AWS also authorizes such an action against the parent in which the new resource is created, and that parent needs the
+ * environment's tag (`OWNED_RESOURCE_ACTIONS`). Each group leaves out the parent types of its own actions, so that a
+ * tag in the request can never make up for a missing tag on the parent.
  */
 const MAKING: Readonly<Record<string, Readonly<Record<string, string>>>> = {
-  // By statement ID: what is created, by the action that creates it.
+  // Each group maps an action to the resource type that the action creates.
   MakeRoots: {
     CreateVpc: "vpc",
     CreateInternetGateway: "internet-gateway",
@@ -42,22 +47,30 @@ const MAKING: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   MakeInstances: { RunInstances: "instance" },
 };
 
-/** First the creations that refer to an existing resource, then everything that changes or deletes one. */
+/**
+ * The EC2 actions that are allowed on resources with the environment's tag. The list starts with the creating actions
+ * that refer to an existing resource, followed by the actions that change, read or delete a resource.
+ */
 const ON_OWN =
   "CreateSubnet CreateSecurityGroup CreateRouteTable CreateNetworkAcl CreateNatGateway CreateVpcEndpoint CreateTransitGatewayVpcAttachment CreateClientVpnEndpoint CreateNetworkInterface CreateFlowLogs RunInstances AuthorizeSecurityGroupIngress AuthorizeSecurityGroupEgress AssignPrivateIpAddresses AssociateClientVpnTargetNetwork AssociateIamInstanceProfile AssociateRouteTable AssociateTransitGatewayRouteTable AttachInternetGateway AuthorizeClientVpnIngress CreateLaunchTemplateVersion CreateNetworkAclEntry CreateRoute DeleteClientVpnEndpoint DeleteFlowLogs DeleteInternetGateway DeleteLaunchTemplate DeleteNatGateway DeleteNetworkAcl DeleteNetworkAclEntry DeleteNetworkInterface DeleteRoute DeleteRouteTable DeleteSecurityGroup DeleteSubnet DeleteTransitGatewayVpcAttachment DeleteVpc DeleteVpcEndpoints DescribeClientVpnAuthorizationRules DescribeClientVpnTargetNetworks DescribeInstanceAttribute DescribeVpcAttribute DetachInternetGateway DetachNetworkInterface DisassociateAddress DisassociateClientVpnTargetNetwork DisassociateIamInstanceProfile DisassociateRouteTable EnableTransitGatewayRouteTablePropagation GetSecurityGroupsForVpc ModifyClientVpnEndpoint ModifyInstanceAttribute ModifyInstanceMetadataOptions ModifyLaunchTemplate ModifyNetworkInterfaceAttribute ModifySecurityGroupRules ModifySubnetAttribute ModifyTransitGatewayVpcAttachment ModifyVolume ModifyVpcAttribute ModifyVpcEndpoint MonitorInstances ReleaseAddress ReplaceIamInstanceProfileAssociation ReplaceNetworkAclAssociation ReplaceRoute ReplaceRouteTableAssociation RevokeClientVpnIngress RevokeSecurityGroupEgress RevokeSecurityGroupIngress StartInstances StopInstances TerminateInstances UnassignPrivateIpAddresses UnmonitorInstances";
 
-/** These exist without tags at first: a VPC's defaults, and the root volumes of instances, which the provider tags afterwards. */
+/**
+ * The resource types that have no tags at first, and that the provider tags afterwards: a VPC's default resources, and
+ * the root volumes of instances.
+ */
 const TAGGED_LATER = ["network-acl", "route-table", "security-group", "volume"] as const;
 const UNTAGGED = { Null: { [`aws:ResourceTag/${ENVIRONMENT_TAG}`]: "true" } } as const;
 
 const ec2 = grantCalls("ec2-new", "ec2");
 const onOwn = grantCalls("ec2-own", "ec2");
 
+/** Builds the deploy role's statements for EC2 resources. */
 export function ec2Grants(config: StackConfig): readonly Grant[] {
   const { vpcId } = config.network;
   const { transitGatewayId } = config.access;
   const of = (type: string) => arn(config, "ec2", `${type}/*`);
-  // Not "*/*": evaluators disagree on whether the resource type of an ARN can be a wildcard.
+  // The pattern is "*" instead of "*/*", because IAM evaluators disagree on whether an ARN's resource type can be a
+  // wildcard.
   const anyType = arn(config, "ec2", "*");
   const orUntagged = { StringEqualsIfExists: { [`aws:RequestTag/${ENVIRONMENT_TAG}`]: config.environment } };
   const making = Object.values(MAKING).flatMap((types) => Object.keys(types));
@@ -67,7 +80,8 @@ export function ec2Grants(config: StackConfig): readonly Grant[] {
       ec2(sid, Object.keys(types).join(" "), [...new Set(Object.values(types))].map(of), made(config)),
     ),
     onOwn("Own", ON_OWN, anyType, own(config)),
-    // What a launch needs besides the environment's own resources: the image, and a volume and an interface that don't exist yet.
+    // Besides the environment's own resources, a launch needs the image, and a volume and a network interface that
+    // don't exist yet.
     ...launchSources(config),
     ec2("LaunchWithNew", "RunInstances", [of("network-interface"), of("volume")], {
       ...UNTAGGED,
@@ -75,8 +89,8 @@ export function ec2Grants(config: StackConfig): readonly Grant[] {
       ...limitSubnets(config, NODE_TIERS),
     }),
     ...(vpcId === undefined ? [] : grantExistingVpc(config, vpcId)),
-    // Auto Scaling first tries a launch from the group's template, whose tags don't include the environment's. So the
-    // template itself must belong to the environment.
+    // Auto Scaling first tries a launch from the group's template, whose tags don't include the environment's tag. So
+    // the launch template itself must belong to the environment.
     ec2("LaunchFromTemplate", "RunInstances", of("instance"), {
       Null: { "ec2:LaunchTemplate": "false" },
       ...orUntagged,
@@ -87,23 +101,26 @@ export function ec2Grants(config: StackConfig): readonly Grant[] {
     }),
     ec2("TagMade", "CreateTags", anyType, made(config, { "ec2:CreateAction": [...new Set(making)] })),
     ec2("TagOwn", "CreateTags", anyType, staysOwn(config)),
-    // In an existing VPC, the tag would make its route tables, network ACLs and security groups the environment's.
+    // In an existing VPC only volumes may be tagged later, because the tag would let the role take over that VPC's
+    // route tables, network ACLs and security groups.
     ec2("TagLater", "CreateTags", (vpcId === undefined ? TAGGED_LATER : ["volume"]).map(of), {
       ...made(config),
       ...UNTAGGED,
     }),
     ec2("UntagOwn", "DeleteTags", anyType, keepsTag(own(config))),
-    // The provider empties a VPC's default network ACL before it tags it.
+    // The provider empties a VPC's default network ACL before tagging it, so this is allowed on untagged network ACLs.
     ...(vpcId === undefined ? [ec2("EmptyDefaultAcl", "DeleteNetworkAclEntry", of("network-acl"), UNTAGGED)] : []),
-    // Lambda's interfaces have no tags. EC2 doesn't delete an interface that is in use. A subnet and a security group both
-    // delete the same one, so for the second it is gone, and has no type.
+    // The network interfaces that Lambda leaves behind have no tags. EC2 doesn't delete an interface that is in use.
+    // The deletions of a subnet and of a security group both delete the same interface, so for the second call the
+    // interface is gone and has no resource type.
     ec2("DeleteLeft", "DeleteNetworkInterface", anyType, {
       ...UNTAGGED,
       ...limitSubnets(config, ["management", "provisioning"]),
     }),
-    // An association or attachment ends with the NAT gateway, instance or subnet that the provider has already deleted.
-    // EC2 finds no resource, so no tag, and would deny the call instead of answering "not found". Every address, interface,
-    // instance, subnet, route table and internet gateway that exists has one of these keys.
+    // An association or attachment disappears with the NAT gateway, instance or subnet that the provider has already
+    // deleted. EC2 then finds no resource and no tag, and would deny the call instead of answering "not found". Every
+    // existing address, interface, instance, subnet, route table and internet gateway has one of the condition keys
+    // below.
     ec2("DisassociateGone", "DetachNetworkInterface DisassociateAddress DisassociateRouteTable", anyType, {
       Null: {
         ...UNTAGGED.Null,
@@ -116,10 +133,11 @@ export function ec2Grants(config: StackConfig): readonly Grant[] {
     ...(transitGatewayId === undefined
       ? []
       : [
-          // It may belong to another account and be shared with this one.
+          // The transit gateway may belong to another account that shares it with this account.
           ec2("Attach", "CreateTransitGatewayVpcAttachment", nameShared(config, `transit-gateway/${transitGatewayId}`)),
           ec2(
-            // The gateway's own route tables. Only an attachment of the environment can be entered there (`Own`).
+            // This allows changes to the transit gateway's route tables. The statement `Own` limits them to the
+            // environment's attachments.
             "AttachToRoutes",
             "AssociateTransitGatewayRouteTable EnableTransitGatewayRouteTablePropagation",
             of("transit-gateway-route-table"),
@@ -130,7 +148,10 @@ export function ec2Grants(config: StackConfig): readonly Grant[] {
 
 const NODE_TIERS: readonly Tier[] = ["control-plane", "worker", "management"];
 
-/** The ARN of a shared VPC or subnet has its owner's account. Their IDs are unique in the region. */
+/**
+ * Returns an ARN pattern that matches an EC2 resource in any account, because the ARN of a shared VPC or subnet
+ * contains its owner's account. The IDs are unique in the region.
+ */
 function nameShared({ account: { region } }: StackConfig, resource: string): string {
   return `arn:${arnPartition(region)}:ec2:${region}:*:${resource}`;
 }
@@ -140,12 +161,18 @@ function listSubnetArns(config: StackConfig, tiers: readonly Tier[]): readonly s
   return [...new Set(ids)].sort().map((id) => nameShared(config, `subnet/${id}`));
 }
 
-/** Keeps a grant for untagged interfaces away from those of other teams, elsewhere in an existing VPC. */
+/**
+ * Returns a condition that limits a statement to the subnets of the given tiers in an existing VPC, so that it doesn't
+ * cover other teams' untagged network interfaces. The condition is empty if Palisade creates the VPC.
+ */
 function limitSubnets(config: StackConfig, tiers: readonly Tier[]): ConditionBlock {
   return config.network.vpcId === undefined ? {} : { ArnLikeIfExists: { "ec2:Subnet": listSubnetArns(config, tiers) } };
 }
 
-/** An existing VPC and its subnets lack the environment's tag. The role may only put its own resources into them. */
+/**
+ * Builds the statements for an existing VPC and its subnets, which lack the environment's tag. The deploy role may only
+ * create its own resources in them.
+ */
 function grantExistingVpc(config: StackConfig, vpcId: string): readonly Grant[] {
   return [
     ec2("InVpc", "CreateSecurityGroup GetSecurityGroupsForVpc", nameShared(config, `vpc/${vpcId}`)),
@@ -153,7 +180,10 @@ function grantExistingVpc(config: StackConfig, vpcId: string): readonly Grant[] 
   ];
 }
 
-/** What `up` compares with the stack file. The stack has no resource that would need these. */
+/**
+ * Builds the statements with which `up` reads an existing VPC to compare it with the stack file. No resource of the
+ * stack needs these reads. Returns no statements if Palisade creates the VPC.
+ */
 export function grantVpcReads(config: StackConfig): readonly Grant[] {
   const { vpcId } = config.network;
   if (vpcId === undefined) return [];
@@ -166,9 +196,10 @@ export function grantVpcReads(config: StackConfig): readonly Grant[] {
 }
 
 /**
- * Images and snapshots have ARNs without an account. Allowed are public images, and those that the configuration names
- * by ID or by another owner. Snapshots may belong to any other account, because AWS doesn't say which are public. In
- * this account, both need the environment's tag.
+ * Builds the statements that allow launching instances from images and snapshots, whose ARNs have no account. They
+ * allow public images, and images that the configuration names by ID or by another owner. Snapshots may belong to any
+ * other account, because AWS doesn't report which are public. Other images and snapshots of this account need the
+ * environment's tag.
  */
 function launchSources(config: StackConfig): readonly Grant[] {
   const { id: account, region } = config.account;

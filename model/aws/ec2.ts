@@ -1,4 +1,7 @@
-/** EC2: the VPC and what is in it, the ways in, and instances. Its statements are in ec2-grants.ts. */
+/**
+ * Describes the EC2 resource types: the VPC and its contents, the access methods, and instances. The deploy role's
+ * permissions for them are in ec2-grants.ts.
+ */
 import { createHash } from "node:crypto";
 import { crc32 } from "node:zlib";
 import { ec2Grants } from "./ec2-grants";
@@ -18,18 +21,24 @@ import {
 } from "./service";
 
 const TAGS = "CreateTags DeleteTags";
-/** If the gateway belongs to this account and doesn't add new attachments to its default route tables by itself, the provider does. */
+/**
+ * The actions with which the provider adds an attachment to a transit gateway's default route tables. The provider
+ * calls them if the gateway belongs to this account and doesn't add new attachments by itself.
+ */
 const GATEWAY_ROUTES = "AssociateTransitGatewayRouteTable EnableTransitGatewayRouteTablePropagation";
 /**
- * Lambda keeps its interfaces for a while after a function is deleted. The provider deletes them, because their subnet
- * and group couldn't be deleted otherwise.
+ * The actions with which the provider deletes the network interfaces that Lambda keeps for a while after a Lambda
+ * function is deleted. Their subnet and security group couldn't be deleted otherwise.
  */
 const LEFT_INTERFACES = "DescribeNetworkInterfaces DeleteNetworkInterface";
-/** What EC2 does with the volumes key, with the caller's permissions, to create a volume from an image's snapshot. */
+/**
+ * The KMS actions that EC2 calls on the volumes key, with the caller's permissions, to create a volume from an image's
+ * snapshot.
+ */
 const VOLUME_KEY =
   "kms:CreateGrant kms:Decrypt kms:DescribeKey kms:GenerateDataKeyWithoutPlaintext kms:ReEncryptFrom kms:ReEncryptTo";
 
-/** Eight digits in old accounts, seventeen since 2016. */
+/** The pattern of the hexadecimal part of an EC2 ID: eight digits in old accounts, and seventeen since 2016. */
 const DIGITS = "(?:[0-9a-f]{8}|[0-9a-f]{17})";
 const BELONGS_TO_VPC = "every VPC has one from the start: you can always clear it, and the next run adopts it again";
 
@@ -41,12 +50,18 @@ function mockIdWith(prefix: string): (one: Mock) => string {
   return ({ hex }) => `${prefix}-${hex.slice(0, 17)}`;
 }
 
-/** For an ID such as vpc-0123456789abcdef0. `kind`: the type in its ARN, if the preview has that output. */
+/**
+ * Describes an ID that EC2 assigns, such as vpc-0123456789abcdef0. If `kind` (the resource type in the ARN) is given,
+ * the offline preview also outputs the ARN.
+ */
 function assignId(prefix: string, kind?: string): Pick<AwsType, "form" | "mockId" | "outputs"> {
   return { form: matchId(prefix), mockId: mockIdWith(prefix), ...(kind && { outputs: outputArn("ec2", `${kind}/`) }) };
 }
 
-/** For types that EC2 finds with filters. Their inputs are the identity. `filters` maps a filter's name to its values. */
+/**
+ * Builds a lookup for a resource type that EC2 finds with filters. `filters` maps each filter's name to its values, and
+ * the inputs that those values refer to identify the resource.
+ */
 function findByFilters(operation: string, list: string, id: string, filters: Readonly<Record<string, string>>): Lookup {
   const words = Object.entries(filters).map(([name, values]) => `Name=${name},Values=${values}`);
   return {
@@ -69,7 +84,7 @@ function describeSecurityGroupRule(direction: "Ingress" | "Egress"): AwsType {
     },
     ...assignId("sgr", "security-group-rule"),
     lookup: {
-      // EC2 compares these fields, and refuses a second rule in which they are the same. Descriptions may differ.
+      // EC2 rejects a second security group rule with the same values in these fields, even if its description differs.
       identity: [
         ...["securityGroupId", "ipProtocol", "fromPort", "toPort"],
         ...["cidrIpv4", "cidrIpv6", "prefixListId", "referencedSecurityGroupId"],
@@ -128,7 +143,7 @@ const NETWORK: AwsTypes = {
       delete: "DetachInternetGateway DeleteInternetGateway",
     },
     ...assignId("igw", "internet-gateway"),
-    // It is created first and attached afterwards, so an interrupted one may have no VPC.
+    // An internet gateway is attached after its creation, so after an interruption it may have no VPC to filter by.
     lookup: {
       ...findByFilters("describe-internet-gateways", "InternetGateways", "InternetGatewayId", NAMED),
       note: "if it exists but is not attached, the next run attaches it",
@@ -175,7 +190,7 @@ const NETWORK: AwsTypes = {
   },
   "aws:ec2/defaultRouteTable:DefaultRouteTable": {
     calls: { create: "CreateTags", read: "DescribeRouteTables", update: `DeleteRoute ${TAGS}` },
-    // The importer needs the VPC's id, not the table's.
+    // `pulumi import` needs the ID of the VPC, not the ID of the route table.
     form: matchId("vpc"),
     mockId: ({ input }) => input("defaultRouteTableId"),
     lookup: {
@@ -252,7 +267,8 @@ const NETWORK: AwsTypes = {
         ),
     },
   },
-  // AWS gives each new group a rule that allows all outgoing traffic. The provider removes it.
+  // AWS gives each new security group a rule that allows all outgoing traffic. The provider revokes that rule on
+  // creation.
   "aws:ec2/securityGroup:SecurityGroup": {
     calls: {
       create: "CreateSecurityGroup CreateTags RevokeSecurityGroupEgress",
@@ -273,7 +289,7 @@ const NETWORK: AwsTypes = {
       update: `RevokeSecurityGroupIngress RevokeSecurityGroupEgress ${TAGS}`,
     },
     form: matchId("sg"),
-    // The default group that the VPC's outputs name.
+    // The mock ID equals the `defaultSecurityGroupId` output of the mock VPC.
     mockId: (one) => one.input("vpcId", mockIdWith("vpc")(one)).replace("vpc-", "sg-"),
     lookup: {
       ...findByFilters("describe-security-groups", "SecurityGroups", "GroupId", { ...IN_VPC, "group-name": "default" }),
@@ -436,7 +452,7 @@ const MACHINES: AwsTypes = {
       delete: "ModifyInstanceAttribute TerminateInstances",
     },
     ...assignId("i", "instance"),
-    // A terminated instance keeps its name for about an hour.
+    // The lookup filters by state, because a terminated instance keeps its name for about an hour.
     lookup: findByFilters("describe-instances", "Reservations[].Instances", "InstanceId", {
       ...NAMED,
       "instance-state-name": "pending,running,stopping,stopped",
@@ -484,16 +500,20 @@ export function pricePublicAddresses(count: number): Fee {
   return chargeHourly("public IPv4 addresses", 0.005, count);
 }
 
+/** Returns the fees of one instance: its hours and, if `monitored` is true, detailed monitoring. */
 export function priceInstance(type: unknown, monitored: boolean, prices: RegionalPrices): readonly Fee[] {
   if (typeof type !== "string") return [chargeMonthly("instances of an unknown type", undefined)];
   return [
     chargeHourly(`${type} instances`, prices.instanceHour(type)),
-    // Seven metrics for each instance, at 0.30 each.
+    // Detailed monitoring publishes seven metrics for each instance, at 0.30 USD a month each.
     chargeMonthly("detailed monitoring of instances", 2.1, monitored ? 1 : 0),
   ];
 }
 
-/** A disk without a size, such as the bastion's, has the size of its image. That is a few GiB, and isn't counted. */
+/**
+ * Returns the fees of an EBS volume. A volume without a size, such as the bastion's, has the size of its image. That is
+ * a few GiB, and isn't counted.
+ */
 export function priceVolume(disk: Inputs, { gp3Month }: RegionalPrices): readonly Fee[] {
   const { volumeSize, volumeType, iops, throughput } = disk;
   if (typeof volumeSize !== "number") return [];

@@ -1,4 +1,7 @@
-/** GuardDuty has one detector per region. Its ID isn't known in advance, and AWS doesn't check tags on an existing one. */
+/**
+ * Describes the GuardDuty detector's resource type, and the deploy role's permissions for it. A region has one
+ * detector. Its ID isn't known in advance, and AWS doesn't check tags on an existing detector.
+ */
 
 import { grantCalls, limitToNew, made } from "../deploy-role/grant";
 import { arn } from "../names";

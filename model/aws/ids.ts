@@ -1,9 +1,10 @@
-/** Builds the IDs and ARNs of resource types, and the forms of those that AWS assigns. */
+/** Builds the IDs and ARNs of resource types, and the formats of the IDs that AWS assigns. */
 import type { AwsType, IdForm, Mock, Outputs, Resource } from "./service";
 
 export const UUID = "[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}";
 export const EXAMPLE_UUID = "01234567-89ab-cdef-0123-456789abcdef";
 
+/** Derives a stable UUID from the digest of a resource's URN, for the offline preview. */
 export function mockUuid({ hex }: Mock): string {
   return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-4000-8000-${hex.slice(12, 24)}`;
 }
@@ -12,12 +13,15 @@ export function readName({ name }: Resource): string {
   return name();
 }
 
-/** An ID that the provider joins from inputs. In the preview, one that isn't set is left out with its separator. */
+/**
+ * Returns a function that joins the inputs at `paths` into an ID, as the provider does. In the offline preview, an
+ * input that isn't set is left out together with its separator.
+ */
 export function joinInputs(separator: string, ...paths: readonly string[]): (one: Resource) => string {
   return ({ input }) => paths.flatMap((path) => input(path) || []).join(separator);
 }
 
-/** `rest`: the ARN after the account. */
+/** Returns the format of an import ID that is an ARN. `rest` is a regular expression for the part after the account. */
 export function matchArn(service: string, rest: string, example: string): IdForm {
   return {
     form: new RegExp(`^arn:aws[a-z-]*:${service}:[a-z0-9-]+:\\d{12}:${rest}$`),
@@ -25,11 +29,12 @@ export function matchArn(service: string, rest: string, example: string): IdForm
   };
 }
 
-/** The outputs of a type whose ARN ends with its ID. */
+/** Returns an `outputs` function for a resource type whose ARN ends with `prefix` and the resource's ID. */
 export function outputArn(service: string, prefix: string): NonNullable<AwsType["outputs"]> {
   return ({ arn }, id) => ({ arn: arn(service, `${prefix}${id}`) });
 }
 
+/** Returns the mock outputs of a resource type whose ID is its ARN. */
 export function outputIdAsArn(_: Mock, id: string): Outputs {
   return { arn: id };
 }

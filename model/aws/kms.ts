@@ -1,4 +1,4 @@
-/** KMS: the environment's keys. */
+/** Describes the KMS resource types, and the deploy role's permissions to manage and use the environment's keys. */
 import { createECDH, createHash, createPublicKey } from "node:crypto";
 import type { StackConfig } from "../../config/schema/schema";
 import { KEY_PURPOSES, keyAlias, viaService } from "../arns";
@@ -20,7 +20,7 @@ import { chargeMonthly, type Fee } from "./prices";
 import { column, findByName } from "./query";
 import type { AwsService, AwsTypes, Inputs, Outputs } from "./service";
 
-/** The first two yearly rotations of a key add a dollar each, which isn't included. */
+/** The monthly fee of one KMS key. The first two yearly rotations of a key add a dollar each, which isn't included. */
 export const KEY_FEE: Fee = chargeMonthly("KMS keys", 1);
 
 const TYPES: AwsTypes = {
@@ -31,11 +31,12 @@ const TYPES: AwsTypes = {
       update: "UpdateKeyDescription PutKeyPolicy EnableKey EnableKeyRotation TagResource UntagResource",
       delete: "ScheduleKeyDeletion DescribeKey",
     },
-    // Multi-Region keys have a prefix.
+    // A key's ID is a UUID, or has the prefix "mrk-" for a multi-Region key.
     form: { form: new RegExp(`^(?:${UUID}|mrk-[0-9a-f]{32})$`), example: EXAMPLE_UUID },
     mockId: mockUuid,
     outputs: ({ arn }, id) => ({ arn: arn("kms", `key/${id}`), keyId: id }),
-    // KMS can't search keys by tag, and the CLI can't cut an id out of an ARN.
+    // The lookup uses the tagging API, because KMS can't search keys by tag. `idOf` extracts the ID from the ARN, which
+    // the AWS CLI can't do.
     lookup: {
       identity: ["tags.Name"],
       command:
@@ -55,7 +56,10 @@ const TYPES: AwsTypes = {
   "aws:kms/getPublicKey:getPublicKey": { calls: { read: "GetPublicKey" }, answer: mockPublicKey },
 };
 
-/** Any point of the curve will do, if a key always gets the same. */
+/**
+ * Derives a P-256 public key from a key's ID, for the offline preview. Any point of the curve works, as long as the
+ * same key always gets the same point.
+ */
 function mockPublicKey({ keyId }: Inputs): Outputs {
   const pair = createECDH("prime256v1");
   pair.setPrivateKey(createHash("sha256").update(String(keyId)).digest());
@@ -73,7 +77,10 @@ export const KMS: AwsService = {
   grants: (config) => [...keyGrants(config), ...keyUseGrants(config)],
 };
 
-/** A key's policy leaves its administration to IAM (model/iam/key-policies.ts), and the tag says which environment owns the key. */
+/**
+ * Builds the statements for creating and administering KMS keys. A key's policy delegates administration to IAM
+ * (model/iam/key-policies.ts), and the key's tag identifies the environment that owns it.
+ */
 function keyGrants(config: StackConfig): readonly Grant[] {
   const regions = keyRegions(config);
   const keys = arnsIn(config, regions, "kms", "key/*");
@@ -100,7 +107,10 @@ function keyGrants(config: StackConfig): readonly Grant[] {
   ];
 }
 
-/** Keys are never used directly, only through a service that acts for this role. */
+/**
+ * Builds the statements for using KMS keys. They allow no direct use, only use through EC2, Secrets Manager or Lambda
+ * on the deploy role's behalf.
+ */
 function keyUseGrants(config: StackConfig): readonly Grant[] {
   const keys = arn(config, "kms", "key/*");
   const through = (service: string) => own(config, { "kms:ViaService": viaService(config, service) });

@@ -1,4 +1,4 @@
-/** Elastic Load Balancing. */
+/** Describes the Elastic Load Balancing resource types, and the deploy role's permissions for them. */
 
 import type { StackConfig } from "../../config/schema/schema";
 import { calledIn, type Grant, grantCalls, keepsTag, made, own, staysOwn } from "../deploy-role/grant";
@@ -11,7 +11,10 @@ import { type AwsService, type AwsTypes, countItems, listCalls, listDescribeCall
 
 const SERVICE = "elasticloadbalancing";
 const HEX = "[0-9a-f]{16}";
-/** What Elastic Load Balancing looks up with the caller's permissions, from its managed policy ElasticLoadBalancingFullAccess. */
+/**
+ * The EC2 reads that Elastic Load Balancing performs with the caller's permissions. The source is the managed policy
+ * ElasticLoadBalancingFullAccess.
+ */
 const BALANCER_LOOKUPS =
   "ec2:DescribeAccountAttributes ec2:DescribeAddresses ec2:DescribeAvailabilityZones ec2:DescribeInternetGateways ec2:DescribeSecurityGroups ec2:DescribeSubnets ec2:DescribeVpcPeeringConnections ec2:DescribeVpcs ec2:GetSecurityGroupsForVpc";
 

@@ -1,14 +1,17 @@
 /**
- * AWS' list prices in USD, for Linux on demand, without taxes and discounts. The sources are public price lists:
+ * The month of the prices in this file. They are AWS' list prices in USD, for Linux on demand, without taxes and
+ * discounts. The sources are public price lists:
  *
- * - For instances, NAT gateways, interface endpoints, Transit Gateway, Client VPN, public addresses, KMS and CloudWatch: the feeds behind AWS' own price
- *   pages (b0.p.awsstatic.com/pricing/2.0/meteredUnitMaps), published in October and November 2025, as copied by github.com/lamngockhuong/aws-price.
- *   github.com/aws/karpenter-provider-aws had the same prices for us-east-1 in July 2026, and github.com/moveinfra/cloud-exit-cost-analyzer for
- *   eu-central-1 in October 2026. The newest families, with only two prices each, come from these two.
- * - For gp3 volumes, load balancers, Secrets Manager and hosted zones: AWS' price pages, as quoted in public repositories.
+ * - For instances, NAT gateways, interface endpoints, Transit Gateway, Client VPN, public addresses, KMS and
+ *   CloudWatch: the feeds behind AWS' own price pages (b0.p.awsstatic.com/pricing/2.0/meteredUnitMaps), published in
+ *   October and November 2025, as copied by github.com/lamngockhuong/aws-price. github.com/aws/karpenter-provider-aws
+ *   had the same prices for us-east-1 in July 2026, and github.com/moveinfra/cloud-exit-cost-analyzer for eu-central-1
+ *   in October 2026. The newest families, with only two prices each, come from these two.
+ * - For gp3 volumes, load balancers, Secrets Manager and hosted zones: AWS' price pages, as quoted in public
+ *   repositories.
  *
- * A price that is the same in every region stands with its resource type.
- * A price that no source had is null. The output names such items, but doesn't add them to the sum.
+ * A price that is the same in every region is defined with its resource type. A price that no source had is null. The
+ * cost estimate names such items, but doesn't add them to the sum.
  */
 export const PRICES_FROM = "November 2025";
 
@@ -27,7 +30,10 @@ const REGIONS = [
   "ap-southeast-2",
 ] as const;
 
-/** Price of an hour of each family's size `large`, in the order of REGIONS. Other sizes cost in proportion, within one percent. */
+/**
+ * The hourly price of the size `large` of each instance family, in the order of `REGIONS`. Other sizes cost in
+ * proportion, within one percent.
+ */
 // biome-ignore format: one family a line reads as the table it is
 const LARGE: Readonly<Record<string, readonly (number | null)[]>> = {
   t3:         [ 0.0832,  0.0832,  0.0832,  0.0928,   0.096,  0.0912,  0.0944,  0.0864,  0.1088,  0.0896,  0.1056,  0.1056],
@@ -67,7 +73,10 @@ const LARGE: Readonly<Record<string, readonly (number | null)[]>> = {
   r8i:        [0.13892,    null,    null,    null, 0.16758,    null,    null,    null,    null,    null,    null,    null],
 };
 
-/** Price of an hour, in the order of REGIONS. A Client VPN costs this for each subnet that it is associated with. */
+/**
+ * The hourly prices of network resources, in the order of `REGIONS`. A Client VPN is charged for each subnet that it is
+ * associated with.
+ */
 // biome-ignore format: one service a line reads as the table it is
 const HOURLY = {
   natGateway:        [0.045,  0.045,  0.045,  0.05,    0.052, 0.048,  0.05,    0.046,   0.062,  0.056,  0.059,  0.059],
@@ -77,7 +86,10 @@ const HOURLY = {
   clientVpnSubnet:   [0.1,    0.1,    0.1,    0.1,     0.1,   0.1,    0.1,     0.15,    0.15,   0.15,   0.15,   0.15],
 } as const;
 
-/** Price of a month of a gp3 volume, for each GiB, each IOPS above 3000 and each MiB/s above 125. */
+/**
+ * The monthly prices of a gp3 volume for each GiB, each IOPS above 3000 and each MiB/s above 125, in the order of
+ * `REGIONS`.
+ */
 // biome-ignore format: one service a line reads as the table it is
 const GP3 = {
   gib:        [0.08,  0.08,  0.08,  0.088,  0.0952, 0.088,  0.0928, 0.0836, 0.096, 0.0912, 0.096, 0.096],
@@ -87,30 +99,34 @@ const GP3 = {
 
 const HOURS_A_MONTH = 730;
 
+/** An item of a cost estimate: what is charged, how many units, and the monthly price of one unit. */
 export interface Fee {
   readonly what: string;
   readonly count: number;
-  /** USD a month for one. Undefined if the price is not known. */
+  /** The monthly price of one unit in USD, or undefined if the price is not known. */
   readonly each: number | undefined;
 }
 
+/** Builds a fee from the monthly price of one unit, in USD. */
 export function chargeMonthly(what: string, each: number | undefined, count = 1): Fee {
   return { what, count, each };
 }
 
+/** Builds a fee from the hourly price of one unit, in USD. A month counts as 730 hours. */
 export function chargeHourly(what: string, price: number | undefined, count = 1): Fee {
   return { what, count, each: price === undefined ? undefined : price * HOURS_A_MONTH };
 }
 
 export interface RegionalPrices {
-  /** The region that the prices are for. It is a nearby one if there are no prices for the requested region. */
+  /** The region that the prices are for. If the tables lack the requested region, this is a nearby region. */
   readonly region: string;
-  /** USD. Undefined if the price is not known. */
+  /** Returns the hourly price of an instance type in USD, or undefined if the price is not known. */
   instanceHour(instanceType: string): number | undefined;
   readonly hour: Readonly<Record<keyof typeof HOURLY, number>>;
   readonly gp3Month: { readonly gib: number; readonly iops: number; readonly throughput: number | undefined };
 }
 
+/** Returns the prices of a region, or of a nearby region if the tables lack it. */
 export function pricesOf(region: string): RegionalPrices {
   const known = REGIONS.find((candidate) => candidate === region) ?? nearest(region);
   const column = REGIONS.indexOf(known);
@@ -135,7 +151,10 @@ export function pricesOf(region: string): RegionalPrices {
   };
 }
 
-/** Frankfurt for Europe, Africa and the Middle East, Singapore for Asia and the Pacific, and otherwise Virginia. */
+/**
+ * Returns the region whose prices are used for a region without prices: Frankfurt for Europe, Africa and the Middle
+ * East, Singapore for Asia and the Pacific, and otherwise Virginia.
+ */
 function nearest(region: string): (typeof REGIONS)[number] {
   if (/^(?:eu|af|me|il)-/.test(region)) return "eu-central-1";
   return region.startsWith("ap-") ? "ap-southeast-1" : "us-east-1";
@@ -143,7 +162,10 @@ function nearest(region: string): (typeof REGIONS)[number] {
 
 const SMALLER: Readonly<Record<string, number>> = { nano: 1 / 16, micro: 1 / 8, small: 1 / 4, medium: 1 / 2, large: 1 };
 
-/** A size's price as a multiple of `large`. Undefined for bare metal, which is priced separately. */
+/**
+ * Returns the price of an instance size as a multiple of the price of `large`. Returns undefined for bare metal, which
+ * is priced separately.
+ */
 function shareOfLarge(size: string): number | undefined {
   const [, times] = /^(\d*)xlarge$/.exec(size) ?? [];
   return times === undefined ? SMALLER[size] : 2 * Number(times || 1);

@@ -1,4 +1,7 @@
-/** S3: buckets, their settings, and the files of the token issuer. */
+/**
+ * Describes the S3 resource types (buckets, their settings, and the token issuer's files), and the deploy role's
+ * permissions for them.
+ */
 
 import type { StackConfig } from "../../config/schema/schema";
 import { defined } from "../defined";
@@ -9,17 +12,29 @@ import { chargeMonthly } from "./prices";
 import { equal, findByName, ifAny, ifThere } from "./query";
 import { type AwsService, type AwsType, type AwsTypes, countItems, listCalls } from "./service";
 
-/** The provider reads all settings of a bucket, whichever resource manages them. */
+/**
+ * The actions that reading a bucket needs. The provider reads all settings of a bucket, whichever resource manages
+ * them.
+ */
 const BUCKET_READS =
   "ListBucket GetBucketLocation GetBucketAcl GetBucketCORS GetBucketLogging GetBucketObjectLockConfiguration GetBucketPolicy GetBucketRequestPayment GetBucketTagging GetBucketVersioning GetBucketWebsite GetAccelerateConfiguration GetEncryptionConfiguration GetLifecycleConfiguration GetReplicationConfiguration ListTagsForResource";
-/** What `forceDestroy` does first. Only disposable environments use it, and only their policies allow it. */
+/**
+ * The actions with which `forceDestroy` empties a bucket before deleting it. Only disposable environments use
+ * `forceDestroy`, and only their deploy role may empty buckets.
+ */
 const EMPTYING = "BypassGovernanceRetention DeleteObject DeleteObjectVersion GetObjectLegalHold PutObjectLegalHold";
-/** Provider 6 sends the tags with the bucket. If S3 refuses, it falls back to the older calls. */
+/**
+ * The actions for tagging a bucket. Version 6 of the provider sends the tags with the bucket, and falls back to the
+ * older calls if S3 rejects that.
+ */
 const BUCKET_TAGS = "TagResource UntagResource PutBucketTagging";
 
 const FROM_THE_START = "every bucket has one from the start, with AWS' values: the next run changes them";
 
-/** A setting of a bucket, whose ID is the bucket's name. The CLI reports a missing setting as an error. */
+/**
+ * Describes a resource type that is a setting of a bucket, and whose ID is the bucket's name. The AWS CLI reports a
+ * missing setting as an error.
+ */
 function describeSetting(setting: string, operation: string, part: string, note?: string): AwsType {
   return {
     calls: { create: `Put${setting}`, read: `Get${setting}`, update: `Put${setting}`, delete: `Put${setting}` },
@@ -111,7 +126,7 @@ const BUCKET_TYPES: AwsTypes = {
       update: "PutReplicationConfiguration iam:PassRole",
       delete: "PutReplicationConfiguration",
     },
-    // Four metrics for each rule, at 0.30 each.
+    // Each replication rule publishes four metrics, at 0.30 USD a month each.
     price: ({ rules }) => [chargeMonthly("S3 replication metrics", 1.2, countItems(rules))],
   },
 };
@@ -128,7 +143,7 @@ export const S3: AwsService = {
   grants: bucketGrants,
 };
 
-/** The plan fixes the names. */
+/** Builds the deploy role's statements for S3. They name each bucket, because the plan fixes the buckets' names. */
 function bucketGrants(config: StackConfig): readonly Grant[] {
   const buckets = [
     bucketName(config, "audit"),
@@ -138,7 +153,7 @@ function bucketGrants(config: StackConfig): readonly Grant[] {
   const issuer = bucketArn(config, bucketName(config, "issuer"));
   const always = [
     grant("Buckets", listCalls(BUCKET_TYPES, `ListBucketVersions ${EMPTYING}`), buckets),
-    // Deleting a file means deleting each of its versions.
+    // The role lists the issuer bucket's versions, because deleting a file means deleting each of its versions.
     grant("IssuerVersions", "ListBucketVersions", issuer),
     grant("IssuerFiles", listCalls([OBJECT], "ListBucketVersions"), `${issuer}/*`),
   ];

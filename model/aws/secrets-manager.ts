@@ -1,4 +1,7 @@
-/** Secrets Manager: the secrets bundle and the machine configurations. */
+/**
+ * Describes the Secrets Manager resource types for the secrets bundle and the machine configurations, and the deploy
+ * role's permissions for them.
+ */
 
 import { secretArnPattern } from "../arns";
 import { grantCalls } from "../deploy-role/grant";
@@ -9,11 +12,11 @@ import { column, ifThere, nameTag, raw } from "./query";
 import { type AwsService, type AwsTypes, countItems, listCalls } from "./service";
 
 const SECRET = "secret:[\\w/+=.@-]+";
-/** The dash and the random characters that Secrets Manager appends to a name in an ARN. */
+/** The length of the dash and the random characters that Secrets Manager appends to a secret's name in its ARN. */
 const SECRET_SUFFIX = 7;
 
 const TYPES: AwsTypes = {
-  // The provider completes the name with a timestamp. The mock's has the same length.
+  // The provider completes a secret's name with a timestamp. The suffix of the mock name has the same length.
   "aws:secretsmanager/secret:Secret": {
     calls: {
       create: "CreateSecret TagResource",
@@ -25,7 +28,7 @@ const TYPES: AwsTypes = {
     mockId: ({ arn, input, hex }) =>
       arn("secretsmanager", `secret:${input("namePrefix", "recorded-")}${hex.slice(0, 26)}-${hex.slice(-6)}`),
     outputs: (_, id) => ({ arn: id, name: id.split(":secret:")[1]?.slice(0, -SECRET_SUFFIX) ?? "" }),
-    // Secrets with a scheduled deletion aren't listed.
+    // The lookup doesn't find a secret that is scheduled for deletion, because list-secrets leaves those out.
     lookup: {
       identity: ["namePrefix"],
       command: "secretsmanager list-secrets --filters Key=name,Values={namePrefix}",

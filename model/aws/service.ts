@@ -1,86 +1,120 @@
-/** What a module of this folder says about an AWS service and its resource types. */
+/** Defines the types with which each module of this folder describes an AWS service and its resource types. */
 import { isObject } from "../../config/read/schema-walk";
 import { arnPartition } from "../../config/schema/regions";
 import type { StackConfig } from "../../config/schema/schema";
 import type { Grant } from "../deploy-role/grant";
 import type { Fee, RegionalPrices } from "./prices";
 
+/** An AWS service that Palisade uses: its resource types, and the deploy role's permissions for them. */
 export interface AwsService {
-  /** The prefix of its IAM actions. */
+  /** The prefix of the service's IAM actions, such as "ec2". */
   readonly prefix: string;
   readonly types: AwsTypes;
-  /** The deploy role's statements. An environment's role gets only the actions that its own types call. */
+  /**
+   * Builds the deploy role's statements for the service. An environment's role gets only the actions that the
+   * environment's resource types call.
+   */
   readonly grants: (config: StackConfig) => readonly Grant[];
 }
 
-/** By Pulumi type token, including data sources. */
+/** The descriptions of resource types and data sources, keyed by Pulumi type token. */
 export type AwsTypes = Readonly<Record<string, AwsType>>;
 
+/** Describes a resource type or data source: its IAM actions, import ID, mocks, recovery lookup and price. */
 export interface AwsType {
   readonly calls: Calls;
-  /** The ID for `pulumi import`, if it follows from the inputs. From the "Import" sections of @pulumi/aws 7.48. */
+  /**
+   * Returns the ID for `pulumi import`, if the ID follows from the inputs. The source is the "Import" sections of
+   * @pulumi/aws 7.48.
+   */
   readonly id?: (one: Resource) => string;
-  /** The form of the ID for `pulumi import`, if AWS assigns it. */
+  /** The format of the ID for `pulumi import`, if AWS assigns the ID. */
   readonly form?: IdForm;
-  /** The ID in the offline preview, unless it is `id`. The provider stores `rtb-1_0.0.0.0/0` as `r-rtb-11080289494`. */
+  /**
+   * Returns the resource's ID in the offline preview, where that differs from `id`. For example, the provider stores
+   * the route `rtb-1_0.0.0.0/0` as `r-rtb-11080289494`.
+   */
   readonly mockId?: (one: Mock) => string;
-  /** The offline preview's outputs: only those that the program reads. The others stay unknown. */
+  /** Returns the outputs that the program reads, for the offline preview. The other outputs stay unknown. */
   readonly outputs?: (one: Mock, id: string) => Outputs;
-  /** For a data source: its result in the offline preview. */
+  /** Returns the result of a data source in the offline preview. */
   readonly answer?: (args: Inputs) => Outputs;
-  /** Without one, `recover` tells the user to look for the resource by hand. */
+  /**
+   * The AWS CLI call with which `recover` finds the resource. If a type has no lookup, `recover` asks the user to
+   * search for the resource by hand.
+   */
   readonly lookup?: Lookup;
-  /** Its hourly or monthly fees, if it has any. `templates`: the inputs of the stack's launch templates, by ID. */
+  /**
+   * Returns the resource's hourly or monthly fees. `templates` holds the inputs of the stack's launch templates, keyed
+   * by ID.
+   */
   readonly price?: (inputs: Inputs, prices: RegionalPrices, templates: ReadonlyMap<string, Inputs>) => readonly Fee[];
 }
 
 /**
- * What the AWS provider calls, and what AWS requires of the caller besides, as IAM actions. They are separated by spaces,
- * and those of another service have its prefix. `npm run test:providers` evaluates the provider's real requests. The
- * actions in test/golden/unrecorded-actions.txt come only from its source and AWS' documentation.
+ * The IAM actions that each operation on a resource needs: those that the AWS provider calls, and those that AWS also
+ * requires of the caller. Only actions of another service have a prefix, such as "iam:PassRole". `npm run
+ * test:providers` evaluates the provider's real requests. The actions in test/golden/unrecorded-actions.txt come only
+ * from the provider's source and AWS' documentation.
  */
 export type Calls = Readonly<Partial<Record<"create" | "read" | "update" | "delete", string>>>;
 
 export type Inputs = Readonly<Record<string, unknown>>;
 export type Outputs = Readonly<Record<string, string | number>>;
 
-/** A resource of the offline preview, or one that `recover` looks for. */
+/** Reads the inputs and location of a resource, either in the offline preview or when `recover` searches for it. */
 export interface Resource {
   readonly region: string;
-  /** An ARN in the resource's partition. Region and account default to its own. */
+  /** Builds an ARN in the resource's partition. The region and the account default to those of the resource. */
   readonly arn: (service: string, resource: string, region?: string, account?: string) => string;
-  /** An input as text. If it is missing or secret, the preview takes `mock`, and `recover` prints no command. */
+  /**
+   * Reads an input as text. If the input is missing or secret, the offline preview uses `mock`, and `recover` prints no
+   * command.
+   */
   readonly input: (path: string, mock?: string) => string;
-  /** The same for an input that Pulumi generates if the program doesn't set it. The preview's begins with `stem`. */
+  /**
+   * Reads an input that Pulumi generates if the program doesn't set it, by default `name`. The value that the offline
+   * preview generates begins with `stem`.
+   */
   readonly name: (path?: string, stem?: string) => string;
+  /** Reads an input as text, or returns undefined if the input isn't set. */
   readonly optional: (path: string) => string | undefined;
 }
 
+/** A resource in the offline preview, from which mock IDs and outputs are derived. */
 export interface Mock extends Resource {
-  /** A digest of the URN. */
+  /** The SHA-256 digest of the resource's URN, in hexadecimal. */
   readonly hex: string;
 }
 
+/** The format of an import ID that AWS assigns. */
 export interface IdForm {
   readonly form: RegExp;
-  /** An example, as AWS' documentation has them. */
+  /** An example ID in the style of AWS' documentation. */
   readonly example: string;
 }
 
-/** How `recover` finds what an interrupted creation left behind. */
+/** The AWS CLI call with which `recover` finds a resource that an interrupted creation left behind. */
 export interface Lookup {
-  /** Inputs that identify the resource among those of its type in the account and region. A dot leads into an object. */
+  /**
+   * The inputs that identify the resource among those of its type in the account and region. A path with a dot, such as
+   * "tags.Name", names a nested input.
+   */
   readonly identity: readonly string[];
-  /** A call of the AWS CLI, without "aws". `{path}` stands for an input. */
+  /** The AWS CLI command, without the leading "aws". `{path}` is a placeholder for the input at that path. */
   readonly command: string | ((one: Resource) => readonly string[]);
-  /** JMESPath that prints one ID a line, or nothing if the resource doesn't exist. It gets the type's `id`, if any. */
+  /**
+   * The JMESPath query that prints one ID on each line, or nothing if the resource doesn't exist. As a function, it
+   * receives the type's `id`, if the type has one.
+   */
   readonly query: string | ((one: Resource, id: string) => string);
-  /** Takes the ID from a printed line, if the CLI can't print the ID itself. */
+  /** Extracts the ID from a printed line, for types whose ID the AWS CLI can't print by itself. */
   readonly idOf?: (line: string) => string;
-  /** A note for the person who runs the command. */
+  /** A note for the user who runs the command. */
   readonly note?: string;
 }
 
+/** Returns the region of a resource, and a function that builds ARNs in its partition, region and account. */
 export function locateResource(ownRegion: string, ownAccount: string): Pick<Resource, "region" | "arn"> {
   return {
     region: ownRegion,
@@ -89,22 +123,26 @@ export function locateResource(ownRegion: string, ownAccount: string): Pick<Reso
   };
 }
 
-/** The types' calls to their own service, as words for a statement. `except`: those that other statements allow. */
+/**
+ * Lists the IAM actions that the resource types need from their own service, without duplicates. `except` names the
+ * actions to leave out because other statements allow them.
+ */
 export function listCalls(types: AwsTypes | readonly AwsType[], except = ""): string {
   const words = Object.values(types).flatMap(({ calls }) => Object.values(calls).flatMap((one) => one.split(" ")));
   return [...new Set(words)].filter((word) => !word.includes(":") && !except.split(" ").includes(word)).join(" ");
 }
 
-/** For services that can't limit these calls to a resource. */
+/** Lists the `Describe...` actions of the resource types, for services that can't limit those actions to a resource. */
 export function listDescribeCalls(types: AwsTypes): string {
   return (listCalls(types).match(/\bDescribe\w+/g) ?? []).join(" ");
 }
 
-/** The inputs of a nested block. Empty if it isn't set. */
+/** Returns the inputs of the nested block at `path`, or an empty object if the block isn't set. */
 export function readBlock(inputs: Inputs, ...path: readonly string[]): Inputs {
   return path.reduce((block, name) => (isObject(block[name]) ? block[name] : {}), inputs);
 }
 
+/** Returns the length of an array, or 0 for any other value. */
 export function countItems(value: unknown): number {
   return Array.isArray(value) ? value.length : 0;
 }

@@ -1,4 +1,4 @@
-/** The AWS services whose resources Palisade creates. */
+/** Lists the AWS services whose resources Palisade creates. */
 
 import { AUTO_SCALING } from "./auto-scaling";
 import { CLOUDTRAIL } from "./cloudtrail";
@@ -19,7 +19,10 @@ import type { AwsService, AwsTypes } from "./service";
 import { SNS } from "./sns";
 import { SSM } from "./ssm";
 
-/** The order is that of the deploy role's statements. Statements that are merged keep the first one's Sid. */
+/**
+ * The AWS services that Palisade uses, in the order of the deploy role's statements. The order matters because merged
+ * statements keep the Sid of the first statement.
+ */
 export const AWS_SERVICES: readonly AwsService[] = [
   EC2,
   LOAD_BALANCING,
@@ -40,4 +43,5 @@ export const AWS_SERVICES: readonly AwsService[] = [
   IAM,
 ];
 
+/** The resource types and data sources of all services, keyed by Pulumi type token. */
 export const AWS_TYPES: AwsTypes = Object.fromEntries(AWS_SERVICES.flatMap(({ types }) => Object.entries(types)));

@@ -1,6 +1,6 @@
 /**
- * What operations/access needs to reach the cluster. The provider's credential plugin runs as the deploy role, and so do an
- * administrator's kubectl and `npm run reconcile`.
+ * Builds the deploy role's statements that operations/access needs to reach the cluster. The Kubernetes provider's
+ * credential plugin runs as the deploy role, and so do an administrator's kubectl and the `reconcile` command.
  */
 
 import type { StackConfig } from "../../config/schema/schema";
@@ -11,11 +11,13 @@ import { calledIn, ENVIRONMENT_TAG, type Grant, granting, own } from "./grant";
 
 const access = granting("state");
 
+/** Builds the deploy role's statements for connecting to the cluster and diagnosing it. */
 export function accessGrants(config: StackConfig): readonly Grant[] {
   return [
-    // The bundle's name ends with a suffix that AWS chooses. This lists names, not values.
+    // Secrets must be listed because the secrets bundle's name ends with a suffix that AWS chooses. The call returns
+    // names, not values.
     access("SecretNames", "secretsmanager", "ListSecrets", "*", calledIn([config.account.region])),
-    // The limit on concurrency shows whether the account is new, which explains some failures of `up`.
+    // Lambda's concurrency limit shows whether the account is new, which explains some failures of `up`.
     access("AccountLimits", "lambda", "GetAccountSettings", "*", calledIn([config.account.region])),
     ...firstContactGrants(config),
     access(
@@ -24,8 +26,8 @@ export function accessGrants(config: StackConfig): readonly Grant[] {
       "AssumeRole",
       TALOS_ROLE_NAMES.map((name) => roleArnOf(config, `talos-${name}`)),
     ),
-    // verify and diagnose check that lines arrive, and alarms and runbooks send users to these groups. The final "*"
-    // matches both forms of a log group's ARN, with and without ":*".
+    // The `verify` and `diagnose` commands check that log lines arrive in these log groups, and alarms and runbooks
+    // send users to them. The final "*" matches both forms of a log group's ARN, with and without ":*".
     access(
       "AuditLog",
       "logs",
@@ -50,7 +52,10 @@ function grantRevocationList(config: StackConfig): Grant {
   );
 }
 
-/** What only the command diagnose reads. The commands for incidents read the consoles of control plane nodes too. */
+/**
+ * Builds the statements for what the `diagnose` command reads. The incident commands also use one of them, to read the
+ * consoles of control plane nodes.
+ */
 function diagnosisGrants(config: StackConfig): readonly Grant[] {
   return [
     access("Consoles", "ec2", "GetConsoleOutput", arn(config, "ec2", "instance/*"), own(config)),
@@ -61,8 +66,9 @@ function diagnosisGrants(config: StackConfig): readonly Grant[] {
 }
 
 /**
- * The same rights as the function's own (model/iam/reconcile-policies.ts). Instances, secrets and the function are also
- * read by `pulumi up`, so those rights are elsewhere.
+ * Builds the statements for reading and creating the marker that records that etcd was started. The `reconcile` Lambda
+ * function has the same permissions (model/iam/reconcile-policies.ts). The permissions to read instances, secrets and
+ * the Lambda function are defined elsewhere, because `pulumi up` needs them too.
  */
 function firstContactGrants(config: StackConfig): readonly Grant[] {
   const records = `${bucketArn(config, bucketName(config, "backups"))}/${CLUSTER_MARKERS}*`;
@@ -79,6 +85,7 @@ function firstContactGrants(config: StackConfig): readonly Grant[] {
   ];
 }
 
+/** Builds the statements for opening port-forwarding sessions through the bastion. */
 export function tunnelGrants(config: StackConfig): readonly Grant[] {
   const sessions = arn(config, "ssm", "session/*");
   return [
@@ -88,10 +95,12 @@ export function tunnelGrants(config: StackConfig): readonly Grant[] {
         [`ssm:resourceTag/${ENVIRONMENT_TAG}`]: config.environment,
         "ssm:resourceTag/palisade:role": "bastion",
       },
-      // Otherwise a session that names no document would use the account's default one, which is a shell.
+      // Without this check, a session that names no document would use the account's default document, which is a
+      // shell.
       BoolIfExists: { "ssm:SessionDocumentAccessCheck": "true" },
     }),
-    // The plugin has signed this call since release 1.2.764. It also sends the session's own token, which only StartSession returns.
+    // The Session Manager plugin has signed this call since release 1.2.764. It also sends the session's own token,
+    // which only StartSession returns.
     access("TunnelData", "ssmmessages", "OpenDataChannel", sessions),
     access("OwnSessions", "ssm", "ResumeSession TerminateSession", sessions, {
       // biome-ignore lint/suspicious/noTemplateCurlyInString: a variable of IAM.

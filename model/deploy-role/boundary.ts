@@ -1,4 +1,4 @@
-/** The permissions boundary of the environment's roles: whatever policies they get, they can do no more than this. */
+/** Builds the permissions boundary of the environment's IAM roles, which limits them whatever policies they get. */
 
 import { arnPartition } from "../../config/schema/regions";
 import type { StackConfig } from "../../config/schema/schema";
@@ -11,10 +11,12 @@ import { own } from "./grant";
 import { POLICY_LIMITS } from "./policies";
 
 /**
- * What the plan's roles are allowed, in one document. A single policy bounds them all, so that the deploy
- * role can be held to it. Denials stay with their roles, because one role needs what another is denied. The name is
- * "palisade-<environment>-boundary", even if the configuration names another boundary: it must differ from the names of
- * the deploy role's own policies.
+ * Builds the permissions boundary: one document with everything that the plan's roles are allowed, compacted if it
+ * exceeds IAM's size limit.
+ *
+ * A single policy bounds all roles, so that the deploy role can be required to set it. Deny statements stay with their
+ * roles, because one role needs what another is denied. The name is "palisade-<environment>-boundary", even if the
+ * configuration names another boundary: it must differ from the names of the deploy role's own policies.
  */
 export function boundaryPolicy(config: StackConfig): BoundaryPolicy {
   const exact = buildExactBoundary(config);
@@ -29,6 +31,7 @@ export function boundaryPolicy(config: StackConfig): BoundaryPolicy {
   );
 }
 
+/** Builds the permissions boundary without compacting it, so the document may exceed IAM's size limit. */
 export function buildExactBoundary(config: StackConfig): BoundaryPolicy {
   const isForPods = ({ key }: RolePlan) => key.startsWith("pod-");
   const roles = planRoles(config);
@@ -42,12 +45,16 @@ export function buildExactBoundary(config: StackConfig): BoundaryPolicy {
   return { name: physicalName(config, "boundary"), document: policy(...statements) };
 }
 
+/** An IAM policy's name and document, whose statements have no Sid. */
 export interface BoundaryPolicy {
   readonly name: string;
   readonly document: PolicyDocument<Unnamed>;
 }
 
-/** Every action of the pods' roles in one statement, which applies to those roles alone. Their own policies name the resources. */
+/**
+ * Builds one statement that allows every action of the pods' roles, and applies only to those roles. The roles' own
+ * policies name the resources.
+ */
 function ofPods(config: StackConfig, roles: readonly RolePlan[]): Unnamed {
   const actions = roles.flatMap(({ policies }) =>
     policies.flatMap(({ document }) => document.Statement.flatMap(({ Action }) => Action)),
@@ -60,7 +67,10 @@ function ofPods(config: StackConfig, roles: readonly RolePlan[]): Unnamed {
   };
 }
 
-/** Merges statements that differ only in their resources or only in their actions. */
+/**
+ * Collects the Allow statements of the roles, and merges those that differ only in their resources or only in their
+ * actions.
+ */
 function merged(config: StackConfig, roles: readonly RolePlan[]): readonly Unnamed[] {
   const allowed = roles
     .flatMap(({ policies }) => policies.flatMap(({ document }) => document.Statement))
@@ -71,34 +81,42 @@ function merged(config: StackConfig, roles: readonly RolePlan[]): readonly Unnam
   return statements.filter((statement) => !statements.some((other) => supersedes(other, statement)));
 }
 
-/** Whether `wide` allows without a condition all that `narrow` allows with one. */
+/** Returns whether `wide` allows without a condition everything that `narrow` allows with a condition. */
 function supersedes(wide: Unnamed, narrow: Unnamed): boolean {
   const includes = (part: Part): boolean => [narrow[part]].flat().every((entry) => [wide[part]].flat().includes(entry));
   return wide.Condition === undefined && narrow.Condition !== undefined && includes("Action") && includes("Resource");
 }
 
-/** There is no room to name each key and log group, so all of the environment's stand for them. Key policies still apply. */
+/**
+ * Replaces the resources of a statement with a shorter, wider pattern. The boundary has no room to name each KMS key
+ * and log group, so it allows all of the environment's. Key policies still apply.
+ */
 function shortened(config: StackConfig, statement: Unnamed): Unnamed {
   const { Effect, Action } = statement;
   const actions = [Action].flat();
   if (statement.Resource === config.backups?.secondAccount?.keyArn) return statement;
   if (actions.every((action) => action.startsWith("kms:")))
     return { Effect, Action, Resource: arn(config, "kms", "key/*", "*"), Condition: own(config) };
-  // Nor is there room for each reader's prefix in this bucket, all of which replication reads anyway.
+  // Reads cover the whole backups bucket, because there is no room for each reader's prefix, and replication reads all
+  // of it anyway.
   const backups = bucketArn(config, bucketName(config, "backups"));
   if (
     actions.every((action) => /^s3:(?:Get|List)/.test(action)) &&
     [statement.Resource].flat().every((one) => one.startsWith(backups))
   )
     return { Effect, Action, Resource: [backups, `${backups}/*`] };
-  // Nor for each repository. The workers' own policy names them, so another source needs no new boundary.
+  // ECR actions cover every repository, because there is no room to list them. The workers' own policy names the
+  // repositories, so a new image source needs no new boundary.
   if (actions.every((action) => action.startsWith("ecr:"))) return { Effect, Action, Resource: "*" };
   if (actions.includes("logs:PutLogEvents"))
     return { Effect, Action, Resource: arn(config, "logs", `log-group:${pathName(config, "*")}`) };
   return statement;
 }
 
-/** The last resort, if there is no room for the snapshots of each backup region, or for each target group. */
+/**
+ * Replaces the snapshot ARNs of each backup region, or the ARNs of target groups, with one pattern. This is the last
+ * resort when the compacted boundary is still too large.
+ */
 function widenResources(config: StackConfig, statement: Unnamed): Unnamed {
   const resources = [statement.Resource].flat();
   if (resources.length > 1 && resources.every((resource) => resource.endsWith("::snapshot/*")))
@@ -110,7 +128,7 @@ function widenResources(config: StackConfig, statement: Unnamed): Unnamed {
   return statement;
 }
 
-/** Merges the `part` of statements that have the same condition and `shared` part. */
+/** Merges the `part` (actions or resources) of statements that have the same condition and the same `shared` part. */
 function unite(statements: readonly Unnamed[], part: Part, shared: Part): readonly Unnamed[] {
   const groups = grouped(statements, (one) => JSON.stringify([[one[shared]].flat().sort(), one.Condition]));
   const join = (one: Unnamed, other: Unnamed) => ({ ...one, [part]: [...new Set([one[part], other[part]].flat())] });

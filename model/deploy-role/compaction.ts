@@ -1,7 +1,10 @@
-/** Shortens the Allow statements of a boundary that IAM would reject for its size. */
+/** Shortens the Allow statements of a permissions boundary that IAM would reject for its size. */
 import type { Unnamed } from "../iam/iam-document";
 
-/** The only step that allows more: related actions, on the same resources and under the same conditions. */
+/**
+ * The wildcards that may replace several related actions of a statement. This is the only step of the compaction that
+ * allows more: related actions, on the same resources and under the same conditions.
+ */
 const ACTION_FAMILIES = [
   "ec2:DescribeVolume*",
   "kms:GenerateDataKey*",
@@ -11,6 +14,10 @@ const ACTION_FAMILIES = [
   "ssmmessages:*",
 ] as const;
 
+/**
+ * Shortens Allow statements: removes actions that another statement allows without a condition, merges statements of
+ * different services, and replaces related actions with wildcards.
+ */
 export function compactStatements(statements: readonly Unnamed[]): readonly Unnamed[] {
   const remaining = [...statements];
   for (const [index, one] of statements.entries()) {
@@ -33,18 +40,22 @@ export function compactStatements(statements: readonly Unnamed[]): readonly Unna
   }));
 }
 
-/** The actions of one never apply to the resources of the other, so they can share a statement. */
+/** Returns whether two statements can be merged because the actions of each never apply to the other's resources. */
 function areIndependent(one: Unnamed, other: Unnamed): boolean {
   const [first, second] = [findService(one), findService(other)];
   return first !== undefined && second !== undefined && first !== second;
 }
 
+/**
+ * Returns the one service to which all actions and resources of a statement belong. Returns undefined if the statement
+ * has a condition, or can't be merged for another reason.
+ */
 function findService({ Action, Resource, Condition }: Unnamed): string | undefined {
   const [service, ...more] = new Set([
     ...[Action].flat().map((action) => action.split(":")[0]),
     ...[Resource].flat().map((resource) => resource.split(":")[2]),
   ]);
-  // Actions of SSM also apply to EC2 instances.
+  // SSM statements are never merged, because SSM actions also apply to EC2 instances.
   return Condition === undefined && more.length === 0 && service !== "ssm" ? service : undefined;
 }
 
@@ -53,6 +64,7 @@ function abbreviate(actions: readonly string[]): readonly string[] {
   return [...new Set(actions.map((action) => families.find((family) => covers(family, action)) ?? action))];
 }
 
+/** Returns whether every text matches one of the patterns, which may end with "*". */
 function covers(patterns: string | readonly string[], texts: string | readonly string[]): boolean {
   const isMatch = (pattern: string, text: string): boolean =>
     pattern.endsWith("*") ? text.startsWith(pattern.slice(0, -1)) : pattern === text;

@@ -1,10 +1,10 @@
-/** One statement of the deploy role, with actions that a configuration may not all need. */
+/** Defines a grant (one IAM statement of the deploy role), and builds grants and their conditions. */
 import type { StackConfig } from "../../config/schema/schema";
 import { defined } from "../defined";
 import type { ConditionBlock } from "../iam/iam-document";
 import { arn } from "../names";
 
-/** One managed policy for each subject: "palisade-<environment>-deploy-<subject>". */
+/** The name suffixes of the deploy role's managed policies: "palisade-<environment>-deploy-<suffix>". */
 export const SUBJECTS = [
   "ec2-new",
   "ec2-own",
@@ -19,7 +19,9 @@ export const SUBJECTS = [
 ] as const;
 export type Subject = (typeof SUBJECTS)[number];
 
+/** One IAM statement of the deploy role. A configuration may need only some of its actions. */
 export interface Grant {
+  /** The managed policy that the statement goes into. */
   readonly subject: Subject;
   readonly sid: string;
   readonly effect?: "Deny";
@@ -28,15 +30,21 @@ export interface Grant {
   readonly condition?: ConditionBlock;
 }
 
-/** Every taggable resource has this tag (model/names.ts). It separates two environments in one account. */
+/**
+ * The key of the tag that names a resource's environment. Every taggable resource has this tag (model/names.ts), which
+ * separates two environments in one account.
+ */
 export const ENVIRONMENT_TAG = "palisade:environment";
 
-/** Turns space-separated words into actions of a service. */
+/** Adds a service's prefix to the names of its IAM actions. */
 export function actions(service: string, words: string): readonly string[] {
   return words.split(" ").map((word) => `${service}:${word}`);
 }
 
-/** Creates statements for one policy, from an ID, a service, its actions as space-separated words, and the resources that they apply to. */
+/**
+ * Returns a function that builds grants for one managed policy, from a Sid, a service, the service's actions, their
+ * resources and an optional condition.
+ */
 export function granting(subject: Subject) {
   return (
     sid: string,
@@ -53,13 +61,19 @@ export function granting(subject: Subject) {
   });
 }
 
-/** The same for the statements of one service. A role can have ten policies, so a service takes a subject that has room. */
+/**
+ * Returns a function that builds grants for one service in one managed policy. A role can have only ten managed
+ * policies, so each service uses a policy that has room.
+ */
 export function grantCalls(subject: Subject, service: string) {
   return (sid: string, words: string, resources: Grant["resources"], condition?: ConditionBlock): Grant =>
     granting(subject)(sid, service, words, resources, condition);
 }
 
-/** Existing resources with this environment's tag. */
+/**
+ * Returns an IAM condition that matches existing resources with this environment's tag. `more` adds `StringEquals`
+ * entries.
+ */
 export function own(
   config: StackConfig,
   more: Readonly<Record<string, string | readonly string[]>> = {},
@@ -67,7 +81,10 @@ export function own(
   return { StringEquals: { [`aws:ResourceTag/${ENVIRONMENT_TAG}`]: config.environment, ...more } };
 }
 
-/** Resources that are created, or tagged, with this environment's tag. */
+/**
+ * Returns an IAM condition that matches requests that create or tag a resource with this environment's tag. `more` adds
+ * `StringEquals` entries.
+ */
 export function made(
   config: StackConfig,
   more: Readonly<Record<string, string | readonly string[]>> = {},
@@ -76,8 +93,9 @@ export function made(
 }
 
 /**
- * For the tags of a resource whose creation is authorized against "*", as its tags may then be. Such a request has either
- * the new resource's account and tag or neither: AWS doesn't document which.
+ * Returns the IAM condition for tagging a new resource whose creation AWS authorizes against "*", in which case the
+ * tagging may be authorized against "*" too. Such a request has either the new resource's account and tag, or neither.
+ * AWS doesn't document which.
  */
 export function limitToNew(config: StackConfig, regions: readonly string[]): ConditionBlock {
   return {
@@ -86,14 +104,17 @@ export function limitToNew(config: StackConfig, regions: readonly string[]): Con
   };
 }
 
-/** Changing the tags must not move a resource to another environment. */
+/**
+ * Returns an IAM condition that allows tagging the environment's resources, unless the new tags would move a resource
+ * to another environment.
+ */
 export function staysOwn(config: StackConfig): ConditionBlock {
   return { ...own(config), StringEqualsIfExists: { [`aws:RequestTag/${ENVIRONMENT_TAG}`]: config.environment } };
 }
 
 /**
- * Tags may be removed, except the one that says which environment owns the resource. "ForAllValues" is also true if
- * there are no keys, and a call without keys removes all tags.
+ * Extends an IAM condition so that any tag may be removed except the environment's tag. The request must name tag keys,
+ * because "ForAllValues" is also true without keys, and a call without keys removes all tags.
  */
 export function keepsTag(condition: ConditionBlock = {}): ConditionBlock {
   return {
@@ -103,17 +124,17 @@ export function keepsTag(condition: ConditionBlock = {}): ConditionBlock {
   };
 }
 
-/** For actions that AWS can't limit to a resource: limits the region of the call. */
+/** Returns an IAM condition that limits the region of a call, for actions that AWS can't limit to a resource. */
 export function calledIn(regions: readonly string[]): ConditionBlock {
   return { StringEquals: { "aws:RequestedRegion": regions } };
 }
 
-/** The home region and the regions with backup replicas. */
+/** Lists the home region and the regions with backup replicas. */
 export function keyRegions(config: StackConfig): readonly string[] {
   return [config.account.region, ...config.account.backupRegions];
 }
 
-/** The same resource in several regions. */
+/** Returns the ARN of a resource in each of the given regions. */
 export function arnsIn(
   config: StackConfig,
   regions: readonly string[],

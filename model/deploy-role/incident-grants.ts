@@ -1,4 +1,4 @@
-/** What the commands for backups and incidents need beyond the rights of `pulumi up`. */
+/** Builds the deploy role's statements that the backup and incident commands need beyond those of `pulumi up`. */
 
 import { arnPartition } from "../../config/schema/regions";
 import type { StackConfig } from "../../config/schema/schema";
@@ -16,7 +16,7 @@ export function incidentGrants(config: StackConfig): readonly Grant[] {
   const snapshots = shared("snapshot");
   const groups = arn(config, "autoscaling", `autoScalingGroup:*:autoScalingGroupName/${physicalName(config, "*")}`);
   return [
-    // They are encrypted with age as well, so this opens nothing without an identity.
+    // Backups are also encrypted with age, so reading them reveals nothing without an age identity.
     grant(
       "Backups",
       "s3",
@@ -46,7 +46,8 @@ export function incidentGrants(config: StackConfig): readonly Grant[] {
       of("instance"),
       own(config),
     ),
-    // Both calls are checked against their instance too. Volumes of workers don't have the environment's tag.
+    // The next two statements have no tag condition, because workers' volumes lack the environment's tag. AWS also
+    // authorizes both calls against the instance.
     grant("TheirVolumes", "ec2", "CreateSnapshots", of("volume")),
     grant("NewDisks", "ec2", "CreateReplaceRootVolumeTask", [
       of("volume"),
@@ -62,7 +63,8 @@ export function incidentGrants(config: StackConfig): readonly Grant[] {
       [snapshots, of("volume")],
       made(config, { "ec2:CreateAction": ["CopySnapshot", "CreateReplaceRootVolumeTask", "CreateSnapshots"] }),
     ),
-    // The copies under the forensics key can't be deleted with this role.
+    // Only the source snapshots of evidence may be deleted. The deploy role can't delete their copies under the
+    // forensics key.
     grant(
       "FirstSnapshots",
       "ec2",

@@ -1,22 +1,32 @@
-/** The permissions boundary of applications' roles. Add-ons keep the environment's, so no team's entry can widen or break them. */
+/**
+ * Builds the permissions boundary of applications' IAM roles, and checks policies against it. Add-ons keep the
+ * environment's boundary, so that no team's entry can widen or break their roles.
+ */
 import type { StackConfig } from "../../config/schema/schema";
 import { policy } from "../iam/iam-document";
 import { physicalName } from "../names";
 import { type BoundaryPolicy, boundaryPolicy } from "./boundary";
 import { toStatements } from "./team-permissions";
 
+/** Builds the permissions boundary of applications' roles from `account.podPermissions`. */
 export function buildPodBoundary(config: StackConfig): BoundaryPolicy {
-  // IAM rejects a policy without statements. This action needs no permission anyway.
+  // IAM rejects a policy without statements, so the boundary always allows sts:GetCallerIdentity, which needs no
+  // permission anyway.
   const entries = [{ actions: ["sts:GetCallerIdentity"], resources: ["*"] }, ...(config.account.podPermissions ?? [])];
   return { name: physicalName(config, "pod-boundary"), document: policy(...toStatements(entries)) };
 }
 
+/** The permissions boundary that applications' roles get, if the configuration has one. */
 export interface PodBoundary {
   readonly permissionsBoundary?: string;
-  /** Absent if the boundary has another name than Palisade gives it: its document is then the team's own. */
+  /**
+   * The boundary's name and document, and whether the environment's other roles share it. This is absent if the
+   * boundary's name isn't the one that Palisade gives it, because the document is then the team's own.
+   */
   readonly knownBoundary?: BoundaryPolicy & { readonly isShared: boolean };
 }
 
+/** Selects the boundary for applications' roles: `account.podBoundaryArn`, or else `account.permissionsBoundaryArn`. */
 export function selectPodBoundary(config: StackConfig): PodBoundary {
   const { podBoundaryArn, permissionsBoundaryArn } = config.account;
   const permissionsBoundary = podBoundaryArn ?? permissionsBoundaryArn;
@@ -28,9 +38,9 @@ export function selectPodBoundary(config: StackConfig): PodBoundary {
 }
 
 /**
- * What a policy allows and the boundary doesn't, as "ACTION on RESOURCE". Conditions, NotAction and NotResource are
- * not compared. A statement may pair actions with resources that they don't apply to (s3:ListBucket with objects), so
- * each action and each resource needs only one covered pair.
+ * Lists what an IAM policy allows and the boundary doesn't, as "ACTION on RESOURCE". Conditions, NotAction and
+ * NotResource are not compared. A statement may pair actions with resources that they don't apply to (s3:ListBucket
+ * with objects), so each action and each resource needs only one covered pair.
  */
 export function findUncovered(given: unknown, { document }: BoundaryPolicy): readonly string[] {
   const covers = (action: string, resource: string): boolean =>
@@ -48,10 +58,15 @@ export function findUncovered(given: unknown, { document }: BoundaryPolicy): rea
   });
 }
 
+/** Reads a property of an IAM policy or statement as a list, whether it is missing, a single value or an array. */
 export function readList(element: unknown, name: string): readonly unknown[] {
   return [(element as Readonly<Record<string, unknown>> | null)?.[name] ?? []].flat();
 }
 
+/**
+ * Returns whether `text` matches one of the IAM patterns, in which "*" and "?" are wildcards. `flags` are regular
+ * expression flags.
+ */
 export function matches(patterns: string | readonly string[], text: string, flags: string): boolean {
   return [patterns].flat().some((pattern) => {
     const source = pattern

@@ -1,38 +1,47 @@
-/** Pulumi's own state and secrets: what `pulumi` itself reads and writes, whatever the program creates. */
+/**
+ * Builds the deploy role's statements for Pulumi's own state and secrets, which `pulumi` reads and writes whatever the
+ * program creates.
+ */
 import type { StackConfig } from "../../config/schema/schema";
 import { bucketArn, PROJECT } from "../names";
 import { type Grant, granting } from "./grant";
 
+/** The S3 bucket and the KMS keys of Pulumi's state. */
 export interface StateBackend {
-  /** Bucket of `pulumi login s3://<bucket>`. */
+  /** The name of the bucket in `pulumi login s3://<bucket>`. */
   readonly bucket: string;
-  /** `name` in Pulumi.yaml, which is part of every path in the bucket. */
+  /** The project's `name` in Pulumi.yaml, which is part of the paths of the stack's files in the bucket. */
   readonly project?: string;
-  /** ARN of the key that encrypts the bucket. */
+  /** The ARN of the KMS key that encrypts the state bucket. */
   readonly stateKeyArn: string;
-  /** ARN of the key behind the stack's `secretsprovider`, used with the encryption context `stack=<environment>`. */
+  /**
+   * The ARN of the KMS key of the stack's `secretsprovider`, which is used with the encryption context
+   * `stack=<environment>`.
+   */
   readonly configKeyArn: string;
 }
 
-/** The folder that Pulumi 3 uses in the bucket. `meta.yaml` records the layout for all projects. */
+/** The folder that Pulumi 3 uses in the state bucket. Its `meta.yaml` records the layout for all projects. */
 const FOLDER = ".pulumi";
 
-/** Actions that administer a key; none that uses it. */
+/** The actions that administer a KMS key. The list has no action that encrypts or decrypts. */
 const KEY_CHANGES =
   "CreateAlias CreateGrant DeleteAlias DisableKey DisableKeyRotation EnableKey EnableKeyRotation PutKeyPolicy ScheduleKeyDeletion TagResource UntagResource UpdateAlias UpdateKeyDescription";
 
+/** Builds the deploy role's statements for the stack's files in the state bucket, and for the state's KMS keys. */
 export function stateGrants(config: StackConfig, backend: StateBackend): readonly Grant[] {
   const bucket = bucketArn(config, backend.bucket);
   const stack = `${backend.project ?? PROJECT}/${config.environment}`;
   const region = backend.stateKeyArn.split(":")[3] ?? "";
   const state = granting("state");
   return [
-    // Also without a prefix: S3 reports a missing object as missing, not as forbidden, only if the caller has this
-    // right, which it checks without a prefix.
+    // Listing is also allowed without a prefix. S3 reports a missing object as missing, instead of forbidden, only if
+    // the caller has s3:ListBucket, and S3 checks that permission without a prefix.
     state("StateList", "s3", "ListBucket", bucket, {
       StringLikeIfExists: { "s3:prefix": [FOLDER, `${FOLDER}/*`] },
     }),
-    // Read only. Pulumi would create the file if it were missing, and a wrong one would stop every environment in the bucket.
+    // The role may only read meta.yaml. Pulumi would create the file if it were missing, and a wrong file would stop
+    // every environment in the bucket.
     state("StateLayout", "s3", "GetObject", `${bucket}/${FOLDER}/meta.yaml`),
     state(
       "State",
@@ -52,7 +61,8 @@ export function stateGrants(config: StackConfig, backend: StateBackend): readonl
     state("ConfigKey", "kms", "Decrypt Encrypt", backend.configKeyArn, {
       StringEquals: { "kms:EncryptionContext:stack": config.environment },
     }),
-    // Applies whatever tags these keys get: losing one means losing the state, or every secret in it.
+    // Changes to the state's keys are denied whatever tags they get, because losing a key means losing the state, or
+    // every secret in it.
     {
       ...state("NeverTheirKeys", "kms", KEY_CHANGES, [backend.stateKeyArn, backend.configKeyArn]),
       effect: "Deny",

@@ -1,4 +1,7 @@
-/** What the stack file adds to the deploy role, for the resources that a team's program creates beside the cluster. */
+/**
+ * Builds the permissions that `account.deployPermissions` adds to the deploy role, for the resources that a team's
+ * program creates beside the cluster.
+ */
 import type { StackConfig } from "../../config/schema/schema";
 import { AWS_SERVICES } from "../aws/services";
 import { defined } from "../defined";
@@ -8,6 +11,7 @@ import type { BoundaryPolicy } from "./boundary";
 
 type Permissions = NonNullable<StackConfig["account"]["deployPermissions"]>;
 
+/** Converts permission entries of the stack file to IAM Allow statements. */
 export function toStatements(permissions: Permissions): readonly Omit<Statement, "Sid">[] {
   return permissions.map(({ actions, resources, condition }) => ({
     Effect: "Allow",
@@ -21,14 +25,19 @@ export function nameInlinePolicy(config: StackConfig): string {
   return physicalName(config, "team-permissions");
 }
 
-/** Inline, because the role has all 10 managed policies that IAM allows by default. Undefined without entries. */
+/**
+ * Builds the deploy role's inline policy from `account.deployPermissions`, or returns undefined if that has no entries.
+ * The policy is inline because the role already has the 10 managed policies that IAM allows by default.
+ */
 export function buildInlinePolicy(config: StackConfig): BoundaryPolicy | undefined {
   const Statement = toStatements(config.account.deployPermissions ?? []);
   if (Statement.length === 0) return undefined;
   return { name: nameInlinePolicy(config), document: { Version: "2012-10-17", Statement } };
 }
 
-/** For the policy pack, which can't see the role: it is not in the stack. */
+/**
+ * Describes the deploy role for the policy pack, which can't inspect the role because it isn't a resource of the stack.
+ */
 export function describeDeployRole(config: StackConfig): { readonly hasBoundary: boolean; readonly policy?: string } {
   const inline = buildInlinePolicy(config);
   return {
@@ -37,7 +46,7 @@ export function describeDeployRole(config: StackConfig): { readonly hasBoundary:
   };
 }
 
-/** IAM's prefix for common modules of the provider that have another name. */
+/** The IAM service prefixes of common modules of the AWS provider whose names differ from the prefix. */
 const PREFIXES: Readonly<Record<string, readonly string[]>> = {
   alb: ["elasticloadbalancing"],
   amp: ["aps"],
@@ -58,9 +67,9 @@ const PREFIXES: Readonly<Record<string, readonly string[]>> = {
 };
 
 /**
- * The types of a team's own resources for whose service the role has no permission. Palisade's statements name its own
- * resources, except those for EC2 and KMS keys, which go by the environment's tag. Whether an entry of the stack file
- * has all the actions and ARNs that the provider needs is not known here.
+ * Lists the types of a team's own resources for whose service the deploy role has no permission. Palisade's statements
+ * name only its own resources, except those for EC2 and KMS keys, which match by the environment's tag. This doesn't
+ * check whether an entry of the stack file has all the actions and ARNs that the provider needs.
  */
 export function findUncoveredTypes(
   config: StackConfig,

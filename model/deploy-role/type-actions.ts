@@ -1,7 +1,7 @@
-/** The calls of each resource type in model/aws, as IAM actions. */
+/** Collects the IAM actions that each resource type in model/aws needs. */
 import { AWS_SERVICES } from "../aws/services";
 
-/** Actions as "<service>:<Action>", without duplicates. */
+/** The IAM actions of a resource type for each operation, as "<service>:<Action>" and without duplicates. */
 export type TypeActions = Readonly<Record<Operation, readonly string[]>>;
 
 export const OPERATIONS = ["create", "read", "update", "delete"] as const;
@@ -12,7 +12,7 @@ function actionsOf(service: string, words: string | undefined): readonly string[
   return actions.map((action) => (action.includes(":") ? action : `${service}:${action}`));
 }
 
-/** By Pulumi type token, including data sources. */
+/** The IAM actions of each resource type and data source, keyed by Pulumi type token. */
 export const TYPE_ACTIONS: Readonly<Record<string, TypeActions>> = Object.fromEntries(
   AWS_SERVICES.flatMap(({ prefix, types }) =>
     Object.entries(types).map(([type, { calls }]) => {
@@ -23,8 +23,8 @@ export const TYPE_ACTIONS: Readonly<Record<string, TypeActions>> = Object.fromEn
 );
 
 /**
- * All actions of the given types, without duplicates. Throws an error that names a type without an entry, because its
- * deployment would be refused.
+ * Returns all IAM actions that the given resource types need. Throws an error that names a type without an entry,
+ * because AWS would deny its deployment.
  */
 export function actionsOfTypes(types: Iterable<string>): ReadonlySet<string> {
   const actions = new Set<string>();
