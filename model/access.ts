@@ -1,6 +1,6 @@
 /**
- * The ways in: an SSM bastion without inbound ports, a Client VPN with narrow authorization rules, or both. Also how
- * they lead to the Kubernetes API.
+ * Plans the access methods: an SSM bastion without inbound ports, a Client VPN with narrow authorization rules, or
+ * both. Also plans how clients reach the Kubernetes API through them.
  */
 import { createHash } from "node:crypto";
 import type { Image, StackConfig } from "../config/schema/schema";
@@ -12,11 +12,11 @@ import { planSessionDocuments, type SessionDocumentPlan } from "./session-docume
 
 export interface BastionPlan {
   readonly name: string;
-  /** Zone of its management subnet: the environment's first zone. */
+  /** The zone of the bastion's management subnet, which is the environment's first zone. */
   readonly zoneKey: string;
-  /** Zone of a second instance, if the environment has a second zone. */
+  /** The zone of a second bastion instance, if the environment has a second zone. */
   readonly standbyZoneKey?: string;
-  /** The one of these two zones that is `account.unavailableZone`. */
+  /** The key of the bastion zone, first or second, that `account.unavailableZone` names, if it names either. */
   readonly unavailableZoneKey?: string;
   readonly instanceType: string;
   readonly image: Image;
@@ -24,15 +24,17 @@ export interface BastionPlan {
 }
 
 export interface ClientVpnAuthorizationPlan {
-  /** Stable key for logical names. */
+  /** A stable key for the authorization rule's Pulumi logical name. */
   readonly key: string;
   readonly cidr: string;
   readonly description: string;
-  /** Group of the SAML provider. If absent, the rule applies to every client with a certificate. */
+  /**
+   * The SAML provider's group that the rule applies to. If absent, the rule applies to every client with a certificate.
+   */
   readonly accessGroupId?: string;
 }
 
-/** How long before a revocation list expires the alarm and the commands warn. */
+/** The number of days before a Client VPN revocation list expires at which the alarm and the commands start to warn. */
 export const REVOCATION_WARNING_DAYS = 30;
 
 export interface ClientVpnPlan {
@@ -41,21 +43,27 @@ export interface ClientVpnPlan {
   readonly serverCertificateArn: string;
   readonly clientCaCertificateArn: string;
   readonly samlProviderArn?: string;
-  /** Watches the expiry of `access.clientVpn.revocationList`, if there is one. */
+  /** The name of the alarm on the expiry of `access.clientVpn.revocationList`, if that list is set. */
   readonly revocationAlarmName?: string;
-  /** The VPC resolver: only it knows the private zone. */
+  /** The address of the VPC resolver, which is the only DNS server that resolves the private zone. */
   readonly dnsServer: string;
   readonly sessionHours: number;
-  /** Zones whose management subnets the endpoint is associated with. */
+  /** The zones whose management subnets the Client VPN endpoint is associated with. */
   readonly zoneKeys: readonly string[];
   readonly authorizations: readonly ClientVpnAuthorizationPlan[];
 }
 
-/** One address for everyone who calls the API from outside the cluster. How it is reached from a machine is only decided at the call. */
+/**
+ * The one address at which all clients outside the cluster call the Kubernetes API. The route from a client's machine
+ * to the API is chosen only when the client connects.
+ */
 export interface KubernetesAccessPlan {
-  /** A name in the API servers' certificates. */
+  /** The TLS server name, which is one of the names in the API servers' certificates. */
   readonly serverName: string;
-  /** Port on the caller's own machine, at 127.0.0.1. It's part of the stack's state, so it is the same on every machine. */
+  /**
+   * The port at 127.0.0.1 on the client's own machine. It is part of the stack's state, so it is the same on every
+   * machine.
+   */
   readonly localPort: number;
 }
 
@@ -74,10 +82,16 @@ export function planAccess(config: StackConfig, network: NetworkPlan): AccessPla
   };
 }
 
-/** Below the ports that systems assign automatically, and away from node ports. */
+/**
+ * The range of local ports for the Kubernetes API. It is below the ephemeral ports of operating systems, and avoids
+ * node ports.
+ */
 const LOCAL_PORTS = { first: 20_000, count: 10_000 } as const;
 
-/** Derived from the environment's name, so that two environments can be used at the same time. */
+/**
+ * Derives the local port of the Kubernetes API from the environment's name, so that two environments can be used at the
+ * same time.
+ */
 function localPort(config: StackConfig): number {
   const digest = createHash("sha256").update(physicalName(config)).digest();
   return LOCAL_PORTS.first + (digest.readUInt32BE(0) % LOCAL_PORTS.count);
@@ -116,7 +130,10 @@ function planClientVpn(config: StackConfig, network: NetworkPlan): ClientVpnPlan
   };
 }
 
-/** Only what the port matrix lets administrators reach, and DNS. Never the whole VPC, and never everything. */
+/**
+ * Plans the Client VPN's authorization rules. They cover only DNS and the tiers that the port matrix lets
+ * administrators reach, never the whole VPC or all addresses.
+ */
 function planAuthorizations(
   network: NetworkPlan,
   accessGroupId: string | undefined,

@@ -1,4 +1,7 @@
-/** How requests reach applications: a network load balancer for each gateway, which leads to one pool. */
+/**
+ * Plans how requests reach applications: each gateway has a Network Load Balancer, whose targets are the nodes of one
+ * worker pool.
+ */
 
 import { type Gateway, listGateways } from "../config/schema/gateways";
 import type { StackConfig, WorkerPool } from "../config/schema/schema";
@@ -10,7 +13,7 @@ import type { SegmentName } from "./network/segments";
 
 export interface GatewayPlan extends Gateway {
   readonly loadBalancer: {
-    /** At most 32 characters (limit of Elastic Load Balancing), for the target group too. */
+    /** The name of the load balancer and of its target group. Elastic Load Balancing allows at most 32 characters. */
     readonly name: string;
     readonly role: Role;
     readonly internal: boolean;
@@ -18,20 +21,23 @@ export interface GatewayPlan extends Gateway {
     readonly port: 443;
     readonly deletionProtection: boolean;
   };
-  /** Worker pool whose nodes are the targets. */
+  /** The worker pool whose nodes are the load balancer's targets. */
   readonly pool: string;
-  /** Port on those nodes. */
+  /** The port on which the gateway listens on the pool's nodes. */
   readonly gatewayPort: number;
-  /** Tells this gateway's weighted records from another cluster's. */
+  /** The set identifier that distinguishes this gateway's weighted DNS records from another cluster's. */
   readonly recordSetId: string;
-  /** The records replace those of another environment, as at the end of a failover. */
+  /** True if the gateway's DNS records replace those of another environment, as at the end of a failover. */
   readonly overwritesRecords?: true;
 }
 
-/** What the load balancer's health check requests. Envoy answers 404 unless it has accepted the teams' routes too. */
+/**
+ * The path that the load balancer's health check requests. Envoy answers 404 unless it has also accepted the teams'
+ * routes.
+ */
 export const HEALTH_PATH = "/palisade-health";
 
-/** Times are in seconds. */
+/** The settings of the gateways' target groups. Times are in seconds. */
 export const GATEWAY_TARGETS = {
   deregistrationDelay: 120,
   healthCheck: {
@@ -45,15 +51,17 @@ export const GATEWAY_TARGETS = {
   },
 } as const;
 
-/** Label of the nodes that requests come to. */
+/** The label of the nodes that receive requests from the gateways' load balancers. */
 export const GATEWAY_NODES = { "palisade/gateway": "true" } as const;
 
-/** Labels of a pool's nodes: its own, and the gateway's if requests come to it. */
+/** Returns the labels of a pool's nodes: the pool's own labels, and the gateway label if the pool runs the gateways. */
 export function labelsOf(config: StackConfig, { name, labels }: WorkerPool): Readonly<Record<string, string>> {
   return planGateways(config)[0]?.pool === name ? { ...labels, ...GATEWAY_NODES } : labels;
 }
 
-/** Empty if nobody outside the cluster may reach applications. */
+/**
+ * Plans the gateways and their load balancers. The list is empty if nobody outside the cluster may reach applications.
+ */
 export function planGateways(config: StackConfig): readonly GatewayPlan[] {
   const { account, applications, protection } = config;
   const { pool } = applications;

@@ -1,4 +1,4 @@
-/** What Palisade's AWS provider takes from the `aws:` keys of a stack, and warnings about the rest. */
+/** Selects the `aws:` settings of a stack file that Palisade's AWS provider uses, and warns of the others. */
 
 import type { Problem } from "../config/error";
 import type { IgnoreTags } from "../config/read/aws-settings";
@@ -6,7 +6,9 @@ import { render, renderName } from "../config/read/secret-text";
 import type { StackConfig } from "../config/schema/schema";
 import { spellCommand } from "../policy/spelling";
 
-/** Palisade's IAM policies, the cloud controller and the autoscaler find resources by these tags. */
+/**
+ * The prefixes of the tags by which Palisade's IAM policies, the cloud controller and the autoscaler find resources.
+ */
 const OWN_PREFIXES = ["palisade:", "kubernetes.io/cluster/", "kubernetes.io/role/", "k8s.io/cluster-autoscaler/"];
 
 const CREDENTIAL_KEYS = [
@@ -14,6 +16,7 @@ const CREDENTIAL_KEYS = [
   ...["assumeRole", "assumeRoles", "assumeRoleWithWebIdentity"],
 ];
 
+/** The advice for each `aws:` setting that has no effect but has an alternative. */
 const ALTERNATIVES: ReadonlyMap<string, string> = new Map([
   ["defaultTags", "use palisade:tags"],
   ["allowedAccountIds", "remove it: only palisade:account.id is allowed"],
@@ -30,7 +33,10 @@ const ALTERNATIVES: ReadonlyMap<string, string> = new Map([
   ["ignoreTags", "write a map with the lists keys and keyPrefixes, without --secret"],
 ]);
 
-/** Undefined if nothing is to be ignored. The provider would no longer maintain a tag that it ignores. */
+/**
+ * Returns `aws:ignoreTags` without the entries that match Palisade's own tags, because the provider no longer maintains
+ * a tag that it ignores. Returns undefined if no entry remains.
+ */
 export function planIgnoredTags(config: StackConfig): IgnoreTags | undefined {
   const { keys = [], keyPrefixes = [] } = config.aws?.ignoreTags ?? {};
   const names = ["Name", ...Object.keys(config.tags)];
@@ -44,7 +50,10 @@ export function planIgnoredTags(config: StackConfig): IgnoreTags | undefined {
   return kept.keys.length + kept.keyPrefixes.length === 0 ? undefined : kept;
 }
 
-/** No errors, because earlier releases accepted these keys, and a team's own resources may rely on them. */
+/**
+ * Warns of `aws:` settings that Palisade's provider doesn't use. They aren't errors, because earlier releases accepted
+ * these keys, and a team's own resources may rely on them.
+ */
 export function warnOfAwsSettings(config: StackConfig): readonly Problem[] {
   const { ignoreTags, unused = [] } = config.aws ?? {};
   const kept = planIgnoredTags(config);

@@ -1,4 +1,4 @@
-/** The pinned files that a deployment reads: the add-ons' charts, and etcd's release for the restore test. */
+/** Lists the pinned files that a deployment reads: the add-ons' charts, and etcd's release for the restore test. */
 
 import type { Problem } from "../config/error";
 import { render } from "../config/read/secret-text";
@@ -11,10 +11,12 @@ import { identifyImage } from "./registries";
 
 export const DOWNLOADS: readonly Chart[] = [...CHARTS, ETCD_RELEASE];
 
+/** Lists the pinned files that one plan needs. */
 export function listDownloads(plan: { readonly addOns: AddOnsPlan; readonly backups?: BackupsPlan }): readonly Chart[] {
   return [...releasesOf(plan.addOns).map(({ chart }) => chart), ...(plan.backups ? [plan.backups.etcd] : [])];
 }
 
+/** Reports entries of `pins.charts` and `pins.images` that override nothing or are listed twice. */
 export function findPinProblems({ pins }: StackConfig): readonly Problem[] {
   const check = (key: string, names: readonly string[], known: readonly string[], fix: string): readonly Problem[] =>
     names.flatMap((name, index) => {

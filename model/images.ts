@@ -1,4 +1,7 @@
-/** All images, charts and endpoints that the environment pulls from or connects to. An isolated site must mirror these. */
+/**
+ * Lists the images, charts and endpoints that the environment pulls from or connects to. An isolated site must mirror
+ * them.
+ */
 
 import { findSchematic } from "../config/schema/image-contents";
 import type { Image, StackConfig } from "../config/schema/schema";
@@ -13,16 +16,19 @@ import { discoveryOf } from "./machine/plan";
 import { planEndpoints } from "./network/endpoints";
 import { chooseImageName } from "./registries";
 
+/** An image, chart or endpoint that the environment depends on. */
 export interface ImageReference {
   readonly kind: "machine-image" | "container-image" | "endpoint" | "chart";
-  /** The upstream name. */
+  /** The upstream name of the image, chart or endpoint. */
   readonly reference: string;
   readonly usedBy: string;
-  /** Where this environment gets it, with mirrors applied. */
+  /** The location from which this environment gets the item, with mirrors applied. */
   readonly source: string;
 }
 
-/** Machine images first, then container images, charts and endpoints, without duplicates. */
+/**
+ * Lists the environment's machine images, container images, charts and endpoints, in that order and without duplicates.
+ */
 export function planImages(config: StackConfig, addOns: AddOnsPlan): readonly ImageReference[] {
   const containers = containerImages(config, addOns);
   return [...machineImages(config), ...containers, ...charts(addOns), ...endpoints(config, containers)];
@@ -37,6 +43,7 @@ function machineImages(config: StackConfig): readonly ImageReference[] {
   ];
 }
 
+/** Lists the machine images of worker pools that differ from the default Talos image, each once. */
 function listPoolImages(config: StackConfig): readonly ImageReference[] {
   const images = config.workers.flatMap(({ name, image }) =>
     image ? machineImage(config, image, `pool ${name}`) : [],
@@ -87,7 +94,7 @@ function addOnImages(
   ];
 }
 
-/** Only the machine that runs Pulumi needs these; nodes don't. */
+/** Lists the add-ons' Helm charts. Only the machine that runs Pulumi needs them, and nodes don't. */
 function charts(addOns: AddOnsPlan): readonly ImageReference[] {
   return releasesOf(addOns).map(({ chart, purpose }) => ({
     kind: "chart",
@@ -98,8 +105,8 @@ function charts(addOns: AddOnsPlan): readonly ImageReference[] {
 }
 
 /**
- * The image's location in the mirror, or the reference itself if its registry has no mirror. If a mirror serves several
- * registries at one address, the client names the registry (`ns`).
+ * Returns an image's location in its registry's mirror, or the reference itself if the registry has no mirror. If a
+ * mirror serves several registries at one address, the client names the registry (`ns`).
  */
 function mirrored(config: StackConfig, reference: string): string {
   const [registry, path] = split(reference);
@@ -129,7 +136,7 @@ function endpoints(config: StackConfig, containers: readonly ImageReference[]): 
   ];
 }
 
-/** One for each address, with the networks that are opened for it. */
+/** Lists one endpoint for each registry mirror address, with the networks that are opened for it. */
 function mirrorEndpoints(config: StackConfig): readonly ImageReference[] {
   const addresses = [...new Set(config.registryMirrors.map((mirror) => mirror.endpoint))];
   return addresses.map((address) => {
@@ -141,8 +148,8 @@ function mirrorEndpoints(config: StackConfig): readonly ImageReference[] {
 }
 
 /**
- * Registries that nodes reach through NAT. They redirect downloads to other hosts, which aren't listed because they
- * change without notice.
+ * Lists the registries without a mirror, which nodes reach through NAT. Registries redirect downloads to other hosts,
+ * which aren't listed because they change without notice.
  */
 function registryEndpoints(containers: readonly ImageReference[]): readonly ImageReference[] {
   const unmirrored = containers.filter(({ reference, source }) => reference === source);
@@ -155,26 +162,28 @@ function endpoint(reference: string, usedBy: string, source: string): ImageRefer
 }
 
 /**
- * Image tags that Talos itself chooses, by contract (Talos minor release). They come from the constants of Talos'
- * machinery module, and from pkg/images for `pause`, at the release in `read`. Other patch releases may use other tags:
+ * The image tags that one Talos minor release chooses by itself. They come from the constants of Talos' machinery
+ * module, and from pkg/images for `pause`, at the release in `read`. Other patch releases may use other tags, and
  * `talosctl image default` of that release is authoritative.
  */
 export interface ImagePins {
-  /** Release whose source these come from. */
+  /** The Talos release from whose source the tags were read. */
   readonly read: string;
   readonly etcd: string;
   readonly coreDns: string;
-  /** Sandbox image of containerd. */
+  /** The tag of containerd's sandbox image. */
   readonly pause: string;
 }
 
 export const IMAGE_PINS: Readonly<Record<string, ImagePins>> = {
   "1.13": { read: "v1.13.9", etcd: "v3.6.12", coreDns: "v1.14.6", pause: "3.10.1" },
-  // etcd has no "v" in Talos' constants since this minor release.
+  // Since Talos 1.14, the etcd tag in Talos' constants has no "v".
   "1.14": { read: "v1.14.1", etcd: "3.7.1", coreDns: "v1.14.7", pause: "3.10.2" },
 };
 
-/** Pins for a Talos release such as "v1.14.1". Throws for a contract without pins. */
+/**
+ * Returns the image tags that a Talos release such as "v1.14.1" uses. Throws for a minor release that the table lacks.
+ */
 export function pinsOf(talosVersion: string): ImagePins {
   const contract = /^v?(\d+\.\d+)\./.exec(talosVersion)?.[1] ?? talosVersion;
   const pins = IMAGE_PINS[contract];

@@ -1,4 +1,4 @@
-/** Functions that run on a schedule, each with a role, a log group and an alarm of the same name. */
+/** Plans the Lambda functions that run on a schedule. Each has a role, a log group and an alarm of the same name. */
 import { NEW_ACCOUNT_MEMORY_MIB } from "../config/schema/backups-schema";
 import type { StackConfig } from "../config/schema/schema";
 import { functionName, type JobKey, logGroupName } from "./arns";
@@ -6,14 +6,17 @@ import { arn } from "./names";
 
 interface JobSettings {
   readonly description: string;
-  /** Its export in operations/lambda/index.ts. */
+  /** The name of the Lambda handler's export in operations/lambda/index.ts. */
   readonly handler: string;
   readonly schedule: string;
   readonly variables: Readonly<Record<string, string>>;
-  /** By default, as much as every account allows. */
+  /** The Lambda function's memory. The default is the amount that even a new AWS account allows. */
   readonly memoryMiB?: number;
   readonly diskMiB?: number;
-  /** With `overdueHours`, the alarm is raised when no run has succeeded for so long. Otherwise when a run fails. */
+  /**
+   * The job's alarm. With `overdueHours`, it is raised when no run has succeeded for that long. Otherwise it is raised
+   * when a run fails.
+   */
   readonly alarm: { readonly text: string; readonly overdueHours?: number };
 }
 
@@ -24,6 +27,7 @@ export interface JobPlan extends JobSettings {
   readonly memoryMiB: number;
 }
 
+/** Plans a scheduled Lambda function from its settings, and adds the name of its log group to the alarm's text. */
 export function planJob(config: StackConfig, key: JobKey, settings: JobSettings): JobPlan {
   const name = functionName(config, key);
   const text = `${settings.alarm.text}. The log group ${logGroupName(config, key)} has the reason.`;

@@ -1,4 +1,6 @@
-/** Customer-managed KMS keys, one per purpose, each with a policy for what its services really need. */
+/**
+ * Plans the customer-managed KMS keys: one for each purpose, with a key policy that allows only what its services need.
+ */
 import type { StackConfig } from "../config/schema/schema";
 import { type KeyPurpose, keyAlias } from "./arns";
 import type { PolicyDocument } from "./iam/iam-document";
@@ -17,11 +19,11 @@ import { BUNDLE_SECRET, bundleReaders, MACHINE_CONFIG_SECRET, machineConfigReade
 
 export interface KeyPlan {
   readonly purpose: KeyPurpose;
-  /** "alias/palisade-<environment>-<purpose>". */
+  /** The key's alias: "alias/palisade-<environment>-<purpose>". */
   readonly alias: string;
   readonly description: string;
   readonly policy: PolicyDocument;
-  /** Days between ScheduleKeyDeletion and the loss of everything that the key encrypts. KMS allows at most 30. */
+  /** The days between ScheduleKeyDeletion and the loss of everything that the key encrypts. KMS allows at most 30. */
   readonly deletionWindowDays: number;
 }
 
@@ -47,13 +49,15 @@ function plan(config: StackConfig, purpose: KeyPurpose, policy: PolicyDocument, 
   };
 }
 
+/** Plans the KMS key for the copies of volume snapshots in a backup region. */
 export function planVolumeCopyKey(config: StackConfig, region: string): KeyPlan {
   const description = `palisade ${config.environment}: Copies of volume snapshots in ${region}`;
-  // IAM decides who restores the copies, so that this needs no old role.
+  // The key policy lets IAM decide who restores the copies, so that a restore needs none of the old environment's
+  // roles.
   return { ...plan(config, "volumes", buildSnapshotKeyPolicy(config, region)), description };
 }
 
-/** Keys of the home region. */
+/** Plans the KMS keys of the home region. */
 export function planKeys(config: StackConfig): readonly KeyPlan[] {
   return [
     plan(config, "volumes", volumesKeyPolicy(config)),
@@ -71,8 +75,8 @@ export function planKeys(config: StackConfig): readonly KeyPlan[] {
 }
 
 /**
- * Key of the backup replica in another region. It's never the home region's key, so that losing the key of one region
- * loses only one copy.
+ * Plans the KMS key of the backup replica in another region. The replica never uses the home region's key, so that
+ * losing one region's key loses only one copy.
  */
 export function planReplicaKey(config: StackConfig, region: string): KeyPlan {
   const bucket = bucketName(config, "backups", region);

@@ -1,18 +1,21 @@
-/** Kubeconfigs without a secret: a credential plugin connects to the API, and signs a certificate when one is needed. */
+/**
+ * Renders kubeconfigs that contain no secret. A credential plugin connects to the API, and signs a certificate when one
+ * is needed.
+ */
 import type { KubernetesAccessPlan } from "./access";
 
-/** The command that client-go runs before it calls the API. */
+/** The credential plugin's command, which client-go runs before it calls the Kubernetes API. */
 export interface CredentialCommand {
   readonly command: string;
   readonly args: readonly string[];
-  /** Passes the kubeconfig's CAs to the command, which reports outdated ones. */
+  /** True if client-go passes the kubeconfig's CAs to the command, which reports outdated CAs. */
   readonly provideClusterInfo?: true;
 }
 
 export interface KubeconfigArgs {
   readonly cluster: string;
   readonly access: KubernetesAccessPlan;
-  /** PEM certificate of the cluster's CA. */
+  /** The certificate of the cluster's CA, in PEM format. */
   readonly authority: string;
   readonly credential: CredentialCommand;
 }
@@ -20,14 +23,18 @@ export interface KubeconfigArgs {
 const USER = "palisade-operator";
 
 /**
- * The command for kubeconfigs that are kept in the stack's state. It runs in the project's folder. `refresh` and
- * `destroy` run what the last `up` wrote, so this must keep working even if everything else about the command changes.
+ * Returns the credential plugin's command for kubeconfigs that are kept in the stack's state. The command runs in the
+ * project's folder. `refresh` and `destroy` run what the last `up` wrote, so these arguments must keep working even if
+ * everything else about the command changes.
  */
 export function credentialCommand(environment: string, commands = "cli/start.mjs"): CredentialCommand {
   return { command: "node", args: [commands, "cluster-access", "credential", environment] };
 }
 
-/** In JSON, which is valid YAML, so every client can read it. */
+/**
+ * Renders a kubeconfig that gets its credentials from the credential plugin. The result is JSON, which is valid YAML,
+ * so every client can read it.
+ */
 export function kubeconfig({ cluster, access, authority, credential }: KubeconfigArgs): string {
   const server = {
     server: `https://127.0.0.1:${access.localPort}`,
@@ -37,24 +44,26 @@ export function kubeconfig({ cluster, access, authority, credential }: Kubeconfi
   const exec = {
     apiVersion: "client.authentication.k8s.io/v1",
     ...credential,
-    // `pulumi up` can't ask anyone a question while it runs.
+    // The plugin is never interactive, because `pulumi up` can't prompt the user while it runs.
     interactiveMode: "Never",
     provideClusterInfo: credential.provideClusterInfo ?? false,
   };
   return renderKubeconfig(cluster, server, USER, { exec });
 }
 
-/** Nothing listens there: ordinary programs can't use this port. */
+/** A local port on which nothing listens, because unprivileged programs can't use it. */
 const CLOSED_PORT = 1;
 
 /**
- * For previews of a cluster whose CA doesn't exist yet. With an unknown kubeconfig, the properties of all Kubernetes
- * objects would be missing from the preview and the policies. A known one that leads nowhere avoids that.
+ * Renders a kubeconfig that points to a closed port, for previews of a cluster whose CA doesn't exist yet. With an
+ * unknown kubeconfig, the properties of all Kubernetes objects would be missing from the preview and from the policies'
+ * input.
  */
 export function unreachableKubeconfig(cluster: string): string {
   return renderKubeconfig(cluster, { server: `https://127.0.0.1:${CLOSED_PORT}` }, USER, {});
 }
 
+/** Renders a kubeconfig with one cluster, one user and one context, as JSON. */
 export function renderKubeconfig(cluster: string, server: object, user: string, credentials: object): string {
   return JSON.stringify({
     apiVersion: "v1",

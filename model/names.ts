@@ -1,26 +1,29 @@
-/** Physical names and ARNs. Names that other systems refer to are fixed here, so that policy documents are complete in a preview. */
+/**
+ * Builds physical names, ARNs and tags. Names that other systems refer to are fixed here, so that IAM policy documents
+ * are complete in a preview.
+ */
 
 import { arnPartition } from "../config/schema/regions";
 import type { StackConfig } from "../config/schema/schema";
 
 export const PROJECT = "palisade";
 
-/** "palisade-<environment>-<parts>": the physical name of everything that has one. */
+/** Returns the physical name of a resource in AWS: "palisade-<environment>-<parts>". */
 export function physicalName(config: Pick<StackConfig, "environment">, ...parts: readonly string[]): string {
   return [PROJECT, config.environment, ...parts].join("-");
 }
 
-/** "/palisade/<environment>/<name>": CloudWatch log groups and Secrets Manager paths. */
+/** Returns the name of a CloudWatch log group or a Secrets Manager secret: "/palisade/<environment>/<name>". */
 export function pathName(config: StackConfig, name: string): string {
   return `/${PROJECT}/${config.environment}/${name}`;
 }
 
-/** Globally unique bucket name. The account and the region keep names apart. */
+/** Returns the name of an S3 bucket. The name includes the account and the region, so that it is globally unique. */
 export function bucketName(config: StackConfig, purpose: string, region = config.account.region): string {
   return `${physicalName(config, purpose)}-${config.account.id}-${region}`;
 }
 
-/** An ARN in the environment's account; `region` is empty for global services. */
+/** Builds an ARN in the environment's account. Pass an empty `region` for a global service. */
 export function arn(config: StackConfig, service: string, resource: string, region = config.account.region): string {
   return `arn:${arnPartition(config.account.region)}:${service}:${region}:${config.account.id}:${resource}`;
 }
@@ -33,20 +36,24 @@ export function bucketArn(config: StackConfig, name: string): string {
   return `arn:${arnPartition(config.account.region)}:s3:::${name}`;
 }
 
-/** The account's root user as principal: IAM administrators of the account can then administer keys. */
+/**
+ * Returns the ARN of the account root. As a policy's principal it delegates to IAM, so that, for example, the account's
+ * IAM administrators can administer keys.
+ */
 export function rootArn(config: StackConfig): string {
   return arn(config, "iam", "root", "");
 }
 
 /**
- * The AWS cloud controller recognises the cluster's resources by this tag. It exits if its own instance has no such
- * tag, and doesn't count a node without one as the cluster's. The tag's key contains the cluster's name.
+ * Returns the tag by which the AWS cloud controller recognizes the cluster's resources. The controller exits if its own
+ * instance lacks the tag, and doesn't count an untagged node as part of the cluster. The tag's key contains the
+ * cluster's name.
  */
 export function clusterTags(config: Pick<StackConfig, "environment">): Readonly<Record<string, string>> {
   return { [`kubernetes.io/cluster/${physicalName(config)}`]: "owned" };
 }
 
-/** Tags for every taggable resource. `Name` is added per resource and may change freely. */
+/** Returns the tags for every taggable resource. The `Name` tag is added for each resource and may change freely. */
 export function baseTags(config: StackConfig): Readonly<Record<string, string>> {
   return {
     ...config.tags,
@@ -55,12 +62,12 @@ export function baseTags(config: StackConfig): Readonly<Record<string, string>> 
   };
 }
 
-/** The domain of the private DNS names that EC2 gives instances, which are the nodes' names. */
+/** Returns the domain of the private DNS names that EC2 gives instances, which are also the nodes' names. */
 export function getNodeDomain(region: string): string {
   return region === "us-east-1" ? "ec2.internal" : `${region}.compute.internal`;
 }
 
-/** The bucket of Pulumi's state. */
+/** Returns the name of the S3 bucket that holds Pulumi's state. */
 export function nameStateBucket({ account, environment }: Pick<StackConfig, "account" | "environment">): string {
   return account.stateBucket ?? `palisade-state-${environment}-${account.id}`;
 }

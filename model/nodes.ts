@@ -1,4 +1,7 @@
-/** Control planes with fixed identities and addresses, and worker groups, one per pool and zone. */
+/**
+ * Plans the control plane nodes, which have fixed identities and addresses, and one worker group for each pool and
+ * zone.
+ */
 
 import { isEnabled } from "../config/schema/add-ons-schema";
 import { DEFAULT_ETCD_QUOTA_GIB } from "../config/schema/node-schema";
@@ -11,31 +14,34 @@ import { type NetworkPlan, segmentOf, zoneKeyOf } from "./network/network";
 import type { SubnetPlan } from "./network/segments";
 
 export interface ControlPlaneNodePlan {
-  /** "a", "b", "c", ...: fixed for life. */
+  /** The letter that identifies the node ("a", "b", "c" and so on). It never changes. */
   readonly identity: string;
   readonly name: string;
   readonly zone: string;
   readonly zoneKey: string;
-  /** IPv4 address in the zone's control-plane subnet. It stays the same when the instance is replaced. */
+  /** The node's IPv4 address in the zone's control plane subnet. It stays the same when the instance is replaced. */
   readonly address: string;
-  /** Its zone is `account.unavailableZone`. */
+  /** True if the node's zone is `account.unavailableZone`. */
   readonly isUnavailable?: true;
 }
 
 export interface ControlPlanePlan {
-  /** In the order of their identities, which is also the order in which they change. */
+  /** The control plane nodes in the order of their identities, which is also the order in which they are changed. */
   readonly nodes: readonly ControlPlaneNodePlan[];
   readonly instanceType: string;
   readonly image: Image;
   readonly architecture: "amd64" | "arm64";
   readonly volume: Volume;
   readonly terminationProtection: boolean;
-  /** Whether the provider may lift that protection to replace an instance. Only where the destroy guard refuses a destroy instead. */
+  /**
+   * Whether the provider may lift termination protection to replace an instance. This is true only where the destroy
+   * guard rejects a destroy instead.
+   */
   readonly liftsProtection?: boolean;
 }
 
 export interface WorkerGroupPlan {
-  /** "<pool>-<zoneKey>": stable key for logical names. */
+  /** The group's stable key for Pulumi logical names: "<pool>-<zoneKey>". */
   readonly key: string;
   readonly pool: string;
   readonly name: string;
@@ -45,11 +51,11 @@ export interface WorkerGroupPlan {
   readonly image: Image;
   readonly architecture: "amd64" | "arm64";
   readonly volume: Volume;
-  /** Further types that the group may launch. */
+  /** The instance types that the group may launch besides `instanceType`. */
   readonly additionalInstanceTypes?: readonly string[];
-  /** Share of spot instances. */
+  /** The percentage of the group's instances that are Spot Instances. */
   readonly spotPercent: number;
-  /** This zone's share of the pool's totals. */
+  /** The group's minimum size. Like `size` and `max`, it is this zone's share of the pool's total. */
   readonly min: number;
   readonly size: number;
   readonly max: number;
@@ -59,12 +65,15 @@ export interface WorkerGroupPlan {
 
 const IDENTITIES = ["a", "b", "c", "d", "e"] as const;
 /**
- * First control-plane address in a subnet. AWS reserves 0 to 3. The other lower ones stay free for what people add
- * manually in an incident.
+ * The offset of the first control plane address in a subnet. AWS reserves the offsets 0 to 3. The other lower addresses
+ * stay free for what users add manually in an incident.
  */
 const FIRST_ADDRESS = 10;
 
-/** One node per identity. `controlPlane.placement` chooses the zones; without it they're assigned in turn. */
+/**
+ * Plans one control plane node for each identity. `controlPlane.placement` chooses the zones. Without it, the zones are
+ * assigned in turn.
+ */
 export function planControlPlaneNodes(config: StackConfig, network: NetworkPlan): readonly ControlPlaneNodePlan[] {
   const subnets = segmentOf(network, "control-plane").subnets;
   return IDENTITIES.slice(0, config.controlPlane.count).map((identity, index): ControlPlaneNodePlan => {
@@ -74,7 +83,8 @@ export function planControlPlaneNodes(config: StackConfig, network: NetworkPlan)
       name: physicalName(config, "control-plane", identity),
       zone,
       zoneKey,
-      // By identity, not by place in the subnet: a member that moves to another zone then never finds its address in use there.
+      // The address depends on the node's identity, not on its position in the subnet, so that a node that moves to
+      // another zone never finds its address in use.
       address: addressAt(cidr, FIRST_ADDRESS + index),
       ...(zone === config.account.unavailableZone ? { isUnavailable: true } : {}),
     };
@@ -108,8 +118,8 @@ function subnetOf(subnets: readonly SubnetPlan[], zone: string): SubnetPlan {
 }
 
 /**
- * One group for each pool and zone, instead of one over all zones. A replaced node then stays in its zone, and so do
- * its volumes. Groups without nodes exist too, so that a larger pool only needs a larger number.
+ * Plans one worker group for each pool and zone, instead of one group over all zones. A replaced node then stays in its
+ * zone, and so do its volumes. Empty groups are planned too, so that growing a pool only changes a number.
  */
 export function planWorkers(config: StackConfig, network: NetworkPlan): readonly WorkerGroupPlan[] {
   const zones = segmentOf(network, "worker").subnets.map(({ zone }) => zone);
@@ -148,15 +158,16 @@ function groupOf(
 }
 
 /**
- * The share of `total` for one of `parts`. Earlier zones get the remainder. A larger total never makes a share smaller,
- * so min ≤ size ≤ max holds in each zone. An unavailable zone has the index -1.
+ * Returns the share of `total` for the zone at `index`, out of `parts` zones. Earlier zones get the remainder. A larger
+ * total never makes a share smaller, so min ≤ size ≤ max is true in each zone. An unavailable zone has the index -1,
+ * and gets 0.
  */
 function share(total: number, parts: number, index: number): number {
   if (index < 0) return 0;
   return Math.floor(total / parts) + (index < total % parts ? 1 : 0);
 }
 
-/** Whether any pool may change its size by itself. */
+/** Returns whether the cluster autoscaler is enabled and may resize at least one worker pool. */
 export function scales(config: StackConfig): boolean {
   return isEnabled(config, "cluster-autoscaler") && config.workers.some(({ min, max }) => min < max);
 }

@@ -1,4 +1,6 @@
-/** The whole plan as one frozen value: plain data, computed from the configuration and known before anything is created. */
+/**
+ * Builds the plan: one frozen value of plain data, which is computed from the configuration before anything is created.
+ */
 
 import type { Problem } from "../config/error";
 import { isEnabled } from "../config/schema/add-ons-schema";
@@ -60,29 +62,33 @@ import { SECRETS_RESERVE, userDataProblems } from "./user-data";
 import { findStackFileWarnings } from "./warnings";
 
 /**
- * Everything that an environment has, as plain data. Each component takes its part, such as `plan.network`.
+ * The description of everything in an environment, as plain data. Each component takes its part, such as
+ * `plan.network`.
  * @opaque
  */
 export interface Plan {
   readonly project: string;
   readonly environment: string;
-  /** "palisade-<environment>": prefix of every physical name and console name. */
+  /** The prefix of every physical name and console name: "palisade-<environment>". */
   readonly prefix: string;
-  /** Suffix of the environment's own Auto Scaling service-linked role. */
+  /** The suffix of the environment's own Auto Scaling service-linked role. */
   readonly autoscalingRoleSuffix: string;
   readonly account: { readonly id: string; readonly region: string; readonly zones: readonly string[] };
   readonly versions: { readonly talos: string; readonly kubernetes: string; readonly schematic: string };
   readonly tags: Readonly<Record<string, string>>;
-  /** Additional tags for what the AWS cloud controller looks at: instances, their security groups, and load balancer subnets. */
+  /**
+   * The additional tags for the resources that the AWS cloud controller reads: instances, their security groups, and
+   * load balancer subnets.
+   */
   readonly clusterTags: Readonly<Record<string, string>>;
   readonly network: NetworkPlan;
   readonly dns: DnsPlan;
   readonly flows: readonly Flow[];
   readonly securityGroups: readonly SecurityGroupPlan[];
   readonly networkAcls: readonly NetworkAclPlan[];
-  /** Firewall of a control plane that has no machine configuration yet. This is its user data. */
+  /** The host firewall of a control plane node that has no machine configuration yet. It is the node's user data. */
   readonly bootFirewall: readonly HostFirewallDocument[];
-  /** What machine configurations are made of, without their secrets. */
+  /** The inputs of the machine configurations, without their secrets. */
   readonly machines: MachinePlan;
   readonly secrets: SecretsPlan;
   readonly endpoints: EndpointsPlan;
@@ -92,43 +98,54 @@ export interface Plan {
   readonly audit: AuditPlan;
   readonly controlPlane: ControlPlanePlan;
   readonly reconcile: ReconcilePlan;
-  /** Undefined if nothing is saved. */
+  /** The plan of the backups, or undefined if backups are turned off. */
   readonly backups?: BackupsPlan;
-  /** Undefined unless the environment takes over, or has taken over, the applications of another. */
+  /**
+   * The standby settings. They are undefined unless the environment takes over, or has taken over, the applications of
+   * another environment.
+   */
   readonly standby?: StackConfig["standby"];
   readonly talosAccess: TalosAccessPlan;
   readonly logAlarms: readonly LogAlarmPlan[];
   readonly workers: readonly WorkerGroupPlan[];
   readonly apiLoadBalancers: readonly ApiLoadBalancerPlan[];
-  /** Empty if nobody outside the cluster may reach applications. */
+  /** The gateways of applications. The list is empty if nobody outside the cluster may reach applications. */
   readonly gateways: readonly GatewayPlan[];
-  /** The first of `gateways`. */
+  /** The first entry of `gateways`. */
   readonly applications?: GatewayPlan;
   readonly access: AccessPlan;
   readonly addOns: AddOnsPlan;
-  /** The same for the previous minor version of Kubernetes, which a held control plane may still run. */
+  /**
+   * The add-ons for the previous minor version of Kubernetes, which the control plane may still run while its upgrade
+   * is held back.
+   */
   readonly addOnsBeforeUpgrade: AddOnsPlan;
-  /** The optional parts that are turned off, or that need one that is. */
+  /** The optional parts that are turned off, or that need a part that is turned off. */
   readonly disabledParts: readonly PartName[];
   readonly images: readonly ImageReference[];
   readonly warnings: readonly string[];
-  /** Instance types that only AWS can check. */
+  /** The instance types whose family this release doesn't know, so that only AWS can check them. */
   readonly unknownTypes: readonly UnknownType[];
-  /** What policy rules need to know about the configuration. Registered as outputs of the root component. */
+  /**
+   * The settings that the policies need from the configuration. They are registered as outputs of the root component.
+   */
   readonly facts: {
     readonly adminCidrs: readonly string[];
     readonly apiAllowListCidrs: readonly string[];
-    /** Those that no policy misses. */
+    /** The disabled optional parts whose missing resources no other policy would report. */
     readonly disabledParts: readonly PartName[];
     readonly disposable: boolean;
     readonly imageSources: readonly string[];
-    /** Address blocks of the matrix' outside peers, without those that may be anywhere. */
+    /**
+     * The CIDR blocks of the port matrix's external peers, except the peers whose addresses the configuration doesn't
+     * define.
+     */
     readonly networks: Readonly<Record<string, readonly string[]>>;
-    /** Segment of each role's interfaces. */
+    /** The subnet tier of each role's network interfaces. */
     readonly segments: Readonly<Partial<Record<Role, SegmentName>>>;
     readonly deletionProtection: boolean;
     readonly administratorGroups: readonly string[];
-    /** `policy`: account.deployPermissions as a policy document. */
+    /** The deploy role's settings. `policy` is `account.deployPermissions` as an IAM policy document. */
     readonly deployRole: { readonly hasBoundary: boolean; readonly policy?: string };
     readonly nodeImages: NodeImages;
     readonly scraper?: Scraper;
@@ -139,7 +156,8 @@ export interface Plan {
 }
 
 /**
- * Reports where a valid configuration exceeds an AWS limit or has an invalid patch. Pass it to `loadConfig`.
+ * Reports the problems of a configuration that the schema can't find, such as an exceeded AWS limit or an invalid
+ * patch. Pass this function to `loadConfig`.
  * @param config A configuration that matches the schema.
  */
 export function planProblems(config: StackConfig): readonly Problem[] {
@@ -148,7 +166,7 @@ export function planProblems(config: StackConfig): readonly Problem[] {
   const quotas = findQuotaProblems(config, network, flows);
   const machines = planMachines(config, network, flows);
   const patchProblems = findPatchProblems(machines);
-  // Patches with a problem yield no configuration to measure.
+  // The workers' user data isn't measured if a patch has a problem, because there is then no configuration to measure.
   const { cluster, workers } = patchProblems.length > 0 ? { ...machines, workers: [] } : machines;
   const configurationKeys = workers.map(configurationKey);
   return [
@@ -161,7 +179,7 @@ export function planProblems(config: StackConfig): readonly Problem[] {
     ...checkPodFit(config).problems,
     ...(patchProblems.length > 0 ? patchProblems : checkPatchNeeds(config, machines).problems),
     ...userDataProblems("palisade:controlPlane", planBootFirewall(config, network, flows)),
-    // One for each kind of node: only the first of several pools that are alike.
+    // Of several pools with the same machine configuration, only the first is measured.
     ...workers.flatMap((node, index) =>
       configurationKeys.indexOf(configurationKey(node)) < index
         ? []
@@ -175,14 +193,14 @@ export function planProblems(config: StackConfig): readonly Problem[] {
 }
 
 /**
- * Computes the plan. Pure: the same configuration always gives the same result, byte for byte.
+ * Computes the plan. The function is pure: the same configuration always gives the same result, byte for byte.
  * @param config The `config` that `loadConfig` returned.
  */
 export function buildPlan(config: StackConfig): Plan {
   return freeze(defined(planOnDemand(config)) as Plan);
 }
 
-/** Computes each part when it is first read, so that only the keys of that part must be valid. */
+/** Returns a plan that computes each part when the part is first read, so that only that part's keys must be valid. */
 export function planOnDemand(config: StackConfig): Plan {
   const plan = {} as Plan;
   const findPrevious = (): string => `1.${minorOf(config.kubernetes.version) - 1}.0`;

@@ -1,4 +1,4 @@
-/** Checks that the pods of Talos and the add-ons fit on the nodes, by their requests. */
+/** Checks that the pods of Talos and of the add-ons fit on the nodes, by their resource requests. */
 import type { Problem } from "../config/error";
 import { render, renderPath } from "../config/read/secret-text";
 import { architectureOf, estimateSize, familyOf, isBurstable } from "../config/schema/instance-type";
@@ -7,19 +7,28 @@ import { planAddOns } from "./add-ons/plan";
 import { type Amounts, addUp, listPlannedPods, type PlannedPods } from "./add-ons/requests";
 import { planNetwork } from "./network/network";
 
-/** Talos' `systemReserved` (KubeletSystemReserved* in its constants), and the kubelet's eviction threshold of 100 MiB. */
+/**
+ * The CPU (millicores) and memory (MiB) that pods can't use on a node: Talos' `systemReserved` (KubeletSystemReserved*
+ * in its constants), and the kubelet's eviction threshold of 100 MiB.
+ */
 export const RESERVED = {
   controlPlane: { cpu: 50, memory: 512 + 100 },
   worker: { cpu: 50, memory: 384 + 100 },
 } as const;
-/** The API server, the controller manager and the scheduler (Talos' k8stemplates). */
+/** The summed requests of the API server, the controller manager and the scheduler (from Talos' k8stemplates). */
 export const STATIC_PODS: Amounts = { cpu: 200 + 50 + 10, memory: 512 + 256 + 64 };
-/** The share of an instance's memory that the kernel doesn't report, as Karpenter estimates it. Only warnings use it. */
+/**
+ * The share of an instance's memory that the kernel doesn't report, as Karpenter estimates it. It affects only warnings
+ * and the suggested instance type.
+ */
 const MEMORY_OVERHEAD = 0.075;
-/** Above this share of what is allocatable, the extra pod of a rollout may evict others. */
+/** The share of a node's allocatable resources above which the extra pod of a rollout may evict other pods. */
 const TIGHT = 0.9;
 
-/** Helm values and Talos patches that may move pods, or change what Talos requests and reserves. */
+/**
+ * The patterns of Helm values that may move pods, and of Talos patches that may change what Talos requests and
+ * reserves.
+ */
 const MOVES_PODS = /"(?:nodeSelector|tolerations|affinity)"|"(?:enabled|create)":false/;
 const CHANGES_TALOS = /resources|system-?reserved|eviction-?hard/i;
 
@@ -32,20 +41,21 @@ interface NodeGroup {
   readonly path: readonly PropertyKey[];
   readonly instanceType: string;
   readonly reserved: Amounts;
-  /** On the fullest node, at least, if each add-on has one pod. */
+  /** A lower bound for the requests on the fullest node, if each add-on runs one pod. */
   readonly least: Amounts;
-  /** The same with all replicas. */
+  /** A lower bound for the requests on the fullest node, if each add-on runs all its replicas. */
   readonly planned: Amounts;
   readonly isPatched: boolean;
 }
 
 export interface PodFit {
-  /** Nodes on which an add-on could never get a pod. */
+  /** The instance types on which an add-on could never get a pod. */
   readonly problems: readonly Problem[];
-  /** Tight fits, and those that depend on something that isn't known. */
+  /** The instance types on which the pods barely fit, or whose fit depends on something that isn't known. */
   readonly warnings: readonly Problem[];
 }
 
+/** Checks that Palisade's own pods fit on the instance types of the control plane and of each worker pool. */
 export function checkPodFit(config: StackConfig): PodFit {
   const mayMovePods = Object.values(config.addOns ?? {}).some(
     (addOn) => addOn !== undefined && "values" in addOn && MOVES_PODS.test(JSON.stringify(addOn.values ?? {})),
@@ -73,7 +83,7 @@ function listNodeGroups(config: StackConfig): readonly NodeGroup[] {
   const pods = listPlannedPods(planAddOns(config, planNetwork(config)));
   const daemons = pods.filter(({ kind }) => kind === "DaemonSet");
   const onWorkers = addUp(daemons.filter(({ nodes }) => nodes !== "control-plane").map(({ requests }) => requests));
-  // CoreDNS can run on any node.
+  // Only Deployments that are bound to control plane nodes count. CoreDNS doesn't, because it can run on any node.
   const controllers = pods.filter(({ kind, nodes }) => kind === "Deployment" && nodes === "control-plane");
   const onControlPlane = (mostReplicas: number): Amounts =>
     addUp([
@@ -91,7 +101,7 @@ function listNodeGroups(config: StackConfig): readonly NodeGroup[] {
       planned: onControlPlane(Number.POSITIVE_INFINITY),
       isPatched: isPatched(patches?.controlPlane),
     },
-    // Additional types have the size of this one.
+    // Only a pool's main instance type is checked, because its additional types have the same size.
     ...workers.map(({ instanceType }, index) => ({
       path: ["workers", index, "instanceType"],
       instanceType,
@@ -103,7 +113,10 @@ function listNodeGroups(config: StackConfig): readonly NodeGroup[] {
   ];
 }
 
-/** However the pods are scheduled, one node gets at least the average, and one the largest pod. */
+/**
+ * Returns a lower bound for the pods' requests on the fullest node. However the pods are scheduled, some node gets at
+ * least the average, and some node gets the largest pod.
+ */
 function spread(pods: readonly PlannedPods[], mostReplicas: number, nodes: number): Amounts {
   const compute = (resource: keyof Amounts): number => {
     const running = pods.filter(({ replicas }) => replicas > 0);
@@ -118,7 +131,7 @@ function computeAllocatable(instanceType: string, reserved: Amounts, overhead: n
   return { cpu: vCpus * 1000 - reserved.cpu, memory: Math.floor(memoryMiB * (1 - overhead)) - reserved.memory };
 }
 
-/** Empty if the requests take no more than this share. */
+/** Describes the requests that exceed `share` of the allocatable resources. Returns an empty string if none does. */
 function describeExcess(requests: Amounts, allocatable: Amounts, share: number, bound: string): string {
   return RESOURCES.filter(({ resource }) => requests[resource] > share * allocatable[resource])
     .map(
@@ -127,7 +140,10 @@ function describeExcess(requests: Amounts, allocatable: Amounts, share: number, 
     .join(" and ");
 }
 
-/** The smallest size that gets no warning: in the same family if its sizes are known, or else a general-purpose one. */
+/**
+ * Suggests the smallest instance size that gets no warning: in the same family if its sizes are known, or else in a
+ * general-purpose family.
+ */
 function suggestType({ instanceType, reserved, planned }: NodeGroup): string {
   const sizes = [...(isBurstable(instanceType) ? ["medium"] : []), "large", "xlarge", "2xlarge"];
   const general = architectureOf(instanceType) === "arm64" ? "m7g" : "m7i";

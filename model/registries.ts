@@ -1,4 +1,6 @@
-/** Private ECR repositories that workers pull from, and the registries of the add-ons that also publish on Docker Hub. */
+/**
+ * Lists the private ECR repositories that workers pull from, and chooses the registry and tag of the add-ons' images.
+ */
 
 import type { Problem } from "../config/error";
 import { TALOS_IMAGE_OWNER, TALOS_IMAGE_SCHEMATIC } from "../config/schema/contracts";
@@ -9,10 +11,16 @@ import type { StackConfig } from "../config/schema/schema";
 import { spellDocs } from "../policy/spelling";
 import { partsOf, tagOf } from "./add-ons/release";
 
-/** As in AWS' managed policy AmazonEC2ContainerRegistryPullOnly, without its action for pull-through caches. */
+/**
+ * The IAM actions for pulling from an ECR repository. They follow AWS' managed policy
+ * AmazonEC2ContainerRegistryPullOnly, without its action for pull-through caches.
+ */
 export const ECR_PULL_ACTIONS = ["ecr:BatchGetImage", "ecr:GetDownloadUrlForLayer"] as const;
 
-/** ARN patterns, sorted and without duplicates. Empty if `applications.images` names no ECR registry, or workers don't sign in. */
+/**
+ * Lists the ARN patterns of the ECR repositories that workers pull from, sorted and without duplicates. The list is
+ * empty if `applications.images` names no ECR registry, or if workers don't sign in to ECR.
+ */
 export function listEcrRepositories({ applications, registryMirrors }: StackConfig): readonly string[] {
   if (applications.ecrCredentialProvider === false) return [];
   const arns = listEcrSources(applications.images, registryMirrors).map(
@@ -21,7 +29,10 @@ export function listEcrRepositories({ applications, registryMirrors }: StackConf
   return [...new Set(arns)].sort();
 }
 
-/** The kubelet does not start if its credential provider is missing, and only recorded extensions tell what another AMI has. */
+/**
+ * Warns of worker pools that pull from ECR with a custom AMI whose extensions aren't recorded. The kubelet does not
+ * start if its credential provider is missing, and only recorded extensions show whether a custom AMI has the provider.
+ */
 export function warnOfCustomAmis(config: StackConfig): readonly Problem[] {
   const { applications, talos, workers } = config;
   if (applications.ecrCredentialProvider !== undefined) return [];
@@ -45,21 +56,22 @@ export function warnOfCustomAmis(config: StackConfig): readonly Problem[] {
 }
 
 /**
- * Docker Hub's names of images that are pinned in another registry, because Docker Hub limits anonymous pulls by IP
- * address. Each publisher's release workflow pushes the same manifests to both.
+ * The Docker Hub names of images that Palisade pins in another registry, because Docker Hub limits anonymous pulls by
+ * IP address. Each publisher's release workflow pushes the same manifests to both registries.
  */
 const ON_DOCKER_HUB: Readonly<Record<string, string>> = {
-  // .github/workflows/staging-release.yaml of fluent/fluent-bit
+  // Fluent Bit is pushed to both by .github/workflows/staging-release.yaml of fluent/fluent-bit.
   "ghcr.io/fluent/fluent-bit": "docker.io/fluent/fluent-bit",
-  // .github/workflows/publish.yml of aquasecurity/kube-bench
+  // kube-bench is pushed to both by .github/workflows/publish.yml of aquasecurity/kube-bench.
   "public.ecr.aws/aquasecurity/kube-bench": "docker.io/aquasec/kube-bench",
-  // .github/workflows/reusable_publish_docker.yaml of falcosecurity/falco
+  // Falco is pushed to both by .github/workflows/reusable_publish_docker.yaml of falcosecurity/falco.
   "public.ecr.aws/falcosecurity/falco": "docker.io/falcosecurity/falco",
 };
 
 /**
- * A pinned image keeps its name on Docker Hub where the stack file relies on that: a mirror may be the only source, and
- * another name would fall under another rule for signatures.
+ * Returns the reference under which nodes pull a pinned image, with `pins.images` applied. The image keeps its Docker
+ * Hub name if the stack file has a mirror or a signature rule for Docker Hub, because the mirror may be the only
+ * source, and another name would fall under another signature rule.
  */
 export function chooseImageName(config: StackConfig, pinned: string): string {
   const { registryMirrors, talos } = config;
@@ -69,18 +81,22 @@ export function chooseImageName(config: StackConfig, pinned: string): string {
   return image.replace(/^[^:@]+/, (repository) => ON_DOCKER_HUB[repository] ?? repository);
 }
 
-/** The same for both names of an image that is also on Docker Hub. */
+/** Returns an image's repository in a form that is the same for both names of an image that is also on Docker Hub. */
 export function identifyImage(image: string): string {
   const { repository } = partsOf(image);
   return ON_DOCKER_HUB[repository] ?? repository;
 }
 
-/** Takes the tag and digest of `pins.images`. The repository stays, so mirrors and rules for signatures still apply. */
+/**
+ * Replaces an image's tag and digest with those of its entry in `pins.images`, if it has one. The repository stays, so
+ * that mirrors and signature rules still apply.
+ */
 export function overrideImage({ pins }: StackConfig, image: string): string {
   const override = pins?.images?.find((one) => identifyImage(one) === identifyImage(image));
   return override === undefined ? image : `${partsOf(image).repository}:${tagOf(override)}`;
 }
 
+/** Applies `pins.images` to each image of a record. */
 export function overrideImages<K extends string>(config: StackConfig, images: Record<K, string>): Record<K, string> {
   const entries = Object.entries<string>(images).map(([part, image]) => [part, overrideImage(config, image)]);
   return Object.fromEntries(entries);

@@ -1,4 +1,7 @@
-/** Secrets Manager: the cluster's secrets bundle and the configuration of each control plane, with the roles that may read them. */
+/**
+ * Plans the Secrets Manager secrets (the cluster's secrets bundle, and each control plane node's machine configuration)
+ * and the roles that may read them.
+ */
 import type { StackConfig } from "../config/schema/schema";
 import { deployRoleArns, type KeyPurpose, roleArnOf } from "./arns";
 import { deny, type PolicyDocument, policy } from "./iam/iam-document";
@@ -6,33 +9,44 @@ import { pathName } from "./names";
 import { planNetwork } from "./network/network";
 import { planControlPlane } from "./nodes";
 
-/** Prefixes of names below "/palisade/<environment>/". None is a prefix of another. */
+/**
+ * The name prefix of the secrets bundle's secret, below "/palisade/<environment>/". Neither this prefix nor that of the
+ * machine configurations may begin with the other.
+ */
 export const BUNDLE_SECRET = "talos-secrets";
 export const MACHINE_CONFIG_SECRET = "machine-config";
 
 export interface SecretPlan {
-  /** "/palisade/<environment>/<key>-". AWS adds a suffix, so that a rebuild doesn't clash with a secret that is still being deleted. */
+  /**
+   * The secret's name prefix: "/palisade/<environment>/<key>-". A suffix is added, so that a rebuild doesn't clash with
+   * a secret that is still being deleted.
+   */
   readonly namePrefix: string;
   readonly description: string;
   readonly keyPurpose: Extract<KeyPurpose, "secrets" | "machine-configs">;
-  /** Resource policy: nobody else can read the secret, even if they may administer it. */
+  /**
+   * The secret's resource policy. Only the named roles can read the secret, even if other principals may administer it.
+   */
   readonly policy: PolicyDocument;
-  /** Days between deletion and loss. AWS allows 7 to 30. */
+  /** The days for which a deleted secret can be recovered. AWS allows 7 to 30. */
   readonly recoveryWindowDays: number;
 }
 
 export interface SecretsPlan {
   readonly bundle: SecretPlan;
-  /** By the control plane's identity. */
+  /** The secrets of the machine configurations, keyed by the control plane node's identity. */
   readonly machineConfigs: Readonly<Record<string, SecretPlan>>;
   /**
-   * Pulumi `protect` for the bundle: without the bundle no node can join and no backup can be read. Configurations can
-   * be created from it again.
+   * Whether the secrets bundle gets Pulumi's `protect` option. Without the bundle, no node can join and no backup can
+   * be read. The machine configurations can be created from the bundle again.
    */
   readonly protect: boolean;
 }
 
-/** The roles that run Pulumi read the bundle back, the backup function saves it, and the issuer signs for kubectl. */
+/**
+ * Lists the ARNs of the roles that may read the secrets bundle. The deploy roles read it back, the backup Lambda
+ * function saves it, and the talosconfig Lambda function signs kubectl certificates with it.
+ */
 export function bundleReaders(config: StackConfig): readonly string[] {
   return [
     ...deployRoleArns(config),
@@ -41,6 +55,7 @@ export function bundleReaders(config: StackConfig): readonly string[] {
   ];
 }
 
+/** Lists the ARNs of the roles that may read the machine configurations of control plane nodes. */
 export function machineConfigReaders(config: StackConfig): readonly string[] {
   return [...deployRoleArns(config), roleArnOf(config, "provisioning")];
 }
@@ -82,9 +97,12 @@ function secret(
 }
 
 /**
- * Contains only denials: the readers' own policies allow. For TLS requests from this account only reading is denied, so
- * nobody is locked out of administering the secret. For an assumed role, aws:PrincipalArn is the role's ARN. For a
- * service that calls on someone's behalf, it's that person's or role's.
+ * Builds a secret's resource policy. It has only Deny statements, because the readers' own IAM policies allow the
+ * access. For TLS requests from this account only reading is denied, so nobody is locked out of administering the
+ * secret.
+ *
+ * For an assumed role, aws:PrincipalArn is the role's ARN. For a service that calls on behalf of a user or role, it is
+ * the ARN of that user or role.
  */
 function secretPolicy(config: StackConfig, readers: readonly string[]): PolicyDocument {
   const reading = ["secretsmanager:BatchGetSecretValue", "secretsmanager:GetSecretValue"];

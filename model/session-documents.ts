@@ -1,6 +1,7 @@
 /**
- * SSM session documents for the bastion. Their names include the environment. SSM-SessionManagerRunShell, which
- * sessions without a document use, applies to the whole account and region, so it's left alone.
+ * Plans the SSM session documents for the bastion, whose names include the environment. Palisade doesn't change
+ * SSM-SessionManagerRunShell, which sessions without a document use, because it applies to the whole account and
+ * region.
  */
 import type { StackConfig } from "../config/schema/schema";
 import { keyAlias, logGroupName } from "./arns";
@@ -13,13 +14,13 @@ import { planControlPlaneNodes } from "./nodes";
 export interface SessionDocumentPlan {
   readonly key: "shell" | "tunnel";
   readonly name: string;
-  /** Content of an SSM Session document. */
+  /** The content of the SSM Session document. */
   readonly content: Readonly<Record<string, unknown>>;
 }
 
-/** Minutes without input after which a shell ends. SSM allows 1 to 60. */
+/** The minutes without input after which a shell session ends. SSM allows 1 to 60. */
 const IDLE_MINUTES = 20;
-/** Minutes after which a shell always ends. SSM allows 1 to 1440. */
+/** The maximum duration of a shell session, in minutes. SSM allows 1 to 1440. */
 const LONGEST_MINUTES = 60;
 const KUBERNETES_API_PORT = 6443;
 const TALOS_API_PORT = 50000;
@@ -31,7 +32,10 @@ export function planSessionDocuments(config: StackConfig, network: NetworkPlan):
   ];
 }
 
-/** A shell whose log reaches the log group line by line, encrypted end to end with the logs key. */
+/**
+ * Builds the document for shell sessions. A session is streamed to the log group line by line, and encrypted end to end
+ * with the logs key.
+ */
 function shell(config: StackConfig): Readonly<Record<string, unknown>> {
   return {
     schemaVersion: "1.0",
@@ -44,7 +48,8 @@ function shell(config: StackConfig): Readonly<Record<string, unknown>> {
       cloudWatchLogGroupName: logGroupName(config, "sessions"),
       cloudWatchEncryptionEnabled: true,
       cloudWatchStreamingEnabled: true,
-      // KMS accepts an alias wherever it accepts a key, and the alias is known before the key exists. Not yet tried in a real session.
+      // The key is named by its alias, which is known before the key exists. KMS accepts an alias wherever it accepts a
+      // key. This has not yet been tried in a real session.
       kmsKeyId: arn(config, "kms", keyAlias(config, "logs")),
       idleSessionTimeout: String(IDLE_MINUTES),
       maxSessionDuration: String(LONGEST_MINUTES),
@@ -54,8 +59,9 @@ function shell(config: StackConfig): Readonly<Record<string, unknown>> {
 }
 
 /**
- * Port forwarding only to what the port matrix lets administrators reach. Session Manager doesn't log the contents of a
- * forwarded port. CloudTrail records who opened it and where to, and the audit logs of the two APIs have the rest.
+ * Builds the document for port-forwarding sessions, which allows only the hosts and ports that the port matrix lets
+ * administrators reach. Session Manager doesn't log forwarded traffic. CloudTrail records who opened a session and
+ * where to, and the audit logs of the Kubernetes and Talos APIs record the rest.
  */
 function tunnel(config: StackConfig, network: NetworkPlan): Readonly<Record<string, unknown>> {
   return {
@@ -91,6 +97,10 @@ function tunnel(config: StackConfig, network: NetworkPlan): Readonly<Record<stri
   };
 }
 
+/**
+ * Builds a regular expression that matches the API's name, the addresses of control plane nodes, and the addresses of
+ * the worker tier.
+ */
 function hostPattern(config: StackConfig, network: NetworkPlan): string {
   const exact = [planDns(config).apiName, ...planControlPlaneNodes(config, network).map(({ address }) => address)];
   return `^(${[...exact.map(literal), ...segmentOf(network, "worker").cidrs.map(blockPattern)].join("|")})$`;
@@ -100,17 +110,23 @@ function literal(text: string): string {
   return text.replaceAll(".", "\\.");
 }
 
-/** Regular expression for the addresses of a block, in the plain syntax that every engine reads. */
+/**
+ * Builds a regular expression that matches the addresses of a CIDR block, in the plain syntax that every engine
+ * supports.
+ */
 function blockPattern(cidr: string): string {
   const first = addressAt(cidr, 0).split(".").map(Number);
   const last = addressAt(cidr, cidrSize(cidr) - 1)
     .split(".")
     .map(Number);
-  // In a CIDR block, every part runs through its whole range independently.
+  // Each octet gets its own pattern, because the octets of a CIDR block run through their ranges independently.
   return first.map((lowest, index) => `(${partPattern(lowest, last[index] ?? lowest).join("|")})`).join("\\.");
 }
 
-/** Numbers from `lowest` to `highest`, grouped by tens: 120 to 137 is 12[0-9], 13[0-7]. */
+/**
+ * Builds the patterns that match the numbers from `lowest` to `highest`, grouped by tens. For example, 120 to 137 gives
+ * 12[0-9] and 13[0-7].
+ */
 function partPattern(lowest: number, highest: number): readonly string[] {
   if (lowest === highest) return [String(lowest)];
   const patterns: string[] = [];

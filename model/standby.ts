@@ -1,27 +1,33 @@
-/** What a standby does differently from the environment whose applications it takes over. */
+/**
+ * Plans what a standby does differently from the primary, which is the environment whose applications it takes over.
+ */
 import { type EcrSource, listEcrSources } from "../config/schema/ecr";
 import { type Gateway, listGateways } from "../config/schema/gateways";
 import type { StackConfig } from "../config/schema/schema";
 import { physicalName, roleArn } from "./names";
 
-/** Replaces the beginning of a value. */
+/** A replacement of the prefix `from` with `to` in a value, such as an image reference. */
 export interface Redirection {
   readonly from: string;
   readonly to: string;
 }
 
+/** The replacements that point a pod's images and environment variables at the standby instead of the primary. */
 export interface Redirections {
   readonly images: readonly Redirection[];
-  /** For the environment variables with these names. */
+  /** The replacements in the values of the environment variables that `names` lists. */
   readonly variables: readonly (Redirection & { readonly names: readonly string[] })[];
 }
 
-/** The error with which the program of a waiting standby ends. `palisade up` takes it for a success. */
+/**
+ * Returns the error message with which the program of a standby ends before a failover. The `up` command treats this
+ * error as a success.
+ */
 export function describeWaiting(environment: string): string {
   return `${environment} is a standby: its cluster is deployed, and the program's own resources wait for the failover`;
 }
 
-/** Returns what pods may name of the primary, and what they should use instead. */
+/** Plans the replacements for the primary's ECR registries, pod roles and region, which pods may refer to. */
 export function planRedirections(config: StackConfig): Redirections {
   const { account, standby } = config;
   const region = standby?.region === account.region ? undefined : standby?.region;
@@ -37,9 +43,9 @@ export function planRedirections(config: StackConfig): Redirections {
 }
 
 /**
- * Redirects each source of `applications.images` in the primary's region whose replica the list has too. Admission would
- * reject any other, although the original may work. The replica is in the source's own account, or in the standby's if
- * the primary is in another one.
+ * Plans a replacement for each source of `applications.images` in the primary's region whose replica is in that list
+ * too. Admission would reject any other replica, although the original image may work. The replica is in the source's
+ * own account, or in the standby's account if the primary is in another account.
  */
 function planImageRedirections(config: StackConfig, oldRegion: string): readonly Redirection[] {
   const { account, applications, registryMirrors } = config;
@@ -57,7 +63,10 @@ function planImageRedirections(config: StackConfig, oldRegion: string): readonly
     });
 }
 
-/** Sorts the gateways' names by who writes their records. The plan of a standby has none until it is active. */
+/**
+ * Groups the gateways' DNS names by who writes their records. It reads the configuration, because a standby's plan has
+ * no records until the standby is active.
+ */
 export function sortGatewayNames({
   applications,
 }: StackConfig): Readonly<Record<Gateway["dnsRecord"], readonly string[]>> {

@@ -1,4 +1,4 @@
-/** Pulumi's state, in the format of `pulumi stack export`, and the parts of a URN. */
+/** Defines the types of Pulumi's state, in the format of `pulumi stack export`, and reads the parts of a URN. */
 import { isObject } from "../config/read/schema-walk";
 
 /** A property value in Pulumi's wire format: plain JSON, with marked objects for secrets and a marked string for unknown values. */
@@ -12,21 +12,21 @@ export type PropertyValue =
 
 export type PropertyMap = { readonly [key: string]: PropertyValue };
 
-/** Pulumi's ResourceV3. Pulumi leaves out empty fields. */
+/** A resource in Pulumi's state (Pulumi's ResourceV3). Pulumi leaves out empty fields. */
 export interface StateResource {
   readonly urn: string;
   readonly type: string;
   readonly custom?: boolean;
-  /** Missing for components, and if a preview doesn't know it yet. */
+  /** The resource's ID. It is missing for components, and if a preview doesn't know the ID yet. */
   readonly id?: string;
   readonly inputs?: PropertyMap;
   readonly outputs?: PropertyMap;
   readonly parent?: string;
-  /** "<urn of the provider resource>::<its id>". */
+  /** The reference to the resource's provider: "<URN of the provider resource>::<its ID>". */
   readonly provider?: string;
   readonly dependencies?: readonly string[];
   readonly propertyDependencies?: Readonly<Record<string, readonly string[]>>;
-  /** It is only read, and not managed. */
+  /** True if Pulumi only reads the resource and doesn't manage it. */
   readonly external?: boolean;
   readonly protect?: boolean;
   readonly retainOnDelete?: boolean;
@@ -37,18 +37,19 @@ export interface StateResource {
   readonly aliases?: readonly string[];
   readonly deletedWith?: string;
   readonly importID?: string;
-  /** The place in the program that created it, if positions were asked for. */
+  /** The position in the program's source that created the resource, if source positions were requested. */
   readonly sourcePosition?: string;
-  /** If this value differs from the last run's, the resource is replaced. */
+  /** A value that makes Pulumi replace the resource when it differs from the value of the last run. */
   readonly replacementTrigger?: PropertyValue;
-  /** It was replaced, and still has to be deleted. */
+  /** True if the resource was replaced and still has to be deleted. */
   readonly delete?: boolean;
-  /** It was deleted, and its replacement has not been created yet. */
+  /** True if the resource was deleted and its replacement has not been created yet. */
   readonly pendingReplacement?: boolean;
 }
 
+/** An operation on a resource that Pulumi started and has not finished. */
 export interface StateOperation {
-  /** "creating", "updating", "deleting", "reading" or "importing". */
+  /** The kind of operation: "creating", "updating", "deleting", "reading" or "importing". */
   readonly type: string;
   readonly resource: StateResource;
 }
@@ -77,27 +78,29 @@ function isResource(value: unknown): value is StateResource {
   return isObject(value) && typeof value["urn"] === "string" && typeof value["type"] === "string";
 }
 
-/** Reads stack and project from a URN: "urn:pulumi:<stack>::<project>::<types>::<name>". */
+/** Reads the stack and the project from a URN: "urn:pulumi:<stack>::<project>::<types>::<name>". */
 export function ownerOf(urn: string): { readonly stack?: string; readonly project?: string } | undefined {
   return /^urn:pulumi:(?<stack>[^:]+)::(?<project>[^:]+)::[^:]/.exec(urn)?.groups;
 }
 
-/** "network-acls-public". Names may have "::" themselves. */
+/** Returns the resource's name from its URN, such as "network-acls-public". A name may itself contain "::". */
 export function resourceName(urn: string): string {
   return urn.split("::").slice(3).join("::");
 }
 
-/** The types of the resource's parents, and then its own. */
+/** Lists the types in a URN: those of the resource's parents, and then the resource's own type. */
 export function listTypes(urn: string): readonly string[] {
   return (urn.split("::")[2] ?? "").split("$");
 }
 
-/** "aws:ec2/instance:Instance", without the types of its parents. */
+/**
+ * Returns the resource's own type from its URN, such as "aws:ec2/instance:Instance", without the types of its parents.
+ */
 export function typeOf(urn: string): string {
   return listTypes(urn).at(-1) ?? "";
 }
 
-/** `reference`: a resource's `provider`. */
+/** Returns the provider's URN from a provider reference, which is the `provider` field of a resource in the state. */
 export function readProviderUrn(reference: string): string {
   return reference.slice(0, reference.lastIndexOf("::"));
 }

@@ -1,4 +1,7 @@
-/** Buckets: audit trail, backups and the token issuer in the home region, and one replica of the backups in each backup region. */
+/**
+ * Plans the S3 buckets: the audit, backups and token issuer buckets in the home region, and one replica of the backups
+ * in each backup region.
+ */
 
 import { isEnabled } from "../config/schema/add-ons-schema";
 import type { StackConfig } from "../config/schema/schema";
@@ -12,26 +15,33 @@ import { bucketArn, bucketName } from "./names";
 
 export interface BucketPlan {
   readonly key: "audit" | "backups" | "issuer";
-  /** Globally unique name with project, environment, purpose, account and region. At most 63 characters (environment up to 18). */
+  /**
+   * The bucket's globally unique name, with project, environment, purpose, account and region. It has at most 63
+   * characters for environment names of up to 18.
+   */
   readonly name: string;
   readonly arn: string;
   readonly region: string;
   readonly policy: PolicyDocument;
-  /** Whether the policy may open objects to everyone. */
+  /** True if the bucket policy may make objects public. */
   readonly isPublic?: true;
   /**
-   * S3 bucket key: needs fewer KMS calls, but the encryption context becomes the bucket's ARN. Off for the audit
-   * bucket, because the key policy lets CloudTrail encrypt only in its trail's context.
+   * Whether the bucket uses an S3 Bucket Key, which needs fewer KMS calls but makes the bucket's ARN the encryption
+   * context. It is off for the audit bucket, because the key policy lets CloudTrail encrypt only in its trail's
+   * context.
    */
   readonly bucketKey: boolean;
-  /** Default retention in days, in governance mode. If undefined, objects can be locked but aren't by default. */
+  /**
+   * The default Object Lock retention in days, in governance mode. If undefined, objects can be locked but aren't by
+   * default.
+   */
   readonly lockDays?: number;
   readonly lifecycle: {
-    /** Days until the current version expires. If undefined, it never does. */
+    /** The days until an object's current version expires. If undefined, current versions don't expire by default. */
     readonly expireDays?: number;
-    /** The same for the objects with a prefix. */
+    /** The days until current versions expire, keyed by object prefix. */
     readonly generations?: Readonly<Record<string, number>>;
-    /** Days that an overwritten or deleted version is kept. */
+    /** The days for which an overwritten or deleted version is kept. */
     readonly noncurrentExpireDays: number;
     readonly abortMultipartDays: number;
   };
@@ -41,23 +51,26 @@ export interface BackupReplicaPlan {
   readonly region: string;
   readonly bucket: BucketPlan;
   readonly key: KeyPlan;
-  /** Priority of the replication rule, unique within the bucket: the place in `account.backupRegions`, from 1. */
+  /**
+   * The priority of the replication rule, which is unique within the bucket. It is the region's position in
+   * `account.backupRegions`, starting at 1.
+   */
   readonly priority: number;
 }
 
 export interface StoragePlan {
-  /** `audit` exists only if the environment has its own trail. */
+  /** The buckets of the home region. The `audit` bucket exists only if the environment has its own trail. */
   readonly buckets: readonly BucketPlan[];
   readonly replicas: readonly BackupReplicaPlan[];
   readonly secondAccount?: SecondAccountPlan;
-  /** Pulumi `protect` on keys and buckets. */
+  /** Whether KMS keys and buckets get Pulumi's `protect` option. */
   readonly protect: boolean;
 }
 
 const ISSUER = "issuer";
 const ABORT_MULTIPART_DAYS = 7;
 const NONCURRENT_DAYS = 30;
-/** How long deleted or overwritten backups are kept, to leave time to notice a deletion and undo it. */
+/** The days for which deleted or overwritten backups are kept, to leave time to notice a deletion and undo it. */
 const NONCURRENT_BACKUP_DAYS = 90;
 
 function auditBucket(config: StackConfig): BucketPlan {
@@ -73,9 +86,13 @@ function auditBucket(config: StackConfig): BucketPlan {
   };
 }
 
-/** Not a setting, because a wrong period can't be removed from objects that have it. */
+/**
+ * The days for which Object Lock protects a backup. This isn't a setting, because a wrong period can't be removed from
+ * objects that have it.
+ */
 const BACKUP_LOCK_DAYS = 30;
 
+/** Plans the backups bucket of the home region, or its replica in a backup region. */
 export function backupsBucket(config: StackConfig, region: string): BucketPlan {
   const { backups } = config;
   const generations = backups && {
@@ -95,21 +112,25 @@ export function backupsBucket(config: StackConfig, region: string): BucketPlan {
 }
 
 /**
- * Will contain two public files with which others can check service account tokens: the issuer's description and its
- * keys. Every token has its address, so the bucket exists from the start. It stays empty and closed until something
- * outside the cluster needs to check a token.
+ * Plans the bucket for the two public files with which others verify service account tokens: the issuer's discovery
+ * document and its keys. Every token names the bucket's URL as its issuer, so the bucket exists from the start. It
+ * stays empty and closed until something outside the cluster needs to verify a token.
  */
 function issuerBucket(config: StackConfig): BucketPlan {
   return {
     ...nameBucket(config, ISSUER, config.account.region, issuerBucketPolicy),
-    // Without IRSA the bucket stays, so that nobody else can take the name that tokens have as their issuer.
+    // Without IRSA the bucket is private but still exists, so that nobody else can take the name that tokens have as
+    // their issuer.
     ...(isEnabled(config, "irsa") && { isPublic: true }),
     bucketKey: false,
     lifecycle: { noncurrentExpireDays: NONCURRENT_DAYS, abortMultipartDays: ABORT_MULTIPART_DAYS },
   };
 }
 
-/** Address of the issuer's bucket. S3 has the same domain in both partitions that Palisade supports. */
+/**
+ * Returns the URL of the token issuer, which is the address of its bucket. S3 has the same domain in both partitions
+ * that Palisade supports.
+ */
 export function issuerUrl(config: StackConfig): string {
   return `https://${bucketName(config, ISSUER)}.s3.${config.account.region}.amazonaws.com`;
 }

@@ -1,4 +1,7 @@
-/** Short-lived talosconfigs: an IAM role for each role of Talos, the function that issues them, and its key. The daily check of certificates uses that key too. */
+/**
+ * Plans access with short-lived talosconfigs: an IAM role for each Talos role, the Lambda function that issues
+ * talosconfigs, and its signing key. The daily certificate check uses the signing key too.
+ */
 
 import type { StackConfig } from "../config/schema/schema";
 import { deployRoleArns, functionArn, functionName, logGroupArn } from "./arns";
@@ -12,12 +15,13 @@ import { type JobPlan, planJob } from "./jobs";
 import { arn, physicalName, rootArn } from "./names";
 import { listKubectlRoles, TALOS_ROLES, type TalosRole } from "./talos-roles";
 
+/** The number of days before a certificate expires at which the certificate checks start to warn. */
 export const WARNING_DAYS = 30;
-/** Tag of the signing key. */
+/** The tag that identifies the KMS key that signs Talos API certificates. */
 export const SIGNING = { "palisade:purpose": "talosconfig" } as const;
 
 export interface TalosAccessPlan {
-  /** Of the function, and of its key. */
+  /** The name of the talosconfig Lambda function, and of its signing key. */
   readonly name: string;
   readonly keyPolicy: PolicyDocument;
   readonly protect: boolean;
@@ -38,7 +42,7 @@ export function planTalosAccess(config: StackConfig): TalosAccessPlan {
     monitor: planJob(config, "certificate-monitor", {
       description: "Checks certificates, clocks and etcd on every node",
       handler: "certificateMonitor",
-      // Not a rate, which would run at once, before a new cluster is up.
+      // The schedule is a cron expression, because a rate would run at once, before a new cluster is up.
       schedule: "cron(0 8 * * ? *)",
       variables: {
         ENVIRONMENT: config.environment,
@@ -50,14 +54,21 @@ export function planTalosAccess(config: StackConfig): TalosAccessPlan {
   };
 }
 
-/** How the ARN of a session begins if it has one of these roles. */
+/** Returns the prefix of the ARNs of STS sessions that have assumed one of the IAM roles for Talos access. */
 export function sessionPrefix(config: StackConfig): string {
   return arn(config, "sts", `assumed-role/${physicalName(config, "talos-")}`, "");
 }
 
-/** Only Identity Center can make roles with this path. */
+/**
+ * The part of a role's ARN that marks it as an IAM Identity Center role. Only Identity Center can create roles with
+ * this path.
+ */
 const IDENTITY_CENTER = ":role/aws-reserved/sso.amazonaws.com/";
 
+/**
+ * Builds the trust policy of the IAM role for a Talos role. It trusts the deploy roles and the principals in
+ * `access.talos`, with MFA where required.
+ */
 export function talosRoleTrust(config: StackConfig, role: TalosRole): TrustDocument {
   const { talos } = config.access;
   const named = [...deployRoleArns(config), ...talos[role]];
@@ -85,7 +96,9 @@ export function talosRoleTrust(config: StackConfig, role: TalosRole): TrustDocum
   );
 }
 
-/** Asks for a certificate, and reaches nodes through the bastion. */
+/**
+ * Builds the IAM policy with which a user requests a talosconfig, finds nodes, and reaches them through the bastion.
+ */
 export function talosconfigAsking(config: StackConfig): PolicyDocument {
   const tunnel = tunnelGrants(config).map(({ sid, actions, resources, condition }) =>
     allow(sid, actions, resources, condition),
@@ -97,7 +110,7 @@ export function talosconfigAsking(config: StackConfig): PolicyDocument {
   );
 }
 
-/** What kubectl, `status` and `verify` read besides. */
+/** Builds the IAM policy for the additional AWS reads that kubectl and the `status` and `verify` commands need. */
 export function allowDailyWork(config: StackConfig, role: TalosRole): PolicyDocument {
   const groups = (["kubernetes-audit", "gateway"] as const).map((key) => `${logGroupArn(config, key)}*`);
   const auditLog = allow("AuditLog", ["logs:FilterLogEvents"], groups);
@@ -111,7 +124,11 @@ export function allowDailyWork(config: StackConfig, role: TalosRole): PolicyDocu
   );
 }
 
-/** IAM cannot limit a call to one request, and reconcile has some that remove nodes. So the issuer calls it for users. */
+/**
+ * Builds the IAM policy with which the talosconfig Lambda function invokes `reconcile` for health checks, on behalf of
+ * users. Users don't get that permission, because IAM can't limit an invocation to one kind of request, and some
+ * requests remove nodes.
+ */
 export function allowHealthCheck(config: StackConfig): PolicyDocument {
   return policy(allow("Health", ["lambda:InvokeFunction"], functionArn(config, "reconcile")));
 }
@@ -120,6 +137,7 @@ export function nodeFinding(): PolicyDocument {
   return policy(allow("Find", ["ec2:DescribeInstances"], "*"));
 }
 
+/** Builds the IAM policy for signing with the environment's Talos signing key. */
 export function signing(config: StackConfig): PolicyDocument {
   return policy(
     allow(

@@ -1,4 +1,7 @@
-/** Roles of the Talos API that people get, without their "os:". The hardening guide allows 168, 720 and 2,160 hours. */
+/**
+ * The Talos API roles that users can get, without the prefix "os:", with the default and maximum lifetime of their
+ * certificates. The hardening guide allows 168, 720 and 2,160 hours.
+ */
 export const TALOS_ROLES = {
   admin: { hours: 1, mostHours: 4, needsMfa: true },
   operator: { hours: 4, mostHours: 12, needsMfa: true },
@@ -9,7 +12,10 @@ export type TalosRole = keyof typeof TALOS_ROLES;
 
 export const TALOS_ROLE_NAMES = Object.keys(TALOS_ROLES) as readonly TalosRole[];
 
-/** os:admin can create an administrator's kubeconfig anyway. The other roles would gain rights, so they need the key. */
+/**
+ * Lists the Talos roles that also get kubectl access. os:admin always does, because it can create an administrator's
+ * kubeconfig anyway. The other roles would gain permissions, so they need `access.talos.kubectl`.
+ */
 export function listKubectlRoles({ kubectl }: { readonly kubectl: boolean }): readonly TalosRole[] {
   return kubectl ? TALOS_ROLE_NAMES : ["admin"];
 }

@@ -1,4 +1,7 @@
-/** Regions and instance families that the tables lack. AWS may have added them since this release, so they only warn. */
+/**
+ * Finds regions and instance families that Palisade's tables lack. They cause only warnings, because AWS may have added
+ * them since this release.
+ */
 
 import type { Problem } from "../config/error";
 import { listEcrSources } from "../config/schema/ecr";
@@ -15,7 +18,10 @@ export interface UnknownRegion {
 export interface UnknownType {
   readonly key: string;
   readonly instanceType: string;
-  /** Undefined for the bastion, whose architecture only its AMI has. */
+  /**
+   * The architecture that the instance type must have. It is undefined for the bastion, whose architecture only its AMI
+   * defines.
+   */
   readonly architecture: "amd64" | "arm64" | undefined;
 }
 

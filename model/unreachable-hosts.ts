@@ -1,4 +1,4 @@
-/** Checks that each host of the stack file can be reached by what calls it. */
+/** Checks that each host that the stack file names can be reached from the nodes that call it. */
 import type { Problem } from "../config/error";
 import { render, renderPath } from "../config/read/secret-text";
 import { listNamedHosts, type NamedHost } from "../config/rules/private-zone";
@@ -10,6 +10,7 @@ import { findClosedHop, type PlannedNetwork, parseAddress } from "./machine/clos
 import { planNetwork } from "./network/network";
 import { planFlows } from "./network/ports";
 
+/** A reason why nodes can't, or may not be able to, reach a host. */
 interface Obstacle extends Pick<Problem, "message" | "fix"> {
   readonly isCertain: boolean;
 }
@@ -20,16 +21,20 @@ const ALTERNATIVES: Readonly<Record<NamedHost["caller"], string>> = {
   flux: ", because Flux runs on control plane nodes",
 };
 
+/**
+ * Reports the stack file's hosts that nodes can't reach. A host is a warning instead of a problem if the result is
+ * uncertain, or if the pinned requirements predate the check.
+ */
 export function checkHosts(config: StackConfig): Readonly<Record<"problems" | "warnings", readonly Problem[]>> {
   const planned = { config, network: planNetwork(config), flows: planFlows(config) };
   const [problems, warnings]: [Problem[], Problem[]] = [[], []];
-  // A patch may give nodes a proxy, a mirror or a static address for the host.
+  // Patches are searched too, because a patch may give nodes a proxy, a mirror or a static address for a host.
   const patches = JSON.stringify(config.patches ?? {});
   for (const host of listNamedHosts(config)) {
     const obstacle = findObstacle(planned, host);
     if (obstacle === undefined || patches.includes(host.name) || /https_proxy/i.test(patches)) continue;
     const { isCertain, ...texts } = obstacle;
-    // The requirements of 0.4.0 accept a repository that only workers reach.
+    // The requirements of 0.4.0 accept a Flux repository that only workers reach, so that case is enforced from 0.5.0.
     const isNewer = host.caller === "flux" && findObstacle(planned, { ...host, caller: "worker" })?.isCertain !== true;
     const list =
       isCertain && isEnforced(isNewer ? "0.5.0" : "0.4.0", config.requirements.version) ? problems : warnings;
@@ -54,7 +59,7 @@ function findObstacle(planned: PlannedNetwork, { name, url, caller, hasCidrs }: 
   const hop = findClosedHop(planned, role, address);
   if (hop !== undefined) return describe(`port ${address.port} is closed at their ${hop}`);
   const peers = planned.flows.flatMap(({ from, to, toPort }) => (from === role && toPort === address.port ? to : []));
-  // These are uncertain, because a more specific record may lead elsewhere.
+  // The results for a gateway's names are uncertain, because a more specific DNS record may lead elsewhere.
   const gateway = resolveHost(name, listGateways(applications));
   if (gateway?.kind === "internal")
     return peers.includes("web-load-balancer") ? undefined : describe("the internal gateway is closed to them", false);
@@ -68,7 +73,7 @@ function findObstacle(planned: PlannedNetwork, { name, url, caller, hasCidrs }: 
     network.vpcId !== undefined ||
     network.nat === "transit-gateway" ||
     peers.some((peer) => /^(?:destination:|registry-mirror|siem)/.test(peer));
-  // A private name may be an alias of a public address.
+  // The result for a private name is uncertain, because the name may be an alias of a public address.
   return PRIVATE_HOST.test(name) && !hasPrivateRoute
     ? describe("no private network is open to them", false)
     : undefined;

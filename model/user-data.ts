@@ -1,17 +1,17 @@
-/** EC2 user data: Talos documents as YAML, compressed, within EC2's limit. */
+/** Renders Talos documents as YAML, and encodes them as compressed EC2 user data within EC2's size limit. */
 import { gzipSync, strToU8 } from "fflate";
 import { stringify } from "yaml";
 import type { Problem } from "../config/error";
 
-/** Bytes of user data that EC2 accepts, counted before base64. */
+/** The number of bytes of user data that EC2 accepts, counted before base64 encoding. */
 export const USER_DATA_LIMIT = 16384;
 
-/** User data that EC2 would refuse at launch. */
+/** The error for user data that is too large, which EC2 would reject at launch. */
 export class UserDataError extends Error {
   override readonly name = "UserDataError";
-  /** Whose user data it is: "workers" or "controlPlane". */
+  /** The nodes whose user data is too large: "workers" or "controlPlane". */
   readonly where: string;
-  /** Compressed size in bytes. */
+  /** The compressed size of the user data, in bytes. */
   readonly bytes: number;
   readonly limit = USER_DATA_LIMIT;
 
@@ -36,8 +36,8 @@ export function renderDocuments(documents: readonly object[]): string {
 }
 
 /**
- * Renders documents for user data and digests, where other bytes replace nodes. JSON is YAML too, and with sorted keys
- * its bytes depend only on the values: not on the order of keys, and not on a library.
+ * Renders documents as JSON with sorted keys, for user data and digests, where a change of bytes replaces nodes. JSON
+ * is valid YAML, and with sorted keys its bytes depend only on the values, not on the order of keys or on a library.
  */
 export function renderCanonical(documents: readonly object[]): string {
   const sortKeys = (_: string, value: unknown): unknown =>
@@ -47,12 +47,18 @@ export function renderCanonical(documents: readonly object[]): string {
   return documents.map((document) => `${JSON.stringify(document, sortKeys)}\n`).join("---\n");
 }
 
-/** By code units, which are the same in every locale. */
+/**
+ * Returns a copy of `items` sorted by a string key. Keys are compared by code units, so the order is the same in every
+ * locale.
+ */
 export function sortBy<T>(items: readonly T[], getKey: (item: T) => string): T[] {
   return items.toSorted((a, b) => Number(getKey(a) > getKey(b)) - Number(getKey(a) < getKey(b)));
 }
 
-/** Texts of documents that are still in use: the nodes of a cluster share most of theirs. */
+/**
+ * A cache of the YAML text of each document that is still in use. It saves work because the nodes of a cluster share
+ * most documents.
+ */
 const texts = new WeakMap<object, string>();
 
 function textOf(document: object): string {
@@ -65,8 +71,9 @@ function textOf(document: object): string {
 
 /**
  * Returns `text` gzipped and in base64, as EC2's API accepts user data and Talos reads it. The compressor is a
- * dependency of the project, not Node's zlib, whose output depends on the platform: different bytes would replace every
- * control plane. Throws a UserDataError above the limit. userDataProblems reports that earlier.
+ * dependency of the project instead of Node's zlib, whose output depends on the platform, because different bytes would
+ * replace every control plane node. Throws a `UserDataError` above the limit, which `findUserDataProblems` reports
+ * earlier.
  */
 export function encodeUserData(text: string, where: string): string {
   const bytes = compressed(text);
@@ -74,16 +81,19 @@ export function encodeUserData(text: string, where: string): string {
   return Buffer.from(bytes).toString("base64");
 }
 
-/** Maximum size of a worker's secrets, which compression can't reduce: two certificates, even with RSA keys, and four short texts. */
+/**
+ * The bytes of user data reserved for a worker's secrets, which compression can't reduce. They fit two certificates,
+ * even with RSA keys, and four short strings.
+ */
 export const SECRETS_RESERVE = 4096;
 
 /**
- * Reports user data that EC2 would refuse at launch. `path` is the configuration key of the nodes, and `reserve` the
- * bytes for what isn't known yet.
+ * Reports user data that EC2 would reject at launch for its size. `path` is the nodes' key in the stack file, and
+ * `reserve` is the number of bytes to add for content that isn't known yet.
  */
 export function userDataProblems(path: string, documents: readonly object[], reserve = 0): readonly Problem[] {
   const text = renderCanonical(documents);
-  // If the text fits as it is, there's no need to compress it.
+  // Compression is skipped if the text already fits without it.
   if (Buffer.byteLength(text) + reserve <= USER_DATA_LIMIT) return [];
   const length = compressed(text).length + reserve;
   return length <= USER_DATA_LIMIT ? [] : [{ path, message: TOO_LARGE, got: `${length} bytes`, fix: FIX }];

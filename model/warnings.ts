@@ -1,4 +1,7 @@
-/** Warnings about a valid stack file: settings that are risky, or that releases have read differently. */
+/**
+ * Collects the warnings about a valid stack file: settings that are risky, or that releases have interpreted
+ * differently.
+ */
 
 import { formatProblem, type Problem } from "../config/error";
 import { renderPath } from "../config/read/secret-text";
@@ -50,7 +53,10 @@ export function findStackFileWarnings(config: StackConfig, machines: MachinePlan
     .map(formatProblem);
 }
 
-/** The zone of a deployed environment can't change, so the fix differs from the error's. */
+/**
+ * Warns of host names that the private DNS zone hides. The advice differs from that of the corresponding error, because
+ * the zone of a deployed environment can't change.
+ */
 function warnOfHiddenNames(config: StackConfig): readonly Problem[] {
   const place = { path: "palisade:network.dnsZone", got: JSON.stringify(config.network.dnsZone) };
   const fix = "use a host outside the zone, or before the first up another zone";
@@ -63,7 +69,10 @@ function warnOfDnsServers(config: StackConfig): readonly Problem[] {
   return [{ path: "palisade:network.destinations", message, fix: "raise requirements.version to 0.4.0" }];
 }
 
-/** `TagKey` in both services' API models. The provider's default tags can't be left off a single resource. */
+/**
+ * Warns of tag names that don't match `TagKey` in the API models of Data Lifecycle Manager and GuardDuty. The
+ * provider's default tags can't be left off a single resource.
+ */
 function warnOfTagNames({ backups, logs, tags }: StackConfig): readonly Problem[] {
   if (backups === undefined && logs.threatDetection !== "own") return [];
   const message = "has a name that Data Lifecycle Manager and GuardDuty may reject";
@@ -72,7 +81,10 @@ function warnOfTagNames({ backups, logs, tags }: StackConfig): readonly Problem[
     .map((name) => ({ path: renderPath(["tags", name]), message, fix: "use ASCII letters, digits and _.:/=+-" }));
 }
 
-/** The gateway is a DaemonSet: its nodes look empty to the autoscaler, and no pending pod asks for a new one. */
+/**
+ * Warns if the gateway's pool may scale to zero nodes. The gateway is a DaemonSet, so its nodes look empty to the
+ * autoscaler, and no pending pod triggers a new node.
+ */
 function warnOfGatewayPool({ applications, workers }: StackConfig): readonly Problem[] {
   return workers.flatMap(({ min, name }, index) =>
     min === 0 && name === applications.pool

@@ -1,4 +1,4 @@
-/** What the roles that write and test backups may do. */
+/** Builds the IAM policies of the roles that write, test and list backups, and that snapshot volumes. */
 
 import { arnPartition } from "../../config/schema/regions";
 import type { StackConfig } from "../../config/schema/schema";
@@ -8,7 +8,10 @@ import { RESTORE_TEST_RECORD } from "./bucket-policies";
 import { allow, type PolicyDocument, policy, type Statement } from "./iam-document";
 import { keyOfBuckets } from "./role-policies";
 
-/** Neither reads nor deletes. S3 asks for kms:Decrypt in a multipart upload, and without s3:GetObject it opens nothing. */
+/**
+ * Builds the IAM policy for writing backups, which allows neither reading nor deleting them. It includes kms:Decrypt
+ * because S3 requires that for a multipart upload. Without s3:GetObject, the role can't read a backup with it.
+ */
 export function backupWriting(config: StackConfig): PolicyDocument {
   return policy(
     ...inBucket(config, ["s3:AbortMultipartUpload", "s3:PutObject"], ["kms:Decrypt", "kms:GenerateDataKey"]),
@@ -16,7 +19,10 @@ export function backupWriting(config: StackConfig): PolicyDocument {
   );
 }
 
-/** It can open snapshots, but not the secrets bundle: Kubernetes secrets in a snapshot stay encrypted for it. */
+/**
+ * Builds the IAM policy of the restore test. The test can decrypt etcd snapshots but not the secrets bundle, so it
+ * can't read the Kubernetes secrets in a snapshot.
+ */
 export function restoreTesting(config: StackConfig): PolicyDocument {
   return policy(
     ...inBucket(config, ["s3:GetObject", "s3:GetObjectVersion"], ["kms:Decrypt", "kms:GenerateDataKey"]),
@@ -25,11 +31,18 @@ export function restoreTesting(config: StackConfig): PolicyDocument {
   );
 }
 
-/** Manifests, signatures and the restore test's record, but no snapshot and no secrets bundle. */
+/**
+ * Builds the statements for reading the JSON files among the backups: manifests, signatures and the restore test's
+ * record. They give no access to a snapshot or a secrets bundle.
+ */
 export function allowCatalogReading(config: StackConfig): readonly Statement[] {
   return inBucket(config, ["s3:GetObject", "s3:GetObjectVersion"], ["kms:Decrypt"], "*.json");
 }
 
+/**
+ * Builds the statements for listing backups, for `actions` on the backups that match `files`, and for `keyActions` on
+ * the bucket's KMS key.
+ */
 function inBucket(
   config: StackConfig,
   actions: readonly string[],
@@ -49,6 +62,7 @@ function inBucket(
   ];
 }
 
+/** Builds the statement for wrapping or unwrapping the restore test's file keys with the backups key. */
 function fileKeys(config: StackConfig, action: string): Statement {
   return allow("FileKeys", [action], arn(config, "kms", "key/*"), {
     StringEquals: RESTORE_TEST_CONDITION,
@@ -56,19 +70,25 @@ function fileKeys(config: StackConfig, action: string): Statement {
   });
 }
 
-/** Where volume snapshots are copied to. A schedule of Data Lifecycle Manager has at most three copy rules. */
+/**
+ * Lists the regions that volume snapshots are copied to: the first three backup regions, because a Data Lifecycle
+ * Manager schedule has at most three copy rules. The list is empty without backups.
+ */
 export function listCopyRegions(config: StackConfig): readonly string[] {
   return config.backups === undefined ? [] : config.account.backupRegions.slice(0, 3);
 }
 
-/** For Data Lifecycle Manager. Its snapshots get the tags of their volumes. */
+/**
+ * Builds the IAM policy with which Data Lifecycle Manager creates, copies and deletes volume snapshots. The snapshots
+ * get the tags of their volumes.
+ */
 export function volumeSnapshotting(config: StackConfig): PolicyDocument {
   const regions = [config.account.region, ...listCopyRegions(config)];
   const snapshots = regions.map((region) => `arn:${arnPartition(region)}:ec2:${region}::snapshot/*`);
   const keys = regions.map((region) => arn(config, "kms", "key/*", region));
   const volumeKeys = { "ForAnyValue:StringEquals": { "kms:ResourceAliases": keyAlias(config, "volumes") } };
   const copying = [
-    // A new copy has no tags to check. The keys limit what can be copied.
+    // Copying has no tag condition, because a new copy has no tags. The KMS permissions limit what can be copied.
     allow("Copy", ["ec2:CopySnapshot"], snapshots),
     allow("FindKeys", ["kms:DescribeKey"], keys, volumeKeys),
     allow(

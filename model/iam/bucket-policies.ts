@@ -1,4 +1,4 @@
-/** Bucket policies: TLS only, this account only, and who may write. */
+/** Builds the S3 bucket policies, which require TLS, deny other accounts, and limit who may write. */
 
 import { isEnabled } from "../../config/schema/add-ons-schema";
 import type { StackConfig } from "../../config/schema/schema";
@@ -6,13 +6,19 @@ import { BACKUPS, deployRoleArns, roleArnOf, trailArn } from "../arns";
 import { bucketArn, bucketName } from "../names";
 import { allowFor, deny, type PolicyDocument, policy, type Statement } from "./iam-document";
 
-/** Paths of the issuer's two files. Clients expect the first, and find the second in it. */
+/**
+ * The paths of the token issuer's two files. Clients request `configuration` at its well-known path, and find the URL
+ * of `keys` in it.
+ */
 export const ISSUER_FILES = { configuration: ".well-known/openid-configuration", keys: "openid/v1/jwks" } as const;
 
-/** The outcome of the last restore test, in the backups bucket. */
+/** The key of the object in the backups bucket that holds the result of the last restore test. */
 export const RESTORE_TEST_RECORD = `${BACKUPS}restore-test.json`;
 
-/** `ownOnly`: what other accounts are always denied. */
+/**
+ * Builds the Deny statements that every bucket policy starts with. `ownOnly` lists the ARNs that other accounts are
+ * always denied.
+ */
 function baseline(
   config: StackConfig,
   bucket: string,
@@ -22,18 +28,22 @@ function baseline(
   const everything = [arn, `${arn}/*`];
   return [
     deny("TlsOnly", "s3:*", everything, { Bool: { "aws:SecureTransport": "false" } }),
-    // AWS services call without an account of their own. Allow statements that name their source say what each may do.
+    // AWS services are exempt, because their calls carry no account. Allow statements with a source condition limit
+    // what each service may do.
     deny("ThisAccountOnly", "s3:*", ownOnly, {
       StringNotEquals: { "aws:PrincipalAccount": config.account.id },
       BoolIfExists: { "aws:PrincipalIsAWSService": "false" },
     }),
-    // A disposable environment needs the bypass to empty its buckets. In others, someone would have to change this
-    // policy first, which is audited.
+    // A disposable environment needs to bypass retention to empty its buckets. In other environments, a user would
+    // first have to change this bucket policy, which is audited.
     ...(config.protection.disposable ? [] : [deny("KeepRetention", "s3:BypassGovernanceRetention", `${arn}/*`)]),
   ];
 }
 
-/** Only the environment's own trail may write log files: a forged one would be as bad as a lost one. The deploy role records incidents beside them. */
+/**
+ * Builds the audit bucket's policy. Only the environment's own trail may write log files, because a forged log would be
+ * as bad as a lost log. The deploy role may write incident records beside them.
+ */
 export function auditBucketPolicy(config: StackConfig, bucket: string): PolicyDocument {
   const arn = bucketArn(config, bucket);
   const cloudTrail = { Service: "cloudtrail.amazonaws.com" };
@@ -54,10 +64,12 @@ export function auditBucketPolicy(config: StackConfig, bucket: string): PolicyDo
 }
 
 /**
- * Writers leave encryption to the bucket's default, the environment's key. S3 checks these conditions against the
- * request's own headers, before the default applies. So a request without a header passes, and one that names another
- * algorithm or key doesn't. (A key's ID exists only after its creation, so a document with the ID wouldn't be known in
- * a preview.)
+ * Builds the policy of a backups bucket, which limits the writers and makes them use the bucket's default encryption
+ * with the environment's key.
+ *
+ * S3 checks the encryption conditions against the request's own headers, before the default applies. So a request
+ * without a header passes, and a request that names an algorithm or key doesn't. The policy doesn't name the key,
+ * because a key's ID exists only after its creation, and the document wouldn't be known in a preview.
  */
 export function backupsBucketPolicy(config: StackConfig, bucket: string): PolicyDocument {
   const objects = `${bucketArn(config, bucket)}/*`;
@@ -66,7 +78,7 @@ export function backupsBucketPolicy(config: StackConfig, bucket: string): Policy
     ...restrictBackupWriters(config, bucket),
     deny("DefaultEncryptionOnly", "s3:PutObject", objects, {
       Null: { "s3:x-amz-server-side-encryption": "false" },
-      // Replication names the replica's key, and its role may use no other.
+      // The replication role is exempt, because replication names the replica's key. That role may use no other key.
       ArnNotEquals: { "aws:PrincipalArn": roleArnOf(config, "backup-replication") },
     }),
     deny("NoCustomerProvidedKeys", "s3:PutObject", objects, {
@@ -75,7 +87,10 @@ export function backupsBucketPolicy(config: StackConfig, bucket: string): Policy
   );
 }
 
-/** Replication has its own actions, so a rule for s3:PutObject alone would let any other bucket replicate into this one. */
+/**
+ * Builds the statements that limit who may write to a backups bucket. They also deny s3:ReplicateObject, because
+ * denying only s3:PutObject would let any other bucket replicate into this bucket.
+ */
 function restrictBackupWriters(config: StackConfig, bucket: string): readonly Statement[] {
   const allowOnly = (sid: string, keys: string, roles: readonly string[]): Statement =>
     deny(sid, ["s3:PutObject", "s3:ReplicateObject"], `${bucketArn(config, bucket)}/${keys}`, {
@@ -85,15 +100,16 @@ function restrictBackupWriters(config: StackConfig, bucket: string): readonly St
     return [allowOnly("NamedWritersOnly", "*", [roleArnOf(config, "backup-replication")])];
   const functions = (["etcd-backup", "restore-test", "provisioning"] as const).map((key) => roleArnOf(config, key));
   return [
-    // Markers and records are in this bucket too.
+    // Roles other than the backup function's may write too, because the home bucket also holds cluster markers and
+    // records.
     allowOnly("NamedWritersOnly", "*", [...functions, ...deployRoleArns(config)]),
     allowOnly("BackupFunctionOnly", `${BACKUPS}*/*`, [roleArnOf(config, "etcd-backup")]),
   ];
 }
 
 /**
- * Everyone may read the two files with which AWS verifies tokens of service accounts. Other accounts get nothing else:
- * nothing allows them to.
+ * Builds the policy of the token issuer's bucket. With IRSA, everyone may read the two files with which AWS verifies
+ * service account tokens. No statement allows other accounts anything else.
  */
 export function issuerBucketPolicy(config: StackConfig, bucket: string): PolicyDocument {
   const arn = bucketArn(config, bucket);

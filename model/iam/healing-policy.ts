@@ -1,4 +1,4 @@
-/** IAM permissions of the reconcile function for starting and rebooting control plane nodes. */
+/** Builds the IAM permissions with which the `reconcile` Lambda function starts and reboots control plane nodes. */
 import type { StackConfig } from "../../config/schema/schema";
 import { keyAlias, viaService } from "../arns";
 import { ISOLATED_TAG } from "../control-plane/cluster-target";
@@ -6,9 +6,14 @@ import { own } from "../deploy-role/grant";
 import { arn } from "../names";
 import { allow, type Statement } from "./iam-document";
 
+/**
+ * Builds the statements for rebooting control plane nodes and, with `controlPlane.autoHeal`, for starting them.
+ * Isolated nodes are excluded, to preserve evidence.
+ */
 export function listHealingStatements(config: StackConfig): readonly Statement[] {
   const { autoHeal, count } = config.controlPlane;
-  // A single node reboots for changes in place.
+  // A single control plane node needs the reboot permission even without `autoHeal`, because it reboots for in-place
+  // changes.
   if (!autoHeal && count > 1) return [];
   const actions = ["ec2:RebootInstances", ...(autoHeal ? ["ec2:StartInstances"] : [])];
   const instances = arn(config, "ec2", "instance/*");
@@ -25,7 +30,10 @@ export function listHealingStatements(config: StackConfig): readonly Statement[]
   ];
 }
 
-/** To start an instance, EC2 creates a grant for its encrypted volume with the caller's permissions. */
+/**
+ * Builds the statement for the volumes key. To start an instance, EC2 creates a grant for its encrypted volume with the
+ * caller's permissions.
+ */
 function allowVolumeKey(config: StackConfig): Statement {
   return allow("RootVolumeKey", ["kms:CreateGrant", "kms:Decrypt", "kms:DescribeKey"], arn(config, "kms", "key/*"), {
     StringEquals: { "kms:ViaService": viaService(config, "ec2") },

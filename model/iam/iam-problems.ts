@@ -1,4 +1,4 @@
-/** Configurations whose IAM documents AWS would reject or ignore. */
+/** Finds settings of the stack file that lead to IAM policies that AWS would reject or ignore. */
 import type { Problem } from "../../config/error";
 import type { StackConfig } from "../../config/schema/schema";
 import { spellDocs } from "../../policy/spelling";
@@ -10,7 +10,10 @@ import { TALOS_ROLE_NAMES } from "../talos-roles";
 import { IAM_LIMITS, measurePolicy } from "./iam-document";
 import { planWorkerRole } from "./roles";
 
-/** Not a problem, because an account can have this quota raised. */
+/**
+ * Warns of Talos roles whose trust policy exceeds IAM's default size quota. This is only a warning, because an account
+ * can have the quota raised.
+ */
 export function warnOfTrustPolicies(config: StackConfig): readonly Problem[] {
   return TALOS_ROLE_NAMES.flatMap((role) => {
     const size = measurePolicy(talosRoleTrust(config, role));
@@ -24,7 +27,10 @@ export function warnOfTrustPolicies(config: StackConfig): readonly Problem[] {
   });
 }
 
-/** The console and the ARNs of sessions show these roles without their path, but policies compare the whole ARN. */
+/**
+ * Warns of IAM Identity Center roles whose ARN is written without its path. The console and the ARNs of sessions show
+ * these roles without the path, but IAM policies compare the full ARN.
+ */
 export function warnOfIdentityCenterRoles({ access, account }: StackConfig): readonly Problem[] {
   const lists = [
     ["account.deployRoleArns", account.deployRoleArns] as const,
@@ -46,7 +52,11 @@ export function warnOfIdentityCenterRoles({ access, account }: StackConfig): rea
   );
 }
 
-/** All other documents fit for the longest values that the schema accepts (test/model/iam-limits.test.ts). */
+/**
+ * Reports IAM policies that exceed their size limit, and permissions boundary settings that don't fit together. Only
+ * three documents are measured, because all others fit for the longest values that the schema accepts
+ * (test/model/iam-limits.test.ts).
+ */
 export function findIamProblems(config: StackConfig): readonly Problem[] {
   const { permissionsBoundaryArn, podBoundaryArn, deployBoundaryArn, podPermissions = [] } = config.account;
   const problems: Problem[] = [];

@@ -1,6 +1,6 @@
 /**
- * Key policy statements. Using a key is granted to a service, through a service (ViaService) or to a named role. The
- * account root may only administer it.
+ * Builds the policies of the environment's KMS keys. Use of a key is granted to a service, through a service
+ * (kms:ViaService) or to a named role. The account root gets no general use of a key, only its administration.
  */
 import type { StackConfig } from "../../config/schema/schema";
 import {
@@ -21,8 +21,9 @@ import { arn, bucketArn, pathName, rootArn } from "../names";
 import { allowFor, type ConditionBlock, type PolicyDocument, policy, type Statement } from "./iam-document";
 
 /**
- * What IAM administrators of the account may do with every key: manage its whole life, but never use it. Without this,
- * only AWS support could repair a key with a wrong policy. With kms:*, any administrator could decrypt.
+ * The actions that the account's IAM administrators get on every key. They can manage the key's whole lifecycle, but
+ * not use the key. Without these actions, only AWS Support could repair a key with a wrong policy. With kms:*, any
+ * administrator could decrypt.
  */
 export const KEY_ADMINISTRATION = [
   "kms:CancelKeyDeletion",
@@ -51,28 +52,35 @@ export const KEY_ADMINISTRATION = [
 
 const VOLUME_USE = ["kms:Encrypt", "kms:Decrypt", "kms:ReEncrypt*", "kms:GenerateDataKey*", "kms:DescribeKey"] as const;
 
-/** In a key policy, "*" means this key. */
+/** The `Resource` of a key policy's statements, in which "*" means the key itself. */
 const THIS_KEY = "*";
 
 /**
- * The account, whose IAM policies decide, and the roles that run Pulumi by name. Their IAM policies recognise the
- * environment's keys by a tag, but a new key's tag may take five minutes to count. If the roles weren't named here, the
- * first `up` would be refused on the keys that it has just created.
+ * Returns a principal with the account root, which delegates to IAM policies, and the deploy roles by name. The deploy
+ * roles' IAM policies recognize the environment's keys by a tag, but a new key's tag may take five minutes to take
+ * effect. If the roles weren't named here, the first `up` would be denied access to the keys that it has just created.
  */
 function accountAndProgram(config: StackConfig): NonNullable<Statement["Principal"]> {
   return { AWS: [rootArn(config), ...deployRoleArns(config)] };
 }
 
-/** For use that `up` itself needs, such as volumes or secrets with a new key. */
+/**
+ * Builds a statement that allows the account and also names the deploy roles. It is meant for uses that `up` itself
+ * needs, such as creating volumes or secrets with a new key.
+ */
 function forProgramToo(config: StackConfig, sid: string, actions: readonly string[], when: ConditionBlock): Statement {
   return { ...forAccount(config, sid, actions, when), Principal: accountAndProgram(config) };
 }
 
+/** Builds a key policy from the administration statement and the given statements for using the key. */
 function keyPolicy(config: StackConfig, use: readonly Statement[]): PolicyDocument {
   return policy(allowFor("Administration", accountAndProgram(config), KEY_ADMINISTRATION, THIS_KEY), ...use);
 }
 
-/** Principals of the account, limited by their own IAM policies. The account root as principal delegates to IAM. */
+/**
+ * Builds a statement that allows the account's principals, as far as their own IAM policies allow. Naming the account
+ * root as the principal delegates the decision to IAM.
+ */
 function forAccount(
   config: StackConfig,
   sid: string,
@@ -96,7 +104,10 @@ function ec2Use(config: StackConfig, region: string = config.account.region): re
   ];
 }
 
-/** Signs certificates for the Talos API. Only two functions may, and the program reads its public half. */
+/**
+ * Builds the policy of the key that signs certificates for the Talos API. Only two Lambda functions may sign, and the
+ * program reads the public key.
+ */
 export function signingKeyPolicy(config: StackConfig): PolicyDocument {
   const signers = (["talosconfig", "certificate-monitor"] as const).map((key) => roleArnOf(config, key));
   return keyPolicy(config, [
@@ -105,12 +116,18 @@ export function signingKeyPolicy(config: StackConfig): PolicyDocument {
   ]);
 }
 
-/** Copies in a backup region, and snapshots of isolated nodes. No cluster role may use those: IAM decides who does. */
+/**
+ * Builds the policy of a key for snapshots: the copies in a backup region, or the snapshots of isolated nodes. The
+ * policy names no role of the cluster, and IAM decides who may use the key through EC2.
+ */
 export function buildSnapshotKeyPolicy(config: StackConfig, region?: string): PolicyDocument {
   return keyPolicy(config, ec2Use(config, region));
 }
 
-/** EBS volumes: usable by everyone who may launch instances, but only through EC2, and by the environment's own Auto Scaling role. */
+/**
+ * Builds the policy of the key for EBS volumes. Everyone who may launch instances can use the key, but only through
+ * EC2. The environment's own Auto Scaling role can use it too.
+ */
 export function volumesKeyPolicy(config: StackConfig): PolicyDocument {
   const autoscaling = { AWS: autoscalingRoleArn(config) };
   return keyPolicy(config, [
@@ -126,19 +143,23 @@ export function volumesKeyPolicy(config: StackConfig): PolicyDocument {
 }
 
 /**
- * Secrets Manager uses this in place of a secret's ARN when it tests, with the caller's permissions, whether a new
- * secret's key can be used.
+ * The encryption context value that Secrets Manager sends in place of a secret's ARN when it tests, with the caller's
+ * permissions, whether a new secret's key can be used.
  */
 const KEY_TEST = "RequestToValidateKeyAccess";
 
-/** Secrets whose name starts with `secret`: only for the named roles, and only through Secrets Manager. Writing one needs both actions. */
+/**
+ * Builds the policy of a key for the secrets whose names start with `secret`. Only the named roles may use the key, and
+ * only through Secrets Manager. Writing a secret needs both kms:Decrypt and kms:GenerateDataKey.
+ */
 export function secretsKeyPolicy(config: StackConfig, secret: string, roleArns: readonly string[]): PolicyDocument {
   return keyPolicy(config, [secretUse(config, secret, roleArns)]);
 }
 
 /**
- * Configurations of control planes, and the variables of functions. Lambda encrypts those with
- * the permissions of whoever deploys the function, and gives the function's role a grant to read them.
+ * Builds the policy of the key for control plane machine configurations and for the environment variables of Lambda
+ * functions. Lambda encrypts the variables with the permissions of whoever deploys the function, and gives the
+ * function's role a grant to read them.
  */
 export function machineConfigsKeyPolicy(
   config: StackConfig,
@@ -171,7 +192,7 @@ function secretUse(config: StackConfig, secret: string, roleArns: readonly strin
   });
 }
 
-/** Log groups, the trail's files, and the data of SSM sessions. */
+/** Builds the policy of the key for log groups, the trail's files, and the data of SSM sessions. */
 export function logsKeyPolicy(config: StackConfig): PolicyDocument {
   const use = ["kms:Encrypt", "kms:Decrypt", "kms:ReEncrypt*", "kms:GenerateDataKey*", "kms:DescribeKey"];
   const ofLogGroups = {
@@ -179,12 +200,13 @@ export function logsKeyPolicy(config: StackConfig): PolicyDocument {
   };
   return keyPolicy(config, [
     allowFor("LogGroups", { Service: viaService(config, "logs") }, use, THIS_KEY, { ArnLike: ofLogGroups }),
-    // CloudWatch Logs also uses the key as its caller ("Encrypt log data in CloudWatch Logs", step 2). As in the policy
-    // of an AWS managed key, every principal of the account is allowed that, so its permissions for logs alone decide.
+    // CloudWatch Logs also uses the key on behalf of its caller ("Encrypt log data in CloudWatch Logs", step 2). As in
+    // the policy of an AWS managed key, every principal of the account is allowed that use, so only the principal's
+    // CloudWatch Logs permissions decide.
     {
       ...forAccount(config, "UseThroughLogs", use, {
         StringEquals: { "kms:ViaService": viaService(config, "logs") },
-        // DescribeKey has no encryption context.
+        // The operator has "IfExists" because DescribeKey has no encryption context.
         ArnLikeIfExists: ofLogGroups,
       }),
       Principal: { AWS: "*" },
@@ -213,9 +235,9 @@ function trailStatements(config: StackConfig): readonly Statement[] {
 }
 
 /**
- * The Session Manager client requests the session's data key with the user's own credentials, and the agent on the
- * bastion decrypts it with the role's. Both are direct calls, so ViaService can't limit them. The session ID in the
- * encryption context does.
+ * Builds the key policy statements for SSM sessions. The Session Manager client requests a session's data key with the
+ * user's own credentials, and the bastion's agent decrypts it with the bastion's role. Both are direct calls, which
+ * kms:ViaService can't limit, so the statements require a session ID in the encryption context.
  */
 function sessionStatements(config: StackConfig): readonly Statement[] {
   const ofSession = { Null: { "kms:EncryptionContext:aws:ssm:SessionId": "false" } };
@@ -228,9 +250,13 @@ function sessionStatements(config: StackConfig): readonly Statement[] {
   ];
 }
 
-/** Backup objects of one bucket, through S3. IAM decides who writes and who restores, and that includes the replication role. */
+/**
+ * Builds the policy of the key that encrypts the objects of one backups bucket, through S3. IAM decides who may write
+ * and restore, including the replication role.
+ */
 export function backupsKeyPolicy(config: StackConfig, bucket: string): PolicyDocument {
-  // The one direct use: the restore test opens snapshots without a person's identity.
+  // File keys are the only direct use of this key. They let the restore test decrypt snapshots without a user's age
+  // identity.
   const fileKeys = (sid: string, action: string, role: JobKey) =>
     forAccount(config, sid, [action], {
       StringEquals: RESTORE_TEST_CONDITION,
@@ -252,7 +278,10 @@ export function backupsKeyPolicy(config: StackConfig, bucket: string): PolicyDoc
   ]);
 }
 
-/** A replica's key: only the replication role writes with it, and everyone whom IAM lets read can restore with it. */
+/**
+ * Builds the policy of a backup replica's key. Only the replication role may encrypt with the key, and everyone whom
+ * IAM allows to read can decrypt with it to restore.
+ */
 export function replicaKeyPolicy(config: StackConfig, bucket: string, region: string): PolicyDocument {
   const condition = throughS3(config, bucket, region);
   return keyPolicy(config, [
@@ -264,7 +293,10 @@ export function replicaKeyPolicy(config: StackConfig, bucket: string, region: st
   ]);
 }
 
-/** The encryption context is the bucket's ARN if the bucket has a bucket key, and otherwise the object's ARN. */
+/**
+ * Returns the condition that limits a key to S3's use for one bucket. The encryption context is the bucket's ARN if the
+ * bucket has a bucket key, and otherwise the object's ARN.
+ */
 function throughS3(config: StackConfig, bucket: string, region: string) {
   const context = [bucketArn(config, bucket), `${bucketArn(config, bucket)}/*`];
   return {
@@ -274,9 +306,9 @@ function throughS3(config: StackConfig, bucket: string, region: string) {
 }
 
 /**
- * Messages of the alarm topic. According to AWS, neither aws:SourceAccount nor aws:SourceArn reaches KMS when
- * EventBridge publishes to an encrypted topic, so such a condition would drop every alarm without an error. Instead,
- * the encryption context limits the key to this topic.
+ * Builds the policy of the key for the alarm topic's messages. According to AWS, neither aws:SourceAccount nor
+ * aws:SourceArn reaches KMS when EventBridge publishes to an encrypted topic, so such a condition would drop every
+ * alarm without an error. Instead, the encryption context limits the key to the alarm topic.
  */
 export function alarmsKeyPolicy(config: StackConfig): PolicyDocument {
   const use = ["kms:Decrypt", "kms:GenerateDataKey*"];

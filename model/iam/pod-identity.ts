@@ -1,6 +1,6 @@
 /**
- * AWS rights for pods. AWS trusts tokens of service accounts, because it can read who issues them and with which key in
- * two public files. A role names the one service account that may assume it.
+ * Builds what pods need to assume IAM roles (IRSA). AWS trusts service account tokens because two public files name
+ * their issuer and its signing keys. Each role names the one service account that may assume it.
  */
 import type { StackConfig } from "../../config/schema/schema";
 import { type RoleKey, roleArnOf } from "../arns";
@@ -12,7 +12,7 @@ import { ISSUER_FILES } from "./bucket-policies";
 import { policy } from "./iam-document";
 import type { TrustDocument } from "./role-policies";
 
-/** What the API server says at the same path. */
+/** Renders the issuer's OpenID discovery document, with the content that the API server serves at the same path. */
 export function issuerConfiguration(issuer: string): string {
   return JSON.stringify({
     issuer,
@@ -23,15 +23,15 @@ export function issuerConfiguration(issuer: string): string {
   });
 }
 
-/** ARN of what tells AWS to trust the issuer. */
+/** Returns the ARN of the IAM OIDC provider that makes AWS trust the cluster's token issuer. */
 export function identityProviderArn(config: StackConfig): string {
   return arn(config, "iam", `oidc-provider/${issuerUrl(config).replace("https://", "")}`, "");
 }
 
 /**
- * Lets exactly one service account assume the role. With `access.podRoleVpcArns`, its token works only through an STS
- * endpoint in those VPCs: other requests have no aws:SourceVpcArn (IAM User Guide, "Use VPC condition keys to control
- * federated access").
+ * Builds a trust policy that lets exactly one service account assume a role. With `access.podRoleVpcArns`, the token
+ * works only through an STS endpoint in those VPCs, because other requests have no aws:SourceVpcArn (IAM User Guide,
+ * "Use VPC condition keys to control federated access").
  */
 export function podTrust(config: StackConfig, namespace: string, serviceAccount: string): TrustDocument {
   const issuer = issuerUrl(config).replace("https://", "");
@@ -50,6 +50,7 @@ export function podTrust(config: StackConfig, namespace: string, serviceAccount:
   });
 }
 
+/** Returns the settings with which a pod assumes one of the environment's IAM roles. */
 export function podIdentity(config: StackConfig, role: RoleKey): PodIdentity {
   return podIdentityFor(roleArnOf(config, role), config.account.region);
 }

@@ -1,4 +1,4 @@
-/** What the add-ons may do in AWS. Each has a role of its own, which only its service account can assume. */
+/** Builds the IAM policies of the add-ons. Each add-on has its own role, which only its service account can assume. */
 
 import { listHostedNames } from "../../config/schema/gateways";
 import { arnPartition } from "../../config/schema/regions";
@@ -7,13 +7,16 @@ import { ALERTS, keyAlias, type LogGroupKey, logGroupArn, viaService } from "../
 import { arn, clusterTags, physicalName } from "../names";
 import { allow, type PolicyDocument, policy } from "./iam-document";
 
-/** Volumes and snapshots that the driver made, attached to this cluster's nodes only. */
+/**
+ * Builds the IAM policy of the EBS CSI driver. The driver may manage the volumes and snapshots with the cluster's tag,
+ * and attach volumes only to this cluster's nodes.
+ */
 export function volumeDriverPolicy(config: StackConfig): PolicyDocument {
   const [[tag, value] = ["", ""]] = Object.entries(clusterTags(config));
   const requested = { StringEquals: { [`aws:RequestTag/${tag}`]: value } };
   const owned = { StringEquals: { [`aws:ResourceTag/${tag}`]: value } };
   const volumes = arn(config, "ec2", "volume/*");
-  // Snapshots have no account in their ARN.
+  // A snapshot's ARN has no account.
   const snapshots = `arn:${arnPartition(config.account.region)}:ec2:${config.account.region}::snapshot/*`;
   return policy(
     allow(
@@ -30,12 +33,13 @@ export function volumeDriverPolicy(config: StackConfig): PolicyDocument {
       "*",
     ),
     allow("Make", ["ec2:CreateSnapshot", "ec2:CreateVolume"], [volumes, snapshots], requested),
-    // The driver reads a volume type's limit from the error of a dry run. Denied, it silently caps gp3 at 16,000 IOPS.
+    // The driver reads a volume type's IOPS limit from the error of a dry run. If the dry run is denied, the driver
+    // silently caps gp3 at 16,000 IOPS.
     allow("ReadIopsLimit", ["ec2:CreateVolume"], volumes, {
       StringEquals: { "aws:RequestTag/CSIVolumeName": "IopsLimitDryRun" },
       "ForAllValues:StringEquals": { "aws:TagKeys": ["CSIVolumeName"] },
     }),
-    // The clone. Its source is authorized by the next statement.
+    // This statement authorizes the new volume of a clone. The statement "Use" authorizes the source volume.
     allow("Clone", ["ec2:CopyVolumes"], volumes, requested),
     allow(
       "Use",
@@ -51,7 +55,8 @@ export function volumeDriverPolicy(config: StackConfig): PolicyDocument {
       [volumes, snapshots, arn(config, "ec2", "instance/*")],
       owned,
     ),
-    // A StorageClass with `Retain` would protect neither existing volumes nor those of other classes.
+    // IAM limits which volumes the driver may delete, because a StorageClass with `Retain` would protect neither
+    // existing volumes nor those of other classes.
     allow("DeleteVolumes", ["ec2:DeleteVolume"], volumes, {
       StringEquals: {
         ...owned.StringEquals,
@@ -61,11 +66,11 @@ export function volumeDriverPolicy(config: StackConfig): PolicyDocument {
     allow("TagNew", ["ec2:CreateTags"], [volumes, snapshots], {
       StringEquals: { "ec2:CreateAction": ["CopyVolumes", "CreateSnapshot", "CreateVolume"] },
     }),
-    // For a VolumeAttributesClass. The tags that this policy, backups and restores go by stay as they are.
-    // The driver's other tags hold the parameters iopsPerGB and allowAutoIOPSIncreaseOnModify.
+    // A VolumeAttributesClass needs to change a volume's tags. The tags that this policy, backups and restores rely on
+    // can't be changed. The driver's other tags hold the parameters iopsPerGB and allowAutoIOPSIncreaseOnModify.
     allow("Retag", ["ec2:CreateTags", "ec2:DeleteTags"], volumes, {
       ...owned,
-      // A call without keys would remove all tags.
+      // The request must name tag keys, because a call without keys would remove all tags.
       Null: { "aws:TagKeys": "false" },
       "ForAllValues:StringNotLike": {
         "aws:TagKeys": [
@@ -76,7 +81,8 @@ export function volumeDriverPolicy(config: StackConfig): PolicyDocument {
           "KubernetesCluster",
         ],
       },
-      // aws:ResourceTag finds a key in any case, but StringNotLike does not.
+      // These tag keys are also compared without case, because aws:ResourceTag ignores the case of a key and
+      // StringNotLike does not.
       "ForAllValues:StringNotEqualsIgnoreCase": { "aws:TagKeys": ["palisade:disposable", "palisade:environment", tag] },
     }),
     allow(
@@ -92,7 +98,7 @@ export function volumeDriverPolicy(config: StackConfig): PolicyDocument {
       arn(config, "kms", "key/*"),
       {
         StringEquals: { "kms:ViaService": viaService(config, "ec2") },
-        // Only requests for a grant have this key.
+        // The operator has "IfExists" because only requests for a grant have this condition key.
         BoolIfExists: { "kms:GrantIsForAWSResource": "true" },
         "ForAnyValue:StringEquals": { "kms:ResourceAliases": keyAlias(config, "volumes") },
       },
@@ -100,7 +106,10 @@ export function volumeDriverPolicy(config: StackConfig): PolicyDocument {
   );
 }
 
-/** Sizes of this environment's worker groups. It can't read launch templates, because their user data has the nodes' tokens. */
+/**
+ * Builds the IAM policy of the cluster autoscaler, which may resize this environment's worker groups. The autoscaler
+ * can't read launch templates, because their user data contains the nodes' tokens.
+ */
 export function autoscalerPolicy(config: StackConfig): PolicyDocument {
   const groups = `autoScalingGroup:*:autoScalingGroupName/${physicalName(config, "worker")}-*`;
   return policy(
@@ -122,7 +131,10 @@ export function autoscalerPolicy(config: StackConfig): PolicyDocument {
   );
 }
 
-/** The records that prove to Let's Encrypt whose names they are, and no other. */
+/**
+ * Builds the IAM policy of cert-manager, which may change only the TXT records that prove ownership of the
+ * applications' names to Let's Encrypt.
+ */
 export function certificatePolicy(config: StackConfig): PolicyDocument {
   const names = listHostedNames(config.applications);
   const route53 = `arn:${arnPartition(config.account.region)}:route53:::`;
@@ -140,6 +152,7 @@ export function certificatePolicy(config: StackConfig): PolicyDocument {
   );
 }
 
+/** Builds the IAM policy of a log forwarder, which may append to the given log groups and to the alert log groups. */
 export function logForwarderPolicy(config: StackConfig, groups: readonly LogGroupKey[]): PolicyDocument {
   const streams = [...groups, ...ALERTS].map((key) => `${logGroupArn(config, key)}:*`);
   return policy(allow("Write", ["logs:CreateLogStream", "logs:PutLogEvents"], streams));

@@ -1,4 +1,7 @@
-/** Finds what would deny the calls of a `PodRole`. IAM accepts such a policy, so only the running pod would show it. */
+/**
+ * Finds permissions of a `PodRole` that a permissions boundary or a VPC endpoint policy would deny. IAM accepts such a
+ * policy, so otherwise only the running pod would show the problem.
+ */
 
 import { DEFAULT_PIN, isEnforced, type RequirementsVersion } from "../../config/schema/requirements";
 import type { StackConfig } from "../../config/schema/schema";
@@ -8,13 +11,15 @@ import { grouped } from "../grouped";
 import type { EndpointsPlan } from "../network/endpoints";
 import { IAM_LIMITS, measurePolicy, type Statement } from "./iam-document";
 
-/** A bucket that the program creates. */
+/** An S3 bucket that a team's program creates. */
 export interface TeamBucket {
   readonly name: string;
   readonly isInHomeRegion?: boolean;
+  /** True if the program creates the bucket without an explicit provider. */
   readonly lacksProvider?: boolean;
 }
 
+/** The settings that can restrict the AWS calls of a pod's role, such as its boundary and the VPC endpoints. */
 export interface PodLimits extends PodBoundary {
   readonly region: string;
   readonly buckets?: readonly TeamBucket[];
@@ -24,7 +29,10 @@ export interface PodLimits extends PodBoundary {
   readonly surroundings?: { readonly isolated?: boolean };
 }
 
-/** Each problem names the key to change. Those of a secret policy quote no part of it. */
+/**
+ * Lists the reasons why a pod role's policy would not work, each with its fix. If the policy is a secret, the messages
+ * quote no part of it.
+ */
 export function findPodRoleProblems(text: string, isSecret: boolean, limits: PodLimits): readonly string[] {
   const size = measurePolicy(text);
   if (size > IAM_LIMITS.inline)
@@ -66,7 +74,10 @@ export function findPodRoleProblems(text: string, isSecret: boolean, limits: Pod
   ];
 }
 
-/** What may work all the same: a bucket may be in another region, and the deploy role may have other policies. */
+/**
+ * Lists the warnings about a pod role's policy. They aren't errors because the calls may still work: a bucket may be in
+ * another region, and the deploy role may have other policies.
+ */
 export function findPodRoleWarnings(text: string, isSecret: boolean, limits: PodLimits): readonly string[] {
   const doubtful = findBlocked(parsePolicy(text), limits).filter((one) => onlyWarns(one, limits));
   const denied = doubtful.map(({ action, resource }) => `${action} on ${resource}`).join(", ");
@@ -78,12 +89,16 @@ export function findPodRoleWarnings(text: string, isSecret: boolean, limits: Pod
   return [...(doubtful.length === 0 ? [] : [blocked]), ...undeployable];
 }
 
-/** Lines with every entry of the stack file that the role and its buckets lack, as YAML. Not for a secret policy. */
+/**
+ * Returns lines of advice, with the YAML of every stack file entry that the role and its buckets lack. The lines quote
+ * the policy, so don't call this for a secret policy.
+ */
 export function describeMissingEntries(text: string, limits: PodLimits): readonly string[] {
   const policy = parsePolicy(text);
   const { knownBoundary: boundary, permissionsBoundary } = limits;
   const uncovered = boundary === undefined ? [] : findUncovered(policy, boundary);
-  // A new pod boundary starts empty.
+  // A role that outgrows the shared boundary needs a new pod boundary, which starts empty and so lacks all of its
+  // permissions.
   const isNew = boundary?.isShared === true && uncovered.length > 0;
   const permissions = listPermissions(policy);
   const missing = permissions.filter(({ action, resource }) => isNew || uncovered.includes(`${action} on ${resource}`));
@@ -109,7 +124,7 @@ export function describeMissingEntries(text: string, limits: PodLimits): readonl
   ]);
   const yaml = nest("config", [...account, ...network]);
   const lacksProvider = permissions.some(({ resource }) => findBucket(resource, limits)?.lacksProvider);
-  // It may be declared after the role, or be named by an output.
+  // The program may create a bucket that isn't known here, if it is declared after the role or named by an output.
   const hasUnknown = blocked.some((arn) => BUCKET.test(arn) && !findBucket(arn, limits));
   return [
     ...(hasUnknown ? ["If the program creates the bucket, allow s3:* on it in deployPermissions too."] : []),
@@ -127,7 +142,10 @@ function findBucket(arn: string, { buckets }: PodLimits): TeamBucket | undefined
   return buckets?.find(({ name }) => name === BUCKET.exec(arn)?.[1]);
 }
 
-/** ARNs of the policy's buckets that the program creates without an entry in account.deployPermissions. */
+/**
+ * Lists the ARNs of the policy's buckets that the program creates, but that no entry of `account.deployPermissions`
+ * allows creating.
+ */
 function listUndeployable(policy: unknown, limits: PodLimits): readonly string[] {
   const entries = limits.deployPermissions?.filter(({ actions }) => matches(actions, "s3:CreateBucket", "i")) ?? [];
   const arns = new Set(listPermissions(policy).map(({ resource }) => resource.replace(/\/.*/, "")));
@@ -142,7 +160,10 @@ function parsePolicy(text: string): unknown {
   }
 }
 
-/** A bucket's ARN has no region, and calls to other regions leave through the NAT gateway instead of the endpoint. */
+/**
+ * Returns whether a blocked permission is only a warning, because its bucket may be in another region. A bucket's ARN
+ * has no region, and calls to other regions leave through the NAT gateway instead of the VPC endpoint.
+ */
 function onlyWarns({ resource }: Permission, limits: PodLimits): boolean {
   const { surroundings, requirements = DEFAULT_PIN } = limits;
   if (findBucket(resource, limits)?.isInHomeRegion && isEnforced("0.4.0", requirements)) return false;
@@ -152,11 +173,17 @@ function onlyWarns({ resource }: Permission, limits: PodLimits): boolean {
 interface Permission {
   readonly action: string;
   readonly resource: string;
-  /** A service that uses a key for the caller does not go through the caller's VPC. */
+  /**
+   * True if the statement has a kms:ViaService condition. A service that uses a key for the caller does not go through
+   * the caller's VPC.
+   */
   readonly isIndirect?: boolean;
 }
 
-/** Permissions of which an endpoint lets no call through. One with a wildcard passes if some call does. */
+/**
+ * Lists the permissions for which a VPC endpoint's policy allows no call. A permission with a wildcard isn't listed if
+ * some matching call is allowed.
+ */
 function findBlocked(policy: unknown, limits: PodLimits): readonly Permission[] {
   return listPermissions(policy).filter((permission) => !permission.isIndirect && isBlocked(permission, limits));
 }
@@ -179,7 +206,7 @@ function isBlocked({ action, resource }: Permission, { endpoints, region }: PodL
     prefix === "s3" ? endpoints.s3 : endpoints.interfaces.find((one) => one.service.split(".")[0] === prefix);
   const isOwner = ({ Condition = {} }: Statement): boolean =>
     Object.values(Condition).every((keys) => [keys["aws:ResourceAccount"] ?? account].flat().includes(account));
-  // The endpoints' statements treat all objects of a bucket alike.
+  // Object paths are removed from S3 ARNs, because the endpoints' statements treat all objects of a bucket alike.
   const trim = (arn: string): string => (prefix === "s3" ? arn.replace(/\/.*/, "") : arn).replace(/\$\{[^}]*\}/g, "*");
   const allows = (statement: Statement): boolean =>
     overlaps([statement.Action].flat(), action, "i") &&

@@ -1,4 +1,7 @@
-/** What the role of the function `reconcile` may do besides reading the configurations of control planes. */
+/**
+ * Builds the IAM policies of the `reconcile` Lambda function, except the policy for reading machine configurations.
+ * Also builds the runtime policy that all Lambda functions need.
+ */
 import type { StackConfig } from "../../config/schema/schema";
 import { CLUSTER_MARKERS, type FunctionKey, functionArn, logGroupArn } from "../arns";
 import { listGatewayTargetGroups } from "../control-plane/cluster-target";
@@ -9,10 +12,13 @@ import { listHealingStatements } from "./healing-policy";
 import { allow, type PolicyDocument, policy, type Statement } from "./iam-document";
 import { keyOfBuckets } from "./role-policies";
 
-/** Finds this environment's control planes, reads their consoles and repairs them. AWS can't limit the first to a resource. */
+/**
+ * Builds the IAM policy for finding this environment's control plane nodes, reading their consoles and repairing them.
+ * AWS can't limit the Describe actions to a resource.
+ */
 export function controlPlaneReading(config: StackConfig): PolicyDocument {
   return policy(
-    // Volumes: those that would stay behind after a destroy.
+    // DescribeVolumes finds the volumes that would stay behind after a destroy.
     allow("Find", ["ec2:DescribeInstances", "ec2:DescribeVolumes"], "*"),
     allow(
       "ReadConsoles",
@@ -24,14 +30,17 @@ export function controlPlaneReading(config: StackConfig): PolicyDocument {
   );
 }
 
-/** The record that etcd was started: it can be created if it doesn't exist, but not changed or deleted. */
+/**
+ * Builds the IAM policy for the marker object that records that etcd was started. The marker can be read, and created
+ * if it doesn't exist, but not changed or deleted.
+ */
 export function clusterMarking(config: StackConfig): PolicyDocument {
   const bucket = bucketArn(config, bucketName(config, "backups"));
   const markers = `${bucket}/${CLUSTER_MARKERS}*`;
   return policy(
     allow("ReadMarker", ["s3:GetObject"], markers),
     allow("MakeMarkerOnce", ["s3:PutObject"], markers, { Null: { "s3:if-none-match": "false" } }),
-    // Without this right, S3 reports a missing object as forbidden. It checks the right without a prefix then.
+    // Without s3:ListBucket, S3 reports a missing marker as forbidden. For that check, the request has no prefix.
     allow("MissMarker", ["s3:ListBucket"], bucket, { StringLikeIfExists: { "s3:prefix": `${CLUSTER_MARKERS}*` } }),
     allow(
       "MarkerKey",
@@ -51,9 +60,9 @@ const INTERFACE_CHANGES = [
 const INTERFACE_READS = ["ec2:DescribeNetworkInterfaces", "ec2:DescribeSubnets"] as const;
 
 /**
- * Lambda connects a function to its subnets, and writes its log, with the function's own role. It refuses a role that
- * may only change certain interfaces. The function's code has the same credentials, so it is denied what only Lambda
- * itself needs.
+ * Builds the IAM policy with which Lambda connects a function to its subnets and writes its log, using the function's
+ * own role. Lambda rejects a role that may change only certain network interfaces. The function's code has the same
+ * credentials, so the policy denies the code the actions that only Lambda itself needs.
  */
 export function lambdaRuntime(config: StackConfig, key: FunctionKey): PolicyDocument {
   const code: Statement = {
@@ -64,7 +73,7 @@ export function lambdaRuntime(config: StackConfig, key: FunctionKey): PolicyDocu
     Condition: { ArnEquals: { "lambda:SourceFunctionArn": functionArn(config, key) } },
   };
   const inAccount = arn(config, "ec2", "*");
-  // The ARN of a shared subnet has its owner's account.
+  // In an existing VPC the ARN matches any account, because the ARN of a shared subnet contains its owner's account.
   const resources = config.network.vpcId === undefined ? inAccount : inAccount.replace(`:${config.account.id}:`, ":*:");
   return policy(
     allow("ConnectToVpc", INTERFACE_CHANGES, resources),
@@ -74,7 +83,10 @@ export function lambdaRuntime(config: StackConfig, key: FunctionKey): PolicyDocu
   );
 }
 
-/** Tells worker groups that a new instance is Ready, or that the pods of an old one have moved. */
+/**
+ * Builds the IAM policy for the lifecycle hooks of worker groups, through which the Lambda function reports that a new
+ * instance is Ready, or that an old instance is drained. It also allows canceling an instance refresh.
+ */
 export function workerDepartures(config: StackConfig): PolicyDocument {
   const groups = `autoScalingGroup:*:autoScalingGroupName/${physicalName(config, "worker")}-*`;
   return policy(
@@ -91,7 +103,10 @@ export function workerDepartures(config: StackConfig): PolicyDocument {
   );
 }
 
-/** The function registers and deregisters control plane and gateway nodes. It takes a backup before a member leaves etcd. */
+/**
+ * Builds the IAM policy for registering and deregistering control plane and gateway nodes as load balancer targets, and
+ * for taking a backup before a member leaves etcd.
+ */
 export function allowMemberRemoval(config: StackConfig): PolicyDocument {
   const groups = planApiLoadBalancers(config)
     .map(({ targetGroupName }) => targetGroupName)

@@ -1,4 +1,4 @@
-/** Trust policies and permissions of the environment's IAM roles. */
+/** Builds the trust policies and permission policies of the environment's IAM roles. */
 import type { StackConfig } from "../../config/schema/schema";
 import {
   type KeyPurpose,
@@ -22,7 +22,7 @@ const CLOUD_CONTROLLER_READS = [
   "ec2:DescribeRegions",
 ] as const;
 
-/** Calls that return user data or console output of nodes, or contents of Secrets Manager. */
+/** The IAM actions that return the user data or console output of nodes, or the values of Secrets Manager secrets. */
 export const NODE_SECRETS_READS = [
   "secretsmanager:BatchGetSecretValue",
   "secretsmanager:GetSecretValue",
@@ -31,20 +31,26 @@ export const NODE_SECRETS_READS = [
   "ec2:GetConsoleOutput",
 ] as const;
 
-/** Says who may assume a role. A trust policy has no Resource: IAM refuses one. */
+/**
+ * An IAM trust policy, which defines who may assume a role. It has no `Resource`, because IAM rejects that element in a
+ * trust policy.
+ */
 export type TrustDocument = PolicyDocument<Omit<Statement, "Resource">>;
 
 /**
+ * Builds the trust policy that lets a role's AWS service assume the role, with source conditions if `sourceArn` is
+ * given.
+ *
  * It is assumed that EC2, S3 replication and CloudTrail's delivery to CloudWatch Logs pass no aws:SourceArn or
- * aws:SourceAccount when they assume a role, so that a condition on them would refuse the service itself (general
- * knowledge, not run).
+ * aws:SourceAccount when they assume a role, so that such a condition would deny the service itself (general knowledge,
+ * not run).
  */
 export function trustService(config: StackConfig, key: RoleKey, sourceArn?: string | readonly string[]): TrustDocument {
   const Service = PASSED_TO[key];
   if (Service === undefined) throw new Error(`no service assumes the role ${key}`);
   const assume = { Sid: "Assume", Effect: "Allow", Principal: { Service }, Action: "sts:AssumeRole" } as const;
   if (sourceArn === undefined) return policy(assume);
-  // Source conditions against the confused deputy problem.
+  // The source conditions prevent the confused deputy problem.
   const StringEquals = { "aws:SourceAccount": config.account.id };
   return policy({ ...assume, Condition: { StringEquals, ArnLike: { "aws:SourceArn": sourceArn } } });
 }
@@ -53,17 +59,26 @@ export function cloudControllerPolicy(): PolicyDocument {
   return policy(allow("CloudController", CLOUD_CONTROLLER_READS, "*"));
 }
 
-/** The token itself allows nothing: ECR authorizes each pull against this policy and the repository's. */
+/**
+ * Builds the IAM policy for pulling images from the given ECR repositories. The authorization token itself allows
+ * nothing, because ECR authorizes each pull against this policy and the repository's policy.
+ */
 export function allowImagePulls(repositories: readonly string[]): PolicyDocument {
   return policy(allow("SignIn", ["ecr:GetAuthorizationToken"], "*"), allow("Pull", ECR_PULL_ACTIONS, repositories));
 }
 
-/** An explicit deny, which still applies if somebody attaches a broad policy to the role later. */
+/**
+ * Builds the IAM policy that explicitly denies reading user data, console output and secrets. The denial still applies
+ * if somebody later attaches a broad policy to the role.
+ */
 export function nodeSecretsDeny(): PolicyDocument {
   return policy({ Sid: "NodeSecrets", Effect: "Deny", Action: NODE_SECRETS_READS, Resource: "*" });
 }
 
-/** Less than AmazonSSMManagedInstanceCore, which can also read every parameter in the account. */
+/**
+ * Builds the IAM policy of the bastion's SSM agent. It allows less than AmazonSSMManagedInstanceCore, which can also
+ * read every parameter in the account.
+ */
 export function sessionAgentPolicy(config: StackConfig): PolicyDocument {
   const channels = ["CreateControlChannel", "CreateDataChannel", "OpenControlChannel", "OpenDataChannel"];
   const agent = ["ssm:UpdateInstanceInformation", ...channels.map((name) => `ssmmessages:${name}`)];
@@ -77,11 +92,15 @@ export function sessionAgentPolicy(config: StackConfig): PolicyDocument {
   );
 }
 
-/** Read access to the configurations of control planes, and to the key that encrypts them. */
+/**
+ * Builds the IAM policy for reading the machine configurations of control plane nodes, and for decrypting them with
+ * their key.
+ */
 export function machineConfigReading(config: StackConfig): PolicyDocument {
   return secretReading(config, "MachineConfigs", MACHINE_CONFIG_SECRET, "machine-configs");
 }
 
+/** Builds the IAM policy for reading the secrets bundle, and for decrypting it with its key. */
 export function bundleReading(config: StackConfig): PolicyDocument {
   return secretReading(config, "Bundle", BUNDLE_SECRET, "secrets");
 }
@@ -100,7 +119,10 @@ export function flowLogPolicy(config: StackConfig): PolicyDocument {
   return policy(...logWriting(config, "flow-logs"));
 }
 
-/** CloudTrail writes one stream per account and region, and chooses its name. */
+/**
+ * Builds the IAM policy with which CloudTrail writes to its log group. CloudTrail writes one stream for each account
+ * and region, and chooses the stream's name.
+ */
 export function trailDeliveryPolicy(config: StackConfig): PolicyDocument {
   const stream = `log-stream:${config.account.id}_CloudTrail_${config.account.region}*`;
   return policy(
@@ -112,12 +134,15 @@ function logWriting(config: StackConfig, group: LogGroupKey): readonly Statement
   const streams = `${logGroupArn(config, group)}:*`;
   return [
     allow("WriteLog", ["logs:CreateLogStream", "logs:DescribeLogStreams", "logs:PutLogEvents"], streams),
-    // This lists groups: IAM checks it against all groups of the account, never against a single one.
+    // IAM checks DescribeLogGroups against all log groups of the account, never against a single group.
     allow("FindLog", ["logs:DescribeLogGroups"], arn(config, "logs", "log-group:*")),
   ];
 }
 
-/** S3 replication: reads the home bucket and decrypts with its key, and writes to the replicas and encrypts with their keys. */
+/**
+ * Builds the IAM policy for S3 replication of backups. The role reads the home bucket and decrypts with its key, and
+ * writes to the replicas and encrypts with their keys.
+ */
 export function replicationPolicy(config: StackConfig): PolicyDocument {
   const source = bucketArn(config, bucketName(config, "backups"));
   const replicas = config.account.backupRegions.map((region) => ({
@@ -155,8 +180,8 @@ export function replicationPolicy(config: StackConfig): PolicyDocument {
       ["s3:ReplicateObject", "s3:ReplicateTags"],
       [...replicas.map(({ bucket }) => `${bucket}/*`), ...(second ? [`${second.bucket.arn}/*`] : [])],
     ),
-    // One statement for all regions, because the boundary has to have room for it. Each replica's key policy names its
-    // own region and bucket.
+    // One statement covers all regions, so that it fits into the permissions boundary. Each replica's key policy names
+    // its own region and bucket.
     ...(replicas.length === 0
       ? []
       : [
@@ -167,29 +192,31 @@ export function replicationPolicy(config: StackConfig): PolicyDocument {
             keyOfBuckets(config, replicas),
           ),
         ]),
-    // That key's own policy limits it to S3 and the bucket.
+    // The second account's key needs no condition here, because its own key policy limits it to S3 and the bucket.
     ...(second ? [allow("EncryptInSecondAccount", encrypt, second.keyArn)] : []),
   );
 }
 
-/** Limits a key to S3's use for these buckets, which are given by ARN. */
+/** Returns an IAM condition that limits the backups key to S3's use for the given buckets, which are named by ARN. */
 export function keyOfBuckets(
   config: StackConfig,
   buckets: readonly { readonly region: string; readonly bucket: string }[],
 ): ConditionBlock {
   return {
     StringEquals: { "kms:ViaService": buckets.map(({ region }) => viaService(config, "s3", region)) },
-    // S3 names the bucket or one of its objects. A bucket's name ends with its region, so no other name starts with it.
+    // The encryption context is the ARN of the bucket or of an object in it. A bucket's name ends with its region, so
+    // no other bucket's name starts with it.
     ArnLike: { "kms:EncryptionContext:aws:s3:arn": buckets.map(({ bucket }) => `${bucket}*`) },
     "ForAnyValue:StringEquals": { "kms:ResourceAliases": keyAlias(config, "backups") },
   };
 }
 
+/** Builds the IAM policy with which EventBridge forwards events to the home region's default event bus. */
 export function forwardingPolicy(config: StackConfig): PolicyDocument {
   return policy(allow("Forward", ["events:PutEvents"], arn(config, "events", "event-bus/default")));
 }
 
-/** The service that a role is passed to; undefined if no resource of the program passes it. */
+/** The AWS service that each IAM role is passed to, or undefined if no resource of the program passes the role. */
 export const PASSED_TO: Readonly<Record<RoleKey, string | undefined>> = {
   "control-plane": "ec2.amazonaws.com",
   worker: "ec2.amazonaws.com",

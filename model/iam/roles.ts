@@ -1,4 +1,4 @@
-/** IAM roles of the environment. All their ARNs are known from names in the plan. */
+/** Plans the environment's IAM roles. Their ARNs follow from names in the plan, so all are known before deployment. */
 
 import { listHostedNames } from "../../config/schema/gateways";
 import type { StackConfig } from "../../config/schema/schema";
@@ -56,22 +56,22 @@ export interface RolePlan {
   readonly name: string;
   readonly arn: string;
   readonly description: string;
-  /** Who may assume the role. */
+  /** The trust policy, which defines who may assume the role. */
   readonly trust: TrustDocument;
-  /** Inline policies; empty if the role may do nothing. */
+  /** The role's inline policies. The list is empty if the role has no permissions. */
   readonly policies: readonly { readonly name: string; readonly document: PolicyDocument }[];
-  /** ARN of the managed policy that limits the role, if the configuration has one. */
+  /** The ARN of the managed policy that is the role's permissions boundary, if the configuration has one. */
   readonly permissionsBoundary?: string;
-  /** Name of the instance profile, if instances use the role. */
+  /** The name of the instance profile, if EC2 instances use the role. */
   readonly instanceProfile?: string;
 }
 
 interface RoleParts {
   readonly description: string;
-  /** By default, the role's service, with a condition on `sourceArn` if that is set. */
+  /** The trust policy. The default trusts the role's AWS service, with a condition on `sourceArn` if that is set. */
   readonly trust?: TrustDocument;
   readonly sourceArn?: string | readonly string[];
-  /** Documents by inline policy name. */
+  /** The documents of the inline policies, keyed by policy name. */
   readonly policies: Readonly<Record<string, PolicyDocument>>;
 }
 
@@ -98,7 +98,7 @@ export function planWorkerRole(config: StackConfig): RolePlan {
   });
 }
 
-/** Only the roles that this configuration uses. */
+/** Plans the IAM roles that the configuration uses. */
 export function planRoles(config: StackConfig): readonly RolePlan[] {
   const forwardings = planForwardings(config);
   return [
@@ -151,6 +151,7 @@ export function planRoles(config: StackConfig): readonly RolePlan[] {
   ].filter((one) => one !== false);
 }
 
+/** Plans the role of a Lambda function, with the given policies and the Lambda runtime policy. */
 function jobRole(
   config: StackConfig,
   key: JobKey | "talosconfig",
@@ -201,7 +202,7 @@ function talosAccessRoles(config: StackConfig): readonly RolePlan[] {
   ];
 }
 
-/** Roles of add-ons: each for one service account. */
+/** Plans the IAM roles of the add-ons. Each role trusts one service account. */
 function podRoles(config: StackConfig): readonly RolePlan[] {
   type Account = Readonly<Record<"namespace" | "name", string>>;
   const podRole = (key: RoleKey, { namespace, name }: Account, description: string, policies: RoleParts["policies"]) =>
@@ -213,7 +214,8 @@ function podRoles(config: StackConfig): readonly RolePlan[] {
       "Pods of the log forwarder: they add to logs, and can neither read nor delete them",
       { write: logForwarderPolicy(config, ["nodes", "kubernetes-audit"]) },
     ),
-    // Named after its DaemonSet, because a PodRole of an existing program may have any ordinary name.
+    // This role is named after its DaemonSet to avoid a clash, because a PodRole of an existing program may have any
+    // ordinary name.
     podRole(
       "pod-log-forwarder-worker",
       WORKER_LOG_FORWARDER,
