@@ -1,7 +1,7 @@
 /**
- * Evaluates the creation of objects as the cluster's admission does: LimitRanges, Pod Security,
- * ValidatingAdmissionPolicies and quotas. Every object counts as new, as it is after a disaster.
- * test/e2e/lab/admission.lab.ts compares the answers with those of real API servers.
+ * Evaluates the creation of Kubernetes objects as the cluster's admission control does, with LimitRanges, Pod Security,
+ * ValidatingAdmissionPolicies and ResourceQuotas. Every object counts as new, as it would be after a disaster.
+ * test/e2e/lab/admission.lab.ts compares the results with those of real API servers.
  */
 import { isKind, type KubernetesObject, part, podOf } from "../kubernetes/kubernetes-objects";
 import { baseline, restricted } from "../kubernetes/restricted-workloads";
@@ -18,8 +18,11 @@ import type { AdmissionRequest } from "./validating-policies";
 const CONTROLLER = describeServiceAccount("kube-system", "replicaset-controller");
 
 /**
- * @param cluster Every object that is known to be in the cluster, including `subjects`. All of them count for quotas.
- * @param subjects The objects that `user` creates.
+ * Returns the denials, warnings and undecided results that admission control would give for each new object, including
+ * those for the pods and PVCs that controllers create for it.
+ *
+ * @param cluster Every object that is known to be in the cluster, including `newObjects`. All of them count for quotas.
+ * @param newObjects The objects that `user` creates.
  */
 export function evaluateAdmission(
   cluster: readonly KubernetesObject[],
@@ -29,7 +32,8 @@ export function evaluateAdmission(
   const surroundings = new Surroundings(cluster);
   const answers = new Map(subjects.map((one): [KubernetesObject, Objection[]] => [one, []]));
   const add = (origin: KubernetesObject, objection: Objection): void => {
-    // A workload and its pod often get the same objection, and the pod's may be in doubt.
+    // A workload and its pod often get the same objection. Messages are compared by their start, because the pod's
+    // message may end with a reason why it is undecided.
     const repeats = ({ source, message }: Objection): boolean =>
       source === objection.source && objection.message.startsWith(message);
     const known = answers.get(origin);
@@ -39,7 +43,8 @@ export function evaluateAdmission(
   const consumers = new Map<KubernetesObject["namespace"], Consumer[]>();
   for (const origin of cluster) {
     if (origin.partial) {
-      // Policies see the patched object, most of which only the cluster has.
+      // Admission policies evaluate an object after the patch is applied, and most of that object is known only to the
+      // cluster. So an objection to a patch is reported as undecided.
       const objections = answers.has(origin) ? surroundings.policies.evaluate({ object: origin, origin, user }) : [];
       for (const one of objections.filter(({ action }) => action !== "undecided"))
         add(origin, doubt(one, "it patches an existing object"));
@@ -68,6 +73,7 @@ export function evaluateAdmission(
   return answers;
 }
 
+/** Evaluates one request against LimitRanges, Pod Security and ValidatingAdmissionPolicies. */
 function evaluateRequest(surroundings: Surroundings, request: AdmissionRequest): readonly Objection[] {
   const { object } = request;
   const limits = checkLimits(object, surroundings.list("LimitRange", object));
@@ -79,10 +85,11 @@ function evaluateRequest(surroundings: Surroundings, request: AdmissionRequest):
   ];
 }
 
+/** Returns the objections of Pod Security admission to a Pod, at the level that its namespace enforces. */
 function checkPodSecurity(object: KubernetesObject, namespace: KubernetesObject | undefined): readonly Objection[] {
   const pod = isKind(object, "/Pod") ? podOf(object) : undefined;
   const level = namespace && readLabels(namespace)("pod-security.kubernetes.io/enforce");
-  // Palisade's API servers exempt kube-system, and enforce "baseline" where a namespace has no label.
+  // Palisade's API servers exempt kube-system from Pod Security, and enforce "baseline" in a namespace without a label.
   if (pod === undefined || object.namespace === "kube-system" || level === "privileged") return [];
   const reason = typeof level === "string" ? undefined : "unless the namespace is privileged in the cluster";
   return (level === "restricted" ? restricted(pod) : baseline(pod))
@@ -92,7 +99,10 @@ function checkPodSecurity(object: KubernetesObject, namespace: KubernetesObject 
     );
 }
 
-/** Reports the unknown fields that a quota depends on, besides amounts of resources. */
+/**
+ * Returns an undecided objection if the namespace has a ResourceQuota, and a Service's type or a workload's number of
+ * replicas is not known. Unknown amounts of CPU, memory and storage are not reported here.
+ */
 function findUnknownUsage(surroundings: Surroundings, object: KubernetesObject): readonly Objection[] {
   const { field, value } = part(object, "spec", isKind(object, "/Service") ? "type" : "replicas");
   const matters = isKind(object, "/Service") || podOf(object) !== undefined;

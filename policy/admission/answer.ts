@@ -1,32 +1,46 @@
-/** What the cluster would answer when an object is created. */
+/** Defines the results of an offline evaluation of admission control, and the user who sends a request. */
 import type { KubernetesObject } from "../kubernetes/kubernetes-objects";
 
+/** A denial, a warning or an undecided result that admission control gives when an object is created. */
 export interface Objection {
-  /** `undecided`: the answer depends on an unknown value, or on an object that only the cluster has. */
+  /**
+   * What admission control does with the request. It is `undecided` if the result depends on an unknown value, or on an
+   * object that only the cluster has.
+   */
   readonly action: "deny" | "warn" | "undecided";
-  /** The name of a ValidatingAdmissionPolicy, or "LimitRange", "ResourceQuota", "PodSecurity" or "RBAC". */
+  /**
+   * The origin of the objection: a ValidatingAdmissionPolicy's name, "LimitRange", "ResourceQuota", "PodSecurity" or
+   * "RBAC".
+   */
   readonly source: string;
-  /** Quotes nothing of the object but amounts of resources, because any text may be a secret. */
+  /**
+   * The reason for the objection. It quotes no value of the object except amounts of resources, because any string may
+   * be a secret.
+   */
   readonly message: string;
-  /** The index of the policy's validation. */
+  /** The index of the entry in the ValidatingAdmissionPolicy's `validations` that gave the objection. */
   readonly validation?: number;
 }
 
-/** Turns an objection into an undecided one, if there is a reason. */
+/**
+ * Turns an objection into an undecided one, and appends the reason to its message. The objection is returned unchanged
+ * if there is no reason, or if it is undecided already.
+ */
 export function doubt(objection: Objection, reason: string | undefined): Objection {
   if (reason === undefined || objection.action === "undecided") return objection;
   return { ...objection, action: "undecided", message: `${objection.message} (${reason})` };
 }
 
-/** The objections to each object. */
+/** The objections of admission control to each evaluated object. An empty list means that the object is admitted. */
 export type Answers = ReadonlyMap<KubernetesObject, readonly Objection[]>;
 
-/** Who sends a request, as `request.userInfo` has it. */
+/** The user who sends a request to the API server, in the form of `request.userInfo`. */
 export interface User {
   readonly username: string;
   readonly groups: readonly string[];
 }
 
+/** Returns the user name and groups with which a service account is authenticated. */
 export function describeServiceAccount(namespace: string, name: string): User {
   return {
     username: `system:serviceaccount:${namespace}:${name}`,

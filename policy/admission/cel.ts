@@ -6,31 +6,33 @@ import type { Environment, ParseResult } from "@marcbachmann/cel-js";
 import { cached } from "../stack/stack";
 import { isHidden, isObject, type Value } from "../stack/value";
 
-/** The values that an expression can name, such as `object` and `request`. */
+/** The variables that a CEL expression can read, such as `object` and `request`. */
 export type Scope = Readonly<Record<string, unknown>>;
 
-/** An expression's value, or why it has none, as a clause. */
+/** The value of a CEL expression, or a clause for a message that explains why the expression has no value. */
 export type Evaluation = { readonly value: unknown } | { readonly obstacle: string };
 
 class UnknownValueError extends Error {}
 
-/** RE2 and JavaScript both accept these parts of a regular expression, but with other meanings. */
+/** Matches regular expression syntax that RE2 and JavaScript both accept, but with different meanings. */
 const ONLY_IN_RE2 = /\[:\w+:\]|\\[pP][{A-Z]|\\[zAQ]/;
 
 /**
- * A chart can put the engine's mark for an unknown value into a longer string (helm-render.ts), and the offline preview
- * gives some outputs a mock value (cli/offline/declared-outputs.ts).
+ * Matches a string that contains a placeholder instead of a real value. A Helm chart can put the Pulumi engine's marker
+ * for an unknown value into a longer string (helm-render.ts), and the offline preview gives some outputs a mock value
+ * (cli/offline/declared-outputs.ts).
  */
 const INVENTED = /04da6b54-80e4-46f7-96ec-b56ff0331ba9|mock-\w+\.[\w.-]+\.invalid/;
 
 const programs = new Map<string, ParseResult>();
 let environment: Environment | undefined;
 
+/** Evaluates a CEL expression. It doesn't throw: an error is returned as the `obstacle` of the result. */
 export function evaluateExpression(expression: string, scope: Scope): Evaluation {
   try {
     return { value: run(expression, scope) };
   } catch (error) {
-    // The library's messages can quote a value, which may be a secret.
+    // The CEL library's error messages are not passed on, because they can quote a value, which may be a secret.
     const isCausedByValue = error instanceof UnknownValueError;
     return { obstacle: isCausedByValue ? error.message : "one of its expressions cannot be evaluated offline" };
   }
@@ -44,9 +46,13 @@ function run(expression: string, scope: Scope): unknown {
   })(scope);
 }
 
-/** Adds the functions of Kubernetes' CEL libraries that policies commonly use, and that the library lacks. */
+/**
+ * Creates the CEL environment, with the Kubernetes string functions that admission policies commonly use and that
+ * cel-js lacks.
+ */
 function createEnvironment(): Environment {
-  // Most stacks have no object that a policy applies to, and the library takes longer to load than to run.
+  // cel-js is loaded lazily, because it takes longer to load than to run, and most stacks have no object that an
+  // admission policy applies to.
   const cel = require("@marcbachmann/cel-js") as typeof import("@marcbachmann/cel-js");
   const options = { unlistedVariablesAreDyn: true, enableOptionalTypes: true, homogeneousAggregateLiterals: false };
   return new cel.Environment(options)
@@ -59,12 +65,16 @@ function createEnvironment(): Environment {
     ]);
 }
 
-/** Adds a policy's `variables` to a scope. As in the API server, each is evaluated when it is first read. */
+/**
+ * Adds an admission policy's `variables` to a CEL scope. As in the API server, each variable is evaluated when it is
+ * first read.
+ */
 export function addVariables(
   scope: Scope,
   definitions: readonly (readonly [name: string, expression: string])[],
 ): Scope {
-  // The library takes a map's type from its first entry, which must therefore evaluate nothing.
+  // cel-js reads a map's first entry to infer the map's type, so a dummy entry comes first, whose value needs no
+  // evaluation.
   const variables = { "": null };
   const extended = { ...scope, variables };
   const values = new Map<string, unknown>();
@@ -76,16 +86,19 @@ export function addVariables(
 }
 
 /**
- * Converts a value to what CEL reads. `field` names it in the message for an unknown part.
+ * Converts a property value to the form that CEL reads. Integers become BigInts, and an unknown entry becomes a getter
+ * that throws.
  *
- * @param undecided Fields that count as unknown wherever they are absent.
+ * @param field The path of the value, for the message about an unknown entry.
+ * @param defaultedFields Fields that the cluster may give a default, and that therefore count as unknown where they are
+ * absent.
  */
 export function convertToCel(value: Value, field: string, undecided: readonly string[] = []): unknown {
   if (typeof value === "number") return Number.isInteger(value) ? BigInt(value) : value;
   if (typeof value !== "object" || value === null) return value;
   const result: object = Array.isArray(value) ? [] : {};
   const entries = Object.entries<Value>(value).filter(([, child]) => child !== null || !isObject(value));
-  // Known entries come first, because the library reads the first one of a map for its type.
+  // Known entries come first, because cel-js reads a map's first entry to infer the map's type.
   for (const [key, child] of entries.toSorted(
     ([, one], [, other]) => Number(isUnknown(one)) - Number(isUnknown(other)),
   )) {

@@ -8,14 +8,17 @@ import { formatQuantity, parseQuantity } from "./quantity";
 const SOURCE = "LimitRange";
 const CONTAINER_LISTS = ["initContainers", "containers"];
 
-/** Amounts by resource, such as "memory". */
+/** Amounts of resources by the resource's name, such as "memory", in base units such as bytes or CPU cores. */
 export type Amounts = Readonly<Record<string, number>>;
+/** The resource requests and limits of a container, a pod or a PVC. */
 export type Resources = Readonly<Record<"requests" | "limits", Amounts>>;
 
+/** Returns an object's entries without the null ones, or an empty object for any other value. */
 function asMap(value: Value | undefined): Properties {
   return isObject(value) ? Object.fromEntries(Object.entries(value).filter(([, one]) => one !== null)) : {};
 }
 
+/** Parses a map of Kubernetes quantities into numbers, and leaves out entries that are unknown or invalid. */
 export function readAmounts(value: Value | undefined): Amounts {
   return Object.fromEntries(
     Object.entries(asMap(value)).flatMap(([name, text]) => {
@@ -25,6 +28,7 @@ export function readAmounts(value: Value | undefined): Amounts {
   );
 }
 
+/** Reads `resources.requests` and `resources.limits` of a container or of a PVC's spec. */
 export function readResources(holder: Value | undefined): Resources {
   const resources = at(holder, "resources");
   return { requests: readAmounts(at(resources, "requests")), limits: readAmounts(at(resources, "limits")) };
@@ -34,11 +38,15 @@ function listItemsOfType(ranges: readonly KubernetesObject[], type: string): rea
   return ranges.flatMap(({ body }) => listItems(at(body, "spec", "limits"))).filter((one) => at(one, "type") === type);
 }
 
-/** Returns the pod with the requests and limits that its containers get in the cluster. */
+/**
+ * Returns the pod with the default requests and limits that its containers get in the cluster. An object of another
+ * kind is returned unchanged.
+ */
 export function addDefaults(pod: KubernetesObject, ranges: readonly KubernetesObject[]): KubernetesObject {
   const { spec } = pod.body;
   if (!isKind(pod, "/Pod") || !isObject(spec)) return pod;
-  // The API server completes a LimitRange: a default limit from max, and a default request from that or from min.
+  // The API server fills in a LimitRange's missing defaults. The default limit comes from `max`, and the default
+  // request from the default limit or else from `min`.
   const defaults = listItemsOfType(ranges, "Container").map((item) => {
     const limits = { ...asMap(at(item, "max")), ...asMap(at(item, "default")) };
     return { limits, requests: { ...asMap(at(item, "min")), ...limits, ...asMap(at(item, "defaultRequest")) } };
@@ -47,7 +55,7 @@ export function addDefaults(pod: KubernetesObject, ranges: readonly KubernetesOb
     const given = at(container, "resources");
     if (!isObject(container) || hasHidden(given, 1)) return container;
     const limits = asMap(at(given, "limits"));
-    // A container's own limit becomes its request before a LimitRange applies.
+    // A container's own limit becomes its missing request before the defaults of a LimitRange apply.
     const own = { limits, requests: { ...limits, ...asMap(at(given, "requests")) } };
     const merge = (kind: keyof Resources): Properties =>
       Object.assign({}, ...defaults.toReversed().map((one) => one[kind]), own[kind]);
@@ -60,11 +68,12 @@ export function addDefaults(pod: KubernetesObject, ranges: readonly KubernetesOb
   return { ...pod, body: { ...pod.body, spec: { ...spec, ...Object.fromEntries(lists) } } };
 }
 
+/** Returns the init containers and the regular containers of a Pod, each with its field path. */
 export function listContainers(pod: KubernetesObject): readonly Section[] {
   return CONTAINER_LISTS.flatMap((name) => listed(part(pod, "spec", name)));
 }
 
-/** Returns why the amounts of a pod or a PVC are not known, if they aren't. */
+/** Returns the reason why the requests and limits of a pod or a PVC can't be determined, or undefined if they can. */
 export function findUnknownAmounts(object: KubernetesObject): string | undefined {
   const whole = part(object, "spec", "resources");
   if (!isKind(object, "/Pod")) return hasHidden(whole.value) ? `${whole.field} is not known` : undefined;
@@ -75,7 +84,10 @@ export function findUnknownAmounts(object: KubernetesObject): string | undefined
   return Object.keys(asMap(whole.value)).length > 0 ? `${whole.field} of a whole pod are not evaluated` : undefined;
 }
 
-/** What a pod needs at its peak. Init containers run one at a time, but a sidecar keeps running. */
+/**
+ * Returns the requests and limits that a pod needs at its peak. Init containers run one at a time, but a sidecar keeps
+ * running, so its resources add to those of the containers that start after it.
+ */
 export function sumPod({ body }: KubernetesObject): Resources {
   const sum = (kind: keyof Resources): Amounts => {
     const lasting: Record<string, number> = {};
@@ -95,12 +107,17 @@ export function sumPod({ body }: KubernetesObject): Resources {
   return { requests: sum("requests"), limits: sum("limits") };
 }
 
-/** Compares with a tolerance, because sums of fractions of a CPU are not exact. */
+/**
+ * Returns whether an amount is above a limit, with a small tolerance, because sums of fractions of a CPU are not exact.
+ */
 export function exceeds(amount: number, limit: number): boolean {
   return amount - limit > 1e-6;
 }
 
-/** `object` is a PVC, or a pod from `addDefaults`. */
+/**
+ * Returns the objections that the namespace's LimitRanges raise to a PVC or a pod. A pod must already have its defaults
+ * from `applyLimitRangeDefaults`.
+ */
 export function checkLimits(object: KubernetesObject, ranges: readonly KubernetesObject[]): readonly Objection[] {
   if (!isKind(object, "/Pod", "/PersistentVolumeClaim")) return [];
   const unknown = findUnknownAmounts(object);
@@ -121,6 +138,7 @@ export function checkLimits(object: KubernetesObject, ranges: readonly Kubernete
   return [...[...problems, ...check("Pod", spec.field, sumPod(object))].map(deny), ...warnOfEvictions(object)];
 }
 
+/** Returns a message for each resource whose request is above its limit. */
 function checkRequests(field: string, { requests, limits }: Resources): readonly string[] {
   return Object.entries(requests).flatMap(([name, amount]) => {
     const limit = limits[name];
@@ -129,6 +147,7 @@ function checkRequests(field: string, { requests, limits }: Resources): readonly
   });
 }
 
+/** Returns a message for each `min`, `max` or `maxLimitRequestRatio` of a LimitRange's entry that is violated. */
 function checkRange(item: Value, field: string, { requests, limits }: Resources): readonly string[] {
   const listBounds = (key: string): readonly (readonly [string, number])[] =>
     Object.entries(readAmounts(at(item, key)));
@@ -145,7 +164,10 @@ function checkRange(item: Value, field: string, { requests, limits }: Resources)
   ];
 }
 
-/** The kubelet evicts a pod whose emptyDir volumes and containers together use more than the containers' limits. */
+/**
+ * Warns of each emptyDir volume on disk whose `sizeLimit` is above the pod's limit of ephemeral storage. The kubelet
+ * evicts a pod whose emptyDir volumes and containers together use more than the containers' limits.
+ */
 function warnOfEvictions(pod: KubernetesObject): readonly Objection[] {
   const limit = sumPod(pod).limits["ephemeral-storage"];
   return listed(part(pod, "spec", "volumes")).flatMap((volume): readonly Objection[] => {

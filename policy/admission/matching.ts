@@ -1,16 +1,24 @@
-/** Decides whether `matchConstraints` of a policy, or `matchResources` of a binding, select the creation of an object. */
+/**
+ * Decides whether an admission policy's `matchConstraints`, or a binding's `matchResources`, apply to the creation of
+ * an object.
+ */
 import { groupOf, type KubernetesObject } from "../kubernetes/kubernetes-objects";
 import { allOf, at, hasHidden, isHidden, isObject, type Known, listItems, UNKNOWN, type Value } from "../stack/value";
 import { nameResource } from "./requests";
 
-/** Returns the value of a label, or undefined if it is not set. */
+/** A function that returns the value of a Kubernetes label, or undefined if the label is not set. */
 export type Labels = (key: string) => Value | undefined;
 
 export function readLabels({ body }: Pick<KubernetesObject, "body">): Labels {
   return (key) => at(body, "metadata", "labels", key);
 }
 
-/** `namespace`: the labels of the object's namespace, or its own if it is one. Undefined for other cluster-scoped objects. */
+/**
+ * Returns whether `matchConstraints` or `matchResources` apply to the creation of an object.
+ *
+ * @param namespaceLabels The labels of the object's namespace, or the object's own labels if it is a Namespace. It is
+ * undefined for other cluster-scoped objects.
+ */
 export function matchesObject(
   match: Value | undefined,
   object: KubernetesObject,
@@ -27,7 +35,10 @@ export function matchesObject(
   ]);
 }
 
-/** Versions are not compared: by default, a rule for one version of a resource applies to the others too. */
+/**
+ * Returns whether an entry of `resourceRules` or `excludeResourceRules` matches the creation of an object. API versions
+ * are not compared, because by default a rule for one version of a resource also applies to its other versions.
+ */
 function matchesRule(rule: Value, object: KubernetesObject): boolean {
   const has = (list: string, ...wanted: readonly Value[]): boolean =>
     listItems(at(rule, list)).some((item) => item === "*" || wanted.includes(item));
@@ -41,6 +52,7 @@ function matchesRule(rule: Value, object: KubernetesObject): boolean {
   );
 }
 
+/** Returns whether labels satisfy a Kubernetes label selector, or `UNKNOWN` if that depends on an unknown label. */
 export function matchesSelector(selector: Value | undefined, labels: Labels): Known<boolean> {
   const wanted = at(selector, "matchLabels");
   const conditions: readonly Value[] = [

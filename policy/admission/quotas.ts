@@ -1,6 +1,7 @@
 /**
- * Compares what the objects of a namespace need with its ResourceQuotas (pkg/quota/v1/evaluator/core in Kubernetes). The
- * cluster may have further objects there, so the sums are lower bounds: a denial is certain, but room is not.
+ * Compares what the objects of a namespace use with its ResourceQuotas (pkg/quota/v1/evaluator/core in Kubernetes). The
+ * namespace may have further objects in the cluster, so the sums are lower bounds. A denial is therefore certain, but
+ * objects that fit here may still exceed the quota.
  */
 import { groupOf, isKind, type KubernetesObject } from "../kubernetes/kubernetes-objects";
 import { at, listItems } from "../stack/value";
@@ -18,20 +19,27 @@ import { formatQuantity } from "./quantity";
 import { type Dependent, nameResource } from "./requests";
 
 const SOURCE = "ResourceQuota";
-/** The resources that a quota can also count without the prefix "count/". */
+/** Matches the resources whose number a ResourceQuota can also limit without the prefix "count/". */
 const COUNTED = /^(?:configmaps|persistentvolumeclaims|pods|replicationcontrollers|resourcequotas|secrets|services)$/;
-/** A quota for one of these rejects every container that doesn't state it. */
+/**
+ * Matches the names of CPU and memory quotas. Such a quota rejects every container that doesn't set that request or
+ * limit.
+ */
 const MUST_BE_STATED = /^(?:(requests|limits)\.)?(cpu|memory)$/;
 
-/** An object that the user wrote, or one that a controller creates for it. */
+/**
+ * An object that counts against a ResourceQuota. The user wrote `origin`, and `object` is either that object or one
+ * that a controller creates for it.
+ */
 export interface Consumer extends Pick<Dependent, "object" | "count"> {
   readonly origin: KubernetesObject;
 }
 
 type Result = readonly [consumer: Consumer, objection: Objection];
 
+/** Returns a denial for each object of a namespace that its ResourceQuotas would reject. */
 export function checkQuotas(consumers: readonly Consumer[], quotas: readonly KubernetesObject[]): readonly Result[] {
-  // A quota with scopes counts only some pods.
+  // A ResourceQuota with scopes is skipped, because it counts only some pods.
   const bounds = quotas
     .filter(({ body }) => listItems(at(body, "spec", "scopes")).length === 0 && !at(body, "spec", "scopeSelector"))
     .flatMap(({ body }) => Object.entries(readAmounts(at(body, "spec", "hard"))));
@@ -54,7 +62,8 @@ export function checkQuotas(consumers: readonly Consumer[], quotas: readonly Kub
     const tooLarge = users.filter(({ peak }) => exceeds(peak, hard));
     const rest = users.filter((one) => one.lasting > 0 && !exceeds(one.peak, hard));
     const total = rest.reduce((sum, { lasting }) => sum + lasting, 0);
-    // Which object is rejected depends on the order of creation, so each gets the same message.
+    // If objects exceed the quota only together, the order of creation decides which is rejected, so each gets the
+    // denial.
     const together = exceeds(total, hard) ? rest : [];
     return [
       ...unstated,
@@ -64,6 +73,7 @@ export function checkQuotas(consumers: readonly Consumer[], quotas: readonly Kub
   });
 }
 
+/** Returns the paths of the container requests or limits that a quota requires and that a Pod doesn't set. */
 function listUnstated(object: KubernetesObject, quotaName: string): readonly string[] {
   const [, kind = "requests", name] = MUST_BE_STATED.exec(quotaName) ?? [];
   if (name === undefined || !isKind(object, "/Pod") || findUnknownAmounts(object) !== undefined) return [];
@@ -72,7 +82,7 @@ function listUnstated(object: KubernetesObject, quotaName: string): readonly str
     .map(({ field }) => `${field}.resources.${kind}.${name}`);
 }
 
-/** Returns what one object uses, by the names that a quota has. */
+/** Returns how much one object counts against quotas, keyed by the names in a ResourceQuota's `spec.hard`. */
 function measure(object: KubernetesObject): Amounts {
   const [group, resource] = [groupOf(object), nameResource(object)];
   const counts = {

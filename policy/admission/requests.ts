@@ -1,21 +1,36 @@
-/** The objects that reach admission when one is created: itself, and the pods and PVCs that controllers create for it. */
+/**
+ * Derives the admission requests that follow from creating an object: one for the object itself, and those for the pods
+ * and PVCs that controllers create for it.
+ */
 import { groupOf, isKind, type KubernetesObject, listed, part, podOf } from "../kubernetes/kubernetes-objects";
 import { within } from "../machine-config/machine-config";
 import { at, isHidden, isObject, type Known, listItems, type Properties, UNKNOWN, type Value } from "../stack/value";
 
-/** An object that a controller creates. Its `field` is the place of its template in the owner. */
+/**
+ * A pod or a PVC that a controller creates for an owner. The object's `field` is the path of its template in the owner.
+ */
 export interface Dependent {
   readonly object: KubernetesObject;
-  /** How many exist at the same time, at least. It is 0 for those that come and go, such as the pods of a Job. */
+  /**
+   * The minimum number of copies that exist at the same time. It is 0 for short-lived objects, such as the pods of a
+   * Job.
+   */
   readonly count: number;
-  /** An operator that Palisade doesn't know may change the template. */
+  /**
+   * Whether the object is sure to match its template. It is false for a custom kind of owner, because an operator that
+   * Palisade doesn't know may change the template.
+   */
   readonly isCertain: boolean;
 }
 
 const REPLICATED = ["/ReplicationController", "apps/Deployment", "apps/ReplicaSet", "apps/StatefulSet"];
 const BUILT_IN = [...REPLICATED, "apps/DaemonSet", "batch/CronJob", "batch/Job"];
 
-/** `autoscalers`: the HorizontalPodAutoscalers of the owner's namespace. */
+/**
+ * Returns the pod and the PVCs that controllers create for a workload, or the ephemeral PVCs of a Pod.
+ *
+ * @param autoscalers The HorizontalPodAutoscalers of the owner's namespace.
+ */
 export function listDependents(
   owner: KubernetesObject,
   autoscalers: readonly KubernetesObject[],
@@ -24,7 +39,8 @@ export function listDependents(
   if (pod === undefined || owner.partial || isKind(owner, "/PodTemplate")) return [];
   const replicas = isKind(owner, ...REPLICATED) ? countReplicas(owner, autoscalers) : 1;
   if (replicas === 0 || at(owner.body, "spec", "suspend") === true) return [];
-  // A deployed workload has the number that an autoscaler or a person has set since, which must not fail an update.
+  // The replicas of a deployed workload don't count for quotas. An autoscaler or a user may have changed their number
+  // since, and that must not fail an update.
   const isDeployed = typeof at(owner.body, "status", "observedGeneration") === "number";
   const isCounted = isKind(owner, "/Pod", ...REPLICATED) && isLasting(owner) && !isDeployed;
   const create = (kind: string, field: string, template: Value | undefined): Dependent => {
@@ -56,12 +72,15 @@ export function listDependents(
   return [create("Pod", template.field, isHidden(template.value) ? { spec: UNKNOWN } : template.value), ...claims];
 }
 
-/** False for a pod that runs to its end, and for a Helm hook. */
+/**
+ * Returns whether an object stays in the cluster, which is false for a Pod that runs to completion and for a Helm hook.
+ */
 export function isLasting(object: KubernetesObject): boolean {
   const ends = isKind(object, "/Pod") && (at(object.body, "spec", "restartPolicy") ?? "Always") !== "Always";
   return !ends && at(object.body, "metadata", "annotations", "helm.sh/hook") === undefined;
 }
 
+/** Returns a workload's number of replicas, or `minReplicas` of the HorizontalPodAutoscaler that scales it. */
 function countReplicas(
   { body, kind, name }: KubernetesObject,
   autoscalers: readonly KubernetesObject[],
@@ -71,12 +90,15 @@ function countReplicas(
     return at(target, "kind") === kind && at(target, "name") === name;
   });
   const given = at(body, "spec", "replicas");
-  // An autoscaler leaves a workload without replicas alone.
+  // A HorizontalPodAutoscaler doesn't scale a workload that has 0 replicas.
   const replicas = (autoscaler === undefined || given === 0 ? given : at(autoscaler.body, "spec", "minReplicas")) ?? 1;
   return typeof replicas === "number" ? replicas : UNKNOWN;
 }
 
-/** Returns the body of the request that creates the object, with the defaults that Palisade's policies depend on. */
+/**
+ * Returns the body of the request that creates an object, with the defaults that Palisade's admission policies depend
+ * on.
+ */
 export function describeCreation(object: KubernetesObject): Properties {
   const { apiVersion, kind, namespace, body } = object;
   const { status, spec, metadata, ...rest } = body;
@@ -85,13 +107,13 @@ export function describeCreation(object: KubernetesObject): Properties {
     : (metadata ?? {});
   const created: Properties = { ...rest, apiVersion, kind, metadata: named };
   if (!isObject(spec)) return spec === undefined ? created : { ...created, spec };
-  // The outputs of a deployed Pod have the scheduler's choice.
+  // The outputs of a deployed Pod have the `nodeName` that the scheduler chose, which was not in the request.
   if (isKind(object, "/Pod") && listItems(at(status, "conditions")).length > 0)
     return { ...created, spec: { ...spec, nodeName: null } };
   return { ...created, spec: groupOf(object) === "gateway.networking.k8s.io" ? addWeights(spec) : spec };
 }
 
-/** Gateway API's CRDs give each backend of a route the weight 1. */
+/** Sets the weight 1 on each backend of a route that has no weight, as the defaults in Gateway API's CRDs do. */
 function addWeights(spec: Properties): Properties {
   const mapList = (holder: Value, key: string, change: (item: Value) => Value): Value =>
     isObject(holder) && Array.isArray(holder[key]) ? { ...holder, [key]: listItems(holder[key]).map(change) } : holder;
@@ -100,12 +122,18 @@ function addWeights(spec: Properties): Properties {
   return mapList(spec, "rules", (rule) => mapList(rule, "backendRefs", addWeight)) as Properties;
 }
 
-/** An object that Pulumi has yet to name has its URN as its name. It gets the resource's name and a random suffix. */
+/**
+ * Returns the name that an object would have in the cluster. An object that Pulumi has yet to auto-name has its URN as
+ * its name, and will get the resource's name and a random suffix, for which zeros are used here.
+ */
 export function spellName(name: KubernetesObject["name"]): KubernetesObject["name"] {
   return typeof name === "string" && name.startsWith("urn:") ? `${name.split("::").at(-1)}-00000000` : name;
 }
 
-/** Returns the resource of a kind, such as "networkpolicies", by the convention that built-in kinds and most CRDs follow. */
+/**
+ * Returns the plural resource name of a kind, such as "networkpolicies", by the convention that built-in kinds and most
+ * CRDs follow.
+ */
 export function nameResource({ kind }: Pick<KubernetesObject, "kind">): string {
   const singular = kind.toLowerCase();
   if (singular === "endpoints") return singular;

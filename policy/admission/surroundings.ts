@@ -1,4 +1,7 @@
-/** The objects of a cluster that decide what it admits, and the reasons for which they may not tell the whole truth. */
+/**
+ * Indexes the objects that configure a cluster's admission control, and finds reasons why the real cluster may decide
+ * differently than these objects suggest.
+ */
 import { byNamespace, isKind, isNamespace, type KubernetesObject } from "../kubernetes/kubernetes-objects";
 import { at, hasHidden, listItems, type Value } from "../stack/value";
 import { matchesObject } from "./matching";
@@ -8,14 +11,17 @@ const GROUP = "admissionregistration.k8s.io";
 /** The label selector that matches every object. */
 const EVERYTHING: Value = {};
 
-/** A team's own mutation may add what a rule requires. Palisade's add nothing that a rule reads. */
+/**
+ * Returns whether an object is a mutating webhook configuration or admission policy that isn't Palisade's. A team's own
+ * mutation may add a field that validation requires. Palisade's mutations add nothing that validation reads.
+ */
 export function isTeamMutation(object: KubernetesObject): boolean {
   return (
     isKind(object, `${GROUP}/MutatingWebhookConfiguration`, `${GROUP}/MutatingAdmissionPolicy`) && !isPalisades(object)
   );
 }
 
-/** Returns what a mutating policy, or each webhook of a configuration, applies to. */
+/** Returns the match constraints of a MutatingAdmissionPolicy, or those of each webhook in a webhook configuration. */
 function listConstraints({ body }: KubernetesObject): readonly Value[] {
   const constraints = at(body, "spec", "matchConstraints");
   if (constraints !== undefined) return [constraints];
@@ -30,16 +36,21 @@ function listConstraints({ body }: KubernetesObject): readonly Value[] {
     );
 }
 
+/** The admission policies, namespaces, LimitRanges, ResourceQuotas, autoscalers and mutations of a cluster. */
 export class Surroundings {
   readonly policies: ValidatingPolicies;
   private readonly namespaces: ReadonlyMap<unknown, KubernetesObject>;
   private readonly inNamespace: ReturnType<typeof byNamespace>;
-  /** "<kind> <namespace>" of each patch of a namespace or of its limits. */
+  /**
+   * The key "<kind> <namespace>" of each patch, which shows where a Namespace, LimitRange or ResourceQuota is patched.
+   */
   private readonly patched: ReadonlySet<string>;
-  /** What each of a team's mutations applies to, in the form of `matchConstraints`. */
+  /**
+   * The requests that each of a team's mutating webhooks and policies applies to, in the form of `matchConstraints`.
+   */
   private readonly mutations: readonly Value[];
 
-  /** `cluster`: every object that is known to be there, and the patches. */
+  /** Indexes `cluster`, which lists every object that is known to be in the cluster, and the patches of objects. */
   constructor(cluster: readonly KubernetesObject[]) {
     const whole = cluster.filter(({ partial }) => !partial);
     this.policies = new ValidatingPolicies(whole);
@@ -58,6 +69,7 @@ export class Surroundings {
     return this.namespaces.get(namespace);
   }
 
+  /** Returns the objects of a kind that are in the same namespace as the given object. */
   list(
     kind: "LimitRange" | "ResourceQuota" | "HorizontalPodAutoscaler",
     { namespace }: KubernetesObject,
@@ -65,7 +77,7 @@ export class Surroundings {
     return this.inNamespace(namespace).filter((one) => one.kind === kind);
   }
 
-  /** Returns why the object may reach the rules in another form, or in another namespace. */
+  /** Returns the reason why an object may be validated in another form or namespace than declared, if there is one. */
   doubtObject(object: KubernetesObject, origin: KubernetesObject): string | undefined {
     if (origin.namespace === "default" && at(origin.body, "metadata", "namespace") === undefined)
       return "it names no namespace, so its provider chooses one";
@@ -74,7 +86,10 @@ export class Surroundings {
     return isMutated ? "a mutation may change the object first" : undefined;
   }
 
-  /** Returns why the cluster may have other settings of this kind than the stack shows. */
+  /**
+   * Returns the reason why the object's LimitRanges, ResourceQuotas or Namespace may act differently in the cluster
+   * than the stack shows, if there is one.
+   */
   doubtSettings(kind: "LimitRange" | "ResourceQuota" | "Namespace", object: KubernetesObject): string | undefined {
     if (this.patched.has(`${kind} ${String(object.namespace)}`)) return `a patch changes the ${kind}`;
     if (kind === "Namespace") return undefined;

@@ -11,8 +11,8 @@ export const POLICY = "admissionregistration.k8s.io/ValidatingAdmissionPolicy";
 const NAME_LABEL = "kubernetes.io/metadata.name";
 
 /**
- * Fields that the API server or an admission plugin sets if they are absent. Palisade's policies don't depend on them,
- * but a team's own may, and is then undecided.
+ * The fields that the API server or an admission plugin sets if they are absent. Palisade's admission policies don't
+ * depend on them. A team's own policy may read an absent one, and its result is then undecided.
  */
 const DEFAULTED = `allocateLoadBalancerNodePorts backoffLimit clusterIP completionMode completions concurrencyPolicy
   defaultMode dnsPolicy enableServiceLinks externalTrafficPolicy failureThreshold group imagePullPolicy ingressClassName
@@ -21,29 +21,34 @@ const DEFAULTED = `allocateLoadBalancerNodePorts backoffLimit clusterIP completi
   schedulerName scheme serviceAccountName sessionAffinity storageClassName strategy successThreshold suspend targetPort
   terminationGracePeriodSeconds terminationMessagePolicy timeoutSeconds type updateStrategy volumeMode`.split(/\s+/);
 
+/** A ValidatingAdmissionPolicy together with one of its bindings. */
 interface BoundPolicy {
   readonly name: string;
   readonly spec: Value | undefined;
   readonly binding: Value | undefined;
   readonly action: "deny" | "warn";
   readonly isPalisades: boolean;
-  /** The objects of its `paramKind`. */
+  /** The cluster's objects of the policy's `paramKind`, among which the binding selects the parameters. */
   readonly candidates: readonly KubernetesObject[];
 }
 
 export interface AdmissionRequest {
   readonly object: KubernetesObject;
   readonly user: User;
-  /** The object that the user wrote. Messages name its fields in place of their values. */
+  /** The object that the user wrote. In messages, its string values are replaced by the paths of their fields. */
   readonly origin: KubernetesObject;
 }
 
+/** Evaluates requests against the ValidatingAdmissionPolicies of a cluster that have a binding with Deny or Warn. */
 export class ValidatingPolicies {
   private readonly policies: readonly BoundPolicy[];
   private readonly namespaces: ReadonlyMap<unknown, KubernetesObject>;
   private readonly converted = new Map<KubernetesObject, unknown>();
 
-  /** `cluster`: every object that is known to be there. */
+  /**
+   * Reads the admission policies and their bindings from `cluster`, which lists every object known to be in the
+   * cluster.
+   */
   constructor(cluster: readonly KubernetesObject[]) {
     const whole = cluster.filter(({ partial }) => !partial);
     this.namespaces = new Map(whole.filter(isNamespace).map((one) => [one.name, one]));
@@ -87,7 +92,10 @@ export class ValidatingPolicies {
     });
   }
 
-  /** Of a namespace that only the cluster has, just the label with its name is known. */
+  /**
+   * Returns a lookup for a namespace's labels. If the namespace exists only in the cluster, every label is unknown
+   * except `kubernetes.io/metadata.name`.
+   */
   readNamespaceLabels(name: KubernetesObject["namespace"]): Labels | undefined {
     if (name === undefined) return undefined;
     const namespace = this.namespaces.get(name);
@@ -103,7 +111,8 @@ export class ValidatingPolicies {
       resource: { group, version, resource: nameResource(object) },
       name: spellName(object.name),
       namespace: name,
-      // Each kind of workload has its own controller, which only a team's policy may tell apart.
+      // For a team's admission policy, the user who creates a pod or PVC from a template is unknown, because each kind
+      // of workload has its own controller. Palisade's policies don't tell the controllers apart.
       userInfo: { ...user, ...(!isPalisadesPolicy && object.name === UNKNOWN && { username: UNKNOWN }) },
     };
     const namespace = this.namespaces.get(object.namespace);
@@ -141,7 +150,7 @@ export function isPalisades(object: KubernetesObject): boolean {
   return readLabels(object)("app.kubernetes.io/managed-by") === "palisade";
 }
 
-/** Whether a binding's `paramRef` selects the candidate for a request in a namespace. */
+/** Returns whether a binding's `paramRef` selects the candidate as the parameter for a request in a namespace. */
 export function isParameter(
   reference: Value,
   candidate: KubernetesObject,
@@ -155,6 +164,10 @@ export function isParameter(
     : name === candidate.name;
 }
 
+/**
+ * Evaluates an admission policy's `matchConditions` and `validations`, and returns an objection for each validation
+ * that fails or can't be evaluated.
+ */
 function validate(policy: BoundPolicy, given: Scope, redact: (message: string) => string): readonly Objection[] {
   const { name: source, spec, action } = policy;
   const readExpression = (entry: Value): string => String(at(entry, "expression"));
@@ -171,7 +184,8 @@ function validate(policy: BoundPolicy, given: Scope, redact: (message: string) =
     const result = evaluateExpression(readExpression(validation), scope);
     if ("obstacle" in result) return [{ action: "undecided", source, message: result.obstacle, validation: index }];
     if (result.value === true) return [];
-    // A team's own expression could put a secret of its parameter into the message, or a part of one.
+    // Only Palisade's `messageExpression`s are evaluated, because a team's expression could put all or part of a secret
+    // from its parameter into the message.
     const template = policy.isPalisades ? at(validation, "messageExpression") : undefined;
     const written = typeof template === "string" ? evaluateExpression(template, scope) : undefined;
     const message =
@@ -182,24 +196,26 @@ function validate(policy: BoundPolicy, given: Scope, redact: (message: string) =
   });
 }
 
-/** Shorter texts would match by chance. */
+/** The minimum length of a string that is redacted from a message, because shorter strings would match by chance. */
 const SHORTEST_HIDDEN = 4;
 
-/** Replaces the object's texts in a message by the names of their fields, unless `known` has them too. */
+/** Replaces the object's string values in a message by the paths of their fields, unless `known` contains them too. */
 function hideValues(message: string, { body }: KubernetesObject, known: string): string {
   const listTexts = (value: Value, path: string): readonly (readonly [text: string, path: string])[] => {
     if (typeof value === "string") return [[value, path]];
     if (!isObject(value) && !Array.isArray(value)) return [];
     return Object.entries<Value>(value).flatMap(([key, child]) => listTexts(child, path ? `${path}.${key}` : key));
   };
-  // A namespace's default host name is its name, a dot and the domain.
+  // A string is split at its first dot and both parts are looked up, because a namespace's default host name is the
+  // namespace's name, a dot and the domain.
   const isKnown = (text: string): boolean => text.split(/\.(.*)/s, 2).every((part) => known.includes(part));
-  // The metadata comes last: the provider copies the inputs into an annotation, and adds the object's name to it.
+  // The metadata is searched last, because the Kubernetes provider copies the inputs into an annotation, and adds the
+  // object's name to it.
   const { metadata = null, ...rest } = body;
   const texts = listTexts({ ...rest, metadata }, "")
     .filter(([text]) => text.length >= SHORTEST_HIDDEN && message.includes(text) && !isKnown(text))
     .toSorted(([one], [other]) => other.length - one.length);
-  // Marks first, so that a later text is not found in the name of a field.
+  // Values are first replaced by numbered markers, so that a later value is not found inside an inserted field path.
   return texts
     .reduce((marked, [text], index) => marked.replaceAll(text, `\0${index}\0`), message)
     .split("\0")
