@@ -1,4 +1,7 @@
-/** Palisade's charts are reviewed with Palisade's values. This rule checks the values that a stack file adds. */
+/**
+ * Checks the Helm values and pins that a stack file overrides for add-ons, because Palisade's charts were reviewed only
+ * with Palisade's own values.
+ */
 import { type Check, fail, inconclusive, type Judgement, judged, stackRule } from "../rule";
 import { spellDocs } from "../spelling";
 import { environmentOf, policyFactsOf } from "../stack/environment";
@@ -9,7 +12,7 @@ import { findReviewedChart, REVIEWED_CHARTS } from "./reviewed-charts";
 
 type Path = readonly string[];
 
-/** What is known to be affected, by a pattern for the dotted path. */
+/** The phrases with which a finding describes an unreviewed Helm value, by a pattern for the value's dotted path. */
 const EFFECTS: readonly (readonly [path: RegExp, effect: string])[] = [
   [/securityContext|^host(?:Network|PID)|\.host(?:Network|PID)/i, "changes the privileges of its pods"],
   [/nodeSelector|tolerations|affinity/i, "changes which nodes run its pods"],
@@ -31,6 +34,7 @@ export const addOnValues = stackRule({
   ],
 });
 
+/** Reports the overridden chart pin and the unreviewed values of an add-on's Helm release. */
 function judgeRelease(release: ResourceView): readonly Judgement[] {
   const chart = findReviewedChart(release);
   if (chart === undefined) return [];
@@ -44,7 +48,7 @@ function judgeRelease(release: ResourceView): readonly Judgement[] {
     ...unreviewed.map(([path, value]): Check => {
       const dotted = path.join(".");
       const effect = EFFECTS.find(([pattern]) => pattern.test(dotted))?.[1] ?? "was not part of the chart's review";
-      // With the chart, because another version may read the value differently.
+      // The digest includes the chart, because another version of the chart may interpret the value differently.
       const digest = computeDigest([release.props["chart"] ?? null, path, value]);
       const key = `addOns.${String(release.props["name"])}.values.${dotted}`;
       return { ...fail(`${key} ${effect} (digest: ${digest})`), digest };
@@ -52,13 +56,13 @@ function judgeRelease(release: ResourceView): readonly Judgement[] {
   ]);
 }
 
-/** `key`: where the stack file has the override. */
+/** Returns the finding for an overridden pin. `key` is the path of the override in the stack file. */
 function reportPin(key: string, pin: string): Check {
   const digest = computeDigest([pin]);
   return { ...fail(`${key} overrides a reviewed pin (digest: ${digest})`), digest };
 }
 
-/** Images and etcd's archive are also used outside of Helm releases. */
+/** Reports the overridden pins of images and of etcd's archive, which are also used outside of Helm releases. */
 function evaluateOtherPins(stack: StackView): readonly Judgement[] {
   const checks = Object.entries(policyFactsOf(stack).pins ?? {}).map(([key, pin]) => reportPin(key, pin));
   return checks.length === 0 ? [] : judged(environmentOf(stack)?.urn ?? "", checks);
@@ -69,7 +73,10 @@ function listLeaves(value: Value, path: Path = []): readonly (readonly [Path, Va
   return Object.entries(value).flatMap(([name, child]) => listLeaves(child, [...path, name]));
 }
 
-/** Only one word: charts paste values into YAML, where a line break or a template could add any field. */
+/**
+ * Returns whether a Helm value is one of the chart's reviewed tuning values, with a safe content. The content must be a
+ * single word, because charts paste values into YAML, where a line break or a template could add any field.
+ */
 function isTuning(chart: string, path: Path, value: Value): boolean {
   const name = path.join(".").replace(/(?<=resources)\.(?:requests|limits)\.(?:cpu|memory|ephemeral-storage)$/, "");
   if (REVIEWED_CHARTS[chart]?.tuningValues.includes(name) !== true || typeof value === "object") return false;

@@ -1,4 +1,7 @@
-/** Palisade's admission policies are all that checks what Flux, operators and kubectl create. */
+/**
+ * Checks that Palisade's admission policies are present and enforced, because nothing else checks the objects that
+ * Flux, operators and kubectl create.
+ */
 import { isDeepStrictEqual } from "node:util";
 import { POLICY } from "../admission/validating-policies";
 import { DEFAULT_PIN, isEnforced, type RequirementsVersion } from "../requirements";
@@ -12,7 +15,10 @@ import { isKind, type KubernetesObject, kubernetesObjects } from "./kubernetes-o
 const IMAGE_SOURCES = "images-need-a-known-source";
 const OUTSIDE_SYSTEM = { key: "kubernetes.io/metadata.name", operator: "NotIn", values: ["kube-system"] };
 
-/** Each with its first version and, unless every cluster needs it, the kind and name of the object that it guards. */
+/**
+ * The admission policies that a cluster must have. Each entry has the requirements version that added the policy and,
+ * unless every cluster needs it, the kind and name of the object whose presence makes it necessary.
+ */
 const REQUIRED: readonly (readonly [name: string, since: RequirementsVersion, guarded?: string])[] = [
   ["images-need-a-version", "0.2.0"],
   [IMAGE_SOURCES, "0.2.0"],
@@ -57,7 +63,7 @@ function checkAdmission(stack: StackView): readonly Check[] {
     );
     if (policy === undefined || binding === undefined)
       return fail(`it must have the admission policy ${name}, with a binding`);
-    // Without a list of sources, a denial would reject every image.
+    // Without a list of image sources, that admission policy only warns, because Deny would reject every image.
     const action = name === IMAGE_SOURCES && imageSources.length === 0 ? "Warn" : "Deny";
     return [
       must(at(policy.body, "spec", "failurePolicy") !== "Ignore", `the admission policy ${name} must fail closed`),

@@ -1,4 +1,7 @@
-/** Policies that report what the cluster's admission would answer. They have no rules of their own. */
+/**
+ * Defines the policies that report how the cluster's admission control would respond to the stack's objects. They
+ * evaluate the stack's admission settings, and add no requirements of their own.
+ */
 import { evaluateAdmission } from "../admission/admission";
 import { type Answers, describeObjection, doubt, type Objection, type User } from "../admission/answer";
 import { POLICY } from "../admission/validating-policies";
@@ -10,16 +13,23 @@ import { at, isObject, listOf } from "../stack/value";
 import { judgeFound, judgePods, listObjects } from "./kubernetes-judgement";
 import { isKind, type KubernetesObject, kubernetesObjects, podOf } from "./kubernetes-objects";
 
-/** The Kubernetes provider signs in with an operator's certificate (operations/access/operator.ts). */
+/**
+ * The user as whom Pulumi's Kubernetes provider signs in, with an operator's certificate
+ * (operations/access/operator.ts).
+ */
 const DEPLOYER: User = { username: "palisade-operator", groups: ["palisade:operators:deploy", "system:authenticated"] };
 const GUIDE = spellDocs("docs/guides/admission.md");
 
 const PLACEMENT = "pods-stay-off-control-plane-nodes";
 
+/**
+ * Evaluates the admission of objects. Objections are undecided for an object with a team's own Kubernetes provider,
+ * which may connect to another cluster.
+ */
 function evaluateObjects(stack: StackView, objects: readonly KubernetesObject[]): Answers {
   const providers = new Map(stack.resources.map(({ urn, provider }) => [urn, provider]));
   const hasOwnProvider = ({ resource }: KubernetesObject): boolean => {
-    // A chart's objects are no resources of the stack.
+    // The objects of a Helm chart are not resources of the stack, so they use the provider of their parent.
     const urn = providers.get(resource.urn) ?? providers.get(resource.parent ?? "");
     return urn !== undefined && !/::default(?:_\w+)?$/.test(urn) && isAddedByTeam(stack, { urn });
   };
@@ -34,8 +44,9 @@ function evaluateObjects(stack: StackView, objects: readonly KubernetesObject[])
 const evaluateStack = oncePerStack((stack) => evaluateObjects(stack, kubernetesObjects(stack).objects));
 
 /**
- * Evaluates the policy for placement in all namespaces. The cluster must exempt the add-ons' namespaces,
- * but the stack shows which workloads in them are a team's.
+ * Evaluates the admission policy that keeps pods off control plane nodes for a team's workloads, without its
+ * exemptions. The cluster must exempt the add-ons' namespaces, but the stack shows which workloads in them are a
+ * team's.
  */
 const evaluatePlacement = oncePerStack((stack) => {
   const objects = kubernetesObjects(stack).objects.flatMap((object): readonly KubernetesObject[] => {
@@ -48,12 +59,13 @@ const evaluatePlacement = oncePerStack((stack) => {
   return evaluateObjects(stack, objects);
 });
 
+/** Converts the selected objections to an object into check results. */
 function check(
   answers: Answers,
   object: KubernetesObject,
   isSelected: (objection: Objection) => boolean,
 ): readonly Check[] {
-  // The engine reports the objects of a Helm release as the release's, so their messages name them.
+  // The message names the object, because the Pulumi engine can't attribute a finding to an object of a Helm release.
   const place = object.field === "" ? "" : `${object.field}: `;
   const objections = (answers.get(object) ?? []).filter(isSelected);
   return [
@@ -81,7 +93,10 @@ const listNamespaces = oncePerStack(
   (stack) => new Set<unknown>(listObjects(stack, "/Namespace").flatMap((one) => (one.partial ? [] : [one.name]))),
 );
 
-/** Only the cluster knows the host names of a namespace that is not in the stack. */
+/**
+ * Returns whether an object is a route of Palisade's gateway, in a namespace that the stack creates. The reserved host
+ * names of any other namespace are known only to the cluster.
+ */
 function isOnGateway(stack: StackView, object: KubernetesObject): boolean {
   return (
     isKind(object, "gateway.networking.k8s.io/HTTPRoute", "gateway.networking.k8s.io/GRPCRoute") &&
@@ -90,13 +105,20 @@ function isOnGateway(stack: StackView, object: KubernetesObject): boolean {
   );
 }
 
-/** The second validation of routes-use-their-own-hostnames is about other namespaces' names, and was never in K8S-23. */
+/**
+ * Returns whether an objection is about a route's host names, which K8S-23 reports. Only the first validation of each
+ * admission policy counts: the second of routes-use-their-own-hostnames is about other namespaces' host names, and is
+ * not part of K8S-23.
+ */
 function isAboutHostnames(stack: StackView, object: KubernetesObject, { source, validation }: Objection): boolean {
   const sources = ["routes-use-reserved-hostnames", "routes-use-their-own-hostnames"];
   return sources.includes(source) && validation === 0 && isOnGateway(stack, object);
 }
 
-/** An undecided object must not fail the critical policy: nothing could suppress that, and the cluster may admit it. */
+/**
+ * Reports admission warnings and undecided results as advice. An undecided object must not fail the critical policy
+ * `objects-must-pass-admission`, because that can't be suppressed, and the cluster may admit the object.
+ */
 export const admissionWarnings = stackRule({
   id: "K8S-25",
   name: "objects-must-get-no-admission-warning",

@@ -1,4 +1,4 @@
-/** Follows each `allow` of a namespace through the layers that could still block it. */
+/** Checks that no network policy, security group, network ACL or route blocks the traffic in a namespace's `allow`. */
 import type { Block } from "../network/block";
 import { roleOf } from "../network/security-group-rules";
 import { networkOf } from "../reachability/proof";
@@ -37,7 +37,10 @@ export const blockedTraffic = stackRule({
   },
 });
 
-/** Charts often allow more than a cluster has, so only policies that Palisade wrote are followed. */
+/**
+ * Returns whether an object is a network policy of Palisade with a matching name. Other network policies are not
+ * traced, because those of Helm charts often allow traffic to peers that a cluster doesn't have.
+ */
 function isOurs(object: KubernetesObject, name: RegExp): boolean {
   return (
     name.test(String(object.name)) &&
@@ -51,6 +54,7 @@ function namePeer(peer: Flow["peer"]): string {
   return isPods(peer) ? `the namespace ${peer.namespace}` : peer.text;
 }
 
+/** Describes the network policy that blocks a flow at either end, or returns undefined if none is sure to block it. */
 function findPolicyHop(flow: Flow, policiesIn: ReturnType<typeof byNamespace>): string | undefined {
   const listPolicies = ({ own }: Flow): readonly KubernetesObject[] => [
     ...policiesIn(own.namespace),
@@ -65,7 +69,8 @@ function findPolicyHop(flow: Flow, policiesIn: ReturnType<typeof byNamespace>): 
   const { own, peer, direction, port } = flow;
   if (!isPods(peer) || peer.namespace === own.namespace) return findDenial(flow);
   const other = { ...flow, own: peer, peer: own, direction: direction === "egress" ? "ingress" : "egress" } as const;
-  // A namespace that Palisade didn't create here may be open, or get its policies from elsewhere.
+  // The peer's namespace counts as closed only if it has Palisade's default deny policy in this stack. Any other
+  // namespace may be open, or get its network policies from elsewhere.
   const isClosed =
     policiesIn(peer.namespace).some((policy) => isOurs(policy, /^default-deny$/)) &&
     ![...listPolicies(other), ...policiesIn(UNKNOWN)].some((policy) => mayAllow(policy, other));
@@ -74,7 +79,10 @@ function findPolicyHop(flow: Flow, policiesIn: ReturnType<typeof byNamespace>): 
   return findDenial(flow) ?? findDenial(other) ?? (isClosed ? missing : undefined);
 }
 
-/** Pods leave the cluster with their node's address, and may run in any workers' subnet. One open way is enough for each. */
+/**
+ * Describes the security group, network ACL or route that blocks a flow from workers, if there is one. Pods leave the
+ * cluster with their node's address and may run in any workers' subnet, so each of these subnets needs one open path.
+ */
 function findNetworkHop(
   stack: StackView,
   peer: Block | "world",
@@ -82,10 +90,11 @@ function findNetworkHop(
 ): string | undefined {
   const network = networkOf(stack);
   const traffic = ports(protocol === "UDP" ? "udp" : "tcp", port, port);
-  // HTTPS to any address includes AWS services at the VPC's endpoints.
+  // A peer of "any address" stands for public addresses and, on port 443, also for AWS services at the VPC's endpoints.
   const isAnywhere = peer === "world" || peer.prefix === 0;
   const isMeant = (end: End): boolean => {
     // Destinations in the VPC share their subnets, and differ in their security groups.
+    /** Named destinations in the VPC share their subnets, so they are told apart by their security groups. */
     if (destination !== undefined && "place" in end) {
       return end.place.groups?.some((group) => roleOf(group) === `destination:${destination}`) === true;
     }

@@ -1,22 +1,28 @@
-/** What the add-ons' charts install, which is not in the stack. */
+/** Identifies the Kubernetes objects that the add-ons' Helm charts install, which are not resources of the stack. */
 
 import type { ResourceView } from "../stack/stack";
 import { at } from "../stack/value";
 import type { KubernetesObject } from "./kubernetes-objects";
 import { REVIEWED_CHARTS } from "./reviewed-charts";
 
-/** Cilium's operator creates its CRDs. Those of Tetragon are in the same group, without the prefix. */
+/**
+ * Matches the names of the CRDs that Cilium's operator creates. Tetragon's CRDs are in the same API group, but their
+ * names don't start with "cilium".
+ */
 const CILIUM_CRDS = /^cilium\w+\.cilium\.io$/;
 
-/** Without Flux's Helm controller, a team may install its own. */
+/** Matches the objects of Flux's Helm controller. If that controller is switched off, a team may install its own. */
 const OF_HELM_CONTROLLER = /^helm-controller$|\.helm\.toolkit\.fluxcd\.io$/;
 
-/** Flux's alias has another hash in each cluster. */
+/**
+ * Replaces a hash at the end of an object's name by "*", because the name of Flux's alias Service has a different hash
+ * in each cluster.
+ */
 export function maskHash(name: string): string {
   return name.replace(/-[0-9a-f]{40}$/, "-*");
 }
 
-/** Whether a release of one of these charts has the object. A name that is not known stands for any. */
+/** Returns whether a Helm release of a reviewed chart installs an object. An unknown name or namespace matches any. */
 export function isInChart(
   chart: string,
   release: Pick<ResourceView, "props">,

@@ -1,4 +1,7 @@
-/** The metrics of etcd and Cilium need no credentials, so the network alone keeps them to the scraper. */
+/**
+ * Checks that only the configured scraper can reach the metrics ports of cluster components. The metrics of etcd and
+ * Cilium need no credentials, so the network is their only protection.
+ */
 import { groupRules, roleOf } from "../network/security-group-rules";
 import { opens, ports } from "../reachability/traffic";
 import { type Check, type Judgement, judged, must, stackRule } from "../rule";
@@ -9,7 +12,10 @@ import { denies, type Pods } from "./network-policies";
 
 type Scraper = NonNullable<PolicyFacts["componentScraper"]>;
 
-/** Not taken from the port matrix, so that a wrong matrix can't make the policy pass. */
+/**
+ * The metrics ports of each component. They aren't read from the port matrix, so that a wrong matrix can't make the
+ * policy pass.
+ */
 const PORTS: Readonly<Record<string, readonly number[]>> = {
   etcd: [2381],
   "kube-controller-manager": [10257],
@@ -18,7 +24,10 @@ const PORTS: Readonly<Record<string, readonly number[]>> = {
   envoy: [9964],
 };
 const NODE_ROLES: readonly unknown[] = ["control-plane", "worker"];
-/** No namespace or service account can have this name, so only a selector for all others matches it. */
+/**
+ * A placeholder for any namespace or service account other than the scraper's. Nothing can have this name, so only a
+ * selector for all other names matches it.
+ */
 const ANY_OTHER = "*";
 
 export const componentMetrics = stackRule({
@@ -39,6 +48,7 @@ export const componentMetrics = stackRule({
   },
 });
 
+/** Checks that cluster-wide Cilium policies deny a port of the nodes to pods other than the scraper's. */
 function checkDenial(stack: StackView, { namespace, serviceAccount }: Scraper, port: number): Check {
   const policies = listObjects(stack, "cilium.io/CiliumClusterwideNetworkPolicy");
   const others = [
@@ -59,7 +69,10 @@ function checkDenial(stack: StackView, { namespace, serviceAccount }: Scraper, p
   return must(isDenied, `no cluster-wide network policy denies ${port}/tcp of nodes to all pods but the scraper's`);
 }
 
-/** Pods have their node's address, so workers are the only source. */
+/**
+ * Checks that the nodes' security groups open the metrics ports only to the workers' group. Pods use their node's
+ * address, so workers are the only source that the scraper needs.
+ */
 function checkSecurityGroups(stack: StackView, scraped: readonly number[]): readonly Judgement[] {
   return groupRules(stack)
     .filter(({ direction, group }) => direction === "ingress" && NODE_ROLES.includes(roleOf(group)))

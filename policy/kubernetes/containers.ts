@@ -1,4 +1,7 @@
-/** What each container of a workload must have: a pinned image, limits, a read-only root file system, and secrets as files only. */
+/**
+ * Defines the policies for a workload's containers: pinned images, requests and limits, a read-only root file system,
+ * Secrets mounted as files, and verified kubelet certificates.
+ */
 import { mustBe, mustBeOn, type Section, within } from "../machine-config/machine-config";
 import { type Check, fail, inconclusive, judged, must, PASS, stackRule } from "../rule";
 import { ENVIRONMENT, policyFactsOf } from "../stack/environment";
@@ -23,7 +26,7 @@ export const containerImages = stackRule({
       isListed(image, elsewhere) || imageSources.some((source) => repositoryOf(image).startsWith(source));
     return judgePods(stack, ({ object, spec, containers }) =>
       [
-        // A patch leaves the image as it is.
+        // A patch that doesn't set a container's image leaves it unchanged, so there is nothing to check.
         ...containers
           .map((container) => within(container, "image"))
           .filter(({ value }) => value !== undefined || !object.partial),
@@ -55,13 +58,16 @@ export const containerResources = stackRule({
   },
 });
 
-/** No CPU limit is needed: it slows a container down even while the node is idle. But memory that one container takes is lost to all others. */
+/**
+ * The requests and limits that every container needs. A CPU limit is not required, because it throttles a container
+ * even while the node is idle. A memory limit is, because memory that one container takes is lost to all others.
+ */
 const NEEDED = [
   ["requests", "cpu"],
   ["requests", "memory"],
   ["limits", "memory"],
 ] as const;
-/** What a LimitRange gives containers that say nothing. */
+/** The fields of a LimitRange that give default requests and limits to containers that set none. */
 const DEFAULTS = { requests: "defaultRequest", limits: "default" } as const;
 const ZERO = /^0+(?:\.0*)?[a-z]*$/i;
 
@@ -75,7 +81,7 @@ function checkResources({ spec, containers }: Pod, ranges: readonly KubernetesOb
       NEEDED.map(([kind, resource]): Check => {
         const { field, value: own } = within(container, "resources", kind, resource);
         if (own !== undefined && ZERO.test(String(own))) return fail(`${field} must be more than 0`);
-        // A request that is left out is as high as the limit.
+        // A limit also satisfies a required request, because Kubernetes sets a missing request to the limit.
         const given = (kind === "requests" ? (["requests", "limits"] as const) : [kind]).flatMap(
           (name): readonly (Value | undefined)[] => [
             within(container, "resources", name, resource).value,
@@ -89,7 +95,10 @@ function checkResources({ spec, containers }: Pod, ranges: readonly KubernetesOb
     );
 }
 
-/** More than the Pod Security Standards ask for: admission does not look at it. */
+/**
+ * Requires a read-only root file system in every container. The Pod Security Standards don't require it, so Pod
+ * Security admission doesn't check it.
+ */
 export const readOnlyFileSystems = podRule({
   id: "K8S-10",
   name: "root-file-systems-must-be-read-only",
@@ -105,7 +114,10 @@ export const readOnlyFileSystems = podRule({
       .map((section) => mustBeOn(section)),
 });
 
-/** Child processes inherit environment variables, and debuggers and crash reports show them. A file is read only by the program that needs it. */
+/**
+ * Rejects Secrets in environment variables, because child processes inherit the variables, and debuggers and crash
+ * reports show them. A mounted file is read only by the program that needs it.
+ */
 export const secretsInEnvironment = podRule({
   id: "K8S-13",
   name: "secrets-must-not-be-in-the-environment",
@@ -126,7 +138,10 @@ export const secretsInEnvironment = podRule({
     ),
 });
 
-/** Metrics servers and monitors send kubelets a token. If they don't verify the certificate, anybody on the way can take it. */
+/**
+ * Rejects `--kubelet-insecure-tls`. Metrics servers and monitoring agents send kubelets a token, and anybody on the
+ * network path can take it unless the kubelet's certificate is verified.
+ */
 export const verifiedKubelets = stackRule({
   id: "K8S-15",
   name: "kubelets-must-be-verified",

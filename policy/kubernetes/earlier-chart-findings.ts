@@ -1,17 +1,24 @@
-/** Where 27369fb reported the charts that it could not evaluate. Suppressions written for it name those findings. */
+/**
+ * Maps findings about Helm charts to those that release 0.1.0 (commit 27369fb) reported for charts that it could not
+ * evaluate, so that suppressions written for that release still apply.
+ */
 import type { RuleFacts } from "../rule";
 import { oncePerStack, type StackView } from "../stack/stack";
 import { HELM_CHART, HELM_RELEASE } from "./helm-render";
 import { visibleObjects } from "./kubernetes-judgement";
 import { kubernetesObjects } from "./kubernetes-objects";
 
+/** Identifies a finding by its checklist item, its policy's name and its resource's URN. */
 export interface PolicyFinding {
   readonly id: RuleFacts["id"];
   readonly policy: string;
   readonly urn: string;
 }
 
-/** URNs of the objects that Helm renders for a Release. A resource whose parent is a Release has a URN of the same form. */
+/**
+ * Returns the URNs of the objects that Helm renders for the stack's Releases. Registered resources are left out,
+ * because a resource whose parent is a Release has a URN of the same form.
+ */
 const listRenderedUrns = oncePerStack((stack): ReadonlySet<string> => {
   const releases = new Set(stack.ofType(HELM_RELEASE).map(({ urn }) => urn));
   const registered = new Set(stack.resources.map(({ urn }) => urn));
@@ -24,8 +31,9 @@ const listRenderedUrns = oncePerStack((stack): ReadonlySet<string> => {
 });
 
 /**
- * The finding, without a digest, that took the place of this one. One on the stack stood for all Releases and what they
- * install. One on a Chart stood only for the missing preview: the engine evaluated its objects.
+ * Returns the finding without a digest that release 0.1.0 reported in place of the given finding, if there is one. A
+ * finding on the stack covered all Helm Releases and the objects that they install. A finding on a Chart covered only
+ * its missing preview, because the Chart's objects were evaluated in the Pulumi engine.
  */
 export function findEarlierFinding(stack: StackView, { policy, urn }: PolicyFinding): PolicyFinding | undefined {
   const { id, name } = visibleObjects;

@@ -1,4 +1,7 @@
-/** In 7b8e0db, a chart's digest left out the strings of its values. Suppressions that have such a digest still apply. */
+/**
+ * Keeps suppressions working that have a chart digest of release 0.2.0 (commit 7b8e0db), which left out the strings in
+ * the chart's values.
+ */
 import type { StackView } from "../stack/stack";
 import { matchesStars } from "../stack/wildcard";
 import { SUPPRESSIONS_FILE, type Suppression, type Suppressions } from "../suppressions";
@@ -6,10 +9,11 @@ import { kubernetesObjects } from "./kubernetes-objects";
 
 interface Outdated {
   readonly name: string;
-  /** The current one. */
+  /** The chart's digest as the current release computes it. */
   readonly digest: string;
 }
 
+/** Returns the charts that a suppression accepts by their digest in the format of release 0.2.0. */
 function findOutdated(stack: StackView, entry: Suppression): readonly Outdated[] {
   if (entry.digest === undefined) return [];
   return kubernetesObjects(stack).sources.flatMap(({ resource: { name, urn }, unseen }) =>
@@ -21,7 +25,10 @@ function findOutdated(stack: StackView, entry: Suppression): readonly Outdated[]
   );
 }
 
-/** The same object if no entry has an earlier digest. */
+/**
+ * Replaces chart digests of release 0.2.0 in the suppressions by current ones. Returns the same object if there are
+ * none.
+ */
 export function updateDigests(suppressions: Suppressions, stack: StackView): Suppressions {
   const entries = suppressions.entries.flatMap((entry) => {
     const charts = findOutdated(stack, entry);
@@ -31,6 +38,10 @@ export function updateDigests(suppressions: Suppressions, stack: StackView): Sup
   return isSame ? suppressions : { ...suppressions, entries };
 }
 
+/**
+ * Returns a warning for each chart that a suppression accepts by a digest of release 0.2.0, with the digest to write
+ * instead.
+ */
 export function warnOfEarlierDigests({ entries }: Suppressions, stack: StackView): readonly string[] {
   return entries.flatMap((entry) =>
     findOutdated(stack, entry).map(

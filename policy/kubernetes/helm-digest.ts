@@ -1,10 +1,13 @@
-/** Digests with which a suppression names exactly what was reviewed. */
+/** Computes the digests that tie a suppression to exactly the Helm chart and values that were reviewed. */
 import { createHash } from "node:crypto";
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { isObject, listOf, type Value } from "../stack/value";
 
-/** Independent of the order of keys, which the engine doesn't keep. */
+/**
+ * Returns a shortened SHA-256 digest of a value. Keys are sorted first, because the Pulumi engine doesn't keep their
+ * order.
+ */
 export function computeDigest(value: Value): string {
   const text = JSON.stringify(value, (_, part: Value) =>
     isObject(part) ? Object.fromEntries(Object.entries(part).sort(([a], [b]) => (a < b ? -1 : 1))) : part,
@@ -12,16 +15,20 @@ export function computeDigest(value: Value): string {
   return `sha256:${hash(text).slice(0, 32)}`;
 }
 
-/** Of an archive, or of all files in a folder. */
+/** Returns the SHA-256 hash of a chart's archive or, for a chart's folder, a tree with the hash of each file. */
 export function hashChart(path: string): Value {
   if (!statSync(path).isDirectory()) return hash(readFileSync(path));
   return Object.fromEntries(readdirSync(path).map((name) => [name, hashChart(join(path, name))]));
 }
 
-/** Words that expose a workload or give it privileges. */
+/** Matches the string values that can expose a workload or give it privileges. */
 const SWITCHES = /^(?:true|false|LoadBalancer|NodePort|internet-facing|Unconfined|cluster-admin)$/;
 
-/** Keys, booleans, numbers and switches, without other strings. These count even where they come from an output. */
+/**
+ * Replaces the strings and unknown values in Helm values by "", except for strings that act as switches, such as
+ * "LoadBalancer". The keys, booleans, numbers and switches that remain are part of a chart's digest even if they come
+ * from a Pulumi output.
+ */
 export function removeStrings(value: Value): Value {
   if (Array.isArray(value)) return value.map(removeStrings);
   if (typeof value === "string" && SWITCHES.test(value)) return value;
@@ -30,8 +37,8 @@ export function removeStrings(value: Value): Value {
 }
 
 /**
- * What `removeStrings` removes, by path. Null stands for one below `outputs`: it may be a secret, and differs between an
- * offline preview and a deployment.
+ * Lists the values that `blankOutStrings` removes, each with its path. A value at or below one of the `outputs` paths
+ * is listed as null, because it may be a secret, and differs between an offline preview and a deployment.
  */
 export function listPlainStrings(
   value: Value,

@@ -1,6 +1,6 @@
 /**
- * Renders a team's chart with `helm template`. Only charts on this machine are rendered: the policies download nothing,
- * and what they check is then the file that the provider installs.
+ * Renders a team's Helm chart with `helm template`. Only local charts are rendered, so that the policies download
+ * nothing, and check the same file that the provider installs.
  */
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
@@ -26,23 +26,29 @@ import { computeDigest, hashChart, listPlainStrings, removeStrings } from "./hel
 export const HELM_RELEASE = "kubernetes:helm.sh/v3:Release";
 export const HELM_CHART = "kubernetes:helm.sh/v4:Chart";
 
+/** The digests with which a suppression can accept a Helm chart that was not rendered. */
 export interface Digests {
-  /** Undefined if nothing pins the chart. */
+  /** The digest of the chart, its namespace and its values. It is undefined if nothing pins the chart's contents. */
   readonly digest?: string | undefined;
-  /** Without the strings of the values. */
+  /** The digest in the format of release 0.2.0, which leaves out the strings in the chart's values. */
   readonly earlierDigest?: string | undefined;
 }
 
+/** The documents that a Helm chart renders, or the reason why it was not rendered. */
 export type Rendered =
   | { readonly documents: readonly Value[]; readonly namespace: string }
   | ({ readonly problem: string } & Digests);
 
 const TIMEOUT_SECONDS = 60;
 const MAX_OUTPUT_MIB = 64;
-/** Pulumi's placeholder for an unknown string. Where the chart copies it into a field, that field is unknown too. */
+/** Pulumi's placeholder for an unknown string. If a chart copies it into a field, that field counts as unknown too. */
 const UNKNOWN_TEXT = "04da6b54-80e4-46f7-96ec-b56ff0331ba9";
 const EXACT_VERSION = /^v?\d+\.\d+\.\d+(?:[-+][\w.+-]+)?$/;
 
+/**
+ * Renders the local chart of a Helm Release or Chart resource. If that isn't possible, it returns the reason, with
+ * digests for a suppression if the chart's contents are pinned.
+ */
 export function renderChart(resource: ResourceView, stack: StackView): Rendered {
   const { kubernetesVersion } = policyFactsOf(stack);
   const { chart, version } = resource.props;
@@ -69,13 +75,17 @@ export function renderChart(resource: ResourceView, stack: StackView): Rendered 
     return { problem: "its path does not exist; give the path from the folder of Pulumi.yaml" };
   }
   const problem = "it is not in the project; download it with helm pull, and set chart to the archive's path";
-  // The provider fills in `version` once it has read the chart, so it counts only where the reference has none.
+  // The provider fills in `version` once it has read the chart, so the digest uses `version` only if the chart's
+  // reference has no version or digest.
   if (/@sha256:\w{64}$|\d\.tgz$|^oci:.*:v?\d+\.\d+\.\d+$/.test(chart)) return { problem, ...pin(chart) };
   if (typeof version !== "string" || !EXACT_VERSION.test(version)) return { problem };
   return { problem, ...pin([repository, chart, version.replace(/^v/, "")]) };
 }
 
-/** From components/kubernetes/chart-outputs.ts. Undefined for a chart that no `deploy()` came before: any string may be a secret. */
+/**
+ * Returns the paths of a chart's values that are Pulumi outputs, as components/kubernetes/chart-outputs.ts records
+ * them. Returns undefined for a chart that was declared before `deploy()`, in which any string may be a secret.
+ */
 function findOutputPaths(stack: StackView, { type, name, parent }: ResourceView): readonly Value[] | undefined {
   const record = stack
     .ofType("palisade:kubernetes:ChartOutputs")
@@ -84,22 +94,30 @@ function findOutputPaths(stack: StackView, { type, name, parent }: ResourceView)
   return Array.isArray(paths) ? paths : undefined;
 }
 
-/** The provider resolves paths from the project's folder, but the engine starts the pack in `policy/`. */
+/**
+ * Returns the nearest folder with a Pulumi.yaml. The Kubernetes provider resolves paths from there, but the engine
+ * starts the policy pack in `policy/`.
+ */
 function findProjectFolder(folder: string = process.cwd()): string {
   if (["Pulumi.yaml", "Pulumi.yml"].some((name) => existsSync(join(folder, name)))) return folder;
   return dirname(folder) === folder ? process.cwd() : findProjectFolder(dirname(folder));
 }
 
+/** Returns a message if the release has an input, such as a post-renderer, that changes what is installed. */
 function findObstacle({ props }: ResourceView): string | undefined {
   const input = ["postrender", "postRenderer", "dependencyUpdate"].find((name) => at(props, name));
   return input === undefined ? undefined : `${input} changes what is installed; remove it`;
 }
 
-/** `valueYamlFiles` and then `values`, or why they can't be read. */
+/**
+ * Returns a chart's `valueYamlFiles` merged with its `values`, which take precedence, or the reason why they can't be
+ * read.
+ */
 function readValues({ type, props }: ResourceView): Properties | string {
   const values = at(props, "values") ?? {};
   if (!isObject(values)) return "its values are not known; pass a plain object, with outputs only as its strings";
-  // The engine hides an asset's contents, but by then the provider has merged a Release's files into its values.
+  // A Release's hidden files are skipped. The engine hides an asset's contents, but by then the provider has merged the
+  // files into `values`.
   const files = listOf(props["valueYamlFiles"]).filter((file) => !(type === HELM_RELEASE && hasHidden(file)));
   const layers = files.map(readAsset);
   if (!layers.every(isObject)) return "one of valueYamlFiles is not a readable YAML map; use a FileAsset or values";
@@ -110,7 +128,7 @@ function readAsset(asset: Value): Value | undefined {
   const [path, text] = [at(asset, "path"), at(asset, "text")];
   try {
     const yaml = typeof path === "string" ? readFileSync(resolve(findProjectFolder(), path), "utf8") : text;
-    // The provider reads "yes" and "on" as booleans.
+    // The file is parsed as YAML 1.1, because the Kubernetes provider reads "yes" and "on" as booleans.
     return typeof yaml === "string" ? (parse(yaml, { version: "1.1", logLevel: "error" }) ?? {}) : undefined;
   } catch {
     return undefined;
@@ -132,20 +150,21 @@ interface Template {
   readonly kubernetesVersion: string | undefined;
 }
 
+/** Runs `helm template`, and returns the rendered documents or the reason for the failure. */
 function runHelm({ type, name, props }: ResourceView, template: Template): readonly Value[] | string {
   const { path, namespace, values, kubernetesVersion } = template;
   const release = typeof props["name"] === "string" && props["name"] !== "" ? props["name"] : name;
   const flags = [
     `--namespace=${namespace}`,
     "--values=-",
-    // A Release runs hooks, and a Chart leaves them out. Neither runs tests.
+    // Pulumi's Helm Release runs hooks, and its Chart resource leaves them out. Neither runs a chart's tests.
     type === HELM_RELEASE ? "--skip-tests" : "--no-hooks",
     ...(props["skipCrds"] === true ? [] : ["--include-crds"]),
     ...(kubernetesVersion === undefined ? [] : [`--kube-version=${kubernetesVersion}`]),
   ];
   const program = process.env["PALISADE_HELM"] || "helm";
   const { error, status, stdout, stderr } = spawnSync(program, ["template", ...flags, "--", release, path], {
-    // Not in a file or an argument: values may be secrets.
+    // The Helm values go through standard input instead of a file or an argument, because they may be secrets.
     input: JSON.stringify(values, (_, value: Value) => (isHidden(value) ? UNKNOWN_TEXT : value)),
     env: { ...process.env, KUBECONFIG: devNull },
     encoding: "utf8",
@@ -160,7 +179,10 @@ function runHelm({ type, name, props }: ResourceView, template: Template): reado
     : `helm template did not finish within ${TIMEOUT_SECONDS} s and ${MAX_OUTPUT_MIB} MiB of output`;
 }
 
-/** Without the schemas of CRDs, which no rule reads and which have megabytes. */
+/**
+ * Parses the output of `helm template` into documents, or returns the problem. CRDs are skipped, because their schemas
+ * can have megabytes and no policy reads them.
+ */
 function parseManifest(manifest: string): readonly Value[] | string {
   const isCrd = (text: string): boolean => text.match(/^kind:.*/gm)?.join() === "kind: CustomResourceDefinition";
   const parts = manifest.split(/^(?=---\s)/m).flatMap((text) => (isCrd(text) ? [] : yamlDocuments(text, "parsed")));
@@ -169,7 +191,10 @@ function parseManifest(manifest: string): readonly Value[] | string {
   return parts.flatMap((part) => ("documents" in part ? part.documents : []).filter(isObject).map(properties));
 }
 
-/** Helm's message on one line. A chart may quote a value in it, and any value may be a secret. */
+/**
+ * Returns Helm's error message on one line, with the chart's values redacted. A chart may quote a value in an error,
+ * and any value may be a secret.
+ */
 function summarizeError(stderr: string, values: Properties): string {
   const strings = listStrings(values).filter(({ length }) => length >= 4);
   const message = strings

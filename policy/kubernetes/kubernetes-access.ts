@@ -1,4 +1,6 @@
-/** Who may do what in the Kubernetes API: administrators, roles, and tokens of pods. */
+/**
+ * Defines the policies for access to the Kubernetes API: cluster administrators, RBAC roles and service account tokens.
+ */
 import { mustBe, type Section, truth, within } from "../machine-config/machine-config";
 import { type Check, fail, inconclusive, must, PASS, stackRule } from "../rule";
 import { policyFactsOf } from "../stack/environment";
@@ -10,20 +12,34 @@ import { isFromAddOns, REVIEWED_CHARTS } from "./reviewed-charts";
 import { BINDINGS, findNamedRoles, findScope, indexBindings, ROLES, Scope } from "./role-bindings";
 import { checkScopedRights } from "./scoped-rights";
 
-/** People who signed in with a second factor. */
+/** The Kubernetes group of the administrators who signed in with a second factor. */
 const ADMINISTRATORS = "palisade:administrators";
-/** Above RBAC: what its members may do cannot be taken away, except with their certificates. */
+/**
+ * The Kubernetes group that bypasses RBAC. Its members lose their access only when their certificates become invalid.
+ */
 const MASTERS = "system:masters";
-/** Every pod is one of the service accounts, of the cluster or of its namespace. */
+/**
+ * Matches the RBAC subjects that include everybody. The service account groups are among them, because they include
+ * every pod of the cluster or of a namespace.
+ */
 const EVERYBODY = /^system:(?:anonymous|authenticated|unauthenticated|serviceaccounts(?::.+)?)$/;
 const NOT_SIGNED_IN = /^system:(?:anonymous|unauthenticated)$/;
-/** What Kubernetes lets everybody do who is signed in: to ask who they are, what the API has, and which keys sign tokens. */
+/**
+ * Matches the roles that Kubernetes gives every authenticated user, to ask who they are, which APIs exist, and which
+ * keys sign tokens.
+ */
 const PUBLIC_ROLES = /^system:(?:basic-user|discovery|public-info-viewer|service-account-issuer-discovery)$/;
 
 const CLUSTER_ADMIN = "cluster-admin";
-/** Roles of Kubernetes' own components with access to secrets, pods or tokens, or the right to escalate. Each leads to every other right. */
+/**
+ * Matches the roles of Kubernetes' own components that can access Secrets, pods or tokens, or can escalate. Each of
+ * them leads to all other permissions.
+ */
 const ESCALATING = /^system:(?:controller:.+|kube-controller-manager|kubelet-api-admin|node)$/;
-/** Roles of Kubernetes and the add-ons that lead to more rights unless they are bound in a team's restricted namespace. */
+/**
+ * The roles of Kubernetes and the add-ons that lead to more permissions, unless they are bound in a team's restricted
+ * namespace.
+ */
 const ESCALATING_BEYOND_TEAMS = [
   "admin",
   "edit",
@@ -60,13 +76,14 @@ export const rightsForEverybody = stackRule({
 
 type CheckSubject = (subject: Section, role: Section) => Check;
 
+/** Runs a check on each subject of a RoleBinding or ClusterRoleBinding. Returns no results for other kinds. */
 function checkBinding(object: KubernetesObject, check: CheckSubject): readonly Check[] {
   if (!isKind(object, ...BINDINGS)) return [];
   const role = part(object, "roleRef", "name");
   return [
     PASS,
     ...listed(part(object, "subjects")).map((subject) => {
-      // Only a patch can leave the role out.
+      // A missing role counts as unknown, because only a patch of a binding can leave `roleRef` out.
       const hidden = [within(subject, "name"), role].find(({ value }) => isHidden(value) || value === undefined);
       return hidden === undefined ? check(subject, role) : inconclusive(`${hidden.field} is not known`);
     }),
@@ -80,7 +97,7 @@ function isAdministrator(stack: StackView, { value }: Section): boolean {
 
 function checkAdministrator(stack: StackView, binding: KubernetesObject, subject: Section, role: Section): Check {
   const [name, given] = [String(at(subject.value, "name")), String(role.value)];
-  // The other rule reports these.
+  // Bindings to everybody and to system:masters are reported by `cluster-rights-must-not-be-for-everybody`.
   if (EVERYBODY.test(name) || name === MASTERS) return PASS;
   if (isAdministrator(stack, subject)) return PASS;
   if (given === CLUSTER_ADMIN) return fail(`${subject.field} must not have ${CLUSTER_ADMIN}`);
@@ -90,7 +107,10 @@ function checkAdministrator(stack: StackView, binding: KubernetesObject, subject
   );
 }
 
-/** Not for an add-on's own binding, nor for a team's role that has an add-on's name: ACC-09 evaluates its rules. */
+/**
+ * Returns whether a binding grants its role in a wider scope than a team's restricted namespace. It is false for an
+ * add-on's own binding, and for a team's role that has the name of an add-on's role, whose rules ACC-09 evaluates.
+ */
 function reachesBeyondTeam(stack: StackView, binding: KubernetesObject): boolean {
   if (findScope(stack, binding) === Scope.namespace || isFromAddOns(binding.resource)) return false;
   return !findNamedRoles(stack, binding).some(({ partial, resource }) => !partial && !isFromAddOns(resource));
@@ -106,18 +126,19 @@ function checkEverybody(subject: Section, role: Section): Check {
 
 const WRITES = ["create", "update", "patch", "delete", "deletecollection"];
 
+/** An RBAC permission that allows privilege escalation wherever it is granted. */
 interface Right {
-  /** After "must not allow to". */
+  /** The description of the permission, which follows "must not allow to" in a message. */
   readonly what: string;
   readonly group: string;
   readonly resources: RegExp;
-  /** Undefined: any. */
+  /** The verbs that are dangerous. If this is undefined, every verb is. */
   readonly verbs?: readonly string[];
 }
 
 const RIGHTS: readonly Right[] = [
   { what: "reach kubelets through nodes/proxy", group: "", resources: /^nodes\/proxy$/ },
-  // Over a WebSocket, a command in a pod is a GET.
+  // The verb "get" counts too, because running a command in a pod over a WebSocket is a GET request.
   { what: "run commands in pods", group: "", resources: /^pods\/(?:exec|attach)$/, verbs: ["create", "get"] },
   { what: "run containers in pods of others", group: "", resources: /^pods\/ephemeralcontainers$/, verbs: WRITES },
   { what: "make tokens of service accounts", group: "", resources: /^serviceaccounts\/token$/, verbs: ["create"] },
@@ -135,20 +156,20 @@ const RIGHTS: readonly Right[] = [
   },
 ];
 
-/** Verbs of RBAC itself. Each leads to the rights of other roles. */
+/** RBAC's special verbs, with their descriptions for messages. Each verb leads to the permissions of other roles. */
 const VERBS: readonly (readonly [verb: RegExp, what: string])[] = [
   [/^bind$/, "bind roles that it does not have"],
   [/^escalate$/, "grant permissions that it lacks"],
   [/^impersonate/, "act as somebody else"],
 ];
 
-/** Components that do not work without such a right, by the exact name of their role. */
+/** The one dangerous permission that a role may have because its component needs it, by the exact name of the role. */
 const EXCEPTIONS: ReadonlyMap<string, string> = new Map([
-  // Kubelets ask for their serving certificates (K8S-15), and nothing in Kubernetes approves them.
+  // Kubelets request their serving certificates (K8S-15), and nothing built into Kubernetes approves the requests.
   ["kubelet-csr-approver", "approve certificates"],
-  // It writes the authority into webhooks whose certificates cert-manager renews.
+  // The CA injector writes the CA's certificate into webhooks whose certificates cert-manager renews.
   ["cert-manager-cainjector", "change webhooks or policies of admission"],
-  // It signs in to issuers with tokens of its own account.
+  // cert-manager signs in to issuers with tokens of its own service account.
   ["cert-manager-tokenrequest", "make tokens of service accounts"],
 ]);
 
@@ -177,7 +198,10 @@ export const kubernetesRoles = stackRule({
     }),
 });
 
-/** Palisade's own roles are exempt: `palisade:sre` patches Nodes to cordon them, within an admission policy's limits. */
+/**
+ * Checks a role's permissions for the widest scope in which it is bound to anybody but administrators. Palisade's own
+ * roles are exempt: `palisade:sre` patches Nodes to cordon them, within an admission policy's limits.
+ */
 function checkWhereBound(stack: StackView, role: KubernetesObject): readonly Check[] {
   if (isFromAddOns(role.resource)) return [];
   const [widest] = (indexBindings(stack).get(role) ?? [])
@@ -186,6 +210,7 @@ function checkWhereBound(stack: StackView, role: KubernetesObject): readonly Che
   return widest === undefined ? [] : checkScopedRights(role, widest, findScope(stack, widest));
 }
 
+/** Checks that an RBAC rule has no wildcard and grants no dangerous permission other than the `excepted` one. */
 function checkRule(rule: Section, excepted: string | undefined): readonly Check[] {
   const parts = ["apiGroups", "resources", "verbs", "nonResourceURLs"].map((name) => within(rule, name));
   const hidden = parts
@@ -193,7 +218,8 @@ function checkRule(rule: Section, excepted: string | undefined): readonly Check[
     .map(({ field }) => inconclusive(`${field} is not known`));
   const textsOf = ({ value }: Section) => listOf(value).map(String);
   const [groups = [], resources = [], verbs = []] = parts.map(textsOf);
-  // "*/scale" is the part of every resource.
+  // A wildcard before a subresource counts too, because it selects that subresource, such as "scale", of every
+  // resource.
   const wild = parts.filter((one) => textsOf(one).some((text) => /^\/?\*(?:\/|$)/.test(text)));
   if (wild.length > 0) return [...hidden, ...wild.map(({ field }) => fail(`${field} must have no wildcard`))];
   const rights = [
@@ -229,7 +255,8 @@ export const serviceAccountTokens = objectRule({
     const pod = podOf(object);
     if (pod !== undefined) return [checkAccount(pod)];
     if (isKind(object, "/ServiceAccount")) {
-      // Kubernetes makes the account in every namespace, and mounts its token unless the account or the pod says otherwise.
+      // Kubernetes creates the default service account in every namespace, and mounts its token unless the account or
+      // the pod switches that off.
       const mounts = part(object, "automountServiceAccountToken");
       const isLeftAlone = object.name !== DEFAULT_ACCOUNT || (object.partial && mounts.value === undefined);
       return [isLeftAlone ? PASS : mustBe(mounts, "false for the default account", (value) => truth(value) === false)];
@@ -254,13 +281,15 @@ export const serviceAccountTokens = objectRule({
   },
 });
 
+/** Checks that a pod uses a service account other than the default one, or mounts no token. */
 function checkAccount({ object, spec }: Pod): Check {
   const [named, mounts] = [within(spec, "serviceAccountName"), within(spec, "automountServiceAccountToken")];
-  // The second is the older name of the field.
+  // `serviceAccount` is the older name of the field `serviceAccountName`.
   const name = named.value || at(spec.value, "serviceAccount") || (object.partial ? undefined : DEFAULT_ACCOUNT);
   if (name !== DEFAULT_ACCOUNT && !isHidden(name)) return PASS;
   if (!isHidden(mounts.value) && truth(mounts.value) === false) return PASS;
-  // An account that the stack makes is not the default one, which Kubernetes makes.
+  // An unknown name passes if the pod depends on a ServiceAccount of the stack, because the default account is created
+  // by Kubernetes.
   const urns = Object.values(object.resource.propertyDependencies).flat();
   if (isHidden(name) && urns.some((urn) => urn.includes("kubernetes:core/v1:ServiceAccount::"))) return PASS;
   const hidden = [named, mounts].find(({ value }) => isHidden(value));

@@ -1,11 +1,17 @@
-/** Helpers for rules about Kubernetes objects. They judge the whole stack, because an object may be in a manifest or a list. */
+/**
+ * Builds the policies that evaluate Kubernetes objects. They are stack policies, because an object may be part of a
+ * manifest or a list instead of being a resource.
+ */
 import { type Check, fail, type GivenFacts, type Judgement, judged, PASS, type StackRule, stackRule } from "../rule";
 import { spellDocs } from "../spelling";
 import { ENVIRONMENT } from "../stack/environment";
 import { push, type StackView } from "../stack/stack";
 import { isKind, type KubernetesObject, kubernetesObjects, type Pod, podOf } from "./kubernetes-objects";
 
-/** One judgement for each resource that has such objects; `check` gives nothing for an object that the rule does not look at. */
+/**
+ * Runs a check on every Kubernetes object of the stack, and groups the results by resource. `check` returns an empty
+ * list for an object that the policy doesn't apply to.
+ */
 export function judgeFound(
   stack: StackView,
   check: (object: KubernetesObject) => readonly Check[],
@@ -17,7 +23,10 @@ export function judgeFound(
   return [...byUrn].flatMap(([urn, checks]) => judged(urn, checks));
 }
 
-/** As `judgeFound`, and open for a cluster of Palisade that has no add-ons yet. */
+/**
+ * Runs a check on every Kubernetes object like `evaluateObjects`, and also fails a Palisade cluster that has no add-ons
+ * yet.
+ */
 export function judgeObjects(
   stack: StackView,
   check: (object: KubernetesObject) => readonly Check[],
@@ -25,6 +34,7 @@ export function judgeObjects(
   return [...judgeFound(stack, check), ...missingAddOns(stack)];
 }
 
+/** Runs a check on every Pod and pod template of the stack, and fails a Palisade cluster that has no add-ons yet. */
 export function judgePods(stack: StackView, check: (pod: Pod) => readonly Check[]): readonly Judgement[] {
   return judgeObjects(stack, (object) => {
     const pod = podOf(object);
@@ -34,17 +44,20 @@ export function judgePods(stack: StackView, check: (pod: Pod) => readonly Check[
 
 type RuleAbout<Thing> = GivenFacts & { readonly check: (thing: Thing) => readonly Check[] };
 
+/** Defines a stack policy that runs its check on every Kubernetes object. */
 export function objectRule({ check, ...facts }: RuleAbout<KubernetesObject>): StackRule {
   return stackRule({ ...facts, judge: (stack) => judgeObjects(stack, check) });
 }
 
+/** Defines a stack policy that runs its check on every Pod and pod template. */
 export function podRule({ check, ...facts }: RuleAbout<Pod>): StackRule {
   return stackRule({ ...facts, judge: (stack) => judgePods(stack, check) });
 }
 
 /**
- * Workloads of a cluster may be in another stack, and then nothing is missing here. A cluster of Palisade begins with its add-ons: while its stack has no object of
- * any kind, they are missing, and no rule about objects can pass.
+ * Returns a failure for a Palisade environment whose stack has no Kubernetes objects at all. A Palisade cluster always
+ * starts with its add-ons, so they must be missing, and no policy about objects can pass. Other stacks get no result,
+ * because a cluster's workloads may be in a separate stack.
  */
 export function missingAddOns(stack: StackView): readonly Judgement[] {
   if (kubernetesObjects(stack).sources.length > 0) return [];
@@ -55,7 +68,10 @@ export function missingAddOns(stack: StackView): readonly Judgement[] {
     );
 }
 
-/** Reports what cannot be judged, so that the other rules need not repeat it. */
+/**
+ * Reports the Kubernetes objects and Helm charts that can't be evaluated, so that the other policies need not repeat
+ * it.
+ */
 export const visibleObjects = stackRule({
   id: "K8S-10",
   name: "kubernetes-objects-must-be-in-the-stack",
@@ -69,6 +85,7 @@ export const visibleObjects = stackRule({
   ],
 });
 
+/** Returns the stack's Kubernetes objects of the given kinds, which are written as "apps/Deployment" or "/Pod". */
 export function listObjects(stack: StackView, ...kinds: readonly string[]): readonly KubernetesObject[] {
   return kubernetesObjects(stack).objects.filter((one) => isKind(one, ...kinds));
 }

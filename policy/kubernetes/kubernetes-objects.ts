@@ -1,4 +1,7 @@
-/** Every Kubernetes object of a stack, from typed and custom resources, lists and manifests, and the pods that they create. */
+/**
+ * Collects every Kubernetes object of a stack from typed and custom resources, lists, manifests and Helm charts, and
+ * reads the pod specs in them.
+ */
 import { decimal, type Section, within } from "../machine-config/machine-config";
 import { type Check, inconclusive } from "../rule";
 import { oncePerStack, push, type ResourceView, type StackView } from "../stack/stack";
@@ -20,36 +23,49 @@ import { findReviewedChart } from "./reviewed-charts";
 
 export { HELM_RELEASE };
 
-/** A name that is not known yet is the URN of the resource that will have it, where the engine says which. */
+/**
+ * The name of a Kubernetes object. A name that is not known yet is represented by the URN of the resource that will
+ * have it, if the Pulumi engine identifies that resource.
+ */
 export type ObjectName = string | typeof UNKNOWN;
 
+/** A Kubernetes object or patch that the stack declares, as a resource or inside a list, a manifest or a Helm chart. */
 export interface KubernetesObject {
-  /** "apps/v1"; "v1" for the core group. */
+  /** The API group and version, such as "apps/v1", or "v1" for the core group. */
   readonly apiVersion: string;
   readonly kind: string;
-  /** Where Kubernetes puts it: "default" for an object that names none. Undefined: an object of the whole cluster. */
+  /**
+   * The namespace that Kubernetes puts the object in, which is "default" if it names none. It is undefined for a
+   * cluster-scoped object.
+   */
   readonly namespace: ObjectName | undefined;
   readonly name: ObjectName;
   readonly body: Properties;
-  /** The resource that findings are about. */
+  /** The Pulumi resource to which findings about the object are attached. */
   readonly resource: ResourceView;
-  /** Place in the resource, "objs.2" or, for the third document of a text, "yaml.2". Empty where the resource is the object. */
+  /**
+   * The object's path in its resource, such as "objs.2", or "yaml.2" for the third YAML document. It is empty if the
+   * resource is the object itself.
+   */
   readonly field: string;
-  /** A patch: what it does not say is left as it is. */
+  /** Whether the object is a patch, which leaves the fields that it doesn't set unchanged. */
   readonly partial: boolean;
 }
 
 export const NAMESPACE = "kubernetes:core/v1:Namespace";
 export const DEFAULT_NAMESPACE = "default";
 
-/** "kubernetes:apps/v1:Deployment", "kubernetes:core/v1:PodPatch", and custom resources by their own version and kind. */
+/**
+ * Captures the API version and kind in a Pulumi type such as "kubernetes:apps/v1:Deployment" or
+ * "kubernetes:core/v1:PodPatch". The types of custom resources have their own version and kind in the same form.
+ */
 const TYPE = /^kubernetes:(?:core\/)?([^:]+):(\w+)$/;
 
-/** Of Kubernetes' own groups, by their API references. */
+/** Matches the cluster-scoped kinds of Kubernetes' own API groups, taken from their API references. */
 const OF_THE_CLUSTER =
   /^(?:APIService|CSIDriver|CertificateSigningRequest|Cluster(?:Role|RoleBinding|TrustBundle)|CustomResourceDefinition|DeviceClass|FlowSchema|GatewayClass|IngressClass|(?:Mutating|Validating)(?:AdmissionPolicy|AdmissionPolicyBinding|WebhookConfiguration)|Namespace|Node|PersistentVolume|PriorityClass|PriorityLevelConfiguration|RuntimeClass|StorageClass|Volume(?:AttributesClass|SnapshotClass|SnapshotContent))$/;
 
-/** Cluster-scoped kinds that the add-ons' charts define, as "group/kind". */
+/** Matches the cluster-scoped kinds that the add-ons' charts define, written as "group/kind". */
 const OF_ADD_ONS =
   /^(?:cert-manager\.io\/ClusterIssuer|groupsnapshot\.storage\.k8s\.io\/VolumeGroupSnapshot(?:Class|Content)|cilium\.io\/Cilium(?:BGP\w+|CIDRGroup|Clusterwide\w+|DatapathPlugin|EgressGatewayPolicy|EndpointSlice|Identity|L2AnnouncementPolicy|LoadBalancerIPPool|Node|PodIPPool))$/;
 
@@ -60,11 +76,14 @@ const listClusterScopedCrds = oncePerStack((stack): readonly string[] =>
     .map(({ props }) => `${String(at(props, "spec", "group"))}/${String(at(props, "spec", "names", "kind"))}`),
 );
 
-/** `metadata.namespace` cannot tell: the provider sets it to "default" on every kind that it cannot look up yet. */
+/**
+ * Returns whether an object's kind is cluster-scoped. `metadata.namespace` is not used, because the Kubernetes provider
+ * sets it to "default" for every kind that it can't look up yet.
+ */
 export function isClusterScoped(stack: StackView, object: Pick<KubernetesObject, "apiVersion" | "kind">): boolean {
   const group = groupOf(object);
   const kind = `${group}/${object.kind}`;
-  // A CRD cannot change the scope of a built-in kind.
+  // The stack's CRDs count only for custom API groups, because a CRD can't change the scope of a built-in kind.
   const isCustom = group.includes(".") && !group.endsWith(".k8s.io");
   return (
     OF_THE_CLUSTER.test(object.kind) ||
@@ -73,12 +92,14 @@ export function isClusterScoped(stack: StackView, object: Pick<KubernetesObject,
   );
 }
 
-/** Group of "apps/v1"; "" for the core group. */
+/** Returns an object's API group, such as "apps" for "apps/v1", or "" for the core group. */
 export function groupOf({ apiVersion }: Pick<KubernetesObject, "apiVersion">): string {
   return apiVersion.includes("/") ? (apiVersion.split("/")[0] ?? "") : "";
 }
 
-/** `kind` is "apps/Deployment", or "/Pod" for the core group. */
+/**
+ * Returns whether an object has one of the kinds, which are written as "apps/Deployment", or "/Pod" for the core group.
+ */
 export function isKind(object: KubernetesObject, ...kinds: readonly string[]): boolean {
   return kinds.includes(`${groupOf(object)}/${object.kind}`);
 }
@@ -87,18 +108,24 @@ export function isNamespace(object: KubernetesObject): boolean {
   return isKind(object, "/Namespace");
 }
 
-/** A part of the object, named by its place in the resource. */
+/** Returns the value at a path in a Kubernetes object, with its field path in the Pulumi resource for messages. */
 export function part({ field, body }: KubernetesObject, ...path: readonly (string | number)[]): Section {
   return within({ field, value: body }, ...path);
 }
 
-/** Elements with their places. A hidden list stands for its elements: whatever a rule asks of them is not known. */
+/**
+ * Returns the elements of a list, each with its field path. An unknown or secret list is returned as one hidden
+ * element, so that every check of it is undecided.
+ */
 export function listed(section: Section): readonly Section[] {
   const list = elements(section.value);
   return isHidden(list) ? [section] : list.map((value, index) => ({ ...within(section, index), value }));
 }
 
-/** An index of objects by namespace: searching the list for each of them would take quadratic time. */
+/**
+ * Returns a function that looks up objects by namespace. An index is used, because searching the list for each
+ * namespace would take quadratic time.
+ */
 export function byNamespace(
   objects: readonly KubernetesObject[],
 ): (namespace: ObjectName | undefined) => readonly KubernetesObject[] {
@@ -107,18 +134,21 @@ export function byNamespace(
   return (namespace) => found.get(namespace) ?? [];
 }
 
-/** Where an object is in its resource, and what its place says about it. */
+/** The location of a Kubernetes object in its Pulumi resource, and what that location implies about the object. */
 export interface Place {
   readonly stack: StackView;
   readonly resource: ResourceView;
   readonly field: string;
-  /** Version and kind, where the object does not say its own. */
+  /** The API version to assume, like `kind` below, if the object doesn't state its own. */
   readonly apiVersion?: string;
   readonly kind?: string;
   readonly partial?: boolean;
 }
 
-/** The objects that a value is: one, or those of a list. In place of an object a text says why there is none. */
+/**
+ * Reads a value as one Kubernetes object, or as the items of a Kubernetes List. For a value that can't be read as an
+ * object, the result has a string with the reason instead.
+ */
 export function objectsIn(value: Value, place: Place): readonly (KubernetesObject | string)[] {
   if (isHidden(value)) return ["is not known"];
   const apiVersion = at(value, "apiVersion") ?? place.apiVersion;
@@ -127,7 +157,7 @@ export function objectsIn(value: Value, place: Place): readonly (KubernetesObjec
   if (!isObject(value) || typeof apiVersion !== "string" || typeof kind !== "string")
     return ["is no Kubernetes object"];
   if (!kind.endsWith("List") || value["items"] === undefined) return [objectOf(value, { ...place, apiVersion, kind })];
-  // Elements of a typed list need not say what they are.
+  // The items of a typed list, such as a PodList, may leave out their API version and kind.
   const own = kind === "List" ? {} : { apiVersion, kind: kind.slice(0, -"List".length) };
   return listed(within({ field: place.field, value }, "items")).flatMap(({ field, value: item }) =>
     objectsIn(item ?? null, { stack: place.stack, resource: place.resource, field, ...own }),
@@ -143,7 +173,7 @@ function objectOf(
   const name = at(body, "metadata", "name");
   return {
     ...object,
-    // With generateName there is no name before Kubernetes gives one.
+    // An object without a known name, such as one with `generateName`, goes by its URN if it is a resource of its own.
     name: typeof name === "string" ? name : field === "" ? resource.urn : UNKNOWN,
     namespace: isClusterScoped(stack, object) ? undefined : namespaceOf(stack, object),
   };
@@ -156,12 +186,16 @@ function namespaceOf(
   const given = at(object.body, "metadata", "namespace");
   if (typeof given === "string" && given !== "") return given;
   if (isHidden(given)) return referredNamespace(stack, object);
-  // Only the cluster knows whether a custom kind is in namespaces: it is in one where it names it.
+  // Only the cluster knows whether a custom kind is namespaced, so one that names no namespace counts as
+  // cluster-scoped.
   const group = groupOf(object);
   return !group.includes(".") || group.endsWith(".k8s.io") ? DEFAULT_NAMESPACE : undefined;
 }
 
-/** The engine says which resources a property refers to: a namespace whose name is not known yet is known by that. */
+/**
+ * Resolves an object's unknown namespace through the property dependencies that the Pulumi engine reports. Returns the
+ * name or URN of the Namespace resource that the object depends on, or `UNKNOWN` unless there is exactly one.
+ */
 function referredNamespace(
   stack: StackView,
   { resource, field }: Pick<KubernetesObject, "resource" | "field">,
@@ -173,11 +207,13 @@ function referredNamespace(
   return typeof name === "string" ? name : namespace.urn;
 }
 
-/** The object that a resource of the Kubernetes provider is; nothing for other types. */
+/**
+ * Returns the objects that a resource of the Kubernetes provider declares, or an empty list for other resource types.
+ */
 export function objectsOfResource(stack: StackView, resource: ResourceView): readonly (KubernetesObject | string)[] {
   const [, apiVersion, kind = ""] = TYPE.exec(resource.type) ?? [];
   if (apiVersion === undefined) return [];
-  // A custom kind may end in "Patch" itself, and says so.
+  // A custom kind may itself end in "Patch". It is then no patch, and its `kind` property has the suffix too.
   const partial = kind.endsWith("Patch") && resource.props["kind"] !== kind;
   const place = { stack, resource, field: "", apiVersion, kind: partial ? kind.slice(0, -"Patch".length) : kind };
   return objectsIn(resource.props, { ...place, partial });
@@ -185,13 +221,19 @@ export function objectsOfResource(stack: StackView, resource: ResourceView): rea
 
 export interface KubernetesObjects {
   readonly objects: readonly KubernetesObject[];
-  /** What brings objects to the cluster, and why some of them cannot be judged. */
+  /**
+   * The resources that install objects in the cluster, each with undecided results for the objects that can't be
+   * evaluated.
+   */
   readonly sources: readonly { readonly resource: ResourceView; readonly unseen: readonly (Check & Digests)[] }[];
 }
 
-/** Components whose children are the objects. */
+/** Matches the types of the Kubernetes provider's components that create their objects as child resources. */
 const GROUP = /^kubernetes:(?:yaml(?:\/v2)?:Config(?:Group|File)|kustomize(?:\/v2)?:Directory|helm\.sh\/v[34]:Chart)$/;
 
+/**
+ * Collects all Kubernetes objects of a stack, and the resources that they come from. The result is cached per stack.
+ */
 export const kubernetesObjects = oncePerStack((stack): KubernetesObjects => {
   const resources = stack.resources.filter(({ type }) => type.startsWith("kubernetes:"));
   const parents = new Set(resources.map(({ parent }) => parent));
@@ -205,6 +247,7 @@ export const kubernetesObjects = oncePerStack((stack): KubernetesObjects => {
   };
 });
 
+/** A Kubernetes object, or the undecided result for one that could not be read. */
 type Found = KubernetesObject | (Check & Digests);
 
 function readResource(stack: StackView, resource: ResourceView, hasChildren: boolean): readonly Found[] {
@@ -214,7 +257,10 @@ function readResource(stack: StackView, resource: ResourceView, hasChildren: boo
   return hasChildren ? [] : readGroup(stack, resource);
 }
 
-/** Matches no suppression: a chart that can change unnoticed cannot be accepted. */
+/**
+ * The digest of an unpinned chart. No suppression matches it, because a chart that can change unnoticed must not be
+ * accepted.
+ */
 const NO_DIGEST = "none";
 
 function readChart(stack: StackView, resource: ResourceView): readonly Found[] {
@@ -224,7 +270,7 @@ function readChart(stack: StackView, resource: ResourceView): readonly Found[] {
     return [{ ...inconclusive(`the chart was not checked: ${problem} (digest: ${digest})`), digest, earlierDigest }];
   }
   const { documents, namespace } = rendered;
-  // Helm creates it without labels, quota or network policy, unless it exists.
+  // With `createNamespace`, Helm creates a missing namespace without labels, a quota or a network policy.
   const createsNamespace =
     resource.props["createNamespace"] === true &&
     !stack.ofType(NAMESPACE).some(({ props }) => at(props, "metadata", "name") === namespace);
@@ -235,8 +281,8 @@ function readChart(stack: StackView, resource: ResourceView): readonly Found[] {
 }
 
 /**
- * Gives a rendered object the release's namespace, and the URN that the provider gives a Chart's child. So one suppression
- * covers one object, both offline and in the engine.
+ * Gives an object that Helm rendered the release's namespace if it has none, and the URN that the provider gives a
+ * Chart's child. That way, one suppression covers one object, both in an offline preview and in the engine.
  */
 function adoptObject(stack: StackView, object: KubernetesObject, releaseNamespace: string): KubernetesObject {
   const { resource: chart, kind, apiVersion, body } = object;
@@ -249,7 +295,8 @@ function adoptObject(stack: StackView, object: KubernetesObject, releaseNamespac
   const type = `kubernetes:${groupOf(object) === "" ? "core/" : ""}${apiVersion}:${kind}`;
   const urn = `${chart.urn.split("::").slice(0, 3).join("::")}$${type}::${name}`;
   const resource = { urn, type, name, props: body, protect: false, parent: chart.urn, propertyDependencies: {} };
-  // The engine reports a URN that it doesn't know as the stack's, so a Release's messages name the object.
+  // Messages name a Release's object by kind and name, because the engine reports a finding with an unknown URN on the
+  // stack.
   const field = chart.type === HELM_RELEASE ? `${kind}/${ownName}` : "";
   return { ...object, name: ownName || UNKNOWN, namespace, resource, field };
 }
@@ -258,7 +305,10 @@ function foundIn(what: string, item: KubernetesObject | string): Found {
   return typeof item === "string" ? inconclusive(`${what} ${item}, so it cannot be evaluated`) : item;
 }
 
-/** A group whose children are not in the state has its objects in its inputs, unless they are in files. */
+/**
+ * Reads the objects of a component such as a ConfigGroup from its `yaml` and `objs` inputs, for when its children are
+ * not in the state. Objects in files can't be read.
+ */
 function readGroup(stack: StackView, resource: ResourceView): readonly Found[] {
   const { yaml, objs } = resource.props;
   const found = [
@@ -274,7 +324,10 @@ function objectsOfList(value: Value | undefined, place: Place): readonly Found[]
   );
 }
 
-/** Documents of one text or several, numbered through. Kubernetes ignores empty ones, too. */
+/**
+ * Reads the objects in one or more YAML strings, and numbers their documents consecutively. Empty documents are
+ * skipped, as Kubernetes does.
+ */
 function textsOf(value: Value | undefined, place: Place): readonly Found[] {
   const read = listOf(value).map((text) =>
     typeof text === "string" ? yamlDocuments(text, "parsed") : { problem: "is not known" },
@@ -289,14 +342,18 @@ function textsOf(value: Value | undefined, place: Place): readonly Found[] {
   ];
 }
 
+/** The pod spec of a Pod or of a workload's template, with the object that contains it. */
 export interface Pod {
   readonly object: KubernetesObject;
   readonly spec: Section;
-  /** Of every list: initContainers, containers, ephemeralContainers. */
+  /** All containers of the pod, from `initContainers`, `containers` and `ephemeralContainers`. */
   readonly containers: readonly Section[];
 }
 
-/** Where the pod is, by "group/kind"; `spec.template` in every other kind that has containers there, such as Argo's Rollout. */
+/**
+ * The path of the pod template in an object, by "group/kind". Every other kind that has containers, such as Argo's
+ * Rollout, is expected to have its template at `spec.template`.
+ */
 const TEMPLATES: Readonly<Record<string, readonly string[]>> = {
   "/Pod": [],
   "/PodTemplate": ["template"],
@@ -306,7 +363,7 @@ const WORKLOADS = /^(?:\/ReplicationController|apps\/(?:DaemonSet|Deployment|Rep
 
 const LISTS = ["initContainers", "containers", "ephemeralContainers"] as const;
 
-/** Undefined for an object that makes no pods. */
+/** Returns the pod spec of a Pod or a workload, or undefined for an object that creates no pods. */
 export function podOf(object: KubernetesObject): Pod | undefined {
   const kind = `${groupOf(object)}/${object.kind}`;
   const spec = part(object, ...(TEMPLATES[kind] ?? ["spec", "template"]), "spec");
@@ -314,13 +371,17 @@ export function podOf(object: KubernetesObject): Pod | undefined {
   return isPod ? { object, spec, containers: LISTS.flatMap((name) => listed(within(spec, name))) } : undefined;
 }
 
-/** As Kubernetes reads a whole number; a program may write it as text. NaN: none. */
+/** Returns a number, or parses a decimal integer that a program wrote as a string. Returns NaN for any other value. */
 export function wholeNumber(value: Value | undefined): number {
   return typeof value === "number" ? value : decimal(value);
 }
 
+/** The key of the label and the taint that mark a control plane node. */
 export const CONTROL_PLANE = "node-role.kubernetes.io/control-plane";
-/** `spec` of a pod: it tolerates their taint, and no selector keeps it on workers. */
+/**
+ * Returns whether a pod spec can run on control plane nodes: it tolerates their taint, and no `nodeSelector` keeps it
+ * on workers.
+ */
 export function runsOnControlPlanes(spec: Section): Known<boolean> {
   const tolerations = within(spec, "tolerations");
   const selector = within(spec, "nodeSelector").value;
@@ -332,7 +393,7 @@ export function runsOnControlPlanes(spec: Section): Known<boolean> {
   ]);
 }
 
-/** Of the taint that Kubernetes gives control planes, which has no value. */
+/** Returns whether a toleration matches the NoSchedule taint of control plane nodes, which has no value. */
 function isTolerant(toleration: Value | undefined): boolean {
   const [key, operator, effect, value] = ["key", "operator", "effect", "value"].map(
     (name) => at(toleration, name) || undefined,

@@ -1,4 +1,7 @@
-/** Who may talk to whom in the cluster, and what a Service opens to the internet. */
+/**
+ * Defines the policies that require namespaces to deny traffic by default, and that keep Services from opening
+ * databases to the internet.
+ */
 
 import { isInternet } from "../exposure/public-network";
 import { type Section, texts, truth, within } from "../machine-config/machine-config";
@@ -17,7 +20,7 @@ import {
 } from "./kubernetes-objects";
 import { CILIUM_POLICIES, DIRECTIONS, type Direction, NETWORK_POLICY } from "./network-policies";
 
-/** Ports on which databases, caches and queues listen by default. */
+/** The names of databases, caches and queues, by the port on which they listen by default. */
 const DATABASES: ReadonlyMap<number, string> = new Map([
   [1433, "SQL Server"],
   [1521, "Oracle"],
@@ -53,11 +56,13 @@ function check(object: KubernetesObject): readonly Check[] {
   });
 }
 
+/** Returns whether a Service gets an internet-facing load balancer that accepts clients from the internet. */
 export function isPublic(object: KubernetesObject): boolean {
   const spec = part(object, "spec").value;
   const given = part(object, "metadata", "annotations").value;
   const annotation = (name: string) => (isObject(given) ? given[`${ANNOTATION}${name}`] : undefined);
-  // AWS Load Balancer Controller makes internal ones by default, the cloud controller public ones.
+  // By default, the AWS Load Balancer Controller creates internal load balancers, and the cloud controller manager
+  // creates internet-facing ones.
   const isOfController =
     ["external", "nlb-ip"].includes(String(annotation("type"))) || at(spec, "loadBalancerClass") !== undefined;
   const scheme =
@@ -87,6 +92,7 @@ export const namespaceIsolation = stackRule({
   },
 });
 
+/** Checks that the given network policies deny a namespace's ingress and egress by default. */
 function isolation({ name }: KubernetesObject, policies: readonly KubernetesObject[]): readonly Check[] {
   if (typeof name !== "string")
     return [inconclusive("its name is not known, so its network policies are not known either")];
@@ -99,7 +105,10 @@ function isolation({ name }: KubernetesObject, policies: readonly KubernetesObje
   });
 }
 
-/** Directions in which the policy denies every pod of its namespace what no policy allows. Undefined: not known. */
+/**
+ * Returns the directions in which a network policy sets a default deny for every pod of its namespace, or undefined if
+ * that is not known.
+ */
 function refusedBy(policy: KubernetesObject): readonly Direction[] | undefined {
   if (policy.partial) return [];
   const specs = specsOf(policy);
@@ -109,7 +118,7 @@ function refusedBy(policy: KubernetesObject): readonly Direction[] | undefined {
       const rules = at(value, direction);
       if (isKind(policy, NETWORK_POLICY)) {
         const types = texts(at(value, "policyTypes"));
-        // Where no type is given, it is for incoming traffic, and for outgoing where there are rules of it.
+        // A NetworkPolicy without `policyTypes` applies to ingress, and also to egress if it has egress rules.
         const isFor =
           types.length > 0
             ? types.some((type) => type.toLowerCase() === direction)
@@ -125,13 +134,16 @@ function refusedBy(policy: KubernetesObject): readonly Direction[] | undefined {
   );
 }
 
-/** One object of Cilium holds one policy or several. */
+/** Returns the specs of a network policy. A Cilium policy can have one in `spec` and several in `specs`. */
 function specsOf(policy: KubernetesObject): readonly Section[] {
   if (isKind(policy, NETWORK_POLICY)) return [part(policy, "spec")];
   return [part(policy, "spec"), ...listed(part(policy, "specs"))].filter(({ value }) => value !== undefined);
 }
 
-/** Policies add up: a rule that allows everything cancels every default deny. */
+/**
+ * Checks that no rule of a network policy allows all traffic. Network policies are additive, so such a rule cancels
+ * every default deny.
+ */
 function openness(policy: KubernetesObject): readonly Check[] {
   const isOfKubernetes = isKind(policy, NETWORK_POLICY);
   return specsOf(policy).flatMap((spec) =>
@@ -139,7 +151,8 @@ function openness(policy: KubernetesObject): readonly Check[] {
       listed(within(spec, direction)).map((rule) => {
         const isOpen = isOfKubernetes ? isOpenRule(rule.value, direction) : isOpenCiliumRule(rule.value, policy);
         if (isOpen) return fail(`${rule.field} must not allow everything: it cancels what other policies deny`);
-        // As deep as a rule says whom it is for: the value of a label may be any.
+        // Only unknown values in the top four levels of a rule, which select its peers, make it undecided. A label's
+        // value lies deeper, and doesn't matter.
         return hasHidden(rule.value, 4) ? inconclusive(`${rule.field} is not known`) : PASS;
       }),
     ),
@@ -160,7 +173,10 @@ function isEverybody(peer: Value): boolean {
   return isObject(namespaces) && isEmptySelector(namespaces) && isEmptySelector(at(peer, "podSelector"));
 }
 
-/** A rule without a peer allows nothing here. An empty selector is the policy's own namespace, or the cluster where the policy has none. */
+/**
+ * Returns whether a rule of a Cilium policy allows all peers on all ports. In Cilium, a rule without a peer allows
+ * nothing. An empty endpoint selector means the policy's own namespace, or the whole cluster in a cluster-wide policy.
+ */
 function isOpenCiliumRule(rule: Value | undefined, { namespace }: KubernetesObject): boolean {
   const peers = (name: string) => ["from", "to"].flatMap((way) => listItems(at(rule, `${way}${name}`)));
   return (
@@ -173,7 +189,10 @@ function isOpenCiliumRule(rule: Value | undefined, { namespace }: KubernetesObje
   );
 }
 
-/** Half of all addresses counts as all. With whole networks left out it is the internet, which a rule may name. */
+/**
+ * Returns whether a CIDR block stands for every address, which includes a /1, half of all addresses. A block that
+ * excepts a network of /16 or larger stands for the internet instead, which a rule may name.
+ */
 function isEveryAddress(cidr: Value | undefined, except: readonly Value[]): boolean {
   const block = parseBlock(cidr);
   const isNetwork = (value: Value) => (parseBlock(String(value))?.prefix ?? 0) <= 16;

@@ -1,4 +1,7 @@
-/** What a namespace must have, Pod Security labels and a quota, and the one that nothing should be in. */
+/**
+ * Defines the policies that require Pod Security labels and a ResourceQuota in each namespace, and that keep the
+ * default namespace empty.
+ */
 import { type Check, fail, inconclusive, must, PASS, stackRule } from "../rule";
 import { at, isHidden, isObject, type Properties, UNKNOWN } from "../stack/value";
 import { judgeObjects, listObjects, objectRule } from "./kubernetes-judgement";
@@ -15,13 +18,19 @@ import {
 } from "./kubernetes-objects";
 import { baseline } from "./restricted-workloads";
 
-/** Namespaces whose pods are a part of the host: Talos' own pods and the network's agents, and the runtime sensor. */
+/**
+ * The namespaces whose pods need access to the host: kube-system for Talos' own pods and the network agents, and falco
+ * for the runtime sensor.
+ */
 const OF_THE_HOST = ["kube-system", "falco"];
 
 const PREFIX = "pod-security.kubernetes.io/";
 const MODES = ["enforce", "audit", "warn"] as const;
 
-/** Minor release of Kubernetes: the last one that added a check, which a label must name at least, and what a remediation writes. */
+/**
+ * The Kubernetes minor releases for Pod Security's version labels. `oldest` is the last release that added a check, and
+ * so the minimum that a label must name. `written` is the release that a remediation writes.
+ */
 const VERSION = { oldest: 34, written: 35 };
 
 export const namespaceLabels = stackRule({
@@ -33,7 +42,10 @@ export const namespaceLabels = stackRule({
   references: ["CIS Kubernetes: Ensure that the cluster has at least one active policy control mechanism in place"],
   remediation:
     "Set the labels pod-security.kubernetes.io/enforce, audit and warn, each with its -version. If pods that the stack does not show need the host, suppress the finding for the namespace in policy/suppressions.yaml.",
-  /** Of typed namespaces. The enforced level decides which pods start, so a person chooses it; the other levels only warn. */
+  /**
+   * Sets the audit and warn levels and the version labels of a typed Namespace resource. The enforce level is left to
+   * the user, because it decides which pods start, while the other levels only warn.
+   */
   remediate: ({ type, props }) => {
     const labels = at(props, "metadata", "labels") ?? {};
     if (type !== NAMESPACE || !isObject(labels)) return [];
@@ -58,7 +70,10 @@ export const namespaceLabels = stackRule({
   },
 });
 
-/** `reaching` is a workload in the namespace that needs the host: it would not start with another level than privileged. */
+/**
+ * Checks a namespace's Pod Security labels. `hostWorkload` is a workload in the namespace that needs access to the
+ * host, and so starts only at the level "privileged".
+ */
 function checkLabels(object: KubernetesObject, reaching: KubernetesObject | undefined): readonly Check[] {
   const { field, value = {} } = part(object, "metadata", "labels");
   if (isHidden(value)) return [inconclusive(`${field} is not known`)];
@@ -73,7 +88,8 @@ function checkLabels(object: KubernetesObject, reaching: KubernetesObject | unde
       ),
     ];
   }
-  // The audit and warn levels of a privileged namespace belong to the same decision, which is reported once.
+  // A namespace that enforces "privileged" may have any audit and warn level, so that this one decision is reported
+  // once.
   const isMeant = isPrivileged || labels[`${PREFIX}enforce`] === "privileged";
   return MODES.flatMap((mode) => {
     const levels = mode === "enforce" ? enforced : isMeant ? ["privileged", "baseline", "restricted"] : ["restricted"];
@@ -106,7 +122,7 @@ export const namespaceQuotas = stackRule({
     const quotasIn = byNamespace(listObjects(stack, "/ResourceQuota"));
     return judgeObjects(stack, (object) => {
       if (!isNamespace(object) || object.partial) return [];
-      // What a node needs to be one is not limited.
+      // kube-system and falco need no quota, because the pods that a node needs in order to work must not be limited.
       if (OF_THE_HOST.includes(String(object.name))) return [PASS];
       const hard = quotasIn(object.name).map((quota) => part(quota, "spec", "hard").value);
       if (hard.some((value) => isObject(value) && Object.keys(value).length > 0)) return [PASS];
@@ -118,7 +134,7 @@ export const namespaceQuotas = stackRule({
   },
 });
 
-/** Guards of the default namespace itself. */
+/** The kinds that may be in the default namespace, because they restrict what can run in it. */
 const GUARDS = ["/LimitRange", "/ResourceQuota", "cilium.io/CiliumNetworkPolicy", "networking.k8s.io/NetworkPolicy"];
 
 export const defaultNamespace = objectRule({

@@ -1,29 +1,32 @@
-/** Reads network policies as flows, and answers whether the stack's other policies stop one of them. */
+/**
+ * Reads Kubernetes and Cilium network policies as flows, and decides whether a network policy denies or may allow a
+ * flow.
+ */
 import { type Block, blockContains, parseBlock } from "../network/block";
 import { at, hasHidden, isObject, listOf, type Value } from "../stack/value";
 import { isKind, type KubernetesObject } from "./kubernetes-objects";
 
 export type Direction = "ingress" | "egress";
 
-/** All pods of a namespace that have these labels. They may have others too. */
+/** The set of all pods in a namespace that have the given labels. The pods may have other labels too. */
 export interface Pods {
   readonly namespace: string;
   readonly labels: Readonly<Record<string, Value>>;
 }
 
-/** One port that a policy opens between its own pods and one peer. */
+/** One port that a network policy opens between the pods that it selects and one peer. */
 export interface Flow {
   readonly direction: Direction;
   readonly own: Pods;
-  /** Pods, a network, hosts named by DNS, or the API server. */
+  /** The other end of the flow: pods, a CIDR block, "world" for hosts named by DNS, or the API server. */
   readonly peer: Pods | Block | "world" | "kube-apiserver";
-  /** Name of the entry of `network.destinations` that the peer is. */
+  /** The name of the peer's entry in the stack file's `network.destinations`, if the peer is such a destination. */
   readonly destination?: string;
   readonly port: number;
   readonly protocol: string;
 }
 
-/** A flow that may also lead to a node: the pod's own, or another one. */
+/** A flow whose peer may also be a node: "host" is the pod's own node, and "remote-node" is any other. */
 type AnyFlow = Omit<Flow, "peer"> & { readonly peer: Flow["peer"] | "host" | "remote-node" };
 
 export const NETWORK_POLICY = "networking.k8s.io/NetworkPolicy";
@@ -51,7 +54,10 @@ function listCiliumPorts(rule: Value): readonly Value[] {
   return listOf(at(rule, "toPorts")).flatMap((entry) => listOf(at(entry, "ports")));
 }
 
-/** Understands only what Palisade writes for an `allow`. */
+/**
+ * Returns the flows that a network policy allows. It reads only the forms that Palisade writes for a namespace's
+ * `allow`.
+ */
 export function listFlows(policy: KubernetesObject): readonly Flow[] {
   const namespace = String(policy.namespace);
   const { spec } = policy.body;
@@ -78,7 +84,9 @@ export function listFlows(policy: KubernetesObject): readonly Flow[] {
   );
 }
 
-/** Undefined where that depends on labels that the pods may or may not have. */
+/**
+ * Returns whether a label selector matches, or undefined if that depends on labels that the pods may or may not have.
+ */
 function matchSelector(selector: Value | undefined, read: (key: string) => Value | undefined): boolean | undefined {
   const answers = [
     ...Object.entries(readLabels(selector)).map(([key, value]): Value => ({ key, operator: "In", values: [value] })),
@@ -93,7 +101,10 @@ function matchSelector(selector: Value | undefined, read: (key: string) => Value
   return answers.includes(false) ? false : answers.includes(undefined) ? undefined : true;
 }
 
-/** In a namespaced policy of Cilium, a selector that names no namespace is for the policy's own. */
+/**
+ * Returns whether a Cilium endpoint selector matches the pods, or undefined if that is not known. In a namespaced
+ * Cilium policy, a selector that names no namespace applies to the policy's own.
+ */
 function matchEndpoints(selector: Value | undefined, pods: Pods, policy: KubernetesObject): boolean | undefined {
   if (!isObject(selector)) return selector === undefined ? false : undefined;
   const isLocal = policy.namespace !== undefined && !/\.namespace\b/.test(JSON.stringify(selector));
@@ -104,7 +115,10 @@ function matchEndpoints(selector: Value | undefined, pods: Pods, policy: Kuberne
   });
 }
 
-/** No entry means every port. Undefined for a named port, whose number only the pod knows. */
+/**
+ * Returns whether a rule's port entries include the flow's port. An empty list means every port. The result is
+ * undefined if it depends on an unknown entry, or on a named port, whose number is defined only in the pod.
+ */
 function matchPort(entries: readonly Value[], { port, protocol }: AnyFlow, byDefault: string): boolean | undefined {
   const answers = entries.map((entry) => {
     if (hasHidden(entry, 1)) return undefined;
@@ -116,6 +130,7 @@ function matchPort(entries: readonly Value[], { port, protocol }: AnyFlow, byDef
   return entries.length === 0 || answers.includes(true) || (answers.includes(undefined) ? undefined : false);
 }
 
+/** Returns whether a rule of a Cilium policy matches the flow's peer and port, or undefined if that is not known. */
 function matchCiliumRule(rule: Value, flow: AnyFlow, policy: KubernetesObject): boolean | undefined {
   const { peer } = flow;
   const list = (kind: string): readonly Value[] => listOf(at(rule, `${PEERS[flow.direction]}${kind}`));
@@ -130,7 +145,7 @@ function matchCiliumRule(rule: Value, flow: AnyFlow, policy: KubernetesObject): 
     (text) => parseBlock(text) ?? [],
   );
   const answers = [
-    // A rule with ports alone is for every peer.
+    // A Cilium rule that has only `toPorts` applies to every peer.
     isObject(rule) && Object.keys(rule).join() === "toPorts",
     list("Entities").some((entity) => entities.includes(entity)),
     typeof peer === "object" && !isPods(peer) && blocks.some((block) => blockContains(block, peer)),
@@ -141,7 +156,10 @@ function matchCiliumRule(rule: Value, flow: AnyFlow, policy: KubernetesObject): 
   return (onPort && answers.includes(true)) || undefined;
 }
 
-/** Whether a deny rule of Cilium stops the flow for certain. `policy` is of the flow's own namespace, or cluster-wide. */
+/**
+ * Returns whether a deny rule of a Cilium policy is certain to stop the flow. `policy` must be in the namespace of the
+ * flow's own pods, or cluster-wide.
+ */
 export function denies(policy: KubernetesObject, flow: AnyFlow): boolean {
   return listSpecs(policy).some((spec) =>
     listOf(at(spec, `${flow.direction}Deny`)).some(
@@ -150,7 +168,10 @@ export function denies(policy: KubernetesObject, flow: AnyFlow): boolean {
   );
 }
 
-/** False only if the policy certainly lets nothing of this flow between pods through. */
+/**
+ * Returns whether a network policy may allow a flow between pods. It is false only if the policy certainly allows none
+ * of it.
+ */
 export function mayAllow(policy: KubernetesObject, flow: Omit<Flow, "peer"> & { readonly peer: Pods }): boolean {
   const { direction, own, peer } = flow;
   const maySelect = (selector: Value | undefined, { labels }: Pods): boolean =>

@@ -1,4 +1,7 @@
-/** The other policies evaluate Palisade's objects, and trust the add-ons' charts, as Palisade declares them. */
+/**
+ * Checks that no other resource patches or redeclares an object of Palisade or of an add-on's chart. The other policies
+ * evaluate Palisade's objects, and trust the charts, only as Palisade declares them.
+ */
 import { type Check, fail, inconclusive, PASS, stackRule } from "../rule";
 import { spellDocs } from "../spelling";
 import { push, type StackView } from "../stack/stack";
@@ -8,12 +11,18 @@ import { judgeFound } from "./kubernetes-judgement";
 import { groupOf, HELM_RELEASE, isKind, type KubernetesObject, kubernetesObjects } from "./kubernetes-objects";
 import { findReviewedChart, isFromAddOns } from "./reviewed-charts";
 
-/** Labels and annotations in these domains are settings: of Pod Security, RBAC aggregation, Helm or an add-on. */
+/**
+ * Matches the keys of labels and annotations that act as settings of Pod Security, RBAC aggregation, Helm or an add-on.
+ */
 const SETTINGS = /^(?:[^/]+\.)?(?:kubernetes\.io|k8s\.io|palisade|helm\.sh|cilium\.io|cert-manager\.io|fluxcd\.io)\//;
 
+/** An object of Palisade or of an add-on's chart that other resources must not change. */
 interface Target {
   readonly owner: string;
-  /** The object, or Palisade's patches of it. Empty for an object of a chart. */
+  /**
+   * Palisade's declaration of the object, or its patches of the object. The list is empty for an object of a Helm
+   * chart.
+   */
   readonly declared: readonly KubernetesObject[];
 }
 
@@ -46,14 +55,20 @@ export const palisadeObjects = stackRule({
 
 type FindTarget = (object: KubernetesObject) => Target | undefined;
 
-/** A team's resource may have an ApplicationNamespace as its parent too, but doesn't have Palisade's label. */
+/**
+ * Returns whether Palisade declared an object. A team's resource may also have an ApplicationNamespace as its parent,
+ * but it doesn't have Palisade's label.
+ */
 function isPalisadeObject({ resource, body, partial }: KubernetesObject): boolean {
   const manager = at(body, "metadata", "labels", "app.kubernetes.io/managed-by");
   const isInNamespace = resource.urn.includes("palisade:kubernetes:ApplicationNamespace$");
   return isFromAddOns(resource) || (isInNamespace && manager === "palisade" && !partial);
 }
 
-/** A name or a namespace that is not known matches any. */
+/**
+ * Returns a function that finds the protected object with the same kind, namespace and name as a given object. An
+ * unknown name or namespace matches any.
+ */
 function indexTargets(stack: StackView): FindTarget {
   const releases = stack.ofType(HELM_RELEASE).flatMap((release) => {
     const chart = findReviewedChart(release);
@@ -79,7 +94,10 @@ function hasUnknownName({ body, namespace }: KubernetesObject): boolean {
   return typeof at(body, "metadata", "name") !== "string" || namespace === UNKNOWN;
 }
 
-/** A patch that takes its name from another resource of its kind is for that one. */
+/**
+ * Returns an undecided result if a patch with an unknown name or namespace may change a protected object. A patch that
+ * takes its name from another resource of its kind is assumed to be for that resource.
+ */
 function checkUnknownPatch(patch: KubernetesObject, findTarget: FindTarget): readonly Check[] {
   const { body, resource } = patch;
   const type = resource.type.replace(/Patch$/, "");
@@ -89,12 +107,18 @@ function checkUnknownPatch(patch: KubernetesObject, findTarget: FindTarget): rea
   return target === undefined ? [] : [inconclusive(`it is not known which ${patch.kind} it changes`)];
 }
 
-/** Cilium's agents read these objects from their own namespace, over the settings of the ConfigMap. */
+/**
+ * Treats a CiliumNodeConfig as a change of the ConfigMap cilium-config. Cilium's agents read CiliumNodeConfigs from
+ * their own namespace, and these override the ConfigMap's settings.
+ */
 function toCiliumConfig(object: KubernetesObject): KubernetesObject {
   return { ...object, apiVersion: "v1", kind: "ConfigMap", name: "cilium-config" };
 }
 
-/** A label or an annotation of the team's own changes nothing that Palisade or the chart has set. */
+/**
+ * Returns whether a patch only adds the team's own labels or annotations, which change nothing that Palisade or the
+ * chart has set.
+ */
 function addsOnlyMetadata({ body, partial }: KubernetesObject, { declared }: Target): boolean {
   const { id: _id, apiVersion: _version, kind: _kind, metadata, ...fields } = body;
   if (!partial || !isObject(metadata) || Object.values(fields).some((value) => value !== null)) return false;
@@ -109,7 +133,10 @@ function addsOnlyMetadata({ body, partial }: KubernetesObject, { declared }: Tar
   );
 }
 
-/** Of an object that Palisade only patches, it owns the fields that it sets. */
+/**
+ * Returns whether a patch sets only other fields than Palisade's patches of the same object. In an object that Palisade
+ * only patches, it owns just the fields that it sets.
+ */
 function setsOtherFields(object: KubernetesObject, { declared }: Target): boolean {
   if (!object.partial || declared.length === 0) return false;
   return declared.every(({ partial, body: { id: _id, apiVersion: _version, kind: _kind, metadata, ...fields } }) => {
@@ -118,7 +145,10 @@ function setsOtherFields(object: KubernetesObject, { declared }: Target): boolea
   });
 }
 
-/** A list counts as one field. A value that is not known may contain any. Each patch may have its own patchForce. */
+/**
+ * Returns whether two patches set a common field. A list counts as one field, and an unknown value may contain any
+ * field. The annotation pulumi.com/patchForce is ignored, because each patch may have its own.
+ */
 function overlaps(own: Value | undefined, other: Value | undefined): boolean {
   if (own === undefined || own === null || other === undefined || other === null) return false;
   return (

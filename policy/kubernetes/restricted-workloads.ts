@@ -1,6 +1,7 @@
 /**
- * The Pod Security Standards for Linux pods (k8s.io/pod-security-admission v0.35.3, package policy), without what hardly anybody sets: the admission plugin of the
- * cluster checks AppArmor, sysctls, procMount and the hosts of probes.
+ * Checks workloads against the Pod Security Standards for Linux pods (k8s.io/pod-security-admission v0.35.3, package
+ * policy). Rarely used settings are left to the cluster's admission plugin: AppArmor, sysctls, procMount and the hosts
+ * of probes.
  */
 import {
   mustBe,
@@ -61,7 +62,10 @@ export function isPrivileged(object: KubernetesObject): boolean {
   return isNamespace(object) && level === "privileged" && typeof object.name === "string";
 }
 
-/** The namespace's label says that this is on purpose. That is one decision to review, not one for each field. */
+/**
+ * Merges the findings of a pod in a privileged namespace into one. The namespace's label shows that the privileges are
+ * intended, so there is one decision to review instead of one for each field.
+ */
 function summarize({ object }: Pod, checks: readonly Check[]): readonly Check[] {
   const open = checks.filter(({ outcome }) => outcome !== "pass");
   if (!open.some(({ outcome }) => outcome === "fail")) return checks;
@@ -69,9 +73,13 @@ function summarize({ object }: Pod, checks: readonly Check[]): readonly Check[] 
   return [fail(`${object.field || object.kind} is in a privileged namespace, and needs an exception for ${fields}`)];
 }
 
-/** What Palisade's own workloads in kube-system need of the host. Everything else is judged as usual. */
+/**
+ * The host access that each of Palisade's own workloads in kube-system may have, by the workload's name. Their other
+ * settings are checked as usual.
+ */
 const NEEDS: ReadonlyMap<unknown, readonly string[]> = new Map([
-  // It approves the certificates of kubelets before there is a pod network.
+  // kubelet-csr-approver uses the host's network, because it approves kubelet certificates before there is a pod
+  // network.
   ["kubelet-csr-approver", ["hostNetwork"]],
   ["log-forwarder", ["/var/log", "/var/lib/log-forwarder", "root", "DAC_OVERRIDE"]],
   ["log-forwarder-worker", ["/var/log", "/var/lib/log-forwarder", "root", "DAC_OVERRIDE"]],
@@ -84,7 +92,7 @@ function needs({ namespace, name }: Pod["object"], what: Value | undefined): boo
 }
 
 const VOLUMES = "configMap csi downwardAPI emptyDir ephemeral image persistentVolumeClaim projected secret".split(" ");
-/** Capabilities that the runtime gives every container. */
+/** Matches the Linux capabilities that the container runtime gives every container by default. */
 const USUAL =
   /^(?:AUDIT_WRITE|CHOWN|DAC_OVERRIDE|FOWNER|FSETID|KILL|MKNOD|NET_BIND_SERVICE|SETFCAP|SETGID|SETPCAP|SETUID|SYS_CHROOT)$/;
 const ADDED = "have nothing but NET_BIND_SERVICE";
@@ -96,7 +104,7 @@ const isOneOf = (section: Section, allowed: readonly string[]) =>
 const ifGiven = (section: Section, check: (section: Section) => Check) =>
   section.value === undefined ? PASS : check(section);
 
-/** What reaches the host or its kernel: the level "baseline". */
+/** Checks a pod against the Pod Security level "baseline", which forbids access to the host and its kernel. */
 export function baseline({ object, spec, containers }: Pod): readonly Check[] {
   const contexts = [spec, ...containers].map((section) => within(section, "securityContext"));
   return [
@@ -114,7 +122,7 @@ export function baseline({ object, spec, containers }: Pod): readonly Check[] {
       return [
         mustBeOff(within(context, "privileged")),
         inList(within(context, "capabilities", "add"), ADDED, (list) => list.every((item) => USUAL.test(String(item)))),
-        // On the host's network every port is one of the host.
+        // `hostPort` is not checked for a pod on the host's network, where every port is a host port anyway.
         ...(truth(at(spec.value, "hostNetwork")) === true ? [] : listed(within(container, "ports"))).map((port) =>
           mustBe(within(port, "hostPort"), "absent", (value) => value === undefined || wholeNumber(value) === 0),
         ),
@@ -123,9 +131,10 @@ export function baseline({ object, spec, containers }: Pod): readonly Check[] {
   ];
 }
 
+/** Checks a pod against the Pod Security level "restricted", which includes "baseline". */
 export function restricted(pod: Pod): readonly Check[] {
   const { object, spec, containers } = pod;
-  // A patch leaves alone what it does not say.
+  // A patch leaves the fields that it doesn't set unchanged, so only the fields that it sets are checked.
   const unlessPatch = (section: Section, check: (section: Section) => Check) =>
     object.partial ? ifGiven(section, check) : check(section);
   return [
@@ -150,7 +159,8 @@ export function restricted(pod: Pod): readonly Check[] {
       ];
     }),
     ...inherited(pod, ["seccompProfile", "type"], (section) => isOneOf(section, PROFILES)),
-    // Root of a user namespace of the pod's own is nobody to the host.
+    // A pod with its own user namespace (`hostUsers: false`) may run as root, because that root has no privileges on
+    // the host.
     ...(truth(at(spec.value, "hostUsers")) === false || needs(object, "root") ? [] : user(pod)),
   ];
 }
@@ -168,6 +178,7 @@ function user(pod: Pod): readonly Check[] {
   ];
 }
 
+/** Checks a list with a predicate. `wanted` completes the message "<field> must ...". */
 function inList({ field, value }: Section, says: string, holds: (list: readonly Value[]) => boolean): Check {
   const list = elements(value);
   if (isHidden(list)) return inconclusive(`${field} is not known`);
@@ -175,7 +186,10 @@ function inList({ field, value }: Section, says: string, holds: (list: readonly 
   return list.some(isHidden) ? inconclusive(`${field} is not known`) : fail(`${field} must ${says}`);
 }
 
-/** Each place that says it must say it right, and each container must have it from somewhere. */
+/**
+ * Checks a `securityContext` field that containers inherit from their pod. Every value that is set must pass the check,
+ * and each container must get a value from itself or from the pod.
+ */
 function inherited(
   { object, spec, containers }: Pod,
   path: readonly string[],

@@ -2,31 +2,47 @@ import type { ResourceView } from "../stack/stack";
 import { at } from "../stack/value";
 import { CHART_RECORD } from "./chart-record";
 
+/** The recorded review of one of Palisade's Helm charts. */
 export interface ChartReview {
-  /** SHA-256 of the archive. */
+  /** The SHA-256 digest of the chart's archive. */
   readonly digest: string;
-  /** Dotted paths of the values that change nothing that a policy checks. */
+  /**
+   * The dotted paths of the Helm values that a stack file may set freely, because they change nothing that a policy
+   * checks.
+   */
   readonly tuningValues: readonly string[];
-  /** The roles that allow privilege escalation. The add-ons need them, and run on control plane nodes. */
+  /**
+   * The names of the chart's RBAC roles that allow privilege escalation. The add-ons need them, and run on control
+   * plane nodes.
+   */
   readonly escalatingRoles: readonly string[];
-  /** API groups of its CRDs. */
+  /** The API groups of the chart's CRDs. */
   readonly crdGroups: readonly string[];
-  /** Names of its other objects, by kind. Without the Jobs of Helm's hooks, which are deleted once they have run. */
+  /**
+   * The names of the chart's objects other than CRDs, by kind. The Jobs of Helm hooks are left out, because they are
+   * deleted once they have run.
+   */
   readonly objects: Readonly<Record<string, readonly string[]>>;
 }
 
 /**
- * Palisade's own charts, by name. Their objects are not in the stack: `npm run test:charts` renders them with the values
- * of the add-ons, evaluates what comes out, and records it.
+ * The reviews of Palisade's own Helm charts, by chart name. The charts' objects are not in the stack, so `npm run
+ * test:charts` renders them with the add-ons' values, evaluates the result, and records it.
  */
 export const REVIEWED_CHARTS: Readonly<Record<string, ChartReview>> = CHART_RECORD;
 
-/** Whether the component that installs the add-ons, and all other objects of the stack file, created the resource. */
+/**
+ * Returns whether a resource belongs to the AddOns component, which installs the add-ons and all other Kubernetes
+ * objects of the stack file.
+ */
 export function isFromAddOns({ urn }: Pick<ResourceView, "urn">): boolean {
   return urn.split("::")[2]?.includes("palisade:kubernetes:AddOns$") === true;
 }
 
-/** The chart's name, if Palisade's component installs a reviewed archive or its override. add-on-values.ts checks the stack file's values and pins. */
+/**
+ * Returns the name of the reviewed chart that a Helm release of the AddOns component installs, from the reviewed
+ * archive or from an override of it. add-on-values.ts checks the stack file's values and overrides.
+ */
 export function findReviewedChart({ urn, props }: ResourceView): string | undefined {
   if (!isFromAddOns({ urn })) return undefined;
   const overridden = at(props, "values", "global", "palisadePins", "chart");

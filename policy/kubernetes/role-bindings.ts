@@ -1,4 +1,7 @@
-/** Where each role of the stack applies: its bindings decide that, also through the roles that aggregate it. */
+/**
+ * Finds the bindings of each RBAC role in the stack, also through ClusterRole aggregation, and the scope in which they
+ * grant it.
+ */
 import { cached, oncePerStack, push, type StackView } from "../stack/stack";
 import { at, isObject, listOf, type Value } from "../stack/value";
 import { listObjects } from "./kubernetes-judgement";
@@ -9,11 +12,14 @@ const RBAC = "rbac.authorization.k8s.io";
 export const BINDINGS = [`${RBAC}/RoleBinding`, `${RBAC}/ClusterRoleBinding`];
 export const ROLES = [`${RBAC}/Role`, `${RBAC}/ClusterRole`];
 
-/** Each includes the dangers of those before it. */
+/**
+ * The scopes in which a binding can grant a role, from narrowest to widest: an ordinary namespace, a privileged
+ * namespace, a system namespace and the cluster. Each scope includes the risks of the narrower ones.
+ */
 export const Scope = { namespace: 0, privileged: 1, system: 2, cluster: 3 } as const;
 export type Scope = (typeof Scope)[keyof typeof Scope];
 
-/** They have service accounts that may read every Secret, or act as any account. */
+/** The namespaces with service accounts that may read every Secret, or act as any account. */
 const SYSTEM_NAMESPACES: readonly unknown[] = ["kube-system", "cert-manager", "flux-system"];
 
 const listPrivilegedNamespaces = oncePerStack(
@@ -43,16 +49,22 @@ const indexRoles = oncePerStack((stack): ReadonlyMap<string, readonly Kubernetes
   return index;
 });
 
-/** The role that a binding names, and patches of it. A role whose name is not known yet goes by its URN. */
+/**
+ * Returns the role that a binding's `roleRef` names, and the patches of that role. A role whose name is not known yet
+ * is looked up by its URN.
+ */
 export function findNamedRoles(stack: StackView, binding: KubernetesObject): readonly KubernetesObject[] {
   const [kind, name] = ["kind", "name"].map((field) => at(binding.body, "roleRef", field));
   const names = typeof name === "string" ? [name] : (binding.resource.propertyDependencies["roleRef"] ?? []);
   return names.flatMap((one) => indexRoles(stack).get(formatKey(kind, binding.namespace, one)) ?? []);
 }
 
-/** Kubernetes' own roles: `admin` includes `edit`, which includes `view`. */
+/** Kubernetes' built-in aggregated ClusterRoles, in ascending order: `admin` includes `edit`, which includes `view`. */
 const AGGREGATED = ["view", "edit", "admin"];
 
+/**
+ * Returns the label selectors with which a binding's role aggregates other roles, if it is `view`, `edit` or `admin`.
+ */
 function listBuiltInSelectors({ body }: KubernetesObject): readonly Value[] {
   if (at(body, "roleRef", "kind") !== "ClusterRole") return [];
   const included = AGGREGATED.slice(0, AGGREGATED.indexOf(String(at(body, "roleRef", "name"))) + 1);
@@ -63,14 +75,17 @@ export function readSelectors({ body }: KubernetesObject): readonly Value[] {
   return listOf(at(body, "aggregationRule", "clusterRoleSelectors"));
 }
 
-/** Without `matchExpressions`, which can only select fewer. */
+/**
+ * Returns whether an aggregation selector's `matchLabels` select a role. `matchExpressions` is ignored, because it can
+ * only narrow the selection.
+ */
 function isSelected({ body }: KubernetesObject, selector: Value): boolean {
   const labels = at(selector, "matchLabels");
   const wanted = isObject(labels) ? Object.entries(labels) : [];
   return wanted.length > 0 && wanted.every(([key, value]) => at(body, "metadata", "labels", key) === value);
 }
 
-/** By role. */
+/** Returns a map from each RBAC role of the stack to the bindings that grant it, directly or through aggregation. */
 export const indexBindings = oncePerStack((stack): ReadonlyMap<KubernetesObject, readonly KubernetesObject[]> => {
   const { objects } = kubernetesObjects(stack);
   const clusterRoles = objects.filter((object) => isKind(object, `${RBAC}/ClusterRole`));
@@ -80,7 +95,7 @@ export const indexBindings = oncePerStack((stack): ReadonlyMap<KubernetesObject,
   const index = new Map<KubernetesObject, KubernetesObject[]>();
   for (const binding of objects.filter((object) => isKind(object, ...BINDINGS))) {
     const roles = new Set([...findNamedRoles(stack, binding), ...listBuiltInSelectors(binding).flatMap(select)]);
-    // A Set's iterator also visits what is added, so this follows aggregation to any depth.
+    // A Set's iterator also visits the elements added during the loop, so this follows role aggregation to any depth.
     for (const role of roles) {
       push(index, role, binding);
       for (const part of readSelectors(role).flatMap(select)) roles.add(part);

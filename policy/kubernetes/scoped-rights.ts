@@ -1,6 +1,6 @@
 /**
- * Rights that are harmless in a team's namespace, but lead to cluster-admin in a wider scope. See also
- * https://kubernetes.io/docs/concepts/security/rbac-good-practices.
+ * Checks for RBAC permissions that are harmless in a team's namespace, but lead to cluster-admin in a wider scope. See
+ * also https://kubernetes.io/docs/concepts/security/rbac-good-practices.
  */
 import type { Section } from "../machine-config/machine-config";
 import { type Check, fail } from "../rule";
@@ -12,14 +12,14 @@ const UPDATE = ["update", "patch"];
 const WRITE = ["create", ...UPDATE];
 
 interface ScopedRight {
-  /** After "must not allow to". */
+  /** The description of the permission, which follows "must not allow to" in a message. */
   readonly what: string;
-  /** The narrowest scope in which it is dangerous. */
+  /** The narrowest scope of a role binding in which the permission is dangerous. */
   readonly from: Scope;
-  /** Matches "group/resource". */
+  /** The pattern for the API resources of the permission, which are written as "group/resource". */
   readonly resources: RegExp;
   readonly verbs: readonly string[];
-  /** Whether a rule with `resourceNames` is dangerous too. By default it is. */
+  /** Returns whether an RBAC rule is still dangerous if `resourceNames` limits it to this name. By default it is. */
   readonly isDangerous?: (name: string) => boolean;
 }
 
@@ -38,7 +38,8 @@ const SCOPED_RIGHTS: readonly ScopedRight[] = [
     verbs: ["get", "list", "watch"],
     isDangerous: (name) => name.startsWith("bootstrap-token-"),
   },
-  // Kubernetes fills a Secret of the token type with a token of any service account in its namespace.
+  // Writing Secrets is dangerous, because Kubernetes fills a Secret of the token type with a token of any service
+  // account in its namespace.
   { what: "write Secrets", from: Scope.system, resources: /^\/secrets$/, verbs: WRITE },
   {
     what: "change the add-ons' ConfigMaps",
@@ -55,12 +56,13 @@ const SCOPED_RIGHTS: readonly ScopedRight[] = [
     resources: /^(?:kustomize\.toolkit\.fluxcd\.io\/kustomizations|helm\.toolkit\.fluxcd\.io\/helmreleases)$/,
     verbs: WRITE,
   },
-  // A RoleBinding grants this for its own Namespace.
+  // Changing Namespaces is dangerous in any scope, because a RoleBinding grants it for the binding's own Namespace.
   { what: "change Pod Security labels", from: Scope.namespace, resources: /^\/namespaces$/, verbs: UPDATE },
   { what: "create privileged namespaces", from: Scope.cluster, resources: /^\/namespaces$/, verbs: ["create"] },
-  // A PersistentVolume may be a folder of the node, which Pod Security doesn't see.
+  // A PersistentVolume may be a directory of the node, and Pod Security doesn't check PersistentVolumes.
   { what: "write PersistentVolumes", from: Scope.cluster, resources: /^\/persistentvolumes$/, verbs: WRITE },
-  // Labels and taints decide which node gets a pod and its tokens, and the addresses where the API server finds a kubelet.
+  // A Node's labels and taints decide which node gets a pod and its tokens, and its addresses decide where the API
+  // server looks for the kubelet.
   { what: "write Nodes", from: Scope.cluster, resources: /^\/nodes(?:\/status)?$/, verbs: WRITE },
   {
     what: "redirect API requests with APIServices",
@@ -76,7 +78,10 @@ const SCOPED_RIGHTS: readonly ScopedRight[] = [
   },
 ];
 
-/** `binding` is the role's widest, and has that scope. A rule with a wildcard is a finding in any scope already. */
+/**
+ * Checks that a role has no permission that is dangerous in the scope of its widest binding. Wildcards are not
+ * expanded, because a rule with a wildcard is already a finding in any scope.
+ */
 export function checkScopedRights(role: KubernetesObject, binding: KubernetesObject, scope: Scope): readonly Check[] {
   const namespace = scope === Scope.privileged ? "a privileged namespace" : "its namespace";
   const place =
@@ -105,7 +110,10 @@ function allows({ value: rule }: Section, { resources, verbs, isDangerous = () =
   );
 }
 
-/** Whether the selector may aggregate a role that is not in the stack, other than the parts of `view`. */
+/**
+ * Returns whether an aggregation selector may select a ClusterRole that is not in the stack, other than the parts of
+ * `view`.
+ */
 function selectsOthers(selector: Value): boolean {
   const labels = at(selector, "matchLabels");
   const isCommon = (key: string): boolean => /^app$|^k8s-app$|(?:kubernetes\.io|k8s\.io|helm\.sh)\//.test(key);

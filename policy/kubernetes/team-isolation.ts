@@ -1,4 +1,7 @@
-/** Keeps a team's network policies away from other teams' destinations. */
+/**
+ * Checks that a team's network policies don't open an entry of `network.destinations` for which its namespace has no
+ * `allow`.
+ */
 import { blockContains, parseBlock } from "../network/block";
 import { fail, PASS, stackRule } from "../rule";
 import { spellDocs } from "../spelling";
@@ -44,11 +47,15 @@ export const separateDestinations = stackRule({
   },
 });
 
-/** Returns the names of the destinations with the flow's port and one of its addresses. */
+/**
+ * Returns the names of the destinations that a flow opens, because they have its protocol, its port and one of its
+ * addresses.
+ */
 function listOpened({ portMatrix, vpcCidr }: Partial<PolicyFacts>, flow: Flow): readonly string[] {
   const { destinations = [], networks = {}, segments = {} } = portMatrix ?? {};
   const { direction, peer: block, port, destination } = flow;
-  // HTTPS to any address, or to the VPC's endpoints, is what an allow for "internet" opens.
+  // Port 443 without a named destination is exempt, because an `allow` for "internet" opens HTTPS to any address, or to
+  // the VPC's endpoints.
   if (direction !== "egress" || typeof block === "string" || isPods(block) || (!destination && port === 443)) return [];
   const overlaps = (text: string | undefined): boolean => {
     const other = parseBlock(text);
