@@ -39,16 +39,11 @@ function listEntryPoints(): readonly (readonly [string, ts.SourceFile])[] {
     readonly name: string;
     readonly exports: Readonly<Record<string, string | { readonly types: string }>>;
   };
-  return Object.entries(exports).flatMap(([path, target]) =>
-    typeof target === "string"
-      ? []
-      : [
-          [
-            name + path.slice(1),
-            parseFile(join(ROOT, target.types.replace(/^\.\/dist\/(.*)\.d\.ts$/, "$1.ts"))),
-          ] as const,
-        ],
-  );
+  return Object.entries(exports).flatMap(([path, target]) => {
+    if (typeof target === "string") return [];
+    const sourcePath = target.types.replace(/^\.\/dist\/(.*)\.d\.ts$/, "$1.ts");
+    return [[name + path.slice(1), parseFile(join(ROOT, sourcePath))] as const];
+  });
 }
 
 /**
@@ -155,8 +150,8 @@ function renderMembers(
   };
   const rows = members.map((member) => {
     const { text, tags } = readDocComment(member);
-    const isOptional = member.questionToken !== undefined;
-    const note = isOptional ? "optional" : title === "Argument" ? "required" : undefined;
+    const requiredNote = title === "Argument" ? "required" : undefined;
+    const note = member.questionToken === undefined ? requiredNote : "optional";
     const call = ts.isMethodDeclaration(member) ? `(${member.parameters.map((one) => shorten(one)).join(", ")})` : "";
     return [
       `\`${member.name.getText()}${call.replace(/ = [^,)]*/g, "")}\`${note === undefined ? "" : ` (${note})`}`,
@@ -186,7 +181,8 @@ function shorten(node: ts.Node): string {
     ts.isTypeReferenceNode(node) && node.typeName.getText() === "Readonly" ? node.typeArguments?.[0] : undefined;
   if (wrapped !== undefined) return shorten(wrapped);
   const { text } = node.getSourceFile();
-  let [result, position] = ["", node.getStart()];
+  let result = "";
+  let position = node.getStart();
   node.forEachChild((child) => {
     result += text.slice(position, child.getStart()) + shorten(child);
     position = child.end;

@@ -102,10 +102,8 @@ function isDeclaration(node: ts.Node): node is Declaration {
 }
 
 function listBindings(statement: ts.Statement): readonly (ts.ImportSpecifier | ts.ExportSpecifier)[] {
-  const clause = ts.isImportDeclaration(statement)
-    ? statement.importClause?.namedBindings
-    : ts.isExportDeclaration(statement)
-      ? statement.exportClause
-      : undefined;
+  let clause: ts.NamedImportBindings | ts.NamedExportBindings | undefined;
+  if (ts.isImportDeclaration(statement)) clause = statement.importClause?.namedBindings;
+  else if (ts.isExportDeclaration(statement)) clause = statement.exportClause;
   return clause !== undefined && "elements" in clause ? clause.elements : [];
 }

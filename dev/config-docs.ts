@@ -178,7 +178,8 @@ function renderKey(row: KeyRow, all: readonly KeyRow[], isInExample: boolean): s
   const { path, type, fallback, doc } = row;
   const hasDefault = !/^(?:required|optional)/.test(fallback);
   const isLong = hasDefault && fallback.length > LONGEST_INLINE_DEFAULT;
-  const presence = isLong ? "" : `, ${hasDefault ? "default: " : ""}${fallback}`;
+  const label = hasDefault ? "default: " : "";
+  const presence = isLong ? "" : `, ${label}${fallback}`;
   const twin = findTwin(row, all);
   const details = [
     ...(isLong ? [`Default: ${fallback}.`] : []),
@@ -194,8 +195,9 @@ function renderKey(row: KeyRow, all: readonly KeyRow[], isInExample: boolean): s
 
 function listDetails({ path, type, doc }: KeyRow): readonly string[] {
   const change = summarizeKey(path);
+  const added = type.startsWith("list") ? "an entry" : "it";
   // If the keys below a key have their own effects, the gate compares only whether the key itself is present.
-  const when = !hasKeysBelow(path) ? "Change" : `Adding or removing ${type.startsWith("list") ? "an entry" : "it"}`;
+  const when = hasKeysBelow(path) ? `Adding or removing ${added}` : "Change";
   // The rules about prefix bits and the shared limit are shortened here, because the page states them once. The schema
   // repeats them at each key for error messages.
   const limits = doc?.limits
@@ -208,10 +210,9 @@ function listDetails({ path, type, doc }: KeyRow): readonly string[] {
  * Returns whether a key's example is shown. The limits describe the form of strings and numbers, but not that of a map.
  */
 function needsExample({ type, doc }: KeyRow): boolean {
-  return (
-    doc?.example !== undefined &&
-    (type.startsWith("map") || (type !== "boolean" && type !== "integer" && doc.limits === undefined))
-  );
+  if (doc?.example === undefined) return false;
+  if (type.startsWith("map")) return true;
+  return type !== "boolean" && type !== "integer" && doc.limits === undefined;
 }
 
 /**

@@ -54,7 +54,7 @@ export function renderFields(): string {
           ? "skipped"
           : (SCALARS.exec(field.type)?.[1] ?? qualify(field.type, proto.package));
       if (type.includes(".")) wanted.add(type);
-      const shape = field instanceof MapField ? "map" : field.repeated ? "list" : isKept ? "kept" : "plain";
+      const shape = classifyShape(field, isKept);
       return `\n ${field.id} ${json || "-"} ${shape} ${shorten(type)}`;
     });
     messages.push(shorten(message) + rows.join(""));
@@ -73,6 +73,12 @@ export const FIELDS: string = \`${messages.toSorted().join("\n\n")}\`;
  */
 function isUnread(message: string | undefined, field: string): boolean {
   return message === "PersistentVolumeSource" && !["csi", "awsElasticBlockStore"].includes(field);
+}
+
+function classifyShape(field: Field, isKept: boolean): string {
+  if (field instanceof MapField) return "map";
+  if (field.repeated) return "list";
+  return isKept ? "kept" : "plain";
 }
 
 function qualify(type: string, own: string | undefined): string {

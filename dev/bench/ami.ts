@@ -15,7 +15,8 @@ import { readSampleDisk } from "../../test/rigs/ami/disk";
 import { AwsApi, nest } from "../../test/rigs/aws-api/aws-api";
 import { processRun } from "./process-run";
 
-const [SECTOR, MIB] = [512, 1024 ** 2];
+const SECTOR = 512;
+const MIB = 1024 ** 2;
 
 export async function measureAmi(): Promise<string> {
   const { id } = loadEnvironment({ environment: "staging" }).config.account;
@@ -35,7 +36,8 @@ export async function measureAmi(): Promise<string> {
   try {
     const rows: string[][] = [];
     for (const gib of [1, 10]) {
-      const [file, peak] = [join(folder, "disk.raw"), join(folder, `peak-${gib}`)];
+      const file = join(folder, "disk.raw");
+      const peak = join(folder, `peak-${gib}`);
       writeDisk(file, gib * GIB);
       uploaded = 0;
       const { milliseconds } = await processRun(
@@ -64,7 +66,8 @@ export async function measureAmi(): Promise<string> {
 function writeDisk(file: string, bytes: number): void {
   const sample = readSampleDisk();
   const last = bytes / SECTOR - 1;
-  const [header, backup] = [sample.subarray(SECTOR, 2 * SECTOR), sample.subarray(-SECTOR)];
+  const header = sample.subarray(SECTOR, 2 * SECTOR);
+  const backup = sample.subarray(-SECTOR);
   header.writeBigUInt64LE(BigInt(last), 32);
   backup.writeBigUInt64LE(BigInt(last), 24);
   backup.writeBigUInt64LE(BigInt(last - 32), 72);

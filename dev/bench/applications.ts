@@ -38,11 +38,13 @@ export = async () => {
 
 export async function measureApplications(runs: number): Promise<string> {
   const folder = copyExample("shop");
-  const [entry, cpuFile] = [join(folder, "index.ts"), join(folder, "cpu")];
+  const entry = join(folder, "index.ts");
+  const cpuFile = join(folder, "cpu");
   const define = (title: string, program: string): Subject => ({ title, program, wall: [], cpu: [], resources: 0 });
   const bare = define("bare cluster", writeProgram(0));
   const shop = define("examples/shop", readFileSync(entry, "utf8"));
-  const [few, many] = [define("20 namespaces", writeProgram(20)), define("200 namespaces", writeProgram(200))];
+  const few = define("20 namespaces", writeProgram(20));
+  const many = define("200 namespaces", writeProgram(200));
   const subjects = [bare, shop, few, many];
   const args = ["--require", join(__dirname, "cpu-time.cjs"), ...PALISADE, "preview", "staging", "--json"];
   try {

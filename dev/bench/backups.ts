@@ -94,7 +94,9 @@ async function fill(site: Site, mib: number): Promise<void> {
 }
 
 async function measure(site: Site): Promise<string[][]> {
-  const [parts, work, usage] = [site.file("parts"), site.file("work"), site.file("usage.json")];
+  const parts = site.file("parts");
+  const work = site.file("work");
+  const usage = site.file("usage.json");
   const empty = (folder: string): void => {
     rmSync(folder, { recursive: true, force: true });
     mkdirSync(folder);

@@ -30,10 +30,9 @@ export function findCheckov(): string | undefined {
   if (existsSync(PROGRAM)) return VERSION;
   progress(`installing checkov ${VERSION} from PyPI, about a minute ...`);
   const made = spawnSync("python3", ["-m", "venv", FOLDER], { stdio: "ignore" });
+  const pipArgs = ["install", "--quiet", `checkov==${VERSION}`];
   const installed =
-    made.status === 0 &&
-    spawnSync(join(FOLDER, "bin", "pip"), ["install", "--quiet", `checkov==${VERSION}`], { stdio: "ignore" }).status ===
-      0;
+    made.status === 0 && spawnSync(join(FOLDER, "bin", "pip"), pipArgs, { stdio: "ignore" }).status === 0;
   if (installed && existsSync(PROGRAM)) return VERSION;
   rmSync(FOLDER, { recursive: true, force: true });
   return undefined;

@@ -44,7 +44,8 @@ export async function engineTimes(runs: number): Promise<EngineTimes | undefined
     try {
       const usage = join(folder, "usage.jsonl");
       const variables = { NODE_OPTIONS: `--require ${USAGE_HOOK}`, PALISADE_BENCH_USAGE: usage };
-      const [offline, engine]: [number[], number[]] = [[], []];
+      const offline: number[] = [];
+      const engine: number[] = [];
       for (let round = 0; round <= runs; round++) {
         progress(`${environment} on the engine, round ${round} of ${runs} ...`);
         const ours = await processRun([join(ROOT, "cli", "start.mjs"), "preview", environment, "--json"]);

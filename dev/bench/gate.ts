@@ -50,11 +50,9 @@ function installProject(folder: string): string {
 }
 
 async function compare(folder: string, runs: number): Promise<string> {
-  const [state, baseline, resources] = [
-    join(folder, "state.json"),
-    join(folder, "baseline.json"),
-    join(folder, "checkov"),
-  ];
+  const state = join(folder, "state.json");
+  const baseline = join(folder, "baseline.json");
+  const resources = join(folder, "checkov");
   const project = installProject(folder);
   const run = (...args: readonly string[]) => processRun([START, ...args], {}, project);
   const time = async (...args: readonly string[]) => (await run(...args)).milliseconds;
@@ -64,7 +62,10 @@ async function compare(folder: string, runs: number): Promise<string> {
   const version = findCheckov();
   if (version !== undefined) writeForCheckov(resources, staging);
 
-  const [previews, compared, states, checkov]: readonly [number[], number[], number[], number[]] = [[], [], [], []];
+  const previews: number[] = [];
+  const compared: number[] = [];
+  const states: number[] = [];
+  const checkov: number[] = [];
   const changed: number[] = [];
   const program = join(project, "index.ts");
   const source = readFileSync(program, "utf8");

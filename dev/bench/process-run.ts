@@ -45,8 +45,11 @@ export interface Spread {
 /** Returns the minimum, median and maximum of the values. Throws for an empty list. */
 export function spreadOf(values: readonly number[]): Spread {
   const sorted = values.toSorted((a, b) => a - b);
-  const [min, max] = [sorted[0], sorted.at(-1)];
-  const [below, above] = [sorted[Math.floor((sorted.length - 1) / 2)], sorted[Math.ceil((sorted.length - 1) / 2)]];
+  const min = sorted[0];
+  const max = sorted.at(-1);
+  const middle = (sorted.length - 1) / 2;
+  const below = sorted[Math.floor(middle)];
+  const above = sorted[Math.ceil(middle)];
   if (min === undefined || max === undefined || below === undefined || above === undefined) {
     throw new Error("a spread needs a value");
   }

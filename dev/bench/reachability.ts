@@ -28,10 +28,8 @@ function network(): readonly StateResource[] {
     // Rules come in pairs, because a flow needs an egress rule of one group and an ingress rule of the other.
     const pair = [(index >> 1) % ROLES, ((index >> 1) * 7 + 3) % ROLES];
     const [own = 0, other = 0] = direction === "Ingress" ? pair : pair.toReversed();
-    const peer =
-      index % 4 < 2
-        ? { referencedSecurityGroupId: `group-${other}` }
-        : { cidrIpv4: index % 8 < 4 ? `203.0.${index % 250}.0/24` : `10.0.${other * ZONES}.0/24` };
+    const cidrIpv4 = index % 8 < 4 ? `203.0.${index % 250}.0/24` : `10.0.${other * ZONES}.0/24`;
+    const peer = index % 4 < 2 ? { referencedSecurityGroupId: `group-${other}` } : { cidrIpv4 };
     const port = 1000 + (index >> 2);
     return resource(`aws:vpc/securityGroup${direction}Rule:SecurityGroup${direction}Rule`, `rule-${index}`, {
       ...{ securityGroupId: `group-${own}`, ipProtocol: "tcp", fromPort: port, toPort: port + 20 },

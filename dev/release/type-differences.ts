@@ -37,19 +37,24 @@ export function compareExports(program: ts.Program, oldFile: string, newFile: st
     // Object types are always compared member by member, because they are assignable even if one of them lacks an
     // optional member.
     const isObject = Boolean(checker.getNonNullableType(old).flags & ts.TypeFlags.Object);
-    if (old === now || (!isObject && checker.isTypeAssignableTo(old, now) && checker.isTypeAssignableTo(now, old)))
-      return [];
-    const [before, after] = [checker.getNonNullableType(old), checker.getNonNullableType(now)];
+    if (old === now) return [];
+    if (!isObject && checker.isTypeAssignableTo(old, now) && checker.isTypeAssignableTo(now, old)) return [];
+    const before = checker.getNonNullableType(old);
+    const after = checker.getNonNullableType(now);
     if ([before, after].some((type) => isOpaque(type.aliasSymbol ?? type.getSymbol())) || visited.has(before))
       return [];
-    if ((before === old) !== (after === now)) return [`${name} has become ${before === old ? "optional" : "required"}`];
+    const wasRequired = before === old;
+    const isRequired = after === now;
+    if (wasRequired !== isRequired) return [`${name} has become ${wasRequired ? "optional" : "required"}`];
     if (before === after) return [];
-    const [inBefore, inAfter] = [before, after].map((type) => listArguments(checker, type));
-    if (inBefore?.length && inBefore.length === inAfter?.length)
+    const inBefore = listArguments(checker, before);
+    const inAfter = listArguments(checker, after);
+    if (inBefore.length > 0 && inBefore.length === inAfter.length)
       return inBefore.flatMap((type, index) => compare(name, type, inAfter[index] ?? type));
     if (!(before.flags & after.flags & ts.TypeFlags.Object)) return [`${name} has another type`];
     visited.add(before);
-    const [members, current] = [listMembers(before), listMembers(after)];
+    const members = listMembers(before);
+    const current = listMembers(after);
     // A class may gain required members, because programs only read its instances and never build them.
     const isClass = Boolean((after.getSymbol()?.flags ?? 0) & ts.SymbolFlags.Class);
     const added = [...current].filter(([key, one]) => !members.has(key) && !(one.flags & ts.SymbolFlags.Optional));

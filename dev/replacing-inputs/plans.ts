@@ -33,7 +33,8 @@ const PLANS: Readonly<Record<string, readonly [Sample, Sample]>> = {
  * The limits on the nesting depth and on the number of a type's blocks. A plan for a type with more blocks, such as a
  * web ACL, takes minutes, so each of its inputs counts as "may replace".
  */
-const [DEPTH, MOST_BLOCKS] = [3, 200];
+const DEPTH = 3;
+const MOST_BLOCKS = 200;
 const countBlocks = ({ blockTypes }: Block): number =>
   blockTypes.reduce((sum, { block }) => sum + countBlocks(block), 1);
 const SKIPPED = ["id", "region", "tags_all", "timeouts"];
@@ -70,8 +71,8 @@ function fill(block: Block, sample: Sample, depth = 0): Record<string, unknown> 
   if (sample === "absent") return values;
   for (const { name, type, required, optional, writeOnly } of block.attributes) {
     if (sample === "unset" || writeOnly || !(required || optional)) continue;
-    values[name] =
-      sample === "unknown" ? UNKNOWN : createValue(name, JSON.parse(String(type)), sample === "first" ? 1 : 2);
+    const number = sample === "first" ? 1 : 2;
+    values[name] = sample === "unknown" ? UNKNOWN : createValue(name, JSON.parse(String(type)), number);
   }
   for (const { typeName, block: inner, nesting } of depth < DEPTH ? block.blockTypes : []) {
     const one = fill(inner, sample, depth + 1);

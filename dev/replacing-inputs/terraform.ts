@@ -114,7 +114,9 @@ export async function startProvider() {
     /** Plans a change, and returns the paths of the inputs that replace the resource, without list indexes. */
     async plan(typeName: string, old: object, now: object): Promise<readonly string[] | "rejected" | "crashed"> {
       const id = "id" in old ? { id: "test" } : {};
-      const [priorState, proposedNewState, config] = [{ ...old, ...id }, { ...now, ...id }, now].map(encode);
+      const priorState = encode({ ...old, ...id });
+      const proposedNewState = encode({ ...now, ...id });
+      const config = encode(now);
       try {
         const plan = await call("PlanResourceChange", { typeName, priorState, proposedNewState, config });
         if (plan.diagnostics.some(({ severity }) => severity === 1)) return "rejected";
