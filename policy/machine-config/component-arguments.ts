@@ -1,7 +1,10 @@
 /**
- * Arguments of the Kubernetes components and of etcd as they come out on the node. Talos merges `extraArgs` with its own arguments: most replace Talos' own, some
- * are joined with it. Read in Talos' sources: control_plane_static_pod.go, kubelet_spec.go and services/etcd.go of v1.13.0; control_plane_final.go,
- * config/types/k8s/apiserver.go, kubelet_spec.go and services/etcd.go of v1.14.1; pkg/argsbuilder.
+ * Computes and checks the arguments with which the Kubernetes components and etcd start on a node. Talos merges
+ * `extraArgs` with its own arguments: most replace Talos' value, and some are joined with it.
+ *
+ * The behavior is taken from Talos' sources: control_plane_static_pod.go, kubelet_spec.go and services/etcd.go of
+ * v1.13.0; control_plane_final.go, config/types/k8s/apiserver.go, kubelet_spec.go and services/etcd.go of v1.14.1; and
+ * pkg/argsbuilder.
  */
 import { isPrivateBlock, parseBlock } from "../network/block";
 import { type Check, fail, must, PASS } from "../rule";
@@ -12,13 +15,17 @@ import { machineRule } from "./machine-config-judgement";
 
 export type Component = "kube-apiserver" | "kube-controller-manager" | "kube-scheduler" | "kubelet" | "etcd";
 
-/** Document of contract 1.14, and section of the v1alpha1 document. */
+/**
+ * The location of each component's settings: the kind of its document in Talos 1.14, and then its path in the v1alpha1
+ * document.
+ */
 const PLACES: Readonly<Record<Component, readonly [kind: string, ...legacy: string[]]>> = {
   "kube-apiserver": ["KubeAPIServerConfig", "cluster", "apiServer"],
   "kube-controller-manager": ["KubeControllerManagerConfig", "cluster", "controllerManager"],
   "kube-scheduler": ["KubeSchedulerConfig", "cluster", "scheduler"],
   kubelet: ["KubeletConfig", "machine", "kubelet"],
-  // Talos has no document for etcd: no configuration has this kind.
+  // Talos has no document for etcd. No configuration has the kind below, so etcd's settings come from the v1alpha1
+  // document.
   etcd: ["EtcdConfig", "cluster", "etcd"],
 };
 
@@ -28,7 +35,7 @@ type Arguments = Readonly<Record<string, string>>;
 
 const LOCAL: Arguments = { "bind-address": "127.0.0.1", profiling: "false", "tls-min-version": "VersionTLS13" };
 
-/** Talos' own arguments, as far as rules ask for them. */
+/** The arguments that Talos itself gives each component, limited to those that policies read. */
 const OWN: Readonly<Record<Component, Arguments>> = {
   "kube-apiserver": {
     "anonymous-auth": "false",
@@ -47,7 +54,7 @@ const OWN: Readonly<Record<Component, Arguments>> = {
 
 const API_SERVER_TLS: Readonly<Record<Contract, string>> = { "1.13": "VersionTLS12", "1.14": "VersionTLS13" };
 
-/** Joined with Talos' own; all others replace it. */
+/** The arguments whose values from `extraArgs` are joined with Talos' own value. All other arguments replace it. */
 const JOINED: ReadonlySet<string> = new Set([
   "authorization-mode",
   "controllers",
@@ -55,10 +62,14 @@ const JOINED: ReadonlySet<string> = new Set([
   "feature-gates",
 ]);
 
+/** The arguments of one Kubernetes component or of etcd, after Talos has merged `extraArgs` with its own. */
 export class ComponentArguments {
-  /** "cluster.apiServer.extraArgs", "KubeAPIServerConfig.extraArgs". */
+  /**
+   * The field path of `extraArgs` for messages, such as "cluster.apiServer.extraArgs" or
+   * "KubeAPIServerConfig.extraArgs".
+   */
   readonly field: string;
-  /** What the configuration gives, before any merge. */
+  /** The `extraArgs` of the machine configuration, before they are merged with Talos' own arguments. */
   readonly given: Readonly<Record<string, Value>>;
   private readonly own: Arguments;
 
@@ -70,15 +81,20 @@ export class ComponentArguments {
     this.own = { ...OWN[component], ...tls };
   }
 
+  /** Returns whether `extraArgs` sets an argument. */
   has(name: string): boolean {
     return Object.hasOwn(this.given, name);
   }
 
+  /** Returns the field path of an argument, for messages. */
   nameOf(name: string): string {
     return `${this.field}.${name}`;
   }
 
-  /** Values that the component is started with. None: its own default applies, also where an empty value removed Talos' argument. */
+  /**
+   * Returns the values of an argument that the component is started with. An empty list means that the component's own
+   * default applies, which includes the case that an empty value removed Talos' argument.
+   */
   values(name: string): readonly string[] {
     const before = Object.hasOwn(this.own, name) ? [this.own[name] ?? ""] : [];
     if (!this.has(name)) return before;
@@ -87,12 +103,12 @@ export class ComponentArguments {
     return (JOINED.has(name) ? [...before, ...given] : given).filter((text) => text !== "");
   }
 
-  /** The last value counts, unless the argument is a list. */
+  /** Returns the last value of an argument, which is the one that takes effect unless the argument is a list. */
   last(name: string): string | undefined {
     return this.values(name).at(-1);
   }
 
-  /** Elements of an argument that is a list. */
+  /** Returns the elements of an argument that is a comma-separated list. */
   elements(name: string): readonly string[] {
     return this.values(name)
       .flatMap((text) => text.split(","))
@@ -100,39 +116,42 @@ export class ComponentArguments {
       .filter((part) => part !== "");
   }
 
-  /** The value that counts must be there, and be as it must be. */
+  /** Checks that an argument is set, and that its last value meets the requirement. */
   needs(name: string, { says, allows }: Requirement): Check {
     const value = this.last(name);
     return must(value !== undefined && allows(value), `${this.nameOf(name)} ${says}`);
   }
 
-  /** Whatever elements there are must be as they must be. */
+  /** Checks that every element of a list argument meets the requirement. An argument that is not set passes. */
   allows(name: string, { says, allows }: Requirement): Check {
     return must(this.elements(name).every(allows), `${this.nameOf(name)} ${says}`);
   }
 }
 
-/** Safe values of a setting. */
+/** The requirement that the value of a component's argument or setting must meet to be safe. */
 export interface Requirement {
-  /** "must be true". */
+  /** The text that follows the argument's name in a finding, such as "must be true". */
   readonly says: string;
   allows(value: string): boolean;
 }
 
+/** Builds the requirement that an argument has one of the given values. */
 export const oneOf = (...allowed: readonly string[]): Requirement => ({
   says: `must be ${allowed.join(" or ")}`,
   allows: (value) => allowed.includes(value),
 });
+/** Builds the requirement that a boolean argument has the value `on`. `why` is appended to the message. */
 export const isSwitch = (on: boolean, why = ""): Requirement => ({
   says: `must be ${on}${why === "" ? "" : `: ${why}`}`,
   allows: (value) => switchOf(value) === on,
 });
+/** Builds the requirement that every element of a comma-separated argument passes a test. */
 export const each = (says: string, allows: (element: string) => boolean): Requirement => ({
   says,
   allows: (value) => value.split(",").every(allows),
 });
 
-/** As Kubernetes' components read one. */
+/** Parses a boolean argument as Kubernetes' components do. Returns undefined if the text is not a boolean. */
 export function switchOf(text: string | undefined): boolean | undefined {
   if (/^(?:1|t|true)$/i.test(text ?? "")) return true;
   return /^(?:0|f|false)$/i.test(text ?? "") ? false : undefined;
@@ -142,21 +161,30 @@ export function componentArguments(config: MachineConfig, component: Component):
   return new ComponentArguments(config, component);
 }
 
+/**
+ * Returns the part of a machine configuration that configures a component: its own document, or its field in the
+ * v1alpha1 document.
+ */
 export function componentSection(config: MachineConfig, component: Component): Section {
   return config.section(...PLACES[component]);
 }
 
-/**
- * Safe arguments of the Kubernetes components and of etcd. Kubernetes has about 400 arguments and adds more with every release, so the rule reports
- * any that is not listed here. Read in Kubernetes 1.35 and etcd's embed.Config. Fields of the kubelet's file are the same settings in another
- * spelling.
- */
+// The lists below name the safe arguments of the Kubernetes components and of etcd. Kubernetes has about 400 arguments
+// and adds more with every release, so the policies report any argument that is not listed. The lists are taken from
+// Kubernetes 1.35 and etcd's embed.Config. The fields of the kubelet's configuration file are the same settings in
+// camel case.
 
-/** Families about size and speed, and single sign-on (`oidc-`), which a team should have. */
+/**
+ * Matches the families of harmless arguments: those about size and speed, and those for single sign-on (`oidc-`), which
+ * a team should have.
+ */
 const FAMILIES =
   /^(?:concurrent|container-log|cpu|eviction|horizontal-pod-autoscaler|leader-elect|log|max|memory-manager|node|oidc|shutdown|topology-manager)-|^(?:image-(?:gc|maximum|minimum)|kube-api)|-(?:burst|bytes|count|duration|frequency|inflight|interval|limit|period|qps|rate|seconds|sizes?|threshold|timeout|ttl)$/;
 
-/** Others about size, speed, names and addresses, and some that only ever close something. */
+/**
+ * The harmless arguments that belong to no family: those about size, speed, names and addresses, and some that can only
+ * restrict access.
+ */
 export const HARMLESS: ReadonlySet<string> = new Set(
   `address advertise-address allocate-node-cidrs allow-privileged api-audiences audit-log-compress auto-compaction-mode auto-compaction-retention
   cloud-provider cluster-cidr cluster-dns cluster-domain cluster-name configure-cloud-routes crash-loop-back-off delete-collection-workers
@@ -169,18 +197,26 @@ export const HARMLESS: ReadonlySet<string> = new Set(
   watch-cache`.split(/\s+/),
 );
 
-/** Rules of their own judge these of the control plane: K8S-01 to K8S-05, K8S-07 and K8S-08. */
+/**
+ * Matches the arguments of control plane components that have their own policies: K8S-01 to K8S-05, K8S-07 and K8S-08.
+ */
 const JUDGED =
   /^(?:admission-control-config-file|anonymous-auth|audit-log-(?:max\w+|path)|audit-policy-file|authorization-(?:mode|webhook-.+)|bind-address|(?:dis|en)able-admission-plugins|feature-gates|profiling|service-account-extend-token-expiration|tls-cipher-suites|tls-min-version|use-service-account-credentials)$/;
 
-/** Forward secrecy and authenticated encryption, as in the suites that Talos 1.13 names itself. */
+/**
+ * Matches the TLS cipher suites with forward secrecy and authenticated encryption, like those that Talos 1.13 sets
+ * itself.
+ */
 const STRONG_SUITE =
   /^TLS_(?:ECDHE_(?:ECDSA|RSA)_WITH_)?(?:AES_128_GCM_SHA256|AES_256_GCM_SHA384|CHACHA20_POLY1305(?:_SHA256)?)$/;
 export const STRONG_SUITES = each("has a suite without forward secrecy or authenticated encryption", (suite) =>
   STRONG_SUITE.test(suite),
 );
 
-/** Feature gates that remove no protection while they are on. AllAlpha and AllBeta switch others with them. */
+/**
+ * The feature gates that remove no protection when they are on. AllAlpha and AllBeta are not listed, because they
+ * switch other gates too.
+ */
 const HARMLESS_GATES = [
   "GracefulNodeShutdown",
   "GracefulNodeShutdownBasedOnPodPriority",
@@ -195,10 +231,13 @@ export const HARMLESS_FEATURES = each("has a feature gate that may remove a prot
   return HARMLESS_GATES.includes(name) && switchOf(on) === true;
 });
 
-/** Above 5, components write the content of requests to their logs. */
+/**
+ * Requires a log verbosity (`--v`) of at most 5, because above 5 components write the content of requests to their
+ * logs.
+ */
 export const QUIET_LOG = oneOf("0", "1", "2", "3", "4", "5");
 
-/** Talos sets these itself for etcd, and the node breaks with another value. */
+/** Rejects any value, for the etcd arguments that Talos sets itself. The node breaks with another value. */
 const DENIED: Requirement = { says: "must not be set: Talos sets it itself", allows: () => false };
 
 const REQUIRED: Readonly<Record<string, Requirement>> = {
@@ -219,7 +258,11 @@ const REQUIRED: Readonly<Record<string, Requirement>> = {
   v: QUIET_LOG,
 };
 
-/** etcd's metrics listener authenticates nobody. Port 2381 is the one that is closed to all but the scraper. */
+/**
+ * Builds the requirement that etcd's `listen-metrics-urls` are on loopback, because that listener has no
+ * authentication. If etcd is scraped, a private address with port 2381 passes too, because that port is closed to all
+ * but the scraper.
+ */
 function limitMetricsUrls({ scraped = [] }: ClusterFacts): Requirement {
   const says = "must be on loopback; for Prometheus, remove it and list etcd in applications.scraper.components";
   return each(says, (url) => {
@@ -231,7 +274,9 @@ function limitMetricsUrls({ scraped = [] }: ClusterFacts): Requirement {
 
 const UNKNOWN_SETTING = "must not be set: no policy knows what it does";
 
-/** The problem of a setting, as text that follows its name. Undefined if there is none. */
+/**
+ * Returns what is wrong with a component's setting, as text that follows its name, or undefined if the setting is safe.
+ */
 export function settingProblem(
   name: string,
   values: readonly string[],
@@ -257,7 +302,10 @@ export const knownArguments = machineRule({
   check: (config, facts) => argumentProblems(config, facts).map(fail),
 });
 
-/** Of every component but the kubelet, whose arguments K8S-15 judges. Each message begins with its field. */
+/**
+ * Returns a message for each unsafe or unknown argument of every component except the kubelet, whose arguments K8S-15
+ * checks. Each message begins with its field.
+ */
 export function argumentProblems(config: MachineConfig, facts: ClusterFacts): readonly string[] {
   const required = { ...REQUIRED, "listen-metrics-urls": limitMetricsUrls(facts) };
   return COMPONENTS.filter((component) => component !== "kubelet").flatMap((component) => {
@@ -273,7 +321,8 @@ export function argumentProblems(config: MachineConfig, facts: ClusterFacts): re
 const PROCESSES: Requirement = { says: "must be a number above 0", allows: (value) => /^[1-9]\d*$/.test(value) };
 
 /**
- * Arguments, and fields of the kubelet's file by the names that they have as arguments. Talos forces most of these in the file, where an argument would still win.
+ * The requirements for the kubelet's arguments, and for the fields of its configuration file, by their names as
+ * arguments. Talos forces most of these settings in the file, but an argument would still override the file.
  */
 const KUBELET: Readonly<Record<string, Requirement>> = {
   "anonymous-auth": isSwitch(false),
@@ -332,9 +381,10 @@ export const kubeletSettings = machineRule({
       needed("rotate-server-certificates", "serverTLSBootstrap", "must be true"),
       needed("pod-max-pids", "podPidsLimit", "must be a number above 0"),
       mustBeOn(within(kubelet, "defaultRuntimeSeccompProfileEnabled")),
-      // The document has no such field: Talos starts its kubelet without the directory.
+      // KubeletConfig has no `disableManifestsDirectory`, because Talos starts its kubelet without the manifests
+      // directory.
       isDocument ? PASS : mustBeOn(within(kubelet, "disableManifestsDirectory")),
-      // A kubelet that does not register gets the authorizer AlwaysAllow from Talos.
+      // Talos gives a kubelet that doesn't register its node the authorizer AlwaysAllow.
       mustBeOff(
         within(config.section("KubeNodeConfig", "machine", "kubelet"), "skipNodeRegistration"),
         ": the kubelet would let everybody in",
@@ -348,12 +398,18 @@ function kubeletSetting(field: string, name: string, values: readonly string[]):
   return must(problem === undefined, `${field} ${problem}`);
 }
 
-/** "tlsMinVersion" is "tls-min-version". */
+/**
+ * Converts a field of the kubelet's configuration file to the form of an argument: "tlsMinVersion" becomes
+ * "tls-min-version".
+ */
 function argumentName(setting: string): string {
   return setting.replaceAll(/(?<=[a-z0-9])[A-Z]/g, "-$&").toLowerCase();
 }
 
-/** As arguments have them: "Name=true" for each feature gate, elements of a list with commas between them. */
+/**
+ * Converts a value of the kubelet's configuration file to the form of arguments: "Name=true" for each feature gate, and
+ * a list's elements separated by commas.
+ */
 function valuesOf(value: Value): readonly string[] {
   if (isObject(value)) return Object.entries(value).map(([name, on]) => `${name}=${String(on)}`);
   return Array.isArray(value) && value.length === 0 ? [] : [String(value)];

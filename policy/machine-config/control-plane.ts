@@ -1,4 +1,4 @@
-/** How the API server and the other components of the control plane are started. */
+/** Defines the policies for the settings of the API server, the controller manager and the scheduler. */
 import { type Check, fail, must, PASS } from "../rule";
 import type { ClusterFacts } from "../stack/environment";
 import { at, isObject, listItems, type Value } from "../stack/value";
@@ -20,8 +20,9 @@ const scheduler = (config: MachineConfig) => componentArguments(config, "kube-sc
 const all = (config: MachineConfig) => [apiServer(config), controllerManager(config), scheduler(config)];
 
 /**
- * Talos 1.13 refuses anonymous requests unless an argument says otherwise. With the documents of 1.14 a file decides, and what the file leaves out falls back to
- * kube-apiserver's own default, which answers everybody (kubeapiserver/options/authentication.go).
+ * Checks that the API server rejects anonymous requests. Talos 1.13 rejects them unless an argument allows them. With
+ * the documents of Talos 1.14, the authentication configuration file decides. If the file leaves the setting out,
+ * kube-apiserver's own default applies, which accepts anonymous requests (kubeapiserver/options/authentication.go).
  */
 export const anonymousRequests = machineRule({
   id: "K8S-01",
@@ -46,8 +47,9 @@ export const anonymousRequests = machineRule({
 const AUTHORIZERS: readonly unknown[] = ["Node", "RBAC"];
 
 /**
- * The argument authorization-mode adds to Node and RBAC, and switches the list of authorizers off. Talos completes the list of a v1alpha1 document with the two, and
- * adds nothing to documents of 1.14.
+ * Checks that the API server uses the Node and RBAC authorizers, and no others. The argument `authorization-mode` adds
+ * to Node and RBAC, and disables the configured list of authorizers. Talos adds Node and RBAC to the list in a v1alpha1
+ * document, but adds nothing to the documents of Talos 1.14.
  */
 export const authorization = machineRule({
   id: "K8S-02",
@@ -85,11 +87,15 @@ export const authorization = machineRule({
   },
 });
 
-/** Kubernetes or Talos switches them on. Each protects something: nodes, pods, tokens, namespaces, certificates. */
+/**
+ * The admission plugins that must not be disabled. Kubernetes or Talos enables them, and they protect nodes, pods,
+ * tokens, namespaces and certificates.
+ */
 const GUARDS = [
   ...["NodeRestriction", "PodSecurity", "ServiceAccount", "NamespaceLifecycle"],
   ...["CertificateApproval", "CertificateSigning", "CertificateSubjectRestriction"],
-  // The API server would still accept these objects, and enforce none of them.
+  // Without these plugins, the API server would still accept quotas, admission policies and webhooks, but not enforce
+  // them.
   ...["ResourceQuota", "ValidatingAdmissionPolicy", "MutatingAdmissionPolicy", "ValidatingAdmissionWebhook"],
 ];
 
@@ -119,13 +125,17 @@ export const admissionPlugins = machineRule({
 });
 
 function problemOf(plugin: string, isOn: boolean): string | undefined {
-  // Quotes among them, which hide a name in the list.
+  // An entry with anything but letters is rejected, because quotes, for example, could hide a plugin's name in the
+  // list.
   if (!/^[A-Za-z]+$/.test(plugin)) return "has an entry that is not a plugin's name";
   if (isOn) return plugin === "AlwaysAdmit" ? "must not have AlwaysAdmit, which admits everything" : undefined;
   return GUARDS.includes(plugin) ? `must not have ${plugin}` : undefined;
 }
 
-/** Talos 1.13 starts kube-apiserver with TLS 1.2, so the argument must be there; Talos 1.14 starts it with 1.3 and refuses the argument. */
+/**
+ * Checks that the control plane's components require TLS 1.3. Talos 1.13 starts kube-apiserver with TLS 1.2, so
+ * `tls-min-version` must be set there. Talos 1.14 starts it with TLS 1.3, and rejects the argument.
+ */
 export const apiTls = machineRule({
   id: "K8S-04",
   name: "kubernetes-api-must-speak-current-tls",
@@ -138,16 +148,23 @@ export const apiTls = machineRule({
   check: (config) =>
     all(config).flatMap((args) => [
       args.needs("tls-min-version", oneOf("VersionTLS13")),
-      // TLS 1.3 ignores them: a weak one would count as soon as somebody lowers the minimum.
+      // TLS 1.3 ignores `tls-cipher-suites`, but a weak suite would be used as soon as somebody lowers the minimum
+      // version.
       args.allows("tls-cipher-suites", STRONG_SUITES),
     ]),
 });
 
-/** Days, files and megabytes that CIS asks for, and that Talos sets. 0 would fill the disk, and then nothing is written any more. */
+/**
+ * The minimum retention of the audit log in days, files and megabytes, which CIS requires and Talos sets. A value of 0
+ * would fill the disk, after which nothing more is logged.
+ */
 const LEAST = { "audit-log-maxage": 30, "audit-log-maxbackup": 10, "audit-log-maxsize": 100 };
 const AUDIT_FILE = {
   says: "must be a file below /var/log/audit/kube: the log is lost anywhere else",
-  /** Talos mounts no other directory into kube-apiserver: elsewhere the log is lost with the container. */
+  /**
+   * Accepts only a file below /var/log/audit/kube. Talos mounts no other directory for the audit log into
+   * kube-apiserver, so a log anywhere else is lost with the container.
+   */
   allows: (path: string) => /^\/var\/log\/audit\/kube(?:\/\w[\w.-]*)+$/.test(path),
 };
 
@@ -173,14 +190,20 @@ export const auditLog = machineRule({
   ],
 });
 
-/** Whoever reads logs must not find secrets in them, so of these requests the policy may record the metadata only. */
+/**
+ * The API resources whose requests contain credentials. The audit policy may record only their metadata, so that
+ * readers of the log find no secrets in it.
+ */
 const CREDENTIALS = [
   { group: "", resource: "secrets" },
   { group: "", resource: "serviceaccounts/token" },
   { group: "authentication.k8s.io", resource: "tokenreviews" },
 ];
 
-/** What fills a log and tells nothing: health checks, events, and the routine of Kubernetes' own components. */
+/**
+ * Matches the URLs of health checks and similar requests. Like events and the routine requests of Kubernetes' own
+ * components, they fill the audit log without adding information.
+ */
 const HEALTH = /^\/(?:healthz|livez|readyz|version|swagger)[\w/*.-]*$/;
 const CONTROLLERS =
   /^system:(?:apiserver|kube-controller-manager|kube-proxy|kube-scheduler|nodes|serviceaccounts:kube-system)$/;
@@ -207,7 +230,7 @@ export const auditPolicy = machineRule({
     const policy = config.has(kind)
       ? within(config.document(kind), "configuration")
       : config.main("cluster", "apiServer", "auditPolicy");
-    // Talos' own policy records the metadata of everything.
+    // If no audit policy is configured, Talos uses its own, which records the metadata of every request.
     const isOwn = !config.has(kind) && Object.keys(isObject(policy.value) ? policy.value : {}).length === 0;
     return [
       must(!args.has(file), `${args.nameOf(file)} must not be set: it replaces the policy of the configuration`),
@@ -216,7 +239,10 @@ export const auditPolicy = machineRule({
   },
 });
 
-/** The first rule that matches a request decides, and a request that no rule matches is not recorded. */
+/**
+ * Checks that an audit policy records all but routine requests, and no credentials. The first rule that matches a
+ * request sets its level, and a request that no rule matches is not recorded.
+ */
 function checkPolicy(policy: Section): readonly Check[] {
   const all = items(within(policy, "rules"));
   const last = all.findIndex(({ value }) => isFor(value, []));
@@ -254,18 +280,22 @@ function checkPolicy(policy: Section): readonly Check[] {
 
 const CONDITIONS = ["users", "userGroups", "verbs", "namespaces", "nonResourceURLs", "resources"];
 
-/** A request that reads has none; its answer has. */
+/**
+ * Returns whether an audit rule may record an object's content. The level Request records none for reading verbs,
+ * because the content is then only in the response.
+ */
 function recordsContent(rule: Value | undefined): boolean {
   const verbs = texts(at(rule, "verbs"));
   const isReading = verbs.length > 0 && verbs.every((verb) => ["get", "list", "watch"].includes(verb));
   return at(rule, "level") !== "None" && !(at(rule, "level") === "Request" && isReading);
 }
 
-/** Whether a rule has no condition but some. */
+/** Returns whether an audit rule has no conditions other than the listed ones. */
 function isFor(rule: Value | undefined, but: readonly string[]): boolean {
   return CONDITIONS.every((name) => but.includes(name) || Object.keys(at(rule, name) ?? {}).length === 0);
 }
 
+/** Returns whether an audit rule's `resources` can match requests for the given API resource. */
 function isAbout(rule: Value | undefined, { group, resource }: (typeof CREDENTIALS)[number]): boolean {
   if (texts(at(rule, "nonResourceURLs")).length > 0) return false;
   const [base, part] = resource.split("/");
@@ -280,6 +310,10 @@ function isAbout(rule: Value | undefined, { group, resource }: (typeof CREDENTIA
   );
 }
 
+/**
+ * Returns whether an audit rule matches only health checks, events or the routine requests of Kubernetes' own
+ * components.
+ */
 function isRoutine(rule: Value | undefined): boolean {
   const paths = texts(at(rule, "nonResourceURLs"));
   if (paths.length > 0) return paths.every((path) => HEALTH.test(path));
@@ -297,7 +331,10 @@ function isRoutine(rule: Value | undefined): boolean {
   );
 }
 
-/** CIS 1.3.7 and 1.4.2 have no exception for a scraper, so the policy doesn't cite them. kube-bench checks both. */
+/**
+ * Checks that a component listens on loopback, unless its metrics are scraped. The policy doesn't cite CIS 1.3.7 and
+ * 1.4.2, because they have no exception for a scraper. kube-bench checks both.
+ */
 function checkBindAddress(config: MachineConfig, component: Component, { scraped = [] }: ClusterFacts): Check {
   const allowed = ["127.0.0.1", "::1", ...(scraped.includes(component) ? ["0.0.0.0"] : [])];
   return componentArguments(config, component).needs("bind-address", {
@@ -329,22 +366,27 @@ export const controlPlaneComponents = machineRule({
     ]),
     checkBindAddress(config, "kube-controller-manager", facts),
     checkBindAddress(config, "kube-scheduler", facts),
-    // By default Kubernetes lets a token that a pod had live for a year.
+    // By default, Kubernetes extends the lifetime of a pod's service account token to a year.
     apiServer(config).needs("service-account-extend-token-expiration", isSwitch(false)),
-    // Talos gives the switch a second time, without a value: where it is taken away here, it is still on.
+    // This argument may be absent, because Talos passes it a second time without a value, so it stays on if `extraArgs`
+    // removes it.
     controllerManager(config).allows("use-service-account-credentials", oneOf("true")),
-    // The scheduler ignores the argument that Talos sets: its file decides, and there profiling is on by default (cmd/kube-scheduler/app/options).
+    // The scheduler ignores the `profiling` argument that Talos sets. Its configuration file decides, and there
+    // profiling is on by default (cmd/kube-scheduler/app/options).
     mustBeFalse(within(componentSection(config, "kube-scheduler"), "config", "enableProfiling")),
   ],
 });
 
-/** Levels that each mode may have. */
+/** The levels that the cluster's default may have for each Pod Security mode. */
 const LEVELS = { enforce: ["baseline", "restricted"], audit: ["restricted"], warn: ["restricted"] };
 
-/** Talos' own pods and the pod network run there. */
+/** The namespaces that may be exempt from Pod Security. Talos' own pods and the pod network run in kube-system. */
 const EXEMPT = ["kube-system"];
 
-/** Without a configuration, kube-apiserver admits every pod in a namespace that has no labels. */
+/**
+ * Checks that the API server has a default Pod Security level. Without one, it admits every pod in a namespace that has
+ * no labels.
+ */
 export const podSecurity = machineRule({
   id: "K8S-08",
   name: "pod-security-must-have-a-cluster-default",
@@ -372,6 +414,9 @@ export const podSecurity = machineRule({
   },
 });
 
+/**
+ * Checks the PodSecurity plugin's defaults and exemptions. `minor` is the minor release in kube-apiserver's image tag.
+ */
 function checkPlugin(configuration: Section, minor: number): readonly Check[] {
   const exempt = (name: string, allowed: readonly string[], says: string) => {
     const { field, value } = within(configuration, "exemptions", name);
@@ -387,7 +432,8 @@ function checkPlugin(configuration: Section, minor: number): readonly Check[] {
       const named = Number(/^v1\.(\d+)$/.exec(String(version.value))?.[1] ?? Number.NaN);
       return [
         must(levels.includes(String(level.value)), `${level.field} must be ${levels.join(" or ")}`),
-        // A level is what it was in that release: an older one admits what was found to be dangerous since.
+        // A version pins a Pod Security level to its definition in that release, so an older version admits what has
+        // since been found to be dangerous.
         must(
           !version.value || version.value === "latest" || named >= minor,
           `${version.field} must be latest, or no older than the release in the tag of kube-apiserver's image`,

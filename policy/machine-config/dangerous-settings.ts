@@ -1,6 +1,6 @@
 /**
- * Settings of a machine configuration that open up the host or the cluster, and that no other rule judges. Names are those of
- * pkg/machinery/config/types of Talos v1.13.0 and v1.14.1.
+ * Finds the settings of a machine configuration that weaken the host or the cluster, and that no other policy checks.
+ * The field names are those of pkg/machinery/config/types in Talos v1.13.0 and v1.14.1.
  */
 import ipaddr from "ipaddr.js";
 import { addressBlock, isPrivateBlock } from "../network/block";
@@ -11,25 +11,34 @@ import { items, type MachineConfig, type Section, texts, truth, within } from ".
 import { REVIEWED_KINDS } from "./reviewed-kinds";
 
 interface Setting {
-  /** Its place, without the indexes of lists. */
+  /** The pattern for the setting's field path, without the indexes of lists. */
   readonly place: RegExp;
   readonly says: string;
-  /** Values that are harmless; without it, none is. */
+  /** Returns whether a value of the setting is harmless. Without this function, every non-empty value is a finding. */
   readonly allows?: (value: Value, isRotating: boolean) => boolean;
 }
 
 const isHttps = (value: Value) => typeof value === "string" && /^https:\/\//i.test(value);
 
-/** The modules of Talos' NVIDIA extensions, which a GPU pool must load. Without parameters they change no protection. */
+/**
+ * Returns whether a kernel module is one of Talos' NVIDIA extensions, and has no parameters. A GPU pool must load these
+ * modules, and without parameters they change no protection.
+ */
 export function isGpuModule(module: Value): boolean {
   const name = at(module, "name");
   return /^nvidia(?:[-_](?:uvm|drm|modeset))?$/.test(String(name)) && isEmpty(at(module, "parameters") ?? null);
 }
 
-/** etcd reads its settings from the environment too, and Go its TLS settings. */
+/**
+ * Matches the environment variables that are safe to set. Others are rejected, because etcd also reads its settings
+ * from the environment, and Go its TLS settings.
+ */
 const HARMLESS_VARIABLES = /^(?:(?:https?|no)_proxy|GRPC_GO_LOG_\w+|GOGC|GOMAXPROCS|GOMEMLIMIT|TZ)$/i;
 
-/** Tuning of CPU power, memory pages and block queues. Talos takes dots or slashes. */
+/**
+ * Matches the sysfs keys that only tune CPU power, memory pages and block queues. Talos accepts dots or slashes in a
+ * key.
+ */
 const HARMLESS_SYSFS =
   /^(?:devices.system.cpu.(?:cpu\d+.)?(?:cpufreq|cpuidle|power|(?:amd|intel)_pstate)|kernel.mm.(?:transparent_hugepage|hugepages)|(?:class.)?block.\w+.queue)(?:[./][\w-]+)+$/;
 
@@ -146,7 +155,8 @@ const SETTINGS: readonly Setting[] = [
     allows: (value) => value === "none" || value === "flannel",
   },
   {
-    // Those of the components, which run with the cluster's keys or as root of the host. Whether a private registry is the team's own is not known here.
+    // These are the images of components that run with the cluster's keys or as root on the host. The policy can't tell
+    // whether a private registry is the team's own.
     place: /^(?:machine\.kubelet|cluster\.\w+|Kube\w+Config)\.image$/,
     says: "must be a release (a tag or a digest), and from a registry in which not everybody can publish",
     allows: (value) =>
@@ -154,8 +164,12 @@ const SETTINGS: readonly Setting[] = [
   },
 ];
 
+/**
+ * Returns a failure for each dangerous setting of a machine configuration, and for each document of an unreviewed kind.
+ */
 export function dangerousSettings(config: MachineConfig): readonly Check[] {
-  // Each configuration names its own stage, because a run that repairs a node keeps the others at theirs.
+  // The stage of a key rotation is read from each configuration's own annotation, because a run that repairs one node
+  // leaves the other nodes at their stages.
   const keys = within(config.document("KubeNodeConfig"), "annotations", "palisade/keys").value;
   const isRotating = /^\d+-(?:accept|issue|reverted)\b/.test(String(keys));
   const unknown = config.kinds().filter((kind) => !REVIEWED_KINDS.has(kind));
@@ -163,7 +177,7 @@ export function dangerousSettings(config: MachineConfig): readonly Check[] {
     ...[config.main(), ...config.kinds().flatMap((kind) => documentsOf(config, kind))].flatMap((one) =>
       wrongIn(one, isRotating),
     ),
-    // A kind is a value, which messages don't repeat unless it has the form of one.
+    // A document's kind is a value, so a message quotes it only if it has the form of a Talos kind.
     ...unknown.map((kind) =>
       fail(
         `${/^[A-Za-z]{1,40}Config$/.test(kind) ? kind : "a document"} must not be set: no policy knows what it does`,
@@ -172,12 +186,13 @@ export function dangerousSettings(config: MachineConfig): readonly Check[] {
   ];
 }
 
-/** A document that exists once is named without a number. */
+/** Returns the documents of a kind. If there is only one, its field path has no index. */
 function documentsOf(config: MachineConfig, kind: string): readonly Section[] {
   const all = config.all(kind);
   return all.length === 1 ? [config.document(kind)] : all;
 }
 
+/** Returns a failure for each dangerous setting in a field or below it. */
 function wrongIn(section: Section, isRotating: boolean): readonly Check[] {
   const { field, value = null } = section;
   const path = field.replaceAll(/\.\d+/g, "");
@@ -193,7 +208,10 @@ function isEmpty(value: Value): boolean {
   return value === null || value === "" || (typeof value === "object" && Object.keys(value).length === 0);
 }
 
-/** A worker has no issuing authority and accepts the cluster's one. A rotation adds a second. */
+/**
+ * Returns whether a CA document trusts at most one CA, or two during a rotation. A worker's document has no issuing CA,
+ * and only accepts the cluster's CA.
+ */
 function hasOneAuthority(document: Value, isRotating: boolean): boolean {
   const issuer = at(document, "issuingCA", "cert");
   const accepted = texts(at(document, "acceptedCAs"));
@@ -203,7 +221,10 @@ function hasOneAuthority(document: Value, isRotating: boolean): boolean {
   );
 }
 
-/** Addresses only: where a name leads is not in the configuration. */
+/**
+ * Returns whether a URL's host is a loopback or private IP address. A host name never passes, because the configuration
+ * doesn't show what it resolves to.
+ */
 function isNear(value: Value): boolean {
   if (typeof value !== "string" || !URL.canParse(value)) return false;
   const host = new URL(value).hostname.replace(/^\[|\]$/g, "");

@@ -1,15 +1,18 @@
-/** What is encrypted on a node: secrets in etcd, and the system's volumes. */
+/** Defines the policies for encryption on a node: of Kubernetes Secrets in etcd, and of Talos' volumes. */
 import { type Check, must } from "../rule";
 import { isObject, type Value } from "../stack/value";
 import { decimal, items, type MachineConfig, mustBe, type Section, texts, truth, within } from "./machine-config";
 import { machineRule } from "./machine-config-judgement";
 
-/** What covers secrets in an entry's list of resources. */
+/**
+ * The names and wildcards that cover Secrets in the `resources` of an entry of Kubernetes' encryption configuration.
+ */
 const SECRETS = ["secrets", "secrets.", "*.", "*.*"];
 
 /**
- * From the v1alpha1 document Talos makes the file itself: secretbox, else aescbc, and clear text last. With KubeEtcdEncryptionConfig the first entry that covers
- * secrets counts, and the first of its providers writes.
+ * Checks that Kubernetes encrypts Secrets in etcd. From the v1alpha1 document, Talos generates the encryption
+ * configuration itself, with secretbox, or else aescbc, and plain text last. With KubeEtcdEncryptionConfig, the first
+ * entry that covers Secrets counts, and its first provider encrypts new data.
  */
 export const etcdEncryption = machineRule({
   id: "K8S-06",
@@ -57,7 +60,10 @@ function encrypts(provider: Section): boolean {
   return ["secretbox", "aescbc"].includes(name) && isKey(within(provider, name, "keys", 0, "secret").value);
 }
 
-/** 32 bytes that are not all the same. The names that stand for secrets in Palisade's component are no base64. */
+/**
+ * Returns whether a value is a usable encryption key: 32 bytes in base64 that are not all the same. A string that is
+ * not base64 passes, because Palisade's MachineConfigs component shows such placeholders in place of secrets.
+ */
 function isKey(value: Value | undefined): boolean {
   if (typeof value !== "string" || value === "") return false;
   if (!/^[A-Za-z0-9+/]+={0,2}$/.test(value)) return true;
@@ -65,16 +71,27 @@ function isKey(value: Value | undefined): boolean {
   return bytes.length === 32 && bytes.some((byte) => byte !== bytes[0]);
 }
 
+/** A volume of a Talos node, with its encryption settings. */
 export interface SystemVolume {
-  /** Undefined where the configuration chooses it: messages repeat no value. */
+  /**
+   * The name STATE or EPHEMERAL. It is undefined for a volume that the configuration names, because messages never
+   * quote values.
+   */
   readonly name?: string;
-  /** "VolumeConfig.0.encryption", "machine.systemDiskEncryption.state". */
+  /**
+   * The volume's encryption settings, at a path such as "VolumeConfig.0.encryption" or
+   * "machine.systemDiskEncryption.state".
+   */
   readonly encryption: Section;
 }
 
-/** Talos keeps everything on these two, unless a document moves a directory to a partition of its own. */
+/** The two volumes on which Talos keeps all its data, unless a document moves a directory to a partition of its own. */
 const ALWAYS = ["STATE", "EPHEMERAL"] as const;
 
+/**
+ * Returns the STATE and EPHEMERAL volumes, with the encryption settings of their VolumeConfig or of the v1alpha1
+ * document.
+ */
 export function systemVolumes(config: MachineConfig): readonly SystemVolume[] {
   const documents = config.all("VolumeConfig").map((volume) => ({ volume, name: within(volume, "name").value }));
   return ALWAYS.map((name): SystemVolume => {
@@ -86,9 +103,12 @@ export function systemVolumes(config: MachineConfig): readonly SystemVolume[] {
   });
 }
 
-/** Volumes with a partition or disk of their own. One without `provisioning` is a directory on EPHEMERAL. */
+/**
+ * Returns the volumes other than STATE and EPHEMERAL that have their own partition or disk. A volume without
+ * `provisioning` is a directory on EPHEMERAL.
+ */
 function listOtherVolumes(config: MachineConfig): readonly SystemVolume[] {
-  // The image cache comes with the boot image, and holds no data of the cluster.
+  // The IMAGECACHE volume is skipped, because it comes with the boot image and holds no data of the cluster.
   const others = (volume: Section): boolean =>
     ![...ALWAYS, "IMAGECACHE"].includes(String(within(volume, "name").value));
   return [
@@ -105,10 +125,13 @@ export function volumeKeys({ encryption }: SystemVolume): readonly Section[] {
 
 const FACTS = { id: "K8S-18", references: ["AWS FSBP EC2.3"] } as const;
 
-/** Sources of a key that are not written in the configuration. */
+/** The sources of a volume's encryption key that keep the key out of the machine configuration. */
 const SOURCES = ["kms", "nodeID", "tpm"];
 
-/** Those that Talos names in its schema. It hands any other one to cryptsetup, also the one that encrypts nothing. */
+/**
+ * The disk ciphers that Talos' schema names. Talos passes any other cipher on to cryptsetup, even the one that encrypts
+ * nothing.
+ */
 const CIPHERS = ["aes-xts-plain64", "xchacha12,aes-adiantum-plain64", "xchacha20,aes-adiantum-plain64"];
 
 export const encryptedVolumes = machineRule({
@@ -178,7 +201,7 @@ function checkKey(key: Section): readonly Check[] {
     within(key, "kms", "endpoint"),
     within(key, "tpm", "options", "pcrs"),
   ];
-  // A source without settings is an empty map.
+  // A key source counts if it is present at all, because a source without settings is an empty map.
   const has = (...path: readonly string[]) => within(key, ...path).value !== undefined;
   return [
     must(

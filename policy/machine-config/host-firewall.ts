@@ -9,8 +9,9 @@ const KUBERNETES_API = "6443/tcp";
 const ETCD = [2379, 2380];
 
 /**
- * Does not use the port matrix, so that a wrong matrix cannot make it pass. Whether the rules agree with the security groups is not judged here. Documents without a
- * v1alpha1 document are looked at too: a node boots with them.
+ * Checks that Talos' host firewall blocks by default, and opens no port to unlisted public networks. The policy doesn't
+ * use the port matrix, so that a wrong matrix can't make it pass, and it doesn't compare the rules with the security
+ * groups. Configurations without a v1alpha1 document are checked too, because a node boots with them.
  */
 export const hostFirewall = stackRule({
   id: "INF-19",
@@ -27,7 +28,7 @@ export const hostFirewall = stackRule({
 });
 
 function check(config: MachineConfig, clients: readonly Block[]): readonly Check[] {
-  // Talos' default is to accept.
+  // A missing NetworkDefaultActionConfig fails, because Talos accepts all ingress by default.
   const { field, value } = within(config.document("NetworkDefaultActionConfig"), "ingress");
   return [
     must(String(value).toLowerCase() === "block", `${field} must be block`),
@@ -52,7 +53,8 @@ function checkRule(rule: Section, role: MachineConfig["role"], clients: readonly
       const isClient =
         opened === KUBERNETES_API && block.prefix > 0 && clients.some((client) => blockContains(client, block));
       const whom = block.prefix === 0 ? `every IPv${block.version} address` : `a public IPv${block.version} network`;
-      // Exceptions of a subnet are not counted on.
+      // A source's `except` field is ignored, so the whole subnet must be private or belong to the API's listed
+      // clients.
       return must(isPrivateBlock(block) || isClient, `${subnet.field} must not open ${opened} to ${whom}`);
     }),
   ];

@@ -1,14 +1,22 @@
-/** Where nodes get their images from, and who vouches for them. */
+/**
+ * Defines the policies for the registry mirrors that nodes pull images from, and for the verification of image
+ * signatures.
+ */
 import { type Check, must, stackRule } from "../rule";
 import { clusterFacts } from "../stack/environment";
 import { isObject } from "../stack/value";
 import { items, type MachineConfig, mustBeOn, type Section, within } from "./machine-config";
 import { judgeMachineConfigs, machineRule } from "./machine-config-judgement";
 
-/** Talos takes its own images and those of Kubernetes from here, unless the configuration names others. */
+/**
+ * The registries from which Talos pulls its own images and those of Kubernetes, unless the configuration names others.
+ */
 const REGISTRIES = ["ghcr.io", "registry.k8s.io"];
 
-/** Only environments without internet need mirrors: elsewhere a public registry is a choice. */
+/**
+ * Requires registry mirrors in environments without internet access. Other environments may choose to use public
+ * registries.
+ */
 export const imageMirrors = stackRule({
   id: "CMP-06",
   name: "isolated-nodes-must-pull-from-mirrors",
@@ -20,7 +28,10 @@ export const imageMirrors = stackRule({
     clusterFacts(stack).isolated === true ? judgeMachineConfigs(stack, { of: "complete", check: checkMirrors }) : [],
 });
 
-/** Advice only: not every publisher signs. */
+/**
+ * Advises nodes to verify the signatures of images. The policy is not mandatory, because not every publisher signs its
+ * images.
+ */
 export const imageVerification = machineRule({
   id: "CMP-06",
   name: "images-must-be-signed-by-somebody-known",
@@ -36,7 +47,8 @@ function checkMirrors(config: MachineConfig): readonly Check[] {
   const legacy = config.main("machine", "registries", "mirrors");
   const mirrors = [
     ...config.all("RegistryMirrorConfig").map((mirror) => ({ of: within(mirror, "name").value, mirror })),
-    // The name of a registry is a value, which messages do not repeat.
+    // The field path has "*" in place of the registry's name, because the name is a value, and messages never quote
+    // values.
     ...Object.entries(isObject(legacy.value) ? legacy.value : {}).map(([of, value]) => ({
       of,
       mirror: { field: `${legacy.field}.*`, value } satisfies Section,

@@ -1,4 +1,4 @@
-/** The machine configurations of a stack, and how rules judge them. */
+/** Finds the Talos machine configurations in a stack's resources, and builds the policies that evaluate them. */
 
 import { type Check, type GivenFacts, inconclusive, type Judgement, judged, type StackRule, stackRule } from "../rule";
 import { INSTANCE, LAUNCH_TEMPLATE } from "../stack/aws-types";
@@ -7,29 +7,40 @@ import { cached, oncePerStack, type ResourceView, type StackView, tagOf } from "
 import { isHidden, isObject, type Value } from "../stack/value";
 import { type Contract, MachineConfig, machineConfigText } from "./machine-config";
 
-/** `name` is that of the property, or of the configuration in Palisade's component: never a value. A problem follows the name. */
+/**
+ * A machine configuration in a resource, or the reason why it can't be evaluated. `name` is the property's path, or the
+ * configuration's name in Palisade's MachineConfigs component, and never a value. In a message, `problem` follows the
+ * name.
+ */
 export type CarriedConfig =
   | { readonly name: string; readonly config: MachineConfig }
   | { readonly name: string; readonly problem: string };
 
+/** A resource's URN, with the machine configurations that were found in its properties. */
 export interface Carrier {
   readonly urn: string;
   readonly configs: readonly CarriedConfig[];
 }
 
 export const MACHINE_CONFIGS = "palisade:talos:MachineConfigs";
-/** Outputs of stacks and components repeat what their resources have. */
+/**
+ * Matches the types of the stack and of Palisade's components, which are skipped because their outputs repeat what
+ * their resources have.
+ */
 const REPEATS = /^(?:pulumi|palisade):/;
 const TALOS_PROVIDER = /^talos:machine\//;
-/** No shorter text is a configuration, and most properties are shorter. */
+/** The minimum length of a machine configuration. Most string properties are shorter, and need not be parsed. */
 const SHORTEST = 12;
 const USER_DATA = ["userData", "userDataBase64"] as const;
 const ROLE_TAG = "palisade:role";
 const HIDDEN = "is not known, so it cannot be evaluated";
 
-/** Kept for each configuration: every rule asks. */
+/**
+ * The cache of `MachineConfig` objects by Talos version and parsed documents, because every policy reads the same ones.
+ */
 const configs = new Map<Contract | undefined, WeakMap<object, MachineConfig>>();
 
+/** Returns the machine configurations of a stack, grouped by resource. The result is cached per stack. */
 export const carriersOf = oncePerStack((stack): readonly Carrier[] => {
   const facts = clusterFacts(stack);
   const shown = stack.ofType(MACHINE_CONFIGS);
@@ -52,7 +63,10 @@ export const carriersOf = oncePerStack((stack): readonly Carrier[] => {
   ];
 });
 
-/** Every text of a resource may be a configuration: many services can give one to a node. */
+/**
+ * Searches every string in a resource's properties for machine configurations, because many services can pass one to a
+ * node.
+ */
 function configsIn(
   value: Value,
   path: readonly (string | number)[],
@@ -65,7 +79,10 @@ function configsIn(
     : [];
 }
 
-/** Configurations that a node may get and that nothing else shows. Every rule reports them, since none can judge them. */
+/**
+ * Returns problems for the hidden configurations that a node may get and that no other resource shows, and for a node
+ * that boots without a firewall. Every machine configuration policy reports them, because none can evaluate them.
+ */
 function hiddenConfigs(resource: ResourceView, { shown }: ClusterFacts): readonly CarriedConfig[] {
   const { type, props } = resource;
   const hidden = (names: readonly string[]) =>
@@ -77,7 +94,8 @@ function hiddenConfigs(resource: ResourceView, { shown }: ClusterFacts): readonl
   const role = tagOf(resource, ROLE_TAG);
   const isWorker = type === LAUNCH_TEMPLATE && role === "worker";
   const isNode = isWorker || (isInstance && role === "control-plane");
-  // Palisade's component shows the configurations of workers. A preview knows a control plane's user data, which only has a firewall.
+  // A worker's user data may be unknown, because the MachineConfigs component shows its configuration. A control plane
+  // node's user data has only a firewall, and is known in a preview.
   return [...(isNode && bootsOpen(props) ? [OPEN] : []), ...(isWorker ? [] : hidden(USER_DATA))];
 }
 
@@ -86,20 +104,26 @@ const OPEN = {
   problem: "is no configuration with a firewall, so the node would boot open to its network",
 };
 
-/** Talos waits for a configuration from anybody where it finds none in the user data. */
+/**
+ * Returns whether a node's user data lacks a host firewall. If Talos finds no configuration in the user data, it waits
+ * in maintenance mode and accepts one from anybody.
+ */
 function bootsOpen(props: ResourceView["props"]): boolean {
   const given = USER_DATA.map((name) => props[name]).filter((value) => (value ?? null) !== null);
   return !given.some((value) => {
     if (typeof value !== "string") return true;
     const text = machineConfigText(value);
-    // A text that cannot be read is reported as that.
+    // Unreadable user data doesn't count as a missing firewall, because it is reported as unreadable already.
     return text.kind === "documents"
       ? text.documents.some(({ kind }) => kind === "NetworkDefaultActionConfig")
       : text.kind === "unreadable";
   });
 }
 
-/** Configurations without their secrets, which every preview knows: one that is missing could not be judged before a deployment. */
+/**
+ * Reads the configurations that Palisade's MachineConfigs component shows. They have no secrets, so every preview knows
+ * them. A missing configuration is reported, because it couldn't be evaluated before a deployment.
+ */
 function shownConfigs({ urn, props }: ResourceView, { shown, contract }: ClusterFacts): Carrier {
   const { documents } = props;
   if (!isObject(documents)) return { urn, configs: [{ name: "documents", problem: HIDDEN }] };
@@ -130,16 +154,25 @@ function read(name: string, text: string, contract: Contract | undefined): reado
   return [config.problem === undefined ? { name, config } : { name, problem: config.problem }];
 }
 
+/** A check of machine configurations, with the selection of configurations that it applies to. */
 export interface MachineConfigCheck {
-  /** Configurations that the rule looks at: whole ones, those of control planes, or any Talos documents. */
+  /**
+   * The configurations that the check applies to: those with a v1alpha1 document, those of control plane nodes, or any
+   * set of Talos documents.
+   */
   readonly of: "complete" | "control-plane" | "any";
-  /** Looks at configurations of this contract only. */
+  /** The Talos version to which the check is limited. By default it applies to every version. */
   readonly contract?: Contract | undefined;
-  /** Messages begin with the field; the name of the configuration is put before it. */
+  /**
+   * Checks one configuration. Its messages begin with the field, and the configuration's name is put before them later.
+   */
   check(config: MachineConfig, facts: ClusterFacts): readonly Check[];
 }
 
-/** One judgement for each resource with such configurations, each of them once. One that cannot be read is undecided for every rule. */
+/**
+ * Runs a check on the stack's machine configurations, and groups the results by resource. A configuration that a
+ * resource has twice is reported once. One that can't be read is undecided for every policy.
+ */
 export function judgeMachineConfigs(
   stack: StackView,
   { of, contract, check }: MachineConfigCheck,
@@ -167,7 +200,10 @@ export function judgeMachineConfigs(
   });
 }
 
-/** A rule about the machine configurations of a stack: about whole ones, unless it says otherwise. */
+/**
+ * Defines a stack policy that checks Talos machine configurations. By default, it applies to complete configurations,
+ * which have a v1alpha1 document.
+ */
 export function machineRule({
   of = "complete",
   contract,

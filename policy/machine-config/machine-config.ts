@@ -1,20 +1,26 @@
-/** A machine configuration as rules ask about it, whatever text it was found in. */
+/** Parses a Talos machine configuration from a string, and gives policies functions to read and check its fields. */
 
 import { gunzipSync } from "node:zlib";
 import { type Check, inconclusive, must } from "../rule";
 import { at, isHidden, isObject, type Properties, type Value } from "../stack/value";
 import { yamlDocuments } from "../stack/yaml-documents";
 
-/** Talos minor version: it decides which documents are read, and how arguments are merged. */
+/**
+ * The Talos minor version that a configuration is written for. It decides which documents are read, and how arguments
+ * are merged.
+ */
 export type Contract = "1.13" | "1.14";
 
-/** A part of a configuration or an object, and the name that messages give it: "machine.features", "spec.containers.0". */
+/**
+ * A value in a machine configuration or a Kubernetes object, with the field path that names it in messages, such as
+ * "machine.features" or "spec.containers.0".
+ */
 export interface Section {
   readonly field: string;
   readonly value: Value | undefined;
 }
 
-/** Talos 1.14 brought documents for Kubernetes; KubeSpan's are older. */
+/** Matches the kinds of the Kubernetes documents that Talos 1.14 introduced. KubeSpan's documents are older. */
 const KUBERNETES_DOCUMENT = /^Kube(?!Span).+Config$/;
 
 const ROLES: Readonly<Record<string, "control-plane" | "worker">> = {
@@ -25,15 +31,22 @@ const ROLES: Readonly<Record<string, "control-plane" | "worker">> = {
   "": "worker",
 };
 
+/** A parsed Talos machine configuration: its v1alpha1 document and the documents of other kinds. */
 export class MachineConfig {
   readonly contract: Contract;
-  /** Undefined without a v1alpha1 document: the node applies what there is and waits for the rest. */
+  /**
+   * The node's role. It is undefined without a v1alpha1 document, in which case the node applies the other documents
+   * and waits in maintenance mode for the rest.
+   */
   readonly role: "control-plane" | "worker" | undefined;
-  /** Why the configuration cannot be judged. */
+  /** The reason why the configuration can't be evaluated, or undefined if it can. */
   readonly problem: string | undefined;
   private readonly documents: readonly TalosDocument[];
 
-  /** A configuration does not name its contract: where nobody says it, the kinds of its documents do. */
+  /**
+   * Wraps the documents of one configuration. A configuration doesn't name its Talos version, so without `contract` the
+   * version is inferred from the kinds of the documents.
+   */
   constructor(documents: readonly TalosDocument[], contract?: Contract) {
     this.documents = documents;
     this.contract = contract ?? (documents.some(({ kind }) => KUBERNETES_DOCUMENT.test(kind)) ? "1.14" : "1.13");
@@ -43,47 +56,54 @@ export class MachineConfig {
       type !== undefined && this.role === undefined ? "has a machine.type that Talos does not know" : undefined;
   }
 
+  /** Returns whether the configuration has a document of a kind. The kind "" is the v1alpha1 document. */
   has(kind: string): boolean {
     return this.documents.some((document) => document.kind === kind);
   }
 
-  /** Kinds of the documents beside the v1alpha1 one, each once. */
+  /** Returns the distinct kinds of the documents other than the v1alpha1 document. */
   kinds(): readonly string[] {
     return [...new Set(this.documents.map(({ kind }) => kind))].filter((kind) => kind !== "");
   }
 
-  /** Part of the v1alpha1 document. */
+  /** Returns the field at a path in the v1alpha1 document. */
   main(...path: readonly string[]): Section {
     const body = this.documents.find(({ kind }) => kind === "")?.body;
     return { field: path.join("."), value: at(body, ...path) };
   }
 
-  /** The document of a kind that exists once. */
+  /** Returns the document of a kind that occurs at most once. Its value is undefined if the document is missing. */
   document(kind: string): Section {
     return { field: kind, value: this.documents.find((document) => document.kind === kind)?.body };
   }
 
-  /** Documents of a kind that may exist several times, each with its place among them. */
+  /** Returns all documents of a kind that may occur several times. Each is named by the kind and its index. */
   all(kind: string): readonly Section[] {
     return this.documents
       .filter((document) => document.kind === kind)
       .map(({ body }, index) => ({ field: `${kind}.${index}`, value: body }));
   }
 
-  /** The document where there is one, which Talos prefers, else the part of the v1alpha1 document that it replaces. */
+  /**
+   * Returns the document of a kind if there is one, because Talos prefers it. Otherwise it returns the field of the
+   * v1alpha1 document that the kind replaces.
+   */
   section(kind: string, ...legacy: readonly string[]): Section {
     return this.has(kind) ? this.document(kind) : this.main(...legacy);
   }
 }
 
-/** A part of a section. Below a hidden value it is the hidden section itself, so that messages name what is hidden. */
+/**
+ * Returns the field at a path below another field. If the outer field is unknown or secret, it is returned itself, so
+ * that messages name the field that is hidden.
+ */
 export function within(section: Section, ...path: readonly (string | number)[]): Section {
   const { field, value } = section;
   if (isHidden(value)) return section;
   return { field: [...(field === "" ? [] : [field]), ...path].join("."), value: at(value, ...path) };
 }
 
-/** Elements of a list, each with its place; none where there is no list. */
+/** Returns the elements of a list, each with its field path, or an empty list if the value is not a list. */
 export function items(section: Section): readonly Section[] {
   return Array.isArray(section.value) ? section.value.map((_, index) => within(section, index)) : [];
 }
@@ -91,7 +111,10 @@ export function items(section: Section): readonly Section[] {
 const TRUE = /^(?:y|yes|on|true)$/i;
 const FALSE = /^(?:n|no|off|false)$/i;
 
-/** A switch as Talos reads it, older spellings of YAML included. Undefined: not given. "other": not a switch. */
+/**
+ * Parses a boolean as Talos does, including older YAML forms such as "yes" and "off". Returns undefined for a missing
+ * value, and "other" for a value that is not a boolean.
+ */
 export function truth(value: Value | undefined): boolean | undefined | "other" {
   if (value === undefined || value === null) return undefined;
   if (typeof value === "boolean") return value;
@@ -100,58 +123,72 @@ export function truth(value: Value | undefined): boolean | undefined | "other" {
   return FALSE.test(value) ? false : "other";
 }
 
-/** A decimal number, or NaN: programs disagree about other notations. */
+/** Parses a string as a decimal integer. Any other notation gives NaN, because programs disagree about its meaning. */
 export function decimal(value: Value | undefined): number {
   return typeof value === "string" && /^-?(?:0|[1-9]\d*)$/.test(value) ? Number(value) : Number.NaN;
 }
 
-/** The texts in a list. */
+/** Returns the strings in a list, or an empty list if the value is not a list. */
 export function texts(value: Value | undefined): readonly string[] {
   return Array.isArray(value) ? value.filter((item) => typeof item === "string") : [];
 }
 
-/** `wanted` completes "<field> must be …". */
+/**
+ * Checks a field's value with a predicate, and is undecided for a hidden value. `wanted` completes "<field> must be …".
+ */
 export function mustBe({ field, value }: Section, wanted: string, holds: (value: Value | undefined) => boolean): Check {
   return isHidden(value) ? inconclusive(`${field} is not known`) : must(holds(value), `${field} must be ${wanted}`);
 }
 
-/** A switch that has to be there; a reason may follow. */
+/** Checks that a boolean field is set to true. `why` is appended to the message. */
 export const mustBeOn = (section: Section, why = ""): Check =>
   mustBe(section, `true${why}`, (value) => truth(value) === true);
 
+/** Checks that a boolean field is explicitly set to false. */
 export const mustBeFalse = (section: Section): Check => mustBe(section, "false", (value) => truth(value) === false);
 
-/** One that may be left out. */
+/** Checks that a boolean field is false or not set. `why` is appended to the message. */
 export const mustBeOff = (section: Section, why = ""): Check =>
   mustBe(section, `false${why}`, (value) => (truth(value) ?? false) === false);
 
-/** The v1alpha1 document, which has no kind, is the kind "". */
+/** One YAML document of a Talos machine configuration. The v1alpha1 document has no kind, so its `kind` is "". */
 export interface TalosDocument {
   readonly kind: string;
   readonly body: Properties;
 }
 
+/** The result of parsing a string that may be a machine configuration. The kind "other" means that it is none. */
 export type MachineConfigText =
   | { readonly kind: "documents"; readonly documents: readonly TalosDocument[] }
-  /** It looks like a configuration, but cannot be read. The problem follows a name: "userData is longer than is read". */
+  /**
+   * The string looks like a machine configuration, but can't be read. In a message, `problem` follows the string's
+   * name, as in "userData is longer than is read".
+   */
   | { readonly kind: "unreadable"; readonly problem: string }
   | { readonly kind: "other" };
 
 const OTHER: MachineConfigText = { kind: "other" };
 
-/** Bytes that a text may unpack to; packed user data has 16 KiB at most. */
+/** The maximum size to which a gzipped string is decompressed. Compressed EC2 user data has 16 KiB at most. */
 const LARGEST = 8 * 1024 * 1024;
-/** Magic number and method. */
+/** The first bytes of gzip data: the magic number and the compression method. */
 const GZIP = Buffer.from([0x1f, 0x8b, 8]);
 const BASE64 = /^[A-Za-z0-9+/_-]+=*$/;
-/** Every configuration has one of these, as YAML or as JSON. */
+/** Matches a `machine` key or a v1alpha1 version in YAML or JSON. Every Talos machine configuration has one of them. */
 const TALOS = /\bmachine["']?\s*:|\b(?:apiVersion|version)["']?\s*:\s*["']?v1alpha1\b/;
 const MAIN_KEYS: ReadonlySet<string> = new Set(["version", "debug", "persist", "machine", "cluster"]);
 
-/** Texts that were read before: several resources carry the same configuration, and every rule asks for it. */
+/**
+ * The cache of parsed configurations by their text. Several resources carry the same configuration, and every policy
+ * reads it.
+ */
 const known = new Map<string, MachineConfigText>();
 const MOST_KNOWN = 1000;
 
+/**
+ * Parses a string as a Talos machine configuration, which may be encoded in base64, and compressed with gzip before
+ * that.
+ */
 export function machineConfigText(text: string): MachineConfigText {
   const before = known.get(text);
   if (before !== undefined) return before;
@@ -174,6 +211,10 @@ function read(text: string): MachineConfigText {
     : { kind: "unreadable", problem: "has a document that Talos does not know, so Talos rejects all of them" };
 }
 
+/**
+ * Decodes base64 and then gzip, where the text has these encodings. Returns undefined if the gzip data can't be
+ * decompressed.
+ */
 function unpacked(text: string): string | undefined {
   const word = text.replaceAll(/\s/g, "");
   if (!BASE64.test(word)) return text;
@@ -186,7 +227,10 @@ function unpacked(text: string): string | undefined {
   }
 }
 
-/** A secrets bundle has a `cluster` too, so that key alone makes no configuration. */
+/**
+ * Returns a YAML document as a Talos document, or undefined if it is none. A `cluster` key alone is not enough, because
+ * a secrets bundle has one too.
+ */
 function talosDocument(value: Value): TalosDocument | undefined {
   if (!isObject(value)) return undefined;
   const { kind = "", apiVersion, version } = value;

@@ -1,4 +1,6 @@
-/** What is installed on a node, and which features of Talos and the kernel are on. */
+/**
+ * Defines the policies for what is installed on a node, and for the Talos features and kernel parameters that it uses.
+ */
 
 import { CONTROL_PLANE } from "../kubernetes/kubernetes-objects";
 import { type Check, must } from "../rule";
@@ -22,16 +24,19 @@ export const machineInstallation = machineRule({
     const wipe = config.has(document)
       ? within(config.document(document), "provisioning", "wipe")
       : config.main("machine", "install", "wipe");
-    // The configuration that `talosctl` generates uses a public service, so saying nothing in the v1alpha1 document may be an oversight.
+    // Discovery must be set explicitly in the v1alpha1 document. The configuration that `talosctl` generates uses a
+    // public discovery service, so a missing setting may be an oversight.
     const discovery = config.main("cluster", "discovery", "enabled");
     const isSaid = config.contract === "1.14" && config.main("cluster", "discovery").value === undefined;
     return [
-      // Without an image Talos installs its own release. A registry's port stands before the last "/".
+      // A missing installer image passes, because Talos then installs its own release. A colon before the last "/"
+      // starts a registry's port, not a tag.
       must(
         !image.value || /@sha256:[0-9a-f]{64}$|:(?!latest$)[^/:]+$/.test(String(image.value)),
         `${image.field} must have a release as its tag, or a digest`,
       ),
-      // Where nothing is said, the v1alpha1 document keeps the disk and the document of 1.14 wipes it.
+      // If `wipe` is not set, the v1alpha1 document keeps the disk's contents, and Talos 1.14's UnattendedInstallConfig
+      // wipes them.
       must((truth(wipe.value) ?? config.has(document)) === false, `${wipe.field} must be false`),
       must(
         isSaid || typeof truth(discovery.value) === "boolean",
@@ -42,8 +47,12 @@ export const machineInstallation = machineRule({
 });
 
 /**
- * Oldest minor releases (1.x) that get fixes on 2026-12-22. Kubernetes: kubernetes.io/releases, where 1.34 ended on 2026-10-27 and 1.35 ends on 2027-02-28. Talos:
- * support matrix in docs.siderolabs.com, by which a release ends when the next one comes out; 1.13 is kept as long as Palisade renders it.
+ * The oldest minor releases (1.x) that get security fixes, as of 2026-12-22.
+ *
+ * - Kubernetes: according to kubernetes.io/releases, support for 1.34 ended on 2026-10-27, and that for 1.35 ends on
+ *   2027-02-28.
+ * - Talos: according to the support matrix at docs.siderolabs.com, support for a release ends when the next one comes
+ *   out. 1.13 stays here as long as Palisade renders configurations for it.
  */
 const OLDEST = { Talos: 13, Kubernetes: 35 };
 
@@ -80,7 +89,10 @@ function installerOf(config: MachineConfig): Section {
     : config.main("machine", "install", "image");
 }
 
-/** Looks at documents without a v1alpha1 document too: a node applies them while it waits for the rest. */
+/**
+ * Rejects dangerous settings and workloads on control plane nodes, and requires KubePrism. Configurations without a
+ * v1alpha1 document are checked too, because a node applies them while it waits in maintenance mode for the rest.
+ */
 export const unusedFeatures = machineRule({
   id: "K8S-17",
   name: "unused-features-must-be-off",
@@ -97,7 +109,8 @@ export const unusedFeatures = machineRule({
     return [
       ...dangerous,
       ...(config.role === "control-plane" ? scheduling(config) : []),
-      // Without it nodes reach the API through its load balancer only, and a control plane through itself.
+      // Without KubePrism, nodes reach the Kubernetes API only through its load balancer, so a control plane node would
+      // call itself through it.
       must(hasPrism, `${prism.field} must be true`),
       ...[config.main("machine", "features", "hostDNS"), within(config.document("ResolverConfig"), "hostDNS")].map(
         (dns) => {
@@ -120,7 +133,10 @@ export const unusedFeatures = machineRule({
   },
 });
 
-/** The v1alpha1 document taints control planes unless it says otherwise; KubeNodeConfig is taken as it is. */
+/**
+ * Checks that control plane nodes are tainted. With the v1alpha1 document, Talos taints them unless scheduling is
+ * allowed. A KubeNodeConfig is applied as written, so it must list the taint.
+ */
 function scheduling(config: MachineConfig): readonly Check[] {
   if (config.has("KubeNodeConfig")) {
     const { field, value } = within(config.document("KubeNodeConfig"), "taints");
@@ -137,7 +153,10 @@ function scheduling(config: MachineConfig): readonly Check[] {
   );
 }
 
-/** Talos 1.14 generates the document for new clusters; without it containers share Talos' own process and mount namespaces, as on 1.13. */
+/**
+ * Requires workload isolation on Talos 1.14, which generates the SecurityProfileConfig for new clusters. Without that
+ * document, containers share Talos' own process and mount namespaces, as on Talos 1.13.
+ */
 export const workloadIsolation = machineRule({
   id: "K8S-19",
   name: "workloads-must-be-isolated-from-the-host",
@@ -149,7 +168,10 @@ export const workloadIsolation = machineRule({
   check: (config) => [mustBeOn(within(config.document("SecurityProfileConfig"), "workloadIsolation"))],
 });
 
-/** Talos' host firewall accepts every packet from the interface of KubeSpan before it asks any rule (nftables_chain_config.go), and every node is a peer. */
+/**
+ * Advises against KubeSpan. Talos' host firewall accepts every packet from KubeSpan's interface before it applies any
+ * rule (nftables_chain_config.go), and every node is a KubeSpan peer.
+ */
 export const kubeSpan = machineRule({
   id: "INF-08",
   name: "host-firewall-must-not-be-passed-by-an-overlay",
@@ -169,7 +191,10 @@ export const kubeSpan = machineRule({
   },
 });
 
-/** These roles read without secrets, or copy etcd. Every other role can change the host, or fake information about it. */
+/**
+ * The Talos API roles that pods may have, which only read without secrets, or back up etcd. Every other role can change
+ * the host, or fake information about it.
+ */
 const ALLOWED = ["os:reader", "os:etcd:backup"];
 
 export const talosApiFromPods = machineRule({
@@ -182,7 +207,7 @@ export const talosApiFromPods = machineRule({
   check: (config) => {
     const kind = "KubeTalosAPIAccessConfig";
     const access = config.section(kind, "machine", "features", "kubernetesTalosAPIAccess");
-    // The document switches it on by being there.
+    // KubeTalosAPIAccessConfig has no `enabled` field to check, because the document's presence switches the access on.
     if (!config.has(kind) && (truth(within(access, "enabled").value) ?? false) === false) return [];
     const [roles, namespaces] = [within(access, "allowedRoles"), within(access, "allowedKubernetesNamespaces")];
     const named = texts(namespaces.value);
@@ -197,8 +222,9 @@ export const talosApiFromPods = machineRule({
 });
 
 /**
- * The least or the most that keeps Talos' own values (pkg/kernel/kspp and its kernel_param_defaults) and those of the hardening guide. `*` stands for the names of
- * interfaces. A value of a configuration wins over Talos' own.
+ * The minimum value of each kernel parameter that keeps Talos' own defaults (pkg/kernel/kspp and its
+ * kernel_param_defaults) and the hardening guide's values. `*` stands for the name of a network interface. A value in a
+ * machine configuration overrides Talos' default.
  */
 const LEAST = boundsOf(`
   fs.protected_fifos=2 fs.protected_hardlinks=1 fs.protected_regular=2 fs.protected_symlinks=1 kernel.dmesg_restrict=1 kernel.kptr_restrict=2
@@ -206,7 +232,10 @@ const LEAST = boundsOf(`
   net.bridge.bridge-nf-call-ip6tables=1 net.bridge.bridge-nf-call-iptables=1 net.core.bpf_jit_harden=2 net.ipv4.conf.*.log_martians=1
   net.ipv4.icmp_echo_ignore_broadcasts=1 net.ipv4.icmp_ignore_bogus_error_responses=1 net.ipv4.tcp_syncookies=1 vm.mmap_min_addr=65536
 `);
-/** kernel.unprivileged_bpf_disabled: 2 can be taken back while the node runs, 1 cannot. */
+/**
+ * The maximum value of each kernel parameter, from the same sources as `SYSCTL_MINIMUMS`.
+ * kernel.unprivileged_bpf_disabled must be exactly 1, because 2 can be undone while the node runs.
+ */
 const MOST = boundsOf(`
   dev.tty.ldisc_autoload=0 dev.tty.legacy_tiocsti=0 fs.suid_dumpable=0 kernel.ctrl-alt-del=0 kernel.unprivileged_bpf_disabled=1
   net.ipv4.conf.*.accept_redirects=0 net.ipv4.conf.*.accept_source_route=0 net.ipv4.conf.*.secure_redirects=0 net.ipv4.conf.*.send_redirects=0
@@ -221,10 +250,13 @@ function boundsOf(table: string): ReadonlyMap<string, number> {
   return new Map(pairs.map(([name = "", bound]) => [name, Number(bound)]));
 }
 
-/** Programs that the kernel runs as root. */
+/** The kernel parameters that name a program that the kernel runs as root. */
 const PROGRAMS = ["kernel.core_pattern", "kernel.hotplug", "kernel.modprobe", "kernel.poweroff_cmd"];
 
-/** Forwarding and reverse-path filters are for the pod network to choose. */
+/**
+ * Checks that no sysctl weakens the kernel's hardening. IP forwarding and reverse-path filters are not checked, because
+ * the pod network chooses them.
+ */
 export const kernelParameters = machineRule({
   id: "K8S-16",
   name: "kernel-parameters-must-not-be-weakened",
@@ -251,7 +283,10 @@ function passIfStrong(field: string, name: string, given: string): Check {
   return must(isStrong, `${field} sets ${name}, which must be ${bound}`);
 }
 
-/** With dots. Where a name has slashes, its dots belong to an interface such as "eth0.100" (sysctl.d(5)). */
+/**
+ * Converts a sysctl's key to its dotted name, with "*" for the network interface. In a key that is separated by
+ * slashes, a dot belongs to an interface's name such as "eth0.100" (sysctl.d(5)).
+ */
 function nameOf(key: string): string {
   const name = /^[^.]*\//.test(key) ? key.replaceAll(/[./]/g, (mark) => (mark === "/" ? "." : "/")) : key;
   return name.replace(/^(net\.ipv[46]\.conf)\..+\.([a-z_]+)$/, "$1.*.$2");

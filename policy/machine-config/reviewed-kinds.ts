@@ -1,10 +1,10 @@
 /**
- * The kinds of Talos 1.13 and 1.14 whose fields were compared with the checklist. Any other kind is a finding, and a
- * test fails for a kind of a newly supported version until it is listed here.
+ * The document kinds of Talos 1.13 and 1.14 whose fields were compared with the checklist. Any other kind is a finding.
+ * When a new Talos version is supported, a test fails for each of its new kinds until it is listed here.
  */
 export const REVIEWED_KINDS: ReadonlySet<string> = new Set(
   [
-    // Rules check these.
+    // Policies check the fields of these document kinds.
     `CRIBaseRuntimeSpec CRICustomization Container DiscoveryService Environment EtcFile EventSink ExistingVolume
     ExtensionService ExternalVolume ImageVerification KernelModule KmsgLog KubeAPIServer KubeAPIServerCA
     KubeAdmissionControl KubeAggregatorCA KubeAuditPolicy KubeAuthentication KubeAuthorizer KubeControllerManager
@@ -12,10 +12,10 @@ export const REVIEWED_KINDS: ReadonlySet<string> = new Set(
     KubeServiceAccount KubeSpan KubeStaticPod KubeTalosAPIAccess Kubelet NetworkDefaultAction NetworkRule
     PCIDriverRebind RawVolume RegistryMirror RegistryTLS Resolver SecurityProfile SideroLink SwapVolume Sysctl Sysfs
     TimeSync UdevRules UnattendedInstall UserVolume Volume`,
-    // Links, addresses and names. The host firewall applies to them.
+    // These document kinds configure network links, addresses and names. The host firewall applies to them.
     `BGPInstance BlackholeRoute Bond Bridge DHCPv4 DHCPv6 DummyLink Ethernet HCloudVIP Hostname KubeCluster
     KubeFlannelCNI KubeNetwork KubeSpanEndpoints Layer2VIP Link LinkAlias RoutingRule StaticHost VLAN VRF Veth Wireguard`,
-    // No item of the checklist is about these.
+    // No item of the security checklist is about these document kinds.
     `DiscoveryIdentity FilesystemScrub FilesystemTrim HTTPProbe ImageCache KubeCredentialProvider LVMLogicalVolume
     LVMVolumeGroup OOM RAIDArray RegistryAuth TCPProbe TrustedRoots WatchdogTimer Zswap`,
   ]
