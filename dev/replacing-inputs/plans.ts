@@ -29,11 +29,12 @@ const PLANS: Readonly<Record<string, readonly [Sample, Sample]>> = {
   down: ["second", "first"],
   added: ["absent", "unknown"],
 };
-/**
- * The limits on the nesting depth and on the number of a type's blocks. A plan for a type with more blocks, such as a
- * web ACL, takes minutes, so each of its inputs counts as "may replace".
- */
+/** How many levels of nested blocks are planned. */
 const DEPTH = 3;
+/**
+ * The most blocks that a planned type may have. A plan for a type with more blocks, such as a web ACL, takes minutes,
+ * so each of its inputs counts as "may replace".
+ */
 const MOST_BLOCKS = 200;
 const countBlocks = ({ blockTypes }: Block): number =>
   blockTypes.reduce((sum, { block }) => sum + countBlocks(block), 1);
