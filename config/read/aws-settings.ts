@@ -38,7 +38,8 @@ export function readAwsSettings(
   if (names.length === 0) return undefined;
   const text = isSecret("aws:ignoreTags") ? undefined : values["aws:ignoreTags"];
   const read = text === undefined ? undefined : readText(text);
-  const { data } = ignoreTagsSchema.safeParse(read !== undefined && "value" in read ? read.value : undefined);
+  const value = read !== undefined && "value" in read ? read.value : undefined;
+  const { data } = ignoreTagsSchema.safeParse(value);
   return data === undefined
     ? { unused: names }
     : { ignoreTags: data, unused: names.filter((name) => name !== "ignoreTags") };

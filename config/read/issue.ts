@@ -174,9 +174,8 @@ const CURLY_QUOTES = /^[\u201c\u201d\u201e\u2018\u2019\u00ab\u00bb]|[\u201c\u201
  */
 function slipIn(schema: z.ZodType, value: unknown): Pick<Fault, "wrong" | "fix"> | undefined {
   if (typeof value !== "string") return undefined;
-  const plain = /^(?:true|false|-?\d{1,15}(?:\.\d+)?)$/.test(value)
-    ? (JSON.parse(plainNumber(value)) as unknown)
-    : value;
+  const isQuotedLiteral = /^(?:true|false|-?\d{1,15}(?:\.\d+)?)$/.test(value);
+  const plain = isQuotedLiteral ? (JSON.parse(plainNumber(value)) as unknown) : value;
   if (plain !== value && isOfType(schema, plain)) {
     const kind = typeof plain === "boolean" ? "true or false" : "a number";
     return { wrong: `must be ${kind}`, fix: "remove the quotes" };

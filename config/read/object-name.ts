@@ -28,13 +28,12 @@ export function droppedPaths(
   input: unknown,
   path: readonly PropertyKey[] = [],
 ): readonly (readonly PropertyKey[])[] {
-  if (Array.isArray(input)) return input.flatMap((_, index) => below(index));
-  if (!isObject(input)) return [];
-  return Object.keys(input).flatMap(below);
-
-  function below(part: PropertyKey): readonly (readonly PropertyKey[])[] {
+  const searchChild = (part: PropertyKey): readonly (readonly PropertyKey[])[] => {
     const { schema: child, value } = placeAt(schema, input, [part]);
     if (part === "__proto__" && unwrapped(schema) instanceof z.ZodRecord) return [[...path, part]];
     return child === undefined ? [] : droppedPaths(child, value, [...path, part]);
-  }
+  };
+  if (Array.isArray(input)) return input.flatMap((_, index) => searchChild(index));
+  if (!isObject(input)) return [];
+  return Object.keys(input).flatMap(searchChild);
 }

@@ -117,9 +117,10 @@ function readRuntimeOptions(options: Readonly<Record<string, unknown>>): NonNull
 export function checkStackConfigDir(directory: string, { stackConfigDir }: Project, environment: string): void {
   const name = `Pulumi.${environment}.yaml`;
   if (resolve(directory, stackConfigDir) === resolve(directory)) return;
-  const [own, theirs] = [directory, join(directory, stackConfigDir)].map((folder) => readFileText(join(folder, name)));
+  const palisadeFile = readFileText(join(directory, name));
+  const pulumiFile = readFileText(join(directory, stackConfigDir, name));
   // Two stack files with the same text are accepted: one is a link to the other, or an up-to-date copy.
-  if (own && theirs && "text" in own && "text" in theirs && own.text === theirs.text) return;
+  if ("text" in palisadeFile && "text" in pulumiFile && palisadeFile.text === pulumiFile.text) return;
   throw new ConfigError(PROJECT_FILE, [
     {
       path: `${PROJECT_FILE}: stackConfigDir`,
@@ -173,8 +174,10 @@ function checkEntry(key: string, entry: unknown, project: string): readonly Prob
   if (Object.keys(entry).some((name) => !ATTRIBUTES.includes(name))) {
     return [{ path, message: "is a map, which Pulumi accepts only below value", fix: "indent it below value:" }];
   }
-  if ((entry["default"] ?? null) === null) return [];
-  if ((entry["value"] ?? null) !== null) return [{ path, message: "has both value and default", fix: "keep value" }];
+  const hasDefault = (entry["default"] ?? null) !== null;
+  const hasValue = (entry["value"] ?? null) !== null;
+  if (!hasDefault) return [];
+  if (hasValue) return [{ path, message: "has both value and default", fix: "keep value" }];
   if (qualifyKey(key, project).startsWith(`${project}:`)) return [];
   return [{ path, message: "has a default, which only the project's own keys may have", fix: "write value instead" }];
 }

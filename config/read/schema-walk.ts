@@ -27,13 +27,17 @@ export function shapeOf(object: z.ZodObject): ReadonlyMap<string, z.ZodType> {
   return new Map(Object.entries(object.shape as Record<string, z.ZodType>));
 }
 
+function listObjectSchemas(schema: z.ZodType): readonly z.ZodObject[] {
+  if (schema instanceof z.ZodUnion) return optionsOf(schema);
+  return schema instanceof z.ZodObject ? [schema] : [];
+}
+
 /**
  * Returns the schema of each key of an object schema, or of all options of a union. If several options have a key, the
  * first option's schema is used.
  */
 export function listChildren(schema: z.ZodType): ReadonlyMap<string, z.ZodType> {
-  const objects = schema instanceof z.ZodUnion ? optionsOf(schema) : schema instanceof z.ZodObject ? [schema] : [];
-  const children = objects.flatMap((object) => [...shapeOf(object)]);
+  const children = listObjectSchemas(schema).flatMap((object) => [...shapeOf(object)]);
   return new Map(children.filter(([name], index) => children.findIndex(([first]) => first === name) === index));
 }
 

@@ -49,10 +49,11 @@ function faultsOf(
 ): readonly Fault[] {
   if (text === "") return [{ message: "is empty", fix: `run pulumi config set --secret ${path}, or remove the key` }];
   if (!secret) {
+    const target = name === "registryPasswords" ? `--path '${path}["REGISTRY"]'` : path;
     return [
       {
         message: "is a secret in plain text",
-        fix: `run pulumi config set --secret ${name === "registryPasswords" ? `--path '${path}["REGISTRY"]'` : path}, and replace the secret if the file was shared`,
+        fix: `run pulumi config set --secret ${target}, and replace the secret if the file was shared`,
       },
     ];
   }

@@ -71,6 +71,11 @@ function isPasswordMap(key: string, value: unknown): value is Readonly<Record<st
   return key === `${NAMESPACE}:registryPasswords` && isObject(value) && Object.values(value).every(isSecure);
 }
 
+function countsAsSecret(key: string, value: unknown): boolean {
+  if (isPasswordMap(key, value)) return true;
+  return isSecretKey(key) ? isSecure(value) : holdsSecure(value);
+}
+
 function maskSecrets(key: string, value: unknown): string {
   if (isPasswordMap(key, value))
     return JSON.stringify(Object.fromEntries(Object.keys(value).map((name) => [name, SECRET_PLACEHOLDER])));
@@ -103,19 +108,20 @@ export function readStackFile(directory: string, environment: string): StackFile
   const name = `Pulumi.${environment}.yaml`;
   const file = join(directory, name);
   if (!existsSync(file)) {
-    const others = environmentsIn(directory);
-    const near = readdirSync(directory).find((other) => isNearly(other, name));
-    const fix =
-      near !== undefined
-        ? `rename ${renderName(near)}`
-        : others.length === 0
-          ? `create ${name}`
-          : `use one of ${others.join(", ")}, or create ${name}`;
+    const fix = suggestFixForMissingFile(directory, name);
     throw new ConfigError(`stack ${render(environment)}`, [problem(name, "there is no such stack file", fix)]);
   }
   const read = readFileText(file);
   if ("text" in read) return parseStackFile(name, environment, read.text, project);
   throw new ConfigError(`stack ${render(environment)}`, [problem(name, read.fault.wrong, read.fault.fix)]);
+}
+
+function suggestFixForMissingFile(directory: string, name: string): string {
+  const environments = environmentsIn(directory);
+  const misnamedFile = readdirSync(directory).find((file) => isNearly(file, name));
+  if (misnamedFile !== undefined) return `rename ${renderName(misnamedFile)}`;
+  if (environments.length === 0) return `create ${name}`;
+  return `use one of ${environments.join(", ")}, or create ${name}`;
 }
 
 /**
@@ -151,10 +157,9 @@ export function parseStackFile(
   const problems = [...yamlProblems, ...fileKeyProblems(name, root)];
   if (!isObject(settings) && !hasSettingsAtTop(root))
     problems.push(problem(`${name}: config`, "must be a map of settings", "write the settings below config:"));
-  const names = Object.keys(isObject(settings) ? settings : {});
-  const entries = Object.entries(isObject(settings) ? settings : {}).map(
-    ([key, value]) => [fullKey(key), value] as const,
-  );
+  const writtenEntries = Object.entries(isObject(settings) ? settings : {});
+  const names = writtenEntries.map(([key]) => key);
+  const entries = writtenEntries.map(([key, value]) => [fullKey(key), value] as const);
   const {
     values,
     inherited,
@@ -173,9 +178,7 @@ export function parseStackFile(
   return {
     environment,
     values: Object.fromEntries([...values].map(([key, value]) => [key, maskSecrets(key, value)])),
-    secretKeys: [...values]
-      .filter(([key, value]) => isPasswordMap(key, value) || (isSecretKey(key) ? isSecure : holdsSecure)(value))
-      .map(([key]) => key),
+    secretKeys: [...values].filter(([key, value]) => countsAsSecret(key, value)).map(([key]) => key),
     ...(inherited.length === 0 ? {} : { inherited }),
     ...(encrypted.length === 0 ? {} : { digests: Object.fromEntries(encrypted) }),
   };
@@ -269,11 +272,12 @@ function spellingProblems(names: readonly string[], project: string): readonly P
 /** Finds values below `secure` that Pulumi did not encrypt, and plain-text secrets beside encrypted ones. */
 function secureProblems(key: string, value: unknown): readonly Problem[] {
   const own = key.startsWith(`${NAMESPACE}:`) && !isSecretKey(key);
+  const action = own ? "remove it" : `run pulumi config set --secret ${renderBelow(key, [])}`;
   const clear = securePaths(value).map((path) =>
     problem(
       renderBelow(key, path),
       "has a text below secure that is not encrypted",
-      `${own ? "remove it" : `run pulumi config set --secret ${renderBelow(key, [])}`}, and replace the secret if the file was shared`,
+      `${action}, and replace the secret if the file was shared`,
     ),
   );
   if (!holdsSecure(value) || isSecure(value)) return clear;

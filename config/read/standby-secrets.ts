@@ -48,9 +48,12 @@ export function listMissingSecrets(standby: StackFile, primary: StackFile): read
  * stack can't store a secret before that.
  */
 export function assumePrimarySecrets(stackFile: StackFile, directory: string): StackFile {
-  const primary = stackFile.digests?.["secretsprovider"] === undefined && readPrimaryFile(stackFile, directory);
-  const missing = primary ? listMissingSecrets(stackFile, primary) : [];
-  if (!primary || missing.length === 0) return stackFile;
+  const hasSecretsProvider = stackFile.digests?.["secretsprovider"] !== undefined;
+  if (hasSecretsProvider) return stackFile;
+  const primary = readPrimaryFile(stackFile, directory);
+  if (primary === undefined) return stackFile;
+  const missing = listMissingSecrets(stackFile, primary);
+  if (missing.length === 0) return stackFile;
   return {
     ...stackFile,
     values: { ...stackFile.values, ...Object.fromEntries(missing.map((key) => [key, primary.values[key] ?? ""])) },

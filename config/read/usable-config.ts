@@ -32,12 +32,16 @@ export function readUsableConfig(source: ConfigValues, error: ConfigError): Stac
     // The `account` section decides where a command acts, so it must pass its validation rules as well as the schema.
     const isMisplaced = path[0] === "account" && listProblems(path).length > 0;
     if (below.length === 0 && !isMisplaced && path.length > 0) return schema.parse(value);
-    const [inner, own] = [unwrapped(schema), below.filter((issue) => issue.path.length === path.length)];
+    const inner = unwrapped(schema);
+    const own = below.filter((issue) => issue.path.length === path.length);
     const hasParts = inner instanceof z.ZodObject || (inner instanceof z.ZodArray && !isMisplaced);
     if (!hasParts || own.some(({ code }) => code !== "unrecognized_keys")) return reject(path);
     const result = Array.isArray(value) ? [] : {};
-    for (const name of (Array.isArray(value) ? value : listChildren(inner)).keys()) {
-      const [child = z.never(), given, at] = [childOf(inner, name, value), partOf(value, name), [...path, name]];
+    const names = Array.isArray(value) ? value.keys() : listChildren(inner).keys();
+    for (const name of names) {
+      const child = childOf(inner, name, value) ?? z.never();
+      const given = partOf(value, name);
+      const at = [...path, name];
       const get = () => (given === undefined && own.length > 0 ? reject(path) : read(child, given, at));
       Object.defineProperty(result, name, { get, enumerable: true });
     }

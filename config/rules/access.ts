@@ -7,7 +7,7 @@ import { hasExistingVpc } from "./vpc";
 
 const wayIn: Rule = ({ access }) =>
   when(
-    access !== undefined && "bastion" in access === false && "clientVpn" in access === false,
+    access !== undefined && !("bastion" in access) && !("clientVpn" in access),
     ["access"],
     "must have at least one way in",
     "add access.bastion or access.clientVpn",
@@ -41,6 +41,7 @@ const transitGateway: Rule = (sections) => {
   const clients = sections.applications === undefined ? [] : sections.applications.cidrs;
   if (access === undefined || networks === undefined || clients === undefined || hasExistingVpc(sections)) return [];
   const given = "transitGatewayId" in access;
+  const carriesEgress = sections.network?.nat === "transit-gateway" && sections.network.mode !== "isolated";
   return [
     ...when(
       networks.length > 0 && !given,
@@ -50,7 +51,7 @@ const transitGateway: Rule = (sections) => {
     ),
     ...when(
       given &&
-        (sections.network?.nat !== "transit-gateway" || sections.network.mode === "isolated") &&
+        !carriesEgress &&
         networks.length === 0 &&
         clients.length === 0 &&
         !usesTransitGateway(sections) &&
@@ -90,19 +91,25 @@ const vpnSubnets: Rule = (sections) => {
 const accessGroup: Rule = ({ access }) => {
   const vpn = access?.clientVpn;
   return when(
-    vpn?.accessGroupId !== undefined && "samlProviderArn" in vpn === false,
+    vpn?.accessGroupId !== undefined && !("samlProviderArn" in vpn),
     ["access", "clientVpn", "accessGroupId"],
     "needs a SAML provider",
     "set access.clientVpn.samlProviderArn: client certificates have no groups",
   );
 };
 
+function findArchitectureInName(imageName: string): "arm64" | "amd64" | undefined {
+  if (/arm64|aarch64/.test(imageName)) return "arm64";
+  if (/x86_64|amd64/.test(imageName)) return "amd64";
+  return undefined;
+}
+
 const bastionArchitecture: Rule = ({ access }) => {
   const bastion = access?.bastion;
   const image = bastion?.image;
   const type = bastion?.instanceType;
   if (type === undefined || image === undefined || !("name" in image) || image.name === undefined) return [];
-  const named = /arm64|aarch64/.test(image.name) ? "arm64" : /x86_64|amd64/.test(image.name) ? "amd64" : undefined;
+  const named = findArchitectureInName(image.name);
   return when(
     named !== undefined && named !== architectureOf(type),
     ["access", "bastion", "instanceType"],

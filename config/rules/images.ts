@@ -107,7 +107,8 @@ export const checkImageContents: Rule = (sections) => {
     const contents = image !== undefined && "contents" in image ? image.contents : undefined;
     if (contents === undefined) return [];
     const pool = place[0] === "workers" ? workers[Number(place[1])] : undefined;
-    const command = `${spellCommand("ami <environment>")}${pool === undefined ? "" : ` --pool ${pool.name ?? "<name>"}`} --pin`;
+    const poolOption = pool === undefined ? "" : ` --pool ${pool.name ?? "<name>"}`;
+    const command = `${spellCommand("ami <environment>")}${poolOption} --pin`;
     const hasWorkers = pool !== undefined || workers.some((one) => one !== undefined && one.image === undefined);
     const differs = (have: string | undefined, need: string | undefined): boolean =>
       have !== undefined && need !== undefined && have !== need;

@@ -23,30 +23,52 @@ const kubernetesRange: Rule = ({ talos, kubernetes }) => {
   );
 };
 
+/**
+ * Checks that an instance type has the required architecture.
+ * @param source What requires that architecture, for the message.
+ * @param otherFix Text that is appended to the fix.
+ */
+function checkTypeArchitecture(
+  path: readonly PropertyKey[],
+  type: string | undefined,
+  required: string,
+  source: string,
+  otherFix = "",
+): ReturnType<Rule> {
+  if (type === undefined) return [];
+  const suggestion =
+    required === "arm64" ? 'a Graviton type, for example "m7g.large"' : 'an x86 type, for example "m7i.large"';
+  return when(
+    architectureOf(type) !== required,
+    path,
+    `is ${architectureOf(type)}, but ${source} is ${required}`,
+    `use ${suggestion}${otherFix}`,
+  );
+}
+
 const architectures: Rule = ({ talos, controlPlane, workers }) => {
   const general = talos?.architecture;
   if (general === undefined) return [];
-  const fits = (path: readonly PropertyKey[], type: string | undefined, wanted: string, says: string, or = "") =>
-    when(
-      type !== undefined && architectureOf(type) !== wanted,
-      path,
-      `is ${type === undefined ? "" : architectureOf(type)}, but ${says} is ${wanted}`,
-      `use ${wanted === "arm64" ? 'a Graviton type, for example "m7g.large"' : 'an x86 type, for example "m7i.large"'}${or}`,
-    );
   return [
-    ...fits(["controlPlane", "instanceType"], controlPlane?.instanceType, general, "talos.architecture"),
+    ...checkTypeArchitecture(
+      ["controlPlane", "instanceType"],
+      controlPlane?.instanceType,
+      general,
+      "talos.architecture",
+    ),
     ...(workers ?? []).flatMap((pool, index) => {
       const own = pool?.architecture;
       const path = ["workers", index];
       const other = (own ?? general) === "arm64" ? "amd64" : "arm64";
       const type = pool?.instanceType;
+      const imageFix = other === general ? "" : ` and workers[${index}].image to an ${other} AMI`;
       return [
-        ...fits(
+        ...checkTypeArchitecture(
           [...path, "instanceType"],
           type !== undefined && showsArchitecture(type) ? type : undefined,
           own ?? general,
           own === undefined ? "talos.architecture" : "the pool's architecture",
-          `, or set workers[${index}].architecture to ${other}${other === general ? "" : ` and workers[${index}].image to an ${other} AMI`}`,
+          `, or set workers[${index}].architecture to ${other}${imageFix}`,
         ),
         ...when(
           own !== undefined && own !== general && pool !== undefined && !("image" in pool),
@@ -127,14 +149,9 @@ const unavailableZone: Rule = ({ account }) => {
   const { zones, unavailableZone: zone } = account ?? {};
   if (zone === undefined || zones === undefined || zones.includes(undefined)) return [];
   const path = ["account", "unavailableZone"];
-  return zones.includes(zone)
-    ? when(
-        zones.length === 1,
-        path,
-        "is the only zone",
-        `remove it, and follow ${spellDocs("docs/runbooks/lost-region.md")}`,
-      )
-    : when(true, path, "is not in account.zones", `use one of ${zones.join(", ")}`);
+  if (!zones.includes(zone)) return [{ path, wrong: "is not in account.zones", fix: `use one of ${zones.join(", ")}` }];
+  const fix = `remove it, and follow ${spellDocs("docs/runbooks/lost-region.md")}`;
+  return when(zones.length === 1, path, "is the only zone", fix);
 };
 
 /**
@@ -188,7 +205,7 @@ const discovery: Rule = (sections) => [
 const checkRotation: Rule = ({ keys, talos, kubernetes }) => {
   const requireMinor = (version: string | undefined, minor: number, wrong: string): ReturnType<Rule> =>
     when(
-      keys?.rotation !== undefined && Number(version?.split(".")[1]) < minor,
+      keys?.rotation !== undefined && version !== undefined && Number(version.split(".")[1]) < minor,
       ["keys", "rotation"],
       `${wrong}, but the stack file has ${version}`,
       `upgrade first (${spellDocs("docs/guides/upgrades.md")})`,

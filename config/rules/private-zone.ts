@@ -61,20 +61,25 @@ export function listNamedHosts(sections: Sections): readonly NamedHost[] {
     );
     return isMirrored ? [] : describe(path, url, "worker");
   };
-  return [
+  const collectorAndMirrors = [
     ...describe(["logs", "siem", "endpoint"], logs?.siem?.endpoint, "control-plane", true),
-    ...registryMirrors.flatMap((one, index) =>
-      describe(["registryMirrors", index, "endpoint"], one?.endpoint, "control-plane", one?.cidrs?.length !== 0),
+    ...registryMirrors.flatMap((mirror, index) =>
+      describe(["registryMirrors", index, "endpoint"], mirror?.endpoint, "control-plane", mirror?.cidrs?.length !== 0),
     ),
-    ...[
-      describe(["access", "singleSignOn", "issuerUrl"], access?.singleSignOn?.issuerUrl, "control-plane"),
-      ...(gitOps?.repositories ?? []).map((one, at) =>
-        describe(["gitOps", "repositories", at, "url"], one?.url, "flux"),
-      ),
-      ...(applications?.images ?? []).map((one, index) => describeRegistry(["applications", "images", index], one)),
-      ...registryLogins.map((one, index) => describeRegistry(["registryLogins", index, "registry"], one?.registry)),
-    ].flatMap((hosts) => hosts.map((host) => ({ ...host, since: "0.4.0" as const }))),
   ];
+  const otherHosts = [
+    ...describe(["access", "singleSignOn", "issuerUrl"], access?.singleSignOn?.issuerUrl, "control-plane"),
+    ...(gitOps?.repositories ?? []).flatMap((repository, index) =>
+      describe(["gitOps", "repositories", index, "url"], repository?.url, "flux"),
+    ),
+    ...(applications?.images ?? []).flatMap((image, index) =>
+      describeRegistry(["applications", "images", index], image),
+    ),
+    ...registryLogins.flatMap((login, index) =>
+      describeRegistry(["registryLogins", index, "registry"], login?.registry),
+    ),
+  ];
+  return [...collectorAndMirrors, ...otherHosts.map((host) => ({ ...host, since: "0.4.0" as const }))];
 }
 
 /**
@@ -91,17 +96,21 @@ export function findHiddenNames(sections: Sections, pin: RequirementsVersion): r
     // Hosts are not checked against an existing hosted zone, because that zone may have their records.
     ...("hostedZoneId" in network ? [] : listNamedHosts(sections)),
   ];
-  const seen = new Set<string>();
-  return [
+  const hidden = [
     ...RESERVED.filter(({ name }) => isWithin(name, zone) || isWithin(zone, name)).slice(0, 1),
     ...needed.filter(({ name, since = pin }) => isWithin(name, zone) && isEnforced(since, pin)),
-  ]
-    .filter(({ name }) => !seen.has(name) && seen.add(name))
-    .map(({ name, role }) => ({
-      path: ["network", "dnsZone"],
-      wrong: `hides names of ${name}, ${role}`,
-      fix: 'use a separate zone, for example "staging.palisade.internal": inside the VPC, the zone answers for every name at and below it',
-    }));
+  ];
+  const seen = new Set<string>();
+  const isFirstMention = ({ name }: Domain): boolean => {
+    if (seen.has(name)) return false;
+    seen.add(name);
+    return true;
+  };
+  return hidden.filter(isFirstMention).map(({ name, role }) => ({
+    path: ["network", "dnsZone"],
+    wrong: `hides names of ${name}, ${role}`,
+    fix: 'use a separate zone, for example "staging.palisade.internal": inside the VPC, the zone answers for every name at and below it',
+  }));
 }
 
 /** The validation rules for `network.dnsZone`. */

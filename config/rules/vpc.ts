@@ -224,7 +224,8 @@ const checkWorkerRoom: Rule = (sections) => {
 const checkEndpointCidrs: Rule = ({ network = {} }) =>
   (network.endpointCidrs ?? []).flatMap((text, index) =>
     (["podCidr", "serviceCidr"] as const).flatMap((name) => {
-      const [block, own] = [parseCidr(text), parseCidr(network[name])];
+      const block = parseCidr(text);
+      const own = parseCidr(network[name]);
       return when(
         block !== undefined && own !== undefined && overlaps(block, own),
         ["network", "endpointCidrs", index],

@@ -78,24 +78,20 @@ export function findMisplacedFields(step: PatchStep, minor: string, reachesWorke
   const moved = Object.entries(minor === "1.13" ? MOVED_IN_1_13 : MOVED_IN_1_14).filter(([field]) => isTouched(field));
   const isForControlPlane =
     "merge" in step && (isTouched("cluster.etcd") || getTalosTypes(minor).kinds.get(step.kind)?.isForControlPlane);
-  return [
-    ...moved
-      .filter(([field]) => !moved.some(([other]) => other.startsWith(`${field}.`)))
-      .map(([field, replacement]) => ({
-        path: step.where,
-        message: `${field} is for an older Talos version`,
-        fix: MANAGED_DOCUMENT.test(replacement)
-          ? `remove it: in Talos ${minor} it is ${replacement}, which Palisade manages`
-          : `in Talos ${minor} it is ${replacement}: patch that document instead`,
-      })),
-    ...(reachesWorkers && isForControlPlane === true
-      ? [
-          {
-            path: step.where,
-            message: `${step.kind === MAIN_KIND ? "cluster.etcd" : step.kind} is only allowed on control plane nodes`,
-            fix: "move it to palisade:controlPlane.patches",
-          },
-        ]
-      : []),
-  ];
+  const mostSpecific = moved.filter(([field]) => !moved.some(([other]) => other.startsWith(`${field}.`)));
+  const problems: Problem[] = mostSpecific.map(([field, replacement]) => ({
+    path: step.where,
+    message: `${field} is for an older Talos version`,
+    fix: MANAGED_DOCUMENT.test(replacement)
+      ? `remove it: in Talos ${minor} it is ${replacement}, which Palisade manages`
+      : `in Talos ${minor} it is ${replacement}: patch that document instead`,
+  }));
+  if (reachesWorkers && isForControlPlane === true) {
+    problems.push({
+      path: step.where,
+      message: `${step.kind === MAIN_KIND ? "cluster.etcd" : step.kind} is only allowed on control plane nodes`,
+      fix: "move it to palisade:controlPlane.patches",
+    });
+  }
+  return problems;
 }

@@ -64,16 +64,27 @@ export function readPatch(
   const steps = readers
     .flatMap((reader) => (reader.problems.length === 0 ? reader.steps : []))
     .sort((left, right) => isFirst(right) - isFirst(left));
-  const merges = minor === "1.13" ? steps.filter((step) => "merge" in step) : [];
-  const seen = new Set<string>();
-  const repeats = merges
-    .filter((step) => seen.size === seen.add(formatField(step, [])).size)
-    .map((step) => ({
-      path: step.where,
-      message: `has the document ${formatField(step, []) || MAIN_KIND} twice, which Talos 1.13 rejects`,
-      fix: "join the two, or make them separate patches",
-    }));
+  const repeats = minor === "1.13" ? findRepeatedDocuments(steps) : [];
   return { steps, problems: [...problems, ...readers.flatMap((reader) => reader.problems), ...repeats] };
+}
+
+/** Reports each document that a patch merges into more than once, which Talos 1.13 rejects. */
+function findRepeatedDocuments(steps: readonly PatchStep[]): readonly Problem[] {
+  const problems: Problem[] = [];
+  const seen = new Set<string>();
+  for (const step of steps) {
+    if (!("merge" in step)) continue;
+    const document = formatField(step, []);
+    if (seen.has(document)) {
+      problems.push({
+        path: step.where,
+        message: `has the document ${document || MAIN_KIND} twice, which Talos 1.13 rejects`,
+        fix: "join the two, or make them separate patches",
+      });
+    }
+    seen.add(document);
+  }
+  return problems;
 }
 
 /**
@@ -81,11 +92,10 @@ export function readPatch(
  * or "VolumeConfig[STATE].encryption".
  */
 export function formatField({ kind, name }: Target, path: Path): string {
-  const start = kind === MAIN_KIND ? "" : name === undefined ? kind : `${kind}[${name}]`;
-  return (start + path.map((part) => (typeof part === "number" ? `[${part}]` : `.${part}`)).join("")).replace(
-    /^\./,
-    "",
-  );
+  const document = name === undefined ? kind : `${kind}[${name}]`;
+  const start = kind === MAIN_KIND ? "" : document;
+  const fields = path.map((part) => (typeof part === "number" ? `[${part}]` : `.${part}`)).join("");
+  return (start + fields).replace(/^\./, "");
 }
 
 function getText(node: MapNode, key: string): string | undefined {
@@ -129,7 +139,9 @@ class DocumentReader {
       );
     if (node.is !== "map")
       return this.#report(node, "is not a Talos document", "write a map with machine, cluster, or apiVersion and kind");
-    const [kind = MAIN_KIND, apiVersion, name] = ["kind", "apiVersion", "name"].map((key) => getText(node, key));
+    const kind = getText(node, "kind") ?? MAIN_KIND;
+    const apiVersion = getText(node, "apiVersion");
+    const name = getText(node, "name");
     const { kinds } = getTalosTypes(this.#minor);
     const known = kinds.get(kind);
     if (known === undefined) {
@@ -173,9 +185,12 @@ class DocumentReader {
     if (getText(node, "$patch") !== "delete") return reject("has a $patch other than delete", "Talos knows no other");
     const isElement = typeof path.at(-1) === "number";
     const names = (isElement ? path.slice(0, -1) : path).filter((part) => typeof part === "string");
-    if (names.length + Number(isElement) < path.length)
+    const isInsideElement = names.length + (isElement ? 1 : 0) < path.length;
+    if (isInsideElement)
       return reject("is inside an entry of a list, where Talos cannot delete", "delete the entry, and add it again");
-    if (names.length === 0 ? this.#target.kind === MAIN_KIND : ["apiVersion", "kind", "name"].includes(names.join()))
+    const isMainDocument = names.length === 0 && this.#target.kind === MAIN_KIND;
+    const isHeaderField = ["apiVersion", "kind", "name"].includes(names.join());
+    if (isMainDocument || isHeaderField)
       return reject("cannot be deleted", "put $patch: delete below a field, or beside apiVersion and kind");
     const root = getTalosTypes(this.#minor).kinds.get(this.#target.kind)?.type;
     const unknown = names.findIndex((_, index) => findType(root, names.slice(0, index + 1)) === undefined);
@@ -212,7 +227,9 @@ class DocumentReader {
           ? this.#reportUnknown(child, [...path, key], type)
           : this.#readValue(child, childType, [...path, key], isJson);
       if (value !== undefined) return [[key, value]];
-      return type.is === "map" && type.of.is === "scalar" ? [[key, type.of.name === "bool" ? false : ""]] : [];
+      if (type.is !== "map" || type.of.is !== "scalar") return [];
+      const zeroValue = type.of.name === "bool" ? false : "";
+      return [[key, zeroValue]];
     });
     return Object.fromEntries(entries.sort(([left], [right]) => (left < right ? -1 : 1)));
   }

@@ -59,6 +59,23 @@ export function parsePatchYaml(
   if (errors.length > 0)
     return { documents: [], problems: syntaxProblems(errors, { position: (offset) => locate(getLine(offset)) }) };
 
+  const convertDocument = createDocumentConverter(locate, getLine);
+  try {
+    return { documents: parsed.map(({ contents }) => convertDocument(contents)), problems: [] };
+  } catch (error) {
+    if (error instanceof Rejection) return { documents: [], problems: [error.problem] };
+    throw error;
+  }
+}
+
+/**
+ * Returns a function that converts the contents of a YAML document into a `PatchNode`, and throws at the first problem.
+ * The documents of one patch share their anchors and the limit on the number of nodes.
+ */
+function createDocumentConverter(
+  locate: Locate,
+  getLine: (offset: number) => number,
+): (contents: ParsedNode | null) => PatchNode {
   const anchors = new Map<string, ParsedNode>();
   let count = 0;
   const convert = (node: ParsedNode | null, line: number, depth: number, isRepeat: boolean): PatchNode => {
@@ -96,11 +113,5 @@ export function parsePatchYaml(
     }
     return { is: "map", entries, line };
   };
-  try {
-    const documents = parsed.map(({ contents }) => convert(contents, getLine(contents?.range[0] ?? 0), 0, false));
-    return { documents, problems: [] };
-  } catch (error) {
-    if (error instanceof Rejection) return { documents: [], problems: [error.problem] };
-    throw error;
-  }
+  return (contents) => convert(contents, getLine(contents?.range[0] ?? 0), 0, false);
 }

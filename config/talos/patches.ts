@@ -107,7 +107,10 @@ function readEntry(entry: unknown, key: string, minor: string, directory: string
   if (!entry.startsWith("@") && /[\n ]|^[[{]/.test(entry))
     return readText(entry, minor, (line) => (line === undefined ? key : `${key} (line ${line})`));
   const file = entry.replace(/^@/, "");
-  const locate: Locate = (line) => `${key} (${renderName(file)}${line === undefined ? "" : `:${line}`})`;
+  const locate: Locate = (line) => {
+    const lineSuffix = line === undefined ? "" : `:${line}`;
+    return `${key} (${renderName(file)}${lineSuffix})`;
+  };
   const read = readFileText(file, "patch file", directory);
   if ("text" in read) return readText(read.text, minor, locate);
   const { wrong, fix } = read.fault;

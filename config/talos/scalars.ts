@@ -64,13 +64,7 @@ export function readScalar(
 ): { readonly value: ScalarValue } | Fault {
   const { text } = scalar;
   const value = resolveScalar(scalar);
-  if (type.is === "enum") {
-    const names = type.names.filter((name) => name !== "-");
-    const name = names.find((known) => known.toLowerCase() === text.toLowerCase());
-    return name === undefined
-      ? { wrong: "has an unknown value", fix: `use one of ${names.filter((known) => !/^\d+$/.test(known)).join(", ")}` }
-      : { value: name };
-  }
+  if (type.is === "enum") return readEnumValue(text, type.names);
   if (type.name === "bool") {
     if (typeof value === "boolean") return { value };
     if (!isJson && /^(?:[yY]|[yY]es|YES|[oO]n|ON|[nN]|[nN]o|NO|[oO]ff|OFF)$/.test(text))
@@ -78,13 +72,7 @@ export function readScalar(
     return { wrong: "must be true or false", fix: "write it without quotes" };
   }
   const [, unsigned, bits] = /^(u?)int(\d*)$/.exec(type.name) ?? [];
-  if (unsigned !== undefined) {
-    const limit = Math.min(2 ** (Number(bits || 64) - (unsigned ? 0 : 1)), 2 ** 53);
-    const least = unsigned ? 0 : -limit;
-    return typeof value === "number" && Number.isInteger(value) && value >= least && value < limit
-      ? { value }
-      : { wrong: "must be a whole number", fix: `write one from ${least} to ${limit - 1}, without quotes` };
-  }
+  if (unsigned !== undefined) return readInteger(value, Number(bits || 64), unsigned === "u");
   if (type.name.startsWith("float"))
     return typeof value === "number" ? { value } : { wrong: "must be a number", fix: "write it without quotes" };
   if (type.name.endsWith(".PortRange")) return { value };
@@ -94,4 +82,20 @@ export function readScalar(
   return isValid === undefined || isValid(text) || (text === "" && isValid !== isDuration)
     ? { value: text }
     : { wrong: `must be ${what}`, fix: `write it like "${example}"` };
+}
+
+function readEnumValue(text: string, declaredNames: readonly string[]): { readonly value: ScalarValue } | Fault {
+  const names = declaredNames.filter((name) => name !== "-");
+  const match = names.find((name) => name.toLowerCase() === text.toLowerCase());
+  if (match !== undefined) return { value: match };
+  const suggestions = names.filter((name) => !/^\d+$/.test(name));
+  return { wrong: "has an unknown value", fix: `use one of ${suggestions.join(", ")}` };
+}
+
+function readInteger(value: ScalarValue, bits: number, isUnsigned: boolean): { readonly value: ScalarValue } | Fault {
+  const valueBits = isUnsigned ? bits : bits - 1;
+  const limit = Math.min(2 ** valueBits, 2 ** 53);
+  const least = isUnsigned ? 0 : -limit;
+  if (typeof value === "number" && Number.isInteger(value) && value >= least && value < limit) return { value };
+  return { wrong: "must be a whole number", fix: `write one from ${least} to ${limit - 1}, without quotes` };
 }
