@@ -72,11 +72,9 @@ export function listOutages(deployed: Configuration, planned: Configuration): re
 function nameChange(key: string, causes: Effect["causes"]): string {
   const format = (value: Setting): string => (typeof value === "object" ? JSON.stringify(value) : String(value));
   const change = causes.find((cause) => cause.key === key && cause.before !== null && cause.after !== null);
-  const values =
-    change === undefined || key === "network.subnets"
-      ? ""
-      : ` from ${format(change.before)} to ${format(change.after)}`;
-  return `palisade:${key}: the change${values}`;
+  const subject = `palisade:${key}: the change`;
+  if (change === undefined || key === "network.subnets") return subject;
+  return `${subject} from ${format(change.before)} to ${format(change.after)}`;
 }
 
 /** Returns the effects that the changed keys declare in the schema. */
@@ -91,10 +89,11 @@ function listDeclared({ changes, after }: Comparison): readonly Effect[] {
 
 /** Returns the stack file key whose change removes a load balancer. */
 function findExposureKey(balancer: string, findChange: Comparison["findChange"]): string {
-  const isGateway = (place: 0 | 1): boolean =>
-    Object.values(GATEWAY_BALANCERS).some((names) => balancer.endsWith(`-${names[place]}`));
-  if (isGateway(1) && findChange("applications.exposure").length === 0) return "applications.secondGateway";
-  return isGateway(0) || isGateway(1) ? "applications.exposure" : "access.api.exposure";
+  const namePairs = Object.values(GATEWAY_BALANCERS);
+  const isFirstGateway = namePairs.some(([first]) => balancer.endsWith(`-${first}`));
+  const isSecondGateway = namePairs.some(([, second]) => balancer.endsWith(`-${second}`));
+  if (isSecondGateway && findChange("applications.exposure").length === 0) return "applications.secondGateway";
+  return isFirstGateway || isSecondGateway ? "applications.exposure" : "access.api.exposure";
 }
 
 /**

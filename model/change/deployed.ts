@@ -94,6 +94,7 @@ export function readDeployed(state: readonly DeployedResource[]): Deployed {
   // Only the cluster's first keys can be imported from a secrets bundle, so the keys of a rotation, whose names have
   // its number, are left out.
   const keys = own.filter(({ urn }) => urn.includes("palisade:talos:Secrets$") && !/::talos-secrets-\d/.test(urn));
+  const bundleSetting = keys.length === 0 ? "secret" : null;
   const [first] = nodes;
   const settings = defined({
     ...place,
@@ -104,19 +105,9 @@ export function readDeployed(state: readonly DeployedResource[]): Deployed {
     "talos.architecture": first?.instanceType && architectureOf(first.instanceType),
     "controlPlane.volume.sizeGiB": first && Math.max(...nodes.map(({ volumeGiB = 0 }) => volumeGiB)),
     "applications.pool": findGatewayPool(select("aws:autoscaling/group:Group")),
-    secretsBundle: documents === undefined ? undefined : keys.length === 0 ? "secret" : null,
+    secretsBundle: documents === undefined ? undefined : bundleSetting,
   });
-  const stores = [
-    ...select("LogGroups$aws:cloudwatch/logGroup:LogGroup").map((group) => describeStore(group, "name")),
-    ...select("palisade:aws:Bucket$aws:s3/bucket:Bucket").map((bucket) => describeStore(bucket, "bucket")),
-    ...select("BackupReplica$aws:kms/key:Key").map((key) => describeKey(key, "backups")),
-    ...select("Backups$aws:kms/key:Key").map((key) => describeKey(key, "volume snapshots")),
-    ...select("TalosAccess$aws:kms/key:Key").map(({ protect }) => ({
-      name: SIGNING_KEY,
-      isProtected: protect === true,
-    })),
-    ...(keys.length === 0 ? [] : [{ name: GENERATED_KEYS, isProtected: keys.some(({ protect }) => protect) }]),
-  ];
+  const stores = listDeployedStores(select, keys);
   const loadBalancers = select("aws:lb/loadBalancer:LoadBalancer").map(({ inputs, outputs }) => ({
     name: readText(inputs, "name") ?? "",
     zones: readList(inputs, "subnets").flatMap((id) => zones.get(String(id)) ?? []),
@@ -147,6 +138,25 @@ export function readDeployed(state: readonly DeployedResource[]): Deployed {
       ],
     },
   };
+}
+
+/** Returns the data stores in the state. `select` returns the environment's resources whose URN has the given type. */
+function listDeployedStores(
+  select: (types: string) => readonly DeployedResource[],
+  generatedKeys: readonly DeployedResource[],
+): Store[] {
+  const stores = [
+    ...select("LogGroups$aws:cloudwatch/logGroup:LogGroup").map((group) => describeStore(group, "name")),
+    ...select("palisade:aws:Bucket$aws:s3/bucket:Bucket").map((bucket) => describeStore(bucket, "bucket")),
+    ...select("BackupReplica$aws:kms/key:Key").map((key) => describeKey(key, "backups")),
+    ...select("Backups$aws:kms/key:Key").map((key) => describeKey(key, "volume snapshots")),
+    ...select("TalosAccess$aws:kms/key:Key").map(({ protect }) => ({
+      name: SIGNING_KEY,
+      isProtected: protect === true,
+    })),
+  ];
+  if (generatedKeys.length === 0) return stores;
+  return [...stores, { name: GENERATED_KEYS, isProtected: generatedKeys.some(({ protect }) => protect) }];
 }
 
 interface DeployedVpc {

@@ -38,8 +38,9 @@ function listPairs(before: readonly Instance[], after: readonly Instance[]): rea
  * grows from or shrinks to one node.
  */
 export function holdsNodes(before: readonly Instance[] = [], after: readonly Instance[] = []): boolean {
-  const counts = [before.length, after.length];
-  return after.some(({ isHeld }) => isHeld) || (Math.min(...counts) === 1 && Math.max(...counts) > 1);
+  const growsFromSingleNode = before.length === 1 && after.length > 1;
+  const shrinksToSingleNode = before.length > 1 && after.length === 1;
+  return after.some(({ isHeld }) => isHeld) || growsFromSingleNode || shrinksToSingleNode;
 }
 
 /** Returns which instances a change replaces, restarts, removes or defers to a later run. */
@@ -52,8 +53,8 @@ export function listSteps(
   const kept = listPairs(before, after).flatMap((pair): readonly Step[] => {
     const isReplaced = REPLACING.some((field) => differs(pair, field));
     if (!isReplaced && !differs(pair, "instanceType")) return [];
-    const action = pair.now.isHeld || holdsAll ? "deferred" : isReplaced ? "replaced" : "restarted";
-    return [{ target, name: pair.now.name, action }];
+    if (pair.now.isHeld || holdsAll) return [{ target, name: pair.now.name, action: "deferred" }];
+    return [{ target, name: pair.now.name, action: isReplaced ? "replaced" : "restarted" }];
   });
   const removed = before.filter(({ name }) => !after.some((now) => now.name === name));
   return [...kept, ...removed.map(({ name }): Step => ({ target, name, action: "removed" }))];
@@ -82,7 +83,8 @@ export function compareBastions({ before, after, findCauses }: Comparison): read
  * Returns the effects of a change on the control plane nodes, including the rejections of changes that they can't take.
  */
 export function compareControlPlane(comparison: Comparison): readonly Effect[] {
-  const [before, after] = [comparison.before.controlPlane, comparison.after.controlPlane];
+  const before = comparison.before.controlPlane;
+  const after = comparison.after.controlPlane;
   if (before === undefined || after === undefined) return [];
   const pairs = listPairs(before, after);
   if (before.length === 1 && after.length === 1) return pairs.flatMap((pair) => compareSingleNode(comparison, pair));
@@ -90,7 +92,8 @@ export function compareControlPlane(comparison: Comparison): readonly Effect[] {
   const causes = comparison.findCauses("control-plane");
   const text = describeSteps(steps, (names) => {
     if (names.length === 1) return names.join();
-    return `${names.length === before.length ? `all ${names.length} control plane nodes` : listWords(names)}, one at a time`;
+    const nodes = names.length === before.length ? `all ${names.length} control plane nodes` : listWords(names);
+    return `${nodes}, one at a time`;
   });
   const isDeleted = (name: string): boolean =>
     steps.some((step) => step.name === name && (step.action === "replaced" || step.action === "removed"));
@@ -132,27 +135,26 @@ function rejectSmallerVolume({ findChange }: Comparison, staying: readonly Pair[
  * @param fix The advice for a change that a control plane with several nodes could take.
  */
 function rejectNewDisk(comparison: Comparison, pair: Pair, fix: string): readonly Effect[] {
-  return [
-    ...comparison.findCauses("single-node").map((cause) => ({
-      kind: "rejected" as const,
+  const rejections = comparison.findCauses("single-node").map(
+    (cause): Effect => ({
+      kind: "rejected",
       key: cause.key,
       causes: [cause],
       text: "needs a new disk, and the only control plane node has the only copy of etcd",
       fix: `${fix} (${SINGLE})`,
-    })),
-    ...(differs(pair, "place") && comparison.findChange("network.vpcCidr").length === 0
-      ? [
-          {
-            kind: "rejected" as const,
-            key: "controlPlane.placement",
-            causes: comparison.findChange("controlPlane.placement"),
-            text: `moves the only control plane node from ${pair.old.place} to ${pair.now.place}`,
-            fix: NEW_ENVIRONMENT.replace("the value", "account.zones and controlPlane.placement"),
-          },
-        ]
-      : []),
-    ...rejectSmallerVolume(comparison, [pair], "or create a new environment"),
-  ];
+    }),
+  );
+  const movesWithinVpc = differs(pair, "place") && comparison.findChange("network.vpcCidr").length === 0;
+  if (movesWithinVpc) {
+    rejections.push({
+      kind: "rejected",
+      key: "controlPlane.placement",
+      causes: comparison.findChange("controlPlane.placement"),
+      text: `moves the only control plane node from ${pair.old.place} to ${pair.now.place}`,
+      fix: NEW_ENVIRONMENT.replace("the value", "account.zones and controlPlane.placement"),
+    });
+  }
+  return [...rejections, ...rejectSmallerVolume(comparison, [pair], "or create a new environment")];
 }
 
 /**

@@ -43,7 +43,8 @@ export function findNewest(releases: readonly string[], minor: number, current: 
 export function chooseStep(current: Versions, available: Available): Versions {
   const advance = (product: Product, minors: number): string | undefined =>
     findNewest(available[product], minorOf(current[product]) + minors, current[product]);
-  const [talos, kubernetes] = [advance("talos", 1), advance("kubernetes", 1)];
+  const talos = advance("talos", 1);
+  const kubernetes = advance("kubernetes", 1);
   const steps = [
     ...(talos === undefined ? [] : [{ ...current, talos }]),
     ...(kubernetes === undefined ? [] : [{ ...current, kubernetes }]),
@@ -73,7 +74,8 @@ export function readRunning({ talos, kubernetes }: ClusterStatus): Readonly<Reco
 export function listUnfinished(status: ClusterStatus, planned: Versions, environment: string): readonly string[] {
   const running = readRunning(status);
   const differences = (["talos", "kubernetes"] as const).flatMap((product) => {
-    const [version, wanted] = [running[product], planned[product]];
+    const version = running[product];
+    const wanted = planned[product];
     if (version === undefined || version === wanted) return [];
     const fix =
       byRelease(version, wanted) < 0
@@ -100,9 +102,11 @@ export function listUnfinished(status: ClusterStatus, planned: Versions, environ
  */
 export function listPointsOfNoReturn(before: Versions, after: Versions, isSingle: boolean): readonly string[] {
   const points: string[] = [];
-  const [talos, kubernetes] = [minorOf(before.talos), minorOf(before.kubernetes)];
+  const talos = minorOf(before.talos);
+  const kubernetes = minorOf(before.kubernetes);
   if (minorOf(after.talos) > talos) {
-    const [from, to] = [before, after].map((versions) => findSeries("talos", versions.talos)?.etcd);
+    const from = findSeries("talos", before.talos)?.etcd;
+    const to = findSeries("talos", after.talos)?.etcd;
     points.push(
       from === to
         ? `When the last control plane node with Talos 1.${talos} is gone, up rejects a revert.`

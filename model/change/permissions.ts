@@ -91,7 +91,8 @@ export function comparePermissions(
   before: readonly Permission[],
   after: readonly Permission[],
 ): "first" | "afterwards" | "both" | undefined {
-  const [added, removed] = [listMissing(after, before), listMissing(before, after)];
+  const added = listMissing(after, before);
+  const removed = listMissing(before, after);
   const gains = added.some(({ isDenial }) => !isDenial) || removed.some(({ isDenial }) => isDenial);
   const loses = removed.some(({ isDenial }) => !isDenial) || added.some(({ isDenial }) => isDenial);
   if (gains) return loses ? "both" : "first";
@@ -100,11 +101,14 @@ export function comparePermissions(
 
 /** Returns the statements of `wanted` that the statements of `present` don't fully cover. */
 function listMissing(wanted: readonly Permission[], present: readonly Permission[]): readonly Permission[] {
-  const [scopes, shapes] = [grouped(present, ({ scope }) => scope), grouped(present, ({ shape }) => shape)];
+  const scopes = grouped(present, ({ scope }) => scope);
+  const shapes = grouped(present, ({ shape }) => shape);
   return wanted.filter(({ scope, shape, values = {}, actions, resources }) => {
     const hasAllValues = (other: Permission): boolean =>
       Object.entries(values).every(([key, list]) => list.every((value) => other.values?.[key]?.includes(value)));
-    const wider = [...(scopes.get(scope) ?? []), ...((shape && shapes.get(shape)?.filter(hasAllValues)) || [])];
+    const sameScope = scopes.get(scope) ?? [];
+    const sameShape: readonly Permission[] = shape ? (shapes.get(shape) ?? []) : [];
+    const wider = [...sameScope, ...sameShape.filter(hasAllValues)];
     return resources.some((resource) => {
       const covered = new Set(wider.filter((one) => one.resources.includes(resource)).flatMap((one) => one.actions));
       return actions.some((action) => !covered.has(action));

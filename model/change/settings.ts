@@ -42,12 +42,13 @@ export function nameImage(image: StackConfig["talos"]["image"]): string {
 export function listSettings(config: StackConfig, plan: Plan, secrets: Readonly<Record<string, string>>): Settings {
   const settings: Record<string, Setting> = {};
   const resolved = resolveDefaults(config, plan);
-  for (const [path, entries] of Object.entries(NAMED_BY).map(([list]) => [list, readPath(resolved, list)] as const)) {
+  for (const [path, nameKey] of Object.entries(NAMED_BY)) {
+    const entries = readPath(resolved, path);
     for (const entry of Array.isArray(entries) ? entries : []) {
-      const name = `${path}[${String(readPath(entry, NAMED_BY[path] ?? ""))}]`;
+      const name = `${path}[${String(readPath(entry, nameKey))}]`;
       settings[name] = true;
       for (const key of Object.keys(KEY_EFFECTS).filter((one) => one.startsWith(`${path}[].`))) {
-        const below = key.slice(path.length + 3);
+        const below = key.slice(`${path}[].`.length);
         settings[`${name}.${below}`] = normalize(key, readPath(entry, below));
       }
     }
@@ -166,10 +167,15 @@ function sortKeys(value: unknown): Setting {
  * change.
  */
 export function listChanges(before: Settings, after: Settings): readonly SettingChange[] {
-  const read = (side: Settings, key: string): Setting | undefined =>
-    key in side ? side[key] : side[key.replace(/\[[^\]]+\]$/, "[]")] && null;
+  const read = (side: Settings, key: string): Setting | undefined => {
+    if (key in side) return side[key];
+    // A missing list entry is absent (null) if its list has a marker, and otherwise unknown (undefined).
+    const listMarker = side[key.replace(/\[[^\]]+\]$/, "[]")];
+    return listMarker && null;
+  };
   const changes = [...new Set([...Object.keys(after), ...Object.keys(before)])].flatMap((key) => {
-    const [old, now] = [read(before, key), read(after, key)];
+    const old = read(before, key);
+    const now = read(after, key);
     if (old === undefined || now === undefined || JSON.stringify(old) === JSON.stringify(now)) return [];
     return [{ key, before: old, after: now }];
   });

@@ -17,7 +17,8 @@ export function compareSubnets({ before, after, findChange }: Comparison): reado
   const key = "network.subnets";
   const [change] = findChange(key);
   if (change === undefined || findChange("network.vpcId").length > 0) return [];
-  const [old, now] = [toWords(change.before), toWords(change.after)];
+  const old = toWords(change.before);
+  const now = toWords(change.after);
   const used = [before, after].flatMap(({ settings }) => toWords(settings["account.zones"]));
   const changed = [...old.filter((one) => !now.includes(one)), ...now.filter((one) => !old.includes(one))];
   const zones = changed

@@ -13,7 +13,8 @@ interface Pair {
 
 /** Returns the effects of a change on workers: the nodes that it replaces, and the capacity that it removes. */
 export function compareWorkers(comparison: Comparison): readonly Effect[] {
-  const [before, after] = [comparison.before.groups, comparison.after.groups];
+  const before = comparison.before.groups;
+  const after = comparison.after.groups;
   if (before === undefined || after === undefined) return [];
   const current = new Map(after.map((group) => [group.name, group]));
   const pairs = before.map((old) => ({ old, now: current.get(old.name) }));
