@@ -1,24 +1,29 @@
 /**
- * What policies can't see of a network that others manage. Such a policy still fails for what the stack shows, but it
- * never counts as passed.
+ * Lists what the policies have to assume about a network that another team manages. A policy that depends on an
+ * assumption still fails for what the stack shows, but never counts as passed.
  */
 
 import { spellCommand } from "./spelling";
 import { type PolicyFacts, policyFactsOf } from "./stack/environment";
 import type { StackView } from "./stack/stack";
 
+/** A statement about an externally managed network that policies rely on, but cannot check in the stack. */
 export interface Assumption {
-  /** A sentence without a full stop. */
+  /** The assumption, as a sentence without a full stop. */
   readonly text: string;
-  /** Names of the policies that depend on it. */
+  /** The names of the policies that depend on the assumption. */
   readonly policies: readonly string[];
-  /** Who can confirm it: `palisade doctor`, or only the owner of the network. */
+  /** Who can confirm the assumption: the `doctor` command, or only the owner of the network. */
   readonly checkedBy: "doctor" | "owner";
 }
 
 const MATRIX = "reachability-must-equal-the-port-matrix";
 const ENDPOINTS = "services-must-be-reached-by-endpoints";
 
+/**
+ * Returns the assumptions of a stack that uses an existing VPC or egress through a transit gateway. Other stacks have
+ * none.
+ */
 export function listAssumptions(stack: StackView): readonly Assumption[] {
   const { existingVpc, hasCentralEgress, portMatrix } = policyFactsOf(stack);
   if (existingVpc !== undefined) return listForExistingVpc(existingVpc);
@@ -75,7 +80,7 @@ function listForExistingVpc({ id, subnets }: NonNullable<PolicyFacts["existingVp
   ];
 }
 
-/** One sentence for each, without a full stop, with the way to check it. */
+/** Returns one sentence for each assumption, without a full stop, that includes how to confirm it. */
 export function describeAssumptions(assumptions: readonly Assumption[]): readonly string[] {
   return assumptions.map(
     ({ text, checkedBy }) =>

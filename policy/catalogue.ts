@@ -1,10 +1,10 @@
-/** Every rule of the pack, in the order of the checklist. */
+/** Collects every policy of the pack into one list, in the order of the checklist. */
 import type { Rule } from "./rule";
 import * as modules from "./rules";
 
 const GROUPS = ["INF", "CRT", "ACC", "K8S", "MON", "BCK", "CMP"];
 
-/** Whatever is exported beside the rules has no remediation. */
+/** Distinguishes policy definitions from the other exports of their modules, such as helpers and constants. */
 function isRule(value: unknown): value is Rule {
   return typeof value === "object" && value !== null && "judge" in value && "remediation" in value;
 }
@@ -13,6 +13,7 @@ function placeOf({ id, name }: Rule): string {
   return `${GROUPS.indexOf(id.slice(0, 3))} ${id} ${name}`;
 }
 
+/** Every policy of the pack, sorted by checklist item and then by name. */
 export const RULES: readonly Rule[] = Object.values<unknown>(modules)
   .filter(isRule)
   .sort((a, b) => (placeOf(a) < placeOf(b) ? -1 : 1));

@@ -1,16 +1,19 @@
-/** Which of a team's resource types the policies were not written for. A result names them, so that a pass claims no more than was checked. */
+/**
+ * Finds the types among a team's own resources for which no specific policy exists. Results list these types, so that a
+ * pass claims no more than was checked.
+ */
 import { groupOf, isKind, kubernetesObjects, podOf } from "./kubernetes/kubernetes-objects";
 import { isFromStackFile } from "./stack/origin";
 import type { StackView } from "./stack/stack";
 
 export interface UncoveredTypes {
-  /** Types of other providers, which are only searched for secrets. */
+  /** The types of other providers, whose resources are only searched for secrets. */
   readonly types: readonly string[];
-  /** AWS and Kubernetes types to which only the general policies apply. */
+  /** The AWS and Kubernetes types to which only the general policies apply. */
   readonly generalChecksOnly: readonly string[];
 }
 
-/** AWS types with policies about their own settings, by module of the provider. */
+/** The AWS types that have policies about their own settings, by module of the provider. */
 const COVERED_AWS: Readonly<Record<string, string>> = {
   autoscaling: "attachment group",
   cloudtrail: "trail",
@@ -36,7 +39,7 @@ const COVERED = new Set(
   Object.entries(COVERED_AWS).flatMap(([module, names]) => names.split(/\s+/).map((name) => `${module}/${name}`)),
 );
 
-/** Beside these, every kind with a pod template is covered. */
+/** The Kubernetes kinds that have policies of their own. Every kind with a pod template is covered as well. */
 const COVERED_KINDS = [
   ..."ConfigMap LimitRange Namespace ResourceQuota Secret Service ServiceAccount".split(" ").map((kind) => `/${kind}`),
   ..."ClusterRole ClusterRoleBinding Role RoleBinding".split(" ").map((kind) => `rbac.authorization.k8s.io/${kind}`),
@@ -45,9 +48,10 @@ const COVERED_KINDS = [
   "networking.k8s.io/NetworkPolicy",
 ];
 
-/** The providers with policies, and those whose resources exist only in the state. */
+/** Matches the types of providers that have policies, and of providers whose resources exist only in the state. */
 const KNOWN_PROVIDERS = /^(?:aws|kubernetes|palisade|pulumi|random|tls):/;
 
+/** Returns the types of the team's own resources and Kubernetes objects that have no specific policy. */
 export function findUncoveredTypes(stack: StackView): UncoveredTypes {
   const resources = stack.resources.filter(({ urn }) => !isFromStackFile(urn));
   const aws = resources.filter(({ type }) => type.startsWith("aws:") && !COVERED.has(type.split(":")[1] ?? ""));
@@ -68,7 +72,7 @@ function sortUnique(names: readonly string[]): readonly string[] {
   return [...new Set(names)].sort();
 }
 
-/** Sentences for every form of the result. `list` may shorten a list. */
+/** Returns the sentences that name the uncovered types, for every output format. `formatList` may shorten a list. */
 export function describeUncoveredTypes(
   { types, generalChecksOnly }: UncoveredTypes,
   list: (names: readonly string[]) => string = (names) => names.join(", "),

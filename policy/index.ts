@@ -1,6 +1,9 @@
-/** The pack of this repository, as the Pulumi engine starts it. A team's own folder has the same line: docs/guides/getting-started.md. */
+/**
+ * The entry point through which the Pulumi engine starts this repository's policy pack. A team's own `policy/` folder
+ * makes the same call (docs/guides/getting-started.md).
+ */
 import { join } from "node:path";
 import { startPolicyPack } from "./start";
 
-/** Beside the compiled JavaScript's folder. */
+/** The pack's settings are in `policy/`, the parent of the folder with the compiled JavaScript. */
 startPolicyPack(join(__dirname, ".."));

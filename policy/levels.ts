@@ -1,6 +1,7 @@
 /**
- * How strictly each policy holds in one environment: CrossGuard's own configuration (`--policy-pack-config`), which the preview and the gate read as
- * the engine does. The engine ignores unknown names, and lowers critical policies too. Here both are errors.
+ * Reads the enforcement level of each policy in one environment. The files are CrossGuard's own configuration
+ * (`--policy-pack-config`), which the offline preview and the gate read as the engine does. The engine ignores unknown
+ * policy names, and also lowers critical policies. Palisade rejects both.
  */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -10,39 +11,53 @@ import { spellDocs } from "./spelling";
 import { isObject, parseJson } from "./stack/value";
 import { NO_SUPPRESSIONS, suppressionRule } from "./suppressions";
 
-/** Below the folder that holds the team's stack files: one file for each environment. */
+/** The folder with one file of enforcement levels for each environment, relative to the folder of the stack files. */
 export const LEVELS_FOLDER = "policy/config";
 
 const LEVELS = ["advisory", "mandatory", "remediate", "disabled"] as const;
-/** `remediate`: inputs are corrected first, and what is still wrong then fails as under `mandatory`. */
+/**
+ * A CrossGuard enforcement level. With `remediate`, a resource's inputs are corrected first, and whatever is still
+ * wrong fails as with `mandatory`.
+ */
 export type Level = (typeof LEVELS)[number];
 
+/** The enforcement levels that an environment's file sets. */
 export interface Levels {
-  /** Of every policy that is not named. */
+  /** The level of every policy that has no entry in `policies`. */
   readonly all?: Level;
   readonly policies: ReadonlyMap<string, Level>;
 }
 
-/** Every policy at the level of its rule. */
+/** Levels that override nothing, so that every policy keeps the level of its definition. */
 export const OWN_LEVELS: Levels = { policies: new Map() };
 
+/** Returns the level of a policy in an environment: its own entry, else `all`, else the level of its definition. */
 export function levelOf({ all, policies }: Levels, { name, level }: Pick<RuleFacts, "name" | "level">): Level {
   return policies.get(name) ?? all ?? level;
 }
 
-/** Less strict than the rule itself: it stops nothing, or is not checked at all. */
+/**
+ * Returns whether a level is less strict than the policy's definition: the policy is disabled, or is mandatory by
+ * definition but only advisory here.
+ */
 export function isLowered({ level: own }: Pick<RuleFacts, "level">, level: Level): boolean {
   return level === "disabled" || (own === "mandatory" && level === "advisory");
 }
 
-/** A policy that is newer than the pin only warns, unless the levels name it or lower it. `all` doesn't raise it. */
+/**
+ * Returns whether a policy only warns because it is newer than the stack's requirements pin. A policy that the levels
+ * name or lower is not deferred. A stricter level for `all` doesn't end the deferral.
+ */
 export function isDeferred(rule: RuleFacts, pin: RequirementsVersion, levels: Levels): boolean {
   return !isEnforced(rule.since, pin) && !levels.policies.has(rule.name) && !isLowered(rule, levelOf(levels, rule));
 }
 
 export type LevelsOrProblems = Levels | { readonly problems: readonly string[] };
 
-/** Of an environment, from a folder like `policy/config`; without a file every policy is at the level of its rule. Problems name the file. */
+/**
+ * Reads the enforcement levels of an environment from a folder such as `policy/config`. If the environment has no file,
+ * every policy keeps the level of its definition. Each problem begins with the file's name.
+ */
 export function levelsIn(
   folder: string,
   environment: string,
@@ -50,7 +65,7 @@ export function levelsIn(
   pin = DEFAULT_PIN,
 ): LevelsOrProblems {
   const name = `${environment}.json`;
-  // By the list of the folder: an exported state may give its stack any name.
+  // The file is looked up in the folder's listing, not by path, because an exported state may give its stack any name.
   if (!existsSync(folder) || !readdirSync(folder).includes(name)) return OWN_LEVELS;
   const read = readLevels(readFileSync(join(folder, name), "utf8"), rules, pin);
   return "problems" in read
@@ -58,7 +73,10 @@ export function levelsIn(
     : read;
 }
 
-/** Problems of every file in the folder: the engine tells a pack neither which file it uses nor what is wrong with it. */
+/**
+ * Returns the problems of every levels file in the folder. All files are validated because the engine passes a pack
+ * neither the name of the file in use nor that file's errors.
+ */
 export function problemsIn(folder: string, rules: readonly Rule[]): readonly string[] {
   const names = existsSync(folder) ? readdirSync(folder).filter((name) => name.endsWith(".json")) : [];
   return names.sort().flatMap((name) => {
@@ -68,10 +86,12 @@ export function problemsIn(folder: string, rules: readonly Rule[]): readonly str
 }
 
 /**
+ * Parses and validates the text of an enforcement levels file.
+ *
  * @param text `{"<policy>": "<level>" | {"enforcementLevel": "<level>"}, "all": ...}` in JSON.
- * @param rules all that there are.
- * @param pin `all` may lower a critical policy that is newer.
- * @returns the levels, or every problem: what is wrong, the value that was given, what to do.
+ * @param definitions All policies of the pack.
+ * @param pin The stack's requirements pin. `all` may lower a critical policy that is newer than the pin.
+ * @returns The levels, or every problem, with what is wrong, the given value and what to do.
  */
 export function readLevels(text: string, rules: readonly Rule[], pin = DEFAULT_PIN): LevelsOrProblems {
   const json = parseJson(text);
@@ -81,7 +101,7 @@ export function readLevels(text: string, rules: readonly Rule[], pin = DEFAULT_P
   const policies = new Map<string, Level>();
   const problems: string[] = [];
   for (const [name, given] of Object.entries(json)) {
-    // Our policies take no other setting: another key is a mistake.
+    // Palisade's policies have no setting but `enforcementLevel`, so an object with any other key is a mistake.
     const stated = isObject(given) && Object.keys(given).length === 1 ? given["enforcementLevel"] : given;
     const level = LEVELS.find((one) => one === stated);
     const rule = known.get(name);

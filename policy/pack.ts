@@ -1,4 +1,4 @@
-/** The rules as CrossGuard policies: what `--policy-pack policy` runs in the engine. */
+/** Converts Palisade's policy definitions to the CrossGuard policies that `--policy-pack policy` runs in the engine. */
 import type {
   Policies,
   ReportViolation,
@@ -23,17 +23,22 @@ import { findStackFileAdvice } from "./stack-file-advice";
 import { NO_SUPPRESSIONS, type Suppressions, suppressionOf, suppressionRule } from "./suppressions";
 
 /**
- * Inputs by URN. The engine gives stack policies only outputs, but first sends each resource's inputs to the resource
- * policies of the same process. Some of those are critical, so they cannot all be disabled.
+ * The inputs of each resource, by URN. The engine gives stack policies only outputs, but first sends each resource's
+ * inputs to the resource policies of the same process. Some resource policies are critical, so they cannot all be
+ * disabled, and the inputs always arrive.
  */
 type SeenInputs = Map<string, ResourceValidationArgs["props"]>;
 
 const NO_COSTS = `No costs: ${spellCommand("preview")} estimates them`;
 
 /**
- * `suppressions`: what somebody has accepted is no violation; the file that says so is a policy of its own. `notify` gets
- * warnings, and what was not evaluated. That is no violation, because a level such as `"all": "mandatory"` would turn it into a failure.
- * For the same reason it gets the findings of policies that are newer than the pin. `loadLevels` may throw.
+ * Converts policy definitions to CrossGuard policies.
+ *
+ * @param suppressions A suppressed finding is not reported as a violation. One more policy validates the suppressions
+ * file.
+ * @param notify Receives warnings, what was not evaluated, and the findings of policies that are newer than the pin.
+ * These aren't reported as violations, because a level such as `"all": "mandatory"` would turn them into failures.
+ * @param loadLevels Returns the enforcement levels of an environment. It may throw.
  */
 export function policiesOf(
   rules: readonly Rule[],
@@ -96,6 +101,7 @@ export function policiesOf(
   });
 }
 
+/** Returns a reporter that prints a policy's violations as warnings, for a policy that is newer than the pin. */
 function warnOf({ id, name, since }: Rule, notify: (notice: string) => void): ReportViolation {
   return (message, urn = "") =>
     notify(
@@ -103,7 +109,10 @@ function warnOf({ id, name, since }: Rule, notify: (notice: string) => void): Re
     );
 }
 
-/** The engine replaces all properties with the returned ones. Nothing means no change. */
+/**
+ * Creates the CrossGuard remediation of a policy. The engine replaces all properties of the resource with those that
+ * the remediation returns, and changes nothing if it returns undefined.
+ */
 function remediation(rule: Rule, suppressions: Suppressions): ResourceRemediation {
   return (args) => {
     const changes = changesOf(rule, viewOf(args, {}), suppressions);
@@ -114,8 +123,9 @@ function remediation(rule: Rule, suppressions: Suppressions): ResourceRemediatio
 }
 
 /**
- * One view for all policies of a request: the SDK unpacks every resource anew for each of them, and gives them no sign of their own. It asks each policy
- * once, one after the other, so a policy that asks again belongs to the next request.
+ * Returns a function that builds one stack view for each request of the engine, and shares it among all policies. The
+ * SDK deserializes every resource again for each policy, and doesn't identify the request. It calls each policy once,
+ * in sequence, so a second call from the same policy marks the start of the next request.
  */
 function viewsByRequest(
   inputs: SeenInputs,
@@ -134,7 +144,10 @@ function viewsByRequest(
   };
 }
 
-/** An undecided mandatory rule is a violation like any other: the SDK's own answer would be a remark and a pass. */
+/**
+ * Reports each failed or undecided result that isn't suppressed as a violation. An undecided result must be a violation
+ * too, because the SDK by itself would only print a remark and let the resource pass.
+ */
 function report(
   { id, name: policy, severity }: RuleFacts,
   judgements: readonly Judgement[],
@@ -145,7 +158,8 @@ function report(
   for (const { urn, outcome, message, digest } of judgements) {
     const finding = { id, policy, urn, digest, severity, message: outcome === "fail" ? message : undefined };
     if (suppressionOf(suppressions, finding, stack) !== undefined) continue;
-    // A policy has one remediation for all resources, so this one goes into the message.
+    // CrossGuard has one remediation text for all resources of a policy, so the advice for this resource goes into the
+    // message.
     const advice = findStackFileAdvice(policy, urn);
     const text = advice === undefined ? message : `${message}\n${advice}`;
     if (outcome === "fail") reportViolation(text, urn);
@@ -169,8 +183,9 @@ function viewOf(
 }
 
 /**
- * A resource that the program has dropped, but `--target` keeps, has no `inputs`. One that is only read never gets here
- * (`news` and `reads` in the engine's step_executor.go).
+ * Builds the view of a resource for stack policies, from its outputs and inputs. `inputs` is undefined for a resource
+ * that the program has dropped but `--target` keeps. A resource that is only read never gets here (see `news` and
+ * `reads` in the engine's step_executor.go).
  */
 function outputsOf(resource: StackValidationArgs["resources"][number], inputs: object | undefined): ResourceView {
   const dependencies = Object.fromEntries(

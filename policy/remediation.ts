@@ -1,20 +1,22 @@
 /**
- * What a rule corrects at the level `remediate`, before a resource is made. A rule names the properties that get a value; everything else stays what it
- * was, unknown values, secrets and files included.
+ * Computes and applies the corrections of a policy at the enforcement level `remediate`, before a resource is created.
+ * A policy names the properties to set. All other properties stay unchanged, including unknown values, secrets and
+ * files.
  */
 import { type Change, guarded, type Rule } from "./rule";
 import { type ResourceView, StackView } from "./stack/stack";
 import { at, isHidden, isObject, type Value } from "./stack/value";
 import { type Suppressions, suppressionOf } from "./suppressions";
 
-/** Signature of archives in a state, and the field by which the SDK knows them. */
+/** The key and value that mark an archive in a Pulumi state, and the field that marks an archive in the SDK. */
 const SIGNATURE = "4dabf18193072939515e22adb298388d";
 const ARCHIVE = "0def7320c3a5731c473e5ecbe6d01bc7";
 const ARCHIVE_FIELD = "__pulumiArchive";
 
 /**
- * Corrections for a resource that fails the rule. None if the finding is accepted or the rule cannot correct it. After an error inside nothing
- * changes, and the judgement that follows reports the problem.
+ * Returns the changes that correct a resource which doesn't pass the policy. Returns none if the finding is suppressed,
+ * or if the policy cannot correct it. If the policy's `remediate` throws, nothing changes, and the evaluation that
+ * follows reports the problem.
  */
 export function changesOf(rule: Rule, resource: ResourceView, suppressions: Suppressions): readonly Change[] {
   const changes = wantedOf(rule, resource).filter(({ path, value }) => {
@@ -29,6 +31,7 @@ export function changesOf(rule: Rule, resource: ResourceView, suppressions: Supp
   return isWrong ? changes : [];
 }
 
+/** Returns the changes that the policy proposes for a resource, whether or not the resource needs them. */
 function wantedOf(rule: Rule, resource: ResourceView): readonly Change[] {
   if (rule.scope === "resource" && rule.types !== undefined && !rule.types.includes(resource.type)) return [];
   try {
@@ -38,7 +41,10 @@ function wantedOf(rule: Rule, resource: ResourceView): readonly Change[] {
   }
 }
 
-/** The SDK gives an archive of single files back as a list of their names: such a resource is left alone. */
+/**
+ * Returns whether a value contains an archive of individual assets. A resource with one is not remediated, because the
+ * SDK would return the archive as a list of file names.
+ */
 function holdsArchive(value: Value): boolean {
   if (Array.isArray(value)) return (value as readonly Value[]).some(holdsArchive);
   if (!isObject(value)) return false;
@@ -46,7 +52,10 @@ function holdsArchive(value: Value): boolean {
   return Object.values(value).some(holdsArchive);
 }
 
-/** Changes what the SDK hands to a remediation, which throws where an unknown value is read and keeps a secret one where it is written. */
+/**
+ * Writes changes into the properties that the SDK passes to a remediation. That object throws when an unknown value is
+ * read, and keeps a secret property secret when it is written.
+ */
 export function writeChanges(props: Record<string, unknown>, changes: readonly Change[]): void {
   for (const { path, value } of changes) {
     let here = props;

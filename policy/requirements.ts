@@ -1,9 +1,13 @@
-/** The versions of Palisade's requirements. The pack cannot import `config/schema/requirements.ts`, so it has a copy. */
+/**
+ * The versions of Palisade's requirements. The pack cannot import `config/schema/requirements.ts`, so this file is a
+ * copy.
+ */
 
-/** Oldest first. A released version never gets another policy. */
+/** The versions that a stack file can pin, oldest first. A released version never gets another policy. */
 export const REQUIREMENTS_VERSIONS = ["0.2.0", "0.3.0", "0.4.0", "0.5.0"] as const;
 export type RequirementsVersion = (typeof REQUIREMENTS_VERSIONS)[number];
 
+/** The requirements version of a stack that pins none. */
 export const DEFAULT_PIN: RequirementsVersion = "0.2.0";
 export const NEWEST_PIN: RequirementsVersion = "0.5.0";
 

@@ -1,58 +1,77 @@
-/** What a rule is: one checklist item, judged on resources, with three outcomes for each resource that it looks at. */
+/**
+ * Defines what a policy is, and the functions with which policies are written. A policy belongs to one checklist item,
+ * and gives each resource that it evaluates one of three outcomes.
+ */
 import type { RequirementsVersion } from "./requirements";
 import type { Path, ResourceView, StackView } from "./stack/stack";
 import { at, isHidden, type Known, UNKNOWN, type Value } from "./stack/value";
 
-/** `inconclusive`: a value that decides is not known, or the rule itself failed. On a mandatory rule it counts as a failure. */
+/**
+ * The outcome of a policy for one resource. `inconclusive` (undecided) means that a deciding value is unknown, or that
+ * the policy itself threw an error. For a mandatory policy, it counts as a failure.
+ */
 export type Outcome = "pass" | "fail" | "inconclusive";
 
-/** What a rule says of one resource. Messages never hold a property's value: the policy SDK hands secrets over in plain text. */
+/**
+ * The result of a policy for one resource. A message must never contain a property's value, because the policy SDK
+ * passes secrets to policies in plain text.
+ */
 export interface Judgement {
   readonly urn: string;
   readonly outcome: Outcome;
-  /** Lower case, without a full stop: what is wrong and what is allowed. Empty for a pass. */
+  /** What is wrong and what is allowed, in lower case and without a full stop. It is empty for a pass. */
   readonly message: string;
   /** Identifies what could not be checked. Only a suppression with the same digest accepts the finding. */
   readonly digest?: string | undefined;
 }
 
+/** A value that a remediation writes to one property of a resource. */
 export interface Change {
-  /** Keys and indexes from the properties down. Missing objects on the way are created. */
+  /** The keys and indexes that lead to the property. Missing objects along the path are created. */
   readonly path: readonly [string, ...(string | number)[]];
-  /** Never one of the resource's own values, which could be a secret. */
+  /** The new value. It must not be copied from the resource, whose values could be secrets. */
   readonly value: string | number | boolean;
 }
 
+/** Everything that defines a policy, apart from its scope and its evaluation. */
 export interface RuleFacts {
-  /** Item of the pre-production checklist, e.g. "INF-03". */
+  /** The ID of the policy's item in the pre-production checklist, such as "INF-03". */
   readonly id: `${"INF" | "CRT" | "ACC" | "K8S" | "MON" | "BCK" | "CMP"}-${number}`;
-  /** Name of the CrossGuard policy: "<noun>-must-…"; unique, and never changed once published. */
+  /** The name of the CrossGuard policy, "<noun>-must-…". It is unique, and never changes once it is published. */
   readonly name: string;
-  /** The release that added the policy. Under an older pin it only warns. */
+  /** The release that added the policy. If a stack pins older requirements, the policy only warns. */
   readonly since: RequirementsVersion;
   readonly statement: string;
   readonly severity: "low" | "medium" | "high" | "critical";
   readonly level: "mandatory" | "advisory";
-  /** Controls of other catalogues that ask for the same: AWS Foundational Security Best Practices (FSBP) by id, CIS by title. */
+  /**
+   * The controls of other standards that have the same requirement. AWS Foundational Security Best Practices (FSBP) are
+   * named by ID, and CIS controls by title.
+   */
   readonly references: readonly string[];
   readonly remediation: string;
-  /** Applies to every stack: that it passes does not show that anything of the stack was judged. */
+  /**
+   * Marks a policy that applies to every stack. Its pass therefore doesn't show that the stack had anything to
+   * evaluate.
+   */
   readonly needsNoSubject?: true;
   /**
-   * What would make a resource pass: only what has one right value, loses nothing and replaces no resource. Used only at the level `remediate`, on
-   * resources that do not pass by themselves.
+   * Returns the property changes that would make a resource pass. A change must have only one right value, lose no data
+   * and replace no resource. It is applied only at the enforcement level `remediate`, and only to resources that don't
+   * already pass.
    */
   readonly remediate?: (resource: ResourceView) => readonly Change[];
 }
 
-/** Looks at one resource's inputs, so that `pulumi up` stops before the resource is made. */
+/** A policy that evaluates the inputs of one resource, so that `pulumi up` stops before the resource is created. */
 export interface ResourceRule extends RuleFacts {
   readonly scope: "resource";
-  /** Types that the rule looks at; undefined: every type. */
+  /** The resource types that the policy evaluates. Undefined means every type. */
   readonly types?: readonly string[];
   judge(resource: ResourceView): readonly Judgement[];
 }
 
+/** A policy that evaluates all resources of a stack together. */
 export interface StackRule extends RuleFacts {
   readonly scope: "stack";
   judge(stack: StackView): readonly Judgement[];
@@ -60,50 +79,68 @@ export interface StackRule extends RuleFacts {
 
 export type Rule = ResourceRule | StackRule;
 
-/** Most rules are mandatory, and most have no counterpart in another catalogue. */
+/**
+ * A policy's metadata as its author writes it. `level` and `references` are optional, because most policies are
+ * mandatory, and most have no counterpart in another standard.
+ */
 export type GivenFacts = Omit<RuleFacts, "level" | "references"> & Partial<Pick<RuleFacts, "level" | "references">>;
 
+/** Defines a policy that evaluates a whole stack. It is mandatory unless `level` is set. */
 export function stackRule(rule: GivenFacts & Pick<StackRule, "judge">): StackRule {
   const judge = (stack: StackView) => rule.judge(stack).map((judgement) => attachToStack(stack, judgement));
   return { level: "mandatory", references: [], ...rule, judge, scope: "stack" };
 }
 
-/** The engine takes findings only for resources of the stack, which the parts of an existing VPC are not. */
+/**
+ * Moves a result about a part of an existing VPC to that part's parent, the environment's component. The engine accepts
+ * findings only for resources of the stack, and the parts of an existing VPC are not among them.
+ */
 function attachToStack(stack: StackView, judgement: Judgement): Judgement {
   const part = stack.existing.find(({ urn }) => urn === judgement.urn);
   if (part?.parent === undefined) return judgement;
   return { ...judgement, urn: part.parent, message: judgement.message && `${part.name} ${judgement.message}` };
 }
 
+/** The arguments of a policy that checks one resource at a time. `Rest` are the further parameters of `check`. */
 interface Given<Rest extends readonly unknown[]> extends GivenFacts {
   readonly types: readonly string[];
-  /** Of one resource of these types; nothing where the rule does not apply to it. */
+  /** Checks one resource of `types`. Returns undefined if the policy doesn't apply to that resource. */
   readonly check: (resource: ResourceView, ...rest: Rest) => readonly Check[] | undefined;
 }
 
+/** Defines a policy that checks the inputs of each resource of `types`, or of every resource if `types` is omitted. */
 export function resourceRule({ types, check, ...facts }: Omit<Given<[]>, "types"> & Partial<Given<[]>>): ResourceRule {
   const judge = (resource: ResourceView) => judgedIf(resource, check(resource));
   return { level: "mandatory", references: [], ...facts, scope: "resource", ...(types && { types }), judge };
 }
 
-/** The same for a rule that has to see the other resources, or what a resource was given by AWS. */
+/**
+ * Defines a stack policy that checks each resource of `types`, except the parts of an existing VPC. Use it instead of
+ * `defineResourcePolicy` if the check needs other resources, or the outputs that AWS assigns.
+ */
 export function eachRule({ types, check, ...facts }: Given<[stack: StackView]>): StackRule {
   const judge = (stack: StackView) =>
     stack.ofType(...types).flatMap((one) => (one.isExisting ? [] : judgedIf(one, check(one, stack))));
   return stackRule({ ...facts, judge });
 }
 
+/** Converts checks to the results of a resource. Returns no results if the resource or the checks are undefined. */
 export function judgedIf(on: ResourceView | undefined, checks: readonly Check[] | undefined): readonly Judgement[] {
   return on === undefined || checks === undefined ? [] : judged(on.urn, checks);
 }
 
+/** Checks each resource, and returns all results. A resource for which `check` returns undefined gets no result. */
 export function judgeEach(resources: readonly ResourceView[], check: Given<[]>["check"]): readonly Judgement[] {
   return resources.flatMap((one) => judgedIf(one, check(one)));
 }
 
+/** The outcome and message of one check, before it is attributed to a resource. */
 export type Check = Omit<Judgement, "urn">;
 
-/** One resource's judgements from several checks: everything that is wrong or undecided, or one pass. */
+/**
+ * Converts the checks of one resource to its results: one for each distinct message of a failed or undecided check, or
+ * else a single pass.
+ */
 export function judged(urn: string, checks: readonly Check[]): readonly Judgement[] {
   const messages = new Set<string>();
   const findings = checks.filter(({ outcome, message }) => {
@@ -115,30 +152,42 @@ export function judged(urn: string, checks: readonly Check[]): readonly Judgemen
   return findings.map(({ outcome, message, digest }) => ({ urn, outcome, message, ...(digest && { digest }) }));
 }
 
-/** Of several things of which one good one is enough, the checks of the best. */
+/**
+ * Returns the checks of the best candidate, for requirements that one good candidate is enough to meet. A candidate
+ * that passes is better than an undecided one, which is better than one that fails.
+ */
 export function best(candidates: readonly (readonly Check[])[]): readonly Check[] {
   const worst = (checks: readonly Check[]) =>
     checks.some(({ outcome }) => outcome === "fail") ? 2 : checks.some(({ outcome }) => outcome !== "pass") ? 1 : 0;
   return [...candidates].sort((a, b) => worst(a) - worst(b))[0] ?? [];
 }
 
+/** The result of a check that passed. */
 export const PASS: Check = { outcome: "pass", message: "" };
 
+/** Returns the result of a check that failed. */
 export function fail(message: string): Check {
   return { outcome: "fail", message };
 }
 
+/** Returns the result of a check that could not be decided. */
 export function inconclusive(message: string): Check {
   return { outcome: "inconclusive", message };
 }
 
-/** `wrong` says what must be true. */
+/**
+ * Returns a pass if the condition is true, a failure if it is false, and an undecided result if it is unknown.
+ * `requirement` is the message, and states what must be true.
+ */
 export function must(answer: Known<boolean>, wrong: string): Check {
   if (answer === UNKNOWN) return inconclusive(`${wrong}; whether it is so is not known`);
   return answer ? PASS : fail(wrong);
 }
 
-/** Checks one property; `wanted` completes "<property> must …". */
+/**
+ * Checks one property of a resource with a predicate. The result is undecided if the value is unknown or a hidden
+ * secret. `requirement` completes the message "<property> must …".
+ */
 export function property(
   { props }: Pick<ResourceView, "props">,
   path: Path | string,
@@ -151,11 +200,14 @@ export function property(
   return holds(value) ? PASS : fail(`${keys.join(".")} must ${wanted}`);
 }
 
-/** A switch, which some properties write as a string. */
+/** Returns whether a value is `true` or "true", because some properties store a boolean as a string. */
 export const isTrue = (value: Value | undefined): boolean => value === true || value === "true";
 export const isNotTrue = (value: Value | undefined): boolean => !isTrue(value);
 
-/** Runs a rule; an error inside it makes that rule inconclusive and hides no other rule. */
+/**
+ * Runs a policy's evaluation, and turns an error into an undecided result, so that one broken policy doesn't hide the
+ * results of the others.
+ */
 export function guarded(urn: string, judge: () => readonly Judgement[]): readonly Judgement[] {
   try {
     return judge();

@@ -1,4 +1,4 @@
-/** Every module that has rules: policy/catalogue.ts takes them from here. */
+/** Re-exports every module that defines policies. policy/catalogue.ts builds the pack's list from these exports. */
 export * from "./backups/backup-storage";
 export * from "./backups/scheduled-work";
 export * from "./exposure/encryption-at-rest";

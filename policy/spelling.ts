@@ -1,26 +1,35 @@
 /**
- * Spells commands and paths of the manual so that they work where the user is: in a checkout, or in a project that has
- * installed the package. Every folder may import this file. It is here because the pack is compiled on its own.
+ * Formats commands and paths of the manual so that they work where the user is: in a checkout, or in a project that has
+ * installed the package. Every folder may import this file. It is in `policy/` because the pack is compiled on its own.
  */
 
-/** dev/package.mjs defines this for the package and for its Lambda bundle. A checkout has no such variable. */
+/**
+ * A build-time constant that dev/package.mjs defines for the npm package and its Lambda bundle. It doesn't exist in a
+ * checkout.
+ */
 declare const PALISADE_IS_PACKAGE: true | undefined;
 const IS_PACKAGE: boolean = typeof PALISADE_IS_PACKAGE !== "undefined";
 
-/** `spellCommand("up", "prod")` is `npx palisade up prod` or `npm run up -- prod`. A part may have several words. */
+/**
+ * Returns a Palisade command as the user has to type it. For example, `formatCliCommand("up", "prod")` is `npx palisade
+ * up prod` or `npm run up -- prod`. A part may have several words.
+ */
 export function spellCommand(...parts: readonly string[]): string {
   const [name, ...args] = parts.join(" ").split(" ");
-  // Only the package has init.
+  // `init` is always run with npx, because only the package has that command.
   if (IS_PACKAGE || name === "init") return ["npx palisade", name, ...args].join(" ");
   return ["npm run", name, ...(args.length === 0 ? [] : ["--", ...args])].join(" ");
 }
 
-/** For a command whose output goes to a pipe or a file, where npm would put its banner first. */
+/**
+ * Formats a command whose output goes to a pipe or a file. It adds `--silent` to `npm run`, because npm would otherwise
+ * print its banner first.
+ */
 export function spellPipedCommand(...parts: readonly string[]): string {
   return spellCommand(...parts).replace(/^npm run/, "$& --silent");
 }
 
-/** `page`: a path from Palisade's root. Returns the path from the project's folder. */
+/** Returns the path of a manual page from the user's project folder. `page` is the path from Palisade's root. */
 export function spellDocs(page: string): string {
   return IS_PACKAGE ? `node_modules/palisade/${page}` : page;
 }

@@ -1,6 +1,7 @@
 /**
- * A rule's remediation says how to change a resource. Users can't edit the resources that Palisade creates, so each rule
- * that a valid stack file can fail has a second one here, which names the key.
+ * Advice on how to fix a finding in the stack file. A policy's own remediation text describes how to change a resource,
+ * but users can't edit the resources that Palisade creates. So each policy that a valid stack file can fail has a
+ * second text here, which names the key to change.
  */
 import { RULES } from "./catalogue";
 import { spellCommand, spellDocs } from "./spelling";
@@ -14,7 +15,7 @@ const NEW_CA = `Replace that CA in palisade:secretsBundle (${spellDocs("docs/gui
 
 const PATCH = `Correct the patch in talos.patches, talos.workerPatches, controlPlane.patches or workers[].patches (${spellDocs("docs/guides/nodes.md")}).`;
 
-/** Only a patch makes Palisade's machine configurations fail these. */
+/** The policies that Palisade's machine configurations fail only because of a user's patch. */
 const PATCHED_RULES = `admission-must-keep-its-guards anonymous-requests-must-be-refused audit-log-must-be-kept
   audit-policy-must-cover-every-request authorization-must-be-by-node-and-role component-arguments-must-be-accepted
   control-plane-components-must-be-closed kernel-parameters-must-not-be-weakened kubelet-settings-must-be-hardened
@@ -22,7 +23,7 @@ const PATCHED_RULES = `admission-must-keep-its-guards anonymous-requests-must-be
   system-volumes-must-be-encrypted talos-roles-must-be-enforced unused-features-must-be-off
   workloads-must-be-isolated-from-the-host`.split(/\s+/);
 
-/** By the name of the rule. */
+/** The advice that names the stack file key to change, by policy name. */
 export const STACK_FILE_ADVICE: Readonly<Record<string, string>> = {
   ...Object.fromEntries(PATCHED_RULES.map((name) => [name, PATCH])),
   "authority-must-have-an-end": NEW_CA,
@@ -50,7 +51,7 @@ export const STACK_FILE_ADVICE: Readonly<Record<string, string>> = {
   "way-in-must-be-narrow": VPN,
 };
 
-/** By the component that creates a resource: the keys that shape it. */
+/** The stack file keys that configure a component's resources, by the component's name. */
 export const COMPONENT_KEYS: Readonly<Record<string, string>> = {
   AddOns: "palisade:addOns, palisade:applications and palisade:gitOps",
   Alarms: "palisade:logs",
@@ -79,7 +80,11 @@ export const COMPONENT_KEYS: Readonly<Record<string, string>> = {
   Workers: "palisade:workers and palisade:talos",
 };
 
-/** Without an entry, the rule's own remediation is followed by the keys. Undefined for a resource of the team's own. */
+/**
+ * Returns advice on how to fix a finding in the stack file. A policy without an entry in `STACK_FILE_ADVICE` gets its
+ * own remediation text, followed by the keys of the resource's component, if those are listed. Returns undefined
+ * otherwise, and for a resource of the team's own.
+ */
 export function findStackFileAdvice(policy: string, urn: string): string | undefined {
   if (!isFromStackFile(urn)) return undefined;
   const keys = COMPONENT_KEYS[/:Environment\$palisade:\w+:(\w+)/.exec(urn)?.[1] ?? ""];

@@ -1,6 +1,6 @@
 /**
- * A standby runs its primary's program, so it has the same findings. It therefore inherits the primary's suppressions:
- * one entry is reviewed, renewed and removed for both.
+ * Lets a standby environment inherit the suppressions of its primary. A standby runs its primary's program, so it has
+ * the same findings, and one entry can be reviewed, renewed and removed for both.
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -8,9 +8,11 @@ import { parse } from "yaml";
 import { matchesStars } from "./stack/wildcard";
 
 /**
- * Returns the entries that the project's standbys inherit, also from the primary of their primary.
+ * Returns the suppressions that the project's standbys inherit from their primaries, including the primary of a
+ * primary.
  *
- * @param project The folder of the stack files. The engine doesn't tell a policy pack its stack's configuration.
+ * @param project The folder of the stack files. They are read because the engine doesn't pass a stack's configuration
+ * to a policy pack.
  */
 export function inheritEntries<Entry extends { readonly urn: string }>(
   entries: readonly Entry[],
@@ -29,7 +31,10 @@ export function inheritEntries<Entry extends { readonly urn: string }>(
   });
 }
 
-/** Returns `standby.of` by environment. A file that can't be read is skipped: its own commands report that. */
+/**
+ * Returns the primary (`standby.of`) of each standby environment. A stack file that can't be read is skipped, because
+ * the commands for that environment report the error.
+ */
 function readPrimaries(project: string): ReadonlyMap<string, string> {
   const primaries = new Map<string, string>();
   for (const name of readdirSync(project)) {
@@ -40,7 +45,7 @@ function readPrimaries(project: string): ReadonlyMap<string, string> {
       const primary: unknown = text.includes("palisade:standby") && parse(text).config["palisade:standby"].of;
       if (typeof primary === "string") primaries.set(environment, primary);
     } catch {
-      // The file has no such section, or is not YAML.
+      // A stack file without a standby section, or with invalid YAML, is skipped.
     }
   }
   return primaries;

@@ -20,7 +20,7 @@ import { addInherited, DEPLOYED_FINDINGS, type DeployedFinding, dayOf, readSuppr
 export function startPolicyPack(folder: string): void {
   const problems = problemsIn(join(folder, "config"), RULES);
   if (problems.length > 0) {
-    // The engine waits for the port of a server; it prints this and stops before the program runs.
+    // The engine is waiting for the server's port. It prints this text instead, and stops before the program runs.
     process.stderr.write(`${problems.join("\n")}\n`);
     process.exit(1);
   }
@@ -28,9 +28,10 @@ export function startPolicyPack(folder: string): void {
   const accepted = existsSync(file) ? readFileSync(file, "utf8") : "";
   const written = readSuppressions(accepted, RULES, dayOf(new Date()), readDeployedFindings());
   const suppressions = addInherited(written, join(folder, ".."));
-  // The engine shows a pack's standard error among the stack's diagnostics.
+  // The engine shows a pack's standard error among the stack's diagnostics, so notices are written there.
   const notify = (notice: string): void => void process.stderr.write(`${notice}\n`);
-  // At the start, because a violation of one resource ends the run before the stack is evaluated.
+  // Expiry warnings are printed at the start, because a violation of one resource ends the run before the stack
+  // policies are evaluated.
   for (const warning of suppressions.expiryWarnings ?? []) notify(`warning: ${warning}`);
   new PolicyPack("palisade", {
     displayName: "Palisade pre-production checklist",
@@ -44,6 +45,7 @@ export function startPolicyPack(folder: string): void {
   });
 }
 
+/** Reads the findings of the deployed stack from the file that `up` provides. Returns undefined in other runs. */
 function readDeployedFindings(): readonly DeployedFinding[] | undefined {
   const file = process.env[DEPLOYED_FINDINGS];
   return file ? (JSON.parse(readFileSync(file, "utf8")) as readonly DeployedFinding[]) : undefined;

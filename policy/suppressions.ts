@@ -1,6 +1,7 @@
 /**
- * Findings that somebody has accepted until a day (checklist CMP-04). A suppression that is malformed or expired is a finding itself. One that
- * matches nothing gets a warning, because an upgrade that relaxes a policy must not fail the gate.
+ * Reads and applies suppressions, which accept a policy finding until an expiry date (checklist item CMP-04). A
+ * malformed or expired suppression is a finding itself. A suppression that matches nothing only causes a warning,
+ * because an upgrade that relaxes a policy must not fail the gate.
  */
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -16,59 +17,71 @@ import type { StackView } from "./stack/stack";
 import { matchesStars } from "./stack/wildcard";
 import { inheritEntries } from "./standby-suppressions";
 
-/** Below the folder that holds the team's stack files, and in every message. */
+/** The path of the suppressions file, relative to the folder of the stack files. Messages use this path too. */
 export const SUPPRESSIONS_FILE = "policy/suppressions.yaml";
 
+/** A valid entry of the suppressions file. */
 export interface Suppression {
   readonly id: RuleFacts["id"];
-  /** Name of the policy; undefined: every policy of the id. */
+  /** The name of the suppressed policy. Undefined means every policy of the checklist item `id`. */
   readonly policy?: string | undefined;
-  /** "urn:pulumi:<stack>::..."; `*` stands for any text. */
+  /** The pattern of the resources' URNs, "urn:pulumi:<stack>::...", in which `*` matches any text. */
   readonly urn: string;
-  /** Needed for a finding that has one: a Helm chart or value that was not checked. */
+  /**
+   * The digest of the finding. It is required if the finding has one, such as for a Helm chart or value that was not
+   * checked.
+   */
   readonly digest?: string | undefined;
   readonly reason: string;
   readonly owner: string;
-  /** Days in UTC, "2026-11-25"; `expires` is the last day on which it holds. */
+  /** The dates are days in UTC, such as "2026-11-25". `expires` is the last day on which the suppression applies. */
   readonly created: string;
   readonly expires?: string | undefined;
-  /** Instead of `expires`: the resource is meant to be public for good. */
+  /** Declares that the resource is meant to be public permanently. It takes the place of `expires`. */
   readonly public?: true | undefined;
-  /** Of the entry in the file, from 1. */
+  /** The line of the entry in the file, counted from 1. */
   readonly line: number;
-  /** The entry names the primary of this stack, which is a standby. */
+  /** Set on the copy of an entry that a standby stack inherits from its primary. */
   readonly inherited?: true;
-  /** Only in `up`, once the entry has expired: it accepts no finding beyond these. */
+  /** The only findings that an expired entry still suppresses. It is set only during `up`. */
   readonly deployed?: readonly DeployedFinding[];
 }
 
-/** A finding in the stack's state. A lost node that waits for its replacement has only `urn`, and stands for all of its. */
+/**
+ * A finding in the state of the deployed stack. A lost node that awaits its replacement is listed with only its `urn`,
+ * which then covers all findings of that node.
+ */
 export interface DeployedFinding {
   readonly urn: string;
   readonly policy?: string;
   readonly message?: string;
 }
 
-/** The variable with which `up` gives the pack a JSON file of the deployed findings. */
+/** The environment variable through which `up` passes the pack the path of a JSON file with the deployed findings. */
 export const DEPLOYED_FINDINGS = "PALISADE_DEPLOYED_FINDINGS";
 
-/** What is wrong with an entry of the file; `line` from 1. */
+/** An error in the suppressions file. `line` is counted from 1. */
 export interface SuppressionProblem {
   readonly line: number;
   readonly message: string;
 }
 
+/** The fields of a finding that are compared with suppressions. */
 interface Found extends PolicyFinding {
   readonly digest?: string | undefined;
   readonly severity?: RuleFacts["severity"];
-  /** Of a failure. An undecided finding has none, because a preview knows fewer values than the state. */
+  /**
+   * The message of a failure. It is omitted for an undecided finding, because a preview knows fewer values than the
+   * state.
+   */
   readonly message?: string | undefined;
 }
 
+/** The contents of the suppressions file: its valid entries, and the errors of the others. */
 export interface Suppressions {
   readonly entries: readonly Suppression[];
   readonly problems: readonly SuppressionProblem[];
-  /** About entries that expire soon, or have expired and still accept the deployed findings. */
+  /** Warnings about entries that expire soon, or that have expired and still suppress the deployed findings. */
   readonly expiryWarnings?: readonly string[];
 }
 
@@ -107,13 +120,19 @@ const declaration = entry.extend({
   expires: z.custom<undefined>(() => false, "must be left out with public").optional(),
 });
 
-/** Whether a pattern has a whole name, or a whole type: with only a few letters beside it, "*" would match resources that nobody thought of. */
+/**
+ * Returns whether a URN pattern contains a complete resource name or a complete type. A "*" with only a few letters
+ * beside it would match resources that nobody has reviewed.
+ */
 function namesResource(urn: string): boolean {
   const [type = "", name = ""] = urn.split("::").slice(1).slice(-2);
   return (name !== "" && !name.includes("*")) || /(?:^|[$*])[\w-]+:[\w./-]+:\w+$/.test(type);
 }
 
-/** Those of a folder, today. Without a file nothing is accepted. */
+/**
+ * Reads the suppressions file of a project, validates it for the day of `now`, and adds the entries that standbys
+ * inherit. If the file is missing, nothing is suppressed.
+ */
 export function suppressionsIn(
   folder: string,
   rules: readonly RuleFacts[],
@@ -125,19 +144,21 @@ export function suppressionsIn(
   return addInherited(readSuppressions(text, rules, dayOf(now), deployed), folder);
 }
 
-/** Adds the entries that standbys inherit. `project`: the folder of the stack files. */
+/** Adds the entries that standbys inherit from their primaries. `project` is the folder of the stack files. */
 export function addInherited(suppressions: Suppressions, project: string): Suppressions {
   const inherited = inheritEntries(suppressions.entries, project);
   return inherited.length === 0 ? suppressions : { ...suppressions, entries: [...suppressions.entries, ...inherited] };
 }
 
 /**
- * The entries of a file that are valid on a day, and the problems of the others. An entry with a problem suppresses nothing.
+ * Parses a suppressions file. Returns the entries that are valid on the given day, and the problems of the others. An
+ * entry with a problem suppresses nothing.
  *
- * @param text `suppressions:` and a list, in YAML; may be empty.
- * @param rules all that there are: an id or a policy that is none of them is a problem, and so is one of a critical rule.
- * @param today "YYYY-MM-DD" in UTC.
- * @param deployed only in `up`: an expired entry is then no problem, and is limited to these findings.
+ * @param text The YAML text, with a list under `suppressions:`. It may be empty.
+ * @param policies All policies of the pack. An entry that names none of them, or a critical one, has a problem.
+ * @param today The day as "YYYY-MM-DD", in UTC.
+ * @param deployed The deployed findings, which only `up` passes. An expired entry is then not a problem, but suppresses
+ * only these findings.
  */
 export function readSuppressions(
   text: string,
@@ -146,7 +167,7 @@ export function readSuppressions(
   deployed?: readonly DeployedFinding[],
 ): Suppressions {
   const lines = new LineCounter();
-  // Read as UTF-8, every second character of a UTF-16 file is a zero.
+  // A UTF-16 file that is read as UTF-8 has a NUL as every second character.
   if (text.includes("\0")) return rejectFile(1, "is not UTF-8 text: save it as UTF-8");
   const plain = text.replace(/^\ufeff/, "").replace(/\r\n?/g, "\n");
   const document = parseDocument(plain, { lineCounter: lines, schema: "core" });
@@ -163,7 +184,7 @@ export function readSuppressions(
   if (isNothing(document.contents)) return NO_SUPPRESSIONS;
   const list = isMap(document.contents) ? document.contents.get("suppressions", true) : undefined;
   const onlyKey = isMap(document.contents) && document.contents.items.length === 1;
-  // What is left when every entry is commented out.
+  // `suppressions:` has no value when every entry is commented out.
   if (onlyKey && isNothing(list)) return NO_SUPPRESSIONS;
   if (!onlyKey || !isSeq(list)) return rejectFile(1, 'must be a list under the one key "suppressions"');
   const entries: Suppression[] = [];
@@ -190,6 +211,7 @@ export function readSuppressions(
   return { entries, problems, ...(expiryWarnings.length > 0 && { expiryWarnings }) };
 }
 
+/** Returns a warning if a suppression expires within `EXPIRY_WARNING_DAYS`, or has expired. */
 function warnOfExpiry({ id, line, expires, deployed }: Suppression, today: string): readonly string[] {
   if (expires === undefined || (dayNumber(expires) ?? 0) - (dayNumber(today) ?? 0) > WARNING_DAYS) return [];
   const what =
@@ -209,7 +231,10 @@ function rejectFile(line: number, message: string): Suppressions {
   return { entries: [], problems: [{ line, message }] };
 }
 
-/** The library's messages name types. Ours say what to write, and what was given instead. `given`: the entry. */
+/**
+ * Rewords a Zod issue for the user. Zod's messages name types, while this one states what to write and what was given
+ * instead. `given` is the whole entry.
+ */
 function said({ code, path, message }: z.core.$ZodIssue, given: unknown): string {
   if (code === "unrecognized_keys") return message.charAt(0).toLowerCase() + message.slice(1);
   const [key] = path;
@@ -219,6 +244,7 @@ function said({ code, path, message }: z.core.$ZodIssue, given: unknown): string
   return `${code === "invalid_type" ? wanted : message}, got ${JSON.stringify(value)}`;
 }
 
+/** Returns the problems of an entry that matches the schema, apart from having expired. */
 function problemsOf(
   item: z.infer<typeof entry | typeof declaration>,
   rules: readonly RuleFacts[],
@@ -230,7 +256,8 @@ function problemsOf(
     ...(meant.length > 0
       ? []
       : [`id, policy: no rule is ${[item.id, item.policy].filter((part) => part !== undefined).join(" ")}`]),
-    // An entry for a whole item stays valid if the item gets a critical policy, whose findings it doesn't accept.
+    // An entry for a whole checklist item stays valid if a later release adds a critical policy to the item. It doesn't
+    // suppress that policy's findings.
     ...(meant.some(({ severity, since }) => severity === "critical" && (since === DEFAULT_PIN || meant.length === 1))
       ? [`id: ${item.id} is critical and cannot be suppressed`]
       : []),
@@ -248,18 +275,22 @@ function findExpiryProblems(item: z.infer<typeof entry>): readonly string[] {
   ];
 }
 
-/** Days since 1970; undefined for a text that is no day of the calendar. */
+/** Returns the number of days since 1970 of a "YYYY-MM-DD" text, or undefined if the text is not a calendar date. */
 function dayNumber(text: string): number | undefined {
   const time = Date.parse(`${text}T00:00:00Z`);
   if (Number.isNaN(time) || new Date(time).toISOString().slice(0, 10) !== text) return undefined;
   return time / MILLISECONDS_A_DAY;
 }
 
+/** Returns the UTC day of a date, as "YYYY-MM-DD". */
 export function dayOf(moment: Date): string {
   return moment.toISOString().slice(0, 10);
 }
 
-/** With `stack`, an entry that accepted a Helm chart before charts had digests counts too, except for a critical finding. */
+/**
+ * Returns the suppression that applies to a finding, if any. A critical finding is never suppressed. If `stack` is
+ * given, an entry that suppressed a Helm chart before charts had digests applies too.
+ */
 export function suppressionOf(suppressions: Suppressions, finding: Found, stack?: StackView): Suppression | undefined {
   if (finding.severity === "critical") return undefined;
   const entry = listEntries(suppressions, finding).find(
@@ -270,6 +301,7 @@ export function suppressionOf(suppressions: Suppressions, finding: Found, stack?
   return earlier === undefined ? undefined : listEntries(suppressions, earlier).find((one) => isInForce(one, finding));
 }
 
+/** Returns whether an entry still applies to a finding. An expired entry applies only to deployed findings. */
 function isInForce({ deployed }: Suppression, finding: Found): boolean {
   if (deployed === undefined) return true;
   return deployed.some(
@@ -279,6 +311,7 @@ function isInForce({ deployed }: Suppression, finding: Found): boolean {
   );
 }
 
+/** Returns why an entry with `public: true` cannot apply to the finding's resource, or undefined if it can. */
 function findObstacle(entry: Suppression, { policy, urn }: Found, stack: StackView | undefined): string | undefined {
   return entry.public === true && stack !== undefined ? findDeclarationObstacle(stack, policy, urn) : undefined;
 }
@@ -294,9 +327,10 @@ function listEntries({ entries }: Suppressions, finding: Found): readonly Suppre
 }
 
 /**
- * Entries for the stack that match none of its findings. An entry for several stacks (`*`) counts only where the stack has its resource.
+ * Returns the stack's suppressions that match none of its findings. An entry for several stacks (`*`) is returned only
+ * if this stack has a resource that the entry names.
  *
- * @param urns of every resource of the stack.
+ * @param urns The URNs of all resources of the stack.
  */
 export function unmatched(
   { entries }: Suppressions,
@@ -306,16 +340,21 @@ export function unmatched(
   const stack = stackOf(urns[0] ?? "");
   return entries.filter((item) => {
     const name = stackOf(item.urn);
-    // The primary may still need the entry.
+    // An inherited entry is never reported as unused, because the primary may still need it.
     if (item.inherited === true) return false;
-    // Only a refreshed state shows additions.
+    // An entry for `noUndeclaredAdditionsPolicy` is never reported as unused, because only a refreshed state has that
+    // policy's findings.
     if (item.id === additionsRule.id || !matchesStars(name, stack)) return false;
     if (name.includes("*") && !urns.some((urn) => matchesStars(item.urn, urn))) return false;
     return !findings.some((finding) => suppressionOf({ entries: [item], problems: [] }, finding) !== undefined);
   });
 }
 
-/** `findings`: of all rules. The engine evaluates each rule alone, so only the preview and the gate can tell. */
+/**
+ * Returns warnings about suppressions that match nothing, that accept Helm charts without a digest, or that declare a
+ * resource public which cannot be. `findings` must be those of all policies. The engine evaluates each policy
+ * separately, so only the offline preview and the gate can give these warnings.
+ */
 export function warnOfSuppressions(
   suppressions: Suppressions,
   stack: StackView,
@@ -344,12 +383,15 @@ export function warnOfSuppressions(
   });
 }
 
-/** "staging" of "urn:pulumi:staging::palisade::...". */
+/** Returns the stack name in a URN, such as "staging" in "urn:pulumi:staging::palisade::...". */
 function stackOf(urn: string): string {
   return urn.split(":")[2] ?? "";
 }
 
-/** What is wrong with the file, as a rule, so that every way of judging a stack reports it on the stack itself. */
+/**
+ * Creates the policy that reports the problems of the suppressions file on the stack's root resource. It is a policy so
+ * that the engine and the offline evaluation both report them.
+ */
 export function suppressionRule(suppressions: Suppressions): StackRule {
   return stackRule({
     id: "CMP-04",

@@ -1,17 +1,18 @@
-/** AWS accounts and regions that a stack is deployed to. */
+/** Determines the AWS accounts and regions that a stack is deployed to. */
 import { type Check, fail, inconclusive, PASS } from "../rule";
 import { AWS_PROVIDER } from "./aws-types";
 import { oncePerStack, type ResourceView, type StackView } from "./stack";
 import { isHidden, parseJson, properties, type Value } from "./value";
 
-/** Twelve digits: of an ARN, or of an account that is a principal itself. */
+/** Returns the 12-digit account ID in an ARN, or in a principal that is just an account ID. */
 export function accountOf(name: string): string | undefined {
   return /^(?:arn:[^:]*:[^:]*:[^:]*:)?(\d{12})(?::|$)/.exec(name)?.[1];
 }
 
 /**
- * Accounts that the providers admit; where none says so, those in the ARNs that resources were given. Empty before the first deployment of a stack
- * whose providers take whatever account the credentials belong to.
+ * Returns the IDs of the stack's AWS accounts: the providers' `allowedAccountIds`, or, if there are none, the accounts
+ * in the ARNs of its resources. The set is empty before the first deployment of a stack whose providers allow any
+ * account.
  */
 export const accountsOf = oncePerStack((stack): ReadonlySet<string> => {
   const allowed = stack.ofType(AWS_PROVIDER).flatMap((provider) => allowedAccounts(provider) ?? []);
@@ -19,7 +20,7 @@ export const accountsOf = oncePerStack((stack): ReadonlySet<string> => {
   return new Set(allowed.length > 0 ? allowed : arns.flatMap((arn) => accountOf(arn) ?? []));
 });
 
-/** Whether the account that a property names, if it does, is one of the stack's own. */
+/** Checks that the AWS account that a property names, if any, is one of the stack's own. */
 export function checkOwner(value: Value | undefined, property: string, own: ReadonlySet<string>): Check {
   const account = typeof value === "string" ? accountOf(value) : undefined;
   if (account === undefined || own.has(account)) return PASS;
@@ -28,7 +29,7 @@ export function checkOwner(value: Value | undefined, property: string, own: Read
     : fail(`${property} allows another account`);
 }
 
-/** `allowedAccountIds` of a provider; undefined where they are not known. */
+/** Returns the `allowedAccountIds` of an AWS provider, or undefined if they are not known. */
 export function allowedAccounts({ props }: ResourceView): readonly string[] | undefined {
   const ids = decoded(props["allowedAccountIds"]);
   if (isHidden(ids)) return undefined;
@@ -36,14 +37,17 @@ export function allowedAccounts({ props }: ResourceView): readonly string[] | un
   return list.some(isHidden) ? undefined : list.filter((id) => typeof id === "string");
 }
 
-/** The engine keeps a provider's inputs as JSON, unless they are texts. */
+/** Parses a provider's input that is not a plain string, because the engine stores such inputs as JSON text. */
 export function decoded(value: Value | undefined): Value | undefined {
   if (typeof value !== "string") return value;
   const parsed = parseJson(value);
   return parsed === undefined ? undefined : properties({ parsed })["parsed"];
 }
 
-/** Region of a resource: its own, that of its ARN, or that of the stack's only provider; undefined: not known. */
+/**
+ * Returns the region of a resource, from its `region` property, its ARN, or the stack's only AWS provider. Returns
+ * undefined if the region is not known.
+ */
 export function regionOf(stack: StackView, { props }: ResourceView): string | undefined {
   const { region, arn } = props;
   if (typeof region === "string" && region !== "") return region;
@@ -54,7 +58,7 @@ export function regionOf(stack: StackView, { props }: ResourceView): string | un
   return typeof own === "string" ? own : undefined;
 }
 
-/** ARNs of buckets have none. */
+/** Returns the region in an ARN, or undefined if it has none, like the ARN of an S3 bucket. */
 export function regionIn(arn: unknown): string | undefined {
   return typeof arn === "string" ? /^arn:[\w-]+:[\w-]+:([a-z0-9-]+):/.exec(arn)?.[1] : undefined;
 }

@@ -1,6 +1,7 @@
 /**
- * Rules, routes and policies are resources of their own, so one that is added outside Pulumi changes only the outputs
- * of its group, table or role. A refresh doesn't report that (pulumi/pulumi#16072).
+ * Finds rules, routes and IAM policies that were added outside Pulumi. These are resources of their own, so such an
+ * addition changes only the outputs of its security group, network ACL, route table or role. A refresh doesn't report
+ * that (pulumi/pulumi#16072).
  */
 import { createHash } from "node:crypto";
 import { DIRECTIONS } from "../kubernetes/network-policies";
@@ -8,13 +9,17 @@ import { eachRule, must } from "../rule";
 import { ROLE, SECURITY_GROUP } from "./aws-types";
 import { allOf, anyOf, at, isHidden, listOf, UNKNOWN, type Value } from "./value";
 
-/** The values that identify a rule, route or policy. */
+/** The values that identify a rule, route or IAM policy. */
 type Entry = readonly Value[];
 
+/** Describes how to list the entries of a security group, route table, network ACL or role. */
 interface Container {
-  /** What AWS has, from the outputs. */
+  /** Lists the entries that exist in AWS, from the container's outputs. */
   readonly list: (props: Value) => readonly Entry[];
-  /** Types that declare entries, each with the property that names the container. */
+  /**
+   * The resource types that declare entries, each with the property that names the container and a function that lists
+   * the entries.
+   */
   readonly members: readonly (readonly [type: string, property: string, list: (props: Value) => readonly Entry[]])[];
 }
 
@@ -23,17 +28,24 @@ const PEERS = `cidrBlocks ipv6CidrBlocks prefixListIds securityGroups sourceSecu
   cidrIpv4 cidrIpv6 prefixListId referencedSecurityGroupId`;
 const DESTINATIONS = "cidrBlock ipv6CidrBlock destinationCidrBlock destinationIpv6CidrBlock destinationPrefixListId";
 
+/**
+ * Returns the non-empty values of the properties in `keys`, which are separated by white space. Lists are flattened.
+ */
 function pick(props: Value, keys: string): readonly Value[] {
   return keys.split(/\s+/).flatMap((key) => listOf(at(props, key)).filter((value) => value !== ""));
 }
 
 const listAs = (kind: string, keys: string) => (props: Value) => pick(props, keys).map((value): Entry => [kind, value]);
 
-/** One entry for each peer, because the provider merges rules that differ only in that. */
+/**
+ * Returns one entry for each peer of a security group rule, because the provider merges rules that differ only in their
+ * peers.
+ */
 function listRules(direction: Value, rule: Value, group = at(rule, "securityGroupId")): readonly Entry[] {
   const given = String(pick(rule, "protocol ipProtocol")[0]).toLowerCase();
   const protocol = PROTOCOLS[given] ?? given;
-  // The ports of other protocols are 0, -1 or missing, depending on the resource type.
+  // Ports are compared only for TCP, UDP and ICMP. For other protocols they are 0, -1 or missing, depending on the
+  // resource type.
   const ports: Entry = /^(?:tcp|udp|icmp|icmpv6)$/.test(protocol)
     ? [at(rule, "fromPort") ?? 0, at(rule, "toPort") ?? 0]
     : [];
@@ -42,6 +54,7 @@ function listRules(direction: Value, rule: Value, group = at(rule, "securityGrou
     .map((peer) => [direction, "rule", protocol, ...ports, peer]);
 }
 
+/** The resource types that can get entries outside Pulumi, each with the functions that list its entries. */
 export const CONTAINERS: Readonly<Record<string, Container>> = {
   [SECURITY_GROUP]: {
     list: (group) =>
@@ -52,7 +65,7 @@ export const CONTAINERS: Readonly<Record<string, Container>> = {
       ["ec2/securityGroupRule:SecurityGroupRule", "securityGroupId", (one) => listRules(at(one, "type") ?? "", one)],
     ],
   },
-  // The provider leaves out local and propagated routes, and those of gateway endpoints.
+  // The provider's `routes` output leaves out local and propagated routes, and those of gateway endpoints.
   "aws:ec2/routeTable:RouteTable": {
     list: (table) => pick(table, "routes").flatMap(listAs("route to", DESTINATIONS)),
     members: [["ec2/route:Route", "routeTableId", listAs("route to", DESTINATIONS)]],
@@ -81,8 +94,9 @@ export const CONTAINERS: Readonly<Record<string, Container>> = {
 };
 
 /**
- * Only for `gate --state`. In the pack it would reject an `up` that removes a rule, whose group keeps the outputs of the
- * last refresh. Its messages may quote values, because these come from AWS and not from the program.
+ * Reports rules, routes and IAM policies that exist in AWS but not in the stack. Only `gate --state` runs this policy.
+ * In the pack it would reject an `up` that removes a rule, because the rule's group keeps the outputs of the last
+ * refresh. Its messages may quote values, because these come from AWS and not from the program.
  */
 export const additionsRule = eachRule({
   id: "INF-25",

@@ -1,4 +1,4 @@
-/** Types of the AWS provider that several rules ask for. */
+/** The Pulumi type tokens of the AWS resources that several policies evaluate. */
 export const AWS_PROVIDER = "pulumi:providers:aws";
 
 export const VPC = "aws:ec2/vpc:Vpc";

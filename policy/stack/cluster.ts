@@ -1,11 +1,14 @@
-/** Whether a stack has a Talos cluster, and which of its resources are nodes. */
+/** Determines whether a stack has a Talos cluster, and which of its resources are nodes. */
 import { carriersOf } from "../machine-config/machine-config-judgement";
 import { environmentOf } from "./environment";
 import { oncePerStack, type ResourceView } from "./stack";
 
 export type NodeRole = "control-plane" | "worker";
 
-/** Role of each resource that carries a machine configuration, by its URN: what a node boots with says more than a tag. */
+/**
+ * Returns the node role of each resource that carries a machine configuration, by URN. The configuration that a node
+ * boots with is more reliable than its tags.
+ */
 export const rolesByConfig = oncePerStack(
   (stack): ReadonlyMap<string, NodeRole> =>
     new Map(
@@ -17,8 +20,9 @@ export const rolesByConfig = oncePerStack(
 );
 
 /**
- * The resource that findings about a missing thing are reported on: Palisade's Environment, else the first one that carries a control plane's machine
- * configuration. Undefined for a stack without a cluster, which lacks nothing.
+ * Returns the resource that represents the cluster, on which policies report that something is missing. This is
+ * Palisade's Environment component, or else the first resource with a control plane node's machine configuration.
+ * Returns undefined for a stack without a cluster, for which nothing is reported as missing.
  */
 export const clusterOf = oncePerStack((stack): ResourceView | undefined => {
   const roles = rolesByConfig(stack);

@@ -1,26 +1,33 @@
-/** What Palisade's program says about an environment: facts of its configuration that no single resource shows. */
+/** Reads the facts that Palisade's program registers about an environment: settings that no single resource shows. */
 import { z } from "zod";
 import type { Contract } from "../machine-config/machine-config";
 import { type Block, blocksIn, parseBlock } from "../network/block";
 import { DEFAULT_PIN, REQUIREMENTS_VERSIONS, type RequirementsVersion } from "../requirements";
 import { oncePerStack, type ResourceView, type StackView } from "./stack";
 
-/** The component that registers the facts as its outputs: a component's arguments never reach a stack policy. */
+/**
+ * The type of the component that registers the policy facts. It registers them as outputs, because a stack policy never
+ * receives a component's arguments.
+ */
 export const ENVIRONMENT = "palisade:index:Environment";
 
 const TEXTS = z.array(z.string()).readonly();
 const FLOW = z.tuple([z.string(), z.string(), z.enum(["tcp", "udp"]), z.number(), z.number()]).readonly();
 
 /**
- * The contract between the program, which writes every fact (components/policy-facts.ts), and the policies, which read them here. An exported state may
- * be of another release, and a value may be hidden: each fact is checked for itself.
+ * The schema of each policy fact. The program writes the facts (components/policy-facts.ts), and the policies read them
+ * through this file. Each fact is validated separately, because an exported state may come from another release, and a
+ * value may be unknown or secret.
  */
 const FACTS = {
   environment: z.string(),
-  /** requirements.version. */
+  /** The stack file's `requirements.version`. */
   requirements: z.enum(REQUIREMENTS_VERSIONS),
   vpcCidr: z.string(),
-  /** network.vpcId and network.subnets. `provisioningCidrs` also has the subnets of spare zones. */
+  /**
+   * The existing VPC from `network.vpcId` and `network.subnets`. `provisioningCidrs` includes the subnets of spare
+   * zones.
+   */
   existingVpc: z
     .object({
       id: z.string(),
@@ -28,41 +35,50 @@ const FACTS = {
       provisioningCidrs: TEXTS,
     })
     .optional(),
-  /** The default route of the stack's own VPC leads to a transit gateway. */
+  /** True if the default route of the stack's own VPC leads to a transit gateway. */
   hasCentralEgress: z.boolean().optional(),
-  /** The network has no way to the internet. */
+  /** True if the network has no route to the internet. */
   isolated: z.boolean(),
   adminCidrs: TEXTS,
-  /** Networks that may call the Kubernetes API from the internet. */
+  /** The networks that may call the Kubernetes API from the internet. */
   apiAllowListCidrs: TEXTS,
   disposable: z.boolean(),
-  /** Where images of applications may come from. */
+  /** The repository prefixes from which applications may pull their images. */
   imageSources: TEXTS,
   deletionProtection: z.boolean(),
-  /** "v1.13.0" */
+  /** The Talos version, such as "v1.13.0". */
   talosVersion: z.string(),
-  /** "1.36.2": Helm charts are rendered for it. */
+  /** The Kubernetes version, such as "1.36.2", for which Helm charts are rendered. */
   kubernetesVersion: z.string().optional(),
-  /** `official`: the keys of the stack file that name an official AMI by its owner. `gpuPools`: pools with a GPU and such an AMI. */
+  /**
+   * Facts about the nodes' AMIs. `official` lists the stack file keys that name an official AMI by its owner.
+   * `gpuPools` lists the pools that have a GPU and such an AMI.
+   */
   nodeImages: z.object({
     official: TEXTS,
     hasCustomSchematic: z.boolean(),
     needsTpm: z.boolean(),
     gpuPools: TEXTS.optional(),
   }),
-  /** Single sign-on groups that the stack file lists as administrators, as RBAC names them. */
+  /** The single sign-on groups that the stack file lists as administrators, by their names in RBAC. */
   administratorGroups: TEXTS,
-  /** Whether account.permissionsBoundaryArn is set, and account.deployPermissions as a policy document. */
+  /** Whether `account.permissionsBoundaryArn` is set, and `account.deployPermissions` as an IAM policy document. */
   deployRole: z.object({ hasBoundary: z.boolean(), policy: z.string().optional() }),
   apiEndpoint: z.string(),
   portMatrix: z.object({
-    /** A row is a list, since every state of the stack holds it: from, to, protocol, first and last port. */
+    /**
+     * The allowed flows, each as [from, to, protocol, first port, last port]. They are tuples to save space, because
+     * every state of the stack contains them.
+     */
     flows: z.array(FLOW).min(1).readonly(),
-    /** Blocks of the networks that flows name. */
+    /** The CIDR blocks of each network that the flows name. */
     networks: z.record(z.string(), TEXTS).readonly(),
-    /** By role: the tag of the subnets that its interfaces are in, or will be. */
+    /** For each role, the tier tag of the subnets that its network interfaces are or will be in. */
     segments: z.record(z.string(), z.string()).readonly(),
-    /** The entries of network.destinations. `peer` is what flows call one: "internet" for hosts. */
+    /**
+     * The entries of `network.destinations`. `peer` is a destination's name in the flows, which is "internet" for
+     * hosts.
+     */
     destinations: z
       .array(
         z.object({
@@ -75,35 +91,41 @@ const FACTS = {
       .readonly()
       .optional(),
   }),
-  /** The optional parts that are off, and that no other policy misses. */
+  /** The optional parts that are turned off, and whose absence no other policy reports. */
   disabledParts: TEXTS.optional(),
-  /** Overridden images, and the digest of an overridden etcd archive, by their keys in the stack file. */
+  /** The overridden images, and the digest of an overridden etcd chart archive, by their keys in the stack file. */
   pins: z.record(z.string(), z.string()).optional(),
-  /** applications.nodeAgents. */
+  /** The stack file's `applications.nodeAgents`. */
   nodeAgents: z
     .array(z.object({ namespace: z.string(), serviceAccount: z.string() }))
     .readonly()
     .optional(),
-  /** applications.scraper is set. */
+  /** True if the stack file sets `applications.scraper`. */
   hasScraper: z.boolean().optional(),
-  /** applications.scraper, if it has components. */
+  /** The stack file's `applications.scraper`, if it lists components to scrape. */
   componentScraper: z.object({ namespace: z.string(), serviceAccount: z.string(), components: TEXTS }).optional(),
-  /** The copy of the backups that the stack file puts into a second account. */
+  /** The second AWS account to which the stack file copies the backups, with its KMS key and bucket. */
   backupCopy: z.object({ id: z.string(), keyArn: z.string(), bucket: z.object({ arn: z.string() }) }).optional(),
-  /** "existing": another stack has the trail, and no rule can look at it. */
+  /** Who manages the CloudTrail trail. With "existing", another stack does, so no policy can inspect the trail. */
   trail: z.enum(["own", "existing"]),
-  /** Machine configurations that the program makes: each is shown at every preview. */
+  /**
+   * The names of the machine configurations that the program creates. Each is visible to the policies in every preview.
+   */
   machineConfigNames: TEXTS,
 };
 
+/** The settings of an environment that the program registers for the policies. */
 export type PolicyFacts = { readonly [Fact in keyof typeof FACTS]: z.infer<(typeof FACTS)[Fact]> };
 
-/** The environment's component; undefined for a stack that Palisade did not make. */
+/** Returns the stack's Environment component, or undefined for a stack that Palisade did not create. */
 export function environmentOf(stack: StackView): ResourceView | undefined {
   return stack.ofType(ENVIRONMENT)[0];
 }
 
-/** Facts that are known. None where a stack has two environments: nobody can say which resource is whose. */
+/**
+ * Returns the stack's policy facts that are known and valid. Returns none if the stack has several environments,
+ * because its resources can't be attributed to one of them.
+ */
 export const policyFactsOf = oncePerStack((stack): Partial<PolicyFacts> => {
   const [environment, ...others] = stack.ofType(ENVIRONMENT);
   if (environment === undefined || others.length > 0) return {};
@@ -115,22 +137,32 @@ export const policyFactsOf = oncePerStack((stack): Partial<PolicyFacts> => {
   );
 });
 
-/** The default for a state of an earlier release, and without an environment. A second environment cannot lower it. */
+/**
+ * Returns the requirements version that the stack pins. Returns the default for a state of an earlier release, and for
+ * a stack without an environment. The newest pin applies, so that a second environment cannot lower it.
+ */
 export function readPin(stack: StackView): RequirementsVersion {
   const pins = stack.ofType(ENVIRONMENT).map(({ props }) => props["requirements"]);
   return REQUIREMENTS_VERSIONS.findLast((version) => pins.includes(version)) ?? DEFAULT_PIN;
 }
 
+/** The policy facts about who may access an environment, and whether it may be deleted. */
 export interface EnvironmentFacts {
   readonly adminBlocks: readonly Block[];
   readonly apiClientBlocks: readonly Block[];
-  /** The environment may be lost. Production may not, whatever its configuration says. */
+  /** True if losing the environment is acceptable. It is never true for production, whatever the stack file sets. */
   readonly disposable: boolean;
-  /** The configuration lets control planes and load balancers be deleted: always, or for the run before a replacement. */
+  /**
+   * True if the stack file allows control plane nodes and load balancers to be deleted, either always or for the run
+   * before a replacement.
+   */
   readonly deletable: boolean;
 }
 
-/** Undefined for a stack that Palisade did not make, and where these facts are not all known. */
+/**
+ * Returns the access and deletion facts of the environment. Returns undefined for a stack that Palisade did not create,
+ * and if the admin networks, the API's allowlist or `disposable` are not known.
+ */
 export const environmentFacts = oncePerStack((stack): EnvironmentFacts | undefined => {
   const { adminCidrs, apiAllowListCidrs, disposable: stated, deletionProtection } = policyFactsOf(stack);
   const [adminBlocks, apiClientBlocks] = [adminCidrs, apiAllowListCidrs].map((texts) => texts && blocksIn(texts));
@@ -139,17 +171,19 @@ export const environmentFacts = oncePerStack((stack): EnvironmentFacts | undefin
   return { adminBlocks, apiClientBlocks, disposable, deletable: disposable || deletionProtection === false };
 });
 
+/** The policy facts that are needed to evaluate machine configurations. */
 export interface ClusterFacts {
   readonly contract?: Contract;
   readonly apiName?: string;
   readonly vpcBlock?: Block | undefined;
   readonly isolated?: boolean | undefined;
-  /** applications.scraper.components. */
+  /** The stack file's `applications.scraper.components`. */
   readonly scraped?: readonly string[] | undefined;
+  /** The URN of the environment, and the names of the machine configurations that its program shows to the policies. */
   readonly shown?: { readonly urn: string; readonly names: readonly string[] };
 }
 
-/** First minor version of Talos whose Kubernetes settings have documents of their own. */
+/** The first minor version of Talos in which the Kubernetes settings have configuration documents of their own. */
 const DOCUMENTS_SINCE = 14;
 
 export const clusterFacts = oncePerStack((stack): ClusterFacts => {
@@ -175,7 +209,7 @@ export interface PortMatrix {
   readonly destinations?: PolicyFacts["portMatrix"]["destinations"];
 }
 
-/** Undefined where the program registers none, or not all of it is known. */
+/** Returns the port matrix that the program registers, or undefined if there is none or a part of it is not known. */
 export function portMatrix(stack: StackView): PortMatrix | undefined {
   const { portMatrix: matrix } = policyFactsOf(stack);
   const networks = Object.entries(matrix?.networks ?? {}).map(([name, texts]) => [name, blocksIn(texts)] as const);
@@ -190,7 +224,10 @@ export function portMatrix(stack: StackView): PortMatrix | undefined {
 
 const PRODUCTION = /(?:^|[-_.])(?:prod|prd|production|live)(?:$|[-_.\d])/i;
 
-/** Whether a resource belongs to a production stack: by the stack's name, which is all that is known before anything is made. */
+/**
+ * Returns whether a resource belongs to a production stack. The stack's name decides, because nothing else is known
+ * before resources are created.
+ */
 export function isProduction(urn: string): boolean {
   return PRODUCTION.test(urn.split(":")[2] ?? "");
 }

@@ -1,4 +1,6 @@
-/** What holds for resources of any service: tags, protection from deletion, and a form that rules can read. */
+/**
+ * Policies for resources of any AWS service: required tags, deletion protection, and types that policies can evaluate.
+ */
 import {
   type Check,
   eachRule,
@@ -19,7 +21,10 @@ import { oncePerStack, type ResourceView, type StackView } from "./stack";
 import { TAGGABLE_TYPES } from "./taggable-types";
 import { at, isHidden, isObject, type Known, UNKNOWN, type Value } from "./value";
 
-/** What each resource must say, and how people write it: without a prefix, in lower case, the words joined. */
+/**
+ * The required tags, each with a pattern of its accepted names. A name is compared without its prefix, in lower case,
+ * and with its words joined.
+ */
 const REQUIRED: readonly (readonly [what: string, spellings: RegExp])[] = [
   ["environment", /^(?:environment|env|stage)$/],
   ["owner", /^(?:owner|team|ownedby)$/],
@@ -41,10 +46,12 @@ export const tags = stackRule({
   judge: (stack) =>
     stack.resources
       .filter(({ type }) => isTaggable(type))
-      // An S3 object can have only ten tags, fewer than an environment. The issuer's bucket carries them for its files.
+      // The token issuer's S3 objects are exempt, because an object can have only ten tags, fewer than an environment
+      // may have. Their bucket has the tags instead.
       .filter(({ urn }) => !urn.includes("$palisade:aws:TokenIssuer$aws:s3/bucketObjectv2:"))
       .flatMap(({ urn, type, props, hasUnlistedProvider }) => {
-        // The provider gives Auto Scaling groups no default tags.
+        // The provider's default tags don't count for Auto Scaling groups, because the provider doesn't apply them
+        // there.
         const defaults = hasUnlistedProvider || type === "aws:autoscaling/group:Group" ? [] : defaultTags(stack);
         return judged(urn, [checkTags([tagNames(props["tags"]), tagNames(props["tagsAll"]), defaults])]);
       }),
@@ -58,7 +65,7 @@ function checkTags(names: readonly Known<readonly string[]>[]): Check {
     : fail(`must have tags for ${missing.join(", ")}`);
 }
 
-/** What tags with these names do not say. */
+/** Returns the required tags, such as "owner", that none of the given tag names provides. */
 export function missingTags(names: readonly string[]): readonly string[] {
   const words = names.map((name) =>
     name
@@ -69,14 +76,20 @@ export function missingTags(names: readonly string[]): readonly string[] {
   return REQUIRED.filter(([, spelling]) => !words.some((word) => spelling.test(word))).map(([what]) => what);
 }
 
-/** Names of tags that have a value; auto-scaling groups have a list of blocks. */
+/**
+ * Returns the names of a resource's tags. In a map, empty tags are left out. Auto Scaling groups have a list of blocks
+ * instead of a map.
+ */
 function tagNames(value: Value | undefined): Known<readonly string[]> {
   if (isHidden(value)) return UNKNOWN;
   if (Array.isArray(value)) return (value as readonly Value[]).map((tag) => String(at(tag, "key")));
   return isObject(value) ? Object.keys(value).filter((name) => value[name] !== "") : [];
 }
 
-/** Tags that every provider of the stack sets: which of several makes a resource is not known here. */
+/**
+ * Returns the default tags that all AWS providers of the stack have in common, because the policy doesn't know which
+ * provider creates a resource.
+ */
 const defaultTags = oncePerStack((stack): Known<readonly string[]> => {
   const all = stack.ofType(AWS_PROVIDER).map(({ props }) => tagNames(at(decoded(props["defaultTags"]), "tags")));
   const [first = []] = all;
@@ -84,7 +97,7 @@ const defaultTags = oncePerStack((stack): Known<readonly string[]> => {
   return first.filter((name) => all.every((names) => names !== UNKNOWN && names.includes(name)));
 });
 
-/** What cannot be made again once it is gone: keys, and what holds data. */
+/** The types that cannot be recreated once they are deleted: keys, and resources that store data. */
 const STATEFUL = [
   ...KEY_TYPES,
   BUCKET,
@@ -107,18 +120,21 @@ export const deletionProtection = eachRule({
   remediation: "Set the resource option protect: true, and forceDestroy: false on buckets.",
   types: STATEFUL,
   check: (resource, stack) => {
-    // Only an environment that says so is disposable.
+    // An environment is exempt only if it is known to be disposable.
     if (environmentFacts(stack)?.disposable === true) return undefined;
     return [
       protection(stack, resource),
       property(resource, "forceDestroy", isNotTrue, "be false: it deletes what the bucket holds"),
-      // Secrets Manager keeps a deleted secret for a month, unless it is told not to.
+      // Secrets Manager keeps a deleted secret for a month, unless the recovery window is set otherwise.
       property(resource, "recoveryWindowInDays", (days) => days !== 0, "not be 0: the secret would be gone at once"),
     ];
   },
 });
 
-/** A secret whose value the stack writes is no loss: the next run writes it again. */
+/**
+ * Checks that a resource has the option `protect`. A secret whose value the stack writes is exempt, because the next
+ * run would write it again.
+ */
 function protection(stack: StackView, resource: ResourceView): Check {
   const isWritten =
     resource.type === SECRET && stack.referrers(resource, SECRET_VERSION, "secretId").resources.length > 0;
@@ -126,21 +142,23 @@ function protection(stack: StackView, resource: ResourceView): Check {
 }
 
 const ELSEWHERE = "creates or changes resources in a form that no policy can evaluate";
-/** What the proof of reachability does not follow. */
+/** The message for a resource that opens a network path which the reachability analysis doesn't follow. */
 const WAY_IN = "allows ingress by a path that no policy can evaluate";
 
 const IPV6 = "has IPv6 addresses, which no policy follows";
 
 /**
- * Another provider for AWS, shell commands, programs that run as resources, templates; instances whose groups and roles rules do not look for there; and networks
- * that AWS made, in which nobody has chosen what is there.
+ * Matches the types whose effects no policy can evaluate:
+ * - another provider for AWS, shell commands, dynamic providers and CloudFormation templates
+ * - fleets and launch configurations, in which policies don't look for security groups and roles
+ * - default VPCs and subnets, whose contents AWS chose
  */
 const UNREAD =
   /^(?:aws-native|command|pulumi-(?:nodejs|python)):|^aws:(?:cloudformation\/|ec2\/(?:defaultSubnet|defaultVpc|fleet|launchConfiguration):)/;
 const WAYS_IN =
   /^aws:(?:apigateway(?:v2)?\/vpcLink|ec2\/(?:networkInterfaceSecurityGroupAttachment|vpcEndpointService|vpcIpv4CidrBlockAssociation|vpnGatewayRoutePropagation)|ec2transitgateway\/instanceConnectEndpoint|elb\/loadBalancer|globalaccelerator\/endpointGroup|ram\/resourceAssociation):/;
 
-/** Says it once, so that no other rule has to repeat what it could not see. */
+/** Reports each resource that policies cannot evaluate once, so that the other policies don't have to repeat it. */
 export const unreadResources = resourceRule({
   id: "INF-03",
   name: "resources-must-be-in-a-form-that-rules-read",

@@ -1,6 +1,6 @@
 /**
- * Views of a VPC that the stack uses but doesn't manage. The stack's resources name its subnets by id, and policies
- * follow those references as they do in a VPC of the stack's own.
+ * Creates resource views for a VPC that the stack uses but doesn't manage. The stack's resources name that VPC's
+ * subnets by ID, and the views let policies follow those references as in a VPC of the stack's own.
  */
 import { SUBNET, VPC, VPC_ENDPOINT } from "./aws-types";
 import { environmentOf, policyFactsOf } from "./environment";
@@ -9,13 +9,16 @@ import type { Properties } from "./value";
 
 const EXISTING_NETWORK = "palisade:aws:ExistingNetwork";
 
-/** The stack as policies see it: with the VPC and the subnets that the stack file declares. */
+/**
+ * Builds the stack view that policies evaluate, including the existing VPC and subnets that the stack file declares.
+ */
 export function viewStack(resources: readonly ResourceView[]): StackView {
   const stack = new StackView(resources);
   const declared = listDeclared(stack);
   return declared.length === 0 ? stack : new StackView(resources, declared);
 }
 
+/** Creates the view of one part of an existing VPC. `name` is also its ID. */
 export function viewExisting(stack: StackView, type: string, name: string, props: Properties): ResourceView {
   return {
     urn: `urn:existing::${type}::${name}`,
@@ -29,7 +32,10 @@ export function viewExisting(stack: StackView, type: string, name: string, props
   };
 }
 
-/** There are no route tables or network ACLs among them: routes and ACLs of such subnets count as assumed. */
+/**
+ * Returns views of the existing VPC, its subnets and its S3 endpoint. Route tables and network ACLs are left out,
+ * because policies treat the routes and ACLs of these subnets as assumptions.
+ */
 function listDeclared(stack: StackView): readonly ResourceView[] {
   const { existingVpc, vpcCidr = null } = policyFactsOf(stack);
   if (existingVpc === undefined) return [];
@@ -44,14 +50,16 @@ function listDeclared(stack: StackView): readonly ResourceView[] {
   ];
 }
 
-/** The tags that Palisade gives its own subnets of these tiers. */
+/** Returns the tags that Palisade would give a subnet of its own in these tiers. */
 function tagTiers(tiers: readonly string[]): Properties {
   return tiers.includes("provisioning")
     ? { "palisade:segment": "management", "palisade:role": "provisioning" }
     : { "palisade:segment": tiers.join(" ") };
 }
 
-/** An existing subnet may serve two tiers. */
+/**
+ * Returns whether a subnet belongs to a tier, according to its tag. A subnet of an existing VPC may serve two tiers.
+ */
 export function isInTier(subnet: ResourceView | undefined, tier: string | undefined): boolean {
   const tiers = tagOf(subnet, "palisade:segment");
   if (subnet?.isExisting !== true || typeof tiers !== "string") return tiers === tier;

@@ -1,6 +1,9 @@
-/** References to container images, as a container runtime completes them. */
+/** Parses references to container images as a container runtime does, and lists the allowed image sources. */
 
-/** Allowed sources of images, and what comes from each. Anybody can publish in a public registry, so only single organisations are listed. */
+/**
+ * The allowed repository prefixes, each with the images that come from it. Anybody can publish in a public registry, so
+ * only individual organizations are listed.
+ */
 export const REGISTRIES: ReadonlyMap<string, string> = new Map([
   ["registry.k8s.io/", "Kubernetes' own components"],
   ["gcr.io/etcd-development/", "etcd, as its authors publish it"],
@@ -26,7 +29,10 @@ export function hasDigest(image: string): boolean {
   return DIGEST.test(image);
 }
 
-/** "docker.io/library/nginx" of "nginx:1.27": the registry is the first part where that could be a host. */
+/**
+ * Returns the full repository of an image, such as "docker.io/library/nginx" for "nginx:1.27". The first path element
+ * is the registry if it looks like a host name.
+ */
 export function repositoryOf(image: string): string {
   const name = image.replace(/@.*$/, "").replace(/:[^:/]*$/, "");
   const [first = "", ...rest] = name.split("/");
@@ -36,10 +42,14 @@ export function repositoryOf(image: string): string {
   return rest.length > 0 ? `docker.io/${name}` : `docker.io/library/${name}`;
 }
 
-/** Registries in which everybody can publish. */
+/** The registries in which anybody can publish. */
 const PUBLIC = ["docker.io", "gcr.io", "ghcr.io", "public.ecr.aws", "quay.io", "registry.gitlab.com"];
 
-/** `elsewhere`: in a stack that Palisade did not make, whose own registries nobody listed; one in which everybody can publish is none of them. */
+/**
+ * Returns whether an image comes from an allowed source. With `allowPrivateRegistries`, any registry that is not in
+ * `PUBLIC_REGISTRIES` is allowed too. This is for cases such as a stack that Palisade did not create, whose own
+ * registries nobody has listed.
+ */
 export function isListed(image: string, elsewhere: boolean): boolean {
   const repository = repositoryOf(image);
   const host = repository.slice(0, repository.indexOf("/"));

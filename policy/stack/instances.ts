@@ -1,4 +1,6 @@
-/** What holds for every EC2 instance and launch template: metadata, images, volumes, and that a change replaces them. */
+/**
+ * Policies for EC2 instances and launch templates: instance metadata, images, volumes, and replacement after a change.
+ */
 
 import { customerKey } from "../keys/kms-keys";
 import { templatePaths } from "../network/interfaces";
@@ -37,11 +39,13 @@ export const instanceMetadata = resourceRule({
     if (at(resource.props, "metadataOptions", "httpEndpoint") === "disabled") return [PASS];
     return [
       property(resource, ["metadataOptions", "httpTokens"], (tokens) => tokens === "required", "be required"),
-      // Without a value the image or the account decides, and both may say 2 or more.
+      // The hop limit must be explicit, because otherwise the AMI or the account sets it, and either may allow 2 or
+      // more.
       property(resource, ["metadataOptions", "httpPutResponseHopLimit"], (hops) => hops === 1, "be 1"),
     ];
   },
-  // The region's default also applies to instances of other stacks, which a correction could break.
+  // The region's metadata defaults are not remediated, because they also apply to instances of other stacks, which a
+  // correction could break.
   remediate: ({ type }) =>
     type === METADATA_DEFAULTS
       ? []
@@ -52,7 +56,9 @@ export const instanceMetadata = resourceRule({
 });
 
 const IN_PLACE = "changes instances in place; build an AMI and replace them";
-/** Resources that exist to sign in to instances, or to change them while they run. */
+/**
+ * The types that exist to sign in to instances or to change them while they run, each with the message of its finding.
+ */
 const TOOLS: Readonly<Record<string, string>> = {
   "aws:ec2/keyPair:KeyPair": "is an SSH key for instances; remove it",
   "aws:ssm/association:Association": IN_PLACE,
@@ -75,10 +81,13 @@ export const manualChanges = resourceRule({
   },
 });
 
-/** A parameter that is read at each launch, unless it names a fixed version. */
+/** Matches an SSM parameter reference without a fixed version, which EC2 resolves again at each launch. */
 const PARAMETER = /^resolve:ssm:(?!.+:\d+$)/;
 
-/** A stack doesn't show how the program found the image's id (getAmi by owner and name, or the newest): a new image changes the id. */
+/**
+ * Requires a fixed AMI. Any AMI ID passes, because a stack doesn't show how the program found it (with `getAmi` by
+ * owner and name, or as the newest image), and a new image changes the ID.
+ */
 export const pinnedImages = eachRule({
   id: "INF-22",
   name: "image-must-be-pinned",
@@ -89,7 +98,7 @@ export const pinnedImages = eachRule({
   types: [INSTANCE, LAUNCH_TEMPLATE],
   check: (one, stack) => {
     if (one.type === LAUNCH_TEMPLATE) return [checkImage(stack, one, "imageId")];
-    // Without an image of its own an instance has that of its template.
+    // An instance without its own AMI uses the AMI of its launch template.
     const isFromTemplate = at(one.props, "ami") === undefined && at(one.props, "launchTemplate") !== undefined;
     return isFromTemplate ? undefined : [checkImage(stack, one, "ami")];
   },
@@ -128,7 +137,10 @@ export const nodeReplacement = stackRule({
   ],
 });
 
-/** A version that is not known yet is an output of the template, and those are numbers. */
+/**
+ * Checks that a group names its launch template's version by number. An unknown version passes if it comes from a
+ * launch template of the stack, whose version outputs are numbers.
+ */
 function checkVersion(stack: StackView, group: ResourceView, path: Path): Check {
   if (isHidden(at(group.props, ...path)) && stack.refer(group, path, LAUNCH_TEMPLATE).resources.length > 0) return PASS;
   return property(
@@ -140,7 +152,9 @@ function checkVersion(stack: StackView, group: ResourceView, path: Path): Check 
 }
 
 const NO_ROOT = fail("names no root volume, so the image decides whether it is encrypted and with which key");
-/** Names of the root device in images of Talos and of Amazon Linux; a mapping with any other name adds a volume beside it. */
+/**
+ * The names of the root device in Talos and Amazon Linux images. A mapping with any other name adds a second volume.
+ */
 const ROOT_DEVICES: readonly (Value | undefined)[] = ["/dev/xvda", "/dev/sda1"];
 
 export const volumeEncryption = stackRule({
@@ -160,7 +174,8 @@ export const volumeEncryption = stackRule({
       ];
     }),
     ...judgeEach(stack.ofType(LAUNCH_TEMPLATE), (template) => {
-      // A mapping without a volume removes a device, or names instance storage, which ends with the instance.
+      // A mapping without an EBS volume is skipped, because it removes a device, or names instance storage, which is
+      // deleted with the instance.
       const volumes = eachOf(template, "blockDeviceMappings").filter(
         (path) => at(template.props, ...path, "ebs") !== undefined,
       );
@@ -184,11 +199,18 @@ function checkVolume(stack: StackView, resource: ResourceView, path: Path): read
   ];
 }
 
+/**
+ * Checks a root volume that the resource doesn't configure. It passes only through the region's default encryption and
+ * default key.
+ */
 function checkUnnamedRoot(stack: StackView, resource: ResourceView): readonly Check[] {
   return [(isEbsEncryptedByDefault(stack, resource) ? checkDefaultKey(stack, resource) : undefined) ?? NO_ROOT];
 }
 
-/** Undefined if the stack sets no default key for the region's volumes. */
+/**
+ * Checks that the region's default EBS key is customer-managed. Returns undefined if the stack sets no default key for
+ * that region.
+ */
 function checkDefaultKey(stack: StackView, resource: ResourceView): Check | undefined {
   const [on] = findRegionalSettings(stack, resource, "aws:ebs/defaultKmsKey:DefaultKmsKey");
   return on === undefined ? undefined : customerKey(stack, { on, path: ["keyArn"] }, "the default key of EBS");

@@ -1,16 +1,25 @@
-/** The Talos release and the AMIs of nodes. A resource shows only an AMI's ID, so these rules read the program's facts. */
+/**
+ * Policies for the Talos release and the AMIs of nodes. They read the facts that the program registers, because a
+ * resource shows only an AMI's ID.
+ */
 import { type Check, type GivenFacts, judgedIf, must, type StackRule, stackRule } from "../rule";
 import { spellCommand, spellDocs } from "../spelling";
 import { environmentOf, type PolicyFacts, policyFactsOf } from "./environment";
 
-/** `check` returns undefined if a fact is missing, as in the state of an earlier release. */
+/**
+ * Defines a stack policy that checks the environment's policy facts, and reports on the Environment component. `check`
+ * returns undefined if a fact is missing, as in the state of an earlier release.
+ */
 export function createFactRule({ check, ...rule }: GivenFacts & { readonly check: CheckFacts }): StackRule {
   return stackRule({ ...rule, judge: (stack) => judgedIf(environmentOf(stack), check(policyFactsOf(stack))) });
 }
 
 type CheckFacts = (facts: Partial<PolicyFacts>) => readonly Check[] | undefined;
 
-/** From Talos' sources: services/kubelet.go and network/nftables_chain.go. v1.14.0 has both fixes. */
+/**
+ * The Talos bugs that stop a cluster, each with the patch release that fixes it. The sources are Talos'
+ * services/kubelet.go and network/nftables_chain.go. v1.14.0 has both fixes.
+ */
 const KNOWN_BUGS = [
   { minor: "v1.13", fixedIn: 3, effect: "pods lose the Kubernetes API after a restart of the kubelet" },
   { minor: "v1.13", fixedIn: 9, effect: "nodes with many firewall rules never finish booting" },
@@ -49,7 +58,10 @@ export const imageSchematic = createFactRule({
     ],
 });
 
-/** Talos' hack/cloud-image-uploader/aws.go registers the official AMIs without TpmSupport. */
+/**
+ * Rejects disk keys that are sealed with a TPM on an official Talos AMI. Talos' hack/cloud-image-uploader/aws.go
+ * registers those AMIs without TpmSupport.
+ */
 export const imageTpm = createFactRule({
   id: "K8S-18",
   name: "image-must-support-the-disk-key",

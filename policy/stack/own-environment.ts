@@ -1,4 +1,4 @@
-/** Environments share nothing: each has its own account, stack, network, secrets, keys and buckets. */
+/** Policies that keep environments separate: each has its own account, stack, network, secrets, keys and buckets. */
 import {
   type Check,
   fail,
@@ -18,7 +18,7 @@ import { ENVIRONMENT, isProduction, policyFactsOf } from "./environment";
 import type { ResourceView, StackView } from "./stack";
 import { at, isHidden, type Value } from "./value";
 
-/** A URL that is not one of AWS's own, over https. */
+/** Matches any URL except an HTTPS URL in one of AWS's own domains. */
 const FOREIGN_URL = /https?:\/\/(?!(?<=https:\/\/)[\w.-]+\.(?:amazonaws\.com(?:\.cn)?|api\.aws)[/"\\])/;
 
 export const ownAccount = resourceRule({
@@ -41,7 +41,7 @@ export const ownAccount = resourceRule({
   },
 });
 
-/** What people call environments. */
+/** Matches a stack name that contains a common name for an environment. */
 const WORDS =
   /(?:^|[^a-z])(?:dev|development|live|prd|preprod|prod|production|qa|sandbox|staging|stage|stg|test|uat)(?:[^a-z]|$)/i;
 
@@ -69,7 +69,8 @@ export const separateEnvironments = stackRule({
         .flatMap(({ urn }, place) =>
           judged(urn, [must(place === 0, "shares a stack, its state and passphrase with another environment")]),
         ),
-      // Other rules take the accounts of all providers for the stack's own: a second one would let its account in everywhere.
+      // All providers must use the first provider's account. Other policies treat the account of every provider as the
+      // stack's own, so a second account would be trusted everywhere.
       ...providers.flatMap(({ one, accounts }) =>
         judged(one.urn, [
           must(
@@ -123,7 +124,10 @@ export const ownSecrets = stackRule({
   },
 });
 
-/** The declared second account may appear in a role's policy, and in a replication rule for its own bucket. */
+/**
+ * Returns whether a reference is to the backup copy in the declared second account. That account and its key may appear
+ * in a role's IAM policy, and in a replication rule for that account's bucket.
+ */
 function isBackupCopy(stack: StackView, { type, props }: ResourceView, { path, name }: NamedThing): boolean {
   const { backupCopy } = policyFactsOf(stack);
   if (backupCopy === undefined || (name !== backupCopy.keyArn && name !== backupCopy.id)) return false;
@@ -132,30 +136,39 @@ function isBackupCopy(stack: StackView, { type, props }: ResourceView, { path, n
   return rule !== undefined && at(props, "rules", Number(rule), "destination", "bucket") === backupCopy.bucket.arn;
 }
 
-/** Whether a secret, key or bucket is Palisade's of another environment, which stands after "palisade". "prod-eu" cannot be told from a name of "prod". */
+/**
+ * Returns whether the name of a secret, key or bucket belongs to another Palisade environment. The environment follows
+ * "palisade" in the name. Names of "prod-eu" cannot be distinguished from names of "prod".
+ */
 function isOfAnother(own: string | undefined, name: string): boolean {
   const after = /(?:^|[/:])palisade[-/](.*)$/.exec(name)?.[1];
   if (after === undefined || own === undefined) return false;
   return !(after === own || (after.startsWith(own) && /^[-/]/.test(after.slice(own.length))));
 }
 
+/** A secret, key or bucket that a resource's property names. */
 interface NamedThing {
   readonly path: string;
   readonly kind: string;
-  /** ARN, alias or name; undefined where it is not known. */
+  /** The ARN, alias or name, or undefined if it is not known. */
   readonly name: string | undefined;
 }
 
 const KINDS: Readonly<Record<string, string>> = { secretsmanager: "secret", kms: "key", s3: "bucket" };
-/** In documents, too. A key's alias also stands without an ARN. */
+/**
+ * Matches the ARN of a secret, key or bucket anywhere in a text, such as a policy document. It also matches a KMS alias
+ * without an ARN.
+ */
 const NAMED = /arn:[\w*-]*:(secretsmanager|kms|s3):[^"\s,\\]+|(?<![\w:/-])alias\/[^"\s,\\]+/g;
-/** Properties whose whole value is a name. */
+/** The properties whose whole value names a secret or bucket, each with that kind. */
 const NAMING: Readonly<Record<string, string>> = { secretId: "secret", secretArn: "secret", bucket: "bucket" };
 const NAMES_KEY = /^(?:kms(?:Master)?Key(?:Id|Arn)?|targetKeyId)$/;
 
+/** Returns the secrets, keys and buckets that a property's value names, at any depth. */
 function thingsIn(resource: ResourceView, value: Value, path: readonly [string, ...string[]]): readonly NamedThing[] {
   const last = path.at(-1) ?? "";
-  // Who owns the bucket that a copy goes to: the bucket's own name does not say it.
+  // A replication rule's `destination.account` counts as a bucket reference, because a bucket's name doesn't show which
+  // account owns it.
   const isOwner = last === "account" && path.at(-2) === "destination";
   const kind = NAMES_KEY.test(last) ? "key" : isOwner ? "bucket" : NAMING[last];
   const place = path.join(".");

@@ -1,31 +1,44 @@
-/** A stack as rules see it, whether it comes from the engine, from a state file or from an offline preview. */
+/** The view of a stack that policies evaluate, whether it comes from the engine, a state file or an offline preview. */
 import { at, elements, isHidden, listOf, listStrings, type Properties, UNKNOWN, type Value } from "./value";
 
+/** A resource as policies read it. */
 export interface ResourceView {
   readonly urn: string;
   readonly type: string;
   readonly name: string;
   readonly props: Properties;
   readonly protect: boolean;
-  /** These properties have their deployed values, whatever the program says. */
+  /** The properties that keep their deployed values, whatever the program sets. */
   readonly ignoreChanges?: readonly string[] | undefined;
-  /** An offline preview does not list the default provider among the resources, as the engine does. */
+  /**
+   * True if the resource uses the default provider in an offline preview. Unlike the engine, the offline preview
+   * doesn't list that provider among the resources.
+   */
   readonly hasUnlistedProvider?: boolean;
-  /** URN of its provider. */
+  /** The URN of the resource's provider. */
   readonly provider?: string | undefined;
-  /** It only groups other resources. Undefined if that is not known. */
+  /** Whether this is a component resource, which only groups other resources. Undefined if that is not known. */
   readonly isComponent?: boolean | undefined;
-  /** A part of an existing VPC. It is no resource of the stack, and policies don't evaluate its settings. */
+  /**
+   * True for a part of an existing VPC. Such a part is not a resource of the stack, and policies don't evaluate its
+   * settings.
+   */
   readonly isExisting?: boolean;
-  /** URN of the component that made it. */
+  /** The URN of the component that created the resource. */
   readonly parent?: string | undefined;
-  /** URNs that each property refers to, known even when the values are not. Empty in a resource policy, which doesn't get them. */
+  /**
+   * The URNs of the resources that each property depends on, which are known even when the values are not. It is empty
+   * in a resource policy, because the engine doesn't pass dependencies to those.
+   */
   readonly propertyDependencies: Readonly<Record<string, readonly string[]>>;
 }
 
+/** The keys and list indexes that lead to a value in a resource's properties. */
 export type Path = readonly (string | number)[];
 
-/** Where a value is: for `refer`, and for messages. */
+/**
+ * The location of a value: a resource, and a path in its properties. It is used to resolve references, and in messages.
+ */
 export interface ValuePlace {
   readonly on: ResourceView;
   readonly path: Path;
@@ -35,36 +48,41 @@ export function valueAt({ on, path }: ValuePlace): Value | undefined {
   return at(on.props, ...path);
 }
 
-/** Paths of a list's elements; of a list that is not known, its own. */
+/**
+ * Returns the path of each element of a list property. If the list is unknown or secret, returns only the path of the
+ * list itself.
+ */
 export function eachOf({ props }: ResourceView, name: string): readonly Path[] {
   const list = elements(at(props, name));
   return isHidden(list) ? [[name]] : list.map((_, index) => [name, index]);
 }
 
+/** The resources that a property's value refers to. */
 export interface Reference {
   readonly resources: readonly ResourceView[];
-  /** A given value is no resource of this stack. */
+  /** True if a known value matches no resource of the requested types in this stack. */
   readonly external: boolean;
-  /** Those values, each once. */
+  /** The distinct values that match no such resource of the stack. */
   readonly externalIds: readonly string[];
-  /** A value is not known, and the engine does not say that it is one of `resources`. */
+  /** True if a value is unknown, and the engine's dependencies don't show that it refers to one of `resources`. */
   readonly unknown: boolean;
 }
 
-/** Resources that refer to one, in the stack's order. */
+/** The resources that refer to a given resource, in the stack's order. */
 export interface Referrers {
   readonly resources: readonly ResourceView[];
-  /** A resource of the type refers to something that is not known, which may be this one. */
+  /** True if a resource of the searched type has an unknown reference, which may be to the given resource. */
   readonly unknown: boolean;
 }
 
-/** Outputs that identify a resource to others, in the order in which they are tried. */
+/** The outputs by which other resources refer to a resource, in the order in which they are tried. */
 const IDENTITIES = ["id", "arn", "name", "keyId", "bucket"] as const;
 const NOBODY: readonly ResourceView[] = [];
 
+/** The resources of a stack, with lookups by type, by identifier and by reference. */
 export class StackView {
   readonly resources: readonly ResourceView[];
-  /** Parts of an existing VPC. They are found by type and by reference, but aren't among `resources`. */
+  /** The parts of an existing VPC. They are found by type and by reference, but aren't among `resources`. */
   readonly existing: readonly ResourceView[];
   private readonly byUrn: ReadonlyMap<string, ResourceView>;
   private readonly byType = new Map<string, ResourceView[]>();
@@ -92,9 +110,12 @@ export class StackView {
   }
 
   /**
-   * Resources of `types` that the value at `path` names: by the value where it is known, else by what the engine says of the property (the
-   * first part of the path). The engine names resources, not which value stands for which: with fewer of them than hidden values, or one of
-   * another type among them (a VPC also gives out its default group's id), a value may be anything.
+   * Returns the resources of `types` that the value at `path` refers to. A known value is looked up by identifier. An
+   * unknown value is resolved through the engine's dependencies of the top-level property.
+   *
+   * The dependencies don't show which value refers to which resource. The result is therefore `unknown` if there are
+   * fewer dependencies than hidden values, or if a value could come from a dependency of another type (for example, a
+   * VPC also outputs the ID of its default security group).
    */
   refer(from: ResourceView, path: Path, ...types: readonly string[]): Reference {
     const value = at(from.props, ...path);
@@ -117,7 +138,8 @@ export class StackView {
     const dependencies = (from.propertyDependencies[property] ?? []).flatMap((urn) => this.byUrn.get(urn) ?? []);
     const candidates = dependencies.filter((resource) => types.includes(resource.type) && !resources.has(resource));
     for (const resource of candidates) resources.add(resource);
-    // Pulumi gives the dependencies of a whole property: other values below it have theirs among them.
+    // Pulumi lists the dependencies of a whole top-level property, so some of them may belong to other values in that
+    // property.
     const others = dependencies.filter(
       ({ type, props }) =>
         !types.includes(type) && !listStrings(from.props[property]).some((text) => text === props["id"]),
@@ -126,7 +148,10 @@ export class StackView {
     return { resources: [...resources], external, externalIds: [...externalIds], unknown };
   }
 
-  /** Resources of `type` whose value at `path` names `target`. Indexed: with a search for each target, time would grow with the square. */
+  /**
+   * Returns the resources of `type` whose value at `path` refers to `target`. It uses an index, because a search for
+   * each target would take quadratic time.
+   */
   referrers(target: ResourceView, type: string, ...path: Path): Referrers {
     const key = [target.type, type, ...path].join(" ");
     const index = cached(this.referring, key, () => {
@@ -138,7 +163,7 @@ export class StackView {
     return { resources: index.to.get(target) ?? NOBODY, unknown: index.unknown };
   }
 
-  /** The resource that has a value as its id, ARN or name. */
+  /** Returns the resource of one of `types` whose ID, ARN or name is `value`. */
   identified(value: string, types: readonly string[]): ResourceView | undefined {
     for (const type of types) {
       const found = this.byIdentity.get(type)?.get(value);
@@ -148,11 +173,12 @@ export class StackView {
   }
 }
 
+/** Appends an item to the list that a map has for a key, and creates that list if necessary. */
 export function push<Key, Item>(lists: Map<Key, Item[]>, key: Key, item: Item): void {
   cached(lists, key, () => []).push(item);
 }
 
-/** The value of a key, which is computed when it is first asked for. */
+/** Returns the cached value of a key. The value is computed and stored on the first call. */
 export function cached<Key, Result>(
   known: Pick<Map<Key, Result>, "get" | "has"> & { set(key: Key, value: Result): unknown },
   key: Key,
@@ -162,27 +188,28 @@ export function cached<Key, Result>(
   return known.get(key) as Result;
 }
 
-/** Computes a value once for each stack, because many rules need it. */
+/** Memoizes a function of a stack, so that a value which many policies need is computed only once. */
 export function oncePerStack<Result>(compute: (stack: StackView) => Result): (stack: StackView) => Result {
   const known = new WeakMap<StackView, Result>();
   return (stack) => cached(known, stack, () => compute(stack));
 }
 
+/** Counts the unknown values and hidden secrets in a value, at any depth. */
 function hiddenIn(value: Value | undefined): number {
   if (isHidden(value)) return 1;
   if (typeof value !== "object" || value === null) return 0;
   return Object.values(value).reduce<number>((sum, item) => sum + hiddenIn(item), 0);
 }
 
-/** Tag of a resource, or the mark where its tags are not known. */
+/** Returns the value of a resource's tag, `UNKNOWN` if it is unknown or secret, or undefined if the tag is missing. */
 export function tagOf(resource: ResourceView | undefined, name: string): string | typeof UNKNOWN | undefined {
   const value = at(resource?.props, "tags", name);
   return isHidden(value) ? UNKNOWN : typeof value === "string" ? value : undefined;
 }
 
 /**
- * Whether a property has a value, whatever it is. An id that is not known yet counts if the engine says which resource it comes from. Undefined if
- * nothing is known.
+ * Returns whether a property has a non-empty value. A value that is not known yet, such as an ID, counts as set if the
+ * engine lists a dependency for the property. Without a dependency, the result is undefined.
  */
 export function isGiven(resource: ResourceView, property: string): boolean | undefined {
   const value = at(resource.props, property);
@@ -190,7 +217,10 @@ export function isGiven(resource: ResourceView, property: string): boolean | und
   return (resource.propertyDependencies[property] ?? []).length > 0 ? true : undefined;
 }
 
-/** The provider has several names for some resources (aws.alb, and V2 of its last release). Rules use one. */
+/**
+ * Returns the one type name that policies use for a resource. The AWS provider has several names for some types, such
+ * as `aws.alb` for `aws.lb`, and the `V2` names of its previous release.
+ */
 export function commonType(type: string): string {
   if (!type.startsWith("aws:")) return type;
   return type

@@ -1,17 +1,19 @@
 /**
- * Combines a resource's inputs and outputs for stack rules. Providers do not echo inputs: in a preview one unknown
- * element hides a whole map or set, and unset attributes come back as unknown or as their type's zero value.
+ * Merges a resource's inputs and outputs for stack policies. Providers don't echo their inputs: in a preview, one
+ * unknown element hides a whole map or set, and unset attributes come back as unknown or as their type's zero value.
  *
- * A known output wins, so drift and real defaults are evaluated. A hidden output gives way to the input. An unknown or
- * zero value that the program did not state counts as not set.
+ * A known output takes precedence, so that drift and real defaults are evaluated. An unknown or secret output is
+ * replaced by the input. An unknown or zero value that the program did not set counts as not set.
  */
 import { hasHidden, isHidden, isObject, type Properties, SECRET, UNKNOWN, type Value } from "./value";
 
+/** Returns the properties that stack policies evaluate: the outputs, with the inputs in place of hidden ones. */
 export function mergeStated(type: string, inputs: Properties, outputs: Properties): Properties {
-  // The outputs of a patch are the whole object, which belongs to somebody else.
+  // Only the inputs of a Kubernetes patch are evaluated, because its outputs are the whole object, which has another
+  // owner.
   if (/^kubernetes:.+Patch$/.test(type) && Object.keys(inputs).length > 0) return inputs;
-  // Zero values come from Terraform's SDK. In Kubernetes they have a meaning: `podSelector: {}` selects every pod.
-  // A resource without inputs was read, so all its outputs are observations.
+  // Zero values are dropped only for AWS, where they come from Terraform's SDK. In Kubernetes they have a meaning:
+  // `podSelector: {}` selects every pod. A resource without inputs was read, so all its outputs are real values.
   const hasZeroValues = type.startsWith("aws:") && Object.keys(inputs).length > 0;
   return { ...inputs, ...mergeObject(inputs, outputs, hasZeroValues) };
 }
@@ -34,25 +36,29 @@ function mergeObject(inputs: Properties, outputs: Properties, hasZeroValues: boo
   return Object.fromEntries(merged);
 }
 
-/** Providers reorder sets, so elements are paired by content. One that matches no input is evaluated as it is. */
+/**
+ * Merges two lists. Elements are paired by content, because providers reorder sets. An output that matches no input is
+ * kept as it is.
+ */
 function mergeList(inputs: readonly Value[], outputs: readonly Value[], hasZeroValues: boolean): readonly Value[] {
   const unpaired = [...inputs];
   const pair = (output: Value): Value => {
     const index = unpaired.findIndex((input) => matches(input, output));
     return index < 0 ? output : merge(unpaired.splice(index, 1)[0] ?? null, output, hasZeroValues);
   };
-  // The less is known of an element, the more inputs it matches, so it gets one that is left over.
+  // Known elements are paired first, then partly hidden ones, then fully hidden ones. The less is known of an element,
+  // the more inputs it matches, so it has to take one that is left over.
   const ranks = outputs.map((output) => Number(hasHidden(output)) + Number(isHidden(output)));
   const merged = [0, 1, 2].reduce(
     (list, rank) => list.map((output, index) => (ranks[index] === rank ? pair(output) : output)),
     outputs,
   );
-  // Pairing is a guess, and must not lose an input that a hidden element may stand for.
+  // Pairing is a guess, so an unpaired input is kept if a hidden output may correspond to it.
   const hidden = outputs.filter((_, index) => ranks[index] !== 0);
   return [...merged, ...unpaired.filter((input) => hidden.some((output) => matches(input, output)))];
 }
 
-/** Whether the output has everything that the input states, as far as it is known. */
+/** Returns whether the output has everything that the input sets. A hidden output matches any input. */
 function matches(input: Value, output: Value | undefined): boolean {
   if (input === output || input === null || isHidden(output)) return true;
   if (output === undefined || output === null) return input === false || isZero(input);
@@ -62,7 +68,10 @@ function matches(input: Value, output: Value | undefined): boolean {
   return isObject(input) && isObject(output) && Object.entries(input).every(([key, one]) => matches(one, output[key]));
 }
 
-/** Without `false`, which is how drift switches off a protection that is on by default. */
+/**
+ * Returns whether a value is an empty string, 0, null, or an empty list or object. `false` doesn't count, because it
+ * may be drift that turns off a protection which is on by default.
+ */
 function isZero(value: Value): boolean {
   return value === "" || value === 0 || (typeof value === "object" && Object.keys(value ?? {}).length === 0);
 }

@@ -1,14 +1,16 @@
 /**
- * Property values as rules read them: plain data in which a value that is not known yet, or a secret that is not shown, has a mark of its own. The
- * policy SDK throws when a rule reads an unknown value, and lets the resource pass. Here the rule says that it could not decide.
+ * Represents property values for policies as plain data, with a marker for an unknown value and another for a hidden
+ * secret. Pulumi's policy SDK throws when a policy reads an unknown value, and then lets the resource pass. With the
+ * markers, the policy can report that it is undecided instead.
  */
 import { types } from "node:util";
 
-/** Not known before the resource exists. */
+/** The marker for a value that is not known before its resource exists. */
 export const UNKNOWN: unique symbol = Symbol("unknown");
-/** A secret whose value is not shown. */
+/** The marker for a secret whose value is not shown. */
 export const SECRET: unique symbol = Symbol("secret");
 
+/** The value of a resource's property: JSON data, in which any part may be unknown or a hidden secret. */
 export type Value =
   | null
   | boolean
@@ -21,13 +23,15 @@ export type Value =
 
 export type Properties = { readonly [key: string]: Value };
 
-/** An answer that the stack may not give yet. */
+/** A value of type `T`, or `UNKNOWN` if the stack doesn't show it yet. */
 export type Known<T> = T | typeof UNKNOWN;
 
+/** Returns true if any answer is true. Otherwise returns `UNKNOWN` if any answer is unknown, and else false. */
 export function anyOf(answers: readonly Known<boolean>[]): Known<boolean> {
   return answers.includes(true) || (answers.includes(UNKNOWN) ? UNKNOWN : false);
 }
 
+/** Returns false if any answer is false. Otherwise returns `UNKNOWN` if any answer is unknown, and else true. */
 export function allOf(answers: readonly Known<boolean>[]): Known<boolean> {
   return answers.includes(false) ? false : answers.includes(UNKNOWN) ? UNKNOWN : true;
 }
@@ -45,26 +49,29 @@ const UNKNOWN_SENTINELS: ReadonlySet<string> = new Set([
 
 const SIGNATURE_KEY = "4dabf18193072939515e22adb298388d";
 const SECRET_SIGNATURE = "1b47061264138c4ac30d75fd1eb44270";
-/** What the CLI writes in place of a secret that it cannot decrypt. */
+/** The text that Pulumi's CLI writes in place of a secret that it cannot decrypt. */
 const UNDECRYPTED = "[secret]";
 
 export function isObject(value: Value | undefined): value is Properties {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-/** Not known, or not shown. */
+/** Returns whether a value is hidden from policies, because it is unknown or is a secret that is not shown. */
 export function isHidden(value: Value | undefined): value is typeof UNKNOWN | typeof SECRET {
   return value === UNKNOWN || value === SECRET;
 }
 
-/** Whether something in the value is not known, down to a depth. */
+/** Returns whether a value is or contains an unknown value or a hidden secret, at most `depth` levels down. */
 export function hasHidden(value: Value | undefined, depth = Number.POSITIVE_INFINITY): boolean {
   if (isHidden(value)) return true;
   if (depth === 0 || typeof value !== "object" || value === null) return false;
   return Object.values(value).some((child: Value) => hasHidden(child, depth - 1));
 }
 
-/** Reads properties as a policy gets them (proxies that throw at an unknown value) or as a state file has them. */
+/**
+ * Converts a resource's properties to plain data with markers. `source` comes from a state file, or from the policy
+ * SDK, whose proxies throw when an unknown value is read.
+ */
 export function properties(source: unknown): Properties {
   const read = readValue(source);
   return isObject(read) ? read : {};
@@ -78,14 +85,17 @@ function readValue(value: unknown): Value {
   }
   if (typeof value === "boolean" || typeof value === "number") return value;
   if (typeof value !== "object") return null;
-  // The SDK gives the contents of an asset as a promise, which a rule cannot wait for.
+  // The SDK passes the contents of an asset as a promise, which a policy cannot await.
   if (value instanceof Promise) return UNKNOWN;
   const source = value as Readonly<Record<string, unknown>>;
   if (Object.hasOwn(source, SIGNATURE_KEY) && source[SIGNATURE_KEY] === SECRET_SIGNATURE) return secretValue(source);
   return readMembers(source);
 }
 
-/** The same object where nothing in it has to be replaced: a copy of a large state would take twice its memory. */
+/**
+ * Converts the members of an object or array. Returns the source itself if no member has to be replaced, because
+ * copying a large state would double its memory.
+ */
 function readMembers(source: Readonly<Record<string, unknown>>): Value {
   let isPlain = !types.isProxy(source);
   const entries = Object.keys(source).map((key): [string, Value] => {
@@ -101,24 +111,27 @@ function readMember(source: Readonly<Record<string, unknown>>, key: string): Val
   try {
     return readValue(source[key]);
   } catch (error) {
-    // The SDK does not export the class of this error; the field is its own.
+    // The SDK doesn't export the class of its error for unknown values, so the error is recognized by its field.
     if (error instanceof Error && "unknownTypeSentinel" in error) return UNKNOWN;
     throw error;
   }
 }
 
-/** On the wire a secret carries its value; in an exported state it has the value as JSON, or only a ciphertext. */
+/**
+ * Returns the value inside a secret, or `HIDDEN_SECRET` if it cannot be read. On the wire, a secret contains its value.
+ * In an exported state, it contains the value as JSON, or only a ciphertext.
+ */
 function secretValue(source: Readonly<Record<string, unknown>>): Value {
   if ("value" in source) return readMember(source, "value");
   const { plaintext } = source;
-  // The parser's own message would quote the secret.
+  // A parse error is discarded, because its message would quote the secret.
   const parsed = typeof plaintext === "string" ? parseJson(plaintext) : undefined;
   return parsed === undefined ? SECRET : readValue(parsed);
 }
 
 /**
- * Properties without those that are not known and that the program did not set: the provider chooses them, and a preview reports every one as
- * unknown. A rule that waited for them would decide nothing before the first deployment.
+ * Removes the unknown outputs that the program did not set. The provider computes these, and a preview reports all of
+ * them as unknown. With them, a policy would be undecided until the first deployment.
  */
 export function withoutComputed(outputs: Properties, given: (property: string) => boolean): Properties {
   const entries = Object.entries(outputs);
@@ -126,7 +139,10 @@ export function withoutComputed(outputs: Properties, given: (property: string) =
   return kept.length === entries.length ? outputs : Object.fromEntries(kept);
 }
 
-/** The value at a path of keys and indexes; undefined where there is nothing, the mark where a part of the path is hidden. */
+/**
+ * Returns the value at a path of keys and indexes, or undefined if it is missing or null. If a value along the path is
+ * unknown or a hidden secret, returns its marker.
+ */
 export function at(value: Value | undefined, ...path: readonly (string | number)[]): Value | undefined {
   let here = value;
   for (const part of path) {
@@ -137,31 +153,42 @@ export function at(value: Value | undefined, ...path: readonly (string | number)
   return here === null ? undefined : here;
 }
 
-/** Elements of a list; a single value counts as a list of one, as some provider versions write blocks. */
+/**
+ * Returns the elements of a list, or the marker if the list is unknown or secret. A single value counts as a list of
+ * one, because some provider versions write blocks that way.
+ */
 export function elements(value: Value | undefined): readonly Value[] | typeof UNKNOWN | typeof SECRET {
   if (value === undefined || value === null) return [];
   if (isHidden(value)) return value;
   return Array.isArray(value) ? (value as readonly Value[]) : [value];
 }
 
-/** The same, with the mark as the only element where the list is hidden. */
+/**
+ * Returns the elements of a list, as `toListOrHidden` does. If the list is unknown or secret, its marker is the only
+ * element.
+ */
 export function listOf(value: Value | undefined): readonly Value[] {
   const list = elements(value);
   return isHidden(list) ? [list] : list;
 }
 
-/** A boolean, which some properties write as a string. */
+/**
+ * Reads a boolean, which some properties store as a string. Returns the marker of a hidden value, and undefined for any
+ * other value that is not a boolean.
+ */
 export function flag(value: Value | undefined): boolean | undefined | typeof UNKNOWN | typeof SECRET {
   if (isHidden(value)) return value;
   if (value === true || value === "true") return true;
   return value === false || value === "false" ? false : undefined;
 }
 
+/** Returns all strings in a value, at any depth. */
 export function listStrings(value: Value | undefined): readonly string[] {
   if (typeof value === "string") return [value];
   return typeof value === "object" && value !== null ? Object.values(value).flatMap(listStrings) : [];
 }
 
+/** Parses JSON, and returns undefined if the text is invalid. */
 export function parseJson(text: string): Value | undefined {
   try {
     return JSON.parse(text);
@@ -174,6 +201,7 @@ export function listItems(value: Value | undefined): readonly Value[] {
   return Array.isArray(value) ? (value as readonly Value[]) : [];
 }
 
+/** Returns whether a value is neither missing, null nor the empty string. An unknown value counts as set. */
 export function isSet(value: Value | undefined): boolean {
   return (value ?? "") !== "";
 }

@@ -1,16 +1,21 @@
-/** Patterns with "*" for any characters, as IAM, EventBridge and our own file of accepted findings have them. */
+/** Matches patterns in which "*" stands for any characters, as in IAM, EventBridge and the suppressions file. */
 
-/** Whether a pattern matches a text; case counts. */
+/** Returns whether a pattern with "*" wildcards matches the whole text. The match is case-sensitive. */
 export function matchesStars(pattern: string, text: string): boolean {
   return matches(pattern, text, undefined);
 }
 
-/** The same as IAM has it: without regard to case, and with "?" for one character. */
+/**
+ * Returns whether a pattern matches a text as in IAM: case is ignored, "*" matches any characters, and "?" matches one.
+ */
 export function matchesWildcard(pattern: string, text: string): boolean {
   return matches(pattern.toLowerCase(), text.toLowerCase(), "?");
 }
 
-/** Walks both texts. A regular expression made of a pattern with many stars may take forever. */
+/**
+ * Matches a pattern by walking through the pattern and the text. It uses no regular expression, because one that is
+ * built from a pattern with many stars can backtrack almost endlessly.
+ */
 function matches(pattern: string, text: string, one: "?" | undefined): boolean {
   let place = 0;
   let at = 0;

@@ -1,17 +1,27 @@
-/** YAML as rules read it: plain data, read once, within a limit that holds for anybody's text. */
+/**
+ * Parses YAML into plain data for policies, with a cache, and with a size limit because the text may come from
+ * anywhere.
+ */
 import { type Document, parseAllDocuments } from "yaml";
 import type { Value } from "./value";
 
+/** The documents of a YAML text, or the reason why it could not be parsed. */
 export type YamlDocuments = { readonly documents: readonly Value[] } | { readonly problem: string };
 
-/** Characters: a machine configuration has some tens of thousands, and the parser takes a second for some millions. */
+/**
+ * The longest text that is parsed. A machine configuration has tens of thousands of characters, and the parser takes a
+ * second for a few million.
+ */
 const LONGEST = 1024 * 1024;
 const UNREADABLE = { problem: "cannot be read as YAML" };
 
-/** `text`: numbers stay as they were written, because Talos reads arguments and kernel parameters as text: "010" is not 8. */
+/**
+ * How YAML numbers are read. With `text`, they stay as they were written, because Talos reads arguments and kernel
+ * parameters as text: "010" is not 8.
+ */
 type Numbers = "text" | "parsed";
 
-/** All documents of a text, empty ones as null. No problem quotes the text. */
+/** Parses all documents of a YAML text. An empty document becomes null. A returned problem never quotes the text. */
 export function yamlDocuments(text: string, numbers: Numbers = "text"): YamlDocuments {
   if (text.length > LONGEST) return { problem: "is longer than is read" };
   const read = splitDocuments(text).map((part) => readPart(part, numbers));
@@ -19,12 +29,18 @@ export function yamlDocuments(text: string, numbers: Numbers = "text"): YamlDocu
   return wrong ?? { documents: read.flatMap((part) => ("documents" in part ? part.documents : [])) };
 }
 
-/** A line that begins with "---" ends a document wherever it stands; only directives, which stand before it, belong to the next one. */
+/**
+ * Splits a YAML text before each "---" line, which ends a document wherever it appears. A text with directives is not
+ * split, because a directive comes before the "---" but belongs to the next document.
+ */
 export function splitDocuments(text: string): readonly string[] {
   return /^%/m.test(text) ? [text] : text.split(/^(?=---(?:[ \t\r\n]|$))/m);
 }
 
-/** Documents that were read: the nodes of a cluster share most of theirs, and reading YAML takes most of the time of judging them. */
+/**
+ * The cache of parsed documents. The nodes of a cluster share most of their documents, and parsing YAML takes most of
+ * the time of evaluating them.
+ */
 const before = new Map<string, YamlDocuments>();
 const KEPT = 5000;
 
@@ -51,7 +67,8 @@ function readDocuments(text: string, numbers: Numbers): YamlDocuments {
     if (parsed.some(({ errors }) => errors.length > 0)) return UNREADABLE;
     return { documents: parsed.map((document) => document.toJS() as Value) };
   } catch {
-    // Too deep, or a few aliases that stand for gigabytes. The message would quote the text.
+    // The parser throws if the text is nested too deeply, or if aliases would expand to gigabytes. Its message is
+    // discarded, because it would quote the text.
     return UNREADABLE;
   }
 }
