@@ -1,4 +1,4 @@
-/** Where backups are kept: locked, for long enough, and in another region too. */
+/** Policies for the storage of backups: they are locked, kept long enough, and copied to another region. */
 
 import { customerKey, keysAt } from "../keys/kms-keys";
 import { bundleSecrets } from "../keys/secrets-bundle";
@@ -22,7 +22,7 @@ import {
 } from "./buckets";
 import { jobsFor } from "./jobs";
 
-/** Days that the youngest generation stays, and the oldest: thirty daily backups, twelve monthly ones. */
+/** The days for which backups must be kept: 30 for the daily generation, and 365 for the twelve monthly backups. */
 const DAILY_DAYS = 30;
 const MONTHLY_DAYS = 365;
 
@@ -46,7 +46,7 @@ export const backupRetention = stackRule({
       ]),
       ...home.flatMap((bucket) => {
         const days = lockedDays(stack, bucket);
-        // A missing lock is the cluster's finding, a short one the bucket's.
+        // A missing default retention is reported on the cluster, and one that is too short on the bucket.
         return days === undefined
           ? judged((clusterOf(stack) ?? bucket).urn, [fail("has backups that are not locked by default")])
           : judged(bucket.urn, [
@@ -57,13 +57,15 @@ export const backupRetention = stackRule({
   },
 });
 
+/** Checks that a bucket's lifecycle rules keep backups and their older versions long enough. */
 function checkExpiry(stack: StackView, bucket: ResourceView): readonly Check[] {
   const setting = settingOf(stack, bucket, "lifecycle");
   const rules = rulesOf(setting);
   if (rules === undefined || setting === UNKNOWN) return [inconclusive("its lifecycle rules are not known")];
   return rules.flatMap((path) => {
     const rule = at(setting?.props, ...path);
-    // A rule with a date deletes everything older on that day. The provider reads unset days as 0, which S3 rejects.
+    // A rule with an expiration date counts as 0 days, because it deletes all its objects on that date. A `days` of 0
+    // counts as unset, because the provider reads unset days as 0, which S3 would reject.
     const days = at(rule, "expiration", "days") || (at(rule, "expiration", "date") === undefined ? undefined : 0);
     const older = at(rule, "noncurrentVersionExpiration", "noncurrentDays");
     const isEvery = isForAll(rule);
@@ -79,7 +81,10 @@ function checkExpiry(stack: StackView, bucket: ResourceView): readonly Check[] {
   });
 }
 
-/** Without a number they are never deleted. */
+/**
+ * Returns whether a retention period is at least `minimumDays`. An unset period passes, because the objects are then
+ * never deleted.
+ */
 function isAtLeast(days: Value | undefined, least: number): Known<boolean> {
   return isHidden(days) ? UNKNOWN : days === undefined || Number(days) >= least;
 }
@@ -97,7 +102,7 @@ export const backupCopies = stackRule({
       const copies = copiesOf(stack, bucket);
       if (copies === undefined) return judged(bucket.urn, [inconclusive("it is not known whether it is replicated")]);
       if (copies.length === 0) {
-        // Other environments are rebuilt when their region is lost.
+        // Only production needs a copy, because other environments are rebuilt if their region is lost.
         const { urn } = clusterOf(stack) ?? bucket;
         return isProduction(bucket.urn) ? judged(urn, [fail("has no copy of its backups in another region")]) : [];
       }
@@ -108,6 +113,9 @@ export const backupCopies = stackRule({
     }),
 });
 
+/**
+ * Checks that a replication rule copies to another region, with a replica key, and includes objects encrypted with KMS.
+ */
 function checkCopy(stack: StackView, bucket: ResourceView, { on, path }: ValuePlace): readonly Check[] {
   const [destination] = bucketsAt(stack, { on, path: [...path, "destination", "bucket"] }).resources;
   const key = { on, path: [...path, "destination", "encryptionConfiguration", "replicaKmsKeyId"] };
@@ -144,7 +152,8 @@ export const bundleCopies = stackRule({
     bundleSecrets(stack).flatMap((secret) => {
       const replicas = elements(at(secret.props, "replicas"));
       if (isHidden(replicas)) return judged(secret.urn, [inconclusive("replicas is not known")]);
-      // A bundle that is saved with the backups goes where they go, which the rule above judges.
+      // A secrets bundle that is saved with the backups needs no replica. It is copied with them, which
+      // `backupsReplicatedPolicy` checks.
       const isSaved = jobsFor(stack, "etcd-backup").some(({ work }) =>
         work.some(({ variables }) => variables["SECRETS_RECIPIENTS"]),
       );

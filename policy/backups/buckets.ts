@@ -1,4 +1,4 @@
-/** Buckets of a stack with the settings beside them, and which of them hold backups. */
+/** Reads a stack's S3 buckets with their separate configuration resources, and finds the backup and audit buckets. */
 
 import { customerKey } from "../keys/kms-keys";
 import { type Check, fail, inconclusive, isNotTrue, must, PASS } from "../rule";
@@ -29,7 +29,10 @@ const SETTINGS = {
 } as const;
 const SETTING_TYPES = Object.values(SETTINGS);
 
-/** Buckets that a value refers to: by name or ARN, also with a path, or through a setting of the bucket, so that this is made first. */
+/**
+ * Returns the buckets that a value refers to. The value may be a name or an ARN, also with an object path. It may also
+ * be an output of a bucket's configuration resource, which programs use so that the configuration is created first.
+ */
 export function bucketsAt(stack: StackView, { on, path }: ValuePlace): Reference {
   const value = at(on.props, ...path);
   const name = typeof value === "string" ? /^arn:[\w-]+:s3:::([^/]+)/.exec(value)?.[1] : undefined;
@@ -42,6 +45,7 @@ export function bucketsAt(stack: StackView, { on, path }: ValuePlace): Reference
   return { ...rest, resources: [...new Set(buckets)] };
 }
 
+/** Returns the configuration resources of each bucket in the stack. */
 const settings = oncePerStack((stack) => {
   const found = new Map<ResourceView, ResourceView[]>();
   for (const setting of stack.ofType(...SETTING_TYPES))
@@ -49,7 +53,10 @@ const settings = oncePerStack((stack) => {
   return found;
 });
 
-/** UNKNOWN: several resources set it, and S3 keeps the last that is written. */
+/**
+ * Returns the resource that configures one aspect of a bucket, such as versioning. Returns `UNKNOWN` if several
+ * resources do, because S3 keeps whichever is written last.
+ */
 export function settingOf(
   stack: StackView,
   bucket: ResourceView,
@@ -61,8 +68,9 @@ export function settingOf(
 
 const BLOCKS = ["blockPublicAcls", "blockPublicPolicy", "ignorePublicAcls", "restrictPublicBuckets"];
 
+/** Checks that all four settings of S3 Block Public Access are on for a bucket. */
 export function mustBePrivate(stack: StackView, bucket: ResourceView): Check {
-  // S3 applies the stricter of the account's and the bucket's setting.
+  // A setting that is on for the account isn't needed on the bucket, because S3 applies the stricter of the two.
   const needed = BLOCKS.filter((name) => !isBlockedInAccount(stack, name));
   if (needed.length === 0) return PASS;
   const block = settingOf(stack, bucket, "publicAccess");
@@ -80,7 +88,10 @@ export function mustKeepVersions(stack: StackView, bucket: ResourceView): Check 
   return must(isHidden(status) ? UNKNOWN : status === "Enabled", "must keep versions of its objects");
 }
 
-/** Days for which new objects are locked by default; undefined without a default. */
+/**
+ * Returns the days for which Object Lock protects new objects by default, or undefined if there is no default
+ * retention.
+ */
 export function lockedDays(stack: StackView, bucket: ResourceView): Known<number | undefined> {
   const setting = settingOf(stack, bucket, "objectLock");
   const retention: Value | undefined = setting === UNKNOWN ? UNKNOWN : at(setting?.props, "rule", "defaultRetention");
@@ -95,7 +106,10 @@ export function isLockable(stack: StackView, bucket: ResourceView): Known<boolea
   return own === true || settingOf(stack, bucket, "objectLock") !== undefined || (isHidden(own) ? UNKNOWN : false);
 }
 
-/** Paths of the rules of a lifecycle or replication that are on; undefined: they are not known. */
+/**
+ * Returns the paths of the enabled rules in a lifecycle or replication configuration, or undefined if the rules are not
+ * known.
+ */
 export function rulesOf(setting: Known<ResourceView | undefined>): readonly Path[] | undefined {
   if (setting === UNKNOWN) return undefined;
   const rules = elements(at(setting?.props, "rules"));
@@ -103,7 +117,10 @@ export function rulesOf(setting: Known<ResourceView | undefined>): readonly Path
   return rules.flatMap((rule, index) => (at(rule, "status") === "Disabled" ? [] : [["rules", index]]));
 }
 
-/** Whether a rule covers every object. Filters by size are ignored: "more than 0 bytes" covers every object. */
+/**
+ * Returns whether a lifecycle or replication rule covers every object. Filters by size are ignored, because "more than
+ * 0 bytes" covers every object.
+ */
 export function isForAll(rule: Value | undefined): boolean {
   const filter = at(rule, "filter");
   const isEmpty = (value: Value | undefined) =>
@@ -112,7 +129,10 @@ export function isForAll(rule: Value | undefined): boolean {
   return parts.every((part) => ["prefix", "tag", "tags"].every((name) => isEmpty(at(part, name))));
 }
 
-/** Where the key of a bucket's default encryption is named; undefined: S3's own key encrypts. */
+/**
+ * Returns the location of the property that names a bucket's default KMS key, or undefined if the bucket uses S3's own
+ * key.
+ */
 export function encryptionKeyOf(stack: StackView, bucket: ResourceView): Known<ValuePlace | undefined> {
   const setting = settingOf(stack, bucket, "encryption");
   if (setting === undefined || setting === UNKNOWN) return setting;
@@ -122,7 +142,7 @@ export function encryptionKeyOf(stack: StackView, bucket: ResourceView): Known<V
   return String(algorithm).startsWith("aws:kms") ? { on: setting, path: [...path, "kmsMasterKeyId"] } : undefined;
 }
 
-/** `label` begins the message. */
+/** Checks that a bucket is encrypted with a customer-managed key. `label` is the beginning of the message. */
 export function mustHaveOwnKey(stack: StackView, bucket: ResourceView, label: string): Check {
   const place = encryptionKeyOf(stack, bucket);
   if (place === UNKNOWN) return inconclusive(`${label} is not known`);
@@ -131,7 +151,7 @@ export function mustHaveOwnKey(stack: StackView, bucket: ResourceView, label: st
     : customerKey(stack, place, label);
 }
 
-/** Paths of the destinations of a bucket's replication; undefined: not known. */
+/** Returns the locations of a bucket's enabled replication rules, or undefined if they are not known. */
 export function copiesOf(stack: StackView, bucket: ResourceView): readonly ValuePlace[] | undefined {
   const setting = settingOf(stack, bucket, "replication");
   if (setting === undefined) return [];
@@ -142,19 +162,21 @@ function tagged(stack: StackView, role: string): readonly ResourceView[] {
   return stack.ofType(BUCKET).filter((bucket) => tagOf(bucket, "palisade:role") === role);
 }
 
+/** Returns the buckets that are tagged as audit buckets, or that a CloudTrail trail writes to. */
 export function auditBuckets(stack: StackView): readonly ResourceView[] {
   const written = stack.ofType(TRAIL).flatMap((on) => bucketsAt(stack, { on, path: ["s3BucketName"] }).resources);
   return [...new Set([...tagged(stack, "audit"), ...written])];
 }
 
-/** Those that a job's variables name, also as a URL or an ARN. */
+/** Returns the buckets that a job target's environment variables refer to, by name, S3 URL or ARN. */
 export function bucketsOf(stack: StackView, work: Work): readonly ResourceView[] {
   const names = valuesOf(work).map((value) => value.replace(/^(?:s3:\/\/|arn:[\w-]+:s3:::)/, "").split("/")[0] ?? "");
   return [...names.flatMap((name) => stack.identified(name, [BUCKET]) ?? []), ...namedBy(stack, work, BUCKET)];
 }
 
 /**
- * `home`: buckets that backups are written to, by tag or by the job's variables. `copies`: buckets that replication fills, perhaps with the same tag.
+ * Returns the buckets that hold backups. `home` has those that backups are written to, found by their tag or by the
+ * backup job's variables. `copies` has their replication destinations, which may have the same tag.
  */
 export const backupBuckets = oncePerStack((stack) => {
   const written = jobsFor(stack, "etcd-backup").flatMap((job) => job.work.flatMap((work) => bucketsOf(stack, work)));

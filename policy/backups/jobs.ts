@@ -1,4 +1,4 @@
-/** Scheduled jobs and their purpose: functions that EventBridge rules and EventBridge Scheduler start. */
+/** Finds and checks scheduled jobs: the Lambda functions that EventBridge rules and EventBridge Scheduler start. */
 import { actionsOf, EVENT_RULE, hasListener, isOn, nearest, targetsOf } from "../monitoring/security-alarms";
 import { best, type Check, fail, inconclusive, type Judgement, judged, judgedIf, must } from "../rule";
 import { FUNCTION, ROLE, TOPIC } from "../stack/aws-types";
@@ -6,7 +6,10 @@ import { clusterOf } from "../stack/cluster";
 import { oncePerStack, type Path, type ResourceView, type StackView, tagOf } from "../stack/stack";
 import { at, isHidden, isObject, type Known, type Properties, UNKNOWN, type Value } from "../stack/value";
 
-/** By the tag palisade:purpose of a function, or of the rule that runs it. */
+/**
+ * The name of each kind of job in messages, by the `palisade:purpose` tag of its Lambda function or its EventBridge
+ * rule.
+ */
 const NAMES = {
   "etcd-backup": "etcd snapshot",
   "restore-test": "restore test",
@@ -14,27 +17,31 @@ const NAMES = {
 } as const;
 export type Purpose = keyof typeof NAMES;
 
+/** The target that a scheduled job runs, with its environment variables and IAM role. */
 export interface Work {
-  /** Undefined: the target is not in the stack, or is something else. */
+  /** The Lambda function. It is undefined if the target is not a Lambda function of the stack. */
   readonly resource?: ResourceView;
   readonly variables: Properties;
-  /** There may be more variables than these. */
+  /** True if the target may have environment variables that are not known, and so are missing from `variables`. */
   readonly moreVariables: boolean;
   readonly role?: ResourceView | undefined;
 }
 
 export interface Job {
-  /** The rule or schedule, on which findings about the job are reported. */
+  /** The EventBridge rule or schedule, on which findings about the job are reported. */
   readonly resource: ResourceView;
   readonly enabled: Known<boolean>;
-  /** Longest time between two runs. Infinity: the schedule ends, or skips months. Undefined: it cannot be read. */
+  /**
+   * The longest time between two runs, in hours. It is Infinity if the schedule ends or skips months, and undefined if
+   * the schedule cannot be parsed.
+   */
   readonly hours: Known<number | undefined>;
-  /** Nothing for a rule without a target. */
+  /** The targets that the job runs. The list is empty for a rule without a target. */
   readonly work: readonly Work[];
 }
 
 const jobsOf = oncePerStack((stack): readonly Job[] => [
-  // A rule without a schedule waits for events.
+  // An EventBridge rule without a schedule only reacts to events, so it is not a job.
   ...stack
     .ofType(EVENT_RULE)
     .filter(({ props }) => (at(props, "scheduleExpression") ?? "") !== "")
@@ -60,7 +67,11 @@ function jobOf(resource: ResourceView, work: readonly Work[]): Job {
 }
 
 const UNIT_HOURS: Readonly<Record<string, number>> = { minute: 1 / 60, hour: 1, day: 24 };
-/** Longest time between two runs, in whole days for a cron expression. */
+/**
+ * Returns the longest time between two runs of an EventBridge schedule expression, in hours. A cron expression is
+ * rounded up to a day, a week or a month. Returns Infinity if the schedule ends or skips months, and undefined if it
+ * cannot be parsed.
+ */
 export function hoursOf(expression: string): number | undefined {
   const text = expression.trim();
   const [, number, unit = ""] = /^rate\((\d+) (minute|hour|day)s?\)$/.exec(text) ?? [];
@@ -71,15 +82,17 @@ export function hoursOf(expression: string): number | undefined {
   if (weekday === undefined || !/^[\d*,/-]+$/.test(`${minute}${hour}`)) return undefined;
   if (month !== "*" || year !== "*") return Number.POSITIVE_INFINITY;
   if (!/^[*?]$/.test(date ?? "")) return 31 * 24;
-  // "3#1" is the month's first Tuesday and "6L" its last Friday, which count as monthly. Most months have no "3#5".
+  // The weekdays "3#1" (the month's first Tuesday) and "6L" (its last Friday) count as monthly. A fifth weekday such as
+  // "3#5" doesn't, because most months have none.
   if (weekday.endsWith("#5")) return Number.POSITIVE_INFINITY;
   if (/#|.L$/.test(weekday)) return 31 * 24;
   return /^[*?]$/.test(weekday) ? 24 : 7 * 24;
 }
 
+/** Resolves the target ARN at `path` of a rule's target or a schedule to a Lambda function of the stack. */
 function functionAt(stack: StackView, on: ResourceView, path: Path): Work {
   const arn = at(on.props, ...path);
-  // The ARN of a version or an alias begins with the function's.
+  // The Lambda function is looked up by the name in the ARN, because the ARN may end with a version or an alias.
   const name = typeof arn === "string" ? /:function:([\w-]+)/.exec(arn)?.[1] : undefined;
   const resource = (name && stack.identified(name, [FUNCTION])) || stack.refer(on, path, FUNCTION).resources[0];
   if (resource === undefined) return { variables: {}, moreVariables: true };
@@ -92,13 +105,17 @@ function functionAt(stack: StackView, on: ResourceView, path: Path): Work {
   };
 }
 
+/** Returns the scheduled jobs whose rule, schedule or Lambda function has the given `palisade:purpose` tag. */
 export function jobsFor(stack: StackView, purpose: Purpose): readonly Job[] {
   return jobsOf(stack).filter(({ resource, work }) =>
     [resource, ...work.map((one) => one.resource)].some((one) => tagOf(one, "palisade:purpose") === purpose),
   );
 }
 
-/** Resources of a type that its variables refer to. Before they are made, the engine says which they are. */
+/**
+ * Returns the resources of a type that a job target's environment variables refer to. Resources that don't exist yet
+ * are found through the engine's dependencies.
+ */
 export function namedBy(stack: StackView, work: Work, type: string): readonly ResourceView[] {
   const { resource, variables } = work;
   const paths = resource === undefined ? [] : Object.keys(variables).map((name) => ["environment", "variables", name]);
@@ -112,13 +129,15 @@ export function valuesOf({ variables }: Work): readonly string[] {
   return Object.values(variables).filter((value) => typeof value === "string");
 }
 
+/** Returns the first environment variable of a job target whose name matches the pattern. */
 export function variableOf({ variables }: Work, name: RegExp): readonly [name: string, value: Value] | undefined {
   return Object.entries(variables).find(([key]) => name.test(key));
 }
 
 /**
- * For the one rule per purpose that reports a missing job; the other rules then have nothing to judge. One good job is enough: it is on, has a
- * target, and runs at least every `hours`.
+ * Checks that a job with the given purpose exists, is enabled, has a target, and runs at least every `hours` hours. One
+ * good job is enough. Only one policy for each purpose calls this and reports a missing job. The other policies then
+ * have nothing to evaluate.
  */
 export function judgeSchedule(
   stack: StackView,
@@ -141,13 +160,17 @@ export function judgeSchedule(
   ]);
 }
 
+/** Checks every job with the given purpose, and returns the results of the best one, because one good job is enough. */
 export function judgeBest(stack: StackView, purpose: Purpose, check: (job: Job) => readonly Check[]) {
   const jobs = jobsFor(stack, purpose).map((job) => ({ urn: job.resource.urn, checks: check(job) }));
   const enough = best(jobs.map(({ checks }) => checks));
   return jobs.filter(({ checks }) => checks === enough).flatMap(({ urn, checks }) => judged(urn, checks));
 }
 
-/** Whether anybody is told what the job finds: by a topic in its environment, or by an alarm on the function's metrics. */
+/**
+ * Checks that each target of a job can notify somebody, through an SNS topic in its environment variables or an alarm
+ * on its Lambda function's metrics.
+ */
 export function raisesAlarm(stack: StackView, { work }: Job): readonly Check[] {
   return work.map((one) => {
     if (one.resource === undefined)

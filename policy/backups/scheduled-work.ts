@@ -1,4 +1,4 @@
-/** Scheduled jobs: etcd snapshots, restore tests and the certificate monitor. */
+/** Policies for the scheduled jobs: etcd snapshots, restore tests and the certificate monitor. */
 
 import { mayDo, statementsOfRole } from "../identity/role-permissions";
 import { type Check, fail, inconclusive, type Judgement, judged, must, PASS, stackRule } from "../rule";
@@ -32,13 +32,16 @@ export const restoreTest = stackRule({
   judge: (stack) => judgeSchedule(stack, "restore-test", MONTH_HOURS, (job) => raisesAlarm(stack, job)),
 });
 
-/** Each bad backup job is a finding. If there is no job, the rule about the schedule reports it. */
+/**
+ * Checks the targets of every etcd backup job, so that each faulty job is a finding. A missing job is reported by
+ * `etcdBackupScheduledPolicy` instead.
+ */
 function judgeBackups(stack: StackView, check: (work: Work) => readonly Check[]): readonly Judgement[] {
   return jobsFor(stack, "etcd-backup").flatMap(({ resource, work }) => judged(resource.urn, work.flatMap(check)));
 }
 
 const RECIPIENTS = /^AGE_RECIPIENTS$/;
-/** Recipients of age and its plugins, and SSH keys, which age accepts too. */
+/** Matches a recipient of age or of an age plugin, or an SSH public key, which age accepts too. */
 const RECIPIENT = /^(?:age1[a-z0-9]{50,}|ssh-(?:ed25519|rsa) \S.*)$/;
 
 export const backupEncryption = stackRule({
@@ -58,7 +61,8 @@ export const backupEncryption = stackRule({
     const others = backupBuckets(stack).home.flatMap((bucket) =>
       judged(bucket.urn, [mustHaveOwnKey(stack, bucket, `the key of bucket ${bucket.name}`)]),
     );
-    // An encrypted bucket proves nothing while there are no snapshots.
+    // Without a backup job, a bucket's pass is left out, because an encrypted bucket proves nothing while there are no
+    // snapshots.
     return backups.length > 0 ? [...backups, ...others] : others.filter(({ outcome }) => outcome !== "pass");
   },
 });
@@ -96,7 +100,7 @@ export const backupTalosconfig = stackRule({
     }),
 });
 
-/** Actions that delete a backup, or that change what protects it. */
+/** The IAM actions that delete a backup, or that change what protects it. */
 const DESTRUCTIVE = `
   s3:BypassGovernanceRetention s3:DeleteBucket s3:DeleteBucketPolicy s3:DeleteObject s3:DeleteObjectVersion
   s3:PutBucketObjectLockConfiguration s3:PutBucketPolicy s3:PutBucketVersioning s3:PutLifecycleConfiguration
@@ -105,7 +109,7 @@ const DESTRUCTIVE = `
 `
   .trim()
   .split(/\s+/);
-/** AWS managed policies that allow nothing on buckets and keys. */
+/** Matches the AWS managed policies that allow nothing on buckets and keys. */
 const HARMLESS = /^AWSLambda(?:Basic|VPCAccess)ExecutionRole$/;
 
 export const backupRole = stackRule({
@@ -168,7 +172,7 @@ export const authorityWatch = stackRule({
     ),
 });
 
-/** SHA-256 in hexadecimal, with colons or without; several with commas between them. */
+/** Matches one SHA-256 fingerprint in hexadecimal, with or without colons. */
 const SHA_256 = /^(?:[0-9a-f]{2}:?){31}[0-9a-f]{2}$/i;
 
 const NOT_EXPORTED = "the stack must have the fingerprint as an output";
@@ -183,13 +187,15 @@ export const authorityPin = stackRule({
   judge: (stack) => {
     const areFingerprints = (text: string) => text.split(",").every((one) => SHA_256.test(one.trim()));
     const judgements = judgeBest(stack, "certificate-monitor", ({ work }) => [
-      // The engine leaves out an output that isn't known yet.
+      // A stack output for the fingerprint isn't required while the fingerprint is hidden, because the engine leaves
+      // out an output that isn't known yet.
       work.some((one) => isHidden(variableOf(one, /FINGERPRINT/i)?.[1])) ? PASS : exported(stack),
       ...work.map((one) =>
         variable(one, /FINGERPRINT/i, "CA_FINGERPRINTS", areFingerprints, "list SHA-256 fingerprints"),
       ),
     ]);
-    // A missing output is a finding about the environment, where the suppressions of 27aa7bf expect it.
+    // A missing stack output is reported on the environment, because suppressions that were written for commit 27aa7bf
+    // expect it there.
     const urn = environmentOf(stack)?.urn;
     return judgements.map((one) => (urn !== undefined && one.message === NOT_EXPORTED ? { ...one, urn } : one));
   },
@@ -203,12 +209,15 @@ function exported(stack: StackView): Check {
   );
 }
 
-/** One variable of the monitor; `usual` is what ours is called. */
+/**
+ * Checks the monitor's environment variable whose name matches `namePattern`. `defaultName` is that variable's name in
+ * Palisade's own monitor.
+ */
 function variable(work: Work, named: RegExp, usual: string, holds: (text: string) => boolean, wanted: string): Check {
   const [name, value] = variableOf(work, named) ?? [];
   if (name === undefined)
     return work.moreVariables ? inconclusive(`${usual} is not known`) : fail(`must have ${usual}`);
-  // Before the certificate is made nobody knows its fingerprint, so it is enough that the variable is set.
+  // A hidden CA_FINGERPRINTS passes, because a fingerprint cannot be known before its certificate is created.
   if (isHidden(value)) return usual === "CA_FINGERPRINTS" ? PASS : inconclusive(`${name} is not known`);
   return must(holds(String(value)), `${name} must ${wanted}`);
 }

@@ -1,6 +1,7 @@
 /**
- * The pre-production checklist. Ids never change and are never removed. An item with policies (policy/catalogue.ts)
- * claims only what they see in a stack. The others need evidence (policy/checklist/evidence.ts), or are unsupported.
+ * Defines the pre-production checklist. The IDs of its items never change and are never removed. An item with policies
+ * (policy/catalogue.ts) claims only what those can see in a stack. The other items need evidence
+ * (policy/checklist/evidence.ts), or are unsupported.
  */
 import type { RuleFacts } from "../rule";
 
@@ -149,7 +150,7 @@ export const CHECKLIST: readonly ChecklistGroup[] = [
 
 export const CHECKLIST_ITEMS: readonly ChecklistItem[] = CHECKLIST.flatMap(({ items }) => items);
 
-/** Items that no environment can meet, with the reason. */
+/** The checklist items that no environment can meet, each with the reason. */
 export const UNSUPPORTED: Readonly<Partial<Record<ItemId, string>>> = {
   "CRT-11":
     "Talos reads the keys of the cluster's CAs from the machine configuration, so they are on control plane nodes, in Secrets Manager and in the state. Only the CA for users' Talos certificates is in KMS",
@@ -158,8 +159,9 @@ export const UNSUPPORTED: Readonly<Partial<Record<ItemId, string>>> = {
 };
 
 /**
- * Policies that alone see what their item claims. Where one has nothing to check, as with a trail outside the stack or
- * without a backup region, the item's other policies do not make it pass.
+ * The policies without which their checklist item cannot pass, because no other policy checks what the item claims. If
+ * one of them has nothing to evaluate, as with a trail outside the stack or without a backup region, the item's other
+ * policies don't make it pass.
  */
 export const ESSENTIAL_POLICIES: ReadonlySet<string> = new Set([
   "backups-must-be-copied-to-another-region",
@@ -168,7 +170,7 @@ export const ESSENTIAL_POLICIES: ReadonlySet<string> = new Set([
   "reads-of-the-authority-must-be-recorded",
 ]);
 
-/** An item's number is its position. So a new item must come last in its group. */
+/** Creates a checklist group, and numbers its items by position. A new item must therefore come last in its group. */
 function group(id: GroupId, title: string, statements: readonly string[]): ChecklistGroup {
   const items = statements.map((statement, place) => ({
     id: `${id}-${String(place + 1).padStart(2, "0")}` as ItemId,

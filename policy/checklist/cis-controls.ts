@@ -1,8 +1,10 @@
 /**
- * Controls of the CIS Kubernetes Benchmark, by title, because their numbers change with each benchmark. A title may be in several sections.
+ * Lists the controls of the CIS Kubernetes Benchmark. They are identified by title, because their numbers change with
+ * each version of the benchmark. A title may appear in several sections.
  *
- * The numbers are from kube-bench's profiles. For benchmarks before 1.8 this table only has section 1.2, the API server. They are for older versions of
- * Kubernetes than Talos 1.13 runs, but old guides quote that section's numbers. In that section, 1.5 has the same numbers as 1.6, 1.7 as 1.24, and 1.9 as 1.10.
+ * The numbers are from kube-bench's profiles. For benchmarks before 1.8, the table has only section 1.2, the API
+ * server. Those benchmarks are for older Kubernetes versions than Talos 1.13 runs, but old guides quote that section's
+ * numbers. In that section, 1.5 has the same numbers as 1.6, 1.7 as 1.24, and 1.9 as 1.10.
  */
 export const CIS_BENCHMARKS = ["1.6", "1.20", "1.23", "1.24", "1.8", "1.10", "1.11", "1.12"] as const;
 export type CisBenchmark = (typeof CIS_BENCHMARKS)[number];
@@ -10,11 +12,14 @@ export const LATEST_CIS_BENCHMARK: CisBenchmark = "1.12";
 
 export interface CisControl {
   readonly title: string;
-  /** Missing for benchmarks without the control. */
+  /** The control's number in each benchmark version that has the control. */
   readonly numbers: Readonly<Partial<Record<CisBenchmark, string>>>;
 }
 
-/** Each line has a control's number in each benchmark, or `-`, and its title. Lines with four numbers are for the last four benchmarks. */
+/**
+ * The controls, one on each line: the number in each benchmark version, or `-`, and then the title. A line with only
+ * four numbers covers the last four versions.
+ */
 const TABLE = `
 1.1.1 1.1.1 1.1.1 1.1.1 Ensure that the API server pod specification file permissions are set to 600 or more restrictive
 1.1.2 1.1.2 1.1.2 1.1.2 Ensure that the API server pod specification file ownership is set to root:root
@@ -178,16 +183,23 @@ export const CIS_CONTROLS: readonly CisControl[] = TABLE.trim()
     };
   });
 
-/** Sections of components whose controls have the same titles as others. */
+/**
+ * The benchmark section of each Kubernetes component whose controls share their titles with controls of other
+ * components.
+ */
 const COMPONENTS = { "API server": "1.2.", kubelet: "4.2." } as const;
 
+/** A policy's reference to a CIS control. */
 export interface CisReference {
   readonly title: string;
-  /** The beginning of the control's numbers. "" for every control with the title. */
+  /** The prefix of the control's numbers, such as "4.2.". An empty prefix selects every control with the title. */
   readonly section: string;
 }
 
-/** Parses "CIS Kubernetes: <title>", or "CIS Kubernetes, kubelet: <title>" if several components have the same title. Undefined for other catalogues. */
+/**
+ * Parses a policy's reference to a CIS control: "CIS Kubernetes: <title>", or "CIS Kubernetes, kubelet: <title>" if
+ * several components have that title. Returns undefined for a reference to another standard.
+ */
 export function cisReference(reference: string): CisReference | undefined {
   const [, component, title] = /^CIS Kubernetes(?:, ([^:]+))?: (.+)$/.exec(reference) ?? [];
   if (title === undefined) return undefined;
@@ -195,7 +207,10 @@ export function cisReference(reference: string): CisReference | undefined {
   return { title, section: Object.entries(COMPONENTS).find(([name]) => name === component)?.[1] ?? component };
 }
 
-/** The numbers of a title in one benchmark. Empty if the benchmark has no such control. */
+/**
+ * Returns the numbers that a referenced control has in one benchmark version, or none if that version lacks the
+ * control.
+ */
 export function cisNumbers({ title, section }: CisReference, benchmark: CisBenchmark): readonly string[] {
   const wanted = lettersOf(title);
   return CIS_CONTROLS.filter((control) => lettersOf(control.title) === wanted)
@@ -203,7 +218,10 @@ export function cisNumbers({ title, section }: CisReference, benchmark: CisBench
     .filter((number) => number.startsWith(section));
 }
 
-/** Ignores capitals and spaces, in which kube-bench and the benchmark differ: "NetworkPolicies", "Network Policies". */
+/**
+ * Reduces a title to lower-case letters and digits, because kube-bench and the benchmark differ in capitals and spaces,
+ * as in "NetworkPolicies" and "Network Policies".
+ */
 function lettersOf(title: string): string {
   return title.toLowerCase().replace(/[^a-z0-9]/g, "");
 }

@@ -1,17 +1,24 @@
-/** Items of the checklist that a stack can't prove, with the document or command that does, and how old that may be. */
+/**
+ * Lists the checklist items that a stack can't prove, each with the document or command that proves it, and its maximum
+ * age.
+ */
 
 import { spellDocs } from "../spelling";
 import type { ItemId } from "./checklist";
 
+/** The evidence that one checklist item requires. */
 export interface Evidence {
   readonly id: ItemId;
-  /** "document": somebody writes and dates it. "run": a command of Palisade that fails if the item isn't met. */
+  /**
+   * The kind of evidence. A "document" is written and dated by a person. A "run" is a Palisade command that fails if
+   * the item isn't met.
+   */
   readonly kind: "document" | "run";
-  /** What it is, in a noun phrase. */
+  /** The description of the evidence, as a noun phrase. */
   readonly what: string;
-  /** What follows `npx palisade`, without the environment. */
+  /** The command of a "run", without `npx palisade` and without the environment. */
   readonly command?: string;
-  /** After this many days it is too old. */
+  /** The number of days after which the evidence is too old. */
   readonly longestDays: number;
 }
 

@@ -1,6 +1,7 @@
 /**
- * Which resources a suppression may declare public without an expiry: entry points whose purpose is to answer the
- * internet. A database, bucket, snapshot or instance never qualifies, because it holds data itself.
+ * Decides which resources a suppression may declare public without an expiry date. Only entry points qualify, whose
+ * purpose is to serve the internet. A database, bucket, snapshot or instance never qualifies, because it stores data
+ * itself.
  */
 import { groupRules, SEPARATE_RULE_TYPES } from "../network/security-group-rules";
 import { SECURITY_GROUP_TYPES } from "../stack/aws-types";
@@ -12,7 +13,7 @@ import { type AwsResource, listAwsResources } from "./settings";
 const LOAD_BALANCERS = ["aws:elb/loadBalancer:LoadBalancer", "aws:lb/loadBalancer:LoadBalancer"];
 const SECURITY_GROUP_PARTS: readonly string[] = [...SECURITY_GROUP_TYPES, ...SEPARATE_RULE_TYPES];
 
-/** By the name of the policy. */
+/** The resource types that a suppression may declare public, by the name of the suppressed policy. */
 export const DECLARABLE_TYPES: Readonly<Record<string, readonly string[]>> = {
   "resources-must-not-be-public": [
     ...LOAD_BALANCERS,
@@ -36,7 +37,7 @@ export const DECLARABLE_TYPES: Readonly<Record<string, readonly string[]>> = {
 
 const INSTEAD = "replace public with expires";
 
-/** What an entry with `public: true` gets wrong, as far as that shows without the stack. */
+/** Returns the errors of a suppression with `public: true` that can be found without the stack. */
 export function findDeclarationProblems(policy: string | undefined, urn: string): readonly string[] {
   const policies = Object.keys(DECLARABLE_TYPES);
   const types = policy !== undefined && policies.includes(policy) ? DECLARABLE_TYPES[policy] : undefined;
@@ -57,10 +58,11 @@ export function findDeclarationProblems(policy: string | undefined, urn: string)
   ];
 }
 
-/** Why the declaration of a resource does not hold in this stack. Undefined if it holds. */
+/** Returns the reason why a resource of this stack cannot be declared public, or undefined if it can. */
 export function findDeclarationObstacle(stack: StackView, policy: string, urn: string): string | undefined {
   const resource = stack.resources.find((one) => one.urn === urn);
-  // The * of the project also matches "::", and so the name of another resource.
+  // The resource's real URN is validated again, because a "*" for the project also matches "::", and so can match the
+  // name of another resource.
   if (resource === undefined || findDeclarationProblems(policy, urn).length > 0) return "it is another resource";
   if (SECURITY_GROUP_PARTS.includes(resource.type))
     return isForLoadBalancers(stack, resource) ? undefined : "its security group is not used by load balancers alone";
@@ -69,6 +71,7 @@ export function findDeclarationObstacle(stack: StackView, policy: string, urn: s
   return link === undefined ? undefined : `${link.name} leads to the control plane`;
 }
 
+/** Returns whether a security group, or the group of a rule, is used by load balancers and by nothing else. */
 function isForLoadBalancers(stack: StackView, part: ResourceView): boolean {
   const group = groupRules(stack).find(({ resource }) => resource === part)?.group;
   if (group === undefined) return false;
@@ -80,7 +83,10 @@ function isForLoadBalancers(stack: StackView, part: ResourceView): boolean {
 
 const CONTROL_PLANE_PARTS = /\$palisade:aws:(?:ApiLoadBalancer|ControlPlane)\$/;
 
-/** CloudFront, API Gateway and Global Accelerator reach private targets, through another resource of their service. */
+/**
+ * Returns a team's resource in the same AWS service as the given one that refers to the control plane or its load
+ * balancer. CloudFront, API Gateway and Global Accelerator reach private targets through such a second resource.
+ */
 function findLinkToControlPlane(stack: StackView, { type }: ResourceView): ResourceView | undefined {
   const service = type.slice(0, type.indexOf("/") + 1);
   const targets = stack.resources.filter(({ urn }) => CONTROL_PLANE_PARTS.test(urn));

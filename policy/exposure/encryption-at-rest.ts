@@ -1,6 +1,6 @@
 /**
- * Encryption at rest of every AWS service. Services that always encrypt, such as S3, DynamoDB and ECR, need no setting.
- * test/policy/exposure/sdk.test.ts holds the tables against every type of @pulumi/aws.
+ * The policy for encryption at rest in every AWS service. Services that always encrypt, such as S3, DynamoDB and ECR,
+ * need no setting. test/policy/exposure/sdk.test.ts compares the tables in this file with every type of @pulumi/aws.
  */
 import { isKind, kubernetesObjects } from "../kubernetes/kubernetes-objects";
 import { type Check, isTrue, type Judgement, judged, PASS, property, stackRule } from "../rule";
@@ -9,6 +9,7 @@ import { isGiven, type ResourceView, type StackView } from "../stack/stack";
 import { at, type Properties } from "../stack/value";
 import { type AwsResource, checkSettings, judgeSettings, requireSetting, type Unsafe } from "./settings";
 
+/** The settings that control encryption at rest, each with the values that turn it off. */
 export const ENCRYPTION_SETTINGS: readonly Unsafe[] = [
   [/(?:^|\.)(?:(?:e|storageE|cacheDataE)ncrypted|(?:atRest|\w+Volume)EncryptionEnabled)$/, /^false$/],
   [/^(?:encryptAtRest|serverSideEncryption)\.enabled$/, /^false$/],
@@ -17,7 +18,7 @@ export const ENCRYPTION_SETTINGS: readonly Unsafe[] = [
   [/\.\w+EncryptionMode$/, /^DISABLED$/],
 ];
 
-/** Types that store data unencrypted unless the program sets these. */
+/** The types that store data unencrypted by default, each with the settings that the program must set. */
 export const OFF_BY_DEFAULT: Readonly<Record<string, readonly string[]>> = {
   "apigateway/methodSettings": ["settings.cacheDataEncrypted"],
   "appsync/apiCache": ["atRestEncryptionEnabled"],
@@ -43,22 +44,22 @@ export const OFF_BY_DEFAULT: Readonly<Record<string, readonly string[]>> = {
   "workspaces/workspace": ["rootVolumeEncryptionEnabled", "userVolumeEncryptionEnabled"],
 };
 
-/** Cases in which a setting that is off, or not set, leaves no data unencrypted. */
+/** The cases in which a type leaves no data unencrypted, although its encryption setting is off or missing. */
 const NEEDS_NO_SETTING: Readonly<Record<string, (props: Properties) => boolean>> = {
   "apigateway/methodSettings": (props) => !at(props, "settings", "cachingEnabled"),
-  // The setting only chooses between a KMS key and AWS's own.
+  // DynamoDB always encrypts. Its setting only chooses between a KMS key and AWS's own key.
   "dynamodb/table": () => true,
   "elasticache/replicationGroup": (props) => props["engine"] === "valkey" && !("atRestEncryptionEnabled" in props),
-  // The source stores the records, and Firehose rejects the setting.
+  // With a Kinesis source, that source stores the records, and Firehose rejects the encryption setting.
   "kinesis/firehoseDeliveryStream": (props) => at(props, "kinesisSourceConfiguration") !== undefined,
   // S3 has encrypted every new object since January 2023.
   "s3/bucket": () => true,
   "rds/cluster": (props) => props["engineMode"] === "serverless" && !("storageEncrypted" in props),
 };
 
-/** INF-17 asks more of these. */
+/** Matches the types that this policy skips, because checklist item INF-17 has stricter requirements for them. */
 const HAS_OWN_POLICY = /^(?:ec2\/(?:instance|launchTemplate)|ebs\/volume)$/;
-/** Types that create EBS volumes or snapshots. */
+/** Matches the types that create EBS volumes or snapshots. */
 const USES_EBS = /^(?:ebs\/|ec2\/(?:amiCopy|spot|launchConfiguration)|ecs\/service|imagebuilder\/)/;
 
 export const encryptionAtRest = stackRule({
@@ -72,7 +73,10 @@ export const encryptionAtRest = stackRule({
   judge: (stack) => [...judgeStorageClasses(stack), ...judgeSettings(stack, checkResource)],
 });
 
-/** The EBS CSI driver creates unencrypted volumes unless the StorageClass or the account says otherwise. */
+/**
+ * Checks that each EBS StorageClass encrypts its volumes. The EBS CSI driver creates unencrypted volumes unless the
+ * StorageClass or the account's default turns encryption on.
+ */
 function judgeStorageClasses(stack: StackView): readonly Judgement[] {
   return kubernetesObjects(stack)
     .objects.filter(
@@ -87,7 +91,10 @@ function judgeStorageClasses(stack: StackView): readonly Judgement[] {
     );
 }
 
-/** Only a replication group has the setting, which its members share. Memcached writes nothing to disk. */
+/**
+ * Checks that an ElastiCache cluster belongs to a replication group or runs Memcached. Only a replication group has the
+ * encryption setting, which its members share. Memcached writes nothing to disk.
+ */
 function checkCacheCluster(cluster: ResourceView): Check {
   if (isGiven(cluster, "replicationGroupId") === true) return PASS;
   const wanted = "be memcached: this type cannot encrypt Redis or Valkey at rest; use an elasticache.ReplicationGroup";

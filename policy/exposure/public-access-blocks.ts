@@ -1,4 +1,6 @@
-/** The settings with which AWS keeps resources from becoming public, also those that are created outside the stack. */
+/**
+ * The policy for AWS's Block Public Access settings, which also keep resources outside the stack from becoming public.
+ */
 import { auditBuckets, backupBuckets, bucketsAt } from "../backups/buckets";
 import { admitsEverybody, policyOn } from "../identity/iam";
 import { type Check, fail, inconclusive, PASS, stackRule } from "../rule";
@@ -12,9 +14,10 @@ import { type AwsResource, checkSettings, judgeSettings, listAwsResources, type 
 const ACL_BLOCKS = ["blockPublicAcls", "ignorePublicAcls"];
 const S3_BLOCKS = [...ACL_BLOCKS, "blockPublicPolicy", "restrictPublicBuckets"];
 
-/** Access points block everything unless these are false. */
+/** The Block Public Access settings of an S3 access point, which are on unless they are set to false. */
 const OF_ACCESS_POINT: Unsafe = [/\.(?:block|ignore|restrict)Public\w+$/, /^false$/];
 
+/** The Block Public Access setting of each type, with the value that turns it off. */
 export const BLOCK_SETTINGS: Readonly<Record<string, Unsafe>> = {
   "ebs/snapshotBlockPublicAccess": [/^state$/, /^unblocked$/],
   "ec2/imageBlockPublicAccess": [/^state$/, /^unblocked$/],
@@ -38,7 +41,8 @@ export const publicAccessBlocks = stackRule({
 function checkResource(stack: StackView, { resource, kind, settings }: AwsResource): readonly Check[] {
   if (kind === "s3/bucketPublicAccessBlock") return [checkBucketBlock(stack, resource)];
   if (kind === "s3/accountPublicAccessBlock") {
-    // The account's block would also hide the documents of the cluster's OIDC issuer.
+    // If a bucket has a public policy, only the account's ACL settings are required. The full block would also hide the
+    // documents of the cluster's OIDC issuer.
     const hasPublicBucket = stack.ofType(BUCKET).some((bucket) => hasPublicPolicy(stack, bucket));
     return [checkSwitches(resource, hasPublicBucket ? ACL_BLOCKS : S3_BLOCKS)];
   }
@@ -51,14 +55,17 @@ function checkResource(stack: StackView, { resource, kind, settings }: AwsResour
 function checkBucketBlock(stack: StackView, block: ResourceView): Check {
   const [bucket] = bucketsAt(stack, { on: block, path: ["bucket"] }).resources;
   if (bucket !== undefined && isEvaluatedElsewhere(stack, bucket)) return PASS;
-  // S3 applies the stricter of the account's and the bucket's setting.
+  // A setting that is on for the account isn't needed on the bucket, because S3 applies the stricter of the two.
   return checkSwitches(
     block,
     S3_BLOCKS.filter((name) => !isBlockedInAccount(stack, name)),
   );
 }
 
-/** MON-03 and BCK-05 require the block of these buckets. Other policies evaluate a bucket that is public. */
+/**
+ * Returns whether another policy covers a bucket's public access. Checklist items MON-03 and BCK-05 require the block
+ * on audit and backup buckets, and other policies evaluate a bucket that is already public.
+ */
 function isEvaluatedElsewhere(stack: StackView, bucket: ResourceView): boolean {
   if ([...backupBuckets(stack).all, ...auditBuckets(stack)].includes(bucket)) return true;
   return hasPublicPolicy(stack, bucket) || hasPublicAcl(stack, bucket);

@@ -1,6 +1,6 @@
 /**
- * Settings, defaults and resource policies that make an AWS resource public. test/policy/exposure/sdk.test.ts holds the
- * tables against every type of @pulumi/aws.
+ * The policy against settings, defaults and resource policies that make an AWS resource public.
+ * test/policy/exposure/sdk.test.ts compares the tables in this file with every type of @pulumi/aws.
  */
 import { admitsEverybody, statementsOf } from "../identity/iam";
 import { isKind, type KubernetesObject, kubernetesObjects } from "../kubernetes/kubernetes-objects";
@@ -15,6 +15,7 @@ import { type AwsResource, checkSettings, judgeSettings, requireSetting, type Un
 
 const ON = /^(?:true|enabled)$/i;
 
+/** The settings that can make a resource public, each with the values that do so. */
 export const PUBLIC_SETTINGS: readonly Unsafe[] = [
   [/(?:^|\.)(?:(?:isP|p)ubliclyAccessible|publicConnectivity|endpointPublicAccess|directInternetAccess)$/, ON],
   [/(?:^|\.)(?:(?:assign|associate|create)PublicIp(?:Address)?|enable(?:Default)?InternetAccess)$/, ON],
@@ -29,7 +30,7 @@ export const PUBLIC_SETTINGS: readonly Unsafe[] = [
   [/^(?:sharedAccounts|permissions\.account_?[iI]ds)$/, /^all$/i],
 ];
 
-/** Types that are public unless the program sets the setting to this value. */
+/** The types that are public by default, each with the setting and the value that make it private. */
 export const PUBLIC_BY_DEFAULT: Readonly<Record<string, readonly [setting: string, value: string]>> = {
   "apigateway/restApi": ["endpointConfiguration.types", "PRIVATE"],
   "apprunner/service": ["networkConfiguration.ingressConfiguration.isPubliclyAccessible", "false"],
@@ -44,7 +45,7 @@ export const PUBLIC_BY_DEFAULT: Readonly<Record<string, readonly [setting: strin
   "transfer/server": ["endpointType", "VPC"],
 };
 
-/** Types whose purpose is an endpoint on the internet. */
+/** The types whose purpose is to provide an endpoint on the internet. */
 export const ALWAYS_PUBLIC: ReadonlySet<string> = new Set([
   "amplify/app",
   "apigatewayv2/api",
@@ -60,7 +61,7 @@ export const ALWAYS_PUBLIC: ReadonlySet<string> = new Set([
   "lightsail/lb",
 ]);
 
-/** These have policies of their own, which would report the same. */
+/** Matches the types that this policy skips, because their own policies would report the same findings. */
 const HAS_OWN_POLICY =
   /^(?:ec2\/(?:instance|launchTemplate|vpcEndpoint(?:Policy)?)|iam\/\w+|kms\/(?:key|keyPolicy|replicaKey)|lambda\/permission|s3\/bucketPolicy|secretsmanager\/\w+|sns\/topic(?:Policy)?|sqs\/\w+)$/;
 
@@ -75,6 +76,10 @@ export const publicAccess = stackRule({
   judge: (stack) => [...judgeServices(stack), ...judgeSettings(stack, checkResource)],
 });
 
+/**
+ * Reports the Kubernetes Services and Ingresses that create a public load balancer, unless the policy about exposed
+ * Services already fails them.
+ */
 function judgeServices(stack: StackView): readonly Judgement[] {
   const reported = new Set(
     exposedServices.judge(stack).flatMap(({ urn, outcome }) => (outcome === "fail" ? [urn] : [])),
@@ -100,9 +105,10 @@ function hasPublicLoadBalancer(object: KubernetesObject): boolean {
 function checkResource(stack: StackView, one: AwsResource): readonly Check[] {
   const { resource, kind, settings } = one;
   if (HAS_OWN_POLICY.test(kind)) return [];
-  // The stack file decides which of the cluster's load balancers are public, and INF-08 checks what they admit.
+  // Palisade's own load balancers pass, because the stack file decides which of them are public, and checklist item
+  // INF-08 checks what they allow.
   if (kind === "lb/loadBalancer" && isFromStackFile(resource.urn)) return [PASS];
-  // A Gateway Load Balancer has no public form.
+  // A Gateway Load Balancer passes because it cannot be internet-facing.
   if (resource.props["loadBalancerType"] === "gateway") return [PASS];
   if (ALWAYS_PUBLIC.has(kind)) return [fail("has an endpoint on the internet")];
   const [name, value] = PUBLIC_BY_DEFAULT[kind] ?? [];
@@ -111,21 +117,25 @@ function checkResource(stack: StackView, one: AwsResource): readonly Check[] {
     ...(isAclIgnored ? [PASS] : checkSettings(settings, PUBLIC_SETTINGS, "makes it public")),
     ...(name === undefined ? [] : [requireSetting(settings, name, `is public by default; set ${name} to ${value}`)]),
     ...checkGrants(one),
-    // ACC-12 evaluates a bucket's policy. Only its VPC reaches a private domain or API, whatever the policy says.
+    // Two kinds of resource policy are skipped. Checklist item ACC-12 evaluates those of buckets, and a private domain
+    // or API is reachable only from its VPC, whatever its policy allows.
     ...(kind === "s3/bucket" || name !== undefined ? [] : checkPolicies(resource)),
   ];
 }
 
-/** Permissions that are resources of their own. */
+/** Checks that a separate `...Permission` resource doesn't grant access to every AWS account. */
 function checkGrants({ resource: { props }, kind, settings }: AwsResource): readonly Check[] {
   if (!kind.endsWith("Permission") || at(props, "organizationId") || at(props, "condition")) return [];
   return checkSettings(settings, [[/^(?:principal|group)$/, /^(?:\*|all)$/]], "grants access to every AWS account");
 }
 
-/** The names that the provider gives to resource policies. */
+/** Matches the names of the properties in which the AWS provider takes a resource policy. */
 export const POLICY_NAMES =
   /^(?:policy|policyDocument|accessPolic(?:y|ies)|(?:resource|repository|deliveryDestination)Policy)$/;
-/** Policies that name no principal, and those that only a VPC's own clients reach. */
+/**
+ * Matches the types whose policy cannot make anything public, because it names no principal, or because only clients in
+ * a VPC can reach the resource.
+ */
 const NOT_EXPOSING =
   /^aws:(?:ecr\/lifecyclePolicy|efs\/|eks\/|iot\/|organizations\/policy|networkmanager\/|transfer\/|(?:open|elastic)search\/domainPolicy|apigateway\/restApiPolicy)/;
 
@@ -137,7 +147,7 @@ function checkPolicies({ type, props }: ResourceView): readonly Check[] {
     if (isHidden(document)) return [inconclusive(`${name} is not known`)];
     const statements = statementsOf(document);
     if (statements === undefined) {
-      // A Statement that can't be read has a value that is not known yet.
+      // If a document has a `Statement` that can't be parsed, one of its values is not known yet.
       const isIncomplete = at(document, "Statement") !== undefined;
       return isIncomplete ? [inconclusive(`${name} is not known`)] : checkNetworkPolicy(name, String(document));
     }
@@ -147,7 +157,9 @@ function checkPolicies({ type, props }: ResourceView): readonly Check[] {
   });
 }
 
-/** OpenSearch Serverless has a policy language of its own. */
+/**
+ * Checks that an OpenSearch Serverless network policy, which has a language of its own, doesn't allow public access.
+ */
 function checkNetworkPolicy(name: string, text: string): readonly Check[] {
   return /"AllowFromPublic"\s*:\s*true/.test(text) ? [fail(`${name} makes it public`)] : [];
 }

@@ -1,4 +1,7 @@
-/** What the VPC exposes: resources in public subnets, and security groups that admit the internet. */
+/**
+ * Policies for what the VPC exposes: resources in public subnets, and security groups that allow ingress from the
+ * internet.
+ */
 import { type Block, isPrivateBlock } from "../network/block";
 import { interfacesOf } from "../network/interfaces";
 import { routesOf } from "../network/routes";
@@ -11,9 +14,13 @@ import { isFromStackFile } from "../stack/origin";
 import type { Path, ResourceView, StackView } from "../stack/stack";
 import { judgeSettings } from "./settings";
 
+/** Matches the names of the settings that place a resource in subnets. */
 export const SUBNET_SETTINGS = /(?:^|\.)(?:\w*[sS]ubnet(?:Ids?|Arns?)|(?:vpcS|clientS|s)ubnets)$/;
 
-/** Parts of the network itself, and types for which INF-01 or `resources-must-not-be-public` reports the same. */
+/**
+ * Matches the types whose subnets aren't checked here: parts of the network itself, and types for which checklist item
+ * INF-01 or `resources-must-not-be-public` reports the same finding.
+ */
 const NOT_PLACED =
   /^(?:ec2\/(?:natGateway|\w*[nN]etworkAcl\w*|route\w*|subnet\w*|flowLog|instance|launchTemplate)|autoscaling\/group|e?lb\/loadBalancer|networkfirewall\/firewall)$/;
 
@@ -31,7 +38,8 @@ export const privateSubnets = stackRule({
     );
     return judgeSettings(stack, (_, { resource, kind, settings }) => {
       if (NOT_PLACED.test(kind) || ofInstances.has(resource)) return [];
-      // The engine names the subnets of a whole list, not of its elements.
+      // Each list of subnets is checked as a whole, because the engine gives the dependencies of a list, not of its
+      // elements.
       const lists = new Map(
         settings
           .filter(({ name, value }) => SUBNET_SETTINGS.test(name) && value !== "")
@@ -53,10 +61,13 @@ function checkSubnets(stack: StackView, resource: ResourceView, path: Path): Che
     : PASS;
 }
 
-/** A public network with this prefix or a longer one was chosen on purpose, such as an office's. */
+/**
+ * The shortest prefix, by IP version, with which a public network counts as deliberately chosen, such as an office's,
+ * and not as the internet.
+ */
 const CHOSEN_PREFIX = { 4: 24, 6: 48 } as const;
 
-/** INF-03 to INF-07 report these ports, and INF-09 reports rules for all ports. */
+/** The ports that checklist items INF-03 to INF-07 already report. INF-09 reports rules that open all ports. */
 const REPORTED_ELSEWHERE = [
   ports("tcp", 2379, 2380),
   ports("tcp", 6443, 6443),
@@ -73,7 +84,8 @@ export const closedSecurityGroups = stackRule({
   references: ["AWS FSBP EC2.18", "AWS FSBP EC2.19"],
   remediation: `Make the source a security group, a private network, or a public network of /24 or smaller. If the port is meant to be public, declare that in policy/suppressions.yaml (${spellDocs("docs/guides/policies.md#declare-a-resource-public")}).`,
   judge: (stack) => {
-    // INF-08 compares what these groups admit with the port matrix.
+    // The security groups of Palisade's own network interfaces pass here, because checklist item INF-08 compares their
+    // rules with the port matrix.
     const inMatrix = new Set(
       interfacesOf(stack)
         .filter(({ resources }) => resources.some(({ urn }) => isFromStackFile(urn)))
@@ -100,6 +112,7 @@ function checkSource(stack: StackView, peer: Peer): Check {
   return must(!blocks.some(isInternet), "allows ingress from the internet");
 }
 
+/** Returns whether a CIDR block counts as the internet: it is public, and wider than /24 (IPv4) or /48 (IPv6). */
 export function isInternet(block: Block): boolean {
   return !isPrivateBlock(block) && block.prefix < CHOSEN_PREFIX[block.version];
 }

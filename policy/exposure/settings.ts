@@ -1,27 +1,35 @@
-/** Finds the settings of AWS resources by their names, so that one policy covers every service. */
+/** Finds the settings of AWS resources by their names, so that one policy can cover every service. */
 import { type Check, fail, inconclusive, judged, PASS } from "../rule";
 import { oncePerStack, type Path, type ResourceView, type StackView } from "../stack/stack";
 import { isHidden, type Value } from "../stack/value";
 
+/** One scalar value in the properties of an AWS resource. */
 export interface Setting {
-  /** For messages: "ebsBlockDevices.0.encrypted". */
+  /** The path with list indexes, which messages show as "ebsBlockDevices.0.encrypted". */
   readonly path: Path;
   /** The path without indexes: "ebsBlockDevices.encrypted". */
   readonly name: string;
   readonly value: Value;
 }
 
+/** An AWS resource with its properties flattened into settings. */
 export interface AwsResource {
   readonly resource: ResourceView;
-  /** "rds/instance". */
+  /** The provider's module and the type, such as "rds/instance". */
   readonly kind: string;
-  /** Every value that is not a block or a list. */
+  /**
+   * The resource's values at any depth, except blocks and lists themselves, and the contents of free-form maps such as
+   * tags.
+   */
   readonly settings: readonly Setting[];
 }
 
-/** Maps whose keys people choose. A tag named `encrypted` is not a setting. */
+/** Matches the maps whose keys users choose. These are skipped, because a tag named `encrypted` is not a setting. */
 const FREE_FORM = /^(?:tags|tagsAll|\w*[vV]ariables|\w*[pP]roperties|metadata|dimensions|defaultArguments|triggers)$/;
-/** WorkSpaces has real settings in blocks with such names. */
+/**
+ * Matches the blocks of Amazon WorkSpaces, which contain real settings although their names look like those of
+ * free-form maps.
+ */
 const NOT_FREE_FORM = /^workspace/;
 
 export const listAwsResources = oncePerStack((stack): readonly AwsResource[] =>
@@ -40,10 +48,13 @@ function listSettings(value: Value, path: Path, name: string): readonly Setting[
     .flatMap(([key, child]) => listSettings(child, [...path, key], name === "" ? key : `${name}.${key}`));
 }
 
-/** The names of some settings, and their unsafe values as text. */
+/** A pattern for the names of settings, and a pattern for their unsafe values as text. */
 export type Unsafe = readonly [names: RegExp, values: RegExp];
 
-/** One check for each setting that is in the table. `effect` completes "the value of <setting> …". */
+/**
+ * Checks each setting whose name is in the table, and fails it if its value is unsafe. `effect` completes the message
+ * "the value of <setting> …".
+ */
 export function checkSettings(
   settings: readonly Setting[],
   table: readonly Unsafe[],
@@ -57,14 +68,14 @@ export function checkSettings(
   });
 }
 
-/** For a setting whose default is unsafe. `checkSettings` evaluates the value if there is one. */
+/** Checks that a setting whose default is unsafe is set at all. `checkUnsafeSettings` evaluates its value. */
 export function requireSetting(settings: readonly Setting[], name: string, message: string): Check {
   if (settings.some((setting) => setting.name === name)) return PASS;
   const block = settings.find((setting) => isHidden(setting.value) && name.startsWith(`${setting.name}.`));
   return block === undefined ? fail(message) : inconclusive(`${block.path.join(".")} is not known`);
 }
 
-/** A resource without checks gets no result. */
+/** Checks every AWS resource of the stack. A resource for which `check` returns no checks gets no result. */
 export function judgeSettings(stack: StackView, check: (stack: StackView, one: AwsResource) => readonly Check[]) {
   return listAwsResources(stack).flatMap((one) => {
     const checks = check(stack, one);

@@ -1,4 +1,7 @@
-/** Secrets with the keys of the cluster's CAs: who may read them, and whether each read is recorded and raises an alarm. */
+/**
+ * Policies for the secrets with the keys of the cluster's CAs: who may read them, and whether reads are recorded and
+ * raise an alarm.
+ */
 import {
   allowStatements,
   covers,
@@ -20,10 +23,14 @@ import { allOf, anyOf, at, isHidden } from "../stack/value";
 import { isAwsKey, keysAt } from "./kms-keys";
 import { secretsIn } from "./plain-secrets";
 
-/** Names of secrets with a CA's key, for secrets whose value is hidden. */
+/** Matches the names that suggest a secret with a CA's key. It is used if the secret's value is hidden. */
 const NAME = /talos|machine[-_]?config|(?:kubernetes|k8s|cluster)[-_/]?ca\b|secrets[-_]?bundle/i;
 
-/** Secrets with a private key, and hidden ones with a name or tag of the cluster: before deployment and in an exported state all are hidden. */
+/**
+ * Returns the Secrets Manager secrets that may contain a key of the cluster's CAs: those with a private key, and those
+ * with a hidden value and a name or tag of the cluster. All values are hidden before deployment and in an exported
+ * state.
+ */
 export const authoritySecrets = oncePerStack((stack): readonly ResourceView[] => {
   if (clusterOf(stack) === undefined) return [];
   return stack.ofType(SECRET).filter((secret) => {
@@ -38,7 +45,10 @@ export const authoritySecrets = oncePerStack((stack): readonly ResourceView[] =>
   });
 });
 
-/** Judges nothing without a trail in the stack: another rule reports a missing one, and nobody knows here what another stack's trail records. */
+/**
+ * Requires that CloudTrail records reads of the CA secrets. It has no result if the stack has no trail: another policy
+ * reports a missing trail, and what another stack's trail records is not known.
+ */
 export const recordedAuthorityUse = stackRule({
   id: "CRT-04",
   name: "reads-of-the-authority-must-be-recorded",
@@ -77,13 +87,17 @@ export const alarmedAuthorityUse = stackRule({
   },
 });
 
-/** Readers name a secret by its name or its ARN, and the record has what they wrote. */
+/**
+ * Checks that an event rule raises an alarm when a secret is read. Both the name and the ARN are tried, because a
+ * reader may use either, and CloudTrail records the one that was used.
+ */
 function alarmOnReads(stack: StackView, { props }: ResourceView, rules: ReturnType<typeof rulesFor>): Check {
   const [name, prefix, arn] = ["name", "namePrefix", "arn"].map((property) => at(props, property));
   const text = typeof name === "string" ? name : typeof prefix === "string" ? `${prefix}example` : undefined;
   if (text === undefined) return inconclusive("its name is not known");
   const ids = [text, ...(typeof arn === "string" ? [arn] : [])];
-  // Where each secret has a rule of its own, asking every rule about every secret would take quadratic time.
+  // The rules that mention this secret are tried first. If each secret has its own rule, testing every rule for every
+  // secret would take quadratic time.
   const own = rules.filter(({ rule }) => String(at(rule.props, "eventPattern")).includes(text));
   const checks = ids.flatMap(readsOf).map((event) => {
     const near = alarmOn(stack, event, own);
@@ -92,9 +106,9 @@ function alarmOnReads(stack: StackView, { props }: ResourceView, rules: ReturnTy
   return worst(checks);
 }
 
-/** Reading a batch of secrets needs the right to read each. */
+/** The IAM action that reads a secret. Reading a batch of secrets also needs this permission for each one. */
 const READ = "secretsmanager:GetSecretValue";
-/** Each gives the plain text, or lets the caller pass the right on. */
+/** The KMS actions that reveal the plain text, or that let the caller pass on the permission to decrypt. */
 const DECRYPT = ["kms:Decrypt", "kms:ReEncryptFrom", "kms:CreateGrant"];
 
 export const authorityReaders = stackRule({
@@ -109,13 +123,16 @@ export const authorityReaders = stackRule({
     judgeEach(authoritySecrets(stack), (secret) => [...checkReaders(stack, secret), ...checkKeyOf(stack, secret)]),
 });
 
+/**
+ * Checks that a secret's resource policy lets only named roles read it, and that users need MFA to assume those roles.
+ */
 function checkReaders(stack: StackView, secret: ResourceView): readonly Check[] {
   const statements = policyOn(stack, secret);
   if (statements === "unknown") return [inconclusive("its policy is not known or not a policy document")];
   const spared = statements === "absent" ? [] : statements.flatMap((one) => sparedReaders(one, secret) ?? []);
   if (spared.length === 0)
     return [fail("its policy must deny reading to all principals except named roles (aws:PrincipalArn)")];
-  // A role's ARN may not be known yet; its name and path are.
+  // Roles are matched by name, because a role's ARN may not be known yet, while its name and path are.
   const readers = stack.ofType(ROLE).filter(({ props }) => {
     const name = at(props, "name");
     return typeof name === "string" && spared.some((arn) => arn.endsWith(`/${name}`));
@@ -126,7 +143,10 @@ function checkReaders(stack: StackView, secret: ResourceView): readonly Check[] 
   ];
 }
 
-/** Whom a Deny of reading leaves out; undefined where it denies something else, or leaves out more than it names. */
+/**
+ * Returns the principal ARNs that a statement exempts from its denial to read the secret. Returns undefined if the
+ * statement denies something else, or exempts more principals than it names.
+ */
 function sparedReaders(statement: Statement, secret: ResourceView): readonly string[] | undefined {
   const { allBut, conditions } = statement;
   const [condition, ...others] = conditions;
@@ -135,7 +155,10 @@ function sparedReaders(statement: Statement, secret: ResourceView): readonly str
   return /^(?:arn|string)not(?:equals|like)(?:ifexists)?$/.test(condition.operator) ? condition.values : undefined;
 }
 
-/** A role's session says nothing about MFA, so the trust policy has to require it. An identity provider asks for it itself. */
+/**
+ * Checks that a role's trust policy requires MFA from users, because a role's session has no information about MFA.
+ * Federated principals are exempt, because the identity provider asks for MFA itself.
+ */
 function secondFactor(role: ResourceView): Check {
   const statements = allowStatements(at(role.props, "assumeRolePolicy"));
   if (statements === undefined) return inconclusive(`it is not known who may assume role ${role.name}, which reads it`);
@@ -148,9 +171,10 @@ function secondFactor(role: ResourceView): Check {
   );
 }
 
+/** Checks that the KMS key of a secret lets only named roles decrypt. */
 function checkKeyOf(stack: StackView, secret: ResourceView): readonly Check[] {
   const given = at(secret.props, "kmsKeyId");
-  // With the AWS managed key, everybody who may read the secret can decrypt it, and nobody else.
+  // The AWS managed key passes, because exactly those who may read the secret can decrypt with it.
   if (isAwsKey(given)) return [PASS];
   const [key] = keysAt(stack, { on: secret, path: ["kmsKeyId"] }).resources;
   if (key === undefined)
@@ -161,7 +185,10 @@ function checkKeyOf(stack: StackView, secret: ResourceView): readonly Check[] {
   return [must(isNamed, `its key ${key.name} lets more than named roles decrypt`)];
 }
 
-/** Decrypts nothing, or for roles by name, or for a part of the account that a condition narrows to them. */
+/**
+ * Returns whether a key policy's statement lets only named roles decrypt. That is so if it allows no decryption, if its
+ * principals are named roles, or if a condition narrows them to named roles.
+ */
 function isForNamedRoles(statement: Statement): boolean {
   const { effect, principals, allPrincipalsBut, conditions } = statement;
   const isNarrowed = conditions.some(

@@ -1,4 +1,6 @@
-/** Certificates and private keys: how strong they are, how long they last, and which names they are for. */
+/**
+ * Policies for certificates and private keys: their strength, their lifetime, and the names that they are issued for.
+ */
 import { X509Certificate } from "node:crypto";
 import { items, type MachineConfig, type Section, within } from "../machine-config/machine-config";
 import { judgeMachineConfigs, machineRule } from "../machine-config/machine-config-judgement";
@@ -26,7 +28,10 @@ function inClear(text: string): string {
   return /^[A-Za-z0-9+/=\s]+$/.test(text) ? Buffer.from(text, "base64").toString("latin1") : text;
 }
 
-/** Undefined: cannot be read. OpenSSL's own message would quote the text. */
+/**
+ * Parses an X.509 certificate, or returns undefined if it is invalid. OpenSSL's error is discarded, because it would
+ * quote the text.
+ */
 export function parseCertificate(pem: string | Buffer): X509Certificate | undefined {
   try {
     return new X509Certificate(pem);
@@ -35,7 +40,10 @@ export function parseCertificate(pem: string | Buffer): X509Certificate | undefi
   }
 }
 
-/** Checks each CA certificate of a machine configuration. Placeholders in a configuration without its secrets are skipped. */
+/**
+ * Returns a check that applies `check` to each CA certificate of a machine configuration. The placeholders in a
+ * configuration without its secrets are skipped.
+ */
 function ofAuthorities(check: (certificate: X509Certificate, field: string) => Check) {
   return (config: MachineConfig): readonly Check[] => {
     const main = (...path: readonly string[]) => config.main(...path);
@@ -62,7 +70,7 @@ function ofAuthorities(check: (certificate: X509Certificate, field: string) => C
 }
 
 const LEAST_RSA_BITS = 3072;
-/** By the names of the tls provider and of OpenSSL. */
+/** The accepted elliptic curves, by their names in the tls provider and in OpenSSL. */
 const CURVES = ["P256", "P384", "P521", "prime256v1", "secp384r1", "secp521r1"];
 const STRONG_KEYS = `RSA of ${LEAST_RSA_BITS} bits, ECDSA on P-256 or Ed25519, or stronger`;
 const STRENGTH: Pick<RuleFacts, "id" | "severity" | "references" | "remediation"> = {
@@ -72,7 +80,10 @@ const STRENGTH: Pick<RuleFacts, "id" | "severity" | "references" | "remediation"
   remediation: `Make a new key: ${STRONG_KEYS}.`,
 };
 
-/** Before a key is made. The provider's own defaults, RSA of 2048 bits and the curve P224, are too weak. */
+/**
+ * Checks the strength of a private key before the tls provider creates it. The provider's own defaults, RSA with 2048
+ * bits and the curve P224, are too weak.
+ */
 export const generatedKey = resourceRule({
   ...STRENGTH,
   name: "generated-key-must-be-strong",
@@ -108,7 +119,7 @@ export const authorityKey = machineRule({
 });
 
 const YEAR_HOURS = 366 * 24;
-/** What talosctl gives an authority. */
+/** The longest allowed lifetime of a CA, which is the lifetime that talosctl gives one. */
 const MOST_YEARS = 10;
 const SELF_SIGNED = "tls:index/selfSignedCert:SelfSignedCert";
 const LOCALLY_SIGNED = "tls:index/locallySignedCert:LocallySignedCert";
@@ -143,7 +154,10 @@ export const authorityEnd = stackRule({
   ],
 });
 
-/** Hours by organization: Talos' roles, and the group that is above Kubernetes' RBAC. */
+/**
+ * The longest allowed lifetime of a client certificate, by its subject's organization: a Talos role, or the group that
+ * bypasses Kubernetes' RBAC.
+ */
 const MOST_HOURS: readonly (readonly [name: string, hours: number])[] = [
   ["os:admin", 168],
   ["os:impersonator", 168],
@@ -163,7 +177,10 @@ export const certificateLifetimes = eachRule({
   check: (certificate, stack) => (isAuthority(certificate) ? undefined : [checkLifetime(stack, certificate)]),
 });
 
-/** A request that answers in the stack has the names; without one, the certificate may be for anything that lasts a year. */
+/**
+ * Checks a certificate's lifetime against the limit for its organization, which is read from the certificate and from
+ * its signing request in the stack. If no listed organization is found, the limit is one year.
+ */
 function checkLifetime(stack: StackView, certificate: ResourceView): Check {
   const requests = certificate.propertyDependencies["certRequestPem"] ?? [];
   const subjects = [certificate, ...stack.ofType(REQUEST).filter(({ urn }) => requests.includes(urn))];
@@ -180,7 +197,10 @@ function checkLifetime(stack: StackView, certificate: ResourceView): Check {
 
 const HOST_NAME = /^[a-z0-9](?:[a-z0-9-]*[a-z0-9])?(?:\.[a-z0-9](?:[a-z0-9-]*[a-z0-9])?)+$/;
 
-/** Names and addresses that are added; Talos adds the node's own and the cluster endpoint itself. */
+/**
+ * Checks the extra names and addresses (SANs) that a machine configuration adds to the API certificates. Talos itself
+ * adds the node's own names and the cluster endpoint.
+ */
 export const certificateNames = machineRule({
   id: "CRT-10",
   name: "certificate-names-must-be-ours",

@@ -1,4 +1,4 @@
-/** KMS keys: whose key encrypts something, and what holds for each key. */
+/** Policies for KMS keys, and the check that a resource is encrypted with a customer-managed key. */
 import { admitsEverybody, policyOn } from "../identity/iam";
 import {
   type Change,
@@ -17,7 +17,7 @@ import { KEY, KEY_ALIAS, KEY_TYPES } from "../stack/aws-types";
 import { type Reference, type ResourceView, type StackView, type ValuePlace, valueAt } from "../stack/stack";
 import { at, isHidden, type Properties, type Value } from "../stack/value";
 
-/** Keys of the stack that a value names, by themselves or by an alias. */
+/** Returns the stack's KMS keys that a value refers to, directly or through an alias. */
 export function keysAt(stack: StackView, { on, path }: ValuePlace): Reference {
   const found = stack.refer(on, path, ...KEY_TYPES, KEY_ALIAS);
   const keys = found.resources.flatMap((resource): readonly ResourceView[] =>
@@ -26,12 +26,18 @@ export function keysAt(stack: StackView, { on, path }: ValuePlace): Reference {
   return { ...found, resources: [...new Set(keys)] };
 }
 
-/** No key, or an alias of an AWS managed key. Everybody who may use the service may use that key. */
+/**
+ * Returns whether a key setting selects an AWS managed key, because it is empty or an `alias/aws/` alias. Everybody who
+ * may use the service may use that key.
+ */
 export function isAwsKey(value: Value | undefined): boolean {
   return value === undefined || value === "" || (typeof value === "string" && /(^|:)alias\/aws\//.test(value));
 }
 
-/** Whether the value names a key of the stack. `label` begins the message. */
+/**
+ * Checks that a value names a customer-managed key of the stack. A key outside the stack is undecided. `label` is the
+ * beginning of the message.
+ */
 export function customerKey(stack: StackView, place: ValuePlace, label: string): Check {
   const value = valueAt(place);
   if (isAwsKey(value))
@@ -45,9 +51,9 @@ export function customerKey(stack: StackView, place: ValuePlace, label: string):
     : inconclusive(`${label} names a key outside the stack, whose owner is not known`);
 }
 
-/** The longest that KMS accepts, and its default. */
+/** The required waiting period before a key is deleted. It is the longest that KMS accepts, and the default. */
 const DELETION_DAYS = 30;
-/** KMS' default. */
+/** The longest allowed rotation period, which is also the default of KMS. */
 const ROTATION_DAYS = 365;
 
 export const keyRotation = resourceRule({
@@ -60,7 +66,7 @@ export const keyRotation = resourceRule({
   remediation: "Set enableKeyRotation: true on symmetric keys, and leave deletionWindowInDays at its default of 30.",
   types: KEY_TYPES,
   check: (key) => [
-    // A replica rotates with its primary key.
+    // The rotation of a replica key isn't checked, because it rotates with its primary key.
     ...(key.type === KEY ? rotation(key) : []),
     property(
       key,
@@ -91,7 +97,10 @@ function rotation(key: ResourceView): readonly Check[] {
   ];
 }
 
-/** KMS rotates no pairs of keys, no keys for MACs, and none whose material is outside of KMS. */
+/**
+ * Returns whether KMS can rotate a key automatically. It cannot rotate asymmetric keys, HMAC keys, or keys whose
+ * material is outside KMS.
+ */
 function canRotate(props: Properties): boolean {
   const spec = at(props, "customerMasterKeySpec") ?? "SYMMETRIC_DEFAULT";
   return (spec === "SYMMETRIC_DEFAULT" || isHidden(spec)) && at(props, "customKeyStoreId") === undefined;

@@ -1,4 +1,7 @@
-/** Private keys, access keys and passwords in plain text, also inside base64 and gzip, as in user data and Talos secrets. */
+/**
+ * Policies that find private keys, access keys and passwords in plain text. They also search inside base64 and gzip,
+ * which user data and Talos secrets use.
+ */
 import { isUtf8 } from "node:buffer";
 import { gunzipSync } from "node:zlib";
 import { type Check, fail, type GivenFacts, inconclusive, judgeEach, resourceRule, stackRule } from "../rule";
@@ -6,32 +9,42 @@ import { SECRET_VERSION } from "../stack/aws-types";
 import type { ResourceView } from "../stack/stack";
 import { at, isHidden, UNKNOWN, type Value } from "../stack/value";
 
-/** "unread": it is compressed, and too large to unpack or damaged. */
+/**
+ * The kind of secret that was found in a text. "unread" means that the text has compressed data that is damaged or too
+ * large to unpack.
+ */
 export type Secret = "private key" | "access key" | "password" | "unread";
 
 const PRIVATE_KEY = /-----BEGIN (?:[A-Z0-9]+ )*PRIVATE KEY(?: BLOCK)?-----|AGE-SECRET-KEY-(?:PQ-)?1[A-Z0-9]{8}/;
 const ACCESS_KEY = /\bA(?:KI|SI)A[A-Z2-7]{16}\b/;
 /**
- * A password in a URL, or after a name that ends like one of a password, key or token. Variables, paths and switches don't count. Every part of the
- * pattern has a limit, so megabytes take a moment.
+ * Matches a password in a URL, or a value after a name that ends like that of a password, key or token. Variables,
+ * paths and booleans don't match. Every repetition in the pattern is bounded, so that searching megabytes stays fast.
  */
 const PASSWORD =
   /\b[a-z][a-z0-9+]{1,20}:\/\/[^\s":@/]{0,99}:[^\s@/${<]{1,200}@|(?:passw(?:or)?d|secret[_-]?(?:access[_-]?)?key|(?:api|private)[_-]?key|(?:auth|access|api)[_-]?token)["']?\s{0,9}[:=]\s{0,9}["']?(?!(?:true|false|null|none)\b)[^\s"'$%<{/]{6}/i;
 
-/** The shortest base64 that can hold the first line of a PEM key. */
+/** The length of the shortest base64 text that can contain the first line of a PEM key. */
 const SHORTEST_ENCODED = 28;
-/** Layers of encoding: base64 of gzip of YAML that holds base64 is three. */
+/**
+ * The most layers of encoding that are searched. For example, base64 of gzip of YAML that contains base64 has three.
+ */
 const DEEPEST = 4;
-/** Bytes unpacked for one value, all layers together. Compressed user data has 16 KiB at most, and a decompression bomb must not stop the judge. */
+/**
+ * The most bytes that are decompressed for one value, over all layers. Compressed user data has at most 16 KiB, and a
+ * decompression bomb must not stop the evaluation.
+ */
 const LARGEST = 2 * 1024 * 1024;
 
-/** Tags, ARNs and user data are repeated in many resources of a stack. */
+/** The cache of search results by text, because tags, ARNs and user data repeat in many resources of a stack. */
 const answers = new Map<string, ReadonlySet<Secret>>();
 const ANSWERS_KEPT = 20_000;
 const NOTHING: ReadonlySet<Secret> = new Set();
 
+/** Returns the kinds of secrets that a text contains, in plain text or inside base64 and gzip. */
 export function secretsIn(text: string): ReadonlySet<Secret> {
-  // "password=" with the shortest one.
+  // A text is skipped if it is shorter than "password=" and a password of six characters, the shortest that is
+  // recognized.
   if (text.length < 15) return NOTHING;
   const known = answers.get(text);
   if (known !== undefined) return known;
@@ -42,17 +55,19 @@ export function secretsIn(text: string): ReadonlySet<Secret> {
   return answer;
 }
 
+/** Adds the kinds of secrets in a text to `found`, and then searches each base64 word in it after decoding. */
 function search(text: string, depth: number, budget: { bytes: number }, found: Set<Secret>): void {
   if (PRIVATE_KEY.test(text)) found.add("private key");
   if (ACCESS_KEY.test(text)) found.add("access key");
   if (PASSWORD.test(text)) found.add("password");
   if (depth >= DEEPEST || text.length < SHORTEST_ENCODED) return;
-  // Mail, PEM and cloud-init wrap base64 into lines: joined they are one word.
+  // The text is also searched with its lines joined, because MIME, PEM and cloud-init wrap one base64 word over several
+  // lines.
   const joined = text.includes("\n") ? text.replaceAll(/[ \t\r]*\n[ \t]*/g, "") : "";
   for (const word of new Set([text, joined].flatMap((one) => one.split(/[^\w+/=-]+/)))) {
     if (word.length < SHORTEST_ENCODED) continue;
     const bytes = Buffer.from(word.replace(/^.*=(?=[^=])/s, ""), "base64");
-    // Magic number and method of gzip.
+    // Gzip data begins with a two-byte magic number and the compression method.
     const isPacked = bytes[0] === 0x1f && bytes[1] === 0x8b && bytes[2] === 8;
     const clear = isPacked ? unpacked(bytes, budget) : isText(bytes) ? bytes.toString("latin1") : "";
     if (clear === undefined) found.add("unread");
@@ -60,13 +75,16 @@ function search(text: string, depth: number, budget: { bytes: number }, found: S
   }
 }
 
-/** Whether decoded bytes are text. Words, paths and digests are valid base64 too, but decode to something else. */
+/** Returns whether decoded bytes are text. Words, paths and digests are valid base64 too, but decode to binary data. */
 function isText(bytes: Buffer): boolean {
   const isControl = (byte: number) => byte < 0x20 && byte !== 0x09 && byte !== 0x0a && byte !== 0x0d;
   return isUtf8(bytes) && !bytes.some(isControl);
 }
 
-/** Undefined where it is not read. */
+/**
+ * Decompresses gzip data, and subtracts its size from the budget. Returns undefined if the data is damaged or exceeds
+ * the budget.
+ */
 function unpacked(bytes: Buffer, budget: { bytes: number }): string | undefined {
   if (budget.bytes <= 0) return undefined;
   try {
@@ -79,21 +97,27 @@ function unpacked(bytes: Buffer, budget: { bytes: number }): string | undefined 
 }
 
 /**
- * Where private keys belong, or never leave Pulumi's encrypted state: the providers that make keys, that of Talos, and providers' own settings. The
- * policy SDK does not tell which values are secrets, so these are named by type.
+ * Matches the types in which private keys belong, or never leave Pulumi's encrypted state: the providers that generate
+ * keys, the Talos provider, and providers' own settings. They are exempted by type, because the policy SDK doesn't show
+ * which values are secrets.
  */
 const KEY_MAKERS = /^(?:tls|random|talos|pulumi:providers):/;
 const IN_SECRETS_MANAGER = ["secretString", "secretStringWo", "secretBinary"];
 
-/** Properties that everybody who may describe the resource can read. They cannot pass while their value is not known. */
+/**
+ * The properties that are readable by everybody who may describe the resource. An unknown value in one of them is
+ * undecided, with a few exceptions such as `KNOWN_LATER_PROPERTIES`.
+ */
 const EXPOSED = new Set(
   `content contentBase64 containerDefinitions data binaryData definition environment input templateBody userData
   userDataBase64 value`.split(/\s+/),
 );
 
 /**
- * These may contain values that the same deployment makes, such as tokens of workers, so a first preview doesn't know them. `pulumi up` judges them
- * again before it makes the resource, and a preview judges the machine configurations that user data is made from. A hidden secret stays undecided.
+ * The readable properties that may be unknown without being undecided. They can contain values that the same deployment
+ * creates, such as the workers' tokens, so a first preview doesn't know them. `pulumi up` evaluates them again before
+ * it creates the resource, and a preview evaluates the machine configurations that user data is built from. A hidden
+ * secret in them stays undecided.
  */
 const KNOWN_LATER = new Set(["environment", "userData", "userDataBase64"]);
 
@@ -104,7 +128,7 @@ const FACTS: Omit<GivenFacts, "name" | "since" | "statement"> = {
   remediation: "Keep private keys in Secrets Manager, and replace the one found here: others may have read it.",
 };
 
-/** Inputs, before the resource is made. */
+/** Searches the inputs of a resource for private keys, before the resource is created. */
 export const plainPrivateKeyInput = resourceRule({
   ...FACTS,
   name: "private-key-must-not-be-in-inputs",
@@ -113,7 +137,10 @@ export const plainPrivateKeyInput = resourceRule({
   check: checkKeys,
 });
 
-/** These include stack outputs, which the state has in plain text. */
+/**
+ * Searches the outputs of all resources for private keys. This includes stack outputs, which the state stores in plain
+ * text.
+ */
 export const plainPrivateKeyOutput = stackRule({
   ...FACTS,
   name: "private-key-must-not-be-in-outputs",
@@ -127,8 +154,9 @@ function checkKeys(resource: ResourceView): readonly Check[] | undefined {
   const checks: Check[] = [];
   for (const { path, text, hidden } of textsOf(resource)) {
     if (hidden !== undefined) {
-      // The public keys of the cluster's token issuer, and a container's variables, such as a new database's address:
-      // known when `pulumi up` judges them again.
+      // Some unknown values pass, because they are known when `pulumi up` evaluates them again: the public keys of the
+      // cluster's token issuer, a container's variables (such as a new database's address), and computed Kubernetes
+      // data.
       const isComputed =
         resource.props["key"] === "openid/v1/jwks" || /\.env\.\d+\.value$/.test(path) || isComputedData(resource, path);
       const isLater = isComputed && hidden.startsWith("is not known");
@@ -149,18 +177,27 @@ function checkKeys(resource: ResourceView): readonly Check[] | undefined {
   return checks;
 }
 
-/** A ConfigMap or Secret with an output, unless its name or the resource that it comes from suggests a key. */
+/**
+ * Returns whether an unknown value in a ConfigMap or Secret is an ordinary output of another resource. It is not if its
+ * name, or a resource that the data depends on, suggests a private key.
+ */
 function isComputedData({ type, propertyDependencies }: ResourceView, path: string): boolean {
   if (/(?:key|\.pem)$/i.test(path)) return false;
   const isFromKey = (urn: string): boolean => /(?:::|\$)(?:tls|talos):/.test(urn);
   return /^kubernetes:core\/v1:(?:ConfigMap|Secret)$/.test(type) && !propertyDependencies["data"]?.some(isFromKey);
 }
 
-/** Where people write settings of Kubernetes workloads. A Secret is where a password belongs. */
+/**
+ * Matches the paths where users configure Kubernetes workloads: `data`, Helm `values` and environment variables.
+ * Kubernetes Secrets are exempt, because passwords belong there.
+ */
 const IN_KUBERNETES = /^(?:data|values)\.|\.env\.\d+\.value$/;
 const KUBERNETES_SECRET = /^kubernetes:core\/v1:Secret/;
 
-/** Texts that everybody who may describe the resource can read. */
+/**
+ * Searches for access keys and passwords in the properties that are readable by everybody who may describe the
+ * resource.
+ */
 export const plainCredentials = resourceRule({
   id: "CRT-02",
   name: "credentials-must-not-be-in-plain-text",
@@ -181,7 +218,7 @@ export const plainCredentials = resourceRule({
     const checks = textsOf(resource)
       .filter(({ path, hidden }) => hidden === undefined && isRead(path))
       .flatMap(({ path, text, name }) => {
-        // The name of a variable belongs to it: DB_PASSWORD, "…".
+        // A value is searched as "NAME=value", because a password is recognized by a name such as DB_PASSWORD.
         const found = secretsIn(`${name ?? path.split(".").at(-1)}=${text}`);
         return [
           ...(found.has("access key") ? [fail(`${path} holds an AWS access key`)] : []),
@@ -192,13 +229,19 @@ export const plainCredentials = resourceRule({
   },
 });
 
-/** The last words of a parameter's name. "secret" alone is left out, because it often holds the name of one. */
+/**
+ * Matches an SSM parameter name whose last words suggest a credential. "secret" alone doesn't match, because such a
+ * parameter often contains only the name of a secret.
+ */
 const CREDENTIAL_NAME =
   /(?:passw(?:or)?d|passphrase|(?<![a-z])(?:pwd|pass)|token|(?:api|private|secret|access|license)[-_./]?key|(?:api|app|client|jwt|session|shared|signing|webhook)[-_./]?secret)$/i;
-/** An ARN, a path or a switch. */
+/** Matches a value that is not a credential: an ARN, a path, an on/off value or the empty string. */
 const NO_CREDENTIAL = /^(?:arn:|\/[\w.-]+\/|(?:true|false|none|enabled|disabled|on|off|yes|no)?$)/i;
 
-/** The name of an SSM parameter says what its value is. Without `name`, the provider uses the resource's. */
+/**
+ * Fails an SSM parameter whose name suggests a credential, unless its value clearly is none. If `name` is not set, the
+ * Pulumi resource name is checked, because the provider then uses that.
+ */
 function checkParameter({ type, name, props }: ResourceView): readonly Check[] {
   const given = at(props, "name");
   if (type !== "aws:ssm/parameter:Parameter" || !CREDENTIAL_NAME.test(typeof given === "string" ? given : name))
@@ -209,16 +252,18 @@ function checkParameter({ type, name, props }: ResourceView): readonly Check[] {
   });
 }
 
+/** A string in a resource's properties, which is searched for secrets. */
 interface FoundText {
-  /** Names of properties, never a value. */
+  /** The property path of the text, for messages. It contains only property names, never a value. */
   readonly path: string;
   readonly text: string;
-  /** What `text` is the value of, where it stands beside its name: `{ name: "DB_PASSWORD", value: "…" }`. */
+  /** The name that goes with the text in a name-value pair, such as `{ name: "DB_PASSWORD", value: "…" }`. */
   readonly name?: string;
-  /** Why the text is not known, although many may read it. */
+  /** The message for a text that is unknown or a hidden secret, although its property is widely readable. */
   readonly hidden?: string;
 }
 
+/** Returns all strings in a resource's properties, except the value of a Secrets Manager secret. */
 function textsOf({ type, props }: ResourceView): readonly FoundText[] {
   const skipped = type === SECRET_VERSION ? IN_SECRETS_MANAGER : [];
   const found: FoundText[] = [];
@@ -238,7 +283,7 @@ function collect(value: Value, property: string, path: string, found: FoundText[
     found.push({ path, text: "", hidden });
   } else if (typeof value === "object" && value !== null)
     for (const [key, child] of Object.entries(value)) {
-      // A name that is a secret itself must not become part of a message.
+      // A map key that is a secret itself is replaced in the path, so that it doesn't appear in a message.
       const isSecret = secretsIn(key).size > 0;
       if (isSecret) found.push({ path: `a name in ${path}`, text: key });
       collect(

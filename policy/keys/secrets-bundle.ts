@@ -1,4 +1,7 @@
-/** Where secrets are stored, above all the cluster's secrets bundle (talosctl's secrets.yaml), which gives full control of the cluster. */
+/**
+ * Policies for the storage of secrets, above all of the cluster's secrets bundle (talosctl's secrets.yaml), which gives
+ * full control of the cluster.
+ */
 import { backupBuckets, encryptionKeyOf } from "../backups/buckets";
 import { type Check, fail, inconclusive, type Judgement, judged, judgeEach, must, PASS, stackRule } from "../rule";
 import { spellCommand } from "../spelling";
@@ -8,16 +11,19 @@ import { oncePerStack, type ResourceView, type StackView, tagOf, valueAt } from 
 import { at, elements, isHidden, UNKNOWN, type Value } from "../stack/value";
 import { customerKey, isAwsKey, keysAt } from "./kms-keys";
 
-/** A part of the bundle that no other file has. */
+/** Matches the key `trustdinfo`, which only a Talos secrets bundle has. */
 const CONTENT = /(?:^|[\s{,])"?trustdinfo"?\s*:/;
-/** For values that are hidden. */
+/** Matches the names that suggest a secrets bundle, to recognize a secret whose value is hidden. */
 const NAME = /talos[-_/]?secrets|secrets[-_]?bundle/i;
 
 function isBundle(text: Value | undefined): boolean {
   return typeof text === "string" && CONTENT.test(text);
 }
 
-/** Secrets of Secrets Manager: by Palisade's tag, by what is in them, by their name. */
+/**
+ * Returns the Secrets Manager secrets that contain a secrets bundle, recognized by Palisade's tag, their value or their
+ * name.
+ */
 export const bundleSecrets = oncePerStack((stack): readonly ResourceView[] =>
   stack.ofType(SECRET).filter((secret) => {
     const versions = stack.referrers(secret, SECRET_VERSION, "secretId").resources;
@@ -46,10 +52,11 @@ export const bundleSeparation = stackRule({
   },
 });
 
+/** Checks that a secret and a backup bucket are encrypted with different keys. */
 function checkKeys(stack: StackView, on: ResourceView, bucket: ResourceView): Check {
   const place = { on, path: ["kmsKeyId"] };
   const backup = encryptionKeyOf(stack, bucket);
-  // AWS has a key for each service.
+  // If either side uses AWS's own key, the keys differ, because AWS has a separate key for each service.
   if (backup === undefined || isAwsKey(valueAt(place))) return PASS;
   const [own, others] = [keysAt(stack, place).resources, backup === UNKNOWN ? [] : keysAt(stack, backup).resources];
   if (own.length === 0 || others.length === 0)
@@ -60,7 +67,10 @@ function checkKeys(stack: StackView, on: ResourceView, bucket: ResourceView): Ch
   );
 }
 
-/** What is no secret by its type is judged by the rules about private keys and passwords in plain text. */
+/**
+ * Checks the encryption of Secrets Manager secrets and SSM parameters. Secrets in other resource types are covered by
+ * the policies about private keys and passwords in plain text.
+ */
 export const secretStorage = stackRule({
   id: "CRT-02",
   name: "secrets-must-be-kept-under-own-key",
