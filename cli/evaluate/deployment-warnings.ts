@@ -1,4 +1,4 @@
-/** What would stop `up` although every policy passes, as far as it is known offline. */
+/** Warns of problems that would stop `up` although every policy passes, as far as they can be detected offline. */
 import { visible } from "../../config/read/visible-text";
 import type { StackConfig } from "../../config/schema/schema";
 import { describeSampleRecipients } from "../../model/backups/sample-recipients";
@@ -9,7 +9,10 @@ import type { LoadedEnvironment } from "../lib/environment";
 import type { State } from "./judge";
 import type { Verdict } from "./verdict";
 
-/** These only warn: the team may deploy with a role of its own, and may not have deployed the environment yet. */
+/**
+ * Adds warnings about missing deploy permissions, another state backend, and sample backup recipients. These don't fail
+ * the evaluation, because the team may deploy with a role of its own, and may not have deployed the environment yet.
+ */
 export function addDeploymentWarnings(verdict: Verdict, { config, plan }: LoadedEnvironment, state: State): Verdict {
   const recipients = describeSampleRecipients(plan);
   const warnings = [
@@ -20,7 +23,10 @@ export function addDeploymentWarnings(verdict: Verdict, { config, plan }: Loaded
   return { ...verdict, warnings: [...verdict.warnings, ...warnings] };
 }
 
-/** One sentence for each type, so that a baseline tells a new one from those that are known. */
+/**
+ * Returns a warning for each resource type for which the deploy role has no IAM permissions. Each type gets its own
+ * warning, so that a comparison with a baseline can tell new types from known ones.
+ */
 export function describeMissingPermissions(config: StackConfig, { deployment }: State): readonly string[] {
   const managed = deployment.resources.filter(
     (one) => one.custom === true && !("external" in one && one.external === true),

@@ -7,21 +7,29 @@ import { nameOf, type Pair, pathsBetween } from "../../policy/reachability/surve
 import { difference, isEmpty, NONE, type Path, rangesOf, type Traffic, union } from "../../policy/reachability/traffic";
 import type { StackView } from "../../policy/stack/stack";
 
+/** A connection that the stack's network allows. */
 export interface ReachableFlow {
-  /** A role, the name of a security group or resource, "internet", "vpn-clients", the name of a network, or "other-networks". */
+  /**
+   * The source: a role, a security group, a resource, a named network, "internet", "vpn-clients" or "other-networks".
+   */
   readonly from: string;
   readonly to: string;
-  /** "tcp", "udp", "icmp", "protocol 50", "other protocols". */
+  /** The protocol, such as "tcp", "udp", "icmp", "protocol 50" or "other protocols". */
   readonly protocol: string;
-  /** "6443", "2379-2380" or "0-65535". Empty for a protocol without ports. */
+  /** The port or port range, such as "6443", "2379-2380" or "0-65535". It is empty for a protocol without ports. */
   readonly ports: string;
-  /** What it passes through besides the VPC, sorted: "NAT gateway", "load balancer api". */
+  /** What the traffic passes through besides the VPC, sorted, such as "NAT gateway" or "load balancer api". */
   readonly via: readonly string[];
-  /** The outside addresses, such as "10.200.10.0/24". "not 10.200.10.8/32" excludes a part of a wider block. Empty if both ends are inside. */
+  /**
+   * The addresses of the end outside the VPC, such as "10.200.10.0/24". An entry like "not 10.200.10.8/32" excludes a
+   * part of a wider block. The list is empty if both ends are inside the VPC.
+   */
   readonly addresses: readonly string[];
-  /** False if it depends on a value that is not known yet. */
+  /** False if the connection depends on a value that is not known yet. */
   readonly certain: boolean;
-  /** It depends on routes or network ACLs that others manage, and that count as open. */
+  /**
+   * Set if the connection depends on routes or network ACLs that another team manages, and that are assumed to be open.
+   */
   readonly assumed?: true;
 }
 
@@ -29,7 +37,10 @@ interface Ends extends Pick<ReachableFlow, "from" | "to" | "via" | "assumed"> {
   readonly outsider: Outsider | undefined;
 }
 
-/** All possible connections, sorted, so that the same stack always gives the same list. */
+/**
+ * Returns all connections that the stack's network allows. They are sorted, so that the same stack always gives the
+ * same list.
+ */
 export function reachableFlows(stack: StackView): readonly ReachableFlow[] {
   const { network, pairs } = proofOf(stack);
   return flowsOf(network, pairs);
@@ -71,12 +82,15 @@ function flowsOf(network: Network, pairs: readonly Pair[]): readonly ReachableFl
     });
 }
 
-/** The end outside the VPC, if its addresses are known. Those of AWS services aren't. */
+/**
+ * Returns the end of a pair that is outside the VPC, if its addresses are known. The addresses of AWS services aren't.
+ */
 function outsiderOf({ from, to }: Pair): Outsider | undefined {
   const end = "place" in from ? to : from;
   return "place" in end || end.far.service !== undefined ? undefined : end;
 }
 
+/** Describes the outside addresses of flows that differ only in those addresses. */
 function addressesOf({ outside, addresses }: Network, flows: readonly Pick<Ends, "outsider">[]): readonly string[] {
   const name = flows[0]?.outsider?.name;
   const all = outside.filter((end) => end.name === name && end.far.service === undefined).map(({ address }) => address);
@@ -95,6 +109,7 @@ function isAssumed({ requests, answers }: Path): boolean {
   return [...requests, ...answers].some((gate) => gate.isAssumed);
 }
 
+/** Returns one flow for each protocol and port range of the traffic. */
 function listed({ from, to, via, assumed, outsider }: Ends, traffic: Traffic, certain: boolean) {
   return rangesOf(traffic).map(({ protocol, from: first, to: last }) => ({
     flow: { from, to, protocol, ports: portsText(first, last), via, certain, ...(assumed && { assumed }) },
@@ -107,7 +122,10 @@ function portsText(first: number | undefined, last: number | undefined): string 
   return first === last ? String(first) : `${first}-${last}`;
 }
 
-/** Sorts ports as numbers, so that 443 comes before 6443. */
+/**
+ * Returns the key by which flows are grouped and sorted. The first port is padded with zeros, so that 443 comes before
+ * 6443.
+ */
 function sortKey({ from, to, protocol, ports, via, certain }: Omit<ReachableFlow, "addresses">): string {
   const first = (ports.split("-")[0] ?? "").padStart(5, "0");
   return [from, to, protocol, first, ports, via.join(), certain].join("\n");
@@ -118,11 +136,12 @@ function compare(a: string, b: string): number {
 }
 
 /**
- * Describes `some` of the blocks in `all` with as few blocks as possible, as in "0.0.0.0/0", "not 203.0.113.0/24". For each address the narrowest block that
- * contains it decides. `all` must be in ascending order.
+ * Describes the `selected` blocks among `all` with as few entries as possible, such as "0.0.0.0/0", "not
+ * 203.0.113.0/24". For each address, the narrowest listed block that contains it applies. `all` must be in ascending
+ * order.
  */
 export function blocksOf(addresses: Addresses, some: ReadonlySet<Kind>, all: readonly Kind[]): readonly string[] {
-  // The blocks that contain the current one, with the narrowest last.
+  // This stack has the blocks that enclose the current one, with the narrowest last.
   const open: Kind[] = [];
   return all.flatMap((kind) => {
     const block = addresses.blockOf(kind);

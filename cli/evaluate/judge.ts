@@ -1,4 +1,7 @@
-/** Judges a recorded or exported stack with the rules of the policy pack, without Pulumi's engine, providers or network. */
+/**
+ * Evaluates a recorded or exported stack with the policies of the pack, without Pulumi's engine, providers or the
+ * network.
+ */
 import { visible } from "../../config/read/visible-text";
 import { listAssumptions } from "../../policy/assumptions";
 import { RULES } from "../../policy/catalogue";
@@ -18,14 +21,17 @@ import { inputsView, outputsView, type StateResource } from "./state-view";
 import { type Finding, isAdvice, type RuleResult, type Verdict } from "./verdict";
 import { collectWarnings } from "./warnings";
 
-/** The part of `pulumi stack export` and state.json that rules read. */
+/** The part of a state (`pulumi stack export` or state.json) that policies read. */
 export interface State {
   readonly reads?: readonly string[] | undefined;
   readonly deployment: { readonly resources: readonly StateResource[] };
 }
 
 /**
- * `suppressions`: the accepted findings. Their file is judged too. `levels`: how strict each rule is in the environment.
+ * Evaluates the policies on a state, and returns their results and findings.
+ *
+ * @param suppressions The suppressions to apply. The problems of their file are reported as findings too.
+ * @param levels The enforcement level of each policy in the environment.
  */
 export function judge(
   state: State,
@@ -63,6 +69,7 @@ export function judge(
   );
 }
 
+/** The views of a state that policies evaluate: `inputs` for resource policies, and `stack` for stack policies. */
 interface Views {
   readonly corrected: readonly Corrected[];
   readonly inputs: readonly ResourceView[];
@@ -77,11 +84,15 @@ function viewsOf(state: State): Views {
   return known;
 }
 
-/** The stack as rules see it. It is built once, because rules store results in it that others use. */
+/**
+ * Returns the stack view of a state. It is built only once, because policies cache results for each view and share
+ * them.
+ */
 export function stackOf(state: State): StackView {
   return viewsOf(state).stack;
 }
 
+/** Builds the views of a state, with the changes of the remediating policies applied. */
 function correctedViews(
   { deployment: { resources } }: State,
   correcting: readonly Rule[],
@@ -108,7 +119,9 @@ const isCorrectedBy =
   ({ remedies }: Corrected) =>
     remedies.some(({ policy }) => policy === name);
 
-/** Corrects a resource as the engine does before it judges: each rule gets the result of the rule before. */
+/**
+ * Remediates a resource as the engine does before it evaluates: each policy receives the output of the previous policy.
+ */
 function remediated(resource: ResourceView, rules: readonly Rule[], suppressions: Suppressions): Corrected {
   let corrected: Corrected = { resource, remedies: [] };
   for (const rule of rules) {
@@ -128,6 +141,7 @@ interface Judged {
   readonly result: RuleResult;
 }
 
+/** Makes the result and the mandatory findings of a policy advisory, because the policy is newer than the pin. */
 function defer({ needsNoSubject, findings, result }: Judged, { since }: Rule): Judged {
   const mark = { level: "advisory", deferred: since } as const;
   return {
@@ -137,6 +151,7 @@ function defer({ needsNoSubject, findings, result }: Judged, { since }: Rule): J
   };
 }
 
+/** Combines the results of all policies into the evaluation of the stack. */
 function verdictOf(
   requirements: Verdict["requirements"],
   judged: readonly Judged[],
@@ -186,6 +201,7 @@ function judgementsOf(rule: Rule, inputs: readonly ResourceView[], stack: StackV
 
 const WORSE = { pass: 0, suppressed: 1, inconclusive: 2, fail: 3 } as const;
 
+/** Summarizes one policy: its overall outcome, and how many resources had each outcome. */
 function resultOf(
   rule: Rule,
   level: Level,
@@ -193,7 +209,7 @@ function resultOf(
   findings: readonly Finding[],
   isAssumed: boolean,
 ): RuleResult {
-  // A resource counts as the worst of its findings that nobody has accepted.
+  // A resource's outcome is that of its worst finding. A suppressed finding ranks below an undecided or failed one.
   const byUrn = new Map<string, keyof typeof WORSE>(judgements.map(({ urn }) => [urn, "pass"]));
   for (const { urn, outcome, suppression } of findings) {
     const told = suppression === undefined ? outcome : "suppressed";
@@ -218,11 +234,17 @@ function resultOf(
   };
 }
 
-/** What a failure means for a deployment. At the level "remediate" it stops the deployment too, if the resource can't be corrected. */
+/**
+ * Returns whether a failure at this enforcement level stops a deployment ("mandatory") or not ("advisory"). At the
+ * level `remediate`, a resource that can't be corrected stops it too.
+ */
 function stopping(level: Level): RuleResult["level"] {
   return level === "mandatory" || level === "remediate" ? "mandatory" : "advisory";
 }
 
+/**
+ * Converts the failed and undecided results of a policy to findings, each with its advice and its suppression, if any.
+ */
 function findingsOf(
   { id, name: policy, severity, remediation: general }: Rule,
   level: Level,
@@ -251,7 +273,7 @@ function findingsOf(
   });
 }
 
-/** Applies changes to a resource's properties. */
+/** Returns a copy of a resource's properties with the changes applied. */
 function withChanges(props: Properties, changes: readonly Change[]): Properties {
   return changes.reduce((corrected, { path, value }) => asObject(changed(corrected, path, value)), props);
 }

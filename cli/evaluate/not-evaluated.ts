@@ -1,13 +1,19 @@
-/** What a result leaves out: resource types without policies of their own, and costs without a price. */
+/**
+ * Lists what an evaluation leaves out: resource types without policies of their own, costs without a price, and values
+ * that can't be read offline.
+ */
 import { describeUncoveredTypes, findUncoveredTypes, type UncoveredTypes } from "../../policy/coverage";
 import { AWS_PROVIDER } from "../../policy/stack/aws-types";
 import type { StackView } from "../../policy/stack/stack";
 import { costOf, type PricedResource } from "../lib/cost/cost";
 
 export interface NotEvaluated extends UncoveredTypes {
-  /** What may have a fixed fee that the cost estimate leaves out. */
+  /** The items that may have a fixed fee which the cost estimate leaves out. */
   readonly costs: readonly string[];
-  /** What the program reads from outside its stack. Resources that depend on it may be missing. Absent if empty. */
+  /**
+   * The values that the program reads from outside its stack. Resources that depend on them may be missing. The field
+   * is absent if there are none.
+   */
   readonly values?: readonly string[];
 }
 
@@ -21,11 +27,15 @@ export function findNotEvaluated(
   return { ...findUncoveredTypes(stack), costs, ...(values && { values }) };
 }
 
+/** Returns a sentence that lists the outside values which were not read offline, or nothing if there are none. */
 export function describeReads({ values }: NotEvaluated): readonly string[] {
   return values ? [`Not read offline, so resources may differ or be missing: ${values.join(", ")}`] : [];
 }
 
-/** Sentences without a full stop, as plain text. Empty if nothing was left out. */
+/**
+ * Describes what the evaluation left out, in plain-text sentences without a full stop. Returns none if nothing was left
+ * out.
+ */
 export function describeNotEvaluated(notEvaluated: NotEvaluated): readonly string[] {
   const prices = notEvaluated.costs.length === 0 ? [] : [`No price for ${notEvaluated.costs.join(", ")}`];
   return [...describeReads(notEvaluated), ...describeUncoveredTypes(notEvaluated), ...prices];

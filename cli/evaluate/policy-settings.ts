@@ -1,4 +1,6 @@
-/** The project's own settings for the policies: how strict each one is in an environment, and which findings are accepted. */
+/**
+ * Reads the project's own settings for the policies: the enforcement levels of each environment, and the suppressions.
+ */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { RULES } from "../../policy/catalogue";
@@ -8,7 +10,10 @@ import { type Suppressions, suppressionsIn } from "../../policy/suppressions";
 import { ExpectedError } from "../lib/exit";
 import { PROJECT_FOLDER } from "../lib/root";
 
-/** Reads `policy/config/<environment>.json` in `folder`. Throws ExpectedError with every problem of that file. */
+/**
+ * Reads the enforcement levels from `policy/config/<environment>.json` in `folder`. Throws an ExpectedError that lists
+ * every problem of that file.
+ */
 export function environmentLevels(
   environment: string,
   folder: string = PROJECT_FOLDER,
@@ -19,7 +24,10 @@ export function environmentLevels(
   return read;
 }
 
-/** The same file as a path for the Pulumi engine; undefined if there is none. Throws as above. */
+/**
+ * Returns the path of an environment's levels file for the Pulumi engine, or undefined if there is none. Throws an
+ * ExpectedError if the file is invalid.
+ */
 export function levelsFile(
   environment: string,
   folder: string = PROJECT_FOLDER,
@@ -30,7 +38,7 @@ export function levelsFile(
   return existsSync(file) ? file : undefined;
 }
 
-/** Reads `policy/suppressions.yaml` in `folder`. */
+/** Reads the suppressions from `policy/suppressions.yaml` in `folder`. */
 export function acceptedFindings(now: Date = new Date(), folder: string = PROJECT_FOLDER): Suppressions {
   return suppressionsIn(folder, RULES, now);
 }

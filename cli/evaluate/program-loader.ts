@@ -1,4 +1,7 @@
-/** Loads a project's program for a recording, so that what Pulumi cannot load fails here too. Types are checked elsewhere. */
+/**
+ * Loads a project's program for an offline preview, so that a program which Pulumi cannot load fails here too. Its
+ * types are checked in type-check.ts.
+ */
 import { existsSync, readFileSync, realpathSync } from "node:fs";
 import Module from "node:module";
 import { basename } from "node:path";
@@ -8,7 +11,7 @@ import type { ProgramMode } from "./program-mode";
 
 const AS_MODULE = 'package.json has "type": "module"';
 
-/** Returns what Pulumi takes as the stack's outputs, or calls for them. */
+/** Loads the program, and returns its exports: the stack's outputs, or the function that Pulumi calls to get them. */
 export async function loadProgram({ entry, format }: ProgramMode): Promise<unknown> {
   const name = basename(entry);
   if (format === "commonjs") {
@@ -33,7 +36,10 @@ export async function loadProgram({ entry, format }: ProgramMode): Promise<unkno
   throw new ExpectedError(`${name}: has a default export and named exports, which Pulumi rejects; keep one kind`);
 }
 
-/** Stands in for ts-node's hooks, which also find `./queue.ts` as `./queue.js`. */
+/**
+ * Registers module hooks that compile TypeScript with esbuild, in place of ts-node's hooks. Like those, they resolve an
+ * import of `./queue.js` to `./queue.ts`.
+ */
 function compileModules(): void {
   Module.registerHooks({
     resolve: (specifier, context, next) => {

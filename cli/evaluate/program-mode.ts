@@ -1,4 +1,4 @@
-/** How Pulumi loads a project's program (`run` in cmd/run/run.ts of its SDK). */
+/** Determines how Pulumi would load a project's program, following `run` in cmd/run/run.ts of its SDK. */
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join, resolve } from "node:path";
@@ -8,22 +8,27 @@ import { attempt } from "../../pki/attempt";
 import { ExpectedError } from "../lib/exit";
 import { listFoldersAbove } from "../lib/package-manager";
 
+/** How Pulumi loads and type-checks a program. */
 export interface ProgramMode {
   /** The file that is loaded first. */
   readonly entry: string;
   /**
-   * - `commonjs`: ts-node compiles it
-   * - `compiled-module`: an ES module, which ts-node or a loader of `nodeargs` compiles
+   * The module format of the program:
+   * - `commonjs`: a CommonJS module, which ts-node compiles
+   * - `compiled-module`: an ES module, which ts-node or a loader in `nodeargs` compiles
    * - `native-module`: an ES module, from which Node itself strips the types
    */
   readonly format: "commonjs" | "compiled-module" | "native-module";
-  /** The path of the compiler's settings, which need not exist. Undefined if Pulumi checks no types. */
+  /** The path of the tsconfig file, which need not exist. It is undefined if Pulumi checks no types. */
   readonly tsconfig: string | undefined;
 }
 
 const MODULE_INDEXES = ["index.js", "index.mjs", "index.ts", "index.mts"];
 
-/** Resolves as Pulumi's SDK does, which takes TypeScript and ts-node from where it is installed itself. */
+/**
+ * Returns a `require` that resolves from the location of Pulumi's SDK, because the SDK loads TypeScript and ts-node
+ * from there.
+ */
 export function requireFromSdk(folder: string): NodeJS.Require {
   const sdk = attempt(() => createRequire(join(folder, "package.json")).resolve("@pulumi/pulumi"));
   return createRequire(sdk ?? require.resolve("@pulumi/pulumi"));
@@ -39,7 +44,9 @@ function readJson(file: string): unknown {
   return attempt(() => JSON.parse(readFileSync(file, "utf8").replace(/^\ufeff/, "")));
 }
 
-/** Throws ExpectedError or ConfigError. */
+/**
+ * Determines the entry file, module format and tsconfig of a project's program. Throws ExpectedError or ConfigError.
+ */
 export function readProgramMode(project: string): ProgramMode {
   const { main, runtime = {} } = readProjectFile(project);
   const path = resolve(project, main);
@@ -52,7 +59,8 @@ export function readProgramMode(project: string): ProgramMode {
       `Pulumi.yaml: runtime.options.tsconfig names no file, got ${runtime.tsconfig}; correct or remove it`,
     );
   }
-  // A tsconfig with comments is left to the type check, which has the parser for it.
+  // `noCheck` is read here only from plain JSON. A tsconfig with comments is left to the type check, which has the
+  // parser for it.
   const variable = process.env["PULUMI_NODEJS_TRANSPILE_ONLY"];
   const onlyCompiles = variable
     ? variable === "true"

@@ -24,7 +24,10 @@ const BUNDLE = "palisade:secretsBundle";
 const TALOS_AUTHORITY = "palisade:talosAuthority";
 const BUNDLE_IDENTITY = "palisade:secretsBundleIdentity";
 
-/** Works only once in a process, because Node runs a module only when it is first loaded. */
+/**
+ * Runs the project's program offline, and returns the resources that it registers. This works only once in a process,
+ * because Node runs a module only when it is first loaded.
+ */
 export async function recordProgram(
   stackFile: StackFile,
   ids: RecordOptions["ids"] = "recorded",
@@ -32,7 +35,8 @@ export async function recordProgram(
   sources?: string,
 ): Promise<RecordedStack> {
   requireVisibleSdk(PROJECT_FOLDER);
-  // Pulumi's SDK takes longer to load than the policies take to run, and a command that reads a state doesn't need it.
+  // Pulumi's SDK is loaded only here, because loading it takes longer than running the policies, and a command that
+  // reads a state doesn't need it.
   loadSdk();
   const { record } = require("../offline/recorder") as typeof import("../offline/recorder");
   const mode = readProgramMode(PROJECT_FOLDER);
@@ -53,14 +57,20 @@ export async function recordProgram(
 
 const withoutIds = new WeakMap<StackFile, Promise<RecordedStack>>();
 
-/** One recording for all parts of a command that need no ids. It creates no keys. */
+/**
+ * Records the program with unknown resource IDs, without creating keys. All parts of a command that need no IDs share
+ * this one recording.
+ */
 export function recordWithoutIds(stackFile: StackFile): Promise<RecordedStack> {
   const recording = withoutIds.get(stackFile) ?? recordProgram(stackFile, "unknown");
   withoutIds.set(stackFile, recording);
   return recording;
 }
 
-/** An imported secrets bundle can't be decrypted here. This puts a new, plain one in its place, which needs no identity and no other CA. */
+/**
+ * Returns the stack file's configuration with a new, unencrypted secrets bundle in place of an imported one, which
+ * can't be decrypted offline. The new bundle needs no age identity and no separate Talos CA, so those keys are removed.
+ */
 export async function withReadableBundle(stackFile: StackFile): Promise<Pick<StackFile, "values" | "secretKeys">> {
   const isImported = stackFile.values[BUNDLE] === SECRET_PLACEHOLDER;
   const isKept = (key: string) => key !== TALOS_AUTHORITY && !(isImported && key === BUNDLE_IDENTITY);
@@ -76,7 +86,10 @@ const LAUNCH_TEMPLATE = "aws:ec2/launchTemplate:LaunchTemplate";
 
 const NOTICE = "# From a preview, with throw-away secrets: only for reading. Never apply it to a node.\n";
 
-/** The machine configurations that the program puts into Secrets Manager and into user data, as YAML by name. Their secrets were made for this run. */
+/**
+ * Returns the machine configurations that the recorded program puts into Secrets Manager and user data, as YAML by
+ * name. The secrets in them were generated for this run only.
+ */
 export function recordedConfigs({ deployment }: Deployment): Readonly<Record<string, string>> {
   const configs: Record<string, string> = {};
   for (const { type, urn, inputs } of deployment.resources) {
@@ -90,7 +103,7 @@ export function recordedConfigs({ deployment }: Deployment): Readonly<Record<str
   return Object.fromEntries(Object.entries(configs).map(([name, text]) => [name, NOTICE + text]));
 }
 
-/** User data is compact JSON. */
+/** Converts user data, which is compact JSON in gzip and base64, to readable YAML. */
 function formatUserData(userData: string): string {
   const documents = parseAllDocuments(gunzipSync(Buffer.from(userData, "base64")).toString("utf8"));
   return renderDocuments(documents.map((document) => document.toJS() as object));

@@ -1,6 +1,6 @@
 /**
- * Checks the program's types in a second process, beside the evaluation. That takes several times as long as the
- * evaluation, so a result is reused while the files that it depends on stay the same.
+ * Checks the program's types in a second process, in parallel with the policy evaluation. The type check takes several
+ * times as long as the evaluation, so its result is reused while the files that it depends on stay the same.
  */
 import { execFile } from "node:child_process";
 import { createHash } from "node:crypto";
@@ -17,17 +17,19 @@ import { addFailure, type Verdict } from "./verdict";
 
 export const typeCheckSchema = z.object({
   errors: z.array(z.object({ file: z.string(), line: z.number(), message: z.string() })).readonly(),
-  /** Digests of the files that the result depends on, by their paths from the project. */
+  /** The digests of the files that the result depends on, by their paths relative to the project. */
   files: z.record(z.string(), z.string()),
 });
 export type TypeCheck = z.infer<typeof typeCheckSchema>;
 export type TypeProblem = TypeCheck["errors"][number];
 
+/** The policy name under which type errors are reported as findings. */
 export const COMPILE_POLICY = "program-must-compile";
 const CACHE = join(PROJECT_FOLDER, ".palisade", "type-check.json");
-/** One missing package can cause hundreds. */
+/** The most type errors that are reported, because one missing package can cause hundreds. */
 const MOST_ERRORS = 20;
 
+/** Returns a short SHA-256 digest of each file, by path, or "absent" for a file that cannot be read. */
 export function digestFiles(project: string, paths: readonly string[]): TypeCheck["files"] {
   const digest = (path: string): string =>
     attempt(() =>
@@ -42,14 +44,16 @@ export function digestFiles(project: string, paths: readonly string[]): TypeChec
 function isCurrent(result: TypeCheck | undefined): result is TypeCheck {
   const paths = Object.keys(result?.files ?? {});
   const now = digestFiles(PROJECT_FOLDER, paths);
-  // An error may be about a file or package that was missing, and so is not among the files.
+  // A result with errors is never reused, because an error may be about a missing file or package, which is not among
+  // the hashed files.
   return result?.errors.length === 0 && paths.length > 0 && paths.every((path) => now[path] === result.files[path]);
 }
 
 /**
- * Runs `evaluate` beside the check. `types` is undefined if Pulumi checks none. Throws ExpectedError or ConfigError.
+ * Runs `evaluate` in parallel with the type check, and returns both results. `types` is undefined if Pulumi checks no
+ * types. Throws ExpectedError or ConfigError.
  *
- * @param earlier The result that a baseline has.
+ * @param earlier The type check result of a baseline, which is reused if its files are unchanged.
  */
 export async function withTypeCheck<Result>(
   evaluate: () => Promise<Result>,
@@ -65,7 +69,8 @@ export async function withTypeCheck<Result>(
   const ended = runCheck(cancellation.signal);
   const result = await evaluate().catch(async (error: unknown) => {
     if (isPalisadeError(error)) cancel();
-    // A misspelled name makes the program throw here, while Pulumi would have stopped at the type error.
+    // Type errors are reported instead of the program's own error. A misspelled name makes the program throw here,
+    // while Pulumi would have stopped at the type error.
     const output = await ended;
     const { errors } = output instanceof Error ? { errors: [] } : typeCheckSchema.parse(JSON.parse(output));
     if (errors.length === 0) throw error;
@@ -83,7 +88,7 @@ export async function withTypeCheck<Result>(
       `the program's types could not be checked (${visible(output.message)}); to skip the check, as Pulumi then does too, set compilerOptions.noCheck in tsconfig.json`,
     );
   }
-  // Without the cache, the next run only takes longer.
+  // A failure to write the cache is ignored, because it only makes the next run slower.
   attempt(() => {
     mkdirSync(dirname(CACHE), { recursive: true, mode: 0o700 });
     writeFileSync(CACHE, output);
@@ -91,9 +96,9 @@ export async function withTypeCheck<Result>(
   return { result, types: typeCheckSchema.parse(JSON.parse(output)) };
 }
 
-/** Resolves to the output of the command `type-check`, or to its error. */
+/** Runs the `type-check` command in a child process, and resolves to its JSON output or to its error. */
 function runCheck(signal: AbortSignal): Promise<string | Error> {
-  // These options suit the recording, and would slow the compiler down.
+  // The Node options that are tuned for recording the program are dropped, because they would slow the compiler down.
   const options = process.execArgv.filter((option) => !/^--(?:no-lazy|enable-source-maps|v8-pool-size)/.test(option));
   const args = [...options, process.argv[1] ?? "", "type-check", "--json"];
   return new Promise((settle) => {
@@ -115,7 +120,7 @@ export function describeProblem({ file, line, message }: TypeProblem): string {
   return visible(`${file}:${line}: ${message}`);
 }
 
-/** Returns the verdict, with a finding for each type error. */
+/** Adds a failing finding to the evaluation for each type error, up to `MAX_REPORTED_ERRORS`. */
 export function addTypeErrors(verdict: Verdict, result: TypeCheck | undefined, stackUrn: string): Verdict {
   const errors = result?.errors.slice(0, MOST_ERRORS) ?? [];
   if (errors.length === 0) return verdict;

@@ -1,29 +1,32 @@
-/** The result of judging a stack. */
+/** Defines the result of evaluating the policies on a stack, and summarizes it. */
 import type { Assumption } from "../../policy/assumptions";
 import type { RequirementsVersion } from "../../policy/requirements";
 import type { Outcome, RuleFacts } from "../../policy/rule";
 import type { NotEvaluated } from "./not-evaluated";
 
+/** A failed or undecided result of one policy for one resource. */
 export interface Finding {
   readonly id: RuleFacts["id"];
-  /** Name of the policy. */
+  /** The name of the policy. */
   readonly policy: string;
   readonly severity: RuleFacts["severity"];
   readonly level: RuleFacts["level"];
-  /** The pin from which this advisory finding is mandatory. */
+  /**
+   * The requirements version from which this finding is mandatory. Under the stack's older pin, it is only advisory.
+   */
   readonly deferred?: RequirementsVersion;
   readonly outcome: Exclude<Outcome, "pass">;
   readonly urn: string;
   readonly message: string;
   readonly remediation: string;
-  /** What a suppression of this finding must name. */
+  /** The digest that a suppression of this finding must name. */
   readonly digest?: string;
-  /** Somebody has accepted the finding for some time. Until then it is open, and fails nothing. */
+  /** The suppression that applies to the finding. A suppressed finding stays open, but doesn't fail the gate. */
   readonly suppression?: FindingSuppression;
   readonly source?: Source;
 }
 
-/** A file of the project, and a line, counted from 1. */
+/** A location in the project's source: a file, and a line that is counted from 1. */
 export interface Source {
   readonly file: string;
   readonly line: number;
@@ -32,51 +35,77 @@ export interface Source {
 export interface FindingSuppression {
   readonly reason: string;
   readonly owner: string;
-  /** The last day, "YYYY-MM-DD" in UTC. Missing if the resource is declared public, which does not expire. */
+  /**
+   * The last day on which the suppression applies, as "YYYY-MM-DD" in UTC. It is missing if the resource is declared
+   * public, which does not expire.
+   */
   readonly expires?: string;
 }
 
+/** The overall result of one policy for a stack. */
 export interface RuleResult {
   readonly id: RuleFacts["id"];
   readonly policy: string;
   readonly statement: string;
-  /** The rule's level in this environment. "advisory" for a disabled rule. */
+  /** The policy's level in this environment. It is "advisory" for a disabled policy. */
   readonly level: RuleFacts["level"];
   /**
-   * `suppressed`: the rule didn't pass, but all its findings are accepted. `not-applicable`: the stack has nothing that the rule applies to. `disabled`: the rule
-   * is switched off in this environment, and checked nothing. `assumed`: it found nothing, but depends on a network that others manage.
+   * The worst outcome of the policy's resources, or one of these:
+   * - `suppressed`: the policy has findings, but all of them are suppressed.
+   * - `not-applicable`: the stack has nothing that the policy applies to.
+   * - `disabled`: the policy is turned off in this environment, and checked nothing.
+   * - `assumed`: the policy has no findings, but depends on a network that another team manages.
    */
   readonly outcome: Outcome | "assumed" | "suppressed" | "not-applicable" | "disabled";
-  /** The rule would be mandatory, but is only advice in this environment. It then counts as lowered, whatever its outcome. */
+  /**
+   * Set if the policy is mandatory by definition, but only advisory in this environment. It then counts as lowered,
+   * whatever its outcome.
+   */
   readonly lowered?: true;
-  /** The version of a rule that is newer than the pin. It only warns, and counts as deferred whatever its outcome. */
+  /**
+   * The version that added the policy, if that is newer than the stack's pin. The policy then only warns, and counts as
+   * deferred, whatever its outcome.
+   */
   readonly deferred?: RequirementsVersion;
-  /** How many resources the rule checked, and how many had each result. */
+  /** The number of resources that the policy checked. The next four fields count them by outcome. */
   readonly checked: number;
   readonly passed: number;
   readonly failed: number;
   readonly inconclusive: number;
   readonly suppressed: number;
-  /** URNs of resources that a deployment would correct before it creates them (level `remediate`). They are judged as corrected. */
+  /**
+   * The URNs of the resources that a deployment would correct before it creates them (level `remediate`). They are
+   * evaluated with the corrections applied.
+   */
   readonly remedied?: readonly string[];
 }
 
+/** The result of evaluating all policies on a stack. */
 export interface Verdict {
-  /** True if no mandatory rule failed or was inconclusive, except for accepted findings, and at least one rule found resources to check. */
+  /**
+   * True if no mandatory policy has a failed or undecided finding that isn't suppressed, and at least one policy found
+   * resources to check.
+   */
   readonly passed: boolean;
-  /** The stack's pin. */
+  /** The requirements version that the stack pins. */
   readonly requirements: RequirementsVersion;
-  /** How many rules had each result. `rules` is their sum. `fail` and `inconclusive` only count rules that fail the stack; the others count as `advice`. */
+  /**
+   * The number of policies with each result. `rules` is the total. `fail` and `inconclusive` count only policies that
+   * fail the stack, while advisory policies with findings count as `advice`.
+   */
   readonly counts: Readonly<Record<RuleResult["outcome"] | "advice" | "lowered" | "deferred" | "rules", number>>;
   readonly rules: readonly RuleResult[];
   readonly findings: readonly Finding[];
   readonly notEvaluated: NotEvaluated;
   readonly assumptions: readonly Assumption[];
-  /** About the stack file, the program and the suppressions, as plain text. They fail nothing. */
+  /** Warnings about the stack file, the program and the suppressions, as plain text. They never fail the evaluation. */
   readonly warnings: readonly string[];
 }
 
-/** Fails the verdict for something that no policy of the pack can see. Nothing suppresses or lowers these findings. */
+/**
+ * Adds a failure to an evaluation for a problem that no policy of the pack can detect. These findings cannot be
+ * suppressed or lowered.
+ */
 export function addFailure(
   verdict: Verdict,
   {
@@ -102,29 +131,32 @@ export function addFailure(
   };
 }
 
-/** Whether a rule has findings that are only advice. */
+/** Returns whether a policy is advisory and has findings that aren't suppressed. */
 export function isAdvice({ level, outcome }: RuleResult): boolean {
   return level === "advisory" && (outcome === "fail" || outcome === "inconclusive");
 }
 
+/** The number of policies with each result, as summaries show them. */
 export interface Tally {
   readonly passed: number;
   readonly failed: number;
   readonly undecided: number;
-  /** Rules that depend on a network that others manage. They have not passed. */
+  /** The policies that depend on a network which another team manages. They don't count as passed. */
   readonly assumed: number;
-  /** Advisory rules with findings. They don't fail the stack. */
+  /** The advisory policies with findings. They don't fail the stack. */
   readonly advice: number;
-  /** Rules whose findings are accepted for some time. They have not passed. */
+  /** The policies whose findings are all suppressed. They don't count as passed. */
   readonly open: number;
   readonly withoutSubject: number;
-  /** Rules that this environment treats as advice or switches off. They have not passed, whatever they found. */
+  /**
+   * The policies that this environment lowers to advisory or disables. They don't count as passed, whatever they found.
+   */
   readonly lowered: number;
-  /** Rules that are newer than the pin. They have not passed either. */
+  /** The policies that are newer than the stack's requirements pin. They don't count as passed. */
   readonly deferred: number;
 }
 
-/** Counts rules by result, each rule once. */
+/** Counts the policies of an evaluation by result. Each policy is counted once. */
 export function tallyOf({ counts }: Pick<Verdict, "counts">): Tally {
   return {
     passed: counts.pass,
@@ -139,7 +171,10 @@ export function tallyOf({ counts }: Pick<Verdict, "counts">): Tally {
   };
 }
 
-/** "36 policies passed", "1 failed", "0 undecided", and other results if there are any. */
+/**
+ * Returns the parts of a summary line, such as "36 policies passed", "1 failed" and "0 undecided". Other results are
+ * included only if there are any.
+ */
 export function tallyText(tally: Tally): readonly string[] {
   return [
     `${tally.passed} policies passed`,
@@ -154,7 +189,7 @@ export function tallyText(tally: Tally): readonly string[] {
   ];
 }
 
-/** Findings that fail the gate: those of mandatory rules that nobody has accepted. */
+/** Returns the findings that fail the gate: those that are mandatory and not suppressed. */
 export function failing<Found extends { readonly level: string; readonly suppression?: object | undefined }>(report: {
   readonly findings: readonly Found[];
 }): readonly Found[] {

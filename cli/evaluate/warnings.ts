@@ -1,11 +1,11 @@
-/** Collects a stack's warnings. They appear in every result, and never fail it. */
+/** Collects a stack's warnings, which are part of every evaluation but never fail it. */
 import { visible } from "../../config/read/visible-text";
 import type { StackView } from "../../policy/stack/stack";
 import { listOf } from "../../policy/stack/value";
 import { type Suppressions, warnOfSuppressions } from "../../policy/suppressions";
 import type { Finding } from "./verdict";
 
-/** Begins each warning about what a failover would lack. */
+/** The prefix of each warning about what a failover to the standby would lack. */
 export const STANDBY_PREFIX = "Standby: ";
 
 /** Separates a standby's warnings, without their prefix, so that they can be shown as one block. */
@@ -16,6 +16,7 @@ export function splitWarnings(warnings: readonly string[]): Readonly<Record<"sta
   };
 }
 
+/** Returns the distinct warnings of Palisade's components and of the suppressions, as printable text. */
 export function collectWarnings(
   stack: StackView,
   suppressions: Suppressions,
