@@ -187,8 +187,8 @@ function sparedCallers(conditions: readonly Condition[]): readonly string[] | un
 
 /**
  * Checks that the resource policy of a KMS key, topic or queue names no other account. No Deny statement is required,
- * because KMS accepts only TLS, and none of the three services admits an account that the resource policy does not
- * name.
+ * because KMS accepts only TLS, and none of the three services admits another account unless the resource policy names
+ * it.
  */
 function checkNamed(stack: StackView, target: ResourceView): Check {
   const statements = policyOn(stack, target);

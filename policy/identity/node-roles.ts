@@ -102,7 +102,7 @@ function mayRead(statement: Statement, secret: ResourceView): boolean {
 
 /**
  * Returns whether a resource pattern may match the ARN of a secret. AWS adds random characters to the secret's name, so
- * it is enough that the name and the pattern's literal start begin alike.
+ * it is enough that either the name or the pattern's text before its first wildcard is a prefix of the other.
  */
 function mayName(pattern: string, { props }: ResourceView): boolean {
   const [, , service = "*", , , kind = "*", ...rest] = pattern.split(":");

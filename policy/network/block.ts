@@ -1,22 +1,28 @@
-/** Blocks of IPv4 and IPv6 addresses. */
+/** Parses and compares IPv4 and IPv6 CIDR blocks. */
 import ipaddr from "ipaddr.js";
 
 export interface Block {
   readonly version: 4 | 6;
   readonly prefix: number;
-  /** The first address, and the first one after the block. */
+  /** The block's first address as a number. `end` is the first address after the block. */
   readonly start: bigint;
   readonly end: bigint;
-  /** "10.0.0.0/16", with the first address, however the block was written. */
+  /**
+   * The block in canonical CIDR notation, such as "10.0.0.0/16". It has the first address, however the block was
+   * written.
+   */
   readonly text: string;
 }
 
 export const EVERY_ADDRESS: Block = { version: 4, prefix: 0, start: 0n, end: 1n << 32n, text: "0.0.0.0/0" };
 
-/** Undefined for a value that is hidden or no block. */
+/**
+ * Parses an IPv4 or IPv6 CIDR block. Returns undefined for a value that is unknown, secret or not valid CIDR notation.
+ */
 export function parseBlock(text: unknown): Block | undefined {
   if (typeof text !== "string") return undefined;
-  // The library's own guess tries IPv6 first and throws for every IPv4 block.
+  // The address family is chosen here, because ipaddr.js would try IPv6 first and throw an exception for every IPv4
+  // block.
   const family = text.includes(":") ? ipaddr.IPv6 : ipaddr.IPv4;
   if (!family.isValidCIDR(text)) return undefined;
   const prefix = family.parseCIDR(text)[1];
@@ -33,12 +39,12 @@ export function parseBlock(text: unknown): Block | undefined {
   };
 }
 
-/** The block of one address. */
+/** Parses a single IP address as a /32 or /128 block. Returns undefined if the text is not an address. */
 export function addressBlock(address: string): Block | undefined {
   return parseBlock(`${address}/${address.includes(":") ? 128 : 32}`);
 }
 
-/** Undefined where one of the texts is hidden or no block. */
+/** Parses a list of CIDR blocks. Returns undefined if any of them is unknown, secret or invalid. */
 export function blocksIn(
   texts: readonly unknown[],
   read: typeof addressBlock = parseBlock,
@@ -47,7 +53,7 @@ export function blocksIn(
   return blocks.every((block) => block !== undefined) ? blocks : undefined;
 }
 
-/** Whether every address of `inner` is one of `outer`. */
+/** Returns whether every address of the block `inner` is also in the block `outer`. */
 export function blockContains(outer: Block, inner: Block): boolean {
   return outer.version === inner.version && outer.start <= inner.start && inner.end <= outer.end;
 }
@@ -56,7 +62,7 @@ const PRIVATE = ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10
   (text) => parseBlock(text) ?? [],
 );
 
-/** Whether the block lies in one of the networks that the internet does not route. */
+/** Returns whether a CIDR block lies within a private range: those of RFC 1918, 100.64.0.0/10 or fc00::/7. */
 export function isPrivateBlock(block: Block): boolean {
   return PRIVATE.some((network) => blockContains(network, block));
 }

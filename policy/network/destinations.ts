@@ -1,4 +1,7 @@
-/** Compares the resources that have a destination's security group with what the stack file declares for it. */
+/**
+ * Compares each entry of `network.destinations` in the stack file with the resources, such as databases, that use its
+ * security group.
+ */
 import {
   findServicePort,
   listAllServices,
@@ -12,7 +15,10 @@ import { isInTier } from "../stack/existing-vpc";
 import type { StackView } from "../stack/stack";
 import { interfacesOf } from "./interfaces";
 
-/** Without a destination's security group, no pod reaches a resource in the database subnets. */
+/**
+ * Reports the managed services in the database subnets that have no security group of a declared destination, because
+ * no pod can reach them.
+ */
 export function checkDatabaseSubnets(stack: StackView): readonly Judgement[] {
   const message =
     "is in the database subnets without a destination's security group; attach cluster.network.destinations[NAME].securityGroupId";
@@ -23,7 +29,10 @@ export function checkDatabaseSubnets(stack: StackView): readonly Judgement[] {
   });
 }
 
-/** AWS rejects an empty subnet group only in `up`, after the cluster has been created. */
+/**
+ * Reports database and cache subnet groups without subnets. AWS would reject them only during `up`, after the cluster
+ * has been created.
+ */
 export function checkSubnetGroups(stack: StackView): readonly Judgement[] {
   const message =
     'has no subnets; databaseSubnetIds is empty until network.destinations has one with "subnets: database"';
@@ -33,7 +42,10 @@ export function checkSubnetGroups(stack: StackView): readonly Judgement[] {
     .flatMap(({ urn }) => judged(urn, [fail(message)]));
 }
 
-/** Network policies allow a destination's subnets and ports, so pods can't reach a resource outside of them. */
+/**
+ * Checks that the resources with a destination's security group are in its subnets and listen on its ports, and that it
+ * declares no unused port. Network policies allow only those subnets and ports, so pods can't reach anything else.
+ */
 export function checkDestinations(stack: StackView, { destinations = [], segments }: PortMatrix): readonly Judgement[] {
   const interfaces = [...interfacesOf(stack), ...listServiceInterfaces(stack)];
   return destinations.flatMap(({ name, peer, protocol, ports }, index) => {

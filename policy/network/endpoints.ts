@@ -1,4 +1,7 @@
-/** VPC endpoints: every AWS service that the cluster calls has one, with a policy. */
+/**
+ * Checks that the VPC has endpoints for the AWS services that nodes need, and that each endpoint has a restrictive
+ * policy.
+ */
 import {
   allowStatements,
   matchesEveryAction,
@@ -14,9 +17,12 @@ import { at, flag, isHidden } from "../stack/value";
 import { partInterfaces } from "./interfaces";
 import { routesOf } from "./routes";
 
-/** Nodes read image layers from it and backups go there. */
+/** The AWS services that always need a VPC endpoint. Nodes read image layers from S3, and backups are written there. */
 const ALWAYS = ["s3"];
-/** What the components of every cluster call: where no NAT gateway leads out, nothing else leads there. */
+/**
+ * The AWS services that need a VPC endpoint if nodes have no internet egress, such as a NAT gateway, because the
+ * components of every cluster call them.
+ */
 const WITHOUT_NAT = [...ALWAYS, "ec2", "sts"];
 
 export const serviceEndpoints = stackRule({
@@ -46,7 +52,10 @@ function checkService(stack: StackView, vpc: ResourceView, service: string): Che
     : fail(`has no endpoint of ${service}, so calls to it leave the VPC`);
 }
 
-/** Without private DNS an interface endpoint has names that no client asks for. */
+/**
+ * Returns whether a VPC endpoint serves an AWS service, or undefined if that is not known. An interface endpoint counts
+ * only with private DNS, because otherwise it has names that no client asks for.
+ */
 function leadsTo({ props }: ResourceView, service: string): boolean | undefined {
   const name = at(props, "serviceName");
   if (isHidden(name)) return undefined;
@@ -55,9 +64,12 @@ function leadsTo({ props }: ResourceView, service: string): boolean | undefined 
   return isHidden(dns) ? undefined : dns === true;
 }
 
-/** Endpoint services of other customers take no policy. */
+/** Matches the names of endpoint services that other AWS customers offer. Their endpoints accept no endpoint policy. */
 const WITHOUT_POLICY = /^com\.amazonaws\.vpce\./;
-/** Conditions on who calls or whose resources are reached; others, as on transport, let every account through. */
+/**
+ * Matches the IAM condition keys that limit who calls, or whose resources are reached. Other conditions, such as those
+ * on the transport, still let every account through a VPC endpoint.
+ */
 const NARROWING = /^aws:(?:principal(?:account|arn|org)|resource(?:account|org))/;
 
 export const endpointPolicies = eachRule({
@@ -71,7 +83,7 @@ export const endpointPolicies = eachRule({
   check: (endpoint, stack) => {
     if (WITHOUT_POLICY.test(String(at(endpoint.props, "serviceName")))) return undefined;
     const separate = stack.referrers(endpoint, "aws:ec2/vpcEndpointPolicy:VpcEndpointPolicy", "vpcEndpointId");
-    // A policy that is a resource of its own replaces whatever the endpoint had.
+    // A separate VpcEndpointPolicy resource takes precedence, because it replaces the endpoint's inline policy.
     return [checkPolicy(separate.resources[0] ?? endpoint)];
   },
 });
@@ -84,6 +96,9 @@ function checkPolicy({ props }: ResourceView): Check {
   return must(!statements.some(allowsEverything), "its policy lets everybody do everything");
 }
 
+/**
+ * Returns whether a statement of an endpoint policy allows every principal all actions of a service on every resource.
+ */
 function allowsEverything(statement: Statement): boolean {
   const { principals, actions, allBut, resources, allResourcesBut, conditions } = statement;
   const isNarrowed = conditions.some(

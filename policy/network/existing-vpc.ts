@@ -1,4 +1,4 @@
-/** A stack in an existing VPC leaves that VPC as its owner configured it. */
+/** Checks that a stack in an existing VPC leaves that VPC as its owner configured it. */
 import { type Check, fail, inconclusive, judged, PASS, stackRule } from "../rule";
 import { SUBNET, VPC } from "../stack/aws-types";
 import { environmentOf, policyFactsOf } from "../stack/environment";
@@ -7,7 +7,7 @@ import { isHidden, listOf } from "../stack/value";
 
 const TAG = "aws:ec2/tag:Tag";
 
-/** By type, the properties that name what a resource changes. */
+/** The resource types that can change a VPC, each with the properties that hold the ID of what it changes. */
 const TARGETS: Readonly<Record<string, readonly string[]>> = {
   [VPC]: ["id"],
   [SUBNET]: ["vpcId"],
@@ -40,7 +40,10 @@ const TARGETS: Readonly<Record<string, readonly string[]>> = {
   "aws:ec2transitgateway/vpcAttachment:VpcAttachment": ["vpcId"],
 };
 
-/** Ids of a VPC and of its parts. A tag may also be for a volume or an image. */
+/**
+ * Matches the IDs of a VPC and of its parts, such as subnets. Other IDs are ignored, because a tag resource may also be
+ * for a volume or an image.
+ */
 const NETWORK_ID = /^(?:vpc|subnet|rtb|acl|igw|eigw|nat|vgw|vpce|dopt)-/;
 
 export const existingVpcUnchanged = stackRule({
@@ -54,7 +57,8 @@ export const existingVpcUnchanged = stackRule({
     const environment = environmentOf(stack);
     const vpcId = policyFactsOf(stack).existingVpc?.id;
     if (environment === undefined || vpcId === undefined) return [];
-    // A VPC that the stack creates also gives out the ids of its defaults. One that it imports isn't its own.
+    // Every output of a VPC that the stack creates counts as the stack's own, because the outputs include the IDs of
+    // its default resources. The existing VPC doesn't count, even if the stack imports it.
     const own = new Set<unknown>(
       stack.resources
         .filter(({ type, props }) => type.startsWith("aws:") && props["id"] !== vpcId)
@@ -70,7 +74,10 @@ export const existingVpcUnchanged = stackRule({
   },
 });
 
-/** `own`: the URNs and ids of what the stack creates. Nothing tells which VPC any other id belongs to. */
+/**
+ * Checks that a property names no part of a VPC that the stack didn't create. `own` has the URNs and IDs of what the
+ * stack creates. Any other network ID fails, because nothing shows which VPC it belongs to.
+ */
 function checkTarget(
   { props, propertyDependencies }: ResourceView,
   property: string,

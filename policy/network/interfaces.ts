@@ -1,4 +1,7 @@
-/** Network interfaces of everything that is in a VPC, and the part of a cluster that each belongs to. */
+/**
+ * Finds the network interfaces of the resources in a VPC, and the part of the cluster that each belongs to. Also checks
+ * that those parts are kept apart, and that instances are private.
+ */
 
 import { type Check, fail, inconclusive, type Judgement, judged, must, PASS, stackRule } from "../rule";
 import {
@@ -32,33 +35,49 @@ import { routesOf } from "./routes";
 import { roleOf } from "./security-group-rules";
 
 const ATTACHMENT = "aws:ec2/networkInterfaceAttachment:NetworkInterfaceAttachment";
-/** What gives an elastic address to something, and the properties that name it. */
+/**
+ * The resource types that assign an Elastic IP address, with their properties that name the instance or network
+ * interface.
+ */
 const ELASTIC = [
   { type: "aws:ec2/eip:Eip", instance: "instance", networkInterface: "networkInterface" },
   { type: "aws:ec2/eipAssociation:EipAssociation", instance: "instanceId", networkInterface: "networkInterfaceId" },
 ] as const;
 
-/** "caller": calls others, and nothing listens there. "endpoint": listens, and calls nobody. */
+/**
+ * The kind of resource behind a network interface. A "caller", such as a Lambda function, only opens connections. An
+ * "endpoint", such as a VPC endpoint or a database, only accepts them.
+ */
 export type InterfaceKind = "node" | "caller" | "balancer" | "endpoint" | "vpn-clients";
 
-/** What one resource says of its interfaces. */
+/** The network interfaces of one resource, such as an instance, an Auto Scaling group or a load balancer. */
 export interface Interfaces {
   readonly kind: InterfaceKind;
-  /** The interface, or the resource that makes it, and then what it is part of: an instance, or the scaling group that starts it. */
+  /**
+   * The network interface or the resource that creates it, followed by the instance or Auto Scaling group that it is
+   * part of, if any.
+   */
   readonly resources: readonly ResourceView[];
   readonly subnets: Reference;
-  /** Undefined: a network load balancer that was made without any, which lets everything through. */
+  /**
+   * The interfaces' security groups. Undefined for a Network Load Balancer that was created without any, which lets all
+   * traffic through.
+   */
   readonly groups: Reference | undefined;
-  /** Fixed addresses; without any, it may have every one of the subnet. */
+  /** The interfaces' fixed IP addresses. If the list is empty, they may have any address of their subnet. */
   readonly addresses: readonly Block[];
-  /** Whether the internet can call it, if a route leads there. */
+  /** Whether the interface has a public IP address, so that the internet can reach it if a route exists. */
   readonly publicAddress: Known<boolean>;
-  /** There may be several, which talk to each other. */
+  /** True if the resource may have several network interfaces, which can connect to each other. */
   readonly several: boolean;
 }
 
 const FIXED = { addresses: [], publicAddress: false, several: false } as const;
 
+/**
+ * Returns the network interfaces in a stack: standalone ones, and those of instances, Auto Scaling groups, Lambda
+ * functions, load balancers, VPC endpoints and Client VPN endpoints.
+ */
 export const interfacesOf = oncePerStack((stack): readonly Interfaces[] => [
   ...stack.ofType(NETWORK_INTERFACE).map((one) => ownInterface(stack, one)),
   ...stack.ofType(INSTANCE).flatMap((one) => instanceInterface(stack, one)),
@@ -69,6 +88,7 @@ export const interfacesOf = oncePerStack((stack): readonly Interfaces[] => [
   ...stack.ofType(CLIENT_VPN).flatMap((one) => vpnInterface(stack, one)),
 ]);
 
+/** Returns the resources of the given types that any of several properties refers to. */
 function refer(stack: StackView, from: ResourceView, types: readonly string[], ...paths: readonly Path[]): Reference {
   return joined(paths.map((path) => stack.refer(from, path, ...types)));
 }
@@ -82,7 +102,7 @@ function joined(references: readonly Reference[]): Reference {
   };
 }
 
-/** Interfaces that an instance names, or that a resource beside it attaches. */
+/** Returns the network interface resources that an instance names, or that are attached to it separately. */
 function interfacesOfInstance(stack: StackView, instance: ResourceView): readonly ResourceView[] {
   const named = [["primaryNetworkInterface"], ...eachOf(instance, "networkInterfaces")];
   const paths = named.map((path) => [...path, "networkInterfaceId"]);
@@ -95,6 +115,7 @@ function interfacesOfInstance(stack: StackView, instance: ResourceView): readonl
   return [...new Set(found)];
 }
 
+/** Maps each attached network interface resource to its instance. */
 const holders = oncePerStack(
   (stack) =>
     new Map(
@@ -112,7 +133,7 @@ function ownInterface(stack: StackView, one: ResourceView): Interfaces {
     subnets,
     groups: refer(stack, one, SECURITY_GROUP_TYPES, ["securityGroups"]),
     addresses: addressesAt(one.props, "privateIp", "privateIps"),
-    // An interface of its own gets no public address at launch, unless its instance asks for one.
+    // A standalone network interface gets no public address at launch, unless its instance asks for one.
     publicAddress: anyOf([
       ...resources.map((target) => hasElasticAddress(stack, target)),
       isPublicAtLaunch(at(holder?.props, "associatePublicIpAddress") ?? false, subnets),
@@ -121,10 +142,11 @@ function ownInterface(stack: StackView, one: ResourceView): Interfaces {
   };
 }
 
+/** Returns the network interface that EC2 creates for an instance, unless the instance names its own interfaces. */
 function instanceInterface(stack: StackView, instance: ResourceView): readonly Interfaces[] {
   const { props } = instance;
   const listed = elements(at(props, "networkInterfaces"));
-  // Those are interfaces of their own.
+  // An instance that names its network interfaces is skipped, because those are listed as resources of their own.
   if (at(props, "primaryNetworkInterface") !== undefined || (!isHidden(listed) && listed.length > 0)) return [];
   const subnets = refer(stack, instance, [SUBNET], ["subnetId"]);
   const groups = refer(stack, instance, SECURITY_GROUP_TYPES, ["vpcSecurityGroupIds"], ["securityGroups"]);
@@ -134,7 +156,7 @@ function instanceInterface(stack: StackView, instance: ResourceView): readonly I
       kind: "node",
       resources: [instance],
       subnets,
-      // Whatever the instance does not say, its template may.
+      // An instance with a launch template may get more security groups from it, so its groups are not fully known.
       groups: at(props, "launchTemplate") === undefined ? groups : { ...groups, unknown: true },
       addresses: addressesAt(props, "privateIp", "secondaryPrivateIps"),
       publicAddress: anyOf([hasElasticAddress(stack, instance), launched]),
@@ -143,7 +165,10 @@ function instanceInterface(stack: StackView, instance: ResourceView): readonly I
   ];
 }
 
-/** Every place where a scaling group names a launch template. */
+/**
+ * Returns the property paths at which an Auto Scaling group names a launch template, including mixed instances
+ * overrides.
+ */
 export function templatePaths({ props }: ResourceView): readonly Path[] {
   const mixed = ["mixedInstancesPolicy", "launchTemplate"];
   const overrides = elements(at(props, ...mixed, "overrides"));
@@ -164,7 +189,7 @@ function scaledInterfaces(stack: StackView, group: ResourceView): readonly Inter
   const subnets = refer(stack, group, [SUBNET], ["vpcZoneIdentifiers"]);
   const templates = templatesOf(stack, group);
   if (templates.length === 0) {
-    // It may start anything.
+    // Without a launch template in the stack, the instances' security groups and public addresses are not known.
     const groups = { resources: [], external: false, externalIds: [], unknown: true };
     return [
       { kind: "node", resources: [group], subnets, groups, addresses: [], publicAddress: UNKNOWN, several: true },
@@ -219,7 +244,10 @@ function endpointInterface(stack: StackView, one: ResourceView): readonly Interf
   return [{ ...FIXED, kind: "endpoint", resources: [one], subnets, groups }];
 }
 
-/** Clients' addresses are translated to those of the associated subnets, so groups and ACLs see interfaces there. */
+/**
+ * Returns the network interfaces of a Client VPN endpoint. Clients' addresses are translated to addresses of the
+ * associated subnets, so security groups and network ACLs treat the clients as interfaces there.
+ */
 function vpnInterface(stack: StackView, one: ResourceView): readonly Interfaces[] {
   const associations = stack.referrers(one, VPN_ASSOCIATION, "clientVpnEndpointId").resources;
   if (associations.length === 0) return [];
@@ -238,7 +266,10 @@ function hasElasticAddress(stack: StackView, target: ResourceView): Known<boolea
   );
 }
 
-/** By the resource's own property, else by its subnets'. */
+/**
+ * Returns whether an instance gets a public IP address at launch. Its `associatePublicIpAddress` decides if it is set,
+ * and otherwise the `mapPublicIpOnLaunch` of its subnets.
+ */
 function isPublicAtLaunch(own: Value | undefined, { resources, external, unknown }: Reference): Known<boolean> {
   const said = flag(own);
   if (isHidden(said)) return UNKNOWN;
@@ -250,16 +281,16 @@ function isPublicAtLaunch(own: Value | undefined, { resources, external, unknown
   ]);
 }
 
-/** Addresses as blocks of one; none where one is not known. */
+/** Returns the IP addresses in the given properties as single-address blocks, or none if any of them is not known. */
 function addressesAt(props: Value, ...keys: readonly string[]): readonly Block[] {
   const texts = keys.flatMap((key) => listOf(at(props, key)));
   return blocksIn(texts, addressBlock) ?? [];
 }
 
-/** As messages name them. */
+/** A part of the cluster that needs its own subnets and security group. The values appear in messages. */
 export type Part = "control plane nodes" | "workers" | "administration" | "load balancers";
 
-/** By the tag palisade:role. */
+/** The part of the cluster for each value of the `palisade:role` tag. */
 const PARTS: Readonly<Record<string, Part>> = {
   "control-plane": "control plane nodes",
   worker: "workers",
@@ -267,6 +298,7 @@ const PARTS: Readonly<Record<string, Part>> = {
   bastion: "administration",
   "management-function": "administration",
 };
+/** The role that a security group without a `palisade:role` tag gets from the part of the cluster that uses it. */
 const ROLES: Readonly<Record<Part, string>> = {
   "control plane nodes": "control-plane",
   workers: "worker",
@@ -274,18 +306,23 @@ const ROLES: Readonly<Record<Part, string>> = {
   "load balancers": "api-load-balancer",
 };
 
-/** Names that people give to a bastion; ours has a tag as well. */
+/** Matches the names that users commonly give to a bastion host. Palisade's own bastion also has a role tag. */
 const BASTION = /bastion|jump[-_ ]?(?:host|box|server)/i;
 
+/**
+ * Returns whether a resource is an instance whose name, `Name` tag or `palisade:role` tag marks it as a bastion host.
+ */
 export function isBastion({ type, name, props }: ResourceView): boolean {
   const texts = [name, at(props, "tags", "palisade:role"), at(props, "tags", "Name")];
   return type === INSTANCE && texts.some((text) => typeof text === "string" && BASTION.test(text));
 }
 
+/** The network interfaces of one resource, with the part of the cluster that it belongs to. */
 export interface PartInterfaces extends Interfaces {
   readonly part: Part;
 }
 
+/** Returns the network interfaces of control plane nodes, workers, administration and load balancers. */
 export const partInterfaces = oncePerStack((stack): readonly PartInterfaces[] =>
   interfacesOf(stack).flatMap((one) => {
     const part = partOf(stack, one);
@@ -293,7 +330,10 @@ export const partInterfaces = oncePerStack((stack): readonly PartInterfaces[] =>
   }),
 );
 
-/** A node's role by its tag, else by its machine configuration, else by its name. Undefined for anything outside a cluster. */
+/**
+ * Returns the part of the cluster that network interfaces belong to, or undefined if they belong to none. An instance
+ * is identified by its role tag, else by its machine configuration, else by its name.
+ */
 function partOf(stack: StackView, { kind, resources }: Interfaces): Part | undefined {
   if (kind === "balancer") return "load balancers";
   if (kind === "vpn-clients") return "administration";
@@ -304,6 +344,7 @@ function partOf(stack: StackView, { kind, resources }: Interfaces): Part | undef
   return resources.some(isBastion) ? "administration" : undefined;
 }
 
+/** Maps each security group to the parts of the cluster that use it. */
 const partsByGroup = oncePerStack((stack) => {
   const parts = new Map<ResourceView, Set<Part>>();
   for (const { part, groups } of partInterfaces(stack))
@@ -311,13 +352,19 @@ const partsByGroup = oncePerStack((stack) => {
   return parts;
 });
 
-/** Which part of a cluster a security group stands for: by its tag, else by what uses it. Undefined: no part's, or that of several. */
+/**
+ * Returns the role of a security group, such as "worker": its `palisade:role` tag, or else the role of the part of the
+ * cluster that uses it. Returns undefined for an untagged group that no part or several parts use.
+ */
 export function groupRole(stack: StackView, group: ResourceView | undefined): string | undefined {
   const [only, ...others] = (group && partsByGroup(stack).get(group)) ?? [];
   return roleOf(group) ?? (only === undefined || others.length > 0 ? undefined : ROLES[only]);
 }
 
-/** Whether workers have the group: then its members are not control planes alone. */
+/**
+ * Returns whether a security group belongs to workers, by use or by its role tag, so that its members are not only
+ * control plane nodes.
+ */
 export function hasWorkers(stack: StackView, group: ResourceView): boolean {
   return partsByGroup(stack).get(group)?.has("workers") === true || roleOf(group) === "worker";
 }
@@ -344,14 +391,20 @@ export const segments = stackRule({
   },
 });
 
-/** An existing subnet may be declared for both management and endpoints. Load balancers then belong there. */
+/**
+ * Returns the subnets that a part of the cluster must have to itself. Load balancers may share an existing subnet that
+ * is declared for both the management and the endpoints tier, because they belong there.
+ */
 function listUnsharedSubnets({ part, subnets }: PartInterfaces): Reference {
   if (part !== "load balancers") return subnets;
   const isBoth = (subnet: ResourceView) => isInTier(subnet, "management") && isInTier(subnet, "endpoints");
   return { ...subnets, resources: subnets.resources.filter((subnet) => !isBoth(subnet)) };
 }
 
-/** A finding is about the subnet or group, or about its first user where it is not in the stack. */
+/**
+ * Checks that no subnet, or no security group, is used by two parts of the cluster. A finding is reported on the subnet
+ * or group, or on the first resource that uses it if it is not in the stack.
+ */
 function shared(
   parts: readonly PartInterfaces[],
   what: string,
@@ -371,6 +424,7 @@ function shared(
   });
 }
 
+/** Returns an undecided result for a resource whose subnets or security groups are not known. */
 function unseen([first]: readonly ResourceView[], what: string, reference: Reference | undefined) {
   if (first === undefined || reference?.unknown !== true) return [];
   return judged(first.urn, [inconclusive(`its ${what} are not known`)]);
@@ -394,6 +448,7 @@ export const privateNodes = stackRule({
     }),
 });
 
+/** Checks that none of an instance's subnets has a route to an internet gateway. */
 function checkSubnets(stack: StackView, { resources, external, unknown }: Reference): readonly Check[] {
   if (external || unknown) return [inconclusive("is in a subnet that is not in the stack or not known")];
   if (resources.length === 0) return [inconclusive("names no subnet, so AWS chooses one, which may be public")];

@@ -1,4 +1,7 @@
-/** Load balancers: what their listeners hear and where they send it, and the rules about them. */
+/**
+ * Finds the listeners of load balancers with their target groups, and checks what load balancers expose and how they
+ * are protected.
+ */
 
 import { ports } from "../reachability/traffic";
 import {
@@ -34,7 +37,7 @@ export interface Listener {
   readonly resource: ResourceView;
   readonly balancer: ResourceView | undefined;
   readonly port: Value;
-  /** Target groups of its own actions and of its rules, each once. */
+  /** The target groups of the listener's default actions and of its listener rules, without duplicates. */
   readonly groups: readonly ResourceView[];
 }
 
@@ -49,13 +52,14 @@ export const listenersOf = oncePerStack((stack): readonly Listener[] =>
     return {
       resource,
       balancer: stack.refer(resource, ["loadBalancerArn"], LOAD_BALANCER).resources[0],
-      // An application load balancer's listener without a port has that of its protocol.
+      // An Application Load Balancer's listener without a port uses the default port of its protocol.
       port: port ?? (protocol === "HTTPS" ? 443 : 80),
       groups: [...new Set(groups)],
     };
   }),
 );
 
+/** Returns the target groups that the actions of a listener or listener rule forward to. */
 function groupsOfActions(stack: StackView, from: ResourceView, property: string): readonly ResourceView[] {
   const actions = elements(at(from.props, property));
   if (isHidden(actions)) return stack.refer(from, [property], TARGET_GROUP).resources;
@@ -69,6 +73,7 @@ function groupsOfActions(stack: StackView, from: ResourceView, property: string)
 }
 
 const KUBERNETES_API = 6443;
+/** The ports of etcd and Talos, which no load balancer may listen on or forward to. */
 const GUARDED = [
   { name: "etcd", from: 2379, to: 2380 },
   { name: "the Talos API", from: 50000, to: 50000 },
@@ -95,13 +100,17 @@ export const apiLoadBalancer = stackRule({
   },
 });
 
-/** By its own port or a target's. */
+/** Returns whether a listener serves the Kubernetes API, because it, a target group or a target uses port 6443. */
 function isOfApi(stack: StackView, { port, groups }: Listener): boolean {
   const targets = groups.flatMap((group) => stack.referrers(group, TARGET, "targetGroupArn").resources);
   const ports = [port, ...[...groups, ...targets].map(({ props }) => props["port"])];
   return ports.some((one) => Number(String(one)) === KUBERNETES_API);
 }
 
+/**
+ * Checks that a load balancer of the Kubernetes API is internal, or that its security groups admit only allowed
+ * sources.
+ */
 function checkClients(stack: StackView, balancer: ResourceView, listeners: readonly Listener[]): readonly Check[] {
   const internal = flag(at(balancer.props, "internal"));
   if (internal === true) return [PASS];
@@ -157,7 +166,7 @@ export const loadBalancerProtection = stackRule({
   remediation:
     "Give it a subnet in each zone of the cluster, enableCrossZoneLoadBalancing: true and enableDeletionProtection: true; leave loadBalancingCrossZoneEnabled out of its target groups.",
   judge: (stack) => {
-    // Only an environment that says so may have load balancers that can be deleted.
+    // Deletion protection is required unless the environment is disposable or turns that protection off.
     const deletable = environmentFacts(stack)?.deletable === true;
     const balancers = interfacesOf(stack).filter(({ kind }) => kind === "balancer");
     return [
@@ -166,7 +175,7 @@ export const loadBalancerProtection = stackRule({
           balancer,
           balancer && [
             checkZones(stack, balancer, subnets),
-            // An application load balancer always balances across zones.
+            // Cross-zone balancing is not checked on an Application Load Balancer, where it is always on.
             (at(balancer.props, "loadBalancerType") ?? "application") === "application"
               ? PASS
               : property(balancer, "enableCrossZoneLoadBalancing", isTrue, "be true"),
@@ -182,9 +191,12 @@ export const loadBalancerProtection = stackRule({
   },
 });
 
-/** AWS takes no two subnets of the same zone. A small environment is lost with its zone, whatever the load balancer does. */
+/**
+ * Checks that a load balancer spans at least two zones. Counting its subnets is enough, because AWS accepts only one
+ * for each zone. A single-zone environment outside production passes, because it is lost with its zone anyway.
+ */
 function checkZones(stack: StackView, { urn }: ResourceView, subnets: ReturnType<StackView["refer"]>): Check {
-  // Database subnets are in two zones even then.
+  // Database subnets are ignored, because they span two zones even in a single-zone environment.
   const own = stack.ofType(SUBNET).filter((subnet) => tagOf(subnet, "palisade:segment") !== "database");
   const hasOneZone = new Set(own.map(({ props }) => at(props, "availabilityZone"))).size === 1;
   if (subnets.resources.length + subnets.externalIds.length > 1 || (hasOneZone && !isProduction(urn))) return PASS;

@@ -1,3 +1,4 @@
+/** Checks the firewall that protects a control plane node while it is in Talos' maintenance mode. */
 import { items, type MachineConfig, within } from "../machine-config/machine-config";
 import { carriersOf } from "../machine-config/machine-config-judgement";
 import { cidrOf } from "../reachability/network";
@@ -10,8 +11,9 @@ import { interfacesOf } from "./interfaces";
 import { roleOf } from "./security-group-rules";
 
 /**
- * A node in maintenance mode accepts a configuration from any client, which then controls the console that the reconcile
- * function trusts. Security groups can't tell such a node from a configured one, so the boot firewall has to.
+ * Requires that only the provisioning subnets can reach a control plane node in maintenance mode. Such a node accepts a
+ * configuration from any client, which then controls the console output that the reconcile function trusts. Security
+ * groups can't tell it from a configured node, so the firewall in its user data has to protect it.
  */
 export const maintenanceMode = stackRule({
   id: "INF-03",
@@ -29,7 +31,7 @@ export const maintenanceMode = stackRule({
     return carriersOf(stack)
       .filter(({ urn }) => nodes.has(urn))
       .flatMap(({ urn, configs }) => {
-        // host-firewall-must-block-by-default reports user data that is missing, unreadable or open by default.
+        // User data that is missing, unreadable or open by default is left to `host-firewall-must-block-by-default`.
         const boot = configs.flatMap((one) => ("config" in one && one.config.role === undefined ? one.config : []));
         const isKept = nodes.get(urn)?.ignoreChanges?.includes("userDataBase64") === true;
         return boot.flatMap((config) => judged(urn, checkSources(stack, config, isKept)));
@@ -38,8 +40,11 @@ export const maintenanceMode = stackRule({
 });
 
 /**
- * An instance that must not be replaced (`isKept`) may keep the user data of an earlier release, which admits the whole
- * management segment. Rejecting that would block every update of its stack.
+ * Checks that each source in a node's boot firewall covers only subnets that the provisioning Lambda function has to
+ * itself.
+ *
+ * An instance that must not be replaced (`keepsOldUserData`) may keep the user data of an earlier release, which admits
+ * the entire management tier. That is accepted, because rejecting it would block every update of its stack.
  */
 function checkSources(stack: StackView, config: MachineConfig, isKept: boolean): readonly Check[] {
   const shared = new Set(
@@ -47,7 +52,8 @@ function checkSources(stack: StackView, config: MachineConfig, isKept: boolean):
       .filter(({ resources }) => !resources.some((one) => one.type === FUNCTION && roleOf(one) === "provisioning"))
       .flatMap(({ subnets }) => subnets.resources),
   );
-  // The rest of an existing VPC has hosts that the stack doesn't show.
+  // In an existing VPC only the declared provisioning subnets are allowed, because the rest has hosts that the stack
+  // doesn't show.
   const declared = policyFactsOf(stack).existingVpc?.provisioningCidrs;
   const own = declared === undefined ? stack.ofType(VPC).flatMap(cidrOf) : (blocksIn(declared) ?? []);
   const foreign = stack

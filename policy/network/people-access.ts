@@ -1,4 +1,4 @@
-/** How people come in: Client VPN endpoints, bastions behind Session Manager, and nothing else. */
+/** Checks the access methods for users, which must be a Client VPN endpoint or a bastion behind Session Manager. */
 
 import { cidrOf } from "../reachability/network";
 import { opens, opensEverything, ports as portsFrom } from "../reachability/traffic";
@@ -28,9 +28,9 @@ import { type GroupRule, groupRules } from "./security-group-rules";
 
 const SESSION_DOCUMENT = "aws:ssm/document:Document";
 const CERTIFICATE = ["certificate-authentication"];
-/** Types of authentication that tell who comes, and which groups that person is in. */
+/** The Client VPN authentication types that identify the user and the user's groups. */
 const SIGN_ON = ["federated-authentication", "directory-service-authentication"];
-/** Whether a Client VPN asks for one of `types`. */
+/** Returns whether a Client VPN endpoint requires one of the given authentication types. */
 function authenticatesBy({ props }: ResourceView, types: readonly string[]): Known<boolean> {
   const given = listOf(at(props, "authenticationOptions")).map((option) => at(option, "type"));
   if (given.some((type) => typeof type === "string" && types.includes(type))) return true;
@@ -63,7 +63,8 @@ function checkVpn(endpoint: ResourceView): readonly Check[] {
     asks(CERTIFICATE, "a client certificate"),
     asks(SIGN_ON, "a sign-on (federated or by a directory)"),
     property(endpoint, ["connectionLogOptions", "enabled"], isTrue, "be true"),
-    // False may be meant, but nobody can tell: the provider fills it in where a program says nothing.
+    // A `splitTunnel` of false fails even if it is intended, because the provider also fills in false when the program
+    // sets nothing.
     property(endpoint, "splitTunnel", isTrue, "be true: all traffic of a client would go through the VPC"),
   ];
 }
@@ -102,7 +103,10 @@ function checkVpnLog({ props }: ResourceView): Check {
   );
 }
 
-/** A forwarded port has no text to keep: CloudTrail records who opened it. */
+/**
+ * Checks that a Session Manager document logs sessions to a log group or a bucket. Port forwarding is exempt, because
+ * it has no text to log and CloudTrail records who opened it.
+ */
 function checkSession({ props }: ResourceView): Check {
   const content = at(props, "content");
   const read = typeof content === "string" ? yamlDocuments(content) : { problem: "is not known" };
@@ -115,7 +119,9 @@ function checkSession({ props }: ResourceView): Check {
   );
 }
 
-/** A block with a shorter prefix is more than one environment. */
+/**
+ * The shortest prefix length that a VPN authorization rule may name. A wider CIDR block is more than one environment.
+ */
 const WIDEST_PREFIX = 16;
 const LOGINS = [
   { name: "SSH (22/tcp)", port: 22 },
@@ -140,6 +146,9 @@ export const narrowAccess = stackRule({
   },
 });
 
+/**
+ * Checks that a VPN authorization rule names a network that is no wider than /16 and does not contain an entire VPC.
+ */
 function checkNetwork(stack: StackView, rule: ResourceView): Check {
   const block = parseBlock(rule.props["targetNetworkCidr"]);
   if (block === undefined) return inconclusive("targetNetworkCidr is not known");
@@ -150,7 +159,10 @@ function checkNetwork(stack: StackView, rule: ResourceView): Check {
   );
 }
 
-/** Certificates alone carry no group; that such a VPN asks for no sign-on is a finding of the VPN. */
+/**
+ * Checks that a VPN authorization rule names a user group. A VPN with only certificates passes here, because
+ * certificates carry no group and its missing sign-on is reported on the VPN endpoint.
+ */
 function checkPeople(stack: StackView, rule: ResourceView): Check {
   const group = at(rule.props, "accessGroupId");
   if (isHidden(group)) return inconclusive("accessGroupId is not known");
@@ -164,6 +176,9 @@ function checkPeople(stack: StackView, rule: ResourceView): Check {
   return must(!signsOn, "accessGroupId must name a group: without it everybody who can sign on is let in");
 }
 
+/**
+ * Checks that no security group of an administration instance, such as a bastion, has an ingress rule with a source.
+ */
 function bastions(stack: StackView, rules: readonly GroupRule[]): readonly Judgement[] {
   const open = new Set(rules.filter(({ peers }) => peers.length > 0).map(({ group }) => group));
   return partInterfaces(stack)
@@ -180,7 +195,10 @@ function bastions(stack: StackView, rules: readonly GroupRule[]): readonly Judge
     );
 }
 
-/** A rule that opens everything is a finding of its own. */
+/**
+ * Checks that an ingress rule opens neither SSH nor Remote Desktop. A rule that opens every port passes here, because
+ * `ingress-must-list-its-ports` evaluates it.
+ */
 function checkLogins({ ports, peers }: GroupRule): readonly Check[] {
   if (peers.length === 0 || opensEverything(ports) === true) return [PASS];
   return LOGINS.map(({ name, port }) => {

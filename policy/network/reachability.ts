@@ -1,4 +1,7 @@
-/** What can flow in the whole network: exactly the port matrix, and to the ports of Talos, etcd and kubelets nothing from the internet. */
+/**
+ * Checks the network as a whole: it must allow exactly the flows of the port matrix, and the internet must not reach
+ * the ports of Talos, etcd or the kubelet.
+ */
 
 import type { Network } from "../reachability/network";
 import { type Difference, networkOf, type Proof, proofOf } from "../reachability/proof";
@@ -30,7 +33,8 @@ export const reachability = stackRule({
   judge: (stack) => {
     const proof = proofOf(stack);
     const { environment, matrix } = proof;
-    // Without Palisade's component there is no matrix, and without a network there is nothing to compare.
+    // The policy doesn't apply to a stack without Palisade's component, which has no port matrix, or without network
+    // interfaces.
     if (environment === undefined || proof.network.spots.length === 0) return [];
     if (matrix === undefined)
       return judged(environment.urn, [inconclusive("the environment does not say its port matrix, or not all of it")]);
@@ -44,7 +48,10 @@ export const reachability = stackRule({
   },
 });
 
-/** A port is no secret, so a message may name it, unlike any other value of a property. */
+/**
+ * Turns a difference between the network and the port matrix into a finding on the resource that opens or blocks the
+ * flow. The message names the ports, because unlike other property values they are no secret.
+ */
 function judgeDifference({ network }: Proof, environment: ResourceView, difference: Difference): Judgement {
   const { kind, from, to, traffic, certain, pair, shown } = difference;
   const steps = stepsBetween(network, pair, shown, kind === "missing");
@@ -71,16 +78,23 @@ function judgeDifference({ network }: Proof, environment: ResourceView, differen
   return say(fail(`${from} reaches ${flow}, which the port matrix does not have, by ${names}`), culprit(opened));
 }
 
+/** The ports that the internet must never reach, each with its name for messages. */
 const GUARDED: readonly (readonly [title: string, traffic: Traffic])[] = [
   ["50000/tcp (Talos API)", ports("tcp", 50000, 50000)],
   ["50001/tcp (trustd)", ports("tcp", 50001, 50001)],
   ["2379-2380/tcp (etcd)", ports("tcp", 2379, 2380)],
   ["10250/tcp (kubelet)", ports("tcp", 10250, 10250)],
 ];
-/** A public block with this prefix or a longer one was chosen on purpose; the rules about single ports judge it. */
+/**
+ * The prefix length from which a public CIDR block counts as deliberately allowed, and not as the internet. The
+ * policies for the individual ports evaluate those blocks.
+ */
 const CHOSEN_PREFIX = 24;
 
-/** Needs no matrix: it applies to every stack, whatever a configuration lists. */
+/**
+ * Requires that the internet cannot reach the Talos API, trustd, etcd or a kubelet. It needs no port matrix, so it
+ * applies to every stack, whichever networks the stack file lists.
+ */
 export const internetReachability = stackRule({
   id: "INF-03",
   name: "guarded-ports-must-not-be-reachable-from-the-internet",
@@ -106,7 +120,7 @@ export const internetReachability = stackRule({
   },
 });
 
-/** Reports one way for each port, even if there are a hundred. */
+/** Checks that no path from the internet reaches a port. Only one path is reported, however many exist. */
 function checkPort(network: Network, pairs: readonly Pair[], title: string, traffic: Traffic): Check {
   const open = pairs.find(({ outcome }) => overlaps(outcome.can.sure, traffic));
   if (open !== undefined) {

@@ -1,4 +1,4 @@
-/** Where the packets of a subnet go: its route table, and the narrowest route that holds the address. */
+/** Finds where a subnet's packets go, from its route table and the most specific route that contains the address. */
 import type { Addresses, Kind } from "../reachability/addresses";
 import { PREFIX_LIST, VPC } from "../stack/aws-types";
 import { policyFactsOf } from "../stack/environment";
@@ -20,52 +20,63 @@ export const NAT_GATEWAY = "aws:ec2/natGateway:NatGateway";
 const GATEWAY_TYPES = [INTERNET_GATEWAY, VPN_GATEWAY, NAT_GATEWAY] as const;
 
 /**
- * What a route leads to. "network": other networks, by a transit gateway, a VPN or a peering. "local": other hosts of an
- * existing VPC. "anywhere": the owner of an existing VPC decides. "unknown": also what others' appliances decide.
+ * The kind of target that a route leads to.
+ *
+ * - "network": other networks, through a transit gateway, a VPN gateway or VPC peering.
+ * - "local": other hosts of an existing VPC.
+ * - "anywhere": whatever the owner of an existing VPC has configured.
+ * - "unknown": a target that is not known, or somebody else's appliance.
  */
 export type Exit = "internet" | "nat" | "network" | "local" | "anywhere" | "nowhere" | "unknown";
 
+/** The next hop of a packet that leaves a subnet. */
 export interface Hop {
   readonly exit: Exit;
-  /** The route, or the table that holds it; undefined where there is none. */
+  /** The route resource, or the route table that has the route inline. Undefined if there is neither. */
   readonly route: ResourceView | undefined;
-  /** Gateway, where it is in the stack. */
+  /** The internet, VPN or NAT gateway that the route leads to, if it is in the stack. */
   readonly gateway: ResourceView | undefined;
-  /** Property of the route that names what it leads to. */
+  /** The name of the route's property that names its target, such as "natGatewayId". */
   readonly by: string;
   /**
-   * Others manage it, or what lies behind it. It counts as leading to every address: that is the worst case for what
-   * must be closed, and the assumption for what must be open.
+   * True if somebody else manages the route or the network behind it. The route then counts as leading to every
+   * address, which is the worst case for flows that must be closed, and an assumption for flows that must be open.
    */
   readonly isAssumed?: boolean;
 }
 
 interface Route extends Hop {
-  /** Undefined: not known. */
+  /** The route's destination CIDR blocks, or undefined if they are not known. */
   readonly blocks: readonly Block[] | undefined;
 }
 
+/** The properties with which a route names its target, and the kind of target that each stands for. */
 const GATEWAYS: Readonly<Record<string, Exit>> = {
   gatewayId: "internet",
   natGatewayId: "nat",
   transitGatewayId: "network",
   vpcPeeringConnectionId: "network",
 };
-/** A route that leads anywhere else, to an appliance for example: its owner decides. */
+/**
+ * The property name and target kind for a route to any other target, such as an appliance, whose owner decides where
+ * packets go.
+ */
 const ELSEWHERE = ["", "unknown"] as const;
 
+/** The next hop of a subnet in an existing VPC whose route table has not been read. */
 const ASSUMED: Hop = { exit: "anywhere", route: undefined, gateway: undefined, by: "", isAssumed: true };
 
-/** Route tables of a subnet; `hidden`: another one may decide, which the stack does not show. */
+/** The route tables of a subnet. `hidden` is true if a table that the stack does not show may apply. */
 interface Tables {
   readonly tables: readonly ResourceView[];
   readonly hidden: boolean;
 }
 
+/** The route tables of a stack, indexed to answer where a subnet's packets go. */
 export class Routes {
   private readonly stack: StackView;
   private readonly byTable = new Map<ResourceView, Route[]>();
-  /** Routes whose table is not known: they may be part of any. */
+  /** The routes whose route table is not known, so that they may be part of any table. */
   private readonly anywhere: Route[] = [];
   private readonly defaultTables = new Map<ResourceView, ResourceView>();
   private readonly bySubnet = new Map<ResourceView, Tables>();
@@ -90,7 +101,10 @@ export class Routes {
     }
   }
 
-  /** The VPC whose default table a value names: AWS makes that with the VPC, and its id is an output of it. */
+  /**
+   * Returns the VPC whose default route table a property names. AWS creates that table with the VPC, and its ID is an
+   * output of the VPC.
+   */
   private vpcOfDefault(from: ResourceView, property: string): ResourceView | undefined {
     const id = from.props[property];
     return typeof id === "string"
@@ -100,6 +114,7 @@ export class Routes {
       : this.stack.refer(from, [property], VPC).resources[0];
   }
 
+  /** Returns the route table that a route or an association names in `routeTableId`. */
   private tableOf(from: ResourceView): ResourceView | undefined {
     const [table] = this.stack.refer(from, ["routeTableId"], ...TABLE_TYPES).resources;
     if (table !== undefined) return table;
@@ -107,6 +122,7 @@ export class Routes {
     return vpc && this.defaultTables.get(vpc);
   }
 
+  /** Parses the route at `path` in a route table, or a separate route resource if the path is empty. */
   private read(from: ResourceView, path: Path): Route {
     const value = (key: string) => at(from.props, ...path, key);
     const list = value("destinationPrefixListId");
@@ -126,16 +142,17 @@ export class Routes {
     };
   }
 
-  /** Some route leads to other networks, which can then send packets too. */
+  /** Whether any route leads to other networks, which can then also send packets into the VPC. */
   get leadToNetworks(): boolean {
     return [...this.byTable.values(), this.anywhere].some((routes) => routes.some(({ exit }) => exit === "network"));
   }
 
+  /** Returns the known destination CIDR blocks of all routes. */
   blocks(): readonly Block[] {
     return [...this.byTable.values(), this.anywhere].flat().flatMap(({ blocks }) => blocks ?? []);
   }
 
-  /** The associated table, else the main one of the VPC. */
+  /** Returns the route table that is associated with a subnet, or else the main route table of its VPC. */
   private tablesOf(subnet: ResourceView): Tables {
     return cached(this.bySubnet, subnet, () => {
       const [vpc] = this.stack.refer(subnet, ["vpcId"], VPC).resources;
@@ -146,7 +163,10 @@ export class Routes {
     });
   }
 
-  /** Undefined where nothing is associated with the target. */
+  /**
+   * Returns the route tables that associations of `type` give to a subnet or VPC, or undefined if it has no
+   * association.
+   */
   private associated(target: ResourceView, type: string, property: string): Tables | undefined {
     const { resources, unknown } = this.stack.referrers(target, type, property);
     if (resources.length === 0) return unknown ? { tables: [], hidden: true } : undefined;
@@ -154,12 +174,15 @@ export class Routes {
     return { tables: tables.filter((table) => table !== undefined), hidden: tables.includes(undefined) };
   }
 
-  /** Whether it is a subnet of an existing VPC, and nobody has read its route table. */
+  /**
+   * Returns whether a subnet's routes have to be assumed, because it is in an existing VPC and its route table has not
+   * been read.
+   */
   isAssumed(subnet: ResourceView | undefined): boolean {
     return subnet?.isExisting === true && this.associated(subnet, ROUTE_TABLE_ASSOCIATION, "subnetId") === undefined;
   }
 
-  /** Whether a subnet has a route to an internet gateway; undefined where the stack does not tell. */
+  /** Returns whether a subnet has a route to an internet gateway, or undefined if the stack does not show that. */
   leadsToInternet(subnet: ResourceView): boolean | undefined {
     if (this.isAssumed(subnet)) return isInTier(subnet, "public");
     const { tables, hidden } = this.tablesOf(subnet);
@@ -169,7 +192,7 @@ export class Routes {
     return hidden || isUnclear || this.anywhere.some(({ exit }) => exit === "internet") ? undefined : false;
   }
 
-  /** Whether packets to any address leave a subnet by a NAT gateway or central egress, as far as the stack shows it. */
+  /** Returns whether the stack shows that a subnet has a default route to a NAT gateway or to central egress. */
   hasEgress(subnet: ResourceView): boolean {
     const { tables, hidden } = this.tablesOf(subnet);
     const isWayOut = ({ exit, isAssumed, blocks }: Route) =>
@@ -177,7 +200,10 @@ export class Routes {
     return !hidden && tables.length > 0 && tables.every((table) => this.byTable.get(table)?.some(isWayOut) === true);
   }
 
-  /** Where packets to an address outside the VPC may go: one way where everything is known. */
+  /**
+   * Returns the next hops that a subnet's packets to an address outside the VPC may take. There is exactly one if all
+   * of the subnet's routes are known.
+   */
   from(subnet: ResourceView | undefined, addresses: Addresses, to: Kind): readonly Hop[] {
     const unknown: Hop = { exit: "unknown", route: subnet, gateway: undefined, by: "" };
     if (subnet === undefined) return [unknown];
@@ -193,6 +219,10 @@ export class Routes {
     return cached(known, to, () => this.narrowest(table, addresses, to));
   }
 
+  /**
+   * Returns the most specific route of a table for an address, followed by the routes that may apply because their
+   * destination or their table is not known.
+   */
   private narrowest(table: ResourceView, addresses: Addresses, to: Kind): readonly Hop[] {
     let best: Route = { exit: "nowhere", route: table, gateway: undefined, by: "", blocks: [] };
     let narrowest = -1;
@@ -208,7 +238,7 @@ export class Routes {
     return [best, ...perhaps.filter((route) => route !== best)];
   }
 
-  /** Whether a gateway endpoint is among the routes of a subnet; undefined: not known. */
+  /** Returns whether a subnet's route table has a route to a gateway endpoint, or undefined if that is not known. */
   leadsTo(endpoint: ResourceView, subnet: ResourceView | undefined): boolean | undefined {
     if (subnet === undefined) return undefined;
     const { tables, hidden } = this.tablesOf(subnet);
@@ -220,7 +250,10 @@ export class Routes {
 
 export const routesOf = oncePerStack((stack) => new Routes(stack));
 
-/** An internet gateway and a VPN gateway share a property; an id that is not of the stack still tells its kind. */
+/**
+ * Returns the kind of target that a route's `gatewayId` names, which may be an internet gateway or a VPN gateway. For a
+ * gateway outside the stack, the prefix of its ID shows the kind.
+ */
 function gatewayExit(value: Value | undefined, gateway: ResourceView | undefined, table: ResourceView): Exit {
   if (gateway !== undefined) return gateway.type === VPN_GATEWAY ? "network" : "internet";
   if (typeof value !== "string") return "unknown";

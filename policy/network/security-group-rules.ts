@@ -1,4 +1,7 @@
-/** Rules of security groups in one form, whether they are inline, a SecurityGroupRule or a vpc.SecurityGroup*Rule. */
+/**
+ * Reads security group rules into one form, whether they are inline, a SecurityGroupRule, or a SecurityGroupIngressRule
+ * or SecurityGroupEgressRule.
+ */
 
 import type { Direction } from "../kubernetes/network-policies";
 import { type Passage, passageOf } from "../reachability/traffic";
@@ -10,35 +13,44 @@ import { type Block, blocksIn, parseBlock } from "./block";
 const OLDER_RULE = "aws:ec2/securityGroupRule:SecurityGroupRule";
 const INGRESS_RULE = "aws:vpc/securityGroupIngressRule:SecurityGroupIngressRule";
 const EGRESS_RULE = "aws:vpc/securityGroupEgressRule:SecurityGroupEgressRule";
-/** Rules that are resources of their own. */
+/** The resource types that declare one security group rule separately from its group. */
 export const SEPARATE_RULE_TYPES: readonly string[] = [OLDER_RULE, INGRESS_RULE, EGRESS_RULE];
 
+/** The source of an ingress rule or the destination of an egress rule. */
 export type Peer =
-  /** A group of the stack, and whether it is the rule's own. */
+  /** A security group in the stack. `self` is true if it is the group that the rule belongs to. */
   | { readonly kind: "group"; readonly group: ResourceView; readonly self: boolean }
   | { readonly kind: "external-group" }
   | { readonly kind: "block"; readonly block: Block }
-  /** A gateway endpoint, whose service has a list of addresses, or a list of the stack; undefined: neither. */
+  /**
+   * A prefix list. `list` is the gateway endpoint whose service owns the list, or a managed prefix list in the stack,
+   * or undefined if it is neither.
+   */
   | { readonly kind: "prefix-list"; readonly list: ResourceView | undefined }
   | { readonly kind: "unknown" };
 
+/** A security group rule in a form that is the same for inline rules and for all separate rule resources. */
 export interface GroupRule {
-  /** The resource that holds the rule. */
+  /** The resource that declares the rule: the security group for an inline rule, and otherwise the rule resource. */
   readonly resource: ResourceView;
   readonly direction: Direction;
-  /** The group that the rule is part of; undefined where it is not in the stack, or not known. */
+  /** The security group that the rule belongs to, or undefined if that group is not in the stack or not known. */
   readonly group: ResourceView | undefined;
   readonly ports: Passage;
-  /** Empty: the rule admits nobody. */
+  /** The rule's sources or destinations. A rule with an empty list allows no traffic. */
   readonly peers: readonly Peer[];
 }
 
-/** Role of whatever has the group, by its tag. */
+/**
+ * Returns the `palisade:role` tag of a resource, or undefined if it is missing or not known. On a security group, the
+ * tag gives the role of the group's members.
+ */
 export function roleOf(group: ResourceView | undefined): string | undefined {
   const role = tagOf(group, "palisade:role");
   return typeof role === "string" ? role : undefined;
 }
 
+/** Returns all security group rules of a stack, both inline and separate. */
 export const groupRules = oncePerStack((stack): readonly GroupRule[] => [
   ...stack.ofType(...SECURITY_GROUP_TYPES).flatMap((group) => inlineRules(stack, group)),
   ...stack.ofType(...SEPARATE_RULE_TYPES).map((resource) => {
@@ -55,7 +67,10 @@ function inlineRules(stack: StackView, group: ResourceView): readonly GroupRule[
   );
 }
 
-/** The names of properties differ from one spelling to the next, and none means two things. */
+/**
+ * Parses the security group rule at `path` in a resource. The rule types use different property names, but no name has
+ * two meanings, so all of them are tried.
+ */
 function ruleAt(
   stack: StackView,
   resource: ResourceView,
@@ -70,7 +85,8 @@ function ruleAt(
   const peers = [
     ...["cidrBlocks", "ipv6CidrBlocks", "cidrIpv4", "cidrIpv6"].flatMap((name) => blockPeers(value(name))),
     ...["prefixListIds", "prefixListId"].flatMap((name) =>
-      // The public gateway's prefix list is not in the stack, so it counts as the worst that it can be.
+      // The prefix list of the public gateway's load balancer is not in the stack, so it counts as the worst case: the
+      // entire internet.
       direction === "ingress" && roleOf(group) === "web-public-load-balancer" && typeof value(name) === "string"
         ? blockPeers("0.0.0.0/0")
         : listPeers(stack, resource, [...path, name]),
@@ -96,6 +112,7 @@ function blockPeers(value: Value | undefined): readonly Peer[] {
   });
 }
 
+/** Maps the prefix list ID of each VPC endpoint to that endpoint. */
 const endpointsByList = oncePerStack(
   (stack) => new Map(stack.ofType(VPC_ENDPOINT).map((endpoint) => [endpoint.props["prefixListId"], endpoint])),
 );
@@ -117,7 +134,10 @@ function groupPeers(stack: StackView, from: ResourceView, path: Path, own: Resou
 
 const LIST_ENTRY = "aws:ec2/managedPrefixListEntry:ManagedPrefixListEntry";
 
-/** Blocks of a prefix list. Undefined: a list of another stack or of AWS, or one whose entries are not all known. */
+/**
+ * Returns the CIDR blocks of a managed prefix list. Returns undefined for a list of AWS or of another stack, and if not
+ * all entries are known.
+ */
 export function listedBlocks(stack: StackView, list: ResourceView | undefined): readonly Block[] | undefined {
   if (list?.type !== PREFIX_LIST) return undefined;
   const inline = elements(at(list.props, "entries"));

@@ -1,4 +1,7 @@
-/** What holds for every security group, and who is let in to the ports of Talos, Kubernetes and etcd. */
+/**
+ * Defines the policies that apply to every security group, and those that limit who may reach the ports of Talos,
+ * Kubernetes and etcd.
+ */
 import { opens, opensEverything, ports, portsIn, type Traffic } from "../reachability/traffic";
 import {
   type Change,
@@ -51,10 +54,16 @@ function checkIngress({ ports, peers }: GroupRule): readonly Check[] {
   });
 }
 
-/** Public blocks with a shorter prefix are parts of the internet, not a listed network. */
+/**
+ * The shortest prefix length, by IP version, at which a public CIDR block counts as a specific network. A wider block
+ * counts as the internet.
+ */
 const WIDEST_PREFIX = { 4: 16, 6: 32 } as const;
 
-/** A group without egress rules lets nothing out: the provider removes the rule for everything that AWS puts into a new group. */
+/**
+ * Requires egress rules to name their ports, and only a single port for the internet. A security group without egress
+ * rules allows nothing out, because the provider removes the allow-all rule that AWS adds to a new group.
+ */
 export const outgoingTraffic = stackRule({
   id: "INF-10",
   name: "outgoing-traffic-must-be-listed",
@@ -68,7 +77,7 @@ export const outgoingTraffic = stackRule({
 function checkEgress({ ports, peers }: GroupRule): readonly Check[] {
   const everything = opensEverything(ports);
   if (everything === undefined) return [inconclusive("protocol or ports are not known")];
-  // Protocols without ports count as several: tunnels are made of them, ICMP included.
+  // A protocol without ports, including ICMP, doesn't count as a single port, because it can carry a tunnel.
   const isOnePort = portsIn(ports.maybe) === 1;
   const much = everything ? "every protocol or port" : "more than one port";
   return peers.map((peer) => {
@@ -82,10 +91,10 @@ function checkEgress({ ports, peers }: GroupRule): readonly Check[] {
   });
 }
 
-/** What EC2 refuses in the description of a rule. */
+/** Matches the characters that EC2 rejects in the description of a security group rule. */
 const NOT_IN_DESCRIPTIONS = /[^a-zA-Z0-9 ._\-:/()#,@[\]+=&;{}!$*]/g;
 const LONGEST_DESCRIPTION = 255;
-/** What providers write where nothing is given: it says who made the rule, not why. */
+/** Matches the default description that Pulumi and Terraform write. It names the tool and not the rule's purpose. */
 const WRITTEN_BY_PROVIDERS = /^managed by (?:pulumi|terraform)$/i;
 
 export const descriptions = resourceRule({
@@ -105,13 +114,20 @@ export const descriptions = resourceRule({
   remediate: named,
 });
 
-/** Only for separate rules: AWS replaces a group for a new description, and a rewritten inline rule drops traffic for a moment. */
+/**
+ * Returns the remediation that uses a separate rule's resource name as its description. Groups and inline rules are
+ * left alone, because AWS replaces a group for a new description, and rewriting an inline rule drops traffic for a
+ * moment.
+ */
 function named({ type, name, props }: ResourceView): readonly Change[] {
   if (!SEPARATE_RULE_TYPES.includes(type) || isHidden(at(props, "description"))) return [];
   return [{ path: ["description"], value: name.replaceAll(NOT_IN_DESCRIPTIONS, " ").slice(0, LONGEST_DESCRIPTION) }];
 }
 
-/** Path and value of every description that a group or rule has. AWS writes that of a default group, and nobody can change it. */
+/**
+ * Returns the path and value of each description in a security group or rule. A default security group's own
+ * description is left out, because AWS writes it and it can't be changed.
+ */
 function describedParts({ type, props }: ResourceView): readonly (readonly [string, Value | undefined])[] {
   const own = ["description", at(props, "description")] as const;
   if (SEPARATE_RULE_TYPES.includes(type)) return [own];
@@ -144,7 +160,10 @@ export const defaultSecurityGroup = eachRule({
   },
 });
 
-/** Rules by the group that they are part of, or by the VPC whose `defaultSecurityGroupId` they name. */
+/**
+ * Indexes security group rules by their group. A rule whose group is not in the stack is indexed by the group ID that
+ * it names, or by the VPC whose `defaultSecurityGroupId` output it uses.
+ */
 const rulesByOwner = oncePerStack((stack) => {
   const rules = new Map<unknown, GroupRule[]>();
   for (const rule of groupRules(stack)) {
@@ -155,6 +174,7 @@ const rulesByOwner = oncePerStack((stack) => {
   return rules;
 });
 
+/** Returns a finding for each rule of a VPC's default security group, which must have none. */
 function defaultRules(stack: StackView, group: ResourceView, vpc: ResourceView): readonly Check[] {
   const owners = [group, vpc, vpc.props["defaultSecurityGroupId"] ?? group.urn];
   return owners
@@ -166,23 +186,30 @@ function defaultRules(stack: StackView, group: ResourceView, vpc: ResourceView):
     );
 }
 
+/** A port, or range of ports, that only certain sources may reach. */
 export interface GuardedPort {
-  /** As messages name it: "50000/tcp (Talos API)". */
+  /** The name of the port in messages, such as "50000/tcp (Talos API)". */
   readonly title: string;
   readonly traffic: Traffic;
-  /** Who may reach it, for messages. */
+  /** The description of the allowed sources in messages, such as "control plane nodes". */
   readonly allowed: string;
-  /** Roles whose security groups may be the source. */
+  /** The roles whose security groups may be the source of a rule that opens the port. */
   readonly roles: readonly string[];
-  /** Workers may be the source too if the stack file names a scraper. Network policies keep their other pods out. */
+  /**
+   * True if workers may also reach the port when the stack file names a metrics scraper. Network policies keep the
+   * workers' other pods out.
+   */
   readonly isScraped?: true;
-  /** Role that the destination group must have; undefined: any. */
+  /** The role that a security group must have to open the port. If it is undefined, any group may open the port. */
   readonly destination?: string;
-  /** Address blocks that may be the source at this rule; absent: none. */
+  /** Returns the CIDR blocks that a rule may open the port to. Without this function, no CIDR block is allowed. */
   readonly blocks?: (facts: EnvironmentFacts, rule: GroupRule) => readonly Block[];
 }
 
-/** Roles whose groups may reach the Kubernetes API. Control planes reach each other's through KubePrism, management functions watch them. */
+/**
+ * The roles whose security groups may reach the Kubernetes API. Control plane nodes reach each other's API through
+ * KubePrism, and the management Lambda functions monitor it.
+ */
 export const KUBERNETES_API_CALLERS = [
   "admin",
   "api-load-balancer",
@@ -193,14 +220,15 @@ export const KUBERNETES_API_CALLERS = [
 ] as const;
 
 /**
- * No listed network may be wider than this. The configuration refuses it too, but this rule does not trust the configuration: a public /16 is
- * more addresses than one organisation's way out has, a private one is a whole site.
+ * The shortest prefix length of a network that may reach a restricted port. A public /16 already has more addresses
+ * than one organization uses for egress, and a private /16 is an entire site. The stack file's validation has the same
+ * limit, but this policy does not rely on it.
  */
 const WIDEST_LISTED = 16;
 
 type PortFacts = Pick<GivenFacts, "id" | "name" | "since" | "severity" | "references">;
 
-/** One judgement for each rule that opens the port to anybody. */
+/** Defines a policy that limits who may reach a port. It gives a result for each ingress rule that opens the port. */
 function portRule(facts: PortFacts & GuardedPort): StackRule {
   const { title, traffic, allowed, roles, isScraped, destination, blocks, ...own } = facts;
   const where = destination === undefined ? "" : `, on the group of role ${destination}`;
@@ -235,7 +263,8 @@ export const kubernetesApi = portRule({
   traffic: ports("tcp", 6443, 6443),
   allowed: "nodes, administrators, load balancers and listed networks",
   roles: KUBERNETES_API_CALLERS,
-  // The allow-list is for the load balancer that faces the internet: behind it no client from the internet is a source.
+  // The API allowlist applies only to the internet-facing load balancer, because no security group behind it needs an
+  // internet client as a source.
   blocks: ({ adminBlocks, apiClientBlocks }, rule) =>
     roleOf(rule.group) === "api-public-load-balancer" ? apiClientBlocks : adminBlocks,
 });
@@ -265,7 +294,7 @@ export const kubelet = portRule({
   isScraped: true,
 });
 
-/** It signs the certificates of nodes. */
+/** Requires that only the cluster's nodes can reach trustd, the Talos service that signs their certificates. */
 export const trustd = portRule({
   id: "INF-07",
   name: "trustd-must-admit-nodes-only",
@@ -278,7 +307,10 @@ export const trustd = portRule({
   destination: "control-plane",
 });
 
-/** A check for each peer that a rule lets in to the port; undefined for a rule that does not open it. */
+/**
+ * Checks each source that an ingress rule admits to a restricted port. Returns undefined if the rule does not open that
+ * port.
+ */
 export function portChecks(stack: StackView, rule: GroupRule, port: GuardedPort): readonly Check[] | undefined {
   const open = rule.direction === "ingress" && opens(rule.ports, port.traffic);
   if (open === false) return undefined;
@@ -298,7 +330,8 @@ function checkPeer(stack: StackView, port: GuardedPort, rule: GroupRule, peer: P
       return say(inconclusive, "a security group that is not in the stack");
     case "group": {
       const role = groupRole(stack, peer.group);
-      // The usual rule between control planes, in a stack whose groups say nothing of their role.
+      // An untagged group that admits itself and has no workers counts as the usual rule between control plane nodes,
+      // in a stack whose groups have no role.
       const isOwn = peer.self && role === undefined && !hasWorkers(stack, peer.group);
       if (isOwn && port.roles.includes("control-plane")) return PASS;
       if (role === "worker" && port.isScraped && policyFactsOf(stack).hasScraper === true) return PASS;

@@ -1,4 +1,7 @@
-/** A security group that admits the workers is not enough for pods to connect, because the workers' egress is limited too. */
+/**
+ * Checks that a port that a security group opens to the workers is also open in the workers' egress rules. The ingress
+ * rule alone doesn't let pods connect, because the workers' egress is limited too.
+ */
 import { covers, NONE, union } from "../reachability/traffic";
 import { judged, must, stackRule } from "../rule";
 import { spellDocs } from "../spelling";
@@ -10,7 +13,7 @@ export const workerEgress = stackRule({
   since: "0.2.0",
   statement: "A port that a security group opens to the workers is also open in the workers' egress rules",
   severity: "low",
-  // Nothing is exposed, and programs of earlier releases have such groups.
+  // The policy only warns, because such a rule exposes nothing and programs written for earlier releases have them.
   level: "advisory",
   remediation: `Declare the port in network.destinations, and attach cluster.network.destinations[NAME].securityGroupId instead of your own group (${spellDocs("docs/guides/network.md")}).`,
   judge: (stack) => {
@@ -22,7 +25,8 @@ export const workerEgress = stackRule({
           direction === "ingress" && peers.some((peer) => peer.kind === "group" && roleOf(peer.group) === "worker"),
       )
       .flatMap(({ resource, group, ports }) => {
-        // A rule for addresses may cover the group's members.
+        // Egress rules for CIDR blocks and prefix lists count too, because those may contain the target group's
+        // members.
         const open = egress
           .filter(({ peers }) => peers.some((peer) => peer.kind !== "group" || peer.group === group))
           .reduce((traffic, rule) => union(traffic, rule.ports.maybe), NONE);

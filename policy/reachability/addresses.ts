@@ -1,14 +1,15 @@
 /**
- * Addresses by how the stack treats them. Blocks either contain each other or share nothing, so the narrowest block that an address is in decides
- * which of all the others it is in too: there are as many kinds of addresses as blocks, and one address of each kind stands for all of it.
+ * Divides all IP addresses into classes that the stack's rules and routes treat alike. Two CIDR blocks are either
+ * nested or disjoint, so the narrowest block that contains an address determines all the others that contain it. There
+ * is therefore one class for each block, and one address can stand for its entire class.
  */
 import { type Block, blockContains, EVERY_ADDRESS, parseBlock } from "../network/block";
 import { cached } from "../stack/stack";
 
-/** Number of a kind of addresses. */
+/** The index of an address class: the IP addresses that have the same narrowest CIDR block among those in the stack. */
 export type Kind = number;
 
-/** The kinds of addresses in a block: `end` is the first one after it. */
+/** The consecutive address classes in a CIDR block, from `from` up to but not including `end`. */
 export interface Kinds {
   readonly from: Kind;
   readonly end: Kind;
@@ -16,21 +17,26 @@ export interface Kinds {
 
 const blocksOf = (texts: readonly string[]) => texts.flatMap((text) => parseBlock(text) ?? []);
 
-/** The internet doesn't route these: private, shared, link-local, loopback, multicast and reserved networks. */
+/**
+ * The ranges that the internet doesn't route: private, shared, link-local, loopback, multicast and reserved networks.
+ */
 const NOT_PUBLIC = blocksOf([
   ...["0.0.0.0/8", "10.0.0.0/8", "100.64.0.0/10", "127.0.0.0/8", "169.254.0.0/16", "172.16.0.0/12", "192.168.0.0/16"],
   ...["224.0.0.0/3", "::/3", "fc00::/7", "fe80::/10", "ff00::/8"],
 ]);
 
+/** Divides IP addresses into classes, by the narrowest of a set of CIDR blocks that contains each address. */
 export class Addresses {
-  /** By kind: a block comes before those that it contains. */
+  /** The CIDR block of each address class, sorted so that a block comes before the blocks that it contains. */
   private readonly blocks: readonly Block[];
   private readonly kinds = new Map<string, Kinds>();
   private readonly publicKinds: readonly boolean[];
-  /** Kinds that have an address of their own: narrower blocks do not take all of them. */
+  /**
+   * For each address class, whether it has any address. It has none if narrower blocks fill its CIDR block completely.
+   */
   private readonly inhabited: readonly boolean[];
 
-  /** `blocks`: every one that the stack mentions. */
+  /** Creates the address classes from `blocks`, which must have every CIDR block that the stack mentions. */
   constructor(blocks: Iterable<Block>) {
     const found = new Map(
       [EVERY_ADDRESS, ...blocksOf(["::/0"]), ...NOT_PUBLIC, ...blocks].map((block) => [block.text, block]),
@@ -42,7 +48,7 @@ export class Addresses {
     this.publicKinds = this.blocks.map((_, kind) => !NOT_PUBLIC.some((block) => this.has(block, kind)));
   }
 
-  /** Gives each block its kinds. */
+  /** Records the range of address classes in each CIDR block, and returns for each class whether it has any address. */
   private number(): readonly boolean[] {
     const taken = this.blocks.map(() => 0n);
     const open: number[] = [];
@@ -64,7 +70,10 @@ export class Addresses {
     return this.blocks.map(({ start, end }, index) => taken[index] !== end - start);
   }
 
-  /** Kinds of a block that the constructor was given; of another block the kind of the narrowest one that contains it. */
+  /**
+   * Returns the range of address classes in a CIDR block. For a block that the constructor didn't get, it returns the
+   * class of the narrowest known block that contains it.
+   */
   of(block: Block): Kinds {
     return cached(this.kinds, block.text, () => {
       const kind = this.blocks.findLastIndex((candidate) => blockContains(candidate, block));
@@ -72,12 +81,13 @@ export class Addresses {
     });
   }
 
+  /** Returns whether a CIDR block contains the addresses of a class. */
   has(block: Block, kind: Kind): boolean {
     const { from, end } = this.of(block);
     return from <= kind && kind < end;
   }
 
-  /** Each kind of address in a block. */
+  /** Returns the address classes in a CIDR block that have at least one address. */
   in(block: Block): readonly Kind[] {
     const { from, end } = this.of(block);
     return Array.from({ length: end - from }, (_, index) => from + index).filter((kind) => this.inhabited[kind]);
@@ -87,7 +97,7 @@ export class Addresses {
     return this.publicKinds[kind] === true;
   }
 
-  /** The narrowest block that contains the kind. */
+  /** Returns the narrowest CIDR block that contains the addresses of a class. */
   blockOf(kind: Kind): Block | undefined {
     return this.blocks[kind];
   }

@@ -1,4 +1,7 @@
-/** What load balancers send where: listeners with their target groups, and which places those lead to. */
+/**
+ * Finds where load balancers forward traffic: the target groups of each listener, and the network interfaces in each
+ * target group.
+ */
 import { addressBlock, type Block, blockContains, parseBlock } from "../network/block";
 import type { Interfaces } from "../network/interfaces";
 import { listenersOf } from "../network/load-balancers";
@@ -9,30 +12,38 @@ import { CLOSED, either, type Passage, ports, UNDECIDED, uncertain, union } from
 
 const SCALING_ATTACHMENT = "aws:autoscaling/attachment:Attachment";
 
-/** The part of a place in the network that decides whether it is a target. */
+/** The properties of a group of network interfaces that decide whether it is a load balancer's target. */
 interface Place extends Pick<Interfaces, "kind" | "resources" | "addresses"> {
   readonly subnet: ResourceView | undefined;
 }
 
-/** One listener with one target group. */
+/** One listener of a load balancer, paired with one target group that it forwards to. */
 export interface Forward {
   readonly balancer: ResourceView;
   readonly listener: ResourceView;
   readonly listens: Passage;
-  /** Undefined: the listener answers by itself, or sends to a group that the stack does not show. */
+  /**
+   * The target group, or undefined if the listener responds by itself or forwards to a group that the stack does not
+   * show.
+   */
   readonly targets: TargetGroup | undefined;
 }
 
+/** A load balancer's target group, with the ports on which it sends traffic to each candidate target. */
 export interface TargetGroup {
   readonly resource: ResourceView;
-  /** Whether targets see the client's address. */
+  /** Whether the targets see the client's IP address instead of the load balancer's. */
   readonly preserves: Known<boolean>;
-  /** Ports on which a place receives forwarded requests and health checks. */
+  /** Returns the ports on which a candidate target receives forwarded requests. */
   to(place: Place): Passage;
+  /** Returns the ports on which a candidate target receives health checks. */
   checks(place: Place): Passage;
 }
 
-/** `fixed`: addresses that an interface has for itself. */
+/**
+ * Returns every pair of a listener and a target group in the stack. `fixedAddresses` has the IP addresses that are
+ * assigned to one specific network interface.
+ */
 export function forwardsOf(stack: StackView, fixed: ReadonlySet<string>): readonly Forward[] {
   const groups = new Map(stack.ofType(TARGET_GROUP).map((group) => [group, targetGroup(stack, group, fixed)]));
   return listenersOf(stack).flatMap(({ resource: listener, balancer, port, groups: sent }) => {
@@ -43,7 +54,9 @@ export function forwardsOf(stack: StackView, fixed: ReadonlySet<string>): readon
   });
 }
 
-/** One port of a listener or target. */
+/**
+ * Returns the traffic for the protocol and port of a listener or target. If either is not known, any traffic may pass.
+ */
 function passageAt(protocol: Value | undefined, port: Value | undefined): Passage {
   const name = typeof protocol === "string" ? protocol.toUpperCase() : "";
   const number = typeof port === "number" || typeof port === "string" ? Number(port) : Number.NaN;
@@ -53,6 +66,9 @@ function passageAt(protocol: Value | undefined, port: Value | undefined): Passag
   return { sure: all, maybe: all };
 }
 
+/**
+ * A target that is registered with a target group: a test for the network interfaces that it means, and its own port.
+ */
 interface Target {
   is(place: Place): Known<boolean>;
   readonly port: Value | undefined;
@@ -79,7 +95,10 @@ function targetGroup(stack: StackView, group: ResourceView, fixed: ReadonlySet<s
   };
 }
 
-/** AWS' defaults: instances see their clients, addresses only those that speak UDP. */
+/**
+ * Returns whether a target group preserves client IP addresses. AWS does so by default for instance targets, and for IP
+ * targets only with UDP or QUIC. HTTP and HTTPS target groups don't.
+ */
 function preservesClients(props: ResourceView["props"]): Known<boolean> {
   const said = flag(props["preserveClientIp"]);
   if (isHidden(said)) return UNKNOWN;
@@ -87,7 +106,10 @@ function preservesClients(props: ResourceView["props"]): Known<boolean> {
   return said ?? (!protocol.startsWith("HTTP") && (props["targetType"] !== "ip" || /UDP|QUIC/.test(protocol)));
 }
 
-/** Without any registration in the stack, something else makes them: every node may be one. */
+/**
+ * Returns the targets that are registered with a target group. If the stack registers none, something else does, so any
+ * instance may be a target.
+ */
 function registered(stack: StackView, group: ResourceView, fixed: ReadonlySet<string>): readonly Target[] {
   const attachments = ["lbTargetGroupArn", "albTargetGroupArn"].flatMap(
     (property) => stack.referrers(group, SCALING_ATTACHMENT, property).resources,
@@ -108,6 +130,7 @@ function registered(stack: StackView, group: ResourceView, fixed: ReadonlySet<st
 
 const TARGET_TYPES = [NETWORK_INTERFACE, INSTANCE, LOAD_BALANCER] as const;
 
+/** Returns a function that tests whether network interfaces are the target that a target group attachment names. */
 function testOf(stack: StackView, target: ResourceView, fixed: ReadonlySet<string>): Target["is"] {
   const id = target.props["targetId"];
   const address = typeof id === "string" ? addressBlock(id) : undefined;
@@ -120,7 +143,10 @@ function testOf(stack: StackView, target: ResourceView, fixed: ReadonlySet<strin
     ]);
 }
 
-/** An address that no interface has for itself may be that of any one in its subnet. */
+/**
+ * Returns whether network interfaces have a target's IP address. An address that is not fixed to any interface may
+ * belong to any interface without a fixed address in its subnet, so the answer is then unknown.
+ */
 function hasAddress(place: Place, address: Block, fixed: ReadonlySet<string>): Known<boolean> {
   if (place.addresses.some(({ text }) => text === address.text)) return true;
   if (place.addresses.length > 0 || fixed.has(address.text) || place.kind === "vpn-clients") return false;
@@ -128,7 +154,10 @@ function hasAddress(place: Place, address: Block, fixed: ReadonlySet<string>): K
   return range !== undefined && !blockContains(range, address) ? false : UNKNOWN;
 }
 
-/** Resources and addresses that are targets of balancers: their interfaces are places of their own. */
+/**
+ * Returns the resources and IP addresses that are registered individually as load balancer targets. Their network
+ * interfaces must not be grouped with similar ones.
+ */
 export const singleTargets = oncePerStack((stack): ReadonlySet<unknown> => {
   const targets = stack.ofType(TARGET);
   return new Set<unknown>([

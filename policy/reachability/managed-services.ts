@@ -1,19 +1,28 @@
-/** Network interfaces that AWS creates for databases, caches, file systems and brokers of a declared destination. */
+/**
+ * Finds the network interfaces that AWS creates for managed services, such as databases, caches, file systems and
+ * brokers.
+ */
 import type { Interfaces } from "../network/interfaces";
 import { roleOf } from "../network/security-group-rules";
 import { SECURITY_GROUP_TYPES, SUBNET } from "../stack/aws-types";
 import { oncePerStack, type Path, type Reference, type ResourceView, type StackView } from "../stack/stack";
 import { at } from "../stack/value";
 
-/** Start of a destination's name as a peer of the port matrix, and as the role of its security group. */
+/**
+ * The prefix of a declared destination's name, both as a peer in the port matrix and as the role of its security group.
+ */
 export const DESTINATION_PREFIX = "destination:";
 
+/** The properties in which a managed service's resource names its security groups and subnets, and its default port. */
 interface Service {
   readonly groups: Path;
-  /** Names the subnets, or a resource of the type `subnetGroup` that lists them. */
+  /** The path of the property that names the subnets, or a subnet group of the type `subnetGroup` that lists them. */
   readonly subnets: Path;
   readonly subnetGroup?: string;
-  /** The port without a `port` input; "engine": that of its engine. Absent: it listens on several. */
+  /**
+   * The service's default port, or "engine" if the database engine decides it. It is absent for a service that listens
+   * on several ports.
+   */
   readonly port?: number | "engine";
 }
 
@@ -60,16 +69,20 @@ const ENGINE_PORTS: readonly (readonly [engine: RegExp, port: number])[] = [
   [/memcached/, 11211],
 ];
 
-/** The destinations that some of these security groups belong to, as peers of the port matrix. */
+/** Returns the port matrix names of the declared destinations that any of the given security groups belongs to. */
 export function listDestinationPeers(groups: readonly ResourceView[] = []): readonly string[] {
   return groups.flatMap((group) => roleOf(group) ?? []).filter((role) => role.startsWith(DESTINATION_PREFIX));
 }
 
-/** Services without a destination's security group are left out: the port matrix says nothing about them. */
+/**
+ * Returns the network interfaces of the managed services that have a declared destination's security group. Other
+ * services are left out, because the port matrix doesn't cover them.
+ */
 export function listServiceInterfaces(stack: StackView): readonly Interfaces[] {
   return listAllServices(stack).filter(({ groups }) => listDestinationPeers(groups?.resources).length > 0);
 }
 
+/** Returns the network interfaces of all managed services in a stack, such as databases, caches and brokers. */
 export const listAllServices = oncePerStack((stack): readonly Interfaces[] =>
   Object.entries(SERVICES).flatMap(([type, service]) =>
     stack.ofType(type).flatMap((resource): readonly Interfaces[] => {
@@ -90,7 +103,7 @@ function findSubnets(stack: StackView, resource: ResourceView, { subnets, subnet
   return group === undefined ? named : stack.refer(group, ["subnetIds"], SUBNET);
 }
 
-/** The one port that a service listens on; undefined if it has several, or if the port is not known. */
+/** Returns the port that a managed service listens on, or undefined if it has several or the port is not known. */
 export function findServicePort({ type, props }: ResourceView): number | undefined {
   const standard = SERVICES[type]?.port;
   const { port, engine } = props;

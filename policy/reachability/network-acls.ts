@@ -1,4 +1,7 @@
-/** What network ACLs let in and out of subnets. They are stateless, so answers are judged like requests. */
+/**
+ * Computes which traffic network ACLs allow into and out of subnets. Network ACLs are stateless, so replies are
+ * evaluated like requests.
+ */
 
 import type { Direction } from "../kubernetes/network-policies";
 import { type Block, blocksIn } from "../network/block";
@@ -27,24 +30,29 @@ const DEFAULT_ACL = "aws:ec2/defaultNetworkAcl:DefaultNetworkAcl";
 export const ACL_RULE = "aws:ec2/networkAclRule:NetworkAclRule";
 const ASSOCIATION = "aws:ec2/networkAclAssociation:NetworkAclAssociation";
 
+/** One rule of a network ACL, inline or separate. A field is undefined if its value is not known. */
 interface Entry {
   readonly resource: ResourceView;
   readonly direction: Direction | undefined;
-  /** Undefined: not known, so any other may come first. */
+  /** The rule number, or undefined if it is not known, in which case any other rule may come first. */
   readonly number: number | undefined;
   readonly allows: boolean | undefined;
   readonly passes: Passage;
-  /** Undefined: not known. */
+  /** The CIDR blocks that the rule applies to, or undefined if they are not known. */
   readonly blocks: readonly Block[] | undefined;
 }
 
-/** "standard": the one that AWS makes with each VPC, which lets everything through; "assumed": an existing VPC's; undefined: not known. */
+/**
+ * The network ACL of a subnet. "standard" is the default ACL that AWS creates with each VPC, which allows everything.
+ * "assumed" is an existing VPC's ACL that has not been read. Undefined means that the ACL is not known.
+ */
 type Acl = ResourceView | "standard" | "assumed" | undefined;
 
+/** The network ACLs of a stack, indexed to answer which traffic may enter or leave a subnet. */
 export class NetworkAcls {
   private readonly stack: StackView;
   private readonly entries = new Map<ResourceView, Entry[]>();
-  /** ACLs with rules that the stack does not show. */
+  /** The network ACLs that may have rules that the stack does not show. */
   private readonly hidden = new Set<ResourceView>();
   private readonly bySubnet = new Map<ResourceView, Acl>();
   private readonly gates = new Map<string, Gate>();
@@ -61,10 +69,12 @@ export class NetworkAcls {
     for (const entries of this.entries.values()) entries.sort((a, b) => (a.number ?? 0) - (b.number ?? 0));
   }
 
+  /** Returns the known CIDR blocks of all network ACL rules. */
   blocks(): readonly Block[] {
     return [...this.entries.values()].flat().flatMap(({ blocks }) => blocks ?? []);
   }
 
+  /** Returns the inline rules of a network ACL, and marks the ACL as incomplete if a list of rules is not known. */
   private inline(acl: ResourceView): Entry[] {
     return (["ingress", "egress"] as const).flatMap((direction) => {
       const rules = elements(at(acl.props, direction));
@@ -78,7 +88,7 @@ export class NetworkAcls {
   private find(subnet: ResourceView): Acl {
     const associations = this.stack.referrers(subnet, ASSOCIATION, "subnetId");
     const listed = this.stack.referrers(subnet, ACL, "subnetIds");
-    // An association of its own is made after the list of an ACL.
+    // A separate association takes precedence over an ACL's `subnetIds`, because it is created later.
     const [association] = associations.resources;
     if (association !== undefined)
       return this.stack.refer(association, ["networkAclId"], ACL, DEFAULT_ACL).resources[0];
@@ -89,7 +99,7 @@ export class NetworkAcls {
     return this.stack.ofType(DEFAULT_ACL).find((acl) => this.isDefaultOf(acl, vpc)) ?? "standard";
   }
 
-  /** The default ACL has its id among the VPC's outputs. */
+  /** Returns whether a DefaultNetworkAcl resource belongs to a VPC, whose outputs have the ID of its default ACL. */
   private isDefaultOf(acl: ResourceView, vpc: ResourceView): boolean {
     const id = acl.props["defaultNetworkAclId"];
     return typeof id === "string"
@@ -97,7 +107,10 @@ export class NetworkAcls {
       : this.stack.refer(acl, ["defaultNetworkAclId"], VPC).resources.includes(vpc);
   }
 
-  /** Packets between the subnet and a far address; ports are the destination's, in both directions. */
+  /**
+   * Returns the filter that a subnet's network ACL applies to packets from or to a remote address. In both directions,
+   * its ports are the packets' destination ports.
+   */
   gate(subnet: ResourceView | undefined, direction: Direction, addresses: Addresses, far: Kind): Gate {
     const key = `${direction} ${far} ${subnet?.urn}`;
     return cached(this.gates, key, () => this.judge(subnet, direction, addresses, far));
@@ -115,7 +128,8 @@ export class NetworkAcls {
     const openers: Opener[] = [];
     let sure: Traffic = NONE;
     let maybe: Traffic = NONE;
-    // Ports that no earlier entry has decided, for certain and perhaps.
+    // Track the ports that no earlier ACL rule has matched: `sure` those that certainly remain, and `maybe` those that
+    // may.
     let left: Passage = { sure: ALL, maybe: ALL };
     for (const entry of this.entries.get(acl) ?? []) {
       const meets = entry.direction === undefined ? undefined : isAbout(entry, direction, addresses, far);
@@ -133,6 +147,10 @@ export class NetworkAcls {
   }
 }
 
+/**
+ * Returns whether a network ACL rule applies to a direction and a remote address, or undefined if its CIDR blocks are
+ * not known.
+ */
 function isAbout(entry: Entry, direction: Direction, addresses: Addresses, far: Kind): boolean | undefined {
   if (entry.direction !== direction) return false;
   return entry.blocks?.some((block) => addresses.has(block, far));
@@ -144,7 +162,10 @@ function separate(rule: ResourceView): Entry {
   return entryOf(rule, direction, rule.props["ruleNumber"], rule.props["ruleAction"], rule.props);
 }
 
-/** "Fragmentation needed" is about packets of another connection, and opens none. Other protocols ignore type and code. */
+/**
+ * Returns whether a network ACL rule is for the ICMP message "fragmentation needed", which concerns an existing
+ * connection and opens no new one. The protocol is checked too, because other protocols ignore the type and code.
+ */
 function isPathMtuRule(rule: Value): boolean {
   const [protocol, type, code] = ["protocol", "icmpType", "icmpCode"].map((key) => at(rule, key));
   return (protocol === "icmp" || protocol === "1") && type === 3 && code === 4;

@@ -1,4 +1,7 @@
-/** Everything in a stack that carries or stops packets, and the ends between which they travel. IPv6 is ignored. */
+/**
+ * Builds a model of a stack's network: everything that carries or blocks packets, and the hosts between which they
+ * travel. IPv6 is ignored.
+ */
 import { type Block, blocksIn, EVERY_ADDRESS, parseBlock } from "../network/block";
 import { type Interfaces, interfacesOf } from "../network/interfaces";
 import { type Routes, routesOf } from "../network/routes";
@@ -22,51 +25,66 @@ import { listDestinationPeers, listServiceInterfaces } from "./managed-services"
 import { NetworkAcls } from "./network-acls";
 import { type Far, type Guarded, SecurityGroups } from "./security-groups";
 
-/** Interfaces that the network treats the same: in one subnet, with the same security groups. */
+/**
+ * Network interfaces that the network treats alike, because they are in one subnet and have the same security groups.
+ */
 export interface Place
   extends Guarded,
     Pick<Interfaces, "kind" | "resources" | "addresses" | "publicAddress" | "several"> {
-  /** Of the stack's own roles the one that it has; else what its resource or security group is called. */
+  /**
+   * The interfaces' role in the port matrix, such as "worker". If they have none, it is the name of their security
+   * group or resource.
+   */
   readonly role: string;
-  /** The name that people use: VPN clients and the bastion have the same role, but different names. */
+  /** The name of the interfaces in messages. It differs from `role` for VPN clients, which share the bastion's role. */
   readonly name: string;
-  /** Those of its resources that findings are about: of each interface the first. */
+  /** The resources that findings about these interfaces are reported on: the first resource of each interface. */
   readonly owners: readonly ResourceView[];
-  /** Undefined: one that the stack does not show. */
+  /** The interfaces' subnet, or undefined if the stack does not show it. */
   readonly subnet: ResourceView | undefined;
   readonly vpc: ResourceView | undefined;
 }
 
-/** A place and one kind of the addresses that it may have: where paths begin and end inside. */
+/**
+ * A host inside the stack, where a network path can start or end: a group of network interfaces with one class of the
+ * addresses that they may have.
+ */
 export interface Spot {
   readonly place: Place;
   readonly address: Kind;
   readonly far: Far;
 }
 
-/** One kind of addresses outside. */
+/** A host outside the stack, which stands for one class of addresses. */
 export interface Outsider {
-  /** Name of its network, "internet", "other-hosts" of an existing VPC, "other-networks", or the service behind a gateway endpoint. */
+  /**
+   * The host's name in messages: the name of its network in the port matrix, "internet", "other-hosts" in an existing
+   * VPC, "other-networks", or the AWS service behind a gateway endpoint.
+   */
   readonly name: string;
   readonly address: Kind;
   readonly isPublic: boolean;
   readonly far: Far;
-  /** The subnet of an existing VPC that has the address. */
+  /** The subnet of an existing VPC that contains the host's address, if any. */
   readonly subnet?: ResourceView | undefined;
 }
 
-/** A rule that lets clients of a VPN call a network. */
+/** A Client VPN authorization rule, which lets the VPN's clients connect to a network. */
 export interface Authorization {
   readonly resource: ResourceView;
   readonly vpns: readonly ResourceView[];
-  /** Undefined: not known. */
+  /** The network that the rule authorizes, or undefined if it is not known. */
   readonly block: Block | undefined;
 }
 
-/** Role of VPN clients, whatever security group the endpoint has. */
+/** The port matrix role of VPN clients, whichever security group the VPN endpoint has. */
 const PEOPLE = "admin";
 const NO_GROUPS: ReadonlySet<string> = new Set();
 
+/**
+ * A stack's network as the reachability analysis needs it: security groups, network ACLs, routes, load balancers, and
+ * the hosts inside and outside the stack.
+ */
 export class Network {
   readonly stack: StackView;
   readonly groups: SecurityGroups;
@@ -77,10 +95,13 @@ export class Network {
   readonly authorizations: readonly Authorization[];
   readonly spots: readonly Spot[];
   readonly outside: readonly Outsider[];
-  /** Single addresses that an interface has for itself: nobody else gets them. */
+  /** The IP addresses that are assigned to one specific network interface, so that no other interface can get them. */
   private readonly fixed: ReadonlySet<string>;
 
-  /** `matrix`: names networks outside, and says where interfaces will be that are still to come. */
+  /**
+   * Builds the model of a stack's network. The port matrix, if given, names the external networks and gives the subnets
+   * of network interfaces that don't exist yet.
+   */
   constructor(stack: StackView, matrix?: PortMatrix) {
     this.stack = stack;
     this.groups = new SecurityGroups(stack);
@@ -108,10 +129,11 @@ export class Network {
     this.fixed = new Set(interfaces.flatMap(({ addresses }) => addresses.map(({ text }) => text)));
     this.forwards = forwardsOf(stack, this.fixed);
     this.spots = placesOf(stack, interfaces, matrix).flatMap((place) => this.spotsOf(place));
-    // Without interfaces there is nothing to reach.
+    // A stack without network interfaces needs no external hosts, because they would have nothing to reach.
     this.outside = this.spots.length === 0 ? [] : this.outsideOf(inside, networks);
   }
 
+  /** Returns one host for each address class that a group of network interfaces may have. */
   private spotsOf(place: Place): readonly Spot[] {
     const groups = new Set((place.groups ?? []).map(({ urn }) => urn));
     const own = place.addresses.map((address) => this.addresses.of(address).from);
@@ -125,12 +147,16 @@ export class Network {
     }));
   }
 
-  /** An address with several names gets the first. */
+  /**
+   * Returns the hosts outside the stack: one for each external address class, and those of the AWS services behind
+   * gateway endpoints. An address class that is in several networks gets the name of the first.
+   */
   private outsideOf(inside: readonly Block[], networks: ReadonlyMap<string, readonly Block[]>): readonly Outsider[] {
     const { addresses, stack } = this;
     const listKinds = (blocks: readonly Block[]) => blocks.flatMap((block) => addresses.in(block));
     const existing = stack.existing.filter(({ type }) => type === VPC || type === SUBNET);
-    // Any address of an existing VPC may be a host of somebody else, also in the cluster's own subnets.
+    // In an existing VPC no address is excluded, because any of them may be somebody else's host, even in the cluster's
+    // own subnets.
     const taken = new Set(existing.length > 0 ? [] : listKinds(inside));
     const subnets = new Map(
       existing
@@ -153,7 +179,7 @@ export class Network {
         .in(EVERY_ADDRESS)
         .map((kind) => outsider(addresses.isPublic(kind) ? "internet" : "other-networks", kind)),
     ].filter(({ address }) => !taken.has(address) && taken.add(address));
-    // AWS decides which public addresses a service has: those that no rule names stand for them.
+    // AWS decides which public addresses a service has, so the internet addresses that no rule names stand for them.
     const unnamed = callers.find(({ name }) => name === "internet");
     if (unnamed === undefined) return callers;
     const services = this.stack
@@ -173,17 +199,24 @@ export class Network {
   }
 }
 
+/** Returns the CIDR block of a VPC or subnet as a list, which is empty if the block is not known. */
 export function cidrOf({ props }: ResourceView): readonly Block[] {
   const block = parseBlock(String(props["cidrBlock"]));
   return block === undefined ? [] : [block];
 }
 
-/** The network ACLs of an existing VPC may name the addresses of S3. */
+/**
+ * Returns the CIDR blocks of the AWS service behind an existing VPC's endpoint, because that VPC's network ACLs may
+ * name the addresses of S3.
+ */
 function listServiceBlocks({ isExisting, props }: ResourceView): readonly Block[] {
   return isExisting ? (blocksIn(listOf(props["cidrBlocks"])) ?? []) : [];
 }
 
-/** Future interfaces, for security groups without any: they will be in the subnets that the matrix has for the role. */
+/**
+ * Returns placeholder network interfaces for the security groups that nothing uses yet. They are in the subnet tier
+ * that the port matrix gives for the group's role.
+ */
 function plannedInterfaces(
   stack: StackView,
   { segments }: PortMatrix,
@@ -209,6 +242,11 @@ function plannedInterfaces(
   });
 }
 
+/**
+ * Groups network interfaces that have the same role, subnet and security groups, and are alike in having a public
+ * address. Only interfaces of the kind "node" are merged across resources, and only if they are not registered
+ * individually with a load balancer.
+ */
 function placesOf(
   stack: StackView,
   interfaces: readonly Interfaces[],
@@ -225,7 +263,8 @@ function placesOf(
       const vpc = subnet === undefined ? undefined : stack.refer(subnet, ["vpcId"], VPC).resources[0];
       const guarded = guardOf(stack, one, vpc);
       const tagged = roleName(roles, resources, guarded.groups);
-      // An interface outside its role's subnets: the group is used for something else.
+      // An interface outside the subnet tier of its role doesn't get that role, because it uses the security group for
+      // something else.
       const segment = matrix?.segments.get(tagged);
       const isMisplaced = segment !== undefined && !isInTier(subnet, segment);
       const role = isMisplaced ? (resources[0]?.name ?? tagged) : tagged;
@@ -243,27 +282,36 @@ function placesOf(
     ...place,
     owners: parts.flatMap(({ resources }) => resources.slice(0, 1)),
     resources: parts.flatMap(({ resources }) => resources),
-    // None means any of the subnet.
+    // If any interface has no fixed address, the group has none either, which stands for any address of the subnet.
     addresses: parts.some(({ addresses }) => addresses.length === 0) ? [] : parts.flatMap(({ addresses }) => addresses),
     several: place.several || parts.length > 1,
   }));
 }
 
+/** Returns the subnets of network interfaces, with undefined standing for a subnet that the stack does not show. */
 function subnetsOf({ subnets }: Interfaces): readonly (ResourceView | undefined)[] {
   const { resources, external, unknown } = subnets;
   return external || unknown || resources.length === 0 ? [...resources, undefined] : resources;
 }
 
-/** An interface without a security group gets the VPC's default group. */
+/**
+ * Returns the security groups that apply to network interfaces. An interface that names none gets the VPC's default
+ * group.
+ */
 function guardOf(stack: StackView, { groups }: Interfaces, vpc: ResourceView | undefined): Guarded {
   if (groups === undefined) return { groups, moreGroups: false };
   const moreGroups = groups.external || groups.unknown;
   if (groups.resources.length > 0 || moreGroups) return { groups: groups.resources, moreGroups };
   const standard = vpc === undefined ? [] : stack.referrers(vpc, DEFAULT_SECURITY_GROUP, "vpcId").resources;
-  // One that is not managed admits itself and may call everybody, and other stacks can add to its rules.
+  // A default security group that the stack doesn't manage has unknown rules: it starts by admitting itself and
+  // allowing all egress, and other stacks can add to that.
   return { groups: standard, moreGroups: standard.length === 0 };
 }
 
+/**
+ * Returns the role of network interfaces: their resource's role tag if a security group has the same role, else their
+ * declared destination, else the role or name of their first security group, else their resource's name.
+ */
 function roleName(
   roles: ReadonlySet<string | undefined>,
   resources: readonly ResourceView[],

@@ -1,4 +1,7 @@
-/** The ways between two ends, each as the gates that packets and their answers pass. */
+/**
+ * Builds the network paths between two hosts. A path lists the filters, such as security groups, network ACLs and
+ * routes, that requests and their replies must pass.
+ */
 import type { Hop } from "../network/routes";
 import { FUNCTION, SUBNET } from "../stack/aws-types";
 import type { ResourceView } from "../stack/stack";
@@ -29,7 +32,7 @@ const INTERNET_GATEWAYS = [
   "aws:ec2/internetGateway:InternetGateway",
   "aws:ec2/internetGatewayAttachment:InternetGatewayAttachment",
 ];
-/** Resources that bring packets from other networks into a VPC, and the property that names the VPC. */
+/** The resource types that bring packets from other networks into a VPC, each with the property that names the VPC. */
 const ENTRANCES = [
   [TRANSIT_ATTACHMENT, "vpcId"],
   ["aws:ec2/vpnGateway:VpnGateway", "vpcId"],
@@ -38,7 +41,7 @@ const ENTRANCES = [
   ["aws:ec2/vpcPeeringConnection:VpcPeeringConnection", "peerVpcId"],
 ] as const;
 
-/** What carries packets out of a VPC, as people read it. */
+/** The name in messages of the gateway for each kind of route target. It is empty if there is no gateway to name. */
 const EXITS: Readonly<Record<Hop["exit"], string>> = {
   internet: "internet gateway",
   nat: "NAT gateway",
@@ -53,23 +56,25 @@ const NETWORK_EXITS: Readonly<Record<string, string>> = {
   vpcPeeringConnectionId: "VPC peering",
 };
 
+/** Returns the name in messages of the gateway that a route leads to, such as "NAT gateway". */
 function viaOf({ exit, by }: Hop): string {
   return NETWORK_EXITS[by] ?? EXITS[exit];
 }
 
-/** Packets that a load balancer forwards. */
+/** A request that a load balancer forwards to a target. */
 interface Errand {
   readonly targets: Gate;
-  /** The client, if the target sees the client's address and not the balancer's. */
+  /** The original client, if the target sees the client's address instead of the load balancer's. */
   readonly client?: Far;
 }
 
-/** Between two interfaces of the stack. */
+/** Builds the network path between two network interfaces of the stack. */
 export function insidePath(network: Network, from: Spot, to: Spot, errand?: Errand): Path {
   const { groups } = network;
   const { place: caller } = from;
   const { place: called } = to;
-  // A forwarded packet is let in by rules for the balancer's group and by rules for the client's address.
+  // A packet that a load balancer forwards matches both rules for the load balancer's security group and rules for the
+  // client's address.
   const seen = errand?.client === undefined ? from.far : { ...from.far, address: errand.client.address };
   const border = cross(network, { ...from, subnet: caller.subnet }, { ...to, subnet: called.subnet }, seen.address);
   return {
@@ -89,9 +94,12 @@ export function insidePath(network: Network, from: Spot, to: Spot, errand?: Erra
 
 type Host = Pick<Outsider, "subnet" | "address">;
 
-/** Between two subnets of a VPC. `seen`: the source address, as the destination's ACL sees it. */
+/**
+ * Returns the network ACLs and routes that packets pass between two subnets of a VPC. `seen` is the source address as
+ * the destination's network ACL sees it.
+ */
 function cross(network: Network, from: Host, to: Host, seen: Kind = from.address): Pick<Path, "requests" | "answers"> {
-  // Inside one subnet no ACL sees a packet.
+  // Network ACLs don't apply to packets that stay inside one subnet.
   if (from.subnet !== undefined && from.subnet === to.subnet) return { requests: [], answers: [] };
   const acl = ({ subnet }: Host, direction: "ingress" | "egress", far: Kind) =>
     network.acls.gate(subnet, direction, network.addresses, far);
@@ -101,22 +109,32 @@ function cross(network: Network, from: Host, to: Host, seen: Kind = from.address
   };
 }
 
-/** The owner of an existing VPC may send traffic between its subnets through a firewall. */
+/**
+ * Returns the route filter for traffic between the subnets of an existing VPC, whose owner may send that traffic
+ * through a firewall. The stack's own VPC needs no such filter.
+ */
 function routeLocally({ routes, addresses }: Network, { subnet }: Host, to: Kind): readonly Gate[] {
   if (subnet?.isExisting !== true) return [];
-  // Any other route is to a prefix list that could not be read, and those don't replace the local route.
+  // Only the first route counts. Any further one is to a prefix list that could not be read, and such a route doesn't
+  // replace the local route.
   return routes
     .from(subnet, addresses, to)
     .slice(0, 1)
     .map((hop) => routeGate(hop, subnet, leads(hop, false), to));
 }
 
-/** Nodes are Linux. Lambda, load balancers and clients of a VPN call from a wider range (AWS: "Ephemeral ports"). */
+/**
+ * Returns the ephemeral ports that a client connects from. Nodes use the range of Linux. Lambda functions, load
+ * balancers and VPN clients use a wider range (AWS documentation: "Ephemeral ports").
+ */
 function clientPortsOf({ kind, resources }: Place) {
   return kind === "node" || (kind === "caller" && resources[0]?.type !== FUNCTION) ? NODE_PORTS : CLIENT_PORTS;
 }
 
-/** Clients of a VPN call what an authorization rule lets them. */
+/**
+ * Returns the filter for a Client VPN's authorization rules, which limit the networks that its clients may reach.
+ * Returns no filter for any other source.
+ */
 function leaving(network: Network, { place }: Spot, to: Kind): readonly Gate[] {
   if (place.kind !== "vpn-clients") return [];
   const openers = network.authorizations.flatMap(({ resource, vpns, block }): readonly Opener[] => {
@@ -127,7 +145,10 @@ function leaving(network: Network, { place }: Spot, to: Kind): readonly Gate[] {
   return [summed("authorization rules of VPN", place.resources[0], openers)];
 }
 
-/** A load balancer only receives packets on the ports of its listeners. */
+/**
+ * Returns the filter for a load balancer's listeners, because it receives packets only on their ports. Returns no
+ * filter for any other destination.
+ */
 function listening(network: Network, { place }: Spot): readonly Gate[] {
   if (place.kind !== "balancer") return [];
   const openers = network.forwards
@@ -136,7 +157,10 @@ function listening(network: Network, { place }: Spot): readonly Gate[] {
   return [summed("listeners of load balancer", place.resources[0], openers)];
 }
 
-/** It only calls its targets, for clients and for health checks. */
+/**
+ * Returns the filter for a load balancer's outgoing traffic, which goes only to its targets, as forwarded requests or
+ * health checks.
+ */
 function forwarding(network: Network, { place }: Spot, to: Spot): Gate {
   const own = network.forwards.flatMap(({ balancer, targets }) =>
     targets !== undefined && place.resources.includes(balancer) ? [targets] : [],
@@ -149,7 +173,10 @@ function forwarding(network: Network, { place }: Spot, to: Spot): Gate {
   return { ...summed("targets of load balancer", place.resources[0], openers), serves };
 }
 
-/** What a load balancer sends on for a client. Empty where it does not send to that place; two where it is not known whose address is seen. */
+/**
+ * Builds the paths on which a load balancer forwards a client's request to a target. There is none if the host is not a
+ * target, and there are two if it is not known whether the target sees the client's address.
+ */
 export function forwardedPaths(network: Network, client: Far, balancer: Spot, { targets }: Forward, target: Spot) {
   if (targets === undefined || target.place === balancer.place) return [];
   const passes = targets.to(target.place);
@@ -163,25 +190,31 @@ export function forwardedPaths(network: Network, client: Far, balancer: Spot, { 
   return errands.map((errand): Path => ({ ...insidePath(network, balancer, target, errand), via }));
 }
 
+/** The filters that a transit gateway attachment adds to a network path. */
 interface Transit {
-  /** Passed on the way to the transit gateway, and on the way from it. */
+  /** The filters on the way to the transit gateway. `into` has those on the way from it. */
   readonly out: readonly Gate[];
   readonly into: readonly Gate[];
-  /** Packets from the gateway do not meet the interface's own ACL. */
+  /**
+   * True if the attachment is in the interface's own subnet, so that packets from the transit gateway bypass its
+   * network ACL.
+   */
   readonly shared: boolean;
 }
 
 const NO_TRANSIT: Transit = { out: [], into: [], shared: false };
 
 /**
- * ACLs of a transit gateway's attachment see packets to the gateway come in, and packets from it go out. Where the attachment shares the subnet of an
- * interface, packets from the gateway meet no rule at all (AWS: "Network ACLs for transit gateways"). One that another stack made is not in the way.
+ * Returns the filters that a transit gateway attachment adds for an interface. The network ACL of the attachment's
+ * subnet treats packets to the transit gateway as ingress, and packets from it as egress. If the attachment shares the
+ * interface's subnet, no rule applies to packets from the transit gateway (AWS documentation: "Network ACLs for transit
+ * gateways"). An attachment that another stack created adds no filter.
  */
 function transitOf({ acls, addresses, stack }: Network, { subnet, vpc }: Pick<Place, "subnet" | "vpc">, address: Kind) {
   const attachments = vpc === undefined ? [] : stack.referrers(vpc, TRANSIT_ATTACHMENT, "vpcId").resources;
   const attached = attachments.flatMap((one) => stack.refer(one, ["subnetIds"], SUBNET).resources);
   const zoneOf = (one: ResourceView | undefined) => one?.props["availabilityZone"];
-  // Packets take the attachment of their own zone, and without one they are lost.
+  // Packets use the transit gateway attachment in their own zone, and are dropped if that zone has none.
   const same = attached.filter((one) => one === subnet || zoneOf(one) === zoneOf(subnet));
   if (same.length === 0 && attached.length > 0) {
     const isKnown = [subnet, ...attached].every((one) => typeof zoneOf(one) === "string");
@@ -201,7 +234,7 @@ function transitOf({ acls, addresses, stack }: Network, { subnet, vpc }: Pick<Pl
   };
 }
 
-/** From an interface to an address outside; one way for each route that may be taken. */
+/** Builds the paths from a network interface to a host outside the stack, one for each route that may be taken. */
 export function outwardPaths(network: Network, from: Spot, to: Outsider): readonly Path[] {
   const { groups, acls, addresses, routes } = network;
   const { place } = from;
@@ -234,6 +267,10 @@ export function outwardPaths(network: Network, from: Spot, to: Outsider): readon
   });
 }
 
+/**
+ * Returns the filter for a subnet's route to a remote address. `isOpen` is whether the route's target carries the
+ * packets.
+ */
 function routeGate(hop: Hop, subnet: ResourceView | undefined, isOpen: Known<boolean>, far: Kind): Gate {
   const what = "routes of subnet";
   const isBlackhole = hop.route?.isExisting === true && hop.by !== "";
@@ -246,7 +283,7 @@ function routeGate(hop: Hop, subnet: ResourceView | undefined, isOpen: Known<boo
   return hop.route === undefined ? gate : { ...gate, openers: [{ resource: hop.route, passes: gate.passes }] };
 }
 
-/** Whether the target of a route carries packets to such an address. */
+/** Returns whether a route's target carries packets to an address, which depends on whether that address is public. */
 function leads({ exit, isAssumed }: Hop, isPublic: boolean): Known<boolean> {
   if (isAssumed || exit === "local") return true;
   if (exit === "internet") return isPublic;
@@ -254,7 +291,10 @@ function leads({ exit, isAssumed }: Hop, isPublic: boolean): Known<boolean> {
   return exit === "nat" || (exit === "nowhere" ? false : UNKNOWN);
 }
 
-/** The subnet of a NAT gateway sees packets twice: as its client sends them, and as the gateway does. */
+/**
+ * Returns the filters that a NAT gateway adds to a path. The network ACL of its subnet applies to each packet twice: as
+ * the client sends it, and as the NAT gateway sends it on.
+ */
 function translated(network: Network, from: Spot, to: Outsider, { gateway }: Hop): Pick<Path, "requests" | "answers"> {
   const { acls, addresses, routes, stack } = network;
   const [subnet] = gateway === undefined ? [] : stack.refer(gateway, ["subnetId"], SUBNET).resources;
@@ -283,7 +323,7 @@ function translated(network: Network, from: Spot, to: Outsider, { gateway }: Hop
       ...transit.out,
     ],
     answers: [
-      // The gateway uses source ports of its own.
+      // Replies to a NAT gateway arrive on the source ports that the gateway chose, and not on the client's.
       ...[...transit.into, ...(transit.shared ? [] : [acls.gate(subnet, "ingress", addresses, to.address)])].map(
         (gate) => ({ ...gate, clientPorts: CLIENT_PORTS }),
       ),
@@ -292,12 +332,15 @@ function translated(network: Network, from: Spot, to: Outsider, { gateway }: Hop
   };
 }
 
+/** Returns a filter that is open only if the network interface has a public IP address. */
 function publicAddress({ resources, publicAddress: has }: Place): Gate {
   const reason = has === UNKNOWN ? "it is not known whether it has one" : "it has none";
   return fixed("public address", resources[0], has, reason);
 }
 
-/** From an address outside to an interface. */
+/**
+ * Builds the paths from a host outside the stack to a network interface, one for each route that the replies may take.
+ */
 export function inwardPaths(network: Network, from: Outsider, to: Spot): readonly Path[] {
   const { groups, acls, addresses, routes } = network;
   const { place } = to;
@@ -307,9 +350,10 @@ export function inwardPaths(network: Network, from: Outsider, to: Spot): readonl
     return [{ via: [], requests: [...requests, ...last], answers, clientPorts: CLIENT_PORTS }];
   }
   return routes.from(place.subnet, addresses, from.address).map((hop): Path => {
-    // Answers to packets from the internet gateway go back through it. NAT gateways only know connections that their clients opened.
+    // Replies to packets from the internet gateway must go back through it. A route to a NAT gateway can't carry them,
+    // because it handles only connections that its clients opened.
     const returns = hop.exit === "nat" ? false : leads(hop, from.isPublic);
-    // Without a route back a packet from another network still comes by the attachment.
+    // A packet from another private network arrives through the transit gateway attachment even if no route leads back.
     const isTransit = hop.by === "transitGatewayId" || (!from.isPublic && hop.exit !== "network");
     const transit = isTransit ? transitOf(network, place, to.address) : NO_TRANSIT;
     return {
@@ -333,9 +377,14 @@ export function inwardPaths(network: Network, from: Outsider, to: Spot): readonl
   });
 }
 
+/**
+ * Returns the filters that decide whether a packet from outside can enter the VPC at all, such as an internet gateway
+ * and a public address. `hop` is the route back to the sender.
+ */
 function arriving({ stack, routes }: Network, place: Place, isPublic: boolean, hop: Hop): readonly Gate[] {
   const { exit, isAssumed } = hop;
-  // A network of others may forward anything, also from the internet to a private address.
+  // A network that somebody else manages adds no filter, because it may forward anything, even from the internet to a
+  // private address.
   if (exit !== "internet" && (isAssumed || place.subnet?.isExisting)) return [];
   const { vpc } = place;
   const other = "gateway to other networks";
@@ -349,7 +398,7 @@ function arriving({ stack, routes }: Network, place: Place, isPublic: boolean, h
     const gateway = exit === "internet" || isAttached;
     return [fixed("internet gateway", vpc, gateway, "the VPC has none"), publicAddress(place)];
   }
-  // A route to a gateway only exists if the gateway is attached.
+  // A route to another network shows that the VPC has an entrance, because a route can only name an attached gateway.
   const hasEntrance =
     vpc === undefined ||
     routes.leadToNetworks ||
@@ -357,7 +406,7 @@ function arriving({ stack, routes }: Network, place: Place, isPublic: boolean, h
   return [fixed(other, vpc, hasEntrance ? UNKNOWN : false, hasEntrance ? "no route leads back" : "the VPC has none")];
 }
 
-/** To a service by the route of its gateway endpoint. */
+/** Builds the path from a network interface to an AWS service, through the route of the service's gateway endpoint. */
 export function servicePath(network: Network, from: Spot, { address, far }: Outsider): Path {
   const { groups, acls, addresses, routes } = network;
   const { place } = from;

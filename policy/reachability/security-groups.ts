@@ -1,4 +1,4 @@
-/** What security groups let in and out. They are stateful, so answers need no rule. */
+/** Computes which traffic security groups allow in and out. Security groups are stateful, so replies need no rule. */
 
 import type { Direction } from "../kubernetes/network-policies";
 import type { Block } from "../network/block";
@@ -8,35 +8,46 @@ import { cached, push, type ResourceView, type StackView } from "../stack/stack"
 import type { Addresses, Kind } from "./addresses";
 import { type Gate, OPEN, type Opener, type Passage, summed, UNDECIDED, uncertain } from "./traffic";
 
-/** The far end of a packet, as a security group sees it. */
+/**
+ * The other end of a connection, described by what a security group rule can match: its security groups and its
+ * address.
+ */
 export interface Far {
-  /** URNs of its security groups; of the service behind a gateway endpoint that of the endpoint, whose prefix list rules name. */
+  /**
+   * The URNs of the remote host's security groups. For an AWS service behind a gateway endpoint it has the endpoint's
+   * URN, because rules name the endpoint's prefix list.
+   */
   readonly groups: ReadonlySet<string>;
-  /** It may have others, which the stack does not show. */
+  /** True if the remote host may have more security groups, which the stack does not show. */
   readonly moreGroups: boolean;
   readonly address: Kind;
+  /** The gateway endpoint, if the remote host is the AWS service behind one. */
   readonly service?: ResourceView;
 }
 
-/** The near end, whose groups decide. */
+/** The security groups of a network interface, whose rules filter its traffic. */
 export interface Guarded {
-  /** Undefined: a load balancer without any group, which lets everything through. */
+  /** The attached security groups. Undefined for a load balancer without any, which lets all traffic through. */
   readonly groups: readonly ResourceView[] | undefined;
+  /** True if the interface may have more security groups, which the stack does not show. */
   readonly moreGroups: boolean;
 }
 
-/** Whether a rule is about the far end; undefined: not known. */
+/** Tests whether a security group rule applies to a remote host. It returns undefined if that is not known. */
 type Test = (far: Far) => boolean | undefined;
 
 interface Rule {
-  /** Place in the stack: openers are reported in that order. */
+  /** The rule's position among the stack's security group rules. Matching rules are reported in this order. */
   readonly order: number;
   readonly resource: ResourceView;
   readonly passes: Passage;
   readonly tests: readonly Test[];
 }
 
-/** The rules of one group and direction, by whom they may be about: most are about nobody who asks. */
+/**
+ * The rules of one security group and direction, indexed by the groups and addresses that they name, because most rules
+ * don't apply to a given remote host.
+ */
 class RuleIndex {
   private readonly all: Rule[] = [];
   private readonly byGroup = new Map<string, Rule[]>();
@@ -54,13 +65,14 @@ class RuleIndex {
     }
   }
 
-  /** Whether `about` would have any. */
+  /** Returns whether any rule may apply to a remote host, without building the list of those rules. */
   concerns({ groups, moreGroups, address }: Far): boolean {
     if (moreGroups || this.others.length > 0 || this.byAddress.has(address)) return true;
     for (const group of groups) if (this.byGroup.has(group)) return true;
     return false;
   }
 
+  /** Returns the rules that may apply to a remote host, in the order of the stack. */
   about({ groups, moreGroups, address }: Far): readonly Rule[] {
     if (moreGroups) return this.all;
     const named = [...groups].flatMap((group) => this.byGroup.get(group) ?? []);
@@ -69,12 +81,13 @@ class RuleIndex {
   }
 }
 
+/** The security group rules of a stack, indexed to answer which traffic may enter or leave a network interface. */
 export class SecurityGroups {
   private readonly stack: StackView;
   private readonly found: readonly GroupRule[];
-  /** By URN of the group. */
+  /** The index of each security group's rules, by direction and then by the group's URN. */
   private readonly rules: Record<Direction, Map<string, RuleIndex>> = { ingress: new Map(), egress: new Map() };
-  /** Rules whose group is not known: they may be part of any. */
+  /** The rules whose security group is not known, so that they may be part of any group. */
   private readonly anywhere: Record<Direction, Rule[]> = { ingress: [], egress: [] };
   private readonly gates: Record<Direction, Map<Guarded, Map<Far, Gate>>> = { ingress: new Map(), egress: new Map() };
 
@@ -88,11 +101,15 @@ export class SecurityGroups {
     return peer.kind === "prefix-list" ? listedBlocks(this.stack, peer.list) : undefined;
   }
 
+  /** Returns the known CIDR blocks of all security group rules, including those in prefix lists. */
   blocks(): readonly Block[] {
     return this.found.flatMap(({ peers }) => peers.flatMap((peer) => this.blocksOf(peer) ?? []));
   }
 
-  /** Gives the rules their addresses, which are known when every block of the stack is. */
+  /**
+   * Indexes the rules by address class. This is separate from the constructor, because the classes exist only after
+   * every CIDR block of the stack has been collected.
+   */
   bind(addresses: Addresses): void {
     const blocksOf = (peer: Peer) => this.blocksOf(peer);
     for (const [order, { resource, direction, group, ports, peers }] of this.found.entries()) {
@@ -106,12 +123,16 @@ export class SecurityGroups {
     }
   }
 
-  /** False where no rule can be about the far end: asked first, because it costs next to nothing. */
+  /**
+   * Returns false if no rule of an interface's security groups can apply to a remote host. It is a cheap test to run
+   * before computing the allowed ports.
+   */
   mayPass({ groups, moreGroups }: Guarded, direction: Direction, far: Far): boolean {
     if (groups === undefined || moreGroups || this.anywhere[direction].length > 0) return true;
     return groups.some(({ urn }) => this.rules[direction].get(urn)?.concerns(far) === true);
   }
 
+  /** Returns the filter that an interface's security groups apply to traffic from or to a remote host. */
   gate(near: Guarded, direction: Direction, far: Far): Gate {
     const known = cached(this.gates[direction], near, () => new Map());
     return cached(known, far, () => this.judge(near, direction, far));
@@ -131,13 +152,17 @@ export class SecurityGroups {
   }
 }
 
+/**
+ * Returns what a rule allows for a remote host, as a list that is empty if the rule doesn't apply. `isGroupKnown` is
+ * false for a rule that may belong to a different security group.
+ */
 function openerOf({ resource, passes, tests }: Rule, far: Far, isSure: boolean): readonly Opener[] {
   const answers = tests.map((test) => test(far));
   if (answers.includes(true)) return [{ resource, passes: isSure ? passes : uncertain(passes) }];
   return answers.includes(undefined) ? [{ resource, passes: uncertain(passes) }] : [];
 }
 
-/** URN of the group or gateway endpoint that a rule names. */
+/** Returns the URN of the security group or gateway endpoint that a rule names, or undefined for any other peer. */
 function namedBy(peer: Peer): string | undefined {
   if (peer.kind === "group") return peer.group.urn;
   return peer.kind === "prefix-list" && peer.list?.type === VPC_ENDPOINT ? peer.list.urn : undefined;

@@ -1,4 +1,7 @@
-/** Every pair of ends that may communicate, which flows get through, and which hop opens or closes the way. */
+/**
+ * Finds the pairs of hosts that may communicate and the traffic that gets through, and explains which rule or route
+ * opens or blocks a path.
+ */
 
 import type { ResourceView } from "../stack/stack";
 import type { Forward } from "./balancers";
@@ -25,31 +28,40 @@ import {
   uncertain,
 } from "./traffic";
 
+/** The source or destination of a network flow, inside or outside the stack. */
 export type End = Spot | Outsider;
 
+/** A source host and a destination host, with the traffic that gets from one to the other. */
 export interface Pair {
   readonly from: End;
   readonly to: End;
   readonly outcome: Outcome;
-  /** The way behind a load balancer; absent: without one in between. */
+  /** The part of the path behind a load balancer. It is absent if the hosts connect directly. */
   readonly forwarded?: Forwarded;
 }
 
-/** A target that a client reaches by a load balancer, on a port that may be another than the one that it called. */
+/**
+ * The flow from a load balancer to a target that a client reaches through it. The target's port may differ from the
+ * port that the client called.
+ */
 export interface Forwarded {
   readonly balancer: Spot;
   readonly forward: Forward;
   readonly target: Spot;
   readonly paths: readonly Path[];
-  /** `works`: of what gets to the listener. */
+  /** The traffic that reaches the target. Its `works` assumes that the client's request reaches the listener. */
   readonly outcome: Outcome;
 }
 
+/** Returns a host's name for messages, such as "worker" or "internet". */
 export function nameOf(end: End): string {
   return ("place" in end ? end.place.name : end.name).replace(DESTINATION_PREFIX, "");
 }
 
-/** Ways between two ends: one of them is taken. Empty where there can be none. */
+/**
+ * Returns the possible paths between two hosts, of which packets take one. The list is empty if both hosts are outside
+ * the stack.
+ */
 export function pathsBetween(network: Network, from: End, to: End): readonly Path[] {
   if ("place" in from) {
     if ("place" in to) return [insidePath(network, from, to)];
@@ -58,6 +70,9 @@ export function pathsBetween(network: Network, from: End, to: End): readonly Pat
   return "place" in to ? inwardPaths(network, from, to) : [];
 }
 
+/**
+ * Returns the hosts that can open connections: all except those that only listen, such as endpoints and AWS services.
+ */
 export function sources({ spots, outside }: Network): readonly End[] {
   return [
     ...spots.filter(({ place }) => place.kind !== "endpoint"),
@@ -65,11 +80,18 @@ export function sources({ spots, outside }: Network): readonly End[] {
   ];
 }
 
+/**
+ * Returns the hosts that can accept connections: all except those that only call, such as Lambda functions and VPN
+ * clients.
+ */
 export function destinations({ spots, outside }: Network): readonly End[] {
   return [...spots.filter(({ place }) => place.kind !== "caller" && place.kind !== "vpn-clients"), ...outside];
 }
 
-/** Pairs between which something flows, or may; those behind load balancers come last. All pairs would be too many. */
+/**
+ * Returns the pairs of hosts between which traffic flows or may flow, and those that `isAskedFor` selects, because all
+ * pairs would be too many. Pairs that connect through a load balancer come last.
+ */
 export function pairsOf(
   network: Network,
   from: readonly End[],
@@ -87,19 +109,22 @@ export function pairsOf(
   return [...direct, ...direct.flatMap((pair) => forwardedPairs(network, pair))];
 }
 
+/** Returns whether a connection between two hosts makes sense at all, before any rule or route is considered. */
 function mayMeet(from: End, to: End): boolean {
-  // Load balancers call their targets, which are inside.
+  // An external destination needs an internal source other than a load balancer, which only calls targets inside the
+  // stack.
   if (!("place" in to)) return "place" in from && from.place.kind !== "balancer";
   return !("place" in from) || from.place !== to.place || to.place.several;
 }
 
 function outcomeBetween(network: Network, from: End, to: End): Outcome {
-  // Most pairs end at their security groups, so those are asked first.
+  // Security groups are checked before any path is built, because they block most pairs of hosts.
   if (!groupsMeet(network, from, to)) return NO_WAY;
   const outcome = oneOf(pathsBetween(network, from, to).map(outcomeOf));
   return isEmpty(outcome.can.maybe) ? NO_WAY : outcome;
 }
 
+/** Returns whether the source's egress rules and the destination's ingress rules may have any port in common. */
 function groupsMeet({ groups }: Network, from: End, to: End): boolean {
   if ("place" in from && !groups.mayPass(from.place, "egress", to.far)) return false;
   if ("place" in to && !groups.mayPass(to.place, "ingress", from.far)) return false;
@@ -107,7 +132,9 @@ function groupsMeet({ groups }: Network, from: End, to: End): boolean {
   return !isEmpty(out) && overlaps(out, "place" in to ? groups.gate(to.place, "ingress", from.far).passes.maybe : ALL);
 }
 
-/** What a caller reaches behind the load balancer that it reaches. */
+/**
+ * Returns the pairs of a client and the targets that it reaches, if the given pair's destination is a load balancer.
+ */
 function forwardedPairs(network: Network, { from, to, outcome }: Pair): readonly Pair[] {
   if (!("place" in to) || to.place.kind !== "balancer" || isEmpty(outcome.can.maybe)) return [];
   return forwardedBy(network, from.far, to, outcome).map((forwarded) => ({
@@ -118,7 +145,10 @@ function forwardedPairs(network: Network, { from, to, outcome }: Pair): readonly
   }));
 }
 
-/** `heard`: what gets to the balancer's listeners. A target that is a balancer itself forwards on. */
+/**
+ * Returns the flows that a load balancer forwards for a client. `incoming` is the client's traffic that reaches the
+ * listeners. If a target is itself a load balancer, its flows are included too.
+ */
 function forwardedBy(
   network: Network,
   caller: Far,
@@ -144,22 +174,32 @@ function forwardedBy(
     });
 }
 
+/** The effect of one filter on a network path, such as a security group or a route table, on the ports in question. */
 export interface Step {
-  /** "egress rules of security group"; behind a load balancer once more for its own way to the target. */
+  /**
+   * The kind of filter, such as "egress rules of security group". A kind appears again for the path from a load
+   * balancer to its target.
+   */
   readonly what: string;
-  /** What has the rules, routes or listeners. */
+  /** The resource that has the rules, routes or listeners, such as a security group or a subnet. */
   readonly on: ResourceView | undefined;
-  /** The rule, route or listener that decides. */
+  /** The rule, route or listener that allows or blocks the traffic at this step. */
   readonly by: ResourceView | undefined;
+  /** True if the step applies to the replies instead of the requests. */
   readonly answers: boolean;
-  /** "assumed": others manage it, and it counts as open. */
+  /**
+   * Whether the traffic passes this step. "assumed" means that somebody else manages the filter, so it counts as open.
+   */
   readonly state: "open" | "assumed" | "closed" | "undecided";
   readonly reason?: string;
-  /** What gets through it of the ports that were asked for; of a closed step, what it stops. */
+  /** The requested ports that pass this step. For a closed step, these are the ports that it blocks. */
   readonly traffic: Traffic;
 }
 
-/** Every step of a way for some ports, up to the first that is closed. `serving`: health checks do not count. */
+/**
+ * Traces some ports along a path, and returns the steps until the traffic is blocked. If `serving` is true, ports that
+ * are open only for health checks count as closed.
+ */
 function stepsOf({ requests, answers, clientPorts }: Path, asked: Traffic, serving: boolean): readonly Step[] {
   const steps: Step[] = [];
   let left: Traffic = asked;
@@ -181,6 +221,7 @@ function stepsOf({ requests, answers, clientPorts }: Path, asked: Traffic, servi
   return steps;
 }
 
+/** Describes what a filter does to some traffic, and finds the rule that is responsible. */
 function step(gate: Gate, traffic: Traffic, answers: boolean, open: boolean, surely: boolean): Omit<Step, "traffic"> {
   const decides = (opener: Opener) => (opener.refuses === true) !== open && overlaps(opener.passes.maybe, traffic);
   return {
@@ -194,8 +235,8 @@ function step(gate: Gate, traffic: Traffic, answers: boolean, open: boolean, sur
 }
 
 /**
- * The steps between two ends; behind a load balancer, those to its listener come first, on the listener's port. Where several ways may be
- * taken, it is the one that leads furthest.
+ * Traces some ports between two hosts, and returns the steps. If a load balancer is in between, the steps to its
+ * listener come first, on the listener's port. Of several possible paths, the one that leads furthest is used.
  */
 export function stepsBetween(
   network: Network,
@@ -211,13 +252,17 @@ export function stepsBetween(
   ];
 }
 
+/** Returns the steps of the first path that is not blocked, or else of the path with the most steps. */
 function furthest(paths: readonly Path[], traffic: Traffic, serving: boolean): readonly Step[] {
   const ways = paths.map((path) => stepsOf(path, traffic, serving));
   const closed = (steps: readonly Step[]) => steps.some(({ state }) => state === "closed");
   return ways.find((steps) => !closed(steps)) ?? ways.toSorted((a, b) => b.length - a.length)[0] ?? [];
 }
 
-/** The main openers of a way: without those for answers, and without ACLs if something narrower opens it too. */
+/**
+ * Returns the steps whose rules, routes or listeners open a path, each resource once. Steps for replies are left out,
+ * and so are network ACLs if something more specific also opens the path.
+ */
 export function openersOf(steps: readonly Step[]): readonly Step[] {
   const seen = new Set<ResourceView>();
   const opened = steps.filter(({ by, answers }) => by !== undefined && !answers && !seen.has(by) && seen.add(by));
@@ -225,17 +270,17 @@ export function openersOf(steps: readonly Step[]): readonly Step[] {
   return narrow.length > 0 ? narrow : opened;
 }
 
-/** The opener that a person should change: a rule of a security group, if there is one. */
+/** Returns the step that a user should change to close a path: the last security group rule, or else the last step. */
 export function culprit(opened: readonly Step[]): Step | undefined {
   return opened.findLast(({ what }) => what.endsWith("security group")) ?? opened.at(-1);
 }
 
-/** The step that closes a way, else the first one that is undecided. */
+/** Returns the step that blocks a path, or else the first step that is undecided. */
 export function obstacle(steps: readonly Step[]): Step | undefined {
   return steps.find(({ state }) => state === "closed") ?? steps.find(({ state }) => state === "undecided");
 }
 
-/** "network ACL rule x" as messages name it. */
+/** Describes a step of a path for messages, such as "ingress rules of network ACL nodes (deny-ssh)". */
 export function stepText({ what, on, by, answers, reason }: Step): string {
   const where = `${what}${on === undefined ? "" : ` ${on.name}`}`;
   return [

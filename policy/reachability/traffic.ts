@@ -1,40 +1,51 @@
 /**
- * Sets of ports, and the gates that they pass on their way from one end to another. Every port of TCP, every port of UDP and every other protocol number stands on one line, so that "protocol -1" is a range like
- * any other and one algebra does for all.
+ * Defines sets of ports and protocols, and the filters that they pass on a network path. All TCP ports, all UDP ports
+ * and all other protocol numbers lie on one number line, so that "protocol -1" is a range like any other and the same
+ * set operations work for all of them.
  */
 import type { ResourceView } from "../stack/stack";
 import { isHidden, type Known, UNKNOWN, type Value } from "../stack/value";
 import type { Kind } from "./addresses";
 
-/** Ascending bounds: from the first (in it) to the second (no longer in it), from the third to the fourth, and so on. */
+/**
+ * A set of TCP ports, UDP ports and other protocols, stored as the ascending bounds of its ranges. Each pair of numbers
+ * is one range, which includes the first number and excludes the second.
+ */
 export type Traffic = readonly number[];
 
-/** `sure` passes for certain. `maybe` also has what passes if every unknown value is as open as possible. */
+/**
+ * The traffic that a rule or filter allows. `sure` passes for certain. `maybe` also has the traffic that passes if
+ * every unknown value is as open as possible.
+ */
 export interface Passage {
   readonly sure: Traffic;
   readonly maybe: Traffic;
 }
 
 const PORTS = 65536;
+/** The position of UDP port 0 on the number line, after the TCP ports. */
 const UDP = PORTS;
+/** The position of protocol number 0 on the number line, after the UDP ports. */
 const OTHERS = 2 * PORTS;
 const END = OTHERS + 256;
 
 export const NONE: Traffic = [];
 export const ALL: Traffic = [0, END];
 export const EVERY_TCP: Traffic = [0, UDP];
-/** Protocols that arrive without an answer: all but TCP. */
+/** All protocols except TCP. Their packets count as delivered even if no reply gets back. */
 export const ONE_WAY: Traffic = [UDP, END];
 
 export const CLOSED: Passage = { sure: NONE, maybe: NONE };
 export const OPEN: Passage = { sure: ALL, maybe: ALL };
 export const UNDECIDED: Passage = { sure: NONE, maybe: ALL };
 
+/** Returns the traffic set for a range of TCP or UDP ports, including both `from` and `to`. */
 export function ports(protocol: "tcp" | "udp", from: number, to: number): Traffic {
   const start = protocol === "tcp" ? 0 : UDP;
   return [start + from, start + to + 1];
 }
 
+/** Combines two traffic sets in one pass over their bounds. `isInResult` decides from membership in each set. */
 function combined(a: Traffic, b: Traffic, holds: (inA: boolean, inB: boolean) => boolean): Traffic {
   const bounds: number[] = [];
   let i = 0;
@@ -44,7 +55,7 @@ function combined(a: Traffic, b: Traffic, holds: (inA: boolean, inB: boolean) =>
     const at = Math.min(a[i] ?? END + 1, b[j] ?? END + 1);
     if (a[i] === at) i++;
     if (b[j] === at) j++;
-    // An odd number of bounds is behind a point that is in the set.
+    // A point is inside a traffic set if an odd number of the set's bounds has been passed.
     if (holds(i % 2 === 1, j % 2 === 1) !== inside) {
       inside = !inside;
       bounds.push(at);
@@ -65,6 +76,7 @@ export function intersection(a: Traffic, b: Traffic): Traffic {
   return combined(a, b, (inA, inB) => inA && inB);
 }
 
+/** Returns the traffic that is in `a` but not in `b`. */
 export function difference(a: Traffic, b: Traffic): Traffic {
   if (a.length === 0 || b.length === 0) return a;
   return a === b || b === ALL ? NONE : combined(a, b, (inA, inB) => inA && !inB);
@@ -78,31 +90,38 @@ export function overlaps(a: Traffic, b: Traffic): boolean {
   return !isEmpty(intersection(a, b));
 }
 
+/** Returns whether all traffic of `inner` is also in `outer`. */
 export function covers(outer: Traffic, inner: Traffic): boolean {
   return isEmpty(difference(inner, outer));
 }
 
+/** Returns the traffic that at least one of two rules or filters allows. */
 export function either(a: Passage, b: Passage): Passage {
   return { sure: union(a.sure, b.sure), maybe: union(a.maybe, b.maybe) };
 }
 
+/** Returns the traffic that both of two rules or filters allow. */
 export function both(a: Passage, b: Passage): Passage {
   return { sure: intersection(a.sure, b.sure), maybe: intersection(a.maybe, b.maybe) };
 }
 
-/** The same, but nothing of it is sure. */
+/** Returns the same allowed traffic with all of it marked as possible, and none as certain. */
 export function uncertain({ maybe }: Passage): Passage {
   return { sure: NONE, maybe };
 }
 
-/** A range of ports as people write it. Of protocols without ports `from` and `to` are absent. */
+/** A range of ports in the form that messages use. `from` and `to` are absent for a protocol without ports. */
 export interface PortRange {
-  /** "tcp", "udp", "icmp", "icmpv6", "protocol 50", or "other protocols" where there are several. */
+  /**
+   * The protocol's name: "tcp", "udp", "icmp", "icmpv6", a number as in "protocol 50", or "other protocols" for
+   * several.
+   */
   readonly protocol: string;
   readonly from?: number;
   readonly to?: number;
 }
 
+/** Splits a traffic set into its port ranges: first TCP, then UDP, then other protocols. */
 export function rangesOf(traffic: Traffic): readonly PortRange[] {
   const within = (protocol: string, start: number, end: number): readonly PortRange[] => {
     const part = intersection(traffic, [start, end]);
@@ -118,25 +137,26 @@ export function rangesOf(traffic: Traffic): readonly PortRange[] {
   return [...within("tcp", 0, UDP), ...within("udp", UDP, OTHERS), ...others];
 }
 
-/** "50000/tcp", "2379-2380/tcp", "every port/udp", "icmp". */
+/** Formats a port range for messages, such as "50000/tcp", "2379-2380/tcp", "every port/udp" or "icmp". */
 export function rangeText({ protocol, from, to }: PortRange): string {
   if (from === undefined || to === undefined) return protocol;
   if (from === to) return `${from}/${protocol}`;
   return from === 0 && to === PORTS - 1 ? `every port/${protocol}` : `${from}-${to}/${protocol}`;
 }
 
+/** Formats a traffic set for messages, such as "443/tcp, 53/udp". */
 export function trafficText(traffic: Traffic): string {
   return traffic.length === 2 && traffic[0] === 0 && traffic[1] === END
     ? "every protocol and port"
     : rangesOf(traffic).map(rangeText).join(", ");
 }
 
-/** Protocols that AWS takes by name, and by these numbers. */
+/** The numbers of the IP protocols that AWS also accepts by name. */
 const PROTOCOLS: Readonly<Record<string, number>> = { icmp: 1, tcp: 6, udp: 17, icmpv6: 58 };
 
 /**
- * What a rule with these ports lets through. Without a protocol it counts as one for all of them, until AWS refuses it; without ports it has every one.
- * ICMP's type and code are not looked at.
+ * Returns the traffic that a rule with this protocol and port range allows. A missing protocol counts as all protocols,
+ * even though AWS would reject the rule, and missing ports count as all ports. The ICMP type and code are ignored.
  */
 export function passageOf(protocol: Value | undefined, from?: Value, to?: Value): Passage {
   if (isHidden(protocol)) return UNDECIDED;
@@ -149,104 +169,127 @@ export function passageOf(protocol: Value | undefined, from?: Value, to?: Value)
   const every = known(ports(kind, 0, PORTS - 1));
   if (isHidden(from) || isHidden(to)) return uncertain(every);
   const [low, high] = [Number(from ?? 0), Number(to ?? PORTS - 1)];
-  // AWS reads -1 as every port.
+  // A negative port number opens every port, because AWS reads -1 that way.
   return low >= 0 && high >= 0
     ? known(ports(kind, Math.min(low, high), Math.min(Math.max(low, high), PORTS - 1)))
     : every;
 }
 
+/** The traffic of a rule whose protocol is not recognized, which may be any protocol other than TCP and UDP. */
 const OTHER_PROTOCOL: Passage = { sure: NONE, maybe: [OTHERS, END] };
 
 function known(traffic: Traffic): Passage {
   return { sure: traffic, maybe: traffic };
 }
 
-/** Whether any of some ports passes; undefined where that is not known. */
+/** Returns whether a rule or filter allows any port of `traffic`, or undefined if that is not known. */
 export function opens({ sure, maybe }: Passage, traffic: Traffic): boolean | undefined {
   return overlaps(sure, traffic) || (overlaps(maybe, traffic) ? undefined : false);
 }
 
-/** How many ports of TCP and UDP are in it: a protocol without ports counts as none. */
+/** Returns the number of TCP and UDP ports in a traffic set. Protocols without ports are not counted. */
 export function portsIn(traffic: Traffic): number {
   return intersection(traffic, [0, OTHERS]).reduce((sum, bound, index) => sum + (index % 2 === 1 ? bound : -bound), 0);
 }
 
-/** A rule with this many ports opens practically all, whatever its first and last port are. */
+/** The number of ports above which a rule counts as opening all of them, whatever its first and last port are. */
 const EVERYTHING = 60_000;
 
-/** Almost every port, or every protocol; undefined where that is not known. */
+/** Returns whether a rule opens every protocol or almost every port, or undefined if that is not known. */
 export function opensEverything({ sure, maybe }: Passage): boolean | undefined {
   return portsIn(sure) > EVERYTHING || (portsIn(maybe) > EVERYTHING ? undefined : false);
 }
 
-/** One rule, route or listener that lets something through, or refuses it. */
+/** One rule, route or listener in a traffic filter, with the traffic that it allows or denies. */
 export interface Opener {
   readonly resource: ResourceView;
   readonly passes: Passage;
   readonly refuses?: true;
 }
 
+/**
+ * Something on a network path that lets only some traffic through, such as a security group, a network ACL or a route
+ * table.
+ */
 export interface Gate {
-  /** As people read it: "egress rules of security group". */
+  /** The kind of filter as messages name it, such as "egress rules of security group". */
   readonly what: string;
-  /** Undefined: none that the stack shows. */
+  /** The resource that the filter belongs to, or undefined if the stack shows none. */
   readonly resource: ResourceView | undefined;
   readonly passes: Passage;
-  /** What of that is of use to callers, where it is less: a health check opens a port and serves nobody. */
+  /**
+   * The part of `passes` that is useful to clients, if that is less. A port that is open only for health checks serves
+   * no client.
+   */
   readonly serves?: Passage;
-  /** In the order in which they decide. */
+  /** The filter's rules, routes or listeners that match the traffic, in the order in which they are evaluated. */
   readonly openers: readonly Opener[];
-  /** Ports that answers are for here, where something on the way calls in the client's place. */
+  /**
+   * The destination ports of replies at this filter, if something on the path, such as a NAT gateway, connects in the
+   * client's place.
+   */
   readonly clientPorts?: Traffic;
-  /** Why it is closed or undecided, where no opener says it. */
+  /** The reason why the filter is closed or undecided, if none of its rules explains that. */
   readonly reason?: string;
-  /** Others manage it. It counts as open. */
+  /** True if somebody else manages the filter, so that it is assumed to be open. */
   readonly isAssumed?: boolean;
-  /** Of a network ACL or a route table: the address that an entry or a route would have to name. */
+  /**
+   * The remote address that a network ACL rule or a route would have to name. Only those two kinds of filter set it.
+   */
   readonly far?: Kind;
 }
 
+/** A path from one host to another, as the filters that requests and replies must pass. */
 export interface Path {
-  /** What carries it outside the VPC or through a balancer, in order: "NAT gateway". */
+  /** The gateways and load balancers that the path leads through, in order, such as "NAT gateway". */
   readonly via: readonly string[];
-  /** What requests pass; ports are the destination's. */
+  /** The filters that requests pass. Their ports are those that the destination listens on. */
   readonly requests: readonly Gate[];
-  /** What answers pass; ports are those that the client chose. */
+  /** The filters that replies pass. Their ports are the ephemeral ports that the client chose. */
   readonly answers: readonly Gate[];
-  /** Ports from which clients of this path call. */
+  /** The ephemeral ports that clients on this path connect from. */
   readonly clientPorts: Traffic;
 }
 
-/** A gate that is open as far as its openers are. */
+/** Creates a filter that allows whatever any of its rules allows. */
 export function summed(what: string, resource: ResourceView | undefined, openers: readonly Opener[]): Gate {
   const passes = openers.reduce<Passage>((all, opener) => either(all, opener.passes), CLOSED);
   return { what, resource, passes, openers };
 }
 
-/** A gate that is open for everything, for nothing, or perhaps. */
+/**
+ * Creates a filter that is open for all traffic, closed for all traffic, or undecided. `reason` is kept unless it is
+ * open.
+ */
 export function fixed(what: string, resource: ResourceView | undefined, isOpen: Known<boolean>, reason: string): Gate {
   const passes = isOpen === UNKNOWN ? uncertain(OPEN) : isOpen ? OPEN : CLOSED;
   return { what, resource, passes, openers: [], ...(isOpen === true ? {} : { reason }) };
 }
 
+/** Creates a filter that somebody else manages, and that is assumed to allow all traffic. */
 export function assume(what: string, resource: ResourceView | undefined): Gate {
   return { what, resource, passes: OPEN, openers: [], isAssumed: true };
 }
 
-/** Ports that NAT gateways, load balancers and clients of any system call from. */
+/** The ephemeral ports that NAT gateways, load balancers and clients with any operating system connect from. */
 export const CLIENT_PORTS: Traffic = ports("tcp", 1024, 65535);
-/** Those of Linux, without the two that Talos keeps for itself (50000 and 50001): an ACL may refuse answers there. */
+/**
+ * The ephemeral ports of Linux, which nodes connect from. Talos reserves 50000 and 50001, so those are left out and a
+ * network ACL may deny replies to them.
+ */
 export const NODE_PORTS: Traffic = difference(ports("tcp", 32768, 60999), ports("tcp", 50000, 50001));
 
+/** The traffic that gets through a network path, both in the worst case and for ordinary clients. */
 export interface Outcome {
-  /** What somebody who chooses a port freely can send and, over TCP, get an answer to. */
+  /** The traffic that a client can deliver, and for TCP get a reply to, if it chooses its source port freely. */
   readonly can: Passage;
-  /** What every ordinary client gets an answer to. */
+  /** The traffic that works for every ordinary client, whichever of its ephemeral ports it connects from. */
   readonly works: Passage;
 }
 
 export const NO_WAY: Outcome = { can: CLOSED, works: CLOSED };
 
+/** Returns the traffic that passes all of the filters. If `serving` is true, ports for health checks don't count. */
 function through(gates: readonly Gate[], serving = false): Passage {
   let passes = OPEN;
   for (const gate of gates) {
@@ -256,7 +299,10 @@ function through(gates: readonly Gate[], serving = false): Passage {
   return passes;
 }
 
-/** TCP needs an answer to open a connection; a packet of any other protocol has arrived without one. */
+/**
+ * Computes the traffic that gets through a path. TCP also needs its replies to pass in order to open a connection,
+ * whereas a packet of any other protocol is delivered without a reply.
+ */
 export function outcomeOf({ requests, answers, clientPorts }: Path): Outcome {
   const sent = through(requests);
   if (isEmpty(sent.maybe)) return NO_WAY;
@@ -275,7 +321,10 @@ export function outcomeOf({ requests, answers, clientPorts }: Path): Outcome {
   };
 }
 
-/** Packets take one of several ways, and nobody knows which, so only what passes all of them is sure. */
+/**
+ * Combines the results of several paths of which packets take an unknown one. Only traffic that passes all of them is
+ * certain, and traffic that passes any of them is possible.
+ */
 export function oneOf(outcomes: readonly Outcome[]): Outcome {
   const [first = NO_WAY, ...rest] = outcomes;
   const join = (a: Passage, b: Passage): Passage => ({
