@@ -13,15 +13,32 @@ import { type AwsService, type AwsTypes, type Inputs, listCalls, listDescribeCal
  * The actions of the trial launch that Auto Scaling performs with the caller's permissions before it accepts a launch
  * template.
  */
-const TRIAL_LAUNCH = "ec2:RunInstances ec2:CreateTags iam:PassRole";
+const TRIAL_LAUNCH = ["ec2:RunInstances", "ec2:CreateTags", "iam:PassRole"];
 
 const TYPES: AwsTypes = {
   "aws:autoscaling/group:Group": {
     calls: {
-      create: `CreateAutoScalingGroup CreateOrUpdateTags SuspendProcesses ${TRIAL_LAUNCH}`,
-      read: "DescribeAutoScalingGroups DescribeScalingActivities DescribeInstanceRefreshes ec2:DescribeLaunchTemplateVersions",
-      update: `UpdateAutoScalingGroup AttachLoadBalancerTargetGroups DetachLoadBalancerTargetGroups DescribeLoadBalancerTargetGroups StartInstanceRefresh CancelInstanceRefresh SuspendProcesses ResumeProcesses CreateOrUpdateTags DeleteTags ${TRIAL_LAUNCH}`,
-      delete: "UpdateAutoScalingGroup DeleteAutoScalingGroup",
+      create: ["CreateAutoScalingGroup", "CreateOrUpdateTags", "SuspendProcesses", ...TRIAL_LAUNCH],
+      read: [
+        "DescribeAutoScalingGroups",
+        "DescribeScalingActivities",
+        "DescribeInstanceRefreshes",
+        "ec2:DescribeLaunchTemplateVersions",
+      ],
+      update: [
+        "UpdateAutoScalingGroup",
+        "AttachLoadBalancerTargetGroups",
+        "DetachLoadBalancerTargetGroups",
+        "DescribeLoadBalancerTargetGroups",
+        "StartInstanceRefresh",
+        "CancelInstanceRefresh",
+        "SuspendProcesses",
+        "ResumeProcesses",
+        "CreateOrUpdateTags",
+        "DeleteTags",
+        ...TRIAL_LAUNCH,
+      ],
+      delete: ["UpdateAutoScalingGroup", "DeleteAutoScalingGroup"],
     },
     id: ({ name }) => name("name", "asg"),
     outputs: ({ arn, hex }, id) => ({
@@ -45,10 +62,10 @@ const TYPES: AwsTypes = {
   },
   "aws:autoscaling/lifecycleHook:LifecycleHook": {
     calls: {
-      create: "PutLifecycleHook",
-      read: "DescribeLifecycleHooks",
-      update: "PutLifecycleHook",
-      delete: "DeleteLifecycleHook",
+      create: ["PutLifecycleHook"],
+      read: ["DescribeLifecycleHooks"],
+      update: ["PutLifecycleHook"],
+      delete: ["DeleteLifecycleHook"],
     },
     id: joinInputs("/", "autoscalingGroupName", "name"),
     mockId: ({ name }) => name("name", "hook"),
@@ -73,18 +90,18 @@ export const AUTO_SCALING: AwsService = { prefix: "autoscaling", types: TYPES, g
 function workerGroupGrants(config: StackConfig): readonly Grant[] {
   const groups = arn(config, "autoscaling", `autoScalingGroup:*:autoScalingGroupName/${physicalName(config, "*")}`);
   const reads = listDescribeCalls(TYPES);
-  const changes = listCalls(TYPES, `${reads} CreateAutoScalingGroup CreateOrUpdateTags DeleteTags`);
+  const changes = listCalls(TYPES, [...reads, "CreateAutoScalingGroup", "CreateOrUpdateTags", "DeleteTags"]);
   return [
     grant("GroupReads", reads, "*", calledIn([config.account.region])),
-    grant("GroupMake", "CreateAutoScalingGroup", groups, made(config)),
+    grant("GroupMake", ["CreateAutoScalingGroup"], groups, made(config)),
     // The name pattern may also match the groups of an environment with a similar name, so an existing group's tag is
     // checked too.
-    grant("GroupTagMade", "CreateOrUpdateTags", groups, {
+    grant("GroupTagMade", ["CreateOrUpdateTags"], groups, {
       ...made(config),
       StringEqualsIfExists: own(config)["StringEquals"] ?? {},
     }),
     grant("GroupOwn", changes, groups, own(config)),
-    grant("GroupTagOwn", "CreateOrUpdateTags", groups, staysOwn(config)),
-    grant("GroupUntag", "DeleteTags", groups, keepsTag(own(config))),
+    grant("GroupTagOwn", ["CreateOrUpdateTags"], groups, staysOwn(config)),
+    grant("GroupUntag", ["DeleteTags"], groups, keepsTag(own(config))),
   ];
 }

@@ -10,8 +10,40 @@ import { calledIn, ENVIRONMENT_TAG, type Grant, grantCalls, keepsTag, made, own,
 import type { ConditionBlock } from "../iam/iam-document";
 import { arn } from "../names";
 
-const READS =
-  "DescribeAccountAttributes DescribeAddresses DescribeAddressesAttribute DescribeAvailabilityZones DescribeClientVpnEndpoints DescribeFlowLogs DescribeIamInstanceProfileAssociations DescribeImages DescribeInstanceCreditSpecifications DescribeInstanceTypes DescribeInstances DescribeInternetGateways DescribeLaunchTemplateVersions DescribeLaunchTemplates DescribeNatGateways DescribeNetworkAcls DescribeNetworkInterfaces DescribePrefixLists DescribeRouteTables DescribeSecurityGroupRules DescribeSecurityGroups DescribeSubnets DescribeTags DescribeTransitGatewayVpcAttachments DescribeTransitGateways DescribeVolumes DescribeVolumesModifications DescribeVpcEndpoints DescribeVpcPeeringConnections DescribeVpcs GetTransitGatewayRouteTableAssociations GetTransitGatewayRouteTablePropagations";
+const READS = [
+  "DescribeAccountAttributes",
+  "DescribeAddresses",
+  "DescribeAddressesAttribute",
+  "DescribeAvailabilityZones",
+  "DescribeClientVpnEndpoints",
+  "DescribeFlowLogs",
+  "DescribeIamInstanceProfileAssociations",
+  "DescribeImages",
+  "DescribeInstanceCreditSpecifications",
+  "DescribeInstanceTypes",
+  "DescribeInstances",
+  "DescribeInternetGateways",
+  "DescribeLaunchTemplateVersions",
+  "DescribeLaunchTemplates",
+  "DescribeNatGateways",
+  "DescribeNetworkAcls",
+  "DescribeNetworkInterfaces",
+  "DescribePrefixLists",
+  "DescribeRouteTables",
+  "DescribeSecurityGroupRules",
+  "DescribeSecurityGroups",
+  "DescribeSubnets",
+  "DescribeTags",
+  "DescribeTransitGatewayVpcAttachments",
+  "DescribeTransitGateways",
+  "DescribeVolumes",
+  "DescribeVolumesModifications",
+  "DescribeVpcEndpoints",
+  "DescribeVpcPeeringConnections",
+  "DescribeVpcs",
+  "GetTransitGatewayRouteTableAssociations",
+  "GetTransitGatewayRouteTablePropagations",
+];
 
 /**
  * The EC2 actions that create resources, grouped by statement ID.
@@ -51,8 +83,83 @@ const MAKING: Readonly<Record<string, Readonly<Record<string, string>>>> = {
  * The EC2 actions that are allowed on resources with the environment's tag. The list starts with the creating actions
  * that refer to an existing resource, followed by the actions that change, read or delete a resource.
  */
-const ON_OWN =
-  "CreateSubnet CreateSecurityGroup CreateRouteTable CreateNetworkAcl CreateNatGateway CreateVpcEndpoint CreateTransitGatewayVpcAttachment CreateClientVpnEndpoint CreateNetworkInterface CreateFlowLogs RunInstances AuthorizeSecurityGroupIngress AuthorizeSecurityGroupEgress AssignPrivateIpAddresses AssociateClientVpnTargetNetwork AssociateIamInstanceProfile AssociateRouteTable AssociateTransitGatewayRouteTable AttachInternetGateway AuthorizeClientVpnIngress CreateLaunchTemplateVersion CreateNetworkAclEntry CreateRoute DeleteClientVpnEndpoint DeleteFlowLogs DeleteInternetGateway DeleteLaunchTemplate DeleteNatGateway DeleteNetworkAcl DeleteNetworkAclEntry DeleteNetworkInterface DeleteRoute DeleteRouteTable DeleteSecurityGroup DeleteSubnet DeleteTransitGatewayVpcAttachment DeleteVpc DeleteVpcEndpoints DescribeClientVpnAuthorizationRules DescribeClientVpnTargetNetworks DescribeInstanceAttribute DescribeVpcAttribute DetachInternetGateway DetachNetworkInterface DisassociateAddress DisassociateClientVpnTargetNetwork DisassociateIamInstanceProfile DisassociateRouteTable EnableTransitGatewayRouteTablePropagation GetSecurityGroupsForVpc ModifyClientVpnEndpoint ModifyInstanceAttribute ModifyInstanceMetadataOptions ModifyLaunchTemplate ModifyNetworkInterfaceAttribute ModifySecurityGroupRules ModifySubnetAttribute ModifyTransitGatewayVpcAttachment ModifyVolume ModifyVpcAttribute ModifyVpcEndpoint MonitorInstances ReleaseAddress ReplaceIamInstanceProfileAssociation ReplaceNetworkAclAssociation ReplaceRoute ReplaceRouteTableAssociation RevokeClientVpnIngress RevokeSecurityGroupEgress RevokeSecurityGroupIngress StartInstances StopInstances TerminateInstances UnassignPrivateIpAddresses UnmonitorInstances";
+const ON_OWN = [
+  "CreateSubnet",
+  "CreateSecurityGroup",
+  "CreateRouteTable",
+  "CreateNetworkAcl",
+  "CreateNatGateway",
+  "CreateVpcEndpoint",
+  "CreateTransitGatewayVpcAttachment",
+  "CreateClientVpnEndpoint",
+  "CreateNetworkInterface",
+  "CreateFlowLogs",
+  "RunInstances",
+  "AuthorizeSecurityGroupIngress",
+  "AuthorizeSecurityGroupEgress",
+  "AssignPrivateIpAddresses",
+  "AssociateClientVpnTargetNetwork",
+  "AssociateIamInstanceProfile",
+  "AssociateRouteTable",
+  "AssociateTransitGatewayRouteTable",
+  "AttachInternetGateway",
+  "AuthorizeClientVpnIngress",
+  "CreateLaunchTemplateVersion",
+  "CreateNetworkAclEntry",
+  "CreateRoute",
+  "DeleteClientVpnEndpoint",
+  "DeleteFlowLogs",
+  "DeleteInternetGateway",
+  "DeleteLaunchTemplate",
+  "DeleteNatGateway",
+  "DeleteNetworkAcl",
+  "DeleteNetworkAclEntry",
+  "DeleteNetworkInterface",
+  "DeleteRoute",
+  "DeleteRouteTable",
+  "DeleteSecurityGroup",
+  "DeleteSubnet",
+  "DeleteTransitGatewayVpcAttachment",
+  "DeleteVpc",
+  "DeleteVpcEndpoints",
+  "DescribeClientVpnAuthorizationRules",
+  "DescribeClientVpnTargetNetworks",
+  "DescribeInstanceAttribute",
+  "DescribeVpcAttribute",
+  "DetachInternetGateway",
+  "DetachNetworkInterface",
+  "DisassociateAddress",
+  "DisassociateClientVpnTargetNetwork",
+  "DisassociateIamInstanceProfile",
+  "DisassociateRouteTable",
+  "EnableTransitGatewayRouteTablePropagation",
+  "GetSecurityGroupsForVpc",
+  "ModifyClientVpnEndpoint",
+  "ModifyInstanceAttribute",
+  "ModifyInstanceMetadataOptions",
+  "ModifyLaunchTemplate",
+  "ModifyNetworkInterfaceAttribute",
+  "ModifySecurityGroupRules",
+  "ModifySubnetAttribute",
+  "ModifyTransitGatewayVpcAttachment",
+  "ModifyVolume",
+  "ModifyVpcAttribute",
+  "ModifyVpcEndpoint",
+  "MonitorInstances",
+  "ReleaseAddress",
+  "ReplaceIamInstanceProfileAssociation",
+  "ReplaceNetworkAclAssociation",
+  "ReplaceRoute",
+  "ReplaceRouteTableAssociation",
+  "RevokeClientVpnIngress",
+  "RevokeSecurityGroupEgress",
+  "RevokeSecurityGroupIngress",
+  "StartInstances",
+  "StopInstances",
+  "TerminateInstances",
+  "UnassignPrivateIpAddresses",
+  "UnmonitorInstances",
+];
 
 /**
  * The resource types that have no tags at first, and that the provider tags afterwards: a VPC's default resources, and
@@ -77,13 +184,13 @@ export function ec2Grants(config: StackConfig): readonly Grant[] {
   return [
     onOwn("Read", READS, "*", calledIn([config.account.region])),
     ...Object.entries(MAKING).map(([sid, types]) =>
-      ec2(sid, Object.keys(types).join(" "), [...new Set(Object.values(types))].map(of), made(config)),
+      ec2(sid, Object.keys(types), [...new Set(Object.values(types))].map(of), made(config)),
     ),
     onOwn("Own", ON_OWN, anyType, own(config)),
     // Besides the environment's own resources, a launch needs the image, and a volume and a network interface that
     // don't exist yet.
     ...launchSources(config),
-    ec2("LaunchWithNew", "RunInstances", [of("network-interface"), of("volume")], {
+    ec2("LaunchWithNew", ["RunInstances"], [of("network-interface"), of("volume")], {
       ...UNTAGGED,
       ...orUntagged,
       ...limitSubnets(config, NODE_TIERS),
@@ -91,29 +198,29 @@ export function ec2Grants(config: StackConfig): readonly Grant[] {
     ...(vpcId === undefined ? [] : grantExistingVpc(config, vpcId)),
     // Auto Scaling first tries a launch from the group's template, whose tags don't include the environment's tag. So
     // the launch template itself must belong to the environment.
-    ec2("LaunchFromTemplate", "RunInstances", of("instance"), {
+    ec2("LaunchFromTemplate", ["RunInstances"], of("instance"), {
       Null: { "ec2:LaunchTemplate": "false" },
       ...orUntagged,
     }),
-    ec2("TagLaunched", "CreateTags", ["instance", "volume", "network-interface"].map(of), {
+    ec2("TagLaunched", ["CreateTags"], ["instance", "volume", "network-interface"].map(of), {
       StringEquals: { "ec2:CreateAction": "RunInstances" },
       ...orUntagged,
     }),
-    ec2("TagMade", "CreateTags", anyType, made(config, { "ec2:CreateAction": [...new Set(making)] })),
-    ec2("TagOwn", "CreateTags", anyType, staysOwn(config)),
+    ec2("TagMade", ["CreateTags"], anyType, made(config, { "ec2:CreateAction": [...new Set(making)] })),
+    ec2("TagOwn", ["CreateTags"], anyType, staysOwn(config)),
     // In an existing VPC only volumes may be tagged later, because the tag would let the role take over that VPC's
     // route tables, network ACLs and security groups.
-    ec2("TagLater", "CreateTags", (vpcId === undefined ? TAGGED_LATER : ["volume"]).map(of), {
+    ec2("TagLater", ["CreateTags"], (vpcId === undefined ? TAGGED_LATER : ["volume"]).map(of), {
       ...made(config),
       ...UNTAGGED,
     }),
-    ec2("UntagOwn", "DeleteTags", anyType, keepsTag(own(config))),
+    ec2("UntagOwn", ["DeleteTags"], anyType, keepsTag(own(config))),
     // The provider empties a VPC's default network ACL before tagging it, so this is allowed on untagged network ACLs.
-    ...(vpcId === undefined ? [ec2("EmptyDefaultAcl", "DeleteNetworkAclEntry", of("network-acl"), UNTAGGED)] : []),
+    ...(vpcId === undefined ? [ec2("EmptyDefaultAcl", ["DeleteNetworkAclEntry"], of("network-acl"), UNTAGGED)] : []),
     // The network interfaces that Lambda leaves behind have no tags. EC2 doesn't delete an interface that is in use.
     // The deletions of a subnet and of a security group both delete the same interface, so for the second call the
     // interface is gone and has no resource type.
-    ec2("DeleteLeft", "DeleteNetworkInterface", anyType, {
+    ec2("DeleteLeft", ["DeleteNetworkInterface"], anyType, {
       ...UNTAGGED,
       ...limitSubnets(config, ["management", "provisioning"]),
     }),
@@ -121,7 +228,7 @@ export function ec2Grants(config: StackConfig): readonly Grant[] {
     // deleted. EC2 then finds no resource and no tag, and would deny the call instead of answering "not found". Every
     // existing address, interface, instance, subnet, route table and internet gateway has one of the condition keys
     // below.
-    ec2("DisassociateGone", "DetachNetworkInterface DisassociateAddress DisassociateRouteTable", anyType, {
+    ec2("DisassociateGone", ["DetachNetworkInterface", "DisassociateAddress", "DisassociateRouteTable"], anyType, {
       Null: {
         ...UNTAGGED.Null,
         "ec2:AllocationId": "true",
@@ -134,12 +241,16 @@ export function ec2Grants(config: StackConfig): readonly Grant[] {
       ? []
       : [
           // The transit gateway may belong to another account that shares it with this account.
-          ec2("Attach", "CreateTransitGatewayVpcAttachment", nameShared(config, `transit-gateway/${transitGatewayId}`)),
+          ec2(
+            "Attach",
+            ["CreateTransitGatewayVpcAttachment"],
+            nameShared(config, `transit-gateway/${transitGatewayId}`),
+          ),
           ec2(
             // This allows changes to the transit gateway's route tables. The statement `Own` limits them to the
             // environment's attachments.
             "AttachToRoutes",
-            "AssociateTransitGatewayRouteTable EnableTransitGatewayRouteTablePropagation",
+            ["AssociateTransitGatewayRouteTable", "EnableTransitGatewayRouteTablePropagation"],
             of("transit-gateway-route-table"),
           ),
         ]),
@@ -175,8 +286,8 @@ function limitSubnets(config: StackConfig, tiers: readonly Tier[]): ConditionBlo
  */
 function grantExistingVpc(config: StackConfig, vpcId: string): readonly Grant[] {
   return [
-    ec2("InVpc", "CreateSecurityGroup GetSecurityGroupsForVpc", nameShared(config, `vpc/${vpcId}`)),
-    ec2("InSubnets", "CreateNetworkInterface RunInstances", listSubnetArns(config, NODE_TIERS)),
+    ec2("InVpc", ["CreateSecurityGroup", "GetSecurityGroupsForVpc"], nameShared(config, `vpc/${vpcId}`)),
+    ec2("InSubnets", ["CreateNetworkInterface", "RunInstances"], listSubnetArns(config, NODE_TIERS)),
   ];
 }
 
@@ -187,11 +298,18 @@ function grantExistingVpc(config: StackConfig, vpcId: string): readonly Grant[] 
 export function grantVpcReads(config: StackConfig): readonly Grant[] {
   const { vpcId } = config.network;
   if (vpcId === undefined) return [];
-  const lists =
-    "DescribeDhcpOptions DescribeNetworkAcls DescribeNetworkInterfaces DescribeRouteTables DescribeSubnets DescribeVpcEndpoints DescribeVpcs";
+  const lists = [
+    "DescribeDhcpOptions",
+    "DescribeNetworkAcls",
+    "DescribeNetworkInterfaces",
+    "DescribeRouteTables",
+    "DescribeSubnets",
+    "DescribeVpcEndpoints",
+    "DescribeVpcs",
+  ];
   return [
     ec2("ReadVpc", lists, "*", calledIn([config.account.region])),
-    ec2("ReadVpcAttributes", "DescribeVpcAttribute", nameShared(config, `vpc/${vpcId}`)),
+    ec2("ReadVpcAttributes", ["DescribeVpcAttribute"], nameShared(config, `vpc/${vpcId}`)),
   ];
 }
 
@@ -205,7 +323,7 @@ function launchSources(config: StackConfig): readonly Grant[] {
   const { id: account, region } = config.account;
   const source = (type: string, id = "*") => `arn:${arnPartition(region)}:ec2:${region}::${type}/${id}`;
   const run = (sid: string, resources: Grant["resources"], condition?: Grant["condition"]) =>
-    onOwn(sid, "RunInstances", resources, condition);
+    onOwn(sid, ["RunInstances"], resources, condition);
   const images = [config.talos, config.access.bastion, ...config.workers].flatMap((part) => part?.image ?? []);
   const named = new Set(images.flatMap((image) => ("id" in image ? [source("image", image.id)] : [])));
   const owners = new Set(images.flatMap((image) => ("id" in image || image.owner === account ? [] : [image.owner])));

@@ -20,23 +20,29 @@ import {
   readBlock,
 } from "./service";
 
-const TAGS = "CreateTags DeleteTags";
+const TAGS = ["CreateTags", "DeleteTags"];
 /**
  * The actions with which the provider adds an attachment to a transit gateway's default route tables. The provider
  * calls them if the gateway belongs to this account and doesn't add new attachments by itself.
  */
-const GATEWAY_ROUTES = "AssociateTransitGatewayRouteTable EnableTransitGatewayRouteTablePropagation";
+const GATEWAY_ROUTES = ["AssociateTransitGatewayRouteTable", "EnableTransitGatewayRouteTablePropagation"];
 /**
  * The actions with which the provider deletes the network interfaces that Lambda keeps for a while after a Lambda
  * function is deleted. Their subnet and security group couldn't be deleted otherwise.
  */
-const LEFT_INTERFACES = "DescribeNetworkInterfaces DeleteNetworkInterface";
+const LEFT_INTERFACES = ["DescribeNetworkInterfaces", "DeleteNetworkInterface"];
 /**
  * The KMS actions that EC2 calls on the volumes key, with the caller's permissions, to create a volume from an image's
  * snapshot.
  */
-const VOLUME_KEY =
-  "kms:CreateGrant kms:Decrypt kms:DescribeKey kms:GenerateDataKeyWithoutPlaintext kms:ReEncryptFrom kms:ReEncryptTo";
+const VOLUME_KEY = [
+  "kms:CreateGrant",
+  "kms:Decrypt",
+  "kms:DescribeKey",
+  "kms:GenerateDataKeyWithoutPlaintext",
+  "kms:ReEncryptFrom",
+  "kms:ReEncryptTo",
+];
 
 /** The pattern of the hexadecimal part of an EC2 ID: eight digits in old accounts, and seventeen since 2016. */
 const DIGITS = "(?:[0-9a-f]{8}|[0-9a-f]{17})";
@@ -77,10 +83,10 @@ const IN_VPC = { "vpc-id": "{vpcId}" } as const;
 function describeSecurityGroupRule(direction: "Ingress" | "Egress"): AwsType {
   return {
     calls: {
-      create: `AuthorizeSecurityGroup${direction} CreateTags`,
-      read: "DescribeSecurityGroupRules",
-      update: `ModifySecurityGroupRules ${TAGS}`,
-      delete: `RevokeSecurityGroup${direction}`,
+      create: [`AuthorizeSecurityGroup${direction}`, "CreateTags"],
+      read: ["DescribeSecurityGroupRules"],
+      update: ["ModifySecurityGroupRules", ...TAGS],
+      delete: [`RevokeSecurityGroup${direction}`],
     },
     ...assignId("sgr", "security-group-rule"),
     lookup: {
@@ -110,10 +116,16 @@ function describeSecurityGroupRule(direction: "Ingress" | "Egress"): AwsType {
 const NETWORK: AwsTypes = {
   "aws:ec2/vpc:Vpc": {
     calls: {
-      create: "CreateVpc CreateTags ModifyVpcAttribute",
-      read: "DescribeVpcs DescribeVpcAttribute DescribeNetworkAcls DescribeRouteTables DescribeSecurityGroups",
-      update: `ModifyVpcAttribute ${TAGS}`,
-      delete: "DeleteVpc",
+      create: ["CreateVpc", "CreateTags", "ModifyVpcAttribute"],
+      read: [
+        "DescribeVpcs",
+        "DescribeVpcAttribute",
+        "DescribeNetworkAcls",
+        "DescribeRouteTables",
+        "DescribeSecurityGroups",
+      ],
+      update: ["ModifyVpcAttribute", ...TAGS],
+      delete: ["DeleteVpc"],
     },
     ...assignId("vpc"),
     outputs: ({ arn }, id) => ({
@@ -127,20 +139,20 @@ const NETWORK: AwsTypes = {
   },
   "aws:ec2/subnet:Subnet": {
     calls: {
-      create: "CreateSubnet CreateTags",
-      read: "DescribeSubnets",
-      update: `ModifySubnetAttribute ${TAGS}`,
-      delete: `DeleteSubnet ${LEFT_INTERFACES}`,
+      create: ["CreateSubnet", "CreateTags"],
+      read: ["DescribeSubnets"],
+      update: ["ModifySubnetAttribute", ...TAGS],
+      delete: ["DeleteSubnet", ...LEFT_INTERFACES],
     },
     ...assignId("subnet", "subnet"),
     lookup: findByFilters("describe-subnets", "Subnets", "SubnetId", { ...IN_VPC, "cidr-block": "{cidrBlock}" }),
   },
   "aws:ec2/internetGateway:InternetGateway": {
     calls: {
-      create: "CreateInternetGateway CreateTags AttachInternetGateway",
-      read: "DescribeInternetGateways",
+      create: ["CreateInternetGateway", "CreateTags", "AttachInternetGateway"],
+      read: ["DescribeInternetGateways"],
       update: TAGS,
-      delete: "DetachInternetGateway DeleteInternetGateway",
+      delete: ["DetachInternetGateway", "DeleteInternetGateway"],
     },
     ...assignId("igw", "internet-gateway"),
     // An internet gateway is attached after its creation, so after an interruption it may have no VPC to filter by.
@@ -151,10 +163,10 @@ const NETWORK: AwsTypes = {
   },
   "aws:ec2/eip:Eip": {
     calls: {
-      create: "AllocateAddress CreateTags",
-      read: "DescribeAddresses DescribeAddressesAttribute",
+      create: ["AllocateAddress", "CreateTags"],
+      read: ["DescribeAddresses", "DescribeAddressesAttribute"],
       update: TAGS,
-      delete: "DisassociateAddress ReleaseAddress",
+      delete: ["DisassociateAddress", "ReleaseAddress"],
     },
     ...assignId("eipalloc"),
     outputs: (_, id) => ({ allocationId: id, publicIp: "192.0.2.1" }),
@@ -163,10 +175,10 @@ const NETWORK: AwsTypes = {
   },
   "aws:ec2/natGateway:NatGateway": {
     calls: {
-      create: "CreateNatGateway CreateTags",
-      read: "DescribeNatGateways",
+      create: ["CreateNatGateway", "CreateTags"],
+      read: ["DescribeNatGateways"],
       update: TAGS,
-      delete: "DeleteNatGateway",
+      delete: ["DeleteNatGateway"],
     },
     ...assignId("nat"),
     lookup: {
@@ -180,16 +192,16 @@ const NETWORK: AwsTypes = {
   },
   "aws:ec2/routeTable:RouteTable": {
     calls: {
-      create: "CreateRouteTable CreateTags",
-      read: "DescribeRouteTables",
+      create: ["CreateRouteTable", "CreateTags"],
+      read: ["DescribeRouteTables"],
       update: TAGS,
-      delete: "DisassociateRouteTable DeleteRouteTable",
+      delete: ["DisassociateRouteTable", "DeleteRouteTable"],
     },
     ...assignId("rtb", "route-table"),
     lookup: findByFilters("describe-route-tables", "RouteTables", "RouteTableId", { ...IN_VPC, ...NAMED }),
   },
   "aws:ec2/defaultRouteTable:DefaultRouteTable": {
-    calls: { create: "CreateTags", read: "DescribeRouteTables", update: `DeleteRoute ${TAGS}` },
+    calls: { create: ["CreateTags"], read: ["DescribeRouteTables"], update: ["DeleteRoute", ...TAGS] },
     // `pulumi import` needs the ID of the VPC, not the ID of the route table.
     form: matchId("vpc"),
     mockId: ({ input }) => input("defaultRouteTableId"),
@@ -201,7 +213,12 @@ const NETWORK: AwsTypes = {
     },
   },
   "aws:ec2/route:Route": {
-    calls: { create: "CreateRoute", read: "DescribeRouteTables", update: "ReplaceRoute", delete: "DeleteRoute" },
+    calls: {
+      create: ["CreateRoute"],
+      read: ["DescribeRouteTables"],
+      update: ["ReplaceRoute"],
+      delete: ["DeleteRoute"],
+    },
     id: joinInputs("_", "routeTableId", "destinationCidrBlock"),
     mockId: ({ input }) => `r-${input("routeTableId")}${crc32(input("destinationCidrBlock"))}`,
     lookup: {
@@ -213,10 +230,10 @@ const NETWORK: AwsTypes = {
   },
   "aws:ec2/routeTableAssociation:RouteTableAssociation": {
     calls: {
-      create: "AssociateRouteTable",
-      read: "DescribeRouteTables",
-      update: "ReplaceRouteTableAssociation",
-      delete: "DisassociateRouteTable",
+      create: ["AssociateRouteTable"],
+      read: ["DescribeRouteTables"],
+      update: ["ReplaceRouteTableAssociation"],
+      delete: ["DisassociateRouteTable"],
     },
     id: joinInputs("/", "subnetId", "routeTableId"),
     mockId: mockIdWith("rtbassoc"),
@@ -228,19 +245,19 @@ const NETWORK: AwsTypes = {
   },
   "aws:ec2/networkAcl:NetworkAcl": {
     calls: {
-      create: "CreateNetworkAcl CreateTags ReplaceNetworkAclAssociation",
-      read: "DescribeNetworkAcls",
-      update: `ReplaceNetworkAclAssociation ${TAGS}`,
-      delete: "ReplaceNetworkAclAssociation DeleteNetworkAcl",
+      create: ["CreateNetworkAcl", "CreateTags", "ReplaceNetworkAclAssociation"],
+      read: ["DescribeNetworkAcls"],
+      update: ["ReplaceNetworkAclAssociation", ...TAGS],
+      delete: ["ReplaceNetworkAclAssociation", "DeleteNetworkAcl"],
     },
     ...assignId("acl", "network-acl"),
     lookup: findByFilters("describe-network-acls", "NetworkAcls", "NetworkAclId", { ...IN_VPC, ...NAMED }),
   },
   "aws:ec2/defaultNetworkAcl:DefaultNetworkAcl": {
     calls: {
-      create: "DeleteNetworkAclEntry CreateTags",
-      read: "DescribeNetworkAcls",
-      update: `DeleteNetworkAclEntry ${TAGS}`,
+      create: ["DeleteNetworkAclEntry", "CreateTags"],
+      read: ["DescribeNetworkAcls"],
+      update: ["DeleteNetworkAclEntry", ...TAGS],
     },
     id: ({ input }) => input("defaultNetworkAclId"),
     lookup: {
@@ -251,7 +268,7 @@ const NETWORK: AwsTypes = {
     },
   },
   "aws:ec2/networkAclRule:NetworkAclRule": {
-    calls: { create: "CreateNetworkAclEntry", read: "DescribeNetworkAcls", delete: "DeleteNetworkAclEntry" },
+    calls: { create: ["CreateNetworkAclEntry"], read: ["DescribeNetworkAcls"], delete: ["DeleteNetworkAclEntry"] },
     id: joinInputs(":", "networkAclId", "ruleNumber", "protocol", "egress"),
     mockId: ({ input }) =>
       `nacl-${crc32(["networkAclId", "ruleNumber", "egress", "protocol"].map((name) => `${input(name)}-`).join(""))}`,
@@ -271,10 +288,10 @@ const NETWORK: AwsTypes = {
   // creation.
   "aws:ec2/securityGroup:SecurityGroup": {
     calls: {
-      create: "CreateSecurityGroup CreateTags RevokeSecurityGroupEgress",
-      read: "DescribeSecurityGroups",
+      create: ["CreateSecurityGroup", "CreateTags", "RevokeSecurityGroupEgress"],
+      read: ["DescribeSecurityGroups"],
       update: TAGS,
-      delete: `DeleteSecurityGroup ${LEFT_INTERFACES}`,
+      delete: ["DeleteSecurityGroup", ...LEFT_INTERFACES],
     },
     ...assignId("sg", "security-group"),
     lookup: findByFilters("describe-security-groups", "SecurityGroups", "GroupId", {
@@ -284,9 +301,9 @@ const NETWORK: AwsTypes = {
   },
   "aws:ec2/defaultSecurityGroup:DefaultSecurityGroup": {
     calls: {
-      create: "CreateTags RevokeSecurityGroupIngress RevokeSecurityGroupEgress",
-      read: "DescribeSecurityGroups DescribeSecurityGroupRules",
-      update: `RevokeSecurityGroupIngress RevokeSecurityGroupEgress ${TAGS}`,
+      create: ["CreateTags", "RevokeSecurityGroupIngress", "RevokeSecurityGroupEgress"],
+      read: ["DescribeSecurityGroups", "DescribeSecurityGroupRules"],
+      update: ["RevokeSecurityGroupIngress", "RevokeSecurityGroupEgress", ...TAGS],
     },
     form: matchId("sg"),
     // The mock ID equals the `defaultSecurityGroupId` output of the mock VPC.
@@ -300,10 +317,17 @@ const NETWORK: AwsTypes = {
   "aws:vpc/securityGroupEgressRule:SecurityGroupEgressRule": describeSecurityGroupRule("Egress"),
   "aws:ec2/vpcEndpoint:VpcEndpoint": {
     calls: {
-      create: "CreateVpcEndpoint CreateTags route53:AssociateVPCWithHostedZone",
-      read: "DescribeVpcEndpoints DescribePrefixLists DescribeNetworkInterfaces DescribeSecurityGroups DescribeSubnets DescribeVpcs",
-      update: `ModifyVpcEndpoint ${TAGS}`,
-      delete: "DeleteVpcEndpoints",
+      create: ["CreateVpcEndpoint", "CreateTags", "route53:AssociateVPCWithHostedZone"],
+      read: [
+        "DescribeVpcEndpoints",
+        "DescribePrefixLists",
+        "DescribeNetworkInterfaces",
+        "DescribeSecurityGroups",
+        "DescribeSubnets",
+        "DescribeVpcs",
+      ],
+      update: ["ModifyVpcEndpoint", ...TAGS],
+      delete: ["DeleteVpcEndpoints"],
     },
     ...assignId("vpce"),
     outputs: ({ arn, input, hex }, id) => ({
@@ -322,10 +346,10 @@ const NETWORK: AwsTypes = {
   },
   "aws:ec2/flowLog:FlowLog": {
     calls: {
-      create: "CreateFlowLogs CreateTags iam:PassRole",
-      read: "DescribeFlowLogs",
+      create: ["CreateFlowLogs", "CreateTags", "iam:PassRole"],
+      read: ["DescribeFlowLogs"],
       update: TAGS,
-      delete: "DeleteFlowLogs",
+      delete: ["DeleteFlowLogs"],
     },
     ...assignId("fl", "vpc-flow-log"),
     lookup: {
@@ -335,7 +359,7 @@ const NETWORK: AwsTypes = {
     },
   },
   "aws:ec2/getPrefixList:getPrefixList": {
-    calls: { read: "DescribePrefixLists" },
+    calls: { read: ["DescribePrefixLists"] },
     answer: ({ name = "", prefixListId }) => ({
       id: String(prefixListId ?? `pl-${digest(String(name)).slice(0, 8)}`),
       name: String(name),
@@ -346,10 +370,22 @@ const NETWORK: AwsTypes = {
 const WAYS_IN: AwsTypes = {
   "aws:ec2transitgateway/vpcAttachment:VpcAttachment": {
     calls: {
-      create: `CreateTransitGatewayVpcAttachment CreateTags DescribeTransitGateways ${GATEWAY_ROUTES} iam:CreateServiceLinkedRole`,
-      read: "DescribeTags DescribeTransitGatewayVpcAttachments DescribeTransitGateways GetTransitGatewayRouteTableAssociations GetTransitGatewayRouteTablePropagations",
-      update: `ModifyTransitGatewayVpcAttachment ${GATEWAY_ROUTES} ${TAGS}`,
-      delete: "DeleteTransitGatewayVpcAttachment",
+      create: [
+        "CreateTransitGatewayVpcAttachment",
+        "CreateTags",
+        "DescribeTransitGateways",
+        ...GATEWAY_ROUTES,
+        "iam:CreateServiceLinkedRole",
+      ],
+      read: [
+        "DescribeTags",
+        "DescribeTransitGatewayVpcAttachments",
+        "DescribeTransitGateways",
+        "GetTransitGatewayRouteTableAssociations",
+        "GetTransitGatewayRouteTablePropagations",
+      ],
+      update: ["ModifyTransitGatewayVpcAttachment", ...GATEWAY_ROUTES, ...TAGS],
+      delete: ["DeleteTransitGatewayVpcAttachment"],
     },
     ...assignId("tgw-attach"),
     lookup: findByFilters(
@@ -366,10 +402,10 @@ const WAYS_IN: AwsTypes = {
   },
   "aws:ec2clientvpn/endpoint:Endpoint": {
     calls: {
-      create: "CreateClientVpnEndpoint CreateTags iam:CreateServiceLinkedRole",
-      read: "DescribeClientVpnEndpoints",
-      update: `ModifyClientVpnEndpoint ${TAGS}`,
-      delete: "DeleteClientVpnEndpoint",
+      create: ["CreateClientVpnEndpoint", "CreateTags", "iam:CreateServiceLinkedRole"],
+      read: ["DescribeClientVpnEndpoints"],
+      update: ["ModifyClientVpnEndpoint", ...TAGS],
+      delete: ["DeleteClientVpnEndpoint"],
     },
     ...assignId("cvpn-endpoint"),
     outputs: ({ arn, region }, id) => ({
@@ -385,9 +421,9 @@ const WAYS_IN: AwsTypes = {
   },
   "aws:ec2clientvpn/networkAssociation:NetworkAssociation": {
     calls: {
-      create: "AssociateClientVpnTargetNetwork",
-      read: "DescribeClientVpnTargetNetworks",
-      delete: "DisassociateClientVpnTargetNetwork",
+      create: ["AssociateClientVpnTargetNetwork"],
+      read: ["DescribeClientVpnTargetNetworks"],
+      delete: ["DisassociateClientVpnTargetNetwork"],
     },
     form: {
       form: new RegExp(`^cvpn-endpoint-${DIGITS},cvpn-assoc-${DIGITS}$`),
@@ -409,9 +445,9 @@ const WAYS_IN: AwsTypes = {
   },
   "aws:ec2clientvpn/authorizationRule:AuthorizationRule": {
     calls: {
-      create: "AuthorizeClientVpnIngress",
-      read: "DescribeClientVpnAuthorizationRules",
-      delete: "RevokeClientVpnIngress",
+      create: ["AuthorizeClientVpnIngress"],
+      read: ["DescribeClientVpnAuthorizationRules"],
+      delete: ["RevokeClientVpnIngress"],
     },
     id: ({ optional }) =>
       ["clientVpnEndpointId", "targetNetworkCidr", "accessGroupId"].flatMap((name) => optional(name) ?? []).join(","),
@@ -433,10 +469,10 @@ const WAYS_IN: AwsTypes = {
 const MACHINES: AwsTypes = {
   "aws:ec2/networkInterface:NetworkInterface": {
     calls: {
-      create: "CreateNetworkInterface CreateTags",
-      read: "DescribeNetworkInterfaces",
-      update: `ModifyNetworkInterfaceAttribute AssignPrivateIpAddresses UnassignPrivateIpAddresses ${TAGS}`,
-      delete: "DetachNetworkInterface DeleteNetworkInterface",
+      create: ["CreateNetworkInterface", "CreateTags"],
+      read: ["DescribeNetworkInterfaces"],
+      update: ["ModifyNetworkInterfaceAttribute", "AssignPrivateIpAddresses", "UnassignPrivateIpAddresses", ...TAGS],
+      delete: ["DetachNetworkInterface", "DeleteNetworkInterface"],
     },
     ...assignId("eni", "network-interface"),
     lookup: findByFilters("describe-network-interfaces", "NetworkInterfaces", "NetworkInterfaceId", {
@@ -446,10 +482,42 @@ const MACHINES: AwsTypes = {
   },
   "aws:ec2/instance:Instance": {
     calls: {
-      create: `RunInstances CreateTags MonitorInstances iam:PassRole iam:GetInstanceProfile ${VOLUME_KEY}`,
-      read: "DescribeInstances DescribeInstanceAttribute DescribeInstanceCreditSpecifications DescribeInstanceTypes DescribeImages DescribeSubnets DescribeTags DescribeVolumes DescribeVpcs",
-      update: `ModifyInstanceAttribute ModifyInstanceMetadataOptions MonitorInstances UnmonitorInstances StopInstances StartInstances ModifyVolume DescribeVolumesModifications DescribeIamInstanceProfileAssociations AssociateIamInstanceProfile DisassociateIamInstanceProfile ReplaceIamInstanceProfileAssociation iam:PassRole ${TAGS}`,
-      delete: "ModifyInstanceAttribute TerminateInstances",
+      create: [
+        "RunInstances",
+        "CreateTags",
+        "MonitorInstances",
+        "iam:PassRole",
+        "iam:GetInstanceProfile",
+        ...VOLUME_KEY,
+      ],
+      read: [
+        "DescribeInstances",
+        "DescribeInstanceAttribute",
+        "DescribeInstanceCreditSpecifications",
+        "DescribeInstanceTypes",
+        "DescribeImages",
+        "DescribeSubnets",
+        "DescribeTags",
+        "DescribeVolumes",
+        "DescribeVpcs",
+      ],
+      update: [
+        "ModifyInstanceAttribute",
+        "ModifyInstanceMetadataOptions",
+        "MonitorInstances",
+        "UnmonitorInstances",
+        "StopInstances",
+        "StartInstances",
+        "ModifyVolume",
+        "DescribeVolumesModifications",
+        "DescribeIamInstanceProfileAssociations",
+        "AssociateIamInstanceProfile",
+        "DisassociateIamInstanceProfile",
+        "ReplaceIamInstanceProfileAssociation",
+        "iam:PassRole",
+        ...TAGS,
+      ],
+      delete: ["ModifyInstanceAttribute", "TerminateInstances"],
     },
     ...assignId("i", "instance"),
     // The lookup filters by state, because a terminated instance keeps its name for about an hour.
@@ -464,10 +532,10 @@ const MACHINES: AwsTypes = {
   },
   "aws:ec2/launchTemplate:LaunchTemplate": {
     calls: {
-      create: "CreateLaunchTemplate CreateTags",
-      read: "DescribeLaunchTemplates DescribeLaunchTemplateVersions",
-      update: `CreateLaunchTemplateVersion ModifyLaunchTemplate ${TAGS}`,
-      delete: "DeleteLaunchTemplate",
+      create: ["CreateLaunchTemplate", "CreateTags"],
+      read: ["DescribeLaunchTemplates", "DescribeLaunchTemplateVersions"],
+      update: ["CreateLaunchTemplateVersion", "ModifyLaunchTemplate", ...TAGS],
+      delete: ["DeleteLaunchTemplate"],
     },
     ...assignId("lt"),
     outputs: ({ arn }, id) => ({ arn: arn("ec2", `launch-template/${id}`), latestVersion: 1, defaultVersion: 1 }),
@@ -476,7 +544,7 @@ const MACHINES: AwsTypes = {
     }),
   },
   "aws:ec2/getAmi:getAmi": {
-    calls: { read: "DescribeImages" },
+    calls: { read: ["DescribeImages"] },
     answer: (args) => {
       const id = `ami-${digest(JSON.stringify(args)).slice(0, 17)}`;
       return { id, imageId: id, rootDeviceName: "/dev/xvda" };
@@ -484,10 +552,17 @@ const MACHINES: AwsTypes = {
   },
   "aws:ec2/getInstance:getInstance": {
     calls: {
-      read: "DescribeInstances DescribeInstanceAttribute DescribeInstanceCreditSpecifications DescribeInstanceTypes DescribeTags DescribeVolumes",
+      read: [
+        "DescribeInstances",
+        "DescribeInstanceAttribute",
+        "DescribeInstanceCreditSpecifications",
+        "DescribeInstanceTypes",
+        "DescribeTags",
+        "DescribeVolumes",
+      ],
     },
   },
-  "aws:ec2/getInstances:getInstances": { calls: { read: "DescribeInstances" } },
+  "aws:ec2/getInstances:getInstances": { calls: { read: ["DescribeInstances"] } },
 };
 
 export const EC2: AwsService = { prefix: "ec2", types: { ...NETWORK, ...WAYS_IN, ...MACHINES }, grants: ec2Grants };

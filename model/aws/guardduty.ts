@@ -11,10 +11,10 @@ import { type AwsService, type AwsTypes, listCalls } from "./service";
 const TYPES: AwsTypes = {
   "aws:guardduty/detector:Detector": {
     calls: {
-      create: "CreateDetector TagResource iam:CreateServiceLinkedRole iam:GetRole",
-      read: "GetDetector",
-      update: "UpdateDetector TagResource UntagResource iam:GetRole",
-      delete: "DeleteDetector",
+      create: ["CreateDetector", "TagResource", "iam:CreateServiceLinkedRole", "iam:GetRole"],
+      read: ["GetDetector"],
+      update: ["UpdateDetector", "TagResource", "UntagResource", "iam:GetRole"],
+      delete: ["DeleteDetector"],
     },
     form: { form: /^[0-9a-f]{32}$/, example: "00b00fd5aecc0ab60a708659477e9617" },
     mockId: ({ hex }) => hex.slice(0, 32),
@@ -28,8 +28,8 @@ export const GUARDDUTY: AwsService = {
   prefix: "guardduty",
   types: TYPES,
   grants: (config) => [
-    grant("DetectorMake", "CreateDetector", "*", made(config)),
-    grant("DetectorTagMade", "TagResource", "*", limitToNew(config, [config.account.region])),
-    grant("Detector", listCalls(TYPES, "CreateDetector"), arn(config, "guardduty", "detector/*")),
+    grant("DetectorMake", ["CreateDetector"], "*", made(config)),
+    grant("DetectorTagMade", ["TagResource"], "*", limitToNew(config, [config.account.region])),
+    grant("Detector", listCalls(TYPES, ["CreateDetector"]), arn(config, "guardduty", "detector/*")),
   ],
 };

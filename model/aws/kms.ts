@@ -26,10 +26,17 @@ export const KEY_FEE: Fee = chargeMonthly("KMS keys", 1);
 const TYPES: AwsTypes = {
   "aws:kms/key:Key": {
     calls: {
-      create: "CreateKey TagResource PutKeyPolicy EnableKeyRotation",
-      read: "DescribeKey GetKeyPolicy GetKeyRotationStatus ListResourceTags",
-      update: "UpdateKeyDescription PutKeyPolicy EnableKey EnableKeyRotation TagResource UntagResource",
-      delete: "ScheduleKeyDeletion DescribeKey",
+      create: ["CreateKey", "TagResource", "PutKeyPolicy", "EnableKeyRotation"],
+      read: ["DescribeKey", "GetKeyPolicy", "GetKeyRotationStatus", "ListResourceTags"],
+      update: [
+        "UpdateKeyDescription",
+        "PutKeyPolicy",
+        "EnableKey",
+        "EnableKeyRotation",
+        "TagResource",
+        "UntagResource",
+      ],
+      delete: ["ScheduleKeyDeletion", "DescribeKey"],
     },
     // A key's ID is a UUID, or has the prefix "mrk-" for a multi-Region key.
     form: { form: new RegExp(`^(?:${UUID}|mrk-[0-9a-f]{32})$`), example: EXAMPLE_UUID },
@@ -48,12 +55,12 @@ const TYPES: AwsTypes = {
     price: () => [KEY_FEE],
   },
   "aws:kms/alias:Alias": {
-    calls: { create: "CreateAlias", read: "ListAliases", update: "UpdateAlias", delete: "DeleteAlias" },
+    calls: { create: ["CreateAlias"], read: ["ListAliases"], update: ["UpdateAlias"], delete: ["DeleteAlias"] },
     id: ({ name }) => name("name", "alias/recorded"),
     outputs: outputArn("kms", ""),
     lookup: findByName("kms list-aliases", "Aliases", "AliasName"),
   },
-  "aws:kms/getPublicKey:getPublicKey": { calls: { read: "GetPublicKey" }, answer: mockPublicKey },
+  "aws:kms/getPublicKey:getPublicKey": { calls: { read: ["GetPublicKey"] }, answer: mockPublicKey },
 };
 
 /**
@@ -90,20 +97,34 @@ function keyGrants(config: StackConfig): readonly Grant[] {
     ...arnsIn(config, config.account.backupRegions, "kms", keyAlias(config, "volumes")),
   ];
   return [
-    grant("KeyMake", "CreateKey", "*", {
+    grant("KeyMake", ["CreateKey"], "*", {
       StringEquals: { ...made(config)["StringEquals"], ...calledIn(regions)["StringEquals"] },
     }),
-    grant("KeyTagMade", "TagResource", "*", limitToNew(config, regions)),
+    grant("KeyTagMade", ["TagResource"], "*", limitToNew(config, regions)),
     grant(
       "KeyOwn",
-      "CreateAlias DeleteAlias DescribeKey EnableKey EnableKeyRotation GetKeyPolicy GetKeyRotationStatus GetPublicKey ListResourceTags PutKeyPolicy ScheduleKeyDeletion UpdateAlias UpdateKeyDescription",
+      [
+        "CreateAlias",
+        "DeleteAlias",
+        "DescribeKey",
+        "EnableKey",
+        "EnableKeyRotation",
+        "GetKeyPolicy",
+        "GetKeyRotationStatus",
+        "GetPublicKey",
+        "ListResourceTags",
+        "PutKeyPolicy",
+        "ScheduleKeyDeletion",
+        "UpdateAlias",
+        "UpdateKeyDescription",
+      ],
       keys,
       own(config),
     ),
-    grant("KeyTagOwn", "TagResource", keys, staysOwn(config)),
-    grant("KeyUntag", "UntagResource", keys, keepsTag(own(config))),
-    grant("KeyAliases", "CreateAlias DeleteAlias UpdateAlias", aliases),
-    grant("KeyReads", "ListAliases", "*", calledIn(regions)),
+    grant("KeyTagOwn", ["TagResource"], keys, staysOwn(config)),
+    grant("KeyUntag", ["UntagResource"], keys, keepsTag(own(config))),
+    grant("KeyAliases", ["CreateAlias", "DeleteAlias", "UpdateAlias"], aliases),
+    grant("KeyReads", ["ListAliases"], "*", calledIn(regions)),
   ];
 }
 
@@ -117,15 +138,15 @@ function keyUseGrants(config: StackConfig): readonly Grant[] {
   return [
     grant(
       "VolumeKey",
-      "Decrypt DescribeKey GenerateDataKeyWithoutPlaintext ReEncryptFrom ReEncryptTo",
+      ["Decrypt", "DescribeKey", "GenerateDataKeyWithoutPlaintext", "ReEncryptFrom", "ReEncryptTo"],
       keys,
       through("ec2"),
     ),
-    grant("VolumeKeyGrants", "CreateGrant", keys, {
+    grant("VolumeKeyGrants", ["CreateGrant"], keys, {
       ...through("ec2"),
       Bool: { "kms:GrantIsForAWSResource": "true" },
     }),
-    grant("SecretKeys", "Decrypt GenerateDataKey", keys, through("secretsmanager")),
-    grant("VariableKeys", "CreateGrant Decrypt Encrypt", keys, through("lambda")),
+    grant("SecretKeys", ["Decrypt", "GenerateDataKey"], keys, through("secretsmanager")),
+    grant("VariableKeys", ["CreateGrant", "Decrypt", "Encrypt"], keys, through("lambda")),
   ];
 }

@@ -15,16 +15,32 @@ const HEX = "[0-9a-f]{16}";
  * The EC2 reads that Elastic Load Balancing performs with the caller's permissions. The source is the managed policy
  * ElasticLoadBalancingFullAccess.
  */
-const BALANCER_LOOKUPS =
-  "ec2:DescribeAccountAttributes ec2:DescribeAddresses ec2:DescribeAvailabilityZones ec2:DescribeInternetGateways ec2:DescribeSecurityGroups ec2:DescribeSubnets ec2:DescribeVpcPeeringConnections ec2:DescribeVpcs ec2:GetSecurityGroupsForVpc";
+const BALANCER_LOOKUPS = [
+  "ec2:DescribeAccountAttributes",
+  "ec2:DescribeAddresses",
+  "ec2:DescribeAvailabilityZones",
+  "ec2:DescribeInternetGateways",
+  "ec2:DescribeSecurityGroups",
+  "ec2:DescribeSubnets",
+  "ec2:DescribeVpcPeeringConnections",
+  "ec2:DescribeVpcs",
+  "ec2:GetSecurityGroupsForVpc",
+];
 
 const TYPES: AwsTypes = {
   "aws:lb/loadBalancer:LoadBalancer": {
     calls: {
-      create: `CreateLoadBalancer AddTags ModifyLoadBalancerAttributes SetSecurityGroups iam:CreateServiceLinkedRole ${BALANCER_LOOKUPS}`,
-      read: "DescribeLoadBalancers DescribeLoadBalancerAttributes DescribeCapacityReservation DescribeTags",
-      update: "ModifyLoadBalancerAttributes SetSecurityGroups SetSubnets AddTags RemoveTags",
-      delete: "ModifyLoadBalancerAttributes DeleteLoadBalancer ec2:DescribeNetworkInterfaces",
+      create: [
+        "CreateLoadBalancer",
+        "AddTags",
+        "ModifyLoadBalancerAttributes",
+        "SetSecurityGroups",
+        "iam:CreateServiceLinkedRole",
+        ...BALANCER_LOOKUPS,
+      ],
+      read: ["DescribeLoadBalancers", "DescribeLoadBalancerAttributes", "DescribeCapacityReservation", "DescribeTags"],
+      update: ["ModifyLoadBalancerAttributes", "SetSecurityGroups", "SetSubnets", "AddTags", "RemoveTags"],
+      delete: ["ModifyLoadBalancerAttributes", "DeleteLoadBalancer", "ec2:DescribeNetworkInterfaces"],
     },
     form: matchArn(SERVICE, `loadbalancer/(?:net|app)/[\\w-]+/${HEX}`, "loadbalancer/net/NAME/0123456789abcdef"),
     mockId: ({ arn, input, hex }) => arn(SERVICE, `loadbalancer/net/${input("name", "recorded")}/${hex.slice(0, 16)}`),
@@ -42,10 +58,10 @@ const TYPES: AwsTypes = {
   },
   "aws:lb/targetGroup:TargetGroup": {
     calls: {
-      create: "CreateTargetGroup AddTags ModifyTargetGroupAttributes ec2:DescribeVpcs",
-      read: "DescribeTargetGroups DescribeTargetGroupAttributes DescribeTags",
-      update: "ModifyTargetGroup ModifyTargetGroupAttributes AddTags RemoveTags",
-      delete: "DeleteTargetGroup",
+      create: ["CreateTargetGroup", "AddTags", "ModifyTargetGroupAttributes", "ec2:DescribeVpcs"],
+      read: ["DescribeTargetGroups", "DescribeTargetGroupAttributes", "DescribeTags"],
+      update: ["ModifyTargetGroup", "ModifyTargetGroupAttributes", "AddTags", "RemoveTags"],
+      delete: ["DeleteTargetGroup"],
     },
     form: matchArn(SERVICE, `targetgroup/[\\w-]+/${HEX}`, "targetgroup/NAME/0123456789abcdef"),
     mockId: ({ arn, input, hex }) => arn(SERVICE, `targetgroup/${input("name", "recorded")}/${hex.slice(0, 16)}`),
@@ -53,7 +69,7 @@ const TYPES: AwsTypes = {
     lookup: findByName("elbv2 describe-target-groups", "TargetGroups", "TargetGroupName", "TargetGroupArn"),
   },
   "aws:lb/targetGroupAttachment:TargetGroupAttachment": {
-    calls: { create: "RegisterTargets", read: "DescribeTargetHealth", delete: "DeregisterTargets" },
+    calls: { create: ["RegisterTargets"], read: ["DescribeTargetHealth"], delete: ["DeregisterTargets"] },
     id: joinInputs(",", "targetGroupArn", "targetId", "port"),
     mockId: ({ input, hex }) => `${input("targetGroupArn")}-${hex.slice(0, 26)}`,
     lookup: {
@@ -70,10 +86,10 @@ const TYPES: AwsTypes = {
   },
   "aws:lb/listener:Listener": {
     calls: {
-      create: "CreateListener AddTags",
-      read: "DescribeListeners DescribeListenerAttributes DescribeTags",
-      update: "ModifyListener ModifyListenerAttributes AddTags RemoveTags",
-      delete: "DeleteListener",
+      create: ["CreateListener", "AddTags"],
+      read: ["DescribeListeners", "DescribeListenerAttributes", "DescribeTags"],
+      update: ["ModifyListener", "ModifyListenerAttributes", "AddTags", "RemoveTags"],
+      delete: ["DeleteListener"],
     },
     form: matchArn(
       SERVICE,
@@ -100,14 +116,14 @@ function balancerGrants(config: StackConfig): readonly Grant[] {
   const [balancers, targets] = [elb("loadbalancer/net"), elb("targetgroup")];
   const all = [balancers, targets, elb("listener/net")];
   const reads = listDescribeCalls(TYPES);
-  const creations = "CreateLoadBalancer CreateTargetGroup";
-  const whileCreating = { "elasticloadbalancing:CreateAction": [...creations.split(" "), "CreateListener"] };
+  const creations = ["CreateLoadBalancer", "CreateTargetGroup"];
+  const whileCreating = { "elasticloadbalancing:CreateAction": [...creations, "CreateListener"] };
   return [
     grant("BalancerReads", reads, "*", calledIn([config.account.region])),
     grant("BalancerMake", creations, [balancers, targets], made(config)),
-    grant("BalancerTagMade", "AddTags", all, made(config, whileCreating)),
-    grant("BalancerOwn", listCalls(TYPES, `${reads} ${creations} AddTags RemoveTags`), all, own(config)),
-    grant("BalancerTagOwn", "AddTags", all, staysOwn(config)),
-    grant("BalancerUntag", "RemoveTags", all, keepsTag(own(config))),
+    grant("BalancerTagMade", ["AddTags"], all, made(config, whileCreating)),
+    grant("BalancerOwn", listCalls(TYPES, [...reads, ...creations, "AddTags", "RemoveTags"]), all, own(config)),
+    grant("BalancerTagOwn", ["AddTags"], all, staysOwn(config)),
+    grant("BalancerUntag", ["RemoveTags"], all, keepsTag(own(config))),
   ];
 }

@@ -16,18 +16,40 @@ import { type AwsService, type AwsType, type AwsTypes, countItems, listCalls } f
  * The actions that reading a bucket needs. The provider reads all settings of a bucket, whichever resource manages
  * them.
  */
-const BUCKET_READS =
-  "ListBucket GetBucketLocation GetBucketAcl GetBucketCORS GetBucketLogging GetBucketObjectLockConfiguration GetBucketPolicy GetBucketRequestPayment GetBucketTagging GetBucketVersioning GetBucketWebsite GetAccelerateConfiguration GetEncryptionConfiguration GetLifecycleConfiguration GetReplicationConfiguration ListTagsForResource";
+const BUCKET_READS = [
+  "ListBucket",
+  "GetBucketLocation",
+  "GetBucketAcl",
+  "GetBucketCORS",
+  "GetBucketLogging",
+  "GetBucketObjectLockConfiguration",
+  "GetBucketPolicy",
+  "GetBucketRequestPayment",
+  "GetBucketTagging",
+  "GetBucketVersioning",
+  "GetBucketWebsite",
+  "GetAccelerateConfiguration",
+  "GetEncryptionConfiguration",
+  "GetLifecycleConfiguration",
+  "GetReplicationConfiguration",
+  "ListTagsForResource",
+];
 /**
  * The actions with which `forceDestroy` empties a bucket before deleting it. Only disposable environments use
  * `forceDestroy`, and only their deploy role may empty buckets.
  */
-const EMPTYING = "BypassGovernanceRetention DeleteObject DeleteObjectVersion GetObjectLegalHold PutObjectLegalHold";
+const EMPTYING = [
+  "BypassGovernanceRetention",
+  "DeleteObject",
+  "DeleteObjectVersion",
+  "GetObjectLegalHold",
+  "PutObjectLegalHold",
+];
 /**
  * The actions for tagging a bucket. Version 6 of the provider sends the tags with the bucket, and falls back to the
  * older calls if S3 rejects that.
  */
-const BUCKET_TAGS = "TagResource UntagResource PutBucketTagging";
+const BUCKET_TAGS = ["TagResource", "UntagResource", "PutBucketTagging"];
 
 const FROM_THE_START = "every bucket has one from the start, with AWS' values: the next run changes them";
 
@@ -37,7 +59,7 @@ const FROM_THE_START = "every bucket has one from the start, with AWS' values: t
  */
 function describeSetting(setting: string, operation: string, part: string, note?: string): AwsType {
   return {
-    calls: { create: `Put${setting}`, read: `Get${setting}`, update: `Put${setting}`, delete: `Put${setting}` },
+    calls: { create: [`Put${setting}`], read: [`Get${setting}`], update: [`Put${setting}`], delete: [`Put${setting}`] },
     id: ({ input }) => input("bucket"),
     lookup: {
       identity: ["bucket"],
@@ -50,10 +72,10 @@ function describeSetting(setting: string, operation: string, part: string, note?
 
 const OBJECT: AwsType = {
   calls: {
-    create: "PutObject",
-    read: "GetObject GetObjectTagging",
-    update: "PutObject",
-    delete: "DeleteObject DeleteObjectVersion ListBucketVersions",
+    create: ["PutObject"],
+    read: ["GetObject", "GetObjectTagging"],
+    update: ["PutObject"],
+    delete: ["DeleteObject", "DeleteObjectVersion", "ListBucketVersions"],
   },
   id: joinInputs("/", "bucket", "key"),
   lookup: {
@@ -66,10 +88,10 @@ const OBJECT: AwsType = {
 const BUCKET_TYPES: AwsTypes = {
   "aws:s3/bucket:Bucket": {
     calls: {
-      create: `CreateBucket PutBucketObjectLockConfiguration PutBucketVersioning ${BUCKET_TAGS}`,
+      create: ["CreateBucket", "PutBucketObjectLockConfiguration", "PutBucketVersioning", ...BUCKET_TAGS],
       read: BUCKET_READS,
       update: BUCKET_TAGS,
-      delete: `DeleteBucket ListBucket ListBucketVersions ${EMPTYING}`,
+      delete: ["DeleteBucket", "ListBucket", "ListBucketVersions", ...EMPTYING],
     },
     id: ({ name }) => name("bucket"),
     outputs: ({ arn, region }, id) => ({
@@ -96,10 +118,10 @@ const BUCKET_TYPES: AwsTypes = {
   "aws:s3/bucketPolicy:BucketPolicy": {
     ...describeSetting("BucketPolicy", "get-bucket-policy", "Policy"),
     calls: {
-      create: "PutBucketPolicy",
-      read: "GetBucketPolicy",
-      update: "PutBucketPolicy",
-      delete: "DeleteBucketPolicy",
+      create: ["PutBucketPolicy"],
+      read: ["GetBucketPolicy"],
+      update: ["PutBucketPolicy"],
+      delete: ["DeleteBucketPolicy"],
     },
   },
   "aws:s3/bucketServerSideEncryptionConfiguration:BucketServerSideEncryptionConfiguration": {
@@ -121,10 +143,10 @@ const BUCKET_TYPES: AwsTypes = {
   "aws:s3/bucketReplicationConfig:BucketReplicationConfig": {
     ...describeSetting("ReplicationConfiguration", "get-bucket-replication", "ReplicationConfiguration"),
     calls: {
-      create: "PutReplicationConfiguration iam:PassRole",
-      read: "GetReplicationConfiguration",
-      update: "PutReplicationConfiguration iam:PassRole",
-      delete: "PutReplicationConfiguration",
+      create: ["PutReplicationConfiguration", "iam:PassRole"],
+      read: ["GetReplicationConfiguration"],
+      update: ["PutReplicationConfiguration", "iam:PassRole"],
+      delete: ["PutReplicationConfiguration"],
     },
     // Each replication rule publishes four metrics, at 0.30 USD a month each.
     price: ({ rules }) => [chargeMonthly("S3 replication metrics", 1.2, countItems(rules))],
@@ -152,12 +174,12 @@ function bucketGrants(config: StackConfig): readonly Grant[] {
   ].map((name) => bucketArn(config, name));
   const issuer = bucketArn(config, bucketName(config, "issuer"));
   const always = [
-    grant("Buckets", listCalls(BUCKET_TYPES, `ListBucketVersions ${EMPTYING}`), buckets),
+    grant("Buckets", listCalls(BUCKET_TYPES, ["ListBucketVersions", ...EMPTYING]), buckets),
     // The role lists the issuer bucket's versions, because deleting a file means deleting each of its versions.
-    grant("IssuerVersions", "ListBucketVersions", issuer),
-    grant("IssuerFiles", listCalls([OBJECT], "ListBucketVersions"), `${issuer}/*`),
+    grant("IssuerVersions", ["ListBucketVersions"], issuer),
+    grant("IssuerFiles", listCalls([OBJECT], ["ListBucketVersions"]), `${issuer}/*`),
   ];
   if (!config.protection.disposable) return always;
   const objects = buckets.map((bucket) => `${bucket}/*`);
-  return [...always, grant("EmptyBuckets", "ListBucketVersions", buckets), grant("EmptyObjects", EMPTYING, objects)];
+  return [...always, grant("EmptyBuckets", ["ListBucketVersions"], buckets), grant("EmptyObjects", EMPTYING, objects)];
 }

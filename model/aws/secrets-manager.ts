@@ -19,10 +19,10 @@ const TYPES: AwsTypes = {
   // The provider completes a secret's name with a timestamp. The suffix of the mock name has the same length.
   "aws:secretsmanager/secret:Secret": {
     calls: {
-      create: "CreateSecret TagResource",
-      read: "DescribeSecret GetResourcePolicy",
-      update: "UpdateSecret TagResource UntagResource kms:Decrypt kms:GenerateDataKey",
-      delete: "DeleteSecret",
+      create: ["CreateSecret", "TagResource"],
+      read: ["DescribeSecret", "GetResourcePolicy"],
+      update: ["UpdateSecret", "TagResource", "UntagResource", "kms:Decrypt", "kms:GenerateDataKey"],
+      delete: ["DeleteSecret"],
     },
     form: matchArn("secretsmanager", SECRET, "secret:NAME-AbCdEf"),
     mockId: ({ arn, input, hex }) =>
@@ -38,10 +38,10 @@ const TYPES: AwsTypes = {
   },
   "aws:secretsmanager/secretPolicy:SecretPolicy": {
     calls: {
-      create: "PutResourcePolicy",
-      read: "GetResourcePolicy",
-      update: "PutResourcePolicy",
-      delete: "DeleteResourcePolicy",
+      create: ["PutResourcePolicy"],
+      read: ["GetResourcePolicy"],
+      update: ["PutResourcePolicy"],
+      delete: ["DeleteResourcePolicy"],
     },
     id: ({ input }) => input("secretArn"),
     lookup: {
@@ -52,10 +52,10 @@ const TYPES: AwsTypes = {
   },
   "aws:secretsmanager/secretVersion:SecretVersion": {
     calls: {
-      create: "PutSecretValue kms:Decrypt kms:GenerateDataKey",
-      read: "GetSecretValue kms:Decrypt",
-      update: "PutSecretValue UpdateSecretVersionStage kms:Decrypt kms:GenerateDataKey",
-      delete: "UpdateSecretVersionStage",
+      create: ["PutSecretValue", "kms:Decrypt", "kms:GenerateDataKey"],
+      read: ["GetSecretValue", "kms:Decrypt"],
+      update: ["PutSecretValue", "UpdateSecretVersionStage", "kms:Decrypt", "kms:GenerateDataKey"],
+      delete: ["UpdateSecretVersionStage"],
     },
     form: matchArn("secretsmanager", `${SECRET}\\|[\\w-]{32,64}`, `secret:NAME-AbCdEf|${EXAMPLE_UUID}`),
     mockId: (one) => `${one.input("secretId")}|${mockUuid(one)}`,

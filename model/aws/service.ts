@@ -57,7 +57,7 @@ export interface AwsType {
  * test:providers` evaluates the provider's real requests. The actions in test/golden/unrecorded-actions.txt come only
  * from the provider's source and AWS' documentation.
  */
-export type Calls = Readonly<Partial<Record<"create" | "read" | "update" | "delete", string>>>;
+export type Calls = Readonly<Partial<Record<"create" | "read" | "update" | "delete", readonly string[]>>>;
 
 export type Inputs = Readonly<Record<string, unknown>>;
 export type Outputs = Readonly<Record<string, string | number>>;
@@ -127,14 +127,14 @@ export function locateResource(ownRegion: string, ownAccount: string): Pick<Reso
  * Lists the IAM actions that the resource types need from their own service, without duplicates. `except` names the
  * actions to leave out because other statements allow them.
  */
-export function listCalls(types: AwsTypes | readonly AwsType[], except = ""): string {
-  const words = Object.values(types).flatMap(({ calls }) => Object.values(calls).flatMap((one) => one.split(" ")));
-  return [...new Set(words)].filter((word) => !word.includes(":") && !except.split(" ").includes(word)).join(" ");
+export function listCalls(types: AwsTypes | readonly AwsType[], except: readonly string[] = []): readonly string[] {
+  const actions = Object.values(types).flatMap(({ calls }) => Object.values(calls).flat());
+  return [...new Set(actions)].filter((action) => !action.includes(":") && !except.includes(action));
 }
 
 /** Lists the `Describe...` actions of the resource types, for services that can't limit those actions to a resource. */
-export function listDescribeCalls(types: AwsTypes): string {
-  return (listCalls(types).match(/\bDescribe\w+/g) ?? []).join(" ");
+export function listDescribeCalls(types: AwsTypes): readonly string[] {
+  return listCalls(types).filter((action) => action.startsWith("Describe"));
 }
 
 /** Returns the inputs of the nested block at `path`, or an empty object if the block isn't set. */

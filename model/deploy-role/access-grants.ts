@@ -16,14 +16,14 @@ export function accessGrants(config: StackConfig): readonly Grant[] {
   return [
     // Secrets must be listed because the secrets bundle's name ends with a suffix that AWS chooses. The call returns
     // names, not values.
-    access("SecretNames", "secretsmanager", "ListSecrets", "*", calledIn([config.account.region])),
+    access("SecretNames", "secretsmanager", ["ListSecrets"], "*", calledIn([config.account.region])),
     // Lambda's concurrency limit shows whether the account is new, which explains some failures of `up`.
-    access("AccountLimits", "lambda", "GetAccountSettings", "*", calledIn([config.account.region])),
+    access("AccountLimits", "lambda", ["GetAccountSettings"], "*", calledIn([config.account.region])),
     ...firstContactGrants(config),
     access(
       "Talosconfigs",
       "sts",
-      "AssumeRole",
+      ["AssumeRole"],
       TALOS_ROLE_NAMES.map((name) => roleArnOf(config, `talos-${name}`)),
     ),
     // The `verify` and `diagnose` commands check that log lines arrive in these log groups, and alarms and runbooks
@@ -31,7 +31,7 @@ export function accessGrants(config: StackConfig): readonly Grant[] {
     access(
       "AuditLog",
       "logs",
-      "FilterLogEvents",
+      ["FilterLogEvents"],
       ["kubernetes-audit", "nodes", "gateway", "alert-", ...FUNCTIONS].map((prefix) =>
         arn(config, "logs", `log-group:${pathName(config, prefix)}*`),
       ),
@@ -46,7 +46,7 @@ function grantRevocationList(config: StackConfig): Grant {
   return granting("incidents")(
     "VpnRevocations",
     "ec2",
-    "ExportClientVpnClientCertificateRevocationList ImportClientVpnClientCertificateRevocationList",
+    ["ExportClientVpnClientCertificateRevocationList", "ImportClientVpnClientCertificateRevocationList"],
     arn(config, "ec2", "client-vpn-endpoint/*"),
     own(config),
   );
@@ -58,10 +58,10 @@ function grantRevocationList(config: StackConfig): Grant {
  */
 function diagnosisGrants(config: StackConfig): readonly Grant[] {
   return [
-    access("Consoles", "ec2", "GetConsoleOutput", arn(config, "ec2", "instance/*"), own(config)),
-    access("Events", "cloudtrail", "LookupEvents", "*", calledIn(listEventRegions(config))),
-    access("Metrics", "cloudwatch", "GetMetricStatistics", "*", calledIn([config.account.region])),
-    access("Subscribers", "sns", "ListSubscriptionsByTopic", topicArn(config)),
+    access("Consoles", "ec2", ["GetConsoleOutput"], arn(config, "ec2", "instance/*"), own(config)),
+    access("Events", "cloudtrail", ["LookupEvents"], "*", calledIn(listEventRegions(config))),
+    access("Metrics", "cloudwatch", ["GetMetricStatistics"], "*", calledIn([config.account.region])),
+    access("Subscribers", "sns", ["ListSubscriptionsByTopic"], topicArn(config)),
   ];
 }
 
@@ -73,12 +73,12 @@ function diagnosisGrants(config: StackConfig): readonly Grant[] {
 function firstContactGrants(config: StackConfig): readonly Grant[] {
   const records = `${bucketArn(config, bucketName(config, "backups"))}/${CLUSTER_MARKERS}*`;
   return [
-    access("RecordRead", "s3", "GetObject", records),
-    access("RecordOnce", "s3", "PutObject", records, { Null: { "s3:if-none-match": "false" } }),
+    access("RecordRead", "s3", ["GetObject"], records),
+    access("RecordOnce", "s3", ["PutObject"], records, { Null: { "s3:if-none-match": "false" } }),
     access(
       "RecordKey",
       "kms",
-      "Decrypt GenerateDataKey",
+      ["Decrypt", "GenerateDataKey"],
       arn(config, "kms", "key/*"),
       own(config, { "kms:ViaService": viaService(config, "s3") }),
     ),
@@ -89,8 +89,8 @@ function firstContactGrants(config: StackConfig): readonly Grant[] {
 export function tunnelGrants(config: StackConfig): readonly Grant[] {
   const sessions = arn(config, "ssm", "session/*");
   return [
-    access("Tunnels", "ssm", "StartSession", arn(config, "ssm", `document/${physicalName(config, "tunnel")}`)),
-    access("TunnelBastion", "ssm", "StartSession", arn(config, "ec2", "instance/*"), {
+    access("Tunnels", "ssm", ["StartSession"], arn(config, "ssm", `document/${physicalName(config, "tunnel")}`)),
+    access("TunnelBastion", "ssm", ["StartSession"], arn(config, "ec2", "instance/*"), {
       StringEquals: {
         [`ssm:resourceTag/${ENVIRONMENT_TAG}`]: config.environment,
         "ssm:resourceTag/palisade:role": "bastion",
@@ -101,8 +101,8 @@ export function tunnelGrants(config: StackConfig): readonly Grant[] {
     }),
     // The Session Manager plugin has signed this call since release 1.2.764. It also sends the session's own token,
     // which only StartSession returns.
-    access("TunnelData", "ssmmessages", "OpenDataChannel", sessions),
-    access("OwnSessions", "ssm", "ResumeSession TerminateSession", sessions, {
+    access("TunnelData", "ssmmessages", ["OpenDataChannel"], sessions),
+    access("OwnSessions", "ssm", ["ResumeSession", "TerminateSession"], sessions, {
       // biome-ignore lint/suspicious/noTemplateCurlyInString: a variable of IAM.
       StringEquals: { "ssm:resourceTag/aws:ssmmessages:session-id": "${aws:userid}" },
     }),

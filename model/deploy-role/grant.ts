@@ -37,8 +37,8 @@ export interface Grant {
 export const ENVIRONMENT_TAG = "palisade:environment";
 
 /** Adds a service's prefix to the names of its IAM actions. */
-export function actions(service: string, words: string): readonly string[] {
-  return words.split(" ").map((word) => `${service}:${word}`);
+export function actions(service: string, actionNames: readonly string[]): readonly string[] {
+  return actionNames.map((name) => `${service}:${name}`);
 }
 
 /**
@@ -49,13 +49,13 @@ export function granting(subject: Subject) {
   return (
     sid: string,
     service: string,
-    words: string,
+    actionNames: readonly string[],
     resources: Grant["resources"],
     condition?: ConditionBlock,
   ): Grant => ({
     subject,
     sid,
-    actions: actions(service, words),
+    actions: actions(service, actionNames),
     resources,
     ...defined({ condition }),
   });
@@ -66,8 +66,12 @@ export function granting(subject: Subject) {
  * policies, so each service uses a policy that has room.
  */
 export function grantCalls(subject: Subject, service: string) {
-  return (sid: string, words: string, resources: Grant["resources"], condition?: ConditionBlock): Grant =>
-    granting(subject)(sid, service, words, resources, condition);
+  return (
+    sid: string,
+    actionNames: readonly string[],
+    resources: Grant["resources"],
+    condition?: ConditionBlock,
+  ): Grant => granting(subject)(sid, service, actionNames, resources, condition);
 }
 
 /**

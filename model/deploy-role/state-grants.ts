@@ -25,8 +25,21 @@ export interface StateBackend {
 const FOLDER = ".pulumi";
 
 /** The actions that administer a KMS key. The list has no action that encrypts or decrypts. */
-const KEY_CHANGES =
-  "CreateAlias CreateGrant DeleteAlias DisableKey DisableKeyRotation EnableKey EnableKeyRotation PutKeyPolicy ScheduleKeyDeletion TagResource UntagResource UpdateAlias UpdateKeyDescription";
+const KEY_CHANGES = [
+  "CreateAlias",
+  "CreateGrant",
+  "DeleteAlias",
+  "DisableKey",
+  "DisableKeyRotation",
+  "EnableKey",
+  "EnableKeyRotation",
+  "PutKeyPolicy",
+  "ScheduleKeyDeletion",
+  "TagResource",
+  "UntagResource",
+  "UpdateAlias",
+  "UpdateKeyDescription",
+];
 
 /** Builds the deploy role's statements for the stack's files in the state bucket, and for the state's KMS keys. */
 export function stateGrants(config: StackConfig, backend: StateBackend): readonly Grant[] {
@@ -37,16 +50,16 @@ export function stateGrants(config: StackConfig, backend: StateBackend): readonl
   return [
     // Listing is also allowed without a prefix. S3 reports a missing object as missing, instead of forbidden, only if
     // the caller has s3:ListBucket, and S3 checks that permission without a prefix.
-    state("StateList", "s3", "ListBucket", bucket, {
+    state("StateList", "s3", ["ListBucket"], bucket, {
       StringLikeIfExists: { "s3:prefix": [FOLDER, `${FOLDER}/*`] },
     }),
     // The role may only read meta.yaml. Pulumi would create the file if it were missing, and a wrong file would stop
     // every environment in the bucket.
-    state("StateLayout", "s3", "GetObject", `${bucket}/${FOLDER}/meta.yaml`),
+    state("StateLayout", "s3", ["GetObject"], `${bucket}/${FOLDER}/meta.yaml`),
     state(
       "State",
       "s3",
-      "DeleteObject GetObject PutObject",
+      ["DeleteObject", "GetObject", "PutObject"],
       [
         `stacks/${stack}.json*`,
         `stacks/${stack}.pulumi-tags`,
@@ -55,10 +68,10 @@ export function stateGrants(config: StackConfig, backend: StateBackend): readonl
         `locks/organization/${stack}/*`,
       ].map((path) => `${bucket}/${FOLDER}/${path}`),
     ),
-    state("StateKey", "kms", "Decrypt GenerateDataKey", backend.stateKeyArn, {
+    state("StateKey", "kms", ["Decrypt", "GenerateDataKey"], backend.stateKeyArn, {
       StringEquals: { "kms:ViaService": `s3.${region}.amazonaws.com` },
     }),
-    state("ConfigKey", "kms", "Decrypt Encrypt", backend.configKeyArn, {
+    state("ConfigKey", "kms", ["Decrypt", "Encrypt"], backend.configKeyArn, {
       StringEquals: { "kms:EncryptionContext:stack": config.environment },
     }),
     // Changes to the state's keys are denied whatever tags they get, because losing a key means losing the state, or

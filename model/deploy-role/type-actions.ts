@@ -7,8 +7,7 @@ export type TypeActions = Readonly<Record<Operation, readonly string[]>>;
 export const OPERATIONS = ["create", "read", "update", "delete"] as const;
 export type Operation = (typeof OPERATIONS)[number];
 
-function actionsOf(service: string, words: string | undefined): readonly string[] {
-  const actions = (words ?? "").split(" ").filter((word) => word !== "");
+function actionsOf(service: string, actions: readonly string[] = []): readonly string[] {
   return actions.map((action) => (action.includes(":") ? action : `${service}:${action}`));
 }
 
