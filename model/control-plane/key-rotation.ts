@@ -39,10 +39,11 @@ export function describeNodes(
 ): readonly string[] {
   return Object.entries(nodes)
     .filter(([keys]) => isListed(keys))
-    .map(
-      ([keys, [first, ...more]]) =>
-        `${first}${more.length === 0 ? " is" : ` and ${more.length} more are`} ${keys === UNKNOWN_KEYS ? "not in Kubernetes" : `at ${keys}`}`,
-    );
+    .map(([keys, [first, ...more]]) => {
+      const subject = more.length === 0 ? `${first} is` : `${first} and ${more.length} more are`;
+      const stage = keys === UNKNOWN_KEYS ? "not in Kubernetes" : `at ${keys}`;
+      return `${subject} ${stage}`;
+    });
 }
 
 interface KeyChange {
@@ -60,7 +61,8 @@ export function listRotationRejections(
   { rotation }: ClusterStatus,
   { keys, controlPlaneCount, isHeld }: KeyChange,
 ): readonly string[] {
-  const [stored, planned] = [rotation?.stored ?? FIRST_KEYS, nameKeys(keys)];
+  const stored = rotation?.stored ?? FIRST_KEYS;
+  const planned = nameKeys(keys);
   const countSteps = (from: string): number => parseRotation(planned).position - parseRotation(from).position;
   const reject = (reason: string, fix: string): readonly string[] => [
     `palisade:keys: cannot go from ${stored} to ${planned}, because ${reason}; ${fix} (${ROTATION_RUNBOOK})`,

@@ -119,7 +119,8 @@ function findObstacle(status: ClusterStatus, existing: readonly PlannedNode[], a
     return `${describeOutage(status)}. ${AGAIN}`;
   // The Lambda function reaches etcd only through planned nodes, so a single control plane node can't be replaced. It
   // is changed in place instead.
-  return existing.length === 1 && added + countLeaving(status, existing) > 0
+  const resizesSingleNode = existing.length === 1 && added + countLeaving(status, existing) > 0;
+  return resizesSingleNode
     ? `controlPlane.count changes to or from 1, which takes a run of its own. Run ${spellCommand("up")} again for other changes`
     : undefined;
 }
@@ -188,10 +189,13 @@ export function isRollOver(before: ClusterStatus | undefined, now: ClusterStatus
   const { controlPlanes, problem } = now;
   // A node that has only just started isn't stuck, because no problem is reported yet. The Lambda function configures a
   // node in maintenance mode, so that node is stuck only if the reported problem names it.
-  const isStuck = ({ identity, state }: ControlPlaneStatus): boolean =>
-    state === "absent" || (state === "waiting" ? problem?.node === identity : problem !== undefined);
+  const isStuck = ({ identity, state }: ControlPlaneStatus): boolean => {
+    if (state === "absent") return true;
+    return state === "waiting" ? problem?.node === identity : problem !== undefined;
+  };
   const missing = controlPlanes.filter(({ state }) => state !== "voting");
-  const hasQuorum = missing.length < controlPlanes.length / 2 && (problem === undefined || problem.node !== undefined);
+  const hasClusterWideProblem = problem !== undefined && problem.node === undefined;
+  const hasQuorum = missing.length < controlPlanes.length / 2 && !hasClusterWideProblem;
   return (
     now.apiReady &&
     now.unregistered === undefined &&
@@ -207,7 +211,9 @@ export function isRollOver(before: ClusterStatus | undefined, now: ClusterStatus
  * that is still booting.
  */
 export function hasFailedToBoot(before: ClusterStatus | undefined, now: ClusterStatus): boolean {
-  const [former, node] = [before, now].map((status) => findNode(status, now.problem?.node ?? ""));
+  const identity = now.problem?.node ?? "";
+  const former = findNode(before, identity);
+  const node = findNode(now, identity);
   return former?.instance !== undefined && node?.state === "booting" && node.instance !== former.instance;
 }
 

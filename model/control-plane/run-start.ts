@@ -67,10 +67,10 @@ export function planStart(plan: Plan, answer: Answer, nodes: ExistingNodes, depl
     return holdEverything(planned, reason);
   }
   const roll = planRoll(answer, planned);
+  if (!roll.clusterExists || roll.reason !== undefined) return roll;
   const removesNoMember = planned.length === 1 && answer.controlPlanes.length === 1;
-  return !roll.clusterExists || roll.reason !== undefined || answer.guardsMembers === true || removesNoMember
-    ? roll
-    : holdEverything(planned, `${UNGUARDED}. ${again}`, answer);
+  if (answer.guardsMembers === true || removesNoMember) return roll;
+  return holdEverything(planned, `${UNGUARDED}. ${again}`, answer);
 }
 
 /**
