@@ -42,7 +42,8 @@ export function findClosedHop(
   role: MachineNodePlan["role"],
   { protocol, host, port }: Address,
 ): "security group" | "route table" | undefined {
-  if (/^(?:(?:.*\.)?localhost|\[::1?\])$/.test(host)) return undefined;
+  const isLocalHost = /^(?:(?:.*\.)?localhost|\[::1?\])$/.test(host);
+  if (isLocalHost) return undefined;
   const open = flows.filter(
     (flow) => flow.from === role && flow.protocol === protocol && flow.fromPort <= port && port <= flow.toPort,
   );
@@ -55,7 +56,8 @@ export function findClosedHop(
   const tunneled = config.encryption.kubeSpan ? (["control-plane", "worker"] as const) : [];
   const inside = [podCidr, serviceCidr, ...tunneled.flatMap((peer) => peerCidrs(config, network, peer))];
   if (isSpecial(address) || isIn(inside)) return undefined;
-  if (!open.some(({ to }) => to !== "s3" && isIn(peerCidrs(config, network, to)))) return "security group";
+  const isAllowed = open.some(({ to }) => to !== "s3" && isIn(peerCidrs(config, network, to)));
+  if (!isAllowed) return "security group";
   if (network.vpcId !== undefined) return undefined;
   // A default route counts only if it targets a transit gateway, because no other default route leads to private
   // networks.

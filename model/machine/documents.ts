@@ -32,7 +32,8 @@ export function machineDocuments(
   const getId = (document: object): string => `${getKind(document)} ${partOf(document, "name")}`;
   const own = new Set(base.map(getId));
   const firstAdded = patched.findIndex((document) => !own.has(getId(document)));
-  return firstAdded < 0 ? patched : [...patched.slice(0, firstAdded), ...sortBy(patched.slice(firstAdded), getKind)];
+  if (firstAdded < 0) return patched;
+  return [...patched.slice(0, firstAdded), ...sortBy(patched.slice(firstAdded), getKind)];
 }
 
 /** Returns the documents of a node's machine configuration before its patches are applied. */

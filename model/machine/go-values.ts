@@ -14,7 +14,8 @@ export interface Quantity {
 /** Parses a Kubernetes quantity like ParseQuantity in k8s.io/apimachinery, which reads missing digits as 0. */
 export function parseQuantity(text: string): Quantity | undefined {
   const [match, sign, whole, fraction = "", suffix = ""] = /^([-+]?)(\d*)(?:\.(\d*))?([a-z]\S*)?$/i.exec(text) ?? [];
-  const [amount, unit] = [parseAmount(`0${whole}.${fraction}${suffix}`), parseAmount(`1${suffix}`)];
+  const amount = parseAmount(`0${whole}.${fraction}${suffix}`);
+  const unit = parseAmount(`1${suffix}`);
   if (!match || amount === undefined || unit === undefined) return undefined;
   const isWhole = suffix.endsWith("i") ? fraction === "" : unit >= 10 ** fraction.length;
   return { value: sign === "-" ? -amount : amount, isInt64: isWhole && amount < 2 ** 63 };
@@ -45,10 +46,11 @@ export function parsePercentage(text: string): number | undefined {
  * Returns the highest CPU number of a list such as "0-1,4", or undefined if k8s.io/utils/cpuset can't parse the list.
  */
 export function findHighestCpu(text: string): number | undefined {
-  const ends = text.split(",").map((range) => {
+  let highest = 0;
+  for (const range of text.split(",")) {
     const [, first, last = first] = /^\+?(\d+)(?:-\+?(\d+))?$/.exec(range) ?? [];
-    return Number(first) <= Number(last) ? Number(last) : Number.NaN;
-  });
-  const highest = ends.reduce((most, end) => Math.max(most, end));
-  return Number.isNaN(highest) ? undefined : highest;
+    if (first === undefined || Number(first) > Number(last)) return undefined;
+    highest = Math.max(highest, Number(last));
+  }
+  return highest;
 }

@@ -17,8 +17,8 @@ export function timeSync(): object {
 }
 
 /** Returns the document that turns KubeSpan on, or no document if KubeSpan is off. */
-export function kubeSpan({ kubeSpan }: ClusterPlan): readonly object[] {
-  return kubeSpan ? [document("KubeSpanConfig", { enabled: true })] : [];
+export function kubeSpan(cluster: ClusterPlan): readonly object[] {
+  return cluster.kubeSpan ? [document("KubeSpanConfig", { enabled: true })] : [];
 }
 
 /**
@@ -26,8 +26,8 @@ export function kubeSpan({ kubeSpan }: ClusterPlan): readonly object[] {
  * overlay network may drop the resolver's link-local address. Talos also rejects forwarding if the resolver is
  * disabled.
  */
-export function hostDns({ hostDns }: ClusterPlan): object {
-  return { enabled: hostDns, forwardKubeDNSToHost: false };
+export function hostDns(cluster: ClusterPlan): object {
+  return { enabled: cluster.hostDns, forwardKubeDNSToHost: false };
 }
 
 /**

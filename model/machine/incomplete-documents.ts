@@ -56,9 +56,12 @@ export function findIncompleteDocuments(
       return [
         report(`is no system volume of Talos ${contract}`, `use one of ${volumes.join(", ")}, or a UserVolumeConfig`),
       ];
-    const isSet = (field: string): boolean =>
-      Object.keys(field.split(".").reduce<unknown>(partOf, document) ?? "").length > 0;
-    return (REQUIRED[[step.kind, partOf(document, "volumeType")].join(" ").trim()] ?? [])
+    const isSet = (field: string): boolean => {
+      const value = field.split(".").reduce<unknown>(partOf, document);
+      return Object.keys(value ?? "").length > 0;
+    };
+    const kindAndVolumeType = [step.kind, partOf(document, "volumeType")].join(" ").trim();
+    return (REQUIRED[kindAndVolumeType] ?? [])
       .filter((fields) => !fields.split(" or ").some(isSet))
       .map((fields) => report(`has no ${fields}`, "add it: Talos rejects the document without it"));
   });

@@ -30,8 +30,12 @@ const between = (least: number, most: number): Check =>
 const oneOf = (...names: readonly string[]): Check =>
   must((text) => names.includes(text), `one of ${names.filter((name) => name !== "").join(", ")}`);
 const duration = (holds: (seconds: number) => boolean, what: string): Check =>
-  must((text) => holds(parseDuration(text) ?? Number.NaN), what);
+  must((text) => {
+    const seconds = parseDuration(text);
+    return seconds !== undefined && holds(seconds);
+  }, what);
 
+/** Returns a quantity's value. An invalid quantity gives NaN, which fails every comparison. */
 const toAmount = (text: unknown): number => parseQuantity(String(text))?.value ?? Number.NaN;
 const NOT_NEGATIVE = duration((seconds) => seconds >= 0, 'a duration that is not negative, such as "90s"');
 const GRACE_PERIOD = duration((seconds) => seconds === 0 || seconds >= 1, "0s, or at least 1s");
@@ -102,7 +106,10 @@ const CHECKED_SINCE: Readonly<Record<string, number>> = {
 
 const SIGNAL = oneOf(
   ...Object.keys(DEFAULT_EVICTION),
-  ..."allocatableMemory.available containerfs.available containerfs.inodesFree pid.available".split(" "),
+  "allocatableMemory.available",
+  "containerfs.available",
+  "containerfs.inodesFree",
+  "pid.available",
 );
 const THRESHOLD = must((text) => {
   const share = parsePercentage(text);
@@ -163,7 +170,8 @@ function checkValues(settings: KubeletSettings): readonly Problem[] {
   return Object.entries(VALUES).flatMap(([path, check]) => {
     const [field = "", ...rest] = path.split(".");
     const setting = settings.read(field, ...rest);
-    if ((setting.value ?? undefined) === undefined || settings.minor < (CHECKED_SINCE[path] ?? 0)) return [];
+    if (setting.value === undefined || setting.value === null) return [];
+    if (settings.minor < (CHECKED_SINCE[path] ?? 0)) return [];
     const wanted = check(setting.value);
     return wanted === undefined ? [] : reportSetting(setting, `must be ${wanted}`, CORRECT);
   });
@@ -187,16 +195,21 @@ function checkMaps(settings: KubeletSettings): readonly Problem[] {
  * at the first setting, and the phrase for reporting at the second.
  */
 function reportPair(first: Setting, second: Setting, wrong: readonly [string, string]): Problem {
-  const [one, other, words] = first.step >= second.step ? [first, second, wrong[0]] : [second, first, wrong[1]];
-  return reportSetting(one, `${words} ${describeSetting(other)}`, `change one of the two: ${EXITS}`);
+  const fix = `change one of the two: ${EXITS}`;
+  if (first.step >= second.step) return reportSetting(first, `${wrong[0]} ${describeSetting(second)}`, fix);
+  return reportSetting(second, `${wrong[1]} ${describeSetting(first)}`, fix);
 }
 
 /** Checks the pairs of settings in which one is a lower bound of the other. */
 function checkOrders(settings: KubeletSettings): readonly Problem[] {
+  // A missing or invalid duration becomes NaN, which fails every comparison, so its pair isn't reported.
   const toSeconds = ({ value }: Setting): number => parseDuration(String(value)) ?? Number.NaN;
-  const [low, high] = [settings.read("imageGCLowThresholdPercent"), settings.read("imageGCHighThresholdPercent")];
-  const [youngest, oldest] = [settings.read("imageMinimumGCAge"), settings.read("imageMaximumGCAge")];
-  const [critical, total] = [settings.read("shutdownGracePeriodCriticalPods"), settings.read("shutdownGracePeriod")];
+  const low = settings.read("imageGCLowThresholdPercent");
+  const high = settings.read("imageGCHighThresholdPercent");
+  const youngest = settings.read("imageMinimumGCAge");
+  const oldest = settings.read("imageMaximumGCAge");
+  const critical = settings.read("shutdownGracePeriodCriticalPods");
+  const total = settings.read("shutdownGracePeriod");
   const less = ["must be less than", "must be greater than"] as const;
   return [
     Number(low.value) >= Number(high.value) && reportPair(low, high, less),
@@ -241,7 +254,12 @@ function checkExclusions(settings: KubeletSettings): readonly Problem[] {
 }
 
 const ENFORCEMENT = oneOf(
-  ..."pods none system-reserved system-reserved-compressible kube-reserved kube-reserved-compressible".split(" "),
+  "pods",
+  "none",
+  "system-reserved",
+  "system-reserved-compressible",
+  "kube-reserved",
+  "kube-reserved-compressible",
 );
 
 function checkEnforcement(settings: KubeletSettings): readonly Problem[] {
@@ -302,7 +320,9 @@ function checkStaticMemory(settings: KubeletSettings): readonly Problem[] {
   const given = [settings.read("reservedMemory").value ?? []]
     .flat()
     .reduce<number>((sum, node) => sum + toAmount(partOf(partOf(node, "limits"), "memory") ?? "0"), 0);
-  if (given !== 0 && !(Math.abs(given - wanted) >= 1)) return [];
+  const differenceBytes = Math.abs(given - wanted);
+  const mayBeEqual = Number.isNaN(differenceBytes) || differenceBytes < 1;
+  if (given !== 0 && mayBeEqual) return [];
   const amount = wanted > 0 ? `${wanted / 2 ** 20}Mi` : "more than 0";
   return [
     reportSetting(

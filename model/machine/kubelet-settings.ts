@@ -224,18 +224,28 @@ function isUnset(value: unknown, type: TalosType | undefined): boolean {
 function parseFlag(texts: readonly string[], field: string, type: TalosType): unknown {
   const items = texts.filter((text) => text !== "").flatMap((text) => text.split(","));
   if (type.is === "list") return items;
-  if (type.is === "map") {
-    const pair = field === "evictionHard" || field === "evictionSoft" ? /^([^<]*)<(.*)$/ : /^([^=]*)=(.*)$/;
-    const pairs = items.filter((item) => item !== "").map((item) => pair.exec(item));
-    return pairs.includes(null)
-      ? undefined
-      : Object.fromEntries(pairs.map((match) => [match?.[1]?.trim(), match?.[2]?.trim()]));
-  }
+  if (type.is === "map") return parseMapFlag(items, field);
   const text = texts.at(-1) ?? "";
   const name = type.is === "scalar" ? type.name : "";
   if (name.endsWith("Duration")) return parseDuration(text) === undefined ? undefined : text;
-  if (name === "bool") return /^(?:[01tfTF]|[tT]rue|TRUE|[fF]alse|FALSE)$/.test(text) ? /^[1tT]/.test(text) : undefined;
-  if (!name.startsWith("int")) return text;
+  if (name === "bool") return parseBooleanFlag(text);
+  return name.startsWith("int") ? parseIntegerFlag(text) : text;
+}
+
+/** Parses the items of a kubelet flag for a map: `key<value` for eviction thresholds, and otherwise `key=value`. */
+function parseMapFlag(items: readonly string[], field: string): unknown {
+  const pair = field === "evictionHard" || field === "evictionSoft" ? /^([^<]*)<(.*)$/ : /^([^=]*)=(.*)$/;
+  const pairs = items.filter((item) => item !== "").map((item) => pair.exec(item));
+  if (pairs.includes(null)) return undefined;
+  return Object.fromEntries(pairs.map((match) => [match?.[1]?.trim(), match?.[2]?.trim()]));
+}
+
+function parseBooleanFlag(text: string): boolean | undefined {
+  const isBoolean = /^(?:[01tfTF]|[tT]rue|TRUE|[fF]alse|FALSE)$/.test(text);
+  return isBoolean ? /^[1tT]/.test(text) : undefined;
+}
+
+function parseIntegerFlag(text: string): number | undefined {
   // An integer flag is parsed as a YAML scalar, because Go also takes the base from a prefix such as 0x.
   const number = /^[-+]?(?:0[xob][\da-f_]+|\d[\d_]*)$/i.test(text) ? resolveScalar({ text, isPlain: true }) : undefined;
   return typeof number === "number" ? number : undefined;

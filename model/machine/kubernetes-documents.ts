@@ -63,12 +63,13 @@ function kubeNode(cluster: ClusterPlan, node: MachineNodePlan): object {
     labels: { "node-role.kubernetes.io/control-plane": "", ...labels },
     taints: { "node-role.kubernetes.io/control-plane": "NoSchedule" },
   };
+  const worker = Object.keys(labels).length === 0 ? {} : { labels };
   return document("KubeNodeConfig", {
     // The node registers with its fully qualified name, because the AWS cloud controller looks up the instance by it.
     registerWithFQDN: true,
     nodeIP: { validSubnets: nodeIpSubnets(cluster, node) },
     ...defined({ annotations: annotateKeys(cluster.keys) }),
-    ...(node.role === "control-plane" ? controlPlane : Object.keys(labels).length === 0 ? {} : { labels }),
+    ...(node.role === "control-plane" ? controlPlane : worker),
   });
 }
 

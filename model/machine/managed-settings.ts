@@ -235,31 +235,49 @@ export function findManagedChanges(
   const ignored = [...flatten("merge" in step ? step.merge : undefined)]
     .filter(([field, value]) => !Array.isArray(value) && next.has(field) && next.get(field) !== value)
     .map(([field]) => field);
+  const problems = [...changed, ...ignored]
+    .filter((field) => role !== "worker" || !IGNORED_BY_WORKERS.test(field))
+    .flatMap((field) => {
+      const change = { field, values: [old.get(field), next.get(field)], isRemoved: !next.has(field) };
+      return checkFieldChange(step, change, cluster, role);
+    });
+  return [...new Map(problems.map((problem) => [problem.message, problem])).values()];
+}
+
+/** A field of a machine configuration that a patch step changes. */
+interface FieldChange {
+  readonly field: string;
+  /** The field's values before and after the patch step. */
+  readonly values: readonly unknown[];
+  readonly isRemoved: boolean;
+}
+
+/** Returns a problem if a patch step must not change this field, and otherwise an empty list. */
+function checkFieldChange(
+  step: PatchStep,
+  { field, values, isRemoved }: FieldChange,
+  cluster: ClusterPlan,
+  role: MachineNodePlan["role"],
+): readonly Problem[] {
   const applies = (entry: Managed): boolean =>
     (entry.role ?? role) === role &&
     (entry.scraped === undefined || cluster.scrapedComponents?.includes(entry.scraped) === true);
-  const problems = [...changed, ...ignored]
-    .filter((field) => role !== "worker" || !IGNORED_BY_WORKERS.test(field))
-    .flatMap((field): readonly Problem[] => {
-      const managed = MANAGED.find((entry) => applies(entry) && getPattern(entry).test(field));
-      const name = managed && getPattern(managed).exec(field)?.[0];
-      const reject = (subject: string, fix: string): readonly Problem[] => [
-        {
-          path: step.where,
-          message: `changes ${renderName(subject)}, which Palisade manages`,
-          fix: `remove it: ${fix}`,
-        },
-      ];
-      if (managed !== undefined) return reject(name ?? field, managed.fix);
-      if (isApiHost(field, [old.get(field), next.get(field)], cluster))
-        return reject(`the address of ${cluster.apiName}`, "nodes find the API and etcd's members by this name");
-      if (!next.has(field) && isHardenedSysctl(field))
-        return [{ path: step.where, message: "removes a kernel parameter of the node hardening", fix: SET_INSTEAD }];
-      return isDenied(field, cluster)
-        ? [{ path: step.where, message: `Talos ${cluster.contract} denies ${renderName(field)}`, fix: "remove it" }]
-        : [];
-    });
-  return [...new Map(problems.map((problem) => [problem.message, problem])).values()];
+  const reject = (subject: string, fix: string): readonly Problem[] => [
+    {
+      path: step.where,
+      message: `changes ${renderName(subject)}, which Palisade manages`,
+      fix: `remove it: ${fix}`,
+    },
+  ];
+  const managed = MANAGED.find((entry) => applies(entry) && getPattern(entry).test(field));
+  if (managed !== undefined) return reject(getPattern(managed).exec(field)?.[0] ?? field, managed.fix);
+  if (isApiHost(field, values, cluster))
+    return reject(`the address of ${cluster.apiName}`, "nodes find the API and etcd's members by this name");
+  if (isRemoved && isHardenedSysctl(field))
+    return [{ path: step.where, message: "removes a kernel parameter of the node hardening", fix: SET_INSTEAD }];
+  if (isDenied(field, cluster))
+    return [{ path: step.where, message: `Talos ${cluster.contract} denies ${renderName(field)}`, fix: "remove it" }];
+  return [];
 }
 
 const SET_INSTEAD = "set the value that you need instead, so that the policies can check it";

@@ -25,7 +25,8 @@ export function checkEndpoints(patched: PatchedNode, planned: PlannedNetwork): P
   const imageHops = listImageSources(patched).map((url) => findProxy(url) ?? url);
   const hasNoImage = imageHops.every((text) => findHop(text) === "security group");
 
-  const [problems, warnings]: [Problem[], Problem[]] = [[], []];
+  const problems: Problem[] = [];
+  const warnings: Problem[] = [];
   for (const { use, field, text, where } of listPatchedEndpoints(patched)) {
     const address = parseAddress(text);
     const hop = use === PROXY || findProxy(text) === undefined ? findHop(text) : undefined;
@@ -35,7 +36,8 @@ export function checkEndpoints(patched: PatchedNode, planned: PlannedNetwork): P
     }
     // The message names the node's role only if the role matters, so that a patch for all nodes is reported once.
     const isForAll = findHop(text, "worker") === findHop(text, "control-plane");
-    const nodes = isForAll ? "nodes" : role === "worker" ? "workers" : "control plane nodes";
+    const nodesOfRole = role === "worker" ? "workers" : "control plane nodes";
+    const nodes = isForAll ? "nodes" : nodesOfRole;
     const isFatal = hasNoImage && imageHops.includes(text);
     const effect = isFatal ? "they cannot pull the kubelet's image" : use.effect;
     (isFatal ? problems : warnings).push({
@@ -60,9 +62,13 @@ function describeAddress({ protocol, host, port }: Address): string {
  */
 function listPatchedEndpoints({ steps, documents }: PatchedNode): readonly (Endpoint & { readonly where: string })[] {
   const places = new Map<string, string>();
-  for (const step of steps)
-    for (const { field, text } of "merge" in step ? listEndpoints(step.merge) : [])
-      places.set(`${field} ${text}`, step.where).set(field, step.where);
+  for (const step of steps) {
+    if (!("merge" in step)) continue;
+    for (const { field, text } of listEndpoints(step.merge)) {
+      places.set(`${field} ${text}`, step.where);
+      places.set(field, step.where);
+    }
+  }
   return documents.flatMap(listEndpoints).flatMap((endpoint) => {
     // The lookup falls back to the field alone, because Talos merges a URL part by part, so the merged URL may appear
     // in no patch step.
@@ -91,13 +97,11 @@ function readStaticHosts(patched: PatchedNode): ReadonlyMap<string, string> {
  * unclear whether the proxy applies, the function returns undefined.
  */
 function readProxy(patched: PatchedNode): (url: string) => string | undefined {
-  const maps = [
-    readField(patched, { kind: "EnvironmentConfig" }, "variables"),
-    readField(patched, MAIN, "machine.env"),
-  ];
+  const variables = readField(patched, { kind: "EnvironmentConfig" }, "variables");
+  const legacyVariables = readField(patched, MAIN, "machine.env");
   const readVariable = (name: string): string | undefined =>
     [name.toUpperCase(), name]
-      .map((key) => String(partOf(maps[0], key) ?? partOf(maps[1], key) ?? ""))
+      .map((key) => String(partOf(variables, key) ?? partOf(legacyVariables, key) ?? ""))
       .find((text) => text !== "");
   const exceptions = (readVariable("no_proxy") ?? "").split(",").map((entry) =>
     entry
@@ -110,8 +114,8 @@ function readProxy(patched: PatchedNode): (url: string) => string | undefined {
     const host = parseAddress(url)?.host ?? "";
     const isException = (entry: string): boolean =>
       entry === "*" || `.${host}`.endsWith(`.${entry}`) || (entry.includes("/") && /^[\d.]+$/.test(host));
-    if (scheme === undefined || /^(?:localhost$|127\.|\[::1\])/.test(host) || exceptions.some(isException))
-      return undefined;
+    const isLoopback = /^(?:localhost$|127\.|\[::1\])/.test(host);
+    if (scheme === undefined || isLoopback || exceptions.some(isException)) return undefined;
     return readVariable(`${scheme}_proxy`);
   };
 }
@@ -120,14 +124,11 @@ function readProxy(patched: PatchedNode): (url: string) => string | undefined {
 function listImageSources(patched: PatchedNode): readonly string[] {
   const [registry = ""] = kubeletImage(patched.cluster).split("/");
   const legacy = readField(patched, MAIN, "machine.registries.mirrors");
-  const mirror = [registry, "*"]
-    .map(
-      (name) =>
-        patched.documents.find(
-          (one) => partOf(one, "kind") === "RegistryMirrorConfig" && partOf(one, "name") === name,
-        ) ?? partOf(legacy, name),
-    )
-    .find((one) => one !== undefined);
+  const findMirror = (name: string): unknown =>
+    patched.documents.find(
+      (document) => partOf(document, "kind") === "RegistryMirrorConfig" && partOf(document, "name") === name,
+    ) ?? partOf(legacy, name);
+  const mirror = [registry, "*"].map(findMirror).find((candidate) => candidate !== undefined);
   const urls = [partOf(mirror, "endpoints") ?? []].flat().map((entry) => String(partOf(entry, "url") ?? entry));
   const hasCache =
     readField(patched, MAIN, "machine.features.imageCache.localEnabled") === true ||

@@ -28,7 +28,8 @@ const OTHER_DISK = [
  */
 function excludesSystemDisk(selector: unknown): boolean {
   const text = String(selector).replace(/\s/g, "").replaceAll("'", '"');
-  if (/\|\||\?|!\(/.test(text)) return false;
+  const isConjunction = !/\|\||\?|!\(/.test(text);
+  if (!isConjunction) return false;
   const terms = text.split("&&").map((term) => term.replace(/^\(+|\)+$/g, ""));
   return terms.some((term) => OTHER_DISK.some((pattern) => pattern.test(term)));
 }
@@ -52,7 +53,8 @@ export function checkDisks(patched: PatchedNode): PatchFindings {
     message: `${renderName(subject)} needs a second disk, which ${types.join(", ")} ${types.length === 1 ? "does" : "do"} not have, so ${effect}`,
     fix: "use a type with an instance store, such as m6id.large, or put the volume on system_disk and limit the size of EPHEMERAL",
   });
-  const [problems, warnings]: [Problem[], Problem[]] = [[], []];
+  const problems: Problem[] = [];
+  const warnings: Problem[] = [];
   const lastSteps = new Map(steps.map((step) => [identifyDocument(step), step]));
   for (const document of documents.filter(needsOtherDisk)) {
     const step = lastSteps.get(identifyDocument(document));
@@ -83,7 +85,8 @@ export function checkCapacity(
   if (!isExact) return [];
   const fix = "reserve less, or use a larger type: the kubelet does not start";
   const report = (resource: "cpu" | "memory", total: string, capacity: string): Problem => {
-    const [system, kube] = [settings.read("systemReserved", resource), settings.read("kubeReserved", resource)];
+    const system = settings.read("systemReserved", resource);
+    const kube = settings.read("kubeReserved", resource);
     return reportSetting(
       system.step >= kube.step ? system : kube,
       `brings the reservations to ${total}, and ${type} has ${capacity}`,

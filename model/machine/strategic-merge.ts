@@ -140,7 +140,8 @@ function narrow(value: unknown, touched: unknown, given: TalosType): unknown {
   const kept = names.flatMap((name): readonly (readonly [string, unknown])[] => {
     const field = type.is === "struct" ? type.fields.get(name) : undefined;
     const childType = field?.type ?? (type.is === "map" ? type.of : ANY);
-    const [child, part] = [partOf(value, name), partOf(touched, name)];
+    const child = partOf(value, name);
+    const part = partOf(touched, name);
     // Scalars and structs are kept even if the step omits them, because a merge resets some omitted scalars
     // (`ALWAYS_COPIED_TYPES`) unless they are behind a pointer.
     if (child === undefined || (part === undefined && childType.is !== "scalar" && childType.is !== "struct"))
@@ -186,18 +187,7 @@ class Merge {
    * arguments and in the result.
    */
   merge(left: unknown, right: unknown, type: TalosType, path: Path): unknown {
-    if (type.is === "struct") {
-      if (type.isWhole) return right ?? left;
-      let result = left;
-      for (const [name, { type: field, replaces }] of type.fields) {
-        const [before, given] = [partOf(left, name), partOf(right, name)];
-        if (before === undefined && given === undefined) continue;
-        const isSet = given !== undefined && !(field.is === "map" && isEmpty(given));
-        const after = replaces ? (isSet ? given : before) : this.merge(before, given, field, [...path, name]);
-        if (after !== before) result = this.#setField(result, name, after);
-      }
-      return result;
-    }
+    if (type.is === "struct") return this.#mergeStruct(left, right, type, path);
     if (type.is === "scalar" && ALWAYS_COPIED.includes(type.name)) return right ?? (left === false ? left : undefined);
     if (right === undefined) return left;
     if (type.is === "pointer")
@@ -214,18 +204,30 @@ class Merge {
     return mergeScalar(left, right, type);
   }
 
+  #mergeStruct(left: unknown, right: unknown, type: Extract<TalosType, { is: "struct" }>, path: Path): unknown {
+    if (type.isWhole) return right ?? left;
+    let result = left;
+    for (const [name, { type: field, replaces }] of type.fields) {
+      const before = partOf(left, name);
+      const given = partOf(right, name);
+      if (before === undefined && given === undefined) continue;
+      const isSet = given !== undefined && !(field.is === "map" && isEmpty(given));
+      const replacement = isSet ? given : before;
+      const after = replaces ? replacement : this.merge(before, given, field, [...path, name]);
+      if (after !== before) result = this.#setField(result, name, after);
+    }
+    return result;
+  }
+
   #mergeAny(left: unknown, right: unknown, path: Path): unknown {
-    const describe = (value: unknown): string => {
-      if (typeof value === "number") return Number.isInteger(value) ? "a whole number" : "a fraction";
-      if (typeof value !== "object") return `a ${typeof value}`;
-      return value === null ? "null" : Array.isArray(value) ? "a list" : "a map";
-    };
-    if (describe(left) !== describe(right))
+    const leftType = describeValueType(left);
+    const rightType = describeValueType(right);
+    if (leftType !== rightType)
       throw new PatchError(
         this.#step,
         path,
-        `is ${describe(left)}, and Talos cannot merge ${describe(right)} into it`,
-        `write ${describe(left)}, or remove it first with $patch: delete`,
+        `is ${leftType}, and Talos cannot merge ${rightType} into it`,
+        `write ${leftType}, or remove it first with $patch: delete`,
       );
     if (typeof right === "object")
       return this.merge(left, right, { is: isObject(right) ? "map" : "list", of: ANY }, path);
@@ -262,6 +264,20 @@ class Merge {
 }
 
 type Collection = Extract<TalosType, { is: "list" | "map" }>;
+
+/** Returns the type of a value as a phrase for messages, such as "a list" or "a whole number". */
+function describeValueType(value: unknown): string {
+  if (typeof value === "number") return Number.isInteger(value) ? "a whole number" : "a fraction";
+  if (typeof value !== "object") return `a ${typeof value}`;
+  if (value === null) return "null";
+  return Array.isArray(value) ? "a list" : "a map";
+}
+
+/** Returns the type of a struct's field or of a map's values, or `ANY` if the type isn't known. */
+function findChildType(type: TalosType, name: string): TalosType {
+  if (type.is === "struct") return type.fields.get(name)?.type ?? ANY;
+  return type.is === "map" ? type.of : ANY;
+}
 
 function isUrl(type: TalosType): boolean {
   return type.is === "scalar" && /\.(?:URL|Endpoint)$/.test(type.name);
@@ -300,8 +316,7 @@ function deleteAt(value: unknown, given: TalosType, path: Path, step: Deletion, 
       : isObject(value) && Object.hasOwn(value, name ?? "");
   if (name !== undefined && isFound) {
     if (rest.length === 0 && step.element === undefined) return value && setField(value, name, undefined);
-    const child = type.is === "struct" ? type.fields.get(name)?.type : type.is === "map" ? type.of : ANY;
-    const after = deleteAt(partOf(value, name), child ?? ANY, rest, step, setField);
+    const after = deleteAt(partOf(value, name), findChildType(type, name), rest, step, setField);
     return value && setField(value, name, after);
   }
   const { element } = step;
