@@ -63,102 +63,124 @@ export function borderOpenings(
   network: NetworkPlan,
   flows: readonly Flow[],
 ): ReadonlyMap<SegmentName, BorderOpening[]> {
-  const openings = new Map<SegmentName, BorderOpening[]>();
-
-  // etcd's metrics port is closed to replies from outside the VPC too, because the metrics need no credentials.
   const hasEtcdMetrics = flows.some(({ service }) => service === "etcd-metrics");
-  const findNodeReplyPorts = (segment: SegmentName): readonly Range[] =>
-    NODE_REPLY_PORTS.map(([from, to]) => [
-      hasEtcdMetrics && segment === "control-plane" && from === findPort("etcd-metrics") ? from + 1 : from,
-      to,
-    ]);
-
+  const context: OpeningContext = { config, network, hasEtcdMetrics, openings: new Map() };
   for (const flow of flows) {
-    outgoing(flow);
-    incoming(flow);
-    betweenMembers(flow);
-    for (const [inside, outside, requests] of [
-      [flow.from, flow.to, "leave"],
-      [flow.to, flow.from, "enter"],
-    ] as const) {
-      if (!isRole(inside) || isRole(outside)) continue;
-      for (const cidr of peerCidrs(config, network, outside)) throughGateway(flow, inside, outside, cidr, requests);
-    }
+    openSourceTier(context, flow);
+    openTargetTier(context, flow);
+    openBetweenMembers(context, flow);
+    if (isRole(flow.from) && !isRole(flow.to)) openGatewayTiers(context, flow, flow.from, flow.to, "leave");
+    if (isRole(flow.to) && !isRole(flow.from)) openGatewayTiers(context, flow, flow.to, flow.from, "enter");
   }
   // Preserved client addresses need openings only in the target's tier, because only the target sees them. Nothing
   // changes between a load balancer and its clients.
-  for (const flow of preservedClientFlows(flows)) incoming(flow);
-  return openings;
+  for (const flow of preservedClientFlows(flows)) openTargetTier(context, flow);
+  return context.openings;
+}
 
-  /** Opens the tier in which a flow starts, if its source is a role in the VPC. */
-  function outgoing(flow: Flow): void {
-    if (!isRole(flow.from)) return;
-    const segment = ROLE_SEGMENTS[flow.from];
-    for (const cidr of peerCidrs(config, network, flow.to)) {
-      const node = segment === "control-plane" || segment === "worker";
-      const toNode = flow.protocol === "udp" ? NODE_UDP_REPLY_PORTS : findNodeReplyPorts(segment);
-      open(flow, segment, "egress", cidr, node && !isRole(flow.to) ? toNode : REPLY_PORTS);
-    }
+/** The inputs for computing network ACL openings, and the map that collects the openings of each tier. */
+interface OpeningContext {
+  readonly config: StackConfig;
+  readonly network: NetworkPlan;
+  readonly hasEtcdMetrics: boolean;
+  readonly openings: Map<SegmentName, BorderOpening[]>;
+}
+
+/** Opens the tier in which a flow starts, if its source is a role in the VPC. */
+function openSourceTier(context: OpeningContext, flow: Flow): void {
+  if (!isRole(flow.from)) return;
+  const segment = ROLE_SEGMENTS[flow.from];
+  const replies = selectReplyPorts(context, flow, segment);
+  for (const cidr of peerCidrs(context.config, context.network, flow.to)) {
+    addOpenings(context, flow, segment, "egress", cidr, replies);
   }
+}
 
-  /** Opens the tier in which a flow ends, if its target is in the VPC. */
-  function incoming(flow: Flow): void {
-    const segment = isRole(flow.to) ? ROLE_SEGMENTS[flow.to] : flow.destination?.segment;
-    if (segment === undefined) return;
-    // The network ACL opens the public gateway to the internet, because only the security group has room for the
-    // gateway's allowlist.
-    for (const cidr of peerCidrs(config, network, flow.from === "web-public-client" ? "internet" : flow.from)) {
-      open(flow, segment, "ingress", cidr);
-    }
+/** Returns the ports on which the tier in which a flow starts accepts the flow's replies. */
+function selectReplyPorts({ hasEtcdMetrics }: OpeningContext, flow: Flow, segment: SegmentName): readonly Range[] {
+  const hasNodes = segment === "control-plane" || segment === "worker";
+  if (!hasNodes || isRole(flow.to)) return REPLY_PORTS;
+  if (flow.protocol === "udp") return NODE_UDP_REPLY_PORTS;
+  if (!hasEtcdMetrics || segment !== "control-plane") return NODE_REPLY_PORTS;
+  // etcd's metrics port is closed to replies from outside the VPC too, because the metrics need no credentials.
+  const metricsPort = findPort("etcd-metrics");
+  return NODE_REPLY_PORTS.map(([from, to]): Range => [from === metricsPort ? from + 1 : from, to]);
+}
+
+/** Opens the tier in which a flow ends, if its target is in the VPC. */
+function openTargetTier(context: OpeningContext, flow: Flow): void {
+  const segment = isRole(flow.to) ? ROLE_SEGMENTS[flow.to] : flow.destination?.segment;
+  if (segment === undefined) return;
+  // The network ACL opens the public gateway to the internet, because only the security group has room for the
+  // gateway's allowlist.
+  const source = flow.from === "web-public-client" ? "internet" : flow.from;
+  for (const cidr of peerCidrs(context.config, context.network, source)) {
+    addOpenings(context, flow, segment, "ingress", cidr);
   }
+}
 
-  /**
-   * Opens a destination's tier to itself, because resources with the destination's security group may be in different
-   * zones, such as an RDS proxy and its database.
-   */
-  function betweenMembers(flow: Flow): void {
-    const segment = flow.destination?.segment;
-    if (segment === undefined) return;
-    for (const cidr of segmentOf(network, segment).cidrs) {
-      open(flow, segment, "ingress", cidr);
-      open(flow, segment, "egress", cidr);
-    }
+/**
+ * Opens a destination's tier to itself, because resources with the destination's security group may be in different
+ * zones, such as an RDS proxy and its database.
+ */
+function openBetweenMembers(context: OpeningContext, flow: Flow): void {
+  const segment = flow.destination?.segment;
+  if (segment === undefined) return;
+  for (const cidr of segmentOf(context.network, segment).cidrs) {
+    addOpenings(context, flow, segment, "ingress", cidr);
+    addOpenings(context, flow, segment, "egress", cidr);
   }
+}
 
-  /**
-   * Opens the tier of the gateway that a flow passes through. Gateways have network interfaces in subnets too, whose
-   * ACLs filter the packets: NAT gateways in the public tier, and the transit gateway's attachment in its own tier.
-   */
-  function throughGateway(flow: Flow, inside: Role, outside: Outside, cidr: string, requests: "leave" | "enter"): void {
-    // A peering connection needs no opening, because it has no network interface in a subnet.
-    if (flow.destination?.peeringConnectionId !== undefined) return;
-    const own = segmentOf(network, ROLE_SEGMENTS[inside]);
+/**
+ * Opens the tiers of the gateways that a flow passes through. Gateways have network interfaces in subnets too, whose
+ * ACLs filter the packets: NAT gateways in the public tier, and the transit gateway's attachment in its own tier.
+ */
+function openGatewayTiers(
+  context: OpeningContext,
+  flow: Flow,
+  inside: Role,
+  outside: Outside,
+  requests: "leave" | "enter",
+): void {
+  // A peering connection needs no opening, because it has no network interface in a subnet.
+  if (flow.destination?.peeringConnectionId !== undefined) return;
+  const { config, network } = context;
+  for (const cidr of peerCidrs(config, network, outside)) {
+    const insideCidr = segmentOf(network, ROLE_SEGMENTS[inside]).cidr;
     const gateway = gatewayTo(config, outside, cidr, requests);
     if (gateway === "transit" || (gateway === "nat" && config.network.nat === "transit-gateway")) {
       const transit = network.transitGateway;
-      if (transit === undefined) return;
+      if (transit === undefined) continue;
       // In the subnet of a transit gateway's attachment, AWS applies only two kinds of ACL entry: ingress by source for
       // packets from the VPC, and egress by destination for packets into the VPC.
-      open(flow, transit.segment, requests === "leave" ? "ingress" : "egress", own.cidr);
+      addOpenings(context, flow, transit.segment, requests === "leave" ? "ingress" : "egress", insideCidr);
     } else if (gateway === "nat" && network.natZoneKeys.length > 0) {
-      open(flow, "public", "ingress", own.cidr);
-      open(flow, "public", "egress", cidr);
+      addOpenings(context, flow, "public", "ingress", insideCidr);
+      addOpenings(context, flow, "public", "egress", cidr);
     }
   }
+}
 
-  /** Opens a tier in `direction` for a flow's requests, and in the opposite direction for their replies. */
-  function open(flow: Flow, segment: SegmentName, direction: Direction, cidr: string, replies = REPLY_PORTS): void {
-    const { protocol, fromPort, toPort } = flow;
-    const list = openings.get(segment) ?? [];
-    openings.set(segment, list);
-    list.push({ direction, protocol, cidr, fromPort, toPort, exact: false });
-    // UDP between nodes needs no reply ports. It uses the same ports in both directions (a test checks that), so each
-    // direction has its own flow.
-    if (flow.protocol === "udp" && flow.destination === undefined) return;
-    const back = direction === "ingress" ? "egress" : "ingress";
-    for (const [from, to] of replies)
-      list.push({ direction: back, protocol, cidr, fromPort: from, toPort: to, exact: replies.length > 1 });
-  }
+/** Opens a tier in `direction` for a flow's requests, and in the opposite direction for their replies. */
+function addOpenings(
+  { openings }: OpeningContext,
+  flow: Flow,
+  segment: SegmentName,
+  direction: Direction,
+  cidr: string,
+  replies = REPLY_PORTS,
+): void {
+  const { protocol, fromPort, toPort } = flow;
+  const list = openings.get(segment) ?? [];
+  openings.set(segment, list);
+  list.push({ direction, protocol, cidr, fromPort, toPort, exact: false });
+  // UDP between nodes needs no reply ports. It uses the same ports in both directions (a test checks that), so each
+  // direction has its own flow.
+  if (flow.protocol === "udp" && flow.destination === undefined) return;
+  const back = direction === "ingress" ? "egress" : "ingress";
+  for (const [from, to] of replies)
+    list.push({ direction: back, protocol, cidr, fromPort: from, toPort: to, exact: replies.length > 1 });
 }
 
 /**

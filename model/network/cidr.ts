@@ -61,7 +61,9 @@ export function mergeCidrs(cidrs: readonly string[]): readonly string[] {
 /** Returns the smallest CIDR block that contains all of the given blocks. */
 export function coverCidrs(cidrs: readonly string[]): string {
   const blocks = cidrs.map(parse);
-  const [first, last] = [Math.min(...blocks.map((one) => one.first)), Math.max(...blocks.map((one) => one.last))];
+  const first = Math.min(...blocks.map((block) => block.first));
+  const last = Math.max(...blocks.map((block) => block.last));
+  // The prefix length is the number of leading bits that the first and the last address have in common.
   const prefix = Math.clz32(first ^ last);
   return format({ first: first - (first % 2 ** (32 - prefix)), prefix });
 }

@@ -89,23 +89,21 @@ export function planEndpoints(config: StackConfig): EndpointsPlan {
   const byOwnAccount = limitAccounts(config.account.id, false);
   const pull = allowFor("ListedRepositories", "*", ECR_PULL_ACTIONS, listEcrRepositories(config), byOwnAccount);
   return {
-    interfaces: services.map(({ service, reason, ownResources }) => ({
-      service,
-      serviceName: `com.amazonaws.${region}.${service}`,
-      reason,
-      policy: policy(
-        allowFor(
-          "OwnAccount",
-          "*",
-          `${service.split(".")[0]}:*`,
-          "*",
-          limitAccounts(listAccounts(config), ownResources),
+    interfaces: services.map(({ service, reason, ownResources }) => {
+      const serviceActions = `${service.split(".")[0]}:*`;
+      const accountCondition = limitAccounts(listAccounts(config), ownResources);
+      return {
+        service,
+        serviceName: `com.amazonaws.${region}.${service}`,
+        reason,
+        policy: policy(
+          allowFor("OwnAccount", "*", serviceActions, "*", accountCondition),
+          ...(service === "sts" ? [assumeRole(config)] : []),
+          // The ECR endpoints also allow pulls from the listed repositories, which may belong to other accounts.
+          ...(service.startsWith("ecr.") ? [pull] : []),
         ),
-        ...(service === "sts" ? [assumeRole(config)] : []),
-        // The ECR endpoints also allow pulls from the listed repositories, which may belong to other accounts.
-        ...(service.startsWith("ecr.") ? [pull] : []),
-      ),
-    })),
+      };
+    }),
     s3: { serviceName: `com.amazonaws.${region}.s3`, policy: policy(...s3Statements(config)) },
   };
 }

@@ -57,35 +57,49 @@ export function planBootFirewall(
 }
 
 function project(config: StackConfig, network: NetworkPlan, flows: readonly Flow[]): HostFirewallPlan {
-  return { "control-plane": documents("control-plane"), worker: documents("worker") };
+  return {
+    "control-plane": buildRoleDocuments(config, network, flows, "control-plane"),
+    worker: buildRoleDocuments(config, network, flows, "worker"),
+  };
+}
 
-  function documents(role: keyof HostFirewallPlan): readonly HostFirewallDocument[] {
-    const services = grouped(
-      flows.filter(({ to }) => to === role),
-      ({ service }) => service,
-    );
-    const rules = [...services].map(([service, incoming]) => ruleOf(role, service, incoming));
-    return [{ apiVersion: "v1alpha1", kind: "NetworkDefaultActionConfig", ingress: "block" }, ...rules];
-  }
+function buildRoleDocuments(
+  config: StackConfig,
+  network: NetworkPlan,
+  flows: readonly Flow[],
+  role: keyof HostFirewallPlan,
+): readonly HostFirewallDocument[] {
+  const services = grouped(
+    flows.filter(({ to }) => to === role),
+    ({ service }) => service,
+  );
+  const rules = [...services].map(([service, incoming]) => buildServiceRule(config, network, role, service, incoming));
+  return [{ apiVersion: "v1alpha1", kind: "NetworkDefaultActionConfig", ingress: "block" }, ...rules];
+}
 
-  function ruleOf(role: string, service: string, incoming: readonly Flow[]): NetworkRuleConfig {
-    const pods = POD_ROWS.some((row) => row.to === role && row.service === service) ? [config.network.podCidr] : [];
-    const ports = new Set(
-      incoming.map(({ fromPort, toPort }) => (fromPort === toPort ? fromPort : `${fromPort}-${toPort}`)),
-    );
-    const protocols = new Set(incoming.map(({ protocol }) => protocol));
-    const [protocol] = protocols;
-    if (protocol === undefined || protocols.size > 1 || ports.size > 1) {
-      throw new Error(`service ${service} must have one protocol and one port range`);
-    }
-    // The source blocks are merged, because Talos rejects a rule with overlapping subnets.
-    const subnets = mergeCidrs([...incoming.flatMap(({ from }) => peerCidrs(config, network, from)), ...pods]);
-    return {
-      apiVersion: "v1alpha1",
-      kind: "NetworkRuleConfig",
-      name: service,
-      portSelector: { ports: [...ports], protocol },
-      ingress: subnets.map((subnet) => ({ subnet })),
-    };
+function buildServiceRule(
+  config: StackConfig,
+  network: NetworkPlan,
+  role: string,
+  service: string,
+  incoming: readonly Flow[],
+): NetworkRuleConfig {
+  const pods = POD_ROWS.some((row) => row.to === role && row.service === service) ? [config.network.podCidr] : [];
+  const ports = new Set(
+    incoming.map(({ fromPort, toPort }) => (fromPort === toPort ? fromPort : `${fromPort}-${toPort}`)),
+  );
+  const protocols = new Set(incoming.map(({ protocol }) => protocol));
+  const [protocol] = protocols;
+  if (protocol === undefined || protocols.size > 1 || ports.size > 1) {
+    throw new Error(`service ${service} must have one protocol and one port range`);
   }
+  // The source blocks are merged, because Talos rejects a rule with overlapping subnets.
+  const subnets = mergeCidrs([...incoming.flatMap(({ from }) => peerCidrs(config, network, from)), ...pods]);
+  return {
+    apiVersion: "v1alpha1",
+    kind: "NetworkRuleConfig",
+    name: service,
+    portSelector: { ports: [...ports], protocol },
+    ingress: subnets.map((subnet) => ({ subnet })),
+  };
 }

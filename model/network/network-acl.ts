@@ -134,10 +134,13 @@ function excesses(acls: readonly Omit<NetworkAclPlan, "pathMtu">[]) {
  */
 export function entriesOf(openings: readonly BorderOpening[]): readonly NetworkAclEntry[] {
   const ranges = widened(openings);
-  const needed = ranges.filter(
-    (range, index) =>
-      !ranges.some((other, at) => at !== index && covers(other, range) && (at < index || !covers(range, other))),
-  );
+  // A range is redundant if another range covers it. If two ranges cover each other, the first one is kept.
+  const isRedundant = (range: BorderOpening, index: number): boolean =>
+    ranges.some(
+      (other, otherIndex) =>
+        otherIndex !== index && covers(other, range) && (otherIndex < index || !covers(range, other)),
+    );
+  const needed = ranges.filter((range, index) => !isRedundant(range, index));
   return (["ingress", "egress"] as const).flatMap((direction) =>
     numbered(needed.filter((range) => range.direction === direction)),
   );

@@ -64,7 +64,7 @@ export type PortCondition = keyof typeof PORT_CONDITIONS;
 
 interface Condition {
   readonly meaning: string;
-  readonly holds: (config: StackConfig) => boolean;
+  readonly applies: (config: StackConfig) => boolean;
 }
 
 /** Returns whether `applications.scraper.components` lists a component, so that its metrics are scraped. */
@@ -75,21 +75,21 @@ export function isScraped({ applications }: StackConfig, component: ScrapedCompo
 function requireScraped(component: ScrapedComponent): Condition {
   return {
     meaning: `applications.scraper.components has ${component}`,
-    holds: (config) => isScraped(config, component),
+    applies: (config) => isScraped(config, component),
   };
 }
 
 function requireRedirect(kind: GatewayKind): Condition {
   return {
     meaning: `the ${kind} gateway has redirectHttp`,
-    holds: ({ applications }) => findGateway(applications, kind)?.redirectHttp === true,
+    applies: ({ applications }) => findGateway(applications, kind)?.redirectHttp === true,
   };
 }
 
 function requireSecond(kind: GatewayKind): Condition {
   return {
     meaning: `applications.secondGateway is the ${kind} one`,
-    holds: ({ applications }) => listGatewayKinds(applications)[1] === kind,
+    applies: ({ applications }) => listGatewayKinds(applications)[1] === kind,
   };
 }
 
@@ -97,68 +97,68 @@ function requireSecond(kind: GatewayKind): Condition {
 export const PORT_CONDITIONS = {
   "admin-networks": {
     meaning: "access.adminCidrs names a network",
-    holds: (config) => config.access.adminCidrs.length > 0,
+    applies: (config) => config.access.adminCidrs.length > 0,
   },
   "allow-list": {
     meaning: "access.api.exposure is allow-list",
-    holds: (config) => config.access.api.exposure === "allow-list",
+    applies: (config) => config.access.api.exposure === "allow-list",
   },
   "applications-internet": {
     meaning: "applications.exposure is internet",
-    holds: (config) => config.applications.exposure === "internet",
+    applies: (config) => config.applications.exposure === "internet",
   },
   "applications-networks": {
     meaning: "applications.exposure is networks",
-    holds: (config) => config.applications.exposure === "networks",
+    applies: (config) => config.applications.exposure === "networks",
   },
   "bastion-egress": {
     meaning: "network.endpoints is s3, and access.bastion is set",
-    holds: (config) => config.network.endpoints === "s3" && config.access.bastion !== undefined,
+    applies: (config) => config.network.endpoints === "s3" && config.access.bastion !== undefined,
   },
   "existing-endpoints": {
     meaning: "network.endpoints is all, and network.vpcId is set",
-    holds: ({ network }) => network.endpoints === "all" && network.vpcId !== undefined,
+    applies: ({ network }) => network.endpoints === "all" && network.vpcId !== undefined,
   },
   "function-egress": {
     meaning: "network.endpoints is s3",
-    holds: (config) => config.network.endpoints === "s3",
+    applies: (config) => config.network.endpoints === "s3",
   },
   "gateway-internal": {
     meaning: "there is an internal gateway",
-    holds: ({ applications }) => listGatewayKinds(applications).includes("internal"),
+    applies: ({ applications }) => listGatewayKinds(applications).includes("internal"),
   },
   "gateway-issuer": {
     meaning: "the internal gateway serves the host of access.singleSignOn.issuerUrl",
-    holds: ({ access, applications }) =>
+    applies: ({ access, applications }) =>
       resolveHost(hostOf(access.singleSignOn?.issuerUrl ?? ""), listGateways(applications))?.kind === "internal",
   },
   "gateway-listed": {
     meaning: "applications.allowList has cidrs",
-    holds: ({ applications }) => applications.allowList?.cidrs !== undefined,
+    applies: ({ applications }) => applications.allowList?.cidrs !== undefined,
   },
   "gateway-open": {
     meaning: "there is a public gateway without allowList.cidrs. With a prefixListId, it admits only that list",
-    holds: ({ applications }) => listGatewayKinds(applications).includes("public") && !applications.allowList?.cidrs,
+    applies: ({ applications }) => listGatewayKinds(applications).includes("public") && !applications.allowList?.cidrs,
   },
   "interface-endpoints": {
     meaning: "network.endpoints is all, without network.vpcId",
-    holds: ({ network }) => network.endpoints === "all" && network.vpcId === undefined,
+    applies: ({ network }) => network.endpoints === "all" && network.vpcId === undefined,
   },
   kubespan: {
     meaning: "encryption.kubeSpan is true: the matrix then doesn't apply between nodes (see With KubeSpan below)",
-    holds: (config) => config.encryption.kubeSpan,
+    applies: (config) => config.encryption.kubeSpan,
   },
   "public-egress": {
     meaning: "network.mode is public-egress",
-    holds: (config) => config.network.mode === "public-egress",
+    applies: (config) => config.network.mode === "public-egress",
   },
   "redirect-internal": requireRedirect("internal"),
   "redirect-public": requireRedirect("public"),
   "registry-mirrors": {
     meaning: "an entry of registryMirrors names its cidrs",
-    holds: (config) => config.registryMirrors.some(({ cidrs }) => cidrs.length > 0),
+    applies: (config) => config.registryMirrors.some(({ cidrs }) => cidrs.length > 0),
   },
-  scraper: { meaning: "applications.scraper is set", holds: (config) => config.applications.scraper !== undefined },
+  scraper: { meaning: "applications.scraper is set", applies: (config) => config.applications.scraper !== undefined },
   "scraper-cilium": requireScraped("cilium"),
   "scraper-envoy": requireScraped("envoy"),
   "scraper-etcd": requireScraped("etcd"),
@@ -166,8 +166,8 @@ export const PORT_CONDITIONS = {
   "scraper-kube-scheduler": requireScraped("kube-scheduler"),
   "second-internal": requireSecond("internal"),
   "second-public": requireSecond("public"),
-  siem: { meaning: "logs.siem is set", holds: (config) => config.logs.siem !== undefined },
-  wireguard: { meaning: "encryption.wireGuard is true", holds: (config) => config.encryption.wireGuard },
+  siem: { meaning: "logs.siem is set", applies: (config) => config.logs.siem !== undefined },
+  wireguard: { meaning: "encryption.wireGuard is true", applies: (config) => config.encryption.wireGuard },
 } satisfies Readonly<Record<string, Condition>>;
 
 /** A row of the port matrix, which allows one peer to connect to a service of another. */
@@ -349,7 +349,7 @@ export function findPort(service: string): number {
 /** Returns the ports on nodes that `applications.scraper.components` opens, in the order of the port matrix. */
 export function listComponentPorts(config: StackConfig): readonly number[] {
   const rows = MATRIX.filter((row) =>
-    conditionsOf(row).some((when) => when.startsWith("scraper-") && PORT_CONDITIONS[when].holds(config)),
+    conditionsOf(row).some((when) => when.startsWith("scraper-") && PORT_CONDITIONS[when].applies(config)),
   );
   return [...new Set(rows.map(({ service }) => findPort(service)))];
 }
@@ -387,7 +387,8 @@ function planDestinationFlows(destination: DestinationPlan, from: Role, ports: r
 }
 
 function planMatrixFlows(config: StackConfig): readonly Flow[] {
-  return MATRIX.filter((row) => conditionsOf(row).every((when) => PORT_CONDITIONS[when].holds(config))).flatMap((row) =>
+  const openRows = MATRIX.filter((row) => conditionsOf(row).every((when) => PORT_CONDITIONS[when].applies(config)));
+  return openRows.flatMap((row) =>
     servicesOf(config, row).map(({ service, fromPort, toPort }) => {
       const { from, to, protocol, reason } = row;
       return { id: `${from}-to-${to}-${service}`, from, to, service, protocol, fromPort, toPort, reason };

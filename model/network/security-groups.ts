@@ -138,6 +138,8 @@ function distinct(rules: readonly SecurityGroupRulePlan[]): readonly SecurityGro
   const seen = new Set<string>();
   return rules.filter(({ direction, protocol, fromPort, toPort, peer }) => {
     const identity = JSON.stringify([direction, protocol, fromPort, toPort, peer]);
-    return !seen.has(identity) && seen.add(identity);
+    if (seen.has(identity)) return false;
+    seen.add(identity);
+    return true;
   });
 }
