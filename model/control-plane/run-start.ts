@@ -163,8 +163,8 @@ export function selectAddOns(plan: Plan, oldest: string | undefined): AddOnsPlan
 }
 
 /**
- * Returns whether the run stops a control plane instance to change its instance type. Replacements aren't counted,
- * because the removal of an etcd member pauses automatic healing by itself.
+ * Returns whether the run stops a control plane instance to change its instance type, in which case it must pause
+ * automatic healing. A replacement doesn't need that, because the removal of an etcd member pauses healing by itself.
  */
 export function restartsNodes({ controlPlane }: Plan, deployed: Deployed | undefined): boolean {
   return deployed?.configuration.controlPlane?.some((node) => node.instanceType !== controlPlane.instanceType) === true;

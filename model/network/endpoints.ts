@@ -25,8 +25,8 @@ interface InterfaceService {
   readonly service: string;
   readonly reason: string;
   /**
-   * Whether the endpoint allows only resources of the own accounts. It is false if calls may legitimately reach
-   * resources of other accounts.
+   * Whether the endpoint's policy limits calls to resources of the allowed accounts. It is false if calls may
+   * legitimately reach resources of other accounts.
    */
   readonly ownResources: boolean;
 }
