@@ -89,7 +89,7 @@ export function evaluateManifests(rules: NamespaceRules, manifests: readonly Man
   const subjects = found.flatMap(({ location, object }) => {
     // Skip the team's Namespace, which the stack owns, and a chart's test pods, which no Helm install creates.
     if (typeof object === "string" || (isNamespace(object) && object.name === namespace)) return [];
-    if (/^test(?:-success)?$/.test(String(at(object.body, "metadata", "annotations", "helm.sh/hook")))) return [];
+    if (isHelmTestHook(object)) return [];
     // Flux moves every namespaced object into the team's namespace. Without Flux, the namespace is only a default.
     const isMoved = !isClusterScoped(NO_STACK, object) && (flux || !at(object.body, "metadata", "namespace"));
     return { location, object: { ...object, field: "", ...(isMoved && { namespace }) } };
@@ -114,6 +114,10 @@ export function evaluateManifests(rules: NamespaceRules, manifests: readonly Man
   }));
 }
 
+function isHelmTestHook({ body }: KubernetesObject): boolean {
+  return /^test(?:-success)?$/.test(String(at(body, "metadata", "annotations", "helm.sh/hook")));
+}
+
 function checkNamespace(object: KubernetesObject, namespace: string): readonly Objection[] {
   if (object.namespace === undefined || object.namespace === namespace) return [];
   return [{ action: "undecided", source: "Namespace", message: `the rules are only those of ${namespace}` }];
@@ -128,13 +132,11 @@ function checkPermission(flux: NonNullable<NamespaceRules["flux"]>, object: Kube
   // `edit`.
   const mayBeAggregated =
     object.namespace !== undefined && group.includes(".") && !/\.k8s\.io$|^cilium\.io$/.test(group);
+  if (flux.hasOnlyKnownRoles && !mayBeAggregated) {
+    const message = `Flux may not create ${resource}; have the platform project create it`;
+    return [{ action: "deny", source: "RBAC", message }];
+  }
   return [
-    flux.hasOnlyKnownRoles && !mayBeAggregated
-      ? {
-          action: "deny",
-          source: "RBAC",
-          message: `Flux may not create ${resource}; have the platform project create it`,
-        }
-      : { action: "undecided", source: "RBAC", message: `only the cluster knows whether Flux may create ${resource}` },
+    { action: "undecided", source: "RBAC", message: `only the cluster knows whether Flux may create ${resource}` },
   ];
 }

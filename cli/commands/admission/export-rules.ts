@@ -32,10 +32,30 @@ import type { ThrowAwayKeys } from "../../offline/throw-away-keys";
 import { type NamespaceRules, RULES_VERSION } from "./rules-file";
 
 /** The resources that Kubernetes' ClusterRole `edit` may create (plugin/pkg/auth/authorizer/rbac/bootstrappolicy). */
-const EDIT = `configmaps events persistentvolumeclaims pods replicationcontrollers secrets serviceaccounts services
-  daemonsets.apps deployments.apps replicasets.apps statefulsets.apps horizontalpodautoscalers.autoscaling cronjobs.batch
-  jobs.batch leases.coordination.k8s.io events.events.k8s.io ingresses.networking.k8s.io networkpolicies.networking.k8s.io
-  poddisruptionbudgets.policy resourceclaims.resource.k8s.io resourceclaimtemplates.resource.k8s.io`.split(/\s+/);
+const EDIT = [
+  "configmaps",
+  "events",
+  "persistentvolumeclaims",
+  "pods",
+  "replicationcontrollers",
+  "secrets",
+  "serviceaccounts",
+  "services",
+  "daemonsets.apps",
+  "deployments.apps",
+  "replicasets.apps",
+  "statefulsets.apps",
+  "horizontalpodautoscalers.autoscaling",
+  "cronjobs.batch",
+  "jobs.batch",
+  "leases.coordination.k8s.io",
+  "events.events.k8s.io",
+  "ingresses.networking.k8s.io",
+  "networkpolicies.networking.k8s.io",
+  "poddisruptionbudgets.policy",
+  "resourceclaims.resource.k8s.io",
+  "resourceclaimtemplates.resource.k8s.io",
+];
 
 /** Writes a namespace's admission rules as JSON, to the file `out` or else to standard output. */
 export async function exportRules(
@@ -75,26 +95,28 @@ export function selectRules(config: StackConfig, all: readonly KubernetesObject[
   const bindings = objects.filter((one) => isKind(one, `${POLICY}Binding`));
   const parameters = bindings.flatMap(({ body }) => {
     const reference = at(body, "spec", "paramRef");
-    const kind = at(
-      policies.find(({ name }) => name === at(body, "spec", "policyName"))?.body,
-      "spec",
-      "paramKind",
-      "kind",
-    );
+    const policy = policies.find(({ name }) => name === at(body, "spec", "policyName"));
+    const kind = at(policy?.body, "spec", "paramKind", "kind");
     if (reference === undefined || kind === "Secret") return [];
     return objects.filter((one) => one.kind === kind && isParameter(reference, one, namespace));
   });
   const limits = objects.filter((one) => one.namespace === namespace && isKind(one, "/LimitRange", "/ResourceQuota"));
-  const repository = config.gitOps.repositories.find((one) => one.namespace === namespace);
+  const repository = config.gitOps.repositories.find((candidate) => candidate.namespace === namespace);
   const variables = repository?.postBuild && { ...repository.postBuild.substitute };
+  const selected = new Set([
+    own,
+    ...limits,
+    ...policies,
+    ...bindings,
+    ...parameters,
+    ...objects.filter(isTeamMutation),
+  ]);
   return {
     admissionRulesVersion: RULES_VERSION,
     environment: config.environment,
     namespace,
     ...(repository && { flux: { ...describePermissions(objects, namespace), ...defined({ variables }) } }),
-    objects: [
-      ...new Set([own, ...limits, ...policies, ...bindings, ...parameters, ...objects.filter(isTeamMutation)]),
-    ].map(describeObject),
+    objects: [...selected].map(describeObject),
   };
 }
 
@@ -118,7 +140,8 @@ function describePermissions(
     .filter((one) => isKind(one, `${RBAC}/RoleBinding`, `${RBAC}/ClusterRoleBinding`))
     .filter((one) => (one.namespace ?? namespace) === namespace && listItems(one.body["subjects"]).some(isAccount))
     .map((binding) => {
-      const [kind, name] = [at(binding.body, "roleRef", "kind"), at(binding.body, "roleRef", "name")];
+      const kind = at(binding.body, "roleRef", "kind");
+      const name = at(binding.body, "roleRef", "name");
       // A ClusterRoleBinding counts as unknown, because it can also grant cluster-scoped resources, which the list
       // doesn't tell apart from namespaced ones.
       if (binding.namespace === undefined) return undefined;
@@ -128,8 +151,8 @@ function describePermissions(
       );
       return role && listItems(role.body["rules"]).flatMap(listCreatable);
     });
-  const resources = [...new Set(granted.flatMap((one) => one ?? []))].sort();
-  const hasOnlyKnownRoles = !granted.includes(undefined) && !resources.some((one) => one.includes("*"));
+  const resources = [...new Set(granted.flatMap((ofBinding) => ofBinding ?? []))].sort();
+  const hasOnlyKnownRoles = !granted.includes(undefined) && !resources.some((resource) => resource.includes("*"));
   return { serviceAccount: FLUX_ACCOUNT, resources, hasOnlyKnownRoles };
 }
 

@@ -29,6 +29,7 @@ const BUILDERS = [
   ["kubectl", "kustomize"],
 ] as const;
 const MAX_MIB = 32;
+const MAX_MANIFEST_BYTES = MAX_MIB * 2 ** 20;
 const BUILD_SECONDS = 120;
 /**
  * Matches a Flux variable such as `${name}` or `${name:=default}`, but not `$${name}`, which is Flux's escape for it.
@@ -48,10 +49,10 @@ export function readManifests(
   let size = 0;
   const manifests = paths.flatMap(listInputs).flatMap((read): readonly Manifest[] => {
     try {
-      if (size > MAX_MIB * 2 ** 20) return [];
+      if (size > MAX_MANIFEST_BYTES) return [];
       const source = read();
       size += source.text.length;
-      if (size > MAX_MIB * 2 ** 20)
+      if (size > MAX_MANIFEST_BYTES)
         throw new ExpectedError(`${source.name}: exceeds ${MAX_MIB} MiB of manifests; check fewer at once`);
       return parseSource(source, variables, problems);
     } catch (error) {
@@ -87,7 +88,7 @@ function buildKustomization(folder: string): Source {
   for (const [program, command] of BUILDERS) {
     // Turn off the load restrictions, because Flux lets a kustomization read files outside its own folder.
     const args = [command, "--load-restrictor=LoadRestrictionsNone", callersPath(folder)];
-    const limits = { timeout: BUILD_SECONDS * 1000, maxBuffer: MAX_MIB * 2 ** 20 };
+    const limits = { timeout: BUILD_SECONDS * 1000, maxBuffer: MAX_MANIFEST_BYTES };
     const { error, status, stdout, stderr } = spawnSync(program, args, { encoding: "utf8", ...limits });
     if (status === 0) return { name, text: stdout, isBuilt: true };
     if (codeOf(error) === "ENOENT") continue;
@@ -108,7 +109,8 @@ function parseSource(
 ): readonly Manifest[] {
   let line = 1;
   return splitDocuments(text).flatMap((written): readonly Manifest[] => {
-    const location = isBuilt ? name : `${name}:${line + Number(written.startsWith("---"))}`;
+    const firstLine = written.startsWith("---") ? line + 1 : line;
+    const location = isBuilt ? name : `${name}:${firstLine}`;
     line += written.split("\n").length - 1;
     const substitutes =
       variables !== undefined && !/kustomize\.toolkit\.fluxcd\.io\/substitute:\W+disabled/.test(written);

@@ -44,9 +44,11 @@ export function readRules(file: string): NamespaceRules {
   const parsed = rulesSchema.safeParse(json);
   if (parsed.success) return parsed.data;
   const version = z.object({ admissionRulesVersion: z.number() }).safeParse(json).data?.admissionRulesVersion ?? 0;
-  throw new ExpectedError(
-    version > RULES_VERSION
-      ? `${inputName(file)}: has the format ${version}, but this release reads ${RULES_VERSION}; upgrade Palisade`
-      : `${inputName(file)}: ${json === undefined ? "is not JSON" : "has no rules of a namespace"}; ${fix}`,
-  );
+  if (version > RULES_VERSION) {
+    throw new ExpectedError(
+      `${inputName(file)}: has the format ${version}, but this release reads ${RULES_VERSION}; upgrade Palisade`,
+    );
+  }
+  const problem = json === undefined ? "is not JSON" : "has no rules of a namespace";
+  throw new ExpectedError(`${inputName(file)}: ${problem}; ${fix}`);
 }

@@ -13,7 +13,7 @@ import { failing } from "../../evaluate/verdict";
 import { count } from "../../lib/render/findings";
 import { expandCharts } from "./charts";
 import { assessImpact, type Impact } from "./impact";
-import { chartSchema, followAliases, lifecycleSchema } from "./lifecycle";
+import { chartSchema, followAliases, type Lifecycles, lifecycleSchema } from "./lifecycle";
 import { type MachineDifference, machineDifference } from "./machine-fields";
 import { mockedSchema } from "./mocks";
 import { type GateReport, REPORT_VERSION, type ReportedFinding } from "./report";
@@ -161,26 +161,13 @@ export function differenceOf(
   const [report, baseline] = enforceDeferred(head, earlier);
   const before = byFingerprint(failing(baseline));
   const isSameRelease = baseline.release === undefined || baseline.release === report.release;
-  const now = byFingerprint(failing(report));
-  const [fresh, worsened, known]: [ReportedFinding[], ReportedFinding[], ReportedFinding[]] = [[], [], []];
-  for (const [fingerprint, findings] of now) {
-    const old = before.get(fingerprint);
-    if (old === undefined || findings.some(({ id }) => ALWAYS_NEW.has(id))) fresh.push(...findings);
-    else if (isWorse(findings, old, isSameRelease)) worsened.push(...findings);
-    else known.push(...findings);
-  }
+  const { fresh, worsened, known } = classifyFailingFindings(report, before, isSameRelease);
   const unreviewed = reviewed === undefined ? [] : findUnreviewed(report, baseline, reviewed);
   worsened.push(...unreviewed.map(({ suppression: _, ...finding }) => finding));
-  const { flows, machines, properties, lifecycles } = baseline;
-  const moved = report.lifecycles ?? {};
-  const renamed = {
-    ...baseline,
-    resources: followAliases(baseline.resources, moved),
-    properties: properties && followAliases(properties, moved),
-    lifecycles: lifecycles && followAliases(lifecycles, moved),
-    charts: followAliases(baseline.charts ?? {}, moved),
-  };
-  const [current, base] = [expandCharts(report, renamed), expandCharts(renamed, report)];
+  const { flows, machines } = baseline;
+  const renamed = applyAliasesToBaseline(baseline, report.lifecycles ?? {});
+  const current = expandCharts(report, renamed);
+  const base = expandCharts(renamed, report);
   const changes = {
     resources: resourceDifference(current, base),
     ...defined({
@@ -190,28 +177,76 @@ export function differenceOf(
   };
   const lowered = loweredOf(report, baseline);
   const disabled = lowered.flatMap(({ policy, to }) => (to === "disabled" ? [policy] : []));
-  // Advisory findings about Palisade's own resources are identified without the resource, because many resources repeat
-  // the advice about one stack file key. A new worker pool or zone therefore brings no new advice.
-  const identify = ({ policy, urn, message }: Baseline["findings"][number]): string =>
-    JSON.stringify(isFromStackFile(urn) ? [policy, message.replace(/^[\w.-]+: /, "")] : [policy, urn, message]);
-  const advised = new Set(baseline.findings.filter(({ level }) => level === "advisory").map(identify));
   return {
     fresh,
     worsened,
-    repeated: [...byFingerprint(worsened)].flatMap(([fingerprint, findings]) => {
-      const same = findings.filter((finding) => !saysMore([finding], before.get(fingerprint) ?? []));
-      return same.length < findings.length ? same : [];
-    }),
+    repeated: listRepeatedFindings(worsened, before),
     known,
     fixed: fixedOf(report, before),
     accepted: acceptedOf(report, baseline).filter((finding) => !unreviewed.includes(finding)),
     lowered,
     hidden: disabled.length === 0 ? [] : (evaluate?.(disabled) ?? []),
-    advice: report.findings.filter((finding) => finding.level === "advisory" && !advised.has(identify(finding))),
+    advice: listNewAdvice(report, baseline),
     warnings: report.warnings.filter((warning) => baseline.warnings?.includes(warning) !== true),
     ...changes,
     impact: assessImpact(current, base, changes),
   };
+}
+
+/** The baseline's findings that fail the gate, by fingerprint. */
+type FailingBaselineFindings = ReadonlyMap<string, Baseline["findings"]>;
+
+/** Sorts a report's failing findings into those that are new, worse than in the baseline, and known from it. */
+function classifyFailingFindings(
+  report: GateReport,
+  before: FailingBaselineFindings,
+  isSameRelease: boolean,
+): Record<"fresh" | "worsened" | "known", ReportedFinding[]> {
+  const fresh: ReportedFinding[] = [];
+  const worsened: ReportedFinding[] = [];
+  const known: ReportedFinding[] = [];
+  for (const [fingerprint, findings] of byFingerprint(failing(report))) {
+    const old = before.get(fingerprint);
+    if (old === undefined || findings.some(({ id }) => ALWAYS_NEW.has(id))) fresh.push(...findings);
+    else if (isWorse(findings, old, isSameRelease)) worsened.push(...findings);
+    else known.push(...findings);
+  }
+  return { fresh, worsened, known };
+}
+
+/** Returns the unchanged findings that are in `worsened` only because a new finding has the same fingerprint. */
+function listRepeatedFindings(
+  worsened: readonly ReportedFinding[],
+  before: FailingBaselineFindings,
+): readonly ReportedFinding[] {
+  return [...byFingerprint(worsened)].flatMap(([fingerprint, findings]) => {
+    const unchanged = findings.filter((finding) => !saysMore([finding], before.get(fingerprint) ?? []));
+    return unchanged.length < findings.length ? unchanged : [];
+  });
+}
+
+/** Returns the baseline with the entries of renamed resources under their current URNs. */
+function applyAliasesToBaseline(baseline: Baseline, currentLifecycles: Lifecycles): Baseline {
+  const { properties, lifecycles } = baseline;
+  return {
+    ...baseline,
+    resources: followAliases(baseline.resources, currentLifecycles),
+    properties: properties && followAliases(properties, currentLifecycles),
+    lifecycles: lifecycles && followAliases(lifecycles, currentLifecycles),
+    charts: followAliases(baseline.charts ?? {}, currentLifecycles),
+  };
+}
+
+/**
+ * Returns the advisory findings that the baseline doesn't have. Findings about Palisade's own resources are compared
+ * without the resource, because many resources repeat the advice about one stack file key. A new worker pool or zone
+ * therefore brings no new advice.
+ */
+function listNewAdvice(report: GateReport, baseline: Baseline): readonly ReportedFinding[] {
+  const identify = ({ policy, urn, message }: Baseline["findings"][number]): string =>
+    JSON.stringify(isFromStackFile(urn) ? [policy, message.replace(/^[\w.-]+: /, "")] : [policy, urn, message]);
+  const advised = new Set(baseline.findings.filter(({ level }) => level === "advisory").map(identify));
+  return report.findings.filter((finding) => finding.level === "advisory" && !advised.has(identify(finding)));
 }
 
 /**
@@ -240,10 +275,7 @@ function byFingerprint<Found extends { readonly fingerprint: string }>(findings:
  * Returns the findings that are gone although their policy is still mandatory. Suppressed findings and those of lowered
  * policies don't count as fixed.
  */
-function fixedOf(
-  { rules, findings }: GateReport,
-  before: ReadonlyMap<string, Baseline["findings"]>,
-): Difference["fixed"] {
+function fixedOf({ rules, findings }: GateReport, before: FailingBaselineFindings): Difference["fixed"] {
   const strict = new Set(rules.filter(({ level }) => level === "mandatory").map(({ policy }) => policy));
   const found = new Set(findings.map(({ fingerprint }) => fingerprint));
   return [...before].flatMap(([fingerprint, [first]]) =>
@@ -340,7 +372,8 @@ export function resourceCounts({ resources: { added, changed, removed }, machine
 }
 
 function flowsOf(now: readonly string[], before: readonly string[]): NonNullable<Difference["flows"]> {
-  const [current, former] = [new Set(now), new Set(before)];
+  const current = new Set(now);
+  const former = new Set(before);
   return {
     added: now.filter((flow) => !former.has(flow)),
     removed: before.filter((flow) => !current.has(flow)),

@@ -7,10 +7,11 @@ import { resolve } from "node:path";
 import { readPath } from "../../../config/read/schema-walk";
 import { resourceName, typeOf } from "../../../model/state";
 import { computeDigest, hashChart } from "../../../policy/kubernetes/helm-digest";
-import { kubernetesObjects } from "../../../policy/kubernetes/kubernetes-objects";
+import { type KubernetesObject, kubernetesObjects } from "../../../policy/kubernetes/kubernetes-objects";
 import { isFromStackFile } from "../../../policy/stack/origin";
 import { at, isHidden, type Value } from "../../../policy/stack/value";
 import { type State, stackOf } from "../../evaluate/judge";
+import type { StateResource } from "../../evaluate/state-view";
 import { PROJECT_FOLDER } from "../../lib/root";
 import { SECRET_SIGNATURE, UNKNOWN } from "../../offline/deployment";
 import { type Charts, collectLifecycles } from "./lifecycle";
@@ -19,6 +20,10 @@ import { digest, listDiffering, propertyDigests } from "./resource-changes";
 import { stabilizeInputs } from "./stable-inputs";
 import { HIDDEN } from "./values";
 
+type ChartEntry = Charts[string];
+type RenderedObjectEntry = NonNullable<ChartEntry["objects"]>[string];
+
+/** Matches the texts of the secrets in the JSON of a resource's inputs. */
 const SECRET_TEXTS = new RegExp(String.raw`(?<=${SECRET_SIGNATURE}","\w+":"(?:\\")?)[^"\\]+`, "g");
 
 /**
@@ -36,47 +41,62 @@ function convertValue(_: string, value: Value): Value {
  */
 export function collectCharts(state: State): Charts {
   const { resources } = state.deployment;
-  const charts = resources.flatMap(({ urn, type, inputs }) => {
+  const charts = resources.flatMap((resource) => {
+    const { urn, type } = resource;
     if (!/^kubernetes:(?:helm\.sh|yaml|kustomize)\//.test(type) || isFromStackFile(urn)) return [];
     if (resources.some(({ parent }) => parent === urn)) return [];
-    const names = ["chart", "directory", "file", "files"].flatMap((input) => inputs[input] || []);
-    const paths = names.map((name) => resolve(PROJECT_FOLDER, String(name))).filter(existsSync);
-    const files = computeDigest(paths.map(hashChart));
-    // The digest is partial, because files behind a glob pattern, a URL or a Kustomize base can change unnoticed.
-    if (type.includes("kustomize") || (type.includes("yaml") && paths.length < names.length))
-      return [[urn, { files, isPartial: true }]];
-    const { objects, sources } = kubernetesObjects(stackOf(state));
-    const isRendered = sources.some(({ resource, unseen }) => resource.urn === urn && unseen.length === 0);
-    if (!isRendered || !type.includes("helm")) return [[urn, { files }]];
-    // If the chart has a secret input, the report keeps none of its objects' values, because a template can copy the
-    // secret into any field.
-    const hasSecret = JSON.stringify(inputs).includes(SECRET_SIGNATURE);
-    const secrets = JSON.stringify(inputs).match(SECRET_TEXTS) ?? [];
-    const mask = (name: string): string => (secrets.some((text) => name.includes(text)) ? digest(name, 4) : name);
-    const rendered = objects.flatMap(({ resource, body, kind, name, namespace }) => {
-      const read = (key: string) => at(body, "metadata", "annotations", `helm.sh/${key}`);
-      // Skip hooks and the namespace that Helm created for the release, because Helm neither updates nor deletes them
-      // with it.
-      if (inputs["createNamespace"] && kind === "Namespace" && name === inputs["namespace"]) return [];
-      if (resource.parent !== urn || read("hook")) return [];
-      const own = stabilizeInputs(JSON.parse(JSON.stringify(body, convertValue)));
-      // Ignore these labels of the object itself, because they change with each chart version. They still count in a
-      // selector or a pod template.
-      const labels = readPath(own, "metadata.labels");
-      for (const label of ["helm.sh/chart", "app.kubernetes.io/version"]) Reflect.deleteProperty(Object(labels), label);
-      const object = { urn: resource.urn, type: resource.type, custom: true, inputs: own, outputs: {} };
-      const { guards, grants, nested, mayHoldData } = collectLifecycles([object])[object.urn] ?? {};
-      const options = read("resource-policy") === "keep" ? { "option retainOnDelete": true } : {};
-      const hidden = Object.fromEntries(Object.keys(own).map((input) => [input, HIDDEN]));
-      const lifecycle = { nested, mayHoldData, guards: hasSecret ? hidden : guards, ...(!hasSecret && { grants }) };
-      const parts = [namespace, name].filter((part) => typeof part === "string");
-      // The key replaces the API version by v1, because an object stays the same object in another API version.
-      const key = `${typeOf(object.urn).replace(/\/v\w+:/, "/v1:")}::${parts.map(mask).join("/")}`;
-      return [[key, { properties: propertyDigests({ ...own, ...options }), lifecycle }]];
-    });
-    return [[urn, { files, objects: Object.fromEntries(rendered) }]];
+    return [[urn, buildChartEntry(resource, state)] as const];
   });
   return Object.fromEntries(charts);
+}
+
+function buildChartEntry({ urn, type, inputs }: StateResource, state: State): ChartEntry {
+  const names = ["chart", "directory", "file", "files"].flatMap((input) => inputs[input] || []);
+  const paths = names.map((name) => resolve(PROJECT_FOLDER, String(name))).filter(existsSync);
+  const files = computeDigest(paths.map(hashChart));
+  // The digest is partial if there is a glob pattern, a URL or a Kustomize base, whose files can change unnoticed.
+  const isPartial = type.includes("kustomize") || (type.includes("yaml") && paths.length < names.length);
+  if (isPartial) return { files, isPartial: true };
+
+  const { objects, sources } = kubernetesObjects(stackOf(state));
+  const isRendered = sources.some(({ resource, unseen }) => resource.urn === urn && unseen.length === 0);
+  if (!isRendered || !type.includes("helm")) return { files };
+
+  // The objects of a chart with a secret input are masked, because a template can copy the secret into any field.
+  const hasSecret = JSON.stringify(inputs).includes(SECRET_SIGNATURE);
+  const secrets = JSON.stringify(inputs).match(SECRET_TEXTS) ?? [];
+  const mask = (name: string): string => (secrets.some((text) => name.includes(text)) ? digest(name, 4) : name);
+  const rendered = objects.flatMap((object) => {
+    const { resource, kind, name, namespace } = object;
+    // Skip hooks and the namespace that Helm created, because Helm neither updates nor deletes them with the release.
+    if (inputs["createNamespace"] && kind === "Namespace" && name === inputs["namespace"]) return [];
+    if (resource.parent !== urn || readHelmAnnotation(object, "hook")) return [];
+    const parts = [namespace, name].filter((part) => typeof part === "string");
+    // The key replaces the API version by v1, because an object stays the same object in another API version.
+    const key = `${typeOf(resource.urn).replace(/\/v\w+:/, "/v1:")}::${parts.map(mask).join("/")}`;
+    return [[key, buildRenderedObjectEntry(object, hasSecret)] as const];
+  });
+  return { files, objects: Object.fromEntries(rendered) };
+}
+
+function readHelmAnnotation({ body }: KubernetesObject, key: string): Value | undefined {
+  return at(body, "metadata", "annotations", `helm.sh/${key}`);
+}
+
+/** Returns the digests and lifecycle data of an object that a chart renders. With `hasSecret`, it hides all values. */
+function buildRenderedObjectEntry(object: KubernetesObject, hasSecret: boolean): RenderedObjectEntry {
+  const { urn, type } = object.resource;
+  const inputs = stabilizeInputs(JSON.parse(JSON.stringify(object.body, convertValue)));
+  // Ignore the object's own version labels, which change with each chart version. In a selector or a pod template,
+  // they still count.
+  const labels = readPath(inputs, "metadata.labels");
+  for (const label of ["helm.sh/chart", "app.kubernetes.io/version"]) Reflect.deleteProperty(Object(labels), label);
+  const asResource = { urn, type, custom: true, inputs, outputs: {} };
+  const { guards, grants, nested, mayHoldData } = collectLifecycles([asResource])[urn] ?? {};
+  const options = readHelmAnnotation(object, "resource-policy") === "keep" ? { "option retainOnDelete": true } : {};
+  const hidden = Object.fromEntries(Object.keys(inputs).map((input) => [input, HIDDEN]));
+  const lifecycle = { nested, mayHoldData, guards: hasSecret ? hidden : guards, ...(!hasSecret && { grants }) };
+  return { properties: propertyDigests({ ...inputs, ...options }), lifecycle };
 }
 
 /**
@@ -84,7 +104,9 @@ export function collectCharts(state: State): Charts {
  * because they may still render random values.
  */
 export function expandCharts<One extends Side>(side: One, other: Side): One {
-  const [resources, properties, lifecycles] = [{ ...side.resources }, { ...side.properties }, { ...side.lifecycles }];
+  const resources = { ...side.resources };
+  const properties = { ...side.properties };
+  const lifecycles = { ...side.lifecycles };
   for (const [urn, { files, objects = {} }] of Object.entries(side.charts ?? {})) {
     const twin = other.charts?.[urn];
     if (urn in other.resources && twin === undefined) continue;

@@ -14,16 +14,17 @@ export interface Style {
   text(words: string): string;
 }
 
-/** The most list entries and the most characters of a value that are shown. The stack file's diff has the rest. */
-const [ENTRIES, LENGTH] = [6, 240];
+/** The most entries of a list that are shown. The stack file's diff has the rest. */
+const MAX_LIST_ENTRIES = 6;
+/** The most characters of a value that are shown. */
+const MAX_VALUE_LENGTH = 240;
 
 const PRODUCTS: Readonly<Record<string, string>> = { "talos.version": "Talos", "kubernetes.version": "Kubernetes" };
 
 /** Joins items with commas. If there are more than `most`, the list is cut short and ends with "and N more". */
-export function listFirst(items: readonly string[], most = ENTRIES): string {
-  return (items.length <= most ? items : [...items.slice(0, most - 1), `and ${items.length - most + 1} more`]).join(
-    ", ",
-  );
+export function listFirst(items: readonly string[], most = MAX_LIST_ENTRIES): string {
+  if (items.length <= most) return items.join(", ");
+  return [...items.slice(0, most - 1), `and ${items.length - most + 1} more`].join(", ");
 }
 
 function formatValue(value: Setting): string {
@@ -35,40 +36,57 @@ function formatValue(value: Setting): string {
 function listEntries(value: Setting, above = ""): readonly string[] {
   if (isObject(value)) return Object.entries(value).flatMap(([key, child]) => listEntries(child, `${above}${key}.`));
   if (above !== "") return [`${above.slice(0, -1)}: ${formatValue(value)}`];
-  return Array.isArray(value) ? value.map(formatValue) : value === null ? [] : [String(value)];
+  if (Array.isArray(value)) return value.map(formatValue);
+  return value === null ? [] : [String(value)];
+}
+
+/** Shortens a value and its image digest, and formats it as plain text or as code. */
+function styleValue(full: string, style: Style): string {
+  const value = full.replace(/(?<=@sha256:\w{12})\w+/, "...");
+  const short = value.length > MAX_VALUE_LENGTH ? `${value.slice(0, MAX_VALUE_LENGTH)}...` : value;
+  // A value that begins with www is formatted as code, because GitHub would turn it into a link.
+  return /^(?!www)[\w./-]+$/.test(short) ? style.text(short) : style.code(short);
+}
+
+function describeSecretChange(before: Setting, after: Setting): string {
+  if (before === null) return "added";
+  return after === null ? "removed" : "set again";
 }
 
 /** Describes the change of one key: its old and new value, or the entries that the change edits, adds and drops. */
 export function describeChange({ key, before, after }: SettingChange, style: Style): string {
-  const show = (full: string): string => {
-    const value = full.replace(/(?<=@sha256:\w{12})\w+/, "...");
-    const short = value.length > LENGTH ? `${value.slice(0, LENGTH)}...` : value;
-    // A value that begins with www is formatted as code, because GitHub would turn it into a link.
-    return /^(?!www)[\w./-]+$/.test(short) ? style.text(short) : style.code(short);
-  };
+  const show = (value: string): string => styleValue(value, style);
   const name = PRODUCTS[key] ?? style.code(key);
   if (String(before ?? after).startsWith("secret ")) {
-    return `${name} (a secret) ${before === null ? "added" : after === null ? "removed" : "set again"}`;
+    return `${name} (a secret) ${describeSecretChange(before, after)}`;
   }
   if (after === null && isObject(before)) return `${name} removed`;
   if ([before, after].every((value) => typeof value !== "object" || value === null)) {
     return `${name} ${show(formatValue(before))} → ${show(formatValue(after))}`;
   }
-  const [old, now] = [listEntries(before), listEntries(after)];
-  const [former, current] = [new Set(old), new Set(now)];
-  const [added, removed] = [now.filter((one) => !former.has(one)), old.filter((one) => !current.has(one))];
+  const old = listEntries(before);
+  const now = listEntries(after);
+  const former = new Set(old);
+  const current = new Set(now);
+  const added = now.filter((entry) => !former.has(entry));
+  const removed = old.filter((entry) => !current.has(entry));
   if (added.length + removed.length === 0 || key.endsWith(".placement")) {
     return `${name} ${show(old.join(", "))} → ${show(now.join(", "))}`;
   }
+  return `${name} (${describeEntryChanges(added, removed, style)})`;
+}
+
+/** Describes the entries that a change of a list edits, adds and drops, such as "adds a, b; drops c". */
+function describeEntryChanges(added: readonly string[], removed: readonly string[], style: Style): string {
   // Patches and certificates appear as a name with a digest, so an edited one has the same name on both sides.
   const strip = (entry: string): string => entry.replace(/ \([0-9a-f]{8,16}\)$/, "");
   const edited = added.map(strip).filter((entry) => removed.some((other) => strip(other) === entry));
   const list = (verb: string, entries: readonly string[]): readonly string[] =>
-    entries.length === 0 ? [] : [`${verb} ${listFirst(entries.map(show))}`];
+    entries.length === 0 ? [] : [`${verb} ${listFirst(entries.map((entry) => styleValue(entry, style)))}`];
   const others = (entries: readonly string[]): readonly string[] =>
     entries.map(strip).filter((entry) => !edited.includes(entry));
   const parts = [...list("edits", edited), ...list("adds", others(added)), ...list("drops", others(removed))];
-  return `${name} (${parts.join("; ")})`;
+  return parts.join("; ");
 }
 
 /** Returns a resource's type as a program writes it, such as "rds.Instance". */

@@ -31,7 +31,8 @@ export function formOf(format: GateFormat, { report, verdict, difference, passed
       return `${JSON.stringify({ ...report, passed, difference: difference && withFingerprints(difference) }, null, 2)}\n`;
     case "sarif": {
       const { sarifLog } = require("./sarif") as typeof import("./sarif");
-      return `${JSON.stringify(sarifLog(withRejections(enforceNewFindings(report, difference), difference), palisadeVersion()), null, 2)}\n`;
+      const completed = withRejections(enforceNewFindings(report, difference), difference);
+      return `${JSON.stringify(sarifLog(completed, palisadeVersion()), null, 2)}\n`;
     }
     case "junit": {
       const { junitReport } = require("./junit") as typeof import("./junit");

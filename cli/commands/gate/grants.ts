@@ -6,7 +6,7 @@
 
 import { isObject } from "../../../config/read/schema-walk";
 import { resourceName, typeOf } from "../../../model/state";
-import { at, isHidden, listOf, properties, type Value } from "../../../policy/stack/value";
+import { at, isHidden, listOf, type Properties, properties, type Value } from "../../../policy/stack/value";
 import type { StateResource } from "../../evaluate/state-view";
 import { SIGNATURE_KEY, UNKNOWN } from "../../offline/deployment";
 import { HIDDEN } from "./values";
@@ -28,28 +28,40 @@ export function listGrants({ type, inputs, outputs }: StateResource): readonly s
   const [, kind] = /^kubernetes:rbac\.authorization\.k8s\.io\/\w+:((?:Cluster)?Role(?:Binding)?)$/.exec(type) ?? [];
   if (kind === undefined) return undefined;
   const object = properties(JSON.parse(JSON.stringify(inputs), hideSecret));
-  const show = (value: Value | undefined): string => (isHidden(value) ? HIDDEN : String(value ?? ""));
-  const place = kind.startsWith("Cluster") ? "" : ` in ${show(at(object, "metadata", "namespace") ?? "default")}`;
-  if (kind.endsWith("Binding")) {
-    const [roleKind, role] = [show(at(object, "roleRef", "kind")), show(at(object, "roleRef", "name"))];
-    const meaning = (roleKind === "ClusterRole" && Object.hasOwn(MEANINGS, role) && MEANINGS[role]) || "";
-    return listOf(object["subjects"]).map((subject) => {
-      const name = ["namespace", "name"]
-        .map((key) => show(at(subject, key)))
-        .filter(Boolean)
-        .join("/");
-      return `${show(at(subject, "kind"))} ${name} gets ${role}${meaning}${place || " in all namespaces"}`;
-    });
-  }
-  return listOf(object["rules"]).flatMap((rule) => {
-    const list = (key: string): readonly string[] => listOf(at(rule, key)).map(show);
-    const named = list("resourceNames").length === 0 ? "" : ` named ${list("resourceNames").join(" ")}`;
-    const resources = list("apiGroups").flatMap((group) =>
-      list("resources").map((resource) => [resource, group].filter(Boolean).join(".")),
-    );
-    const verbs = list("verbs").toSorted().join(" ");
-    return [...resources, ...list("nonResourceURLs")].map((target) => `${verbs} on ${target}${named}${place}`);
+  const scope = kind.startsWith("Cluster")
+    ? ""
+    : ` in ${formatField(at(object, "metadata", "namespace") ?? "default")}`;
+  if (kind.endsWith("Binding")) return listBindingGrants(object, scope);
+  return listOf(object["rules"]).flatMap((rule) => listRuleGrants(rule, scope));
+}
+
+function formatField(value: Value | undefined): string {
+  return isHidden(value) ? HIDDEN : String(value ?? "");
+}
+
+/** Returns one line for each subject of a role binding. `scope` is " in NAMESPACE", or empty for the whole cluster. */
+function listBindingGrants(binding: Properties, scope: string): readonly string[] {
+  const roleKind = formatField(at(binding, "roleRef", "kind"));
+  const role = formatField(at(binding, "roleRef", "name"));
+  const meaning = (roleKind === "ClusterRole" && Object.hasOwn(MEANINGS, role) && MEANINGS[role]) || "";
+  return listOf(binding["subjects"]).map((subject) => {
+    const name = ["namespace", "name"]
+      .map((key) => formatField(at(subject, key)))
+      .filter(Boolean)
+      .join("/");
+    return `${formatField(at(subject, "kind"))} ${name} gets ${role}${meaning}${scope || " in all namespaces"}`;
   });
+}
+
+/** Returns one line for each resource and each non-resource URL of an RBAC rule. */
+function listRuleGrants(rule: Value, scope: string): readonly string[] {
+  const list = (key: string): readonly string[] => listOf(at(rule, key)).map(formatField);
+  const named = list("resourceNames").length === 0 ? "" : ` named ${list("resourceNames").join(" ")}`;
+  const resources = list("apiGroups").flatMap((group) =>
+    list("resources").map((resource) => [resource, group].filter(Boolean).join(".")),
+  );
+  const verbs = list("verbs").toSorted().join(" ");
+  return [...resources, ...list("nonResourceURLs")].map((target) => `${verbs} on ${target}${named}${scope}`);
 }
 
 /**
@@ -72,5 +84,5 @@ export function findOwningNamespace(urn: string, urns: readonly string[]): strin
     resourceName(urn).startsWith(resourceName(owner)) &&
     (typeOf(urn).endsWith(":Namespace") ||
       /^-(?:allow-|default-deny$|deny-destinations$)/.test(resourceName(urn).slice(resourceName(owner).length)));
-  return urns.filter(isChild).toSorted((one, other) => other.length - one.length)[0];
+  return urns.filter(isChild).toSorted((a, b) => b.length - a.length)[0];
 }

@@ -23,7 +23,9 @@ const BLOCKS_DELETION = /^(?:(?:enable)?deletionProtection(?:Enabled)?|disableAp
 const RDS = /^aws:rds\/(?:instance:Instance|cluster:Cluster)$/;
 
 function isLower({ before, after }: SettingChange): boolean {
-  return (parseQuantity(after) ?? Number.NaN) < (parseQuantity(before) ?? Number.NaN);
+  const oldQuantity = parseQuantity(before);
+  const newQuantity = parseQuantity(after);
+  return oldQuantity !== undefined && newQuantity !== undefined && newQuantity < oldQuantity;
 }
 
 /**
@@ -33,7 +35,9 @@ function isLower({ before, after }: SettingChange): boolean {
 function describeRetention(change: SettingChange, type: string): string | undefined {
   const { before, after } = change;
   if (type.endsWith(":LogGroup")) {
-    return (Number(after) || Infinity) < (Number(before) || Infinity) ? "older data expires" : undefined;
+    const oldDays = Number(before) || Infinity;
+    const newDays = Number(after) || Infinity;
+    return newDays < oldDays ? "older data expires" : undefined;
   }
   if (after === 0) return "nothing is retained any more";
   if (before === null || after === null) return "older data may expire, depending on the default";
@@ -45,7 +49,8 @@ function describeRetention(change: SettingChange, type: string): string | undefi
  * for an upgrade. Only numbers that both versions have are compared, because "16" and "6.x" stand for several versions.
  */
 function compareVersions({ before, after }: SettingChange, parts = Infinity): number {
-  const [old = [], now = []] = [before, after].map((version) => String(version).match(/\d+/g) ?? []);
+  const old: readonly string[] = String(before).match(/\d+/g) ?? [];
+  const now: readonly string[] = String(after).match(/\d+/g) ?? [];
   return now.slice(0, parts).reduce((order, part, index) => order || Number(part) - Number(old[index] ?? part), 0);
 }
 

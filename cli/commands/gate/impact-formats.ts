@@ -1,4 +1,5 @@
 /** Converts the impact of a change for the machine-readable report formats: JSON, SARIF and JUnit. */
+import type { Effect } from "../../../model/change/effect";
 import { grouped } from "../../../model/grouped";
 import type { Difference } from "./baseline";
 import type { Impact } from "./impact";
@@ -55,24 +56,31 @@ export function enforceNewFindings(report: GateReport, difference: Difference | 
  * the `inputs` of nodes.
  */
 export function convertImpact({ effects, resourceEffects, ...rest }: Impact, machines?: MachineDifference): object {
-  const nodes = effects.flatMap(({ causes, kind, text, steps = [] }): readonly object[] => {
-    const inputs = causes.map((cause) => cause.key);
-    if (kind === "rejected" && text.includes("the only control plane node")) {
-      return [{ names: ["control-plane-a"], action: "rejected", inputs, fields: [] }];
-    }
-    const own = steps.filter(({ target }) => target === "control-plane" || target === "workers");
-    return [...grouped(own, ({ action }) => (action === "deferred" ? "replaced" : action))].map(([action, same]) => {
-      const names = same.map(({ name }) => name);
-      const configurations = names.map((name) => name.replace(/^workers-(.+)-[^-]+$/, "worker-$1"));
-      const fields = (machines?.fields ?? []).filter((field) =>
-        field.nodes.some((name) => configurations.includes(name)),
-      );
-      return { names, action, inputs, fields: fields.map(({ path }) => path) };
-    });
-  });
+  const nodes = effects.flatMap((effect) => toNodeEntries(effect, machines));
   const blocked = new Set(resourceEffects.flatMap(({ kind, urn }) => (kind === "rejected" ? [urn] : [])));
   const data = resourceEffects.flatMap(({ urn, action, inputs }) =>
     action === undefined ? [] : [{ urn, action, inputs, protected: blocked.has(urn) }],
   );
   return { effects, nodes, data, ...rest };
+}
+
+/** Converts an effect into entries of the JSON report's `nodes`, one for each action that it takes on nodes. */
+function toNodeEntries(
+  { causes, kind, text, steps = [] }: Effect,
+  machines: MachineDifference | undefined,
+): readonly object[] {
+  const inputs = causes.map((cause) => cause.key);
+  if (kind === "rejected" && text.includes("the only control plane node")) {
+    return [{ names: ["control-plane-a"], action: "rejected", inputs, fields: [] }];
+  }
+  const nodeSteps = steps.filter(({ target }) => target === "control-plane" || target === "workers");
+  const stepsByAction = grouped(nodeSteps, ({ action }) => (action === "deferred" ? "replaced" : action));
+  return [...stepsByAction].map(([action, group]) => {
+    const names = group.map(({ name }) => name);
+    const configurations = names.map((name) => name.replace(/^workers-(.+)-[^-]+$/, "worker-$1"));
+    const fields = (machines?.fields ?? []).filter((field) =>
+      field.nodes.some((name) => configurations.includes(name)),
+    );
+    return { names, action, inputs, fields: fields.map(({ path }) => path) };
+  });
 }

@@ -113,10 +113,7 @@ export function assessImpact(now: ReportSide, before: ReportSide, changes: Chang
   const resized = changed.filter((urn) => properties[urn]?.every((input) => /^(?:tags$|option )/.test(input)) !== true);
   const isUnrelated =
     isSameProgram && changedMocks.length === 0 && [...added, ...changed, ...removed].every(isFromStackFile);
-  const unknown = [...listUnknown(now, before, isUnrelated)];
-  for (const [urn, { isPartial }] of Object.entries(now.charts ?? {})) {
-    if (isPartial || (urn in before.resources && !before.charts?.[urn])) unknown.push(`files of ${resourceName(urn)}`);
-  }
+  const unknown = [...listUnknown(now, before, isUnrelated), ...listUncomparedChartFiles(now, before)];
   // New default tags or secrets can affect any resource, because lifecycle and backup rules select by tags and a secret
   // can be any input.
   const isInherited = now.secrets !== before.secrets || changed.some((urn) => properties[urn]?.includes("defaultTags"));
@@ -125,6 +122,8 @@ export function assessImpact(now: ReportSide, before: ReportSide, changes: Chang
   // Without both configurations, a node secret may have been set again unnoticed, because only the configuration shows
   // that.
   const hasHiddenSecret = declared === undefined && NODE_SECRETS.some((key) => now.configuration?.settings[key]);
+  const changesNoKey = declared?.every(({ causes }) => causes.length === 0) === true;
+  const neededParts = [declared && before.resources, before.properties, before.lifecycles, before.flows];
   return {
     effects,
     resourceEffects,
@@ -132,15 +131,10 @@ export function assessImpact(now: ReportSide, before: ReportSide, changes: Chang
     unknown,
     upgradeKeepsNodes: now.release !== before.release && !hasHiddenSecret && hasSameNodes(comparison),
     keepsData: isOwn && unknown.length === 0 && effects.every(({ kind }) => kind !== "data"),
-    unexplained:
-      declared?.some(({ causes }) => causes.length > 0) === false
-        ? [...added, ...resized, ...removed].filter(isFromStackFile)
-        : [],
+    unexplained: changesNoKey ? [...added, ...resized, ...removed].filter(isFromStackFile) : [],
     rejected: reasons.flatMap(({ effect, reason }) => (reason === undefined ? [effect] : [])),
     accepted: reasons.flatMap(({ effect, reason }) => (reason === undefined ? [] : [{ effect, reason }])),
-    isComplete: [declared && before.resources, before.properties, before.lifecycles, before.flows].every(
-      (part) => Object.keys(part ?? {}).length > 0,
-    ),
+    isComplete: neededParts.every((part) => Object.keys(part ?? {}).length > 0),
     ...defined({ opened: changes.flows && findOpened(changes.flows.added, before.flows ?? []) }),
     cost: {
       ...defined({ before: before.monthlyCost, after: estimateCost(now, before) }),
@@ -154,7 +148,8 @@ export function assessImpact(now: ReportSide, before: ReportSide, changes: Chang
  * count, because their protection can be turned off.
  */
 function findIrreversible(now: ReportSide, before: ReportSide, { resources }: Changes): readonly Effect[] {
-  const [from, to] = [now, before].map(({ configuration }) => configuration && { ...configuration, permissions: [] });
+  const from = now.configuration && { ...now.configuration, permissions: [] };
+  const to = before.configuration && { ...before.configuration, permissions: [] };
   const changed = Object.entries(before.resources).filter(
     ([urn]) => urn in resources.properties && !isFromStackFile(urn),
   );
@@ -205,11 +200,23 @@ function listUnknown(now: ReportSide, before: ReportSide, isUnrelated: boolean):
   return [...reads].filter((read) => !mocked.includes(read));
 }
 
+/** Names the charts whose files can't be compared, because their digest is partial or the baseline has none. */
+function listUncomparedChartFiles(now: ReportSide, before: ReportSide): readonly string[] {
+  return Object.entries(now.charts ?? {})
+    .filter(([urn, { isPartial }]) => isPartial || (urn in before.resources && !before.charts?.[urn]))
+    .map(([urn]) => `files of ${resourceName(urn)}`);
+}
+
+function findProjectName({ resources }: ReportSide): string | undefined {
+  return ownerOf(Object.keys(resources)[0] ?? "")?.project;
+}
+
 /**
  * Returns a rejection if the Pulumi project is renamed, because its name is in every URN and in the path of the state.
  */
 function findRenamedProject(now: ReportSide, before: ReportSide): readonly Effect[] {
-  const [old, current] = [before, now].map(({ resources }) => ownerOf(Object.keys(resources)[0] ?? "")?.project);
+  const old = findProjectName(before);
+  const current = findProjectName(now);
   if (old === undefined || current === undefined || old === current) return [];
   const causes = [{ key: "name in Pulumi.yaml", before: old, after: current }];
   const fix = "restore it, or first rename the stack with pulumi stack rename";
@@ -227,7 +234,8 @@ function compareEncryption(
   const changed = Object.keys(before).filter((key) => before[key] !== now[key]);
   if (changed.length === 0) return [];
   if (changed.includes("encryptedkey") && now["encryptedkey"] === undefined) {
-    const [key, fix] = ["encryptedkey", "restore it, or use pulumi stack change-secrets-provider"];
+    const key = "encryptedkey";
+    const fix = "restore it, or use pulumi stack change-secrets-provider";
     return [
       { kind: "rejected", key, causes: [], text: "without encryptedkey nobody can read the stack's secrets", fix },
     ];
@@ -259,12 +267,16 @@ function findUnexplainedNodes(comparison: Comparison, declared: readonly Effect[
   const explained = new Set(declared.flatMap(({ steps = [] }) => steps.map(({ name }) => name)));
   const names = listTouchedNodes(comparison).filter((name) => !explained.has(name));
   const kept = new Set(Object.keys(comparison.now.resources).map(resourceName));
-  const steps = names.map((name): Step => {
-    const target = name.startsWith("workers-") ? "workers" : name.startsWith("bastion") ? "bastion" : "control-plane";
-    return { target, name, action: kept.has(name) ? "replaced" : "removed" };
-  });
+  const steps = names.map(
+    (name): Step => ({ target: toStepTarget(name), name, action: kept.has(name) ? "replaced" : "removed" }),
+  );
   const text = `the program or Palisade changes, and may replace ${listWords(names)}`;
   return names.length === 0 ? [] : [{ kind: "nodes", causes: [], text, steps }];
+}
+
+function toStepTarget(name: string): Step["target"] {
+  if (name.startsWith("workers-")) return "workers";
+  return name.startsWith("bastion") ? "bastion" : "control-plane";
 }
 
 /**

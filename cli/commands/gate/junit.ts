@@ -24,13 +24,7 @@ export function junitReport(report: GateReport): string {
           break;
         case "skipped":
           test.skipped();
-          test.standardOutput(
-            linesOf(about).join("\n") ||
-              WHY[rule.outcome] ||
-              (rule.deferred
-                ? `enforced from requirements.version ${rule.deferred}`
-                : "lowered to advice in this environment"),
-          );
+          test.standardOutput(linesOf(about).join("\n") || WHY[rule.outcome] || explainAdvisoryLevel(rule));
           break;
         default:
           test.standardOutput([`${rule.checked} checked`, ...linesOf(about)].join("\n"));
@@ -67,13 +61,15 @@ function outcomeOf({ outcome, level, lowered, deferred }: RuleResult): "failed" 
   return level === "mandatory" && outcome !== "pass" ? "failed" : "passed";
 }
 
+function explainAdvisoryLevel({ deferred }: RuleResult): string {
+  return deferred ? `enforced from requirements.version ${deferred}` : "lowered to advice in this environment";
+}
+
 function linesOf(findings: readonly ReportedFinding[]): readonly string[] {
   return findings.map(({ urn, outcome, message, suppression }) => {
     const verb = outcome === "fail" ? "" : "could not be decided: ";
-    const accepted =
-      suppression === undefined
-        ? ""
-        : ` (suppressed ${suppression.expires === undefined ? "permanently" : `until ${suppression.expires}`} by ${suppression.owner})`;
+    const duration = suppression?.expires === undefined ? "permanently" : `until ${suppression.expires}`;
+    const accepted = suppression === undefined ? "" : ` (suppressed ${duration} by ${suppression.owner})`;
     return `${resourceName(urn)}: ${verb}${message}${accepted}`;
   });
 }

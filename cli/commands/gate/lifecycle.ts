@@ -111,21 +111,13 @@ export function collectLifecycles(
       const isTeams = !isFromStackFile(urn);
       const replacing = isTeams && resource.custom ? Object.values(findReplacing(type)).flat() : [];
       const replacedOn = isTeams ? resource.replaceOnChanges : undefined;
-      const selector = isTeams && type.endsWith("/v1:Service") ? ["spec.selector"] : [];
-      const compared = isInstance(urn) ? INSTANCE_PATHS : [...replacing, ...selector, ...(replacedOn ?? [])];
-      const paths = compared.filter((path) => /^\w+(?:\.[\w:]+)+$/.test(path));
+      const paths = listNestedReplacingPaths(resource, replacing, replacedOn);
       const former = [
         ...(resource.aliases ?? []),
         ...(aliases.get(parent) ?? []).map((alias) => inheritAlias(urn, parent ?? "", alias)),
       ];
       aliases.set(urn, former);
-      // A component without children is one that a provider expands, such as a Helm chart.
-      const isOpaque = !parents.has(urn) && !/^(?:palisade|pulumi):/.test(type);
-      const lacksClaims =
-        type.endsWith(":StatefulSet") &&
-        readPath(inputs, "spec.template") !== undefined &&
-        !readPath(inputs, "spec.volumeClaimTemplates");
-      const holdsData = resource.custom === true ? !isStateless(type) && !lacksClaims : isOpaque;
+      const holdsData = mayResourceHoldData(resource, parents.has(urn));
       const guards = isTeams || isStore(urn) ? readValues(inputs) : {};
       const isRule = isTeams && EXPIRES_DATA.test(type);
       const trigger = isTeams ? resource.replacementTrigger : undefined;
@@ -152,6 +144,28 @@ export function collectLifecycles(
       return Object.keys(lifecycle).length === 0 ? [] : [[urn, lifecycle]];
     }),
   );
+}
+
+/** Returns the nested input paths whose digests a report stores, such as "metadata.name". */
+function listNestedReplacingPaths(
+  { urn, type }: StateResource,
+  replacing: readonly string[],
+  replacedOn: readonly string[] | undefined,
+): readonly string[] {
+  const selector = !isFromStackFile(urn) && type.endsWith("/v1:Service") ? ["spec.selector"] : [];
+  const compared = isInstance(urn) ? INSTANCE_PATHS : [...replacing, ...selector, ...(replacedOn ?? [])];
+  return compared.filter((path) => /^\w+(?:\.[\w:]+)+$/.test(path));
+}
+
+/** Checks whether a resource may hold data, by its inputs and children as well as its type. */
+function mayResourceHoldData({ type, inputs, custom }: StateResource, hasChildren: boolean): boolean {
+  // A component without children may hold data, because a provider expands it, as it does a Helm chart.
+  if (custom !== true) return !hasChildren && !/^(?:palisade|pulumi):/.test(type);
+  const isStatefulSetWithoutPvcs =
+    type.endsWith(":StatefulSet") &&
+    readPath(inputs, "spec.template") !== undefined &&
+    !readPath(inputs, "spec.volumeClaimTemplates");
+  return !isStateless(type) && !isStatefulSetWithoutPvcs;
 }
 
 /** Matches the periods and counts in the JSON of a rule that expires data. */
@@ -210,7 +224,8 @@ function describeSources(
  * parent's former type, and also its former name if the child's name begins with the parent's.
  */
 function inheritAlias(urn: string, parent: string, parentAlias: string): string {
-  const [name, prefix] = [resourceName(urn), resourceName(parent)];
+  const name = resourceName(urn);
+  const prefix = resourceName(parent);
   const former = name.startsWith(prefix) ? resourceName(parentAlias) + name.slice(prefix.length) : name;
   return `${parentAlias.split("::", 3).join("::")}$${typeOf(urn)}::${former}`;
 }

@@ -90,11 +90,12 @@ export function machineDifference(now: MachineFields, before: MachineFields): Ma
     const old = before[node];
     if (old === undefined) continue;
     const paths = [...Object.keys(fields), ...Object.keys(old)].filter((path) => !isSame(fields[path], old[path]));
-    const [here, there] = [documentsOf(fields), documentsOf(old)];
+    const currentDocuments = documentsOf(fields);
+    const formerDocuments = documentsOf(old);
     const told = paths.map((path) => {
       const document = documentOf(path);
-      if (here.has(document) && there.has(document)) return path;
-      return `${here.has(document) ? "new" : "gone"} ${document}`;
+      if (currentDocuments.has(document) && formerDocuments.has(document)) return path;
+      return `${currentDocuments.has(document) ? "new" : "gone"} ${document}`;
     });
     for (const path of new Set(told)) changed.set(path, [...(changed.get(path) ?? []), node]);
   }

@@ -9,14 +9,19 @@ import { listFirst, type Style } from "./effect-text";
 import type { GateReport } from "./report";
 import { describeFindings, type Section, summarize } from "./summary";
 
-/** The most lines of a section in the summary, and in the collapsed details. Further lines are only counted. */
-const [SHOWN, FOLDED] = [10, 40];
+/** The most lines that the summary shows of a section. The collapsed details continue it. */
+const MAX_SUMMARY_LINES = 10;
+/** The most lines that the collapsed details show of a section. Further lines are only counted. */
+const MAX_DETAIL_LINES = 40;
 
 const STYLE: Style = { code, text };
 
 export function markdownComment(report: GateReport, difference: Difference | undefined, passed: boolean): string {
   const { remarks, sections, allClear } = summarize(report, difference, STYLE);
-  const overflow = sections.map(({ title, lines }) => ({ title: `${title}, continued`, lines: lines.slice(SHOWN) }));
+  const overflow = sections.map(({ title, lines }) => ({
+    title: `${title}, continued`,
+    lines: lines.slice(MAX_SUMMARY_LINES),
+  }));
   const details = [
     ...overflow,
     ...(difference === undefined ? [] : listDetails(report, difference)),
@@ -27,11 +32,11 @@ export function markdownComment(report: GateReport, difference: Difference | und
   return `${[
     renderHeading(report.stack, `${passed ? "passed" : "**failed**"}${remarks}`, report.commit),
     "",
-    ...sections.flatMap((section) => renderSection(section, SHOWN)),
+    ...sections.flatMap((section) => renderSection(section, MAX_SUMMARY_LINES)),
     ...(allClear === "" ? [] : [allClear, ""]),
     `<details><summary>${tallyText(tallyOf(report)).join(", ")}. Resources: ${resources}</summary>`,
     "",
-    ...details.flatMap((section) => renderSection(section, FOLDED)),
+    ...details.flatMap((section) => renderSection(section, MAX_DETAIL_LINES)),
     "</details>",
   ].join("\n")}\n`;
 }
@@ -70,13 +75,15 @@ function listDetails(report: GateReport, difference: Difference): readonly Secti
  * Lists the new and removed flows. If only a flow's outside addresses changed, one line shows the new and the old ones.
  */
 function flowNames({ added, removed }: NonNullable<Difference["flows"]>): readonly string[] {
-  const [former, current] = [removed, added].map((flows) => grouped(flows, (flow) => wayOf(flow).way));
-  const isMoved = (flow: string) => [former, current].every((flows) => flows?.get(wayOf(flow).way)?.length === 1);
+  const former = grouped(removed, (flow) => wayOf(flow).way);
+  const current = grouped(added, (flow) => wayOf(flow).way);
+  const isMoved = (flow: string) => [former, current].every((flows) => flows.get(wayOf(flow).way)?.length === 1);
   return [
     ...added.map((flow) => {
       if (!isMoved(flow)) return `new ${code(flow)}`;
       const { way, addresses } = wayOf(flow);
-      return `${code(way)} for ${code(addresses)} instead of ${code(wayOf(former?.get(way)?.[0] ?? "").addresses)}`;
+      const formerAddresses = wayOf(former.get(way)?.[0] ?? "").addresses;
+      return `${code(way)} for ${code(addresses)} instead of ${code(formerAddresses)}`;
     }),
     ...removed.filter((flow) => !isMoved(flow)).map((flow) => `gone ${code(flow)}`),
   ];

@@ -43,6 +43,7 @@ function listSources(folder: string): readonly string[] {
     .filter(({ name }) => !name.startsWith(".") && name !== "node_modules")
     .flatMap((entry) => {
       const path = join(folder, entry.name);
-      return entry.isDirectory() ? listSources(path) : /\.[cm]?[jt]s$|^p[\w-]+-lock\./.test(entry.name) ? [path] : [];
+      if (entry.isDirectory()) return listSources(path);
+      return /\.[cm]?[jt]s$|^p[\w-]+-lock\./.test(entry.name) ? [path] : [];
     });
 }

@@ -24,62 +24,97 @@ interface Flow {
   readonly prefixList: string | undefined;
 }
 
+/** The baseline's flows, prepared for checking whether they cover an added flow. */
+interface BaselineFlows {
+  /** The address ranges into which the CIDR blocks of the added and the baseline's flows divide all addresses. */
+  readonly addresses: Addresses;
+  /** The names of the ends that are known to be inside the VPC. */
+  readonly insideNames: ReadonlySet<string>;
+  /** The baseline's flows, by the key that `toRouteKey` returns. */
+  readonly flowsByRoute: ReadonlyMap<string, readonly Flow[]>;
+  /** The baseline's flows for which it is known which end is outside the VPC. */
+  readonly outsideFlows: readonly Flow[];
+}
+
 /**
  * Returns the added flows that open something new, with those through the internet gateway first. An added flow may
  * have been possible before: it may only have lost ports or addresses, or its outside end may have a new name.
  */
 export function findOpened(added: readonly string[], before: readonly string[]): readonly string[] {
-  const [flows, former] = [added.map(parseFlow), before.map(parseFlow)];
+  const flows = added.map(parseFlow);
+  const former = before.map(parseFlow);
   const all = [...flows, ...former];
-  const addresses = new Addresses(all.flatMap(({ blocks }) => blocks.map(({ block }) => block)));
-  const inside = new Set(all.filter((flow) => !hasOutsideEnd(flow)).flatMap(({ from, to }) => [from, to]));
-  /** Returns which end of a flow is outside the VPC, or undefined if neither is or if that can't be determined. */
-  const findOutsideEnd = (flow: Flow): "from" | "to" | undefined =>
-    hasOutsideEnd(flow) && inside.has(flow.from) !== inside.has(flow.to)
-      ? inside.has(flow.to)
-        ? "from"
-        : "to"
-      : undefined;
-  const nameOutsideEnd = (flow: Flow): string => flow[findOutsideEnd(flow) ?? "from"];
-  const describePath = (flow: Flow): string => {
-    const outside = findOutsideEnd(flow);
-    return `${outside === "from" ? "" : flow.from} to ${outside === "to" ? "" : flow.to}: ${flow.way}`;
+  const insideNames = new Set(all.filter((flow) => !hasOutsideEnd(flow)).flatMap(({ from, to }) => [from, to]));
+  const baseline: BaselineFlows = {
+    addresses: new Addresses(all.flatMap(({ blocks }) => blocks.map(({ block }) => block))),
+    insideNames,
+    flowsByRoute: grouped(former, (flow) => toRouteKey(flow, insideNames)),
+    outsideFlows: former.filter((flow) => findOutsideEnd(flow, insideNames) !== undefined),
   };
-  const formerByPath = grouped(former, describePath);
-  const named = former.filter((flow) => findOutsideEnd(flow) !== undefined);
-
-  const findNarrowest = ({ blocks }: Flow, kind: Kind) =>
-    blocks.filter(({ block }) => addresses.has(block, kind)).toSorted((a, b) => b.block.prefix - a.block.prefix)[0];
-  const includes = (flow: Flow, kind: Kind): boolean => findNarrowest(flow, kind)?.isExcluded === false;
-  // The internet's "0.0.0.0/0" doesn't include the addresses of networks that have their own name.
-  const hadOtherName = (old: Flow, kind: Kind): boolean =>
-    findOutsideEnd(old) !== undefined &&
-    named.some(
-      (other) =>
-        nameOutsideEnd(other) !== nameOutsideEnd(old) &&
-        (findNarrowest(other, kind)?.block.prefix ?? 0) > (findNarrowest(old, kind)?.block.prefix ?? 0),
-    );
-  const wasPossible = (flow: Flow): boolean => {
-    const wider = (formerByPath.get(describePath(flow)) ?? []).filter(
-      ({ ports }) => ports[0] <= flow.ports[0] && ports[1] >= flow.ports[1],
-    );
-    if (!hasOutsideEnd(flow)) return wider.some((old) => !hasOutsideEnd(old));
-    if (flow.prefixList !== undefined) {
-      const isEverybody = ({ blocks }: Flow): boolean =>
-        blocks.some(({ block }) => block.text === EVERY_ADDRESS.text) && blocks.every(({ isExcluded }) => !isExcluded);
-      return wider.some((old) => old.prefixList === flow.prefixList || isEverybody(old));
-    }
-    const hasSameEnds = (old: Flow): boolean => old.from === flow.from && old.to === flow.to;
-    return flow.blocks
-      .flatMap(({ block }) => addresses.in(block))
-      .filter((kind) => includes(flow, kind))
-      .every((kind) => wider.some((old) => includes(old, kind) && (hasSameEnds(old) || !hadOtherName(old, kind))));
-  };
-  const isFromInternet = (text: string): number => Number(text.includes("internet gateway"));
+  const rankInternetFirst = (text: string): number => (text.includes("internet gateway") ? 0 : 1);
   return flows
-    .filter((flow) => !wasPossible(flow))
+    .filter((flow) => !wasPossibleBefore(flow, baseline))
     .map(({ text }) => text)
-    .toSorted((a, b) => isFromInternet(b) - isFromInternet(a));
+    .toSorted((a, b) => rankInternetFirst(a) - rankInternetFirst(b));
+}
+
+/** Checks whether the baseline's flows on the same route already allow all ports and addresses of a flow. */
+function wasPossibleBefore(flow: Flow, baseline: BaselineFlows): boolean {
+  const { addresses, insideNames, flowsByRoute } = baseline;
+  const sameRoute = flowsByRoute.get(toRouteKey(flow, insideNames)) ?? [];
+  const wider = sameRoute.filter(({ ports }) => ports[0] <= flow.ports[0] && ports[1] >= flow.ports[1]);
+  if (!hasOutsideEnd(flow)) return wider.some((old) => !hasOutsideEnd(old));
+  if (flow.prefixList !== undefined) {
+    return wider.some((old) => old.prefixList === flow.prefixList || includesEveryAddress(old));
+  }
+  const coversRange = (old: Flow, range: Kind): boolean => {
+    if (!includesRange(old, range, addresses)) return false;
+    const hasSameEnds = old.from === flow.from && old.to === flow.to;
+    return hasSameEnds || !belongedToOtherNetwork(old, range, baseline);
+  };
+  return flow.blocks
+    .flatMap(({ block }) => addresses.in(block))
+    .filter((range) => includesRange(flow, range, addresses))
+    .every((range) => wider.some((old) => coversRange(old, range)));
+}
+
+/**
+ * Checks whether the baseline has an address range in a narrower block, under another name than the outside end of
+ * `old`. This matters because the internet's "0.0.0.0/0" leaves out every network that has its own name.
+ */
+function belongedToOtherNetwork(old: Flow, range: Kind, baseline: BaselineFlows): boolean {
+  const { addresses, insideNames, outsideFlows } = baseline;
+  if (findOutsideEnd(old, insideNames) === undefined) return false;
+  const nameOutsideEnd = (flow: Flow): string => flow[findOutsideEnd(flow, insideNames) ?? "from"];
+  const findPrefixLength = (flow: Flow): number => findNarrowestBlock(flow, range, addresses)?.block.prefix ?? 0;
+  return outsideFlows.some(
+    (other) => nameOutsideEnd(other) !== nameOutsideEnd(old) && findPrefixLength(other) > findPrefixLength(old),
+  );
+}
+
+function findNarrowestBlock({ blocks }: Flow, range: Kind, addresses: Addresses): Flow["blocks"][number] | undefined {
+  const containing = blocks.filter(({ block }) => addresses.has(block, range));
+  return containing.toSorted((a, b) => b.block.prefix - a.block.prefix)[0];
+}
+
+function includesRange(flow: Flow, range: Kind, addresses: Addresses): boolean {
+  return findNarrowestBlock(flow, range, addresses)?.isExcluded === false;
+}
+
+function includesEveryAddress({ blocks }: Flow): boolean {
+  return blocks.some(({ block }) => block.text === EVERY_ADDRESS.text) && blocks.every(({ isExcluded }) => !isExcluded);
+}
+
+/** Returns a key for a flow's ends, protocol and gateways. It leaves out the outside end's name, which can change. */
+function toRouteKey(flow: Flow, insideNames: ReadonlySet<string>): string {
+  const outside = findOutsideEnd(flow, insideNames);
+  return `${outside === "from" ? "" : flow.from} to ${outside === "to" ? "" : flow.to}: ${flow.way}`;
+}
+
+/** Returns which end of a flow is outside the VPC, or undefined if neither is or if that can't be determined. */
+function findOutsideEnd(flow: Flow, insideNames: ReadonlySet<string>): "from" | "to" | undefined {
+  if (!hasOutsideEnd(flow) || insideNames.has(flow.from) === insideNames.has(flow.to)) return undefined;
+  return insideNames.has(flow.to) ? "from" : "to";
 }
 
 function hasOutsideEnd({ blocks, prefixList }: Flow): boolean {

@@ -1,6 +1,6 @@
 /** Predicts from the digests in two gate reports whether a change replaces a resource. */
 
-import type { SettingChange } from "../../../config/schema/change";
+import type { Setting, SettingChange } from "../../../config/schema/change";
 import { resourceName, typeOf } from "../../../model/state";
 import { isFromStackFile } from "../../../policy/stack/origin";
 import { isReplacedBy } from "./guards";
@@ -60,18 +60,25 @@ function isHidden({ before, now }: Comparison, urn: string, path: string): boole
 }
 
 /**
- * Returns the old and new values of a resource's changed inputs, as far as the reports store them. A report without
- * `release` stored fewer values, so a value that it lacks counts as unset only if the whole input is unset.
+ * Returns the value that a report stores for an input path, null if it is unset, or undefined if that is not known. A
+ * report without `release` stored fewer values, so a value that it lacks counts as unset only if the whole input is.
  */
+function readStoredValue({ lifecycles, properties, release }: Side, urn: string, path: string): Setting | undefined {
+  const value = lifecycles?.[urn]?.guards?.[path];
+  // The permissions of an IAM policy are stored as lines, and compared as a list.
+  if (typeof value === "string" && value.endsWith("\n")) return value.trim().split("\n");
+  if (value !== undefined) return value;
+  const topLevelInput = path.replace(/\..*/, "");
+  return release === undefined && properties?.[urn]?.[topLevelInput] ? undefined : null;
+}
+
+/** Returns the old and new values of a resource's changed inputs, as far as the reports store them. */
 export function listChangedValues(comparison: Comparison, urn: string): readonly SettingChange[] {
-  const sides = [comparison.before, comparison.now];
-  const [old, current] = sides.map((side) => side.lifecycles?.[urn]?.guards ?? {});
+  const old = comparison.before.lifecycles?.[urn]?.guards ?? {};
+  const current = comparison.now.lifecycles?.[urn]?.guards ?? {};
   return listDiffering(old, current).flatMap((key) => {
-    const [before, after] = sides.map(({ lifecycles, properties, release }) => {
-      const value = lifecycles?.[urn]?.guards?.[key];
-      if (typeof value === "string" && value.endsWith("\n")) return value.trim().split("\n");
-      return value ?? (release === undefined && properties?.[urn]?.[key.replace(/\..*/, "")] ? undefined : null);
-    });
+    const before = readStoredValue(comparison.before, urn, key);
+    const after = readStoredValue(comparison.now, urn, key);
     if (before === undefined || after === undefined || isHidden(comparison, urn, key)) return [];
     return comparePath(comparison, urn, key) === "same" ? [] : [{ key, before, after }];
   });
@@ -87,8 +94,10 @@ export function comparePath(comparison: Comparison, urn: string, path: string): 
   if (!listChangedInputs(comparison, urn).includes(input) || isIgnored(now, urn, path)) return "same";
   if (input === path) return "differs";
   if (input in (now.lifecycles?.[urn]?.secretInputs ?? {}) && isHidden(comparison, urn, path)) return "unknown";
-  const [old, current] = [before, now].map((side) => side.lifecycles?.[urn]?.nested?.[path]);
-  return old === undefined || current === undefined ? "unknown" : old === current ? "same" : "differs";
+  const old = before.lifecycles?.[urn]?.nested?.[path];
+  const current = now.lifecycles?.[urn]?.nested?.[path];
+  if (old === undefined || current === undefined) return "unknown";
+  return old === current ? "same" : "differs";
 }
 
 const { unset: UNSET, on: ON } = propertyDigests({ unset: null, on: true });
@@ -102,9 +111,10 @@ const WITHOUT_DEFAULT = /^(?:kmsKey\w*|rangeKey|snapshotIdentifier|localSecondar
  */
 function mayBeDefault({ before, now }: Comparison, urn: string, path: string): boolean {
   if (!typeOf(urn).startsWith("aws:")) return false;
-  const [old = UNSET, current = UNSET] = [before, now].map((side) =>
-    path.includes(".") ? side.lifecycles?.[urn]?.nested?.[path] : side.properties?.[urn]?.[path],
-  );
+  const readDigest = (side: Side): string | undefined =>
+    path.includes(".") ? side.lifecycles?.[urn]?.nested?.[path] : side.properties?.[urn]?.[path];
+  const old = readDigest(before) ?? UNSET;
+  const current = readDigest(now) ?? UNSET;
   return current === UNSET || (old === UNSET && current !== ON && !WITHOUT_DEFAULT.test(path));
 }
 
@@ -131,39 +141,30 @@ export function findReplacement(
   earlier: ReadonlyMap<string, Replacement>,
 ): Replacement {
   const { now, before } = comparison;
-  const [old, current] = [before.lifecycles?.[urn], now.lifecycles?.[urn]];
+  const current = now.lifecycles?.[urn];
   const changed = listChangedInputs(comparison, urn).filter((input) => input !== "tags");
   const isRendered = before.charts?.[urn]?.objects && now.charts?.[urn]?.objects;
   const { always, sometimes } = isRendered || changed.length === 0 ? RENDERED : findReplacing(typeOf(urn));
   const values = new Map(listChangedValues(comparison, urn).map((change) => [change.key, change]));
-  const decide = (path: string): boolean | undefined => {
-    // Scaling a StatefulSet deletes PVCs only if it has a PVC retention policy.
-    const keepsClaims = current?.nested?.["spec.persistentVolumeClaimRetentionPolicy"] === UNSET;
-    if (compare(path) === "same" || (path === "spec.replicas" && keepsClaims)) return false;
-    if (!always.includes(path)) return isReplacedBy(typeOf(urn), values.get(path), current?.guards);
-    return (
-      (compare(path) === "differs" && !mayBeDefault(comparison, urn, path) && !isHidden(comparison, urn, path)) ||
-      undefined
-    );
-  };
   const risky: readonly string[] = [...always, ...sometimes];
+  const decide = (path: string): boolean | undefined =>
+    isReplacedByInput(comparison, urn, path, always.includes(path), values.get(path));
   const compare = (path: string): string => comparePath(comparison, urn, path);
-  const isMoved = (part: "region" | "target"): boolean =>
-    old?.provider !== undefined && current?.provider !== undefined && old.provider[part] !== current.provider[part];
   // The engine matches a wildcard or an index in `replaceOnChanges` against the changed paths. For such a path, the
   // reports only show whether its top-level input changed.
   const forced = (current?.replacedOn ?? []).flatMap((path) =>
     path === "*" ? listChangedInputs(comparison, urn) : [path],
   );
   const isPlain = (path: string): boolean => /^[\w.]+$/.test(path);
-  const isTriggered = old?.trigger !== undefined && current?.trigger !== undefined && old.trigger !== current.trigger;
+  const toComparablePath = (path: string): string => (isPlain(path) ? path : (/^\w+/.exec(path)?.[0] ?? ""));
+
   const certain = [
     ...forced
       .filter((path) => isPlain(path) && compare(path) === "differs")
       .map((path) => `${path}, by replaceOnChanges`),
-    ...(isTriggered ? ["replacementTrigger"] : []),
+    ...(hasChangedTrigger(comparison, urn) ? ["replacementTrigger"] : []),
     ...risky.filter(decide),
-    ...(isMoved("region") && isRegional(comparison, urn) ? ["the provider's region"] : []),
+    ...(hasChangedProvider(comparison, urn, "region") && isRegional(comparison, urn) ? ["the provider's region"] : []),
   ];
   const isObject = typeOf(urn).startsWith("kubernetes:");
   if (certain.length > 0) {
@@ -171,33 +172,87 @@ export function findReplacement(
     const isDeletedFirst = isObject && isNamed && !certain.some((path) => path.startsWith("metadata.name"));
     return { is: "certain", inputs: certain, ...(isDeletedFirst && { isDeletedFirst }) };
   }
-  // An input that is no longer ignored may have any value in AWS, which the deployment now overwrites.
-  const unignored = (old?.ignored ?? []).filter((path) => !isIgnored(now, urn, path) && !path.startsWith("tags"));
-  const sources = (current?.sources ?? []).filter((source) => {
-    const replacement = earlier.get(source);
-    // Palisade's own resources are never a cause, because they keep their IDs except in changes that cannot be
-    // deployed.
-    if (replacement === undefined || isFromStackFile(source)) return false;
-    // A Kubernetes object without data follows its source only if the source is deleted before it is created again.
-    // Pulumi's engine then first deletes each resource that the source's outputs could replace, and for that it treats
-    // the whole dependent input as changed.
-    if (isObject && !mayHoldData(urn, current)) return replacement.isDeletedFirst === true;
-    // A replaced subnet or parameter group doesn't count, because data stores refer to it by name, and a new name shows
-    // as a changed input of the store.
-    if (/(?:Subnet|Parameter)Group$/.test(typeOf(source))) return false;
-    return replacement.is !== "none" || (current?.hasHiddenInput && listChangedInputs(comparison, source).length > 0);
-  });
+
+  const sources = (current?.sources ?? []).filter((source) =>
+    mayBeReplacedWithSource(comparison, urn, source, earlier),
+  );
+  const mayUseChangedSecret =
+    current?.hasHiddenInput && (!isObject || mayHoldData(urn, current)) && now.secrets !== before.secrets;
   const possible = [
     ...(risky.includes("*") || changed.includes("inputs") ? changed : risky.filter((path) => decide(path) !== false)),
-    ...forced.filter((path) => compare(isPlain(path) ? path : (/^\w+/.exec(path)?.[0] ?? "")) !== "same"),
-    ...(isMoved("target") ? ["the provider"] : []),
-    ...unignored.map((path) => `${path} (no longer ignored)`),
+    ...forced.filter((path) => compare(toComparablePath(path)) !== "same"),
+    ...(hasChangedProvider(comparison, urn, "target") ? ["the provider"] : []),
+    ...listNoLongerIgnoredInputs(comparison, urn).map((path) => `${path} (no longer ignored)`),
     ...sources.map((source) => `an output of ${resourceName(source)}`),
-    ...(current?.hasHiddenInput && (!isObject || mayHoldData(urn, current)) && now.secrets !== before.secrets
-      ? ["a secret"]
-      : []),
+    ...(mayUseChangedSecret ? ["a secret"] : []),
   ];
   return { is: possible.length > 0 ? "possible" : "none", inputs: possible };
+}
+
+/**
+ * Checks whether the input at `path` replaces the resource, and returns undefined if that is not known.
+ *
+ * @param alwaysReplaces Whether every change of the input replaces a resource of this type.
+ * @param change The input's old and new value, if the reports store them.
+ */
+function isReplacedByInput(
+  comparison: Comparison,
+  urn: string,
+  path: string,
+  alwaysReplaces: boolean,
+  change: SettingChange | undefined,
+): boolean | undefined {
+  const current = comparison.now.lifecycles?.[urn];
+  const result = comparePath(comparison, urn, path);
+  // Scaling a StatefulSet deletes PVCs only if it has a PVC retention policy.
+  const keepsPvcs = current?.nested?.["spec.persistentVolumeClaimRetentionPolicy"] === UNSET;
+  if (result === "same" || (path === "spec.replicas" && keepsPvcs)) return false;
+  if (!alwaysReplaces) return isReplacedBy(typeOf(urn), change, current?.guards);
+  const isCertain = result === "differs" && !mayBeDefault(comparison, urn, path) && !isHidden(comparison, urn, path);
+  return isCertain ? true : undefined;
+}
+
+function hasChangedTrigger({ before, now }: Comparison, urn: string): boolean {
+  const old = before.lifecycles?.[urn]?.trigger;
+  const current = now.lifecycles?.[urn]?.trigger;
+  return old !== undefined && current !== undefined && old !== current;
+}
+
+function hasChangedProvider({ before, now }: Comparison, urn: string, part: "region" | "target"): boolean {
+  const old = before.lifecycles?.[urn]?.provider;
+  const current = now.lifecycles?.[urn]?.provider;
+  return old !== undefined && current !== undefined && old[part] !== current[part];
+}
+
+/**
+ * Returns the inputs other than tags that the change removes from `ignoreChanges`. An ignored input may have any value
+ * in AWS, which the deployment then overwrites.
+ */
+function listNoLongerIgnoredInputs({ before, now }: Comparison, urn: string): readonly string[] {
+  const ignored = before.lifecycles?.[urn]?.ignored ?? [];
+  return ignored.filter((path) => !isIgnored(now, urn, path) && !path.startsWith("tags"));
+}
+
+/** Checks whether a change of `source`, from which the resource `urn` takes an input, may replace that resource. */
+function mayBeReplacedWithSource(
+  comparison: Comparison,
+  urn: string,
+  source: string,
+  earlier: ReadonlyMap<string, Replacement>,
+): boolean {
+  const current = comparison.now.lifecycles?.[urn];
+  const replacement = earlier.get(source);
+  // Palisade's own resources are never a cause, because they keep their IDs except in changes that cannot be deployed.
+  if (replacement === undefined || isFromStackFile(source)) return false;
+  // A Kubernetes object without data is replaced only with a source that is deleted before it is created again. Pulumi's
+  // engine then first deletes every resource that the source's outputs could replace. To find those, it treats each
+  // input that uses such an output as changed entirely.
+  if (typeOf(urn).startsWith("kubernetes:") && !mayHoldData(urn, current)) return replacement.isDeletedFirst === true;
+  // A replaced subnet or parameter group doesn't count, because data stores refer to it by name, and a new name shows
+  // as a changed input of the store.
+  if (/(?:Subnet|Parameter)Group$/.test(typeOf(source))) return false;
+  if (replacement.is !== "none") return true;
+  return current?.hasHiddenInput === true && listChangedInputs(comparison, source).length > 0;
 }
 
 const WORKER_TEMPLATE = "$palisade:aws:Workers$aws:ec2/launchTemplate:LaunchTemplate::";

@@ -49,43 +49,59 @@ export function findResourceEffects(comparison: Comparison): readonly ResourceEf
     (urn) => typeOf(urn) === APPLICATION_NAMESPACE,
   );
   // Resources are visited in the order of registration, so that those which a resource depends on come first.
-  return [...resources.removed, ...Object.keys(now.resources)].flatMap((urn) => {
-    // Apart from data stores, stack file keys describe how Palisade's own resources change, so only their values and
-    // protections are compared.
-    if (isFromStackFile(urn) && !isStore(urn) && urn in now.resources) return describeGuards(comparison, urn);
-    const effects = urn in now.resources ? [] : [...describeRemoval(comparison, urn)];
-    const isKept = urn in now.resources && urn in before.resources;
-    const values = isKept ? listChangedValues(comparison, urn) : [];
-    if (isKept) {
-      const replacement = findReplacement(comparison, urn, replacements);
-      replacements.set(urn, replacement);
-      effects.push(...describeReplacement(comparison, urn, replacement));
-      effects.push(...describeGuards(comparison, urn, replacement));
-    }
-    // A component with children is skipped, because its changes are those of its children.
-    if (!isFromStackFile(urn) && (typeOf(urn).includes("/") || holdsData(now, urn) || holdsData(before, urn))) {
-      effects.push(...describeRest(comparison, urn, effects));
-    }
-    const grants = compareGrants(comparison, urn);
-    if (grants !== undefined) {
-      const [first = create(urn, "access", nameChange(comparison, urn)), ...rest] = effects;
-      return [{ ...first, causes: [grants], inputs: [] }, ...rest];
-    }
-    // An ApplicationNamespace's access effect already says what its labels and network policies do, so they get no
-    // effect of their own.
-    const owner = findOwningNamespace(urn, namespaces);
-    const isExplained = owner !== undefined && compareGrants(comparison, owner) !== undefined;
-    if (isExplained && effects.every(({ kind }) => kind === "access" || kind === "in-place")) return [];
-    const name =
-      typeOf(urn) === NAMESPACE && (before.lifecycles?.[urn] ?? now.lifecycles?.[urn])?.guards?.["metadata.name"];
-    return effects.map((effect) => {
-      const causes = values.filter(({ key }) => effect.inputs.some((input) => isWithin(key, input)));
-      return {
-        ...effect,
-        ...(effect.causes.length === 0 && { causes }),
-        ...(name && name !== HIDDEN && { name: String(name) }),
-      };
-    });
+  return [...resources.removed, ...Object.keys(now.resources)].flatMap((urn) =>
+    findEffectsOnResource(comparison, urn, namespaces, replacements),
+  );
+}
+
+/**
+ * Returns the effects of a change on one resource.
+ *
+ * @param namespaces The URNs of the ApplicationNamespaces in either report.
+ * @param replacements The replacement predictions so far, to which this function adds the resource's own.
+ */
+function findEffectsOnResource(
+  comparison: Comparison,
+  urn: string,
+  namespaces: readonly string[],
+  replacements: Map<string, Replacement>,
+): readonly ResourceEffect[] {
+  const { now, before } = comparison;
+  // Apart from data stores, stack file keys describe how Palisade's own resources change, so only their values and
+  // protections are compared.
+  if (isFromStackFile(urn) && !isStore(urn) && urn in now.resources) return describeGuards(comparison, urn);
+  const effects = urn in now.resources ? [] : [...describeRemoval(comparison, urn)];
+  const isKept = urn in now.resources && urn in before.resources;
+  const values = isKept ? listChangedValues(comparison, urn) : [];
+  if (isKept) {
+    const replacement = findReplacement(comparison, urn, replacements);
+    replacements.set(urn, replacement);
+    effects.push(...describeReplacement(comparison, urn, replacement));
+    effects.push(...describeGuards(comparison, urn, replacement));
+  }
+  // A component with children is skipped, because its changes are those of its children.
+  if (!isFromStackFile(urn) && (typeOf(urn).includes("/") || holdsData(now, urn) || holdsData(before, urn))) {
+    effects.push(...describeRest(comparison, urn, effects));
+  }
+  const grants = compareGrants(comparison, urn);
+  if (grants !== undefined) {
+    const [first = create(urn, "access", nameChange(comparison, urn)), ...rest] = effects;
+    return [{ ...first, causes: [grants], inputs: [] }, ...rest];
+  }
+  // An ApplicationNamespace's access effect already says what its labels and network policies do, so they get no
+  // effect of their own.
+  const owner = findOwningNamespace(urn, namespaces);
+  const isExplained = owner !== undefined && compareGrants(comparison, owner) !== undefined;
+  if (isExplained && effects.every(({ kind }) => kind === "access" || kind === "in-place")) return [];
+  const name =
+    typeOf(urn) === NAMESPACE && (before.lifecycles?.[urn] ?? now.lifecycles?.[urn])?.guards?.["metadata.name"];
+  return effects.map((effect) => {
+    const causes = values.filter(({ key }) => effect.inputs.some((input) => isWithin(key, input)));
+    return {
+      ...effect,
+      ...(effect.causes.length === 0 && { causes }),
+      ...(name && name !== HIDDEN && { name: String(name) }),
+    };
   });
 }
 
@@ -94,14 +110,18 @@ export function findResourceEffects(comparison: Comparison): readonly ResourceEf
  * the baseline's release didn't record them.
  */
 function compareGrants({ before, now }: Comparison, urn: string): SettingChange | undefined {
-  const [old, current] = [before, now].map((side) => (urn in side.resources ? side.lifecycles?.[urn]?.grants : []));
+  const readGrants = (side: Side): readonly string[] | undefined =>
+    urn in side.resources ? side.lifecycles?.[urn]?.grants : [];
+  const old = readGrants(before);
+  const current = readGrants(now);
   if (old === undefined || current === undefined || isFromStackFile(urn)) return undefined;
   const isSame = old.every((one) => current.includes(one)) && current.every((one) => old.includes(one));
   return isSame ? undefined : { key: "access", before: old, after: current };
 }
 
 function nameChange({ before, now }: Comparison, urn: string): "added" | "changed" | "removed" {
-  return urn in now.resources ? (urn in before.resources ? "changed" : "added") : "removed";
+  if (!(urn in now.resources)) return "removed";
+  return urn in before.resources ? "changed" : "added";
 }
 
 function create(urn: string, kind: Effect["kind"], text: string, more: Partial<ResourceEffect> = {}): ResourceEffect {
@@ -120,8 +140,11 @@ function holdsData(side: Side, urn: string): boolean {
   return isFromStackFile(urn) ? isStore(urn) || typeOf(urn) === NAMESPACE : mayHoldData(urn, side.lifecycles?.[urn]);
 }
 
-function findBlock(side: Side, urn: string): string | undefined {
-  return isFromStackFile(urn) ? undefined : findDeletionBlock(side.lifecycles?.[urn]?.guards);
+/** Returns the option or input that makes the deletion of a resource fail, or undefined if there is none. */
+function findBlock(side: Side, urn: string, isProtected: boolean): string | undefined {
+  if (isProtected) return "protect";
+  if (hasOption(side, urn, "retainOnDelete") || isFromStackFile(urn)) return undefined;
+  return findDeletionBlock(side.lifecycles?.[urn]?.guards);
 }
 
 function reject(urn: string, verb: string, guard: string, inputs: readonly string[], hint = ""): ResourceEffect {
@@ -135,7 +158,7 @@ const isInRelease = (urn: string): boolean => urn.includes("helm.sh/v3:Release$"
 
 function describeRemoval({ before, resources }: Comparison, urn: string): readonly ResourceEffect[] {
   const isRetained = hasOption(before, urn, "retainOnDelete");
-  const guard = hasOption(before, urn, "protect") ? "protect" : isRetained ? undefined : findBlock(before, urn);
+  const guard = findBlock(before, urn, hasOption(before, urn, "protect"));
   const mayBeRenamed = !/helm\.sh\/v\d:\w+\$/.test(urn) && resources.added.some((one) => typeOf(one) === typeOf(urn));
   const hint = mayBeRenamed ? "If it is renamed, add an alias" : "";
   const rejections = guard === undefined ? [] : [reject(urn, "deleted", guard, [], hint && `${hint}; `)];
@@ -158,51 +181,81 @@ function keepsName({ before, now }: Comparison, urn: string): boolean {
 }
 
 function describeReplacement(comparison: Comparison, urn: string, replacement: Replacement): readonly ResourceEffect[] {
-  const [{ now, before }, { is, inputs }] = [comparison, replacement];
+  const { now, before } = comparison;
+  const { is, inputs } = replacement;
   const hasData = (holdsData(before, urn) || holdsData(now, urn)) && !EXPIRES_DATA.test(typeOf(urn));
   if (is === "none" || (!hasData && !typeOf(urn).includes("/"))) return [];
   if (is === "possible" && isInRelease(urn) && typeOf(urn).endsWith(":Secret")) return [];
-  const warn = (text: string): ResourceEffect => create(urn, "capacity", text, { inputs, isWarning: true });
   // A Helm release's ConfigMap is updated in place, because only Pulumi's provider replaces a ConfigMap for new data.
   if (isInRelease(urn) && typeOf(urn).endsWith(":ConfigMap")) return [];
-  if (is === "certain" && isInRelease(urn)) return [warn("Helm doesn't replace objects, so the upgrade may fail")];
+  if (is === "certain" && isInRelease(urn)) {
+    return [createWarning(urn, "Helm doesn't replace objects, so the upgrade may fail", inputs)];
+  }
+  const effects = describeDisruption(comparison, urn, replacement, hasData);
+  return hasData ? [...effects, describeDataLoss(before, urn, replacement)] : effects;
+}
+
+function createWarning(urn: string, text: string, inputs: readonly string[]): ResourceEffect {
+  return create(urn, "capacity", text, { inputs, isWarning: true });
+}
+
+function toReplacementVerb({ is }: Replacement): string {
+  return is === "certain" ? "replaced" : "may be replaced";
+}
+
+/** Returns the effect of a replacement apart from lost data: a rejection, a warning that `up` may fail, or a notice. */
+function describeDisruption(
+  comparison: Comparison,
+  urn: string,
+  replacement: Replacement,
+  hasData: boolean,
+): readonly ResourceEffect[] {
+  const { now, before } = comparison;
+  const { is, inputs } = replacement;
   // `protect` must be set in both reports, because the engine replaces a resource whose protection is removed in the
   // same run.
   const isProtected = hasOption(before, urn, "protect") && hasOption(now, urn, "protect");
-  const isRetained = hasOption(before, urn, "retainOnDelete");
-  const guard = isProtected ? "protect" : isRetained ? undefined : findBlock(before, urn);
-  const verb = is === "certain" ? "replaced" : "may be replaced";
-  const isFollowing = typeOf(urn).startsWith("kubernetes:") && inputs.every((one) => one.startsWith("an output of "));
-  const manner = replacement.isDeletedFirst
-    ? ", and deleted first"
-    : isFollowing
-      ? ", and deleted first with that"
-      : "";
-  const effects: ResourceEffect[] = [];
-  if (guard !== undefined && is === "certain") effects.push(reject(urn, verb, guard, inputs));
-  else if (!isFromStackFile(urn)) {
-    const isNamed =
-      /^aws:(?!route53\/)/.test(typeOf(urn)) &&
-      keepsName(comparison, urn) &&
-      !inputs.some((one) => one.endsWith("region"));
-    if (guard !== undefined) effects.push(warn(`up fails if this needs a replacement, which ${guard} prevents`));
-    else if (isNamed && (is === "certain" || !hasData)) {
-      effects.push(
-        warn(`${verb} under a fixed name: up fails if the old one is in use or not deleted first. Change the name too`),
-      );
-    } else if (!hasData && !EXPIRES_DATA.test(typeOf(urn)))
-      effects.push(create(urn, classify(typeOf(urn)), verb + manner, { inputs }));
+  const guard = findBlock(before, urn, isProtected);
+  const verb = toReplacementVerb(replacement);
+  if (guard !== undefined && is === "certain") return [reject(urn, verb, guard, inputs)];
+  if (isFromStackFile(urn)) return [];
+  if (guard !== undefined) {
+    return [createWarning(urn, `up fails if this needs a replacement, which ${guard} prevents`, inputs)];
   }
-  if (!hasData) return effects;
+  const hasFixedName =
+    /^aws:(?!route53\/)/.test(typeOf(urn)) &&
+    keepsName(comparison, urn) &&
+    !inputs.some((input) => input.endsWith("region"));
+  if (hasFixedName && (is === "certain" || !hasData)) {
+    const text = `${verb} under a fixed name: up fails if the old one is in use or not deleted first. Change the name too`;
+    return [createWarning(urn, text, inputs)];
+  }
+  if (hasData || EXPIRES_DATA.test(typeOf(urn))) return [];
+  return [create(urn, classify(typeOf(urn)), verb + describeDeletionOrder(urn, replacement), { inputs })];
+}
+
+/** Returns the words that say that a Kubernetes object is deleted before it is created again, or "" if it is not. */
+function describeDeletionOrder(urn: string, { isDeletedFirst, inputs }: Replacement): string {
+  if (isDeletedFirst) return ", and deleted first";
+  const followsSource =
+    typeOf(urn).startsWith("kubernetes:") && inputs.every((input) => input.startsWith("an output of "));
+  return followsSource ? ", and deleted first with that" : "";
+}
+
+/** Returns what a certain or possible replacement does to the data of a resource. */
+function describeDataLoss(before: Side, urn: string, replacement: Replacement): ResourceEffect {
+  const { is, inputs, isDeletedFirst } = replacement;
   if (is === "possible" || typeOf(urn).endsWith(":StatefulSet")) {
+    const order = isDeletedFirst ? " (deleted first)" : "";
     const text = isStore(urn)
-      ? `${verb}${replacement.isDeletedFirst ? " (deleted first)" : ""}, and may lose data`
+      ? `${toReplacementVerb(replacement)}${order}, and may lose data`
       : "may hold data, and may be replaced";
-    return [...effects, create(urn, "data", text, { inputs, action: "unknown" })];
+    return create(urn, "data", text, { inputs, action: "unknown" });
   }
   const loss = isStore(urn) ? "replaced, without the data" : "replaced; may hold data";
+  const isRetained = hasOption(before, urn, "retainOnDelete");
   const text = isRetained ? "replaced by an empty one; the old one stays, no longer managed" : loss;
-  return [...effects, create(urn, "data", text, { inputs, action: "replaced" })];
+  return create(urn, "data", text, { inputs, action: "replaced" });
 }
 
 /** Returns the effects of a resource's changed values, and of its removed `protect` and `retainOnDelete` options. */
@@ -222,7 +275,8 @@ function describeGuards(comparison: Comparison, urn: string, replacement?: Repla
     // and version.
     .filter(({ kind }) => (kind !== "rejected" && kind !== "capacity") || replacement?.is !== "certain");
   return [...grouped([...lostOptions, ...effects], ({ text }) => text).values()].map((same) => {
-    const [first, causes] = [same[0], same.flatMap((effect) => effect.causes)];
+    const first = same[0];
+    const causes = same.flatMap((effect) => effect.causes);
     const action = first.kind === "data" ? ("expires sooner" as const) : undefined;
     const key = first.kind === "rejected" ? resourceName(urn) : undefined;
     return { ...first, urn, causes, inputs: causes.map((cause) => cause.key), ...defined({ action, key }) };
@@ -240,7 +294,8 @@ const CARRIES_DATA =
 const MOVES_NODES = /^aws:autoscaling\/(?:schedule|policy):|:InstanceState$|^kubernetes:core\/v1:Node(?:Patch)?$/;
 
 function classify(type: string): Effect["kind"] {
-  return CONTROLS_ACCESS.test(type) || CARRIES_DATA.test(type) ? "access" : SERVES.test(type) ? "capacity" : "in-place";
+  if (CONTROLS_ACCESS.test(type) || CARRIES_DATA.test(type)) return "access";
+  return SERVES.test(type) ? "capacity" : "in-place";
 }
 
 /**
@@ -253,7 +308,9 @@ function describeRest(
   found: readonly ResourceEffect[],
 ): readonly ResourceEffect[] {
   const { before, now, resources } = comparison;
-  const [type, old, current] = [typeOf(urn), before.lifecycles?.[urn], now.lifecycles?.[urn]];
+  const type = typeOf(urn);
+  const old = before.lifecycles?.[urn];
+  const current = now.lifecycles?.[urn];
   const verb = nameChange(comparison, urn);
   const named = found.flatMap((effect) => effect.inputs);
   const changed = verb === "changed" ? listChangedInputs(comparison, urn) : [];
@@ -268,11 +325,8 @@ function describeRest(
   if (changed.join() === "tags") return say("in-place", verb);
   if (verb !== "removed" && MOVES_NODES.test(type)) return say("nodes", "may terminate or drain nodes");
   // An expiry rule doesn't count if the same change creates its data store, because there is nothing to delete yet.
-  if (
-    verb !== "removed" &&
-    EXPIRES_DATA.test(type) &&
-    current?.sources?.some((one) => one in before.resources) !== false
-  ) {
+  const mayCoverExistingData = current?.sources?.some((source) => source in before.resources) !== false;
+  if (verb !== "removed" && EXPIRES_DATA.test(type) && mayCoverExistingData) {
     const isVersioned = current?.guards?.["versioningConfiguration.status"] === "Enabled";
     if (isVersioned && !changed.includes("bucket")) return say("in-place", verb);
     const rises = listChangedValues(comparison, urn).map((value) => Number(value.after) > Number(value.before));

@@ -51,10 +51,23 @@ const AT_RISK: Readonly<Record<string, string>> = {
   "timestreamwrite:Table": "schema",
 };
 const OTHER_STORES = [
-  ...["backup:Vault", "cloudwatch:LogGroup", "cognito:UserPool", "core:Namespace", "core:PersistentVolumeClaim"],
-  ...["ebs:Volume", "ecr:Repository", "fsx:OpenZfsFileSystem", "fsx:WindowsFileSystem", "kinesis:Stream", "kms:Key"],
-  ...["memorydb:Cluster", "neptune:Cluster", "rds:Instance", "redshiftserverless:Namespace"],
-  ...["sqs:Queue", "timestreamwrite:Database"],
+  "backup:Vault",
+  "cloudwatch:LogGroup",
+  "cognito:UserPool",
+  "core:Namespace",
+  "core:PersistentVolumeClaim",
+  "ebs:Volume",
+  "ecr:Repository",
+  "fsx:OpenZfsFileSystem",
+  "fsx:WindowsFileSystem",
+  "kinesis:Stream",
+  "kms:Key",
+  "memorydb:Cluster",
+  "neptune:Cluster",
+  "rds:Instance",
+  "redshiftserverless:Namespace",
+  "sqs:Queue",
+  "timestreamwrite:Database",
 ];
 /** The resource types that are known to store data, in the form "module:Name". */
 export const STORES = [...Object.keys(AT_RISK), ...OTHER_STORES];
@@ -65,9 +78,10 @@ export const STORES = [...Object.keys(AT_RISK), ...OTHER_STORES];
  */
 export function findReplacing(type: string): Readonly<Record<"always" | "sometimes", readonly string[]>> {
   table ??= readFileSync(TABLE_FILE, "utf8").split(/;|\r?\n/);
-  const [module, name] = [`${type.split("/")[0]} `, `${type.split(":").at(-1)}=`];
-  const rows = table.find((line) => line.startsWith(module))?.split(" ");
-  const listed = rows?.find((row) => row.startsWith(name))?.slice(name.length);
+  const modulePrefix = `${type.split("/")[0]} `;
+  const namePrefix = `${type.split(":").at(-1)}=`;
+  const rows = table.find((line) => line.startsWith(modulePrefix))?.split(" ");
+  const listed = rows?.find((row) => row.startsWith(namePrefix))?.slice(namePrefix.length);
   const isObject = /^kubernetes:(?!helm\.sh|yaml|kustomize[/:])/.test(type);
   const entries = (isObject ? `metadata.name,metadata.namespace,${listed ?? ""}` : (listed ?? "*?")).split(",");
   const atRisk = AT_RISK[shortenType(type)]?.split(" ") ?? [];

@@ -76,12 +76,13 @@ function descriptor(name: string, report: GateReport): ReportingDescriptor {
 }
 
 function result(finding: ReportedFinding, ruleIndex: number, { file, line }: Source): Result {
+  const prefix = finding.outcome === "fail" ? "" : "could not be decided: ";
   return {
     ruleId: finding.policy,
     ruleIndex,
     level: finding.level === "advisory" ? "note" : SEVERITIES[finding.severity].level,
     message: {
-      text: `${resourceName(finding.urn)}: ${finding.outcome === "fail" ? "" : "could not be decided: "}${finding.message}. ${finding.remediation}`,
+      text: `${resourceName(finding.urn)}: ${prefix}${finding.message}. ${finding.remediation}`,
     },
     locations: [
       {

@@ -196,14 +196,15 @@ function advisePin({ rules, requirements }: GateReport, { lowered }: Difference,
 
 function describeCost({ cost: { before, after, unpriced } }: Impact, style: Style): readonly string[] {
   const format = (amount: number): string => amount.toLocaleString("en-US");
-  const parts = [
-    ...(after === undefined || before === undefined || after === before
-      ? []
-      : [`${after > before ? "+" : ""}${format(after - before)} USD a month (${format(before)} → ${format(after)})`]),
-    ...(unpriced.length === 0
-      ? []
-      : [`no price for ${listFirst([...new Set(unpriced.map(resourceName))].map(style.code))}`]),
-  ];
+  const parts: string[] = [];
+  if (after !== undefined && before !== undefined && after !== before) {
+    const sign = after > before ? "+" : "";
+    parts.push(`${sign}${format(after - before)} USD a month (${format(before)} → ${format(after)})`);
+  }
+  if (unpriced.length > 0) {
+    const names = [...new Set(unpriced.map(resourceName))];
+    parts.push(`no price for ${listFirst(names.map(style.code))}`);
+  }
   return parts.length === 0 ? [] : [parts.join("; ")];
 }
 

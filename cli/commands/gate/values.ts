@@ -10,6 +10,7 @@ export type Values = Readonly<Record<string, number | boolean | string>>;
 
 /** The placeholder for a secret, an asset, or a value that is unknown offline. */
 export const HIDDEN = "(hidden)";
+/** Matches the paths of string inputs that are safe to show, such as names, versions and instance types. */
 const SHOWN_TEXT =
   /^(?:(?:metadata\.)?name|engine|family|tier|type|version|policyArn|cidr\w+(?:\.\d+)?|runtime|scheduleExpression|(?:[\w.]+\.)?(?:status|schedule)|\w+(?:Version|Class|Type))$|^spec\.(?:hard\.|limits\.\d+\.\w+\.|storageClassName$|.*\.(?:image|(?:limits|requests)\.\w+)$)/;
 /**
@@ -33,22 +34,27 @@ function parsePolicy(name: string, value: unknown): unknown {
  * because they can hold a secret such as an external ID.
  */
 function listPermissions(statements: unknown): string {
-  const list = (value: unknown): readonly unknown[] =>
-    isObject(value) ? (SIGNATURE_KEY in value ? [HIDDEN] : Object.values(value).flatMap(list)) : [value ?? []].flat();
-  const lines = [statements]
-    .flat()
-    .filter(isObject)
-    .flatMap((one) => {
-      const read = (key: string, word: string): readonly string[] => {
-        const names = one[`Not${key}`] ? [`all but ${list(one[`Not${key}`]).join(" ")}`] : list(one[key]);
-        return names.length === 0 ? [""] : names.map((name) => `${word}${name}`);
-      };
-      const targets = read("Resource", " on ").flatMap((on) => read("Principal", " for ").map((who) => on + who));
-      return read("Action", one["Effect"] === "Deny" ? "deny " : "").flatMap((action) =>
-        targets.map((target) => `${action}${target}${one["Condition"] ? " with a condition" : ""}\n`),
-      );
-    });
+  const lines = [statements].flat().filter(isObject).flatMap(listStatementPermissions);
   return [...new Set(lines)].sort().join("");
+}
+
+/** Returns one line for each combination of an IAM statement's actions, resources and principals. */
+function listStatementPermissions(statement: Readonly<Record<string, unknown>>): readonly string[] {
+  const read = (key: string, prefix: string): readonly string[] => {
+    const excluded = statement[`Not${key}`];
+    const names = excluded ? [`all but ${flattenElement(excluded).join(" ")}`] : flattenElement(statement[key]);
+    return names.length === 0 ? [""] : names.map((name) => `${prefix}${name}`);
+  };
+  const targets = read("Resource", " on ").flatMap((on) => read("Principal", " for ").map((who) => on + who));
+  const actions = read("Action", statement["Effect"] === "Deny" ? "deny " : "");
+  const condition = statement["Condition"] ? " with a condition" : "";
+  return actions.flatMap((action) => targets.map((target) => `${action}${target}${condition}\n`));
+}
+
+/** Flattens an element of an IAM statement, such as `Principal`, into its values. A secret element is hidden. */
+function flattenElement(value: unknown): readonly unknown[] {
+  if (!isObject(value)) return [value ?? []].flat();
+  return SIGNATURE_KEY in value ? [HIDDEN] : Object.values(value).flatMap(flattenElement);
 }
 
 /**
@@ -58,7 +64,8 @@ function listPermissions(statements: unknown): string {
 export function readValues(inputs: object, above: readonly string[] = []): Values {
   const entries = Object.entries(inputs).flatMap(([name, given]): readonly (readonly [string, Values[string]])[] => {
     // Cognito's deletion protection is the word "ACTIVE", which is stored as true like that of other services.
-    const value = (name === "deletionProtection" && given === "ACTIVE") || parsePolicy(name, given);
+    const isCognitoProtection = name === "deletionProtection" && given === "ACTIVE";
+    const value = isCognitoProtection ? true : parsePolicy(name, given);
     const path = [...above, name].join(".");
     if (FREE_FORM.test(name) || above.length === DEPTH) return [];
     if (value === UNKNOWN || (isObject(value) && SIGNATURE_KEY in value)) return [[path, HIDDEN]];

@@ -78,7 +78,8 @@ function sourcesDigest(): string {
  */
 function compile(sources: string): void {
   const beside = join(ROOT, ".palisade", `policy-${process.pid}`);
-  const [fresh, former] = [join(beside, "fresh"), join(beside, "former")];
+  const fresh = join(beside, "fresh");
+  const former = join(beside, "former");
   mkdirSync(beside, { recursive: true });
   try {
     const tsc = join(ROOT, "node_modules", "typescript", "bin", "tsc");

@@ -77,41 +77,53 @@ async function evaluateCommit(commit: string, environment: string, ref: string):
   await runGit(top, ["checkout-index", "--all", `--prefix=${tree}/`], index);
   const project = realpathSync(PROJECT_FOLDER);
   if (!existsSync(join(locate(project), `Pulumi.${environment}.yaml`))) return undefined;
-  const fail = (what: string, output: string): ExpectedError =>
-    new ExpectedError(`--against: ${what} at ${render(ref)}, so nothing was compared:\n${output.trim()}`);
   const folders = listFolders(project, top);
-  const changed = folders.find((one) => findChangedLockfile(one, locate(one)) !== undefined);
+  const changed = folders.find((candidate) => findChangedLockfile(candidate, locate(candidate)) !== undefined);
   if (changed === undefined) {
-    for (const one of folders) linkPackages(join(one, "node_modules"), top, tree);
+    for (const packageFolder of folders) linkPackages(join(packageFolder, "node_modules"), top, tree);
   } else {
-    const [lockfile, program, ...args] = INSTALLS.find(([name]) => existsSync(join(locate(changed), name))) ?? [];
-    if (program === undefined) {
-      const fix = `Install its packages in a worktree, and use ${spellCommand("gate --baseline")}.`;
-      throw fail(
-        `${findChangedLockfile(changed, locate(changed))} differs, and neither npm nor pnpm has a lockfile`,
-        fix,
-      );
-    }
-    tell(`${ref} has another ${lockfile}: installing its packages ...`);
-    const install = await run(program, args, locate(changed));
-    if (install.code !== 0) throw fail(`${program} ${args[0]} fails`, install.errors);
+    await installEarlierPackages(changed, locate(changed), ref);
   }
   const out = join(folder, "baseline.json");
-  const starts = [
-    join(locate(project), "cli"),
-    ...folders.map((one) => join(locate(one), "node_modules/palisade/dist/cli")),
-  ];
-  const own = realpathSync(ROOT) === project ? starts : starts.slice(1);
-  const start = own.map((one) => join(one, "start.mjs")).find(existsSync) ?? join(ROOT, "cli", "start.mjs");
+  const start = findEarlierStartFile(project, folders, locate);
   const { errors } = await run(
     process.execPath,
     [start, "gate", environment, "--format", "json", "--out", out],
     locate(project),
   );
-  if (!existsSync(out)) throw fail(`${environment} cannot be evaluated`, errors);
+  if (!existsSync(out)) throw createComparisonError(ref, `${environment} cannot be evaluated`, errors);
   const baseline = readBaseline(readFileSync(out, "utf8"), environment);
-  if ("wrong" in baseline) throw fail(`the report ${baseline.wrong}`, errors);
+  if ("wrong" in baseline) throw createComparisonError(ref, `the report ${baseline.wrong}`, errors);
   return baseline;
+}
+
+function createComparisonError(ref: string, problem: string, output: string): ExpectedError {
+  return new ExpectedError(`--against: ${problem} at ${render(ref)}, so nothing was compared:\n${output.trim()}`);
+}
+
+/** Installs packages with npm or pnpm in `earlierFolder`, the earlier commit's copy of `folder`. */
+async function installEarlierPackages(folder: string, earlierFolder: string, ref: string): Promise<void> {
+  const [lockfile, program, ...args] = INSTALLS.find(([name]) => existsSync(join(earlierFolder, name))) ?? [];
+  if (program === undefined) {
+    const problem = `${findChangedLockfile(folder, earlierFolder)} differs, and neither npm nor pnpm has a lockfile`;
+    const fix = `Install its packages in a worktree, and use ${spellCommand("gate --baseline")}.`;
+    throw createComparisonError(ref, problem, fix);
+  }
+  tell(`${ref} has another ${lockfile}: installing its packages ...`);
+  const install = await run(program, args, earlierFolder);
+  if (install.code !== 0) throw createComparisonError(ref, `${program} ${args[0]} fails`, install.errors);
+}
+
+/**
+ * Returns the start file of the Palisade CLI in the earlier checkout, or that of the running CLI if it has none.
+ *
+ * @param locate Maps a path of the working tree to the same path in the earlier checkout.
+ */
+function findEarlierStartFile(project: string, folders: readonly string[], locate: (path: string) => string): string {
+  const installed = folders.map((folder) => join(locate(folder), "node_modules/palisade/dist/cli"));
+  const isPalisadeCheckout = realpathSync(ROOT) === project;
+  const cliFolders = isPalisadeCheckout ? [join(locate(project), "cli"), ...installed] : installed;
+  return cliFolders.map((folder) => join(folder, "start.mjs")).find(existsSync) ?? join(ROOT, "cli", "start.mjs");
 }
 
 /**

@@ -51,7 +51,7 @@ export function renderFirstScreen(screen: FirstScreen): string {
     ],
     ["Account", `${account.id}, ${account.region}, as ${source} says`],
     ["Nodes", ...nodes(plan)],
-    ["Network", network(plan)],
+    ["Network", summarizeNetwork(plan)],
     ["Access", ...waysIn(plan)],
     ["Reachable", ...reachable(screen)],
     ["Cost", costLine(cost, account.region, firstNames)],
@@ -87,8 +87,10 @@ export function renderFirstScreen(screen: FirstScreen): string {
  */
 function headline({ environment, facts }: Plan, { passed, counts }: Verdict): string {
   const word = passed ? paint.green("PASSED") : paint.red("FAILED");
-  const counted = `${counts.pass} policies passed, ${counts.fail} failed, ${counts.inconclusive} undecided${counts.assumed === 0 ? "" : `, ${counts.assumed} assumed`}`;
-  return `${word} ${environment}: ${counted}${facts.disposable ? "\n  disposable: nothing is protected from deletion" : ""}`;
+  const assumed = counts.assumed === 0 ? "" : `, ${counts.assumed} assumed`;
+  const counted = `${counts.pass} policies passed, ${counts.fail} failed, ${counts.inconclusive} undecided${assumed}`;
+  const disposable = facts.disposable ? "\n  disposable: nothing is protected from deletion" : "";
+  return `${word} ${environment}: ${counted}${disposable}`;
 }
 
 function few(texts: readonly string[], most: number): readonly string[] {
@@ -123,11 +125,11 @@ function summarizeAssumptions(network: NetworkPlan): readonly string[] {
   return hasCentralEgress(network) ? ["that the network behind the transit gateway leads to the internet"] : [];
 }
 
-function network({ network: own, account, endpoints }: Plan): string {
+function summarizeNetwork({ network: own, account, endpoints }: Plan): string {
   const { vpcId, vpcCidr, natZoneKeys, mode } = own;
   const gateways = natZoneKeys.length === 0 ? "the transit gateway" : count(natZoneKeys.length, "NAT gateway");
-  const out =
-    mode === "isolated" ? "no internet egress" : `${vpcId === undefined ? gateways : "its own routes"} to the internet`;
+  const egressRoute = vpcId === undefined ? gateways : "its own routes";
+  const out = mode === "isolated" ? "no internet egress" : `${egressRoute} to the internet`;
   const aws = endpoints.interfaces.length;
   return [
     `${vpcId === undefined ? "" : `existing ${vpcId}, `}${vpcCidr} in ${count(account.zones.length, "zone")}`,
@@ -191,14 +193,13 @@ function reachable({ verdict, flows, proof: { matrix, differences } }: FirstScre
   // services expose themselves.
   const exposed = verdict.findings.filter(({ id, outcome }) => id === "INF-23" && outcome === "fail");
   const names = [...new Set(exposed.map(({ urn }) => resourceName(urn)))];
+  const isPublic = names.length > 0 || callers.some(([from]) => ["internet", "web-public-client"].includes(from));
   return [
     ...(matrix !== undefined && differences.length > 0
       ? [paint.red(`${differences.length} differences from the port matrix: --full names them`)]
       : []),
     ...(names.length === 0 ? [] : [`public (INF-23): ${firstNames(names)}`]),
-    ...(names.length > 0 || callers.some(([from]) => ["internet", "web-public-client"].includes(from))
-      ? []
-      : ["from the internet: nothing"]),
+    ...(isPublic ? [] : ["from the internet: nothing"]),
     ...callers.slice(0, SHOWN).map(([from, own]) => `from ${CALLERS[from] ?? from}: ${servicesOf(own)}`),
     ...(callers.length > SHOWN ? [`from ${callers.length - SHOWN} more`] : []),
     `to the internet${isPrivateToo ? " and private networks" : ""}: ${describeEgress(out) || "nothing"}`,
@@ -217,14 +218,13 @@ function describeEgress(flows: readonly ReachableFlow[]): string {
 }
 
 function servicesOf(flows: readonly ReachableFlow[]): string {
-  const named = flows.map(({ to, ports, protocol }) =>
-    to === "endpoint" || to === "existing-endpoint" || to === "s3"
-      ? "AWS services"
-      : to.startsWith("web-")
-        ? "applications"
-        : (SERVICES[ports] ?? `${ports}/${protocol}`),
-  );
-  return [...new Set(named)].join(", ");
+  return [...new Set(flows.map(nameService))].join(", ");
+}
+
+function nameService({ to, ports, protocol }: ReachableFlow): string {
+  if (to === "endpoint" || to === "existing-endpoint" || to === "s3") return "AWS services";
+  if (to.startsWith("web-")) return "applications";
+  return SERVICES[ports] ?? `${ports}/${protocol}`;
 }
 
 /** The advisory policies that only `--full` shows, because every new project gets their advice. */
@@ -254,12 +254,10 @@ function lowered(environment: string, { rules }: Verdict): readonly string[] {
 
 function accepted({ findings }: Verdict): readonly string[] {
   const open = findings.flatMap(({ suppression }) => (suppression === undefined ? [] : [suppression.expires]));
+  if (open.length === 0) return [];
   const first = open.toSorted()[0];
-  return open.length === 0
-    ? []
-    : [
-        `${open.length} findings, ${first === undefined ? "permanently" : `the first until ${first}`}, as policy/suppressions.yaml says`,
-      ];
+  const duration = first === undefined ? "permanently" : `the first until ${first}`;
+  return [`${open.length} findings, ${duration}, as policy/suppressions.yaml says`];
 }
 
 /** Renders as many failures as fit, the worst first. */

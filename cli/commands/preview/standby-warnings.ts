@@ -163,21 +163,8 @@ const NAMES_PRIMARY = /^palisade:(?:standby|applications\.images|talos\.imageVer
 function checkRegionNames(standby: Standby): readonly string[] {
   const { oldRegion, resources, stackFile } = standby;
   if (oldRegion === undefined) return [];
-  const findPaths = (
-    value: unknown,
-    mayBeImage: boolean,
-    path: readonly PropertyKey[] = [],
-  ): (readonly PropertyKey[])[] => {
-    if (typeof value === "string") {
-      const isImage = mayBeImage && isRewritten(standby, value);
-      // The images of containers are skipped here, because `checkImageRegions` reports them.
-      const isReported = mayBeImage && path.at(-1) === "image" && /[cC]ontainers$/.test(String(path.at(-3)));
-      return value.includes(oldRegion) && !isImage && !isReported ? [path] : [];
-    }
-    if (typeof value !== "object" || value === null) return [];
-    const entries = Array.isArray(value) ? [...value.entries()] : Object.entries(value);
-    return entries.flatMap(([step, child]) => findPaths(child, mayBeImage, [...path, step]));
-  };
+  const findPaths = (value: unknown, mayBeImage: boolean): readonly ValuePath[] =>
+    findPathsNamingRegion(standby, oldRegion, value, mayBeImage, []);
   const keys = Object.entries(stackFile.values).flatMap(([key, text]) => {
     const read = readText(text);
     const paths = findPaths("value" in read ? read.value : text, !key.startsWith(`${NAMESPACE}:`));
@@ -193,6 +180,29 @@ function checkRegionNames(standby: Standby): readonly string[] {
     [...keys, ...inputs],
     "What it refers to is unavailable while that region is down.",
   );
+}
+
+type ValuePath = readonly PropertyKey[];
+
+/**
+ * Returns the paths of the strings in a value that contain `region`. With `mayBeImage`, it skips images that the
+ * standby redirects, and the images of containers, which `checkImageRegions` reports.
+ */
+function findPathsNamingRegion(
+  standby: Standby,
+  region: string,
+  value: unknown,
+  mayBeImage: boolean,
+  path: ValuePath,
+): readonly ValuePath[] {
+  if (typeof value === "string") {
+    const isRedirected = mayBeImage && isRewritten(standby, value);
+    const isContainerImage = mayBeImage && path.at(-1) === "image" && /[cC]ontainers$/.test(String(path.at(-3)));
+    return value.includes(region) && !isRedirected && !isContainerImage ? [path] : [];
+  }
+  if (typeof value !== "object" || value === null) return [];
+  const entries = Array.isArray(value) ? [...value.entries()] : Object.entries(value);
+  return entries.flatMap(([key, child]) => findPathsNamingRegion(standby, region, child, mayBeImage, [...path, key]));
 }
 
 /**
@@ -270,10 +280,23 @@ function checkGlobalNames({ config, oldRegion, primary, resources, stackFile }: 
 
 /** The inputs with which the AWS provider fills a new data store from a backup or from another store. */
 const SOURCES = [
-  ...["backupId", "globalClusterIdentifier", "globalReplicationGroupId", "importTable", "replicateSourceDb"],
-  ...["replicationSourceIdentifier", "restoreBackupArn", "restoreSourceName", "restoreSourceTableArn"],
-  ...["restoreToPointInTime", "s3Import", "snapshotArn", "snapshotArns", "snapshotArnsToRestore", "snapshotId"],
-  ...["snapshotIdentifier", "snapshotName"],
+  "backupId",
+  "globalClusterIdentifier",
+  "globalReplicationGroupId",
+  "importTable",
+  "replicateSourceDb",
+  "replicationSourceIdentifier",
+  "restoreBackupArn",
+  "restoreSourceName",
+  "restoreSourceTableArn",
+  "restoreToPointInTime",
+  "s3Import",
+  "snapshotArn",
+  "snapshotArns",
+  "snapshotArnsToRestore",
+  "snapshotId",
+  "snapshotIdentifier",
+  "snapshotName",
 ];
 /** The data store types that may start empty: nothing reads old logs, and the program gives a parameter its value. */
 const NEEDS_NO_DATA = ["cloudwatch:LogGroup", "ssm:Parameter"];

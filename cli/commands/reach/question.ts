@@ -13,6 +13,8 @@ import {
 } from "../../../policy/reachability/survey";
 import { covers, EVERY_TCP, intersection, isEmpty, NONE, type Traffic } from "../../../policy/reachability/traffic";
 
+type EndMatcher = (end: End) => boolean;
+
 /** The result of tracing traffic from one part of the network to another. */
 export interface Answer {
   /**
@@ -33,7 +35,7 @@ export interface Answer {
  * Returns a test for the connection ends that `name` refers to. Users can name an end by its destination in the stack
  * file, its name, its role, or one of its resources.
  */
-function matchEnds({ network, matrix }: Proof, name: string): (end: End) => boolean {
+function matchEnds({ network, matrix }: Proof, name: string): EndMatcher {
   const peer = matrix?.destinations?.find((destination) => destination.name === name)?.peer;
   if (peer === "internet") return (end) => nameOf(end) === peer;
   const wanted = matrix && new Wanted(network, matrix);
@@ -63,8 +65,8 @@ export function suggestNames(proof: Proof, side: "source" | "destination", name:
  */
 export function answer(proof: Proof, from: string, to: string, traffic: Traffic): Answer {
   const { network, pairs } = proof;
-  const [isCaller, isCalled] = [matchEnds(proof, from), matchEnds(proof, to)];
-  const way = (pair: Pair, ports: Traffic) => ({ pair, steps: stepsBetween(network, pair, ports) });
+  const isCaller = matchEnds(proof, from);
+  const isCalled = matchEnds(proof, to);
   const open = pairs.filter((pair) => isCaller(pair.from) && isCalled(pair.to));
   for (const [state, which] of [
     ["reachable", "sure"],
@@ -74,7 +76,7 @@ export function answer(proof: Proof, from: string, to: string, traffic: Traffic)
     if (pair === undefined) continue;
     const flows = intersection(pair.outcome.can[which], traffic);
     const packet = firstOf(flows);
-    const shown = way(pair, packet);
+    const shown = tracePair(network, pair, packet);
     const isAssumed = state === "reachable" && shown.steps.some((step) => step.state === "assumed");
     return {
       state: isAssumed ? "assumed" : state,
@@ -83,21 +85,40 @@ export function answer(proof: Proof, from: string, to: string, traffic: Traffic)
       ...(covers(packet, flows) ? {} : { packet }),
     };
   }
-  // The connection that gets furthest explains best what blocks the traffic. Connections through a load balancer are
-  // the last choice, because they show nothing about ports that it doesn't forward.
+  return explainBlockedTraffic(network, isCaller, isCalled, traffic);
+}
+
+function tracePair(
+  network: Proof["network"],
+  pair: Pair,
+  traffic: Traffic,
+): { readonly pair: Pair; readonly steps: readonly Step[] } {
+  return { pair, steps: stepsBetween(network, pair, traffic) };
+}
+
+/**
+ * Explains what blocks the traffic, by the connection that gets furthest. Connections through a load balancer are the
+ * last choice, because they show nothing about ports that it doesn't forward.
+ */
+function explainBlockedTraffic(
+  network: Proof["network"],
+  isCaller: EndMatcher,
+  isCalled: EndMatcher,
+  traffic: Traffic,
+): Answer {
   const callers = sources(network).filter(isCaller);
   const called = destinations(network).filter(isCalled);
   const asked = pairsOf(network, callers, called, () => true);
   const direct = asked.filter(({ forwarded }) => forwarded === undefined);
-  const ways = (direct.length > 0 ? direct : asked).map((pair) => way(pair, traffic));
-  const [best] = ways.toSorted((a, b) => b.steps.length - a.steps.length);
+  const traces = (direct.length > 0 ? direct : asked).map((pair) => tracePair(network, pair, traffic));
+  const [best] = traces.toSorted((a, b) => b.steps.length - a.steps.length);
   const stopped = best?.steps.at(-1)?.traffic;
   const blocked = { state: "blocked", traffic: NONE } as const;
   if (best === undefined) return { ...blocked, steps: [], pair: undefined };
   // If the last step blocks all of the traffic, no example port is needed.
   if (stopped === undefined || covers(stopped, traffic)) return { ...blocked, ...best };
   const packet = firstOf(stopped);
-  return { ...blocked, ...way(best.pair, packet), packet };
+  return { ...blocked, ...tracePair(network, best.pair, packet), packet };
 }
 
 /**

@@ -77,13 +77,14 @@ export function checkTypes({ project, entry, tsconfig, isModule }: Subject): Typ
   const ignored = [...IGNORED_CODES, ...(tsNode.ignoreDiagnostics ?? []).map(Number)];
   const errors = diagnostics
     .filter(({ code }) => !ignored.includes(code))
-    .map(
-      ({ code, file, start = 0, messageText }): TypeProblem => ({
+    .map(({ code, file, start = 0, messageText }): TypeProblem => {
+      const [firstLine] = ts.flattenDiagnosticMessageText(messageText, "\n").split("\n");
+      return {
         file: relative(project, file?.fileName ?? tsconfig).replaceAll("\\", "/"),
         line: (file?.getLineAndCharacterOfPosition(start).line ?? 0) + 1,
-        message: `TS${code}: ${ts.flattenDiagnosticMessageText(messageText, "\n").split("\n")[0]?.replace(/\.$/, "")}`,
-      }),
-    );
+        message: `TS${code}: ${firstLine?.replace(/\.$/, "")}`,
+      };
+    });
   // A library is represented by its package.json, because some have thousands of files.
   const sources = program
     .getSourceFiles()
