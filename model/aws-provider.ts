@@ -12,8 +12,15 @@ import { spellCommand } from "../policy/spelling";
 const OWN_PREFIXES = ["palisade:", "kubernetes.io/cluster/", "kubernetes.io/role/", "k8s.io/cluster-autoscaler/"];
 
 const CREDENTIAL_KEYS = [
-  ...["profile", "sharedConfigFiles", "sharedCredentialsFiles", "accessKey", "secretKey", "token"],
-  ...["assumeRole", "assumeRoles", "assumeRoleWithWebIdentity"],
+  "profile",
+  "sharedConfigFiles",
+  "sharedCredentialsFiles",
+  "accessKey",
+  "secretKey",
+  "token",
+  "assumeRole",
+  "assumeRoles",
+  "assumeRoleWithWebIdentity",
 ];
 
 /** The advice for each `aws:` setting that has no effect but has an alternative. */

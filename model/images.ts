@@ -113,7 +113,9 @@ function mirrored(config: StackConfig, reference: string): string {
   const mirror = config.registryMirrors.find((candidate) => candidate.registry === registry);
   if (mirror === undefined) return reference;
   const shared = config.registryMirrors.some((other) => other !== mirror && other.endpoint === mirror.endpoint);
-  return `${mirror.endpoint.replace(/^https:\/\/|\/+$/g, "")}/${path}${shared ? ` (ns=${registry})` : ""}`;
+  const mirrorAddress = mirror.endpoint.replace(/^https:\/\/|\/+$/g, "");
+  const namespaceNote = shared ? ` (ns=${registry})` : "";
+  return `${mirrorAddress}/${path}${namespaceNote}`;
 }
 
 function split(reference: string): readonly [registry: string, path: string] {

@@ -167,7 +167,7 @@ export function planProblems(config: StackConfig): readonly Problem[] {
   const machines = planMachines(config, network, flows);
   const patchProblems = findPatchProblems(machines);
   // The workers' user data isn't measured if a patch has a problem, because there is then no configuration to measure.
-  const { cluster, workers } = patchProblems.length > 0 ? { ...machines, workers: [] } : machines;
+  const workers = patchProblems.length > 0 ? [] : machines.workers;
   const configurationKeys = workers.map(configurationKey);
   return [
     ...quotas,
@@ -180,15 +180,14 @@ export function planProblems(config: StackConfig): readonly Problem[] {
     ...(patchProblems.length > 0 ? patchProblems : checkPatchNeeds(config, machines).problems),
     ...userDataProblems("palisade:controlPlane", planBootFirewall(config, network, flows)),
     // Of several pools with the same machine configuration, only the first is measured.
-    ...workers.flatMap((node, index) =>
-      configurationKeys.indexOf(configurationKey(node)) < index
-        ? []
-        : userDataProblems(
-            `palisade:workers[${index}]`,
-            machineDocuments(cluster, node, NAMED_SECRETS),
-            SECRETS_RESERVE * (parseRotation(config.keys?.rotation).accepted === undefined ? 1 : 2),
-          ),
-    ),
+    ...workers.flatMap((node, index) => {
+      const isDuplicate = configurationKeys.indexOf(configurationKey(node)) < index;
+      if (isDuplicate) return [];
+      const documents = machineDocuments(machines.cluster, node, NAMED_SECRETS);
+      const isRotatingKeys = parseRotation(config.keys?.rotation).accepted !== undefined;
+      const reservedBytes = SECRETS_RESERVE * (isRotatingKeys ? 2 : 1);
+      return userDataProblems(`palisade:workers[${index}]`, documents, reservedBytes);
+    }),
   ];
 }
 
@@ -253,34 +252,35 @@ export function planOnDemand(config: StackConfig): Plan {
     images: () => planImages(config, plan.addOns),
     warnings: () => findStackFileWarnings(config, plan.machines),
     unknownTypes: () => listUnknownTypes(config),
-    facts: () => ({
-      adminCidrs: config.access.adminCidrs,
-      apiAllowListCidrs: config.access.api.exposure === "allow-list" ? config.access.api.cidrs : [],
-      disabledParts: plan.disabledParts.filter((name) => OPTIONAL_PARTS[name].hasNoPolicy),
-      disposable: config.protection.disposable,
-      imageSources: config.applications.images,
-      networks: Object.fromEntries(
-        NAMED_NETWORKS.map((peer) => [peer, externalCidrs(config, peer)] as const).filter(
-          ([, cidrs]) => cidrs.length > 0,
-        ),
-      ),
-      segments: Object.fromEntries(activeRoles(config).map((role) => [role, ROLE_SEGMENTS[role]])),
-      deletionProtection: config.protection.deletionProtection,
-      administratorGroups: (config.access.singleSignOn?.groups.administrators ?? []).map(
-        (name) => `${SIGN_ON_PREFIX}${name}`,
-      ),
-      deployRole: describeDeployRole(config),
-      nodeImages: describeNodeImages(config),
-      requirements: config.requirements.version,
-      ...defined({ pins: config.pins }),
-      ...defined({ scraper: config.applications.scraper, nodeAgents: config.applications.nodeAgents }),
-    }),
+    facts: () => planPolicyInputs(config, plan.disabledParts),
   };
   for (const [name, compute] of Object.entries(parts)) {
     let part: unknown;
     Object.defineProperty(plan, name, { get: () => (part ??= compute()), enumerable: true });
   }
   return plan;
+}
+
+/** Collects the settings that the policies need from the configuration. */
+function planPolicyInputs(config: StackConfig, disabledParts: readonly PartName[]): Plan["facts"] {
+  const peerCidrs = NAMED_NETWORKS.map((peer) => [peer, externalCidrs(config, peer)] as const);
+  const administrators = config.access.singleSignOn?.groups.administrators ?? [];
+  return {
+    adminCidrs: config.access.adminCidrs,
+    apiAllowListCidrs: config.access.api.exposure === "allow-list" ? config.access.api.cidrs : [],
+    disabledParts: disabledParts.filter((name) => OPTIONAL_PARTS[name].hasNoPolicy),
+    disposable: config.protection.disposable,
+    imageSources: config.applications.images,
+    networks: Object.fromEntries(peerCidrs.filter(([, cidrs]) => cidrs.length > 0)),
+    segments: Object.fromEntries(activeRoles(config).map((role) => [role, ROLE_SEGMENTS[role]])),
+    deletionProtection: config.protection.deletionProtection,
+    administratorGroups: administrators.map((name) => `${SIGN_ON_PREFIX}${name}`),
+    deployRole: describeDeployRole(config),
+    nodeImages: describeNodeImages(config),
+    requirements: config.requirements.version,
+    ...defined({ pins: config.pins }),
+    ...defined({ scraper: config.applications.scraper, nodeAgents: config.applications.nodeAgents }),
+  };
 }
 
 function freeze<T>(value: T): T {

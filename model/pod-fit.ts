@@ -60,7 +60,8 @@ export function checkPodFit(config: StackConfig): PodFit {
   const mayMovePods = Object.values(config.addOns ?? {}).some(
     (addOn) => addOn !== undefined && "values" in addOn && MOVES_PODS.test(JSON.stringify(addOn.values ?? {})),
   );
-  const [problems, warnings]: [Problem[], Problem[]] = [[], []];
+  const problems: Problem[] = [];
+  const warnings: Problem[] = [];
   for (const group of listNodeGroups(config)) {
     const { path, instanceType, reserved, least, planned, isPatched } = group;
     const { isExact } = estimateSize(instanceType);
@@ -147,13 +148,14 @@ function describeExcess(requests: Amounts, allocatable: Amounts, share: number, 
 function suggestType({ instanceType, reserved, planned }: NodeGroup): string {
   const sizes = [...(isBurstable(instanceType) ? ["medium"] : []), "large", "xlarge", "2xlarge"];
   const general = architectureOf(instanceType) === "arm64" ? "m7g" : "m7i";
-  const fitting = [
+  const candidates = [
     ...sizes.map((size) => `${familyOf(instanceType)}.${size}`),
     ...["large", "xlarge", "2xlarge", "4xlarge", "8xlarge"].map((size) => `${general}.${size}`),
-  ].find(
-    (type) =>
-      estimateSize(type).isExact &&
-      describeExcess(planned, computeAllocatable(type, reserved, MEMORY_OVERHEAD), TIGHT, "") === "",
-  );
+  ];
+  const fitting = candidates.find((type) => {
+    if (!estimateSize(type).isExact) return false;
+    const allocatable = computeAllocatable(type, reserved, MEMORY_OVERHEAD);
+    return describeExcess(planned, allocatable, TIGHT, "") === "";
+  });
   return fitting === undefined ? "lower the requests in palisade:addOns" : `use for example ${fitting}`;
 }

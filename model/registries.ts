@@ -40,10 +40,9 @@ export function warnOfCustomAmis(config: StackConfig): readonly Problem[] {
     const image = own ?? talos.image;
     const isOfficial = "owner" in image && image.owner === TALOS_IMAGE_OWNER;
     if (readContents(image)?.extensions !== undefined) return false;
-    return (
-      !isOfficial &&
-      (own !== undefined || readContents(image) !== undefined || talos.schematic !== TALOS_IMAGE_SCHEMATIC)
-    );
+    const mayBeCustom =
+      own !== undefined || readContents(image) !== undefined || talos.schematic !== TALOS_IMAGE_SCHEMATIC;
+    return !isOfficial && mayBeCustom;
   });
   if (pools.length === 0 || listEcrRepositories(config).length === 0) return [];
   return [

@@ -74,26 +74,31 @@ export function talosRoleTrust(config: StackConfig, role: TalosRole): TrustDocum
   const named = [...deployRoleArns(config), ...talos[role]];
   const needsMfa = (name: string) =>
     TALOS_ROLES[role].needsMfa && !(talos.identityCenterRequiresMfa && name.includes(IDENTITY_CENTER));
-  const statement = (Sid: string, names: readonly string[], more: ConditionBlock): TrustDocument["Statement"] =>
-    names.length === 0
-      ? []
-      : [
-          {
-            Sid,
-            Effect: "Allow",
-            Principal: { AWS: rootArn(config) },
-            Action: "sts:AssumeRole",
-            Condition: { ArnLike: { "aws:PrincipalArn": names }, ...more },
-          },
-        ];
+  const withMfa = named.filter(needsMfa);
+  const withoutMfa = named.filter((name) => !needsMfa(name));
   return policy(
-    ...statement("WithMfa", named.filter(needsMfa), { Bool: { "aws:MultiFactorAuthPresent": "true" } }),
-    ...statement(
-      "Named",
-      named.filter((name) => !needsMfa(name)),
-      {},
-    ),
+    ...trustPrincipals(config, "WithMfa", withMfa, { Bool: { "aws:MultiFactorAuthPresent": "true" } }),
+    ...trustPrincipals(config, "Named", withoutMfa, {}),
   );
+}
+
+/** Builds a trust statement for the account's principals that match the ARN patterns, or none for an empty list. */
+function trustPrincipals(
+  config: StackConfig,
+  Sid: string,
+  arnPatterns: readonly string[],
+  extraCondition: ConditionBlock,
+): TrustDocument["Statement"] {
+  if (arnPatterns.length === 0) return [];
+  return [
+    {
+      Sid,
+      Effect: "Allow",
+      Principal: { AWS: rootArn(config) },
+      Action: "sts:AssumeRole",
+      Condition: { ArnLike: { "aws:PrincipalArn": arnPatterns }, ...extraCondition },
+    },
+  ];
 }
 
 /**

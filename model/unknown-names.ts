@@ -55,8 +55,10 @@ export function listUnknownTypes({ talos, controlPlane, workers, access }: Stack
 }
 
 export function warnOfUnknownNames(config: StackConfig): readonly Problem[] {
-  const advise = (near: string | undefined): string =>
-    `${near === undefined ? "" : `did you mean "${near}"? If not, `}run ${spellCommand("doctor", config.environment)}, which asks AWS`;
+  const advise = (suggestion: string | undefined): string => {
+    const question = suggestion === undefined ? "" : `did you mean "${suggestion}"? If not, `;
+    return `${question}run ${spellCommand("doctor", config.environment)}, which asks AWS`;
+  };
   return [
     ...listUnknownRegions(config).map(({ key, region }) => ({
       path: `palisade:${key}`,

@@ -27,7 +27,8 @@ const ALTERNATIVES: Readonly<Record<NamedHost["caller"], string>> = {
  */
 export function checkHosts(config: StackConfig): Readonly<Record<"problems" | "warnings", readonly Problem[]>> {
   const planned = { config, network: planNetwork(config), flows: planFlows(config) };
-  const [problems, warnings]: [Problem[], Problem[]] = [[], []];
+  const problems: Problem[] = [];
+  const warnings: Problem[] = [];
   // Patches are searched too, because a patch may give nodes a proxy, a mirror or a static address for a host.
   const patches = JSON.stringify(config.patches ?? {});
   for (const host of listNamedHosts(config)) {
@@ -36,8 +37,8 @@ export function checkHosts(config: StackConfig): Readonly<Record<"problems" | "w
     const { isCertain, ...texts } = obstacle;
     // The requirements of 0.4.0 accept a Flux repository that only workers reach, so that case is enforced from 0.5.0.
     const isNewer = host.caller === "flux" && findObstacle(planned, { ...host, caller: "worker" })?.isCertain !== true;
-    const list =
-      isCertain && isEnforced(isNewer ? "0.5.0" : "0.4.0", config.requirements.version) ? problems : warnings;
+    const enforcedSince = isNewer ? "0.5.0" : "0.4.0";
+    const list = isCertain && isEnforced(enforcedSince, config.requirements.version) ? problems : warnings;
     list.push({ path: renderPath(host.path), got: render(host.name), ...texts });
   }
   return { problems, warnings };

@@ -52,7 +52,12 @@ export function renderCanonical(documents: readonly object[]): string {
  * locale.
  */
 export function sortBy<T>(items: readonly T[], getKey: (item: T) => string): T[] {
-  return items.toSorted((a, b) => Number(getKey(a) > getKey(b)) - Number(getKey(a) < getKey(b)));
+  return items.toSorted((a, b) => compareCodeUnits(getKey(a), getKey(b)));
+}
+
+function compareCodeUnits(first: string, second: string): number {
+  if (first < second) return -1;
+  return first > second ? 1 : 0;
 }
 
 /**

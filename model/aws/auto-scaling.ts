@@ -6,6 +6,7 @@ import { calledIn, type Grant, grantCalls, keepsTag, made, own, staysOwn } from 
 import { arn, physicalName } from "../names";
 import { priceInstance, priceVolume } from "./ec2";
 import { joinInputs } from "./ids";
+import type { Fee, RegionalPrices } from "./prices";
 import { column, equal, ifAny } from "./query";
 import { type AwsService, type AwsTypes, type Inputs, listCalls, listDescribeCalls, readBlock } from "./service";
 
@@ -49,16 +50,7 @@ const TYPES: AwsTypes = {
       command: "autoscaling describe-auto-scaling-groups --auto-scaling-group-names {name}",
       query: column("AutoScalingGroups", "AutoScalingGroupName"),
     },
-    price: (inputs, prices, templates) => {
-      const template = templates.get(templateOf(inputs).id) ?? {};
-      const mappings = [template["blockDeviceMappings"]].flat().filter(isObject);
-      const one = [
-        ...priceInstance(template["instanceType"], readBlock(template, "monitoring")["enabled"] === true, prices),
-        ...mappings.flatMap((mapping) => priceVolume(readBlock(mapping, "ebs"), prices)),
-      ];
-      const nodes = [inputs["desiredCapacity"], inputs["minSize"]].find((size) => typeof size === "number") ?? 0;
-      return one.map((fee) => ({ ...fee, count: fee.count * nodes }));
-    },
+    price: priceWorkerGroup,
   },
   "aws:autoscaling/lifecycleHook:LifecycleHook": {
     calls: {
@@ -81,6 +73,23 @@ const TYPES: AwsTypes = {
 export function templateOf(group: Inputs): { readonly id: string; readonly version: string } {
   const policy = readBlock(group, "mixedInstancesPolicy", "launchTemplate", "launchTemplateSpecification");
   return { id: String(policy["launchTemplateId"]), version: String(policy["version"]) };
+}
+
+/** Returns the fees of a group's instances and their volumes, at its desired capacity or else its minimum size. */
+function priceWorkerGroup(
+  inputs: Inputs,
+  prices: RegionalPrices,
+  templates: ReadonlyMap<string, Inputs>,
+): readonly Fee[] {
+  const template = templates.get(templateOf(inputs).id) ?? {};
+  const mappings = [template["blockDeviceMappings"]].flat().filter(isObject);
+  const isMonitored = readBlock(template, "monitoring")["enabled"] === true;
+  const feesPerNode = [
+    ...priceInstance(template["instanceType"], isMonitored, prices),
+    ...mappings.flatMap((mapping) => priceVolume(readBlock(mapping, "ebs"), prices)),
+  ];
+  const nodeCount = [inputs["desiredCapacity"], inputs["minSize"]].find((size) => typeof size === "number") ?? 0;
+  return feesPerNode.map((fee) => ({ ...fee, count: fee.count * nodeCount }));
 }
 
 const grant = grantCalls("nodes", "autoscaling");

@@ -237,23 +237,22 @@ export function ec2Grants(config: StackConfig): readonly Grant[] {
         "ec2:Vpc": "true",
       },
     }),
-    ...(transitGatewayId === undefined
-      ? []
-      : [
-          // The transit gateway may belong to another account that shares it with this account.
-          ec2(
-            "Attach",
-            ["CreateTransitGatewayVpcAttachment"],
-            nameShared(config, `transit-gateway/${transitGatewayId}`),
-          ),
-          ec2(
-            // This allows changes to the transit gateway's route tables. The statement `Own` limits them to the
-            // environment's attachments.
-            "AttachToRoutes",
-            ["AssociateTransitGatewayRouteTable", "EnableTransitGatewayRouteTablePropagation"],
-            of("transit-gateway-route-table"),
-          ),
-        ]),
+    ...(transitGatewayId === undefined ? [] : buildTransitGatewayGrants(config, transitGatewayId)),
+  ];
+}
+
+/** Builds the statements for attaching the VPC to a transit gateway. */
+function buildTransitGatewayGrants(config: StackConfig, transitGatewayId: string): readonly Grant[] {
+  return [
+    // The transit gateway may belong to another account that shares it with this account.
+    ec2("Attach", ["CreateTransitGatewayVpcAttachment"], nameShared(config, `transit-gateway/${transitGatewayId}`)),
+    // The role may change the transit gateway's route tables, but the statement `Own` limits these calls to the
+    // environment's attachments.
+    ec2(
+      "AttachToRoutes",
+      ["AssociateTransitGatewayRouteTable", "EnableTransitGatewayRouteTablePropagation"],
+      arn(config, "ec2", "transit-gateway-route-table/*"),
+    ),
   ];
 }
 

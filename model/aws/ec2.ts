@@ -69,10 +69,11 @@ function assignId(prefix: string, kind?: string): Pick<AwsType, "form" | "mockId
  * the inputs that those values refer to identify the resource.
  */
 function findByFilters(operation: string, list: string, id: string, filters: Readonly<Record<string, string>>): Lookup {
-  const words = Object.entries(filters).map(([name, values]) => `Name=${name},Values=${values}`);
+  const filterArguments = Object.entries(filters).map(([name, values]) => `Name=${name},Values=${values}`);
+  const inputPlaceholder = /^\{(.+?)(?:\.0)?\}$/;
   return {
-    identity: Object.values(filters).flatMap((values) => /^\{(.+?)(?:\.0)?\}$/.exec(values)?.[1] ?? []),
-    command: `ec2 ${operation} --filters ${words.join(" ")}`,
+    identity: Object.values(filters).flatMap((values) => inputPlaceholder.exec(values)?.[1] ?? []),
+    command: `ec2 ${operation} --filters ${filterArguments.join(" ")}`,
     query: column(list, id),
   };
 }
@@ -92,8 +93,14 @@ function describeSecurityGroupRule(direction: "Ingress" | "Egress"): AwsType {
     lookup: {
       // EC2 rejects a second security group rule with the same values in these fields, even if its description differs.
       identity: [
-        ...["securityGroupId", "ipProtocol", "fromPort", "toPort"],
-        ...["cidrIpv4", "cidrIpv6", "prefixListId", "referencedSecurityGroupId"],
+        "securityGroupId",
+        "ipProtocol",
+        "fromPort",
+        "toPort",
+        "cidrIpv4",
+        "cidrIpv6",
+        "prefixListId",
+        "referencedSecurityGroupId",
       ],
       command: "ec2 describe-security-group-rules --filters Name=group-id,Values={securityGroupId}",
       query: ({ optional }) =>

@@ -113,7 +113,8 @@ export const LOAD_BALANCING: AwsService = { prefix: SERVICE, types: TYPES, grant
 
 function balancerGrants(config: StackConfig): readonly Grant[] {
   const elb = (type: string) => arn(config, SERVICE, `${type}/${physicalName(config, "*")}`);
-  const [balancers, targets] = [elb("loadbalancer/net"), elb("targetgroup")];
+  const balancers = elb("loadbalancer/net");
+  const targets = elb("targetgroup");
   const all = [balancers, targets, elb("listener/net")];
   const reads = listDescribeCalls(TYPES);
   const creations = ["CreateLoadBalancer", "CreateTargetGroup"];

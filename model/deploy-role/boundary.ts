@@ -25,23 +25,19 @@ export function boundaryPolicy(config: StackConfig): BoundaryPolicy {
     ...exact,
     document: policy(...compactStatements(statements)),
   });
-  return (
-    [exact, compact(Statement)].find(({ document }) => JSON.stringify(document).length <= POLICY_LIMITS.characters) ??
-    compact(Statement.map((one) => widenResources(config, one)))
-  );
+  const fitsSizeLimit = ({ document }: BoundaryPolicy): boolean =>
+    JSON.stringify(document).length <= POLICY_LIMITS.characters;
+  const fitting = [exact, compact(Statement)].find(fitsSizeLimit);
+  return fitting ?? compact(Statement.map((statement) => widenResources(config, statement)));
 }
 
 /** Builds the permissions boundary without compacting it, so the document may exceed IAM's size limit. */
 export function buildExactBoundary(config: StackConfig): BoundaryPolicy {
   const isForPods = ({ key }: RolePlan) => key.startsWith("pod-");
   const roles = planRoles(config);
-  const statements = [
-    ...merged(
-      config,
-      roles.filter((role) => !isForPods(role)),
-    ),
-    ofPods(config, roles.filter(isForPods)),
-  ];
+  const podRoles = roles.filter(isForPods);
+  const otherRoles = roles.filter((role) => !isForPods(role));
+  const statements = [...merged(config, otherRoles), ofPods(config, podRoles)];
   return { name: physicalName(config, "boundary"), document: policy(...statements) };
 }
 
@@ -100,11 +96,10 @@ function shortened(config: StackConfig, statement: Unnamed): Unnamed {
   // Reads cover the whole backups bucket, because there is no room for each reader's prefix, and replication reads all
   // of it anyway.
   const backups = bucketArn(config, bucketName(config, "backups"));
-  if (
+  const onlyReadsBackups =
     actions.every((action) => /^s3:(?:Get|List)/.test(action)) &&
-    [statement.Resource].flat().every((one) => one.startsWith(backups))
-  )
-    return { Effect, Action, Resource: [backups, `${backups}/*`] };
+    [statement.Resource].flat().every((resource) => resource.startsWith(backups));
+  if (onlyReadsBackups) return { Effect, Action, Resource: [backups, `${backups}/*`] };
   // ECR actions cover every repository, because there is no room to list them. The workers' own policy names the
   // repositories, so a new image source needs no new boundary.
   if (actions.every((action) => action.startsWith("ecr:"))) return { Effect, Action, Resource: "*" };

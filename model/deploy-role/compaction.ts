@@ -19,19 +19,7 @@ const ACTION_FAMILIES = [
  * different services, and replaces related actions with wildcards.
  */
 export function compactStatements(statements: readonly Unnamed[]): readonly Unnamed[] {
-  const remaining = [...statements];
-  for (const [index, one] of statements.entries()) {
-    const others = remaining.filter((other) => other !== one && other.Condition === undefined);
-    const isImplied = (action: string): boolean =>
-      others.some(({ Action, Resource }) => covers(Action, action) && covers(Resource, one.Resource));
-    remaining[index] = { ...one, Action: [one.Action].flat().filter((action) => !isImplied(action)) };
-  }
-  const groups: Unnamed[][] = [];
-  for (const one of remaining.filter(({ Action }) => Action.length > 0)) {
-    const group = groups.find((members) => members.every((other) => areIndependent(one, other)));
-    if (group === undefined) groups.push([one]);
-    else group.push(one);
-  }
+  const groups = groupIndependentStatements(removeImpliedActions(statements));
   return groups.map((group) => ({
     ...group[0],
     Effect: "Allow",
@@ -40,9 +28,36 @@ export function compactStatements(statements: readonly Unnamed[]): readonly Unna
   }));
 }
 
+/**
+ * Removes each action that another statement allows on the same resources without a condition, and drops the statements
+ * that have no action left.
+ */
+function removeImpliedActions(statements: readonly Unnamed[]): readonly Unnamed[] {
+  const remaining = [...statements];
+  for (const [index, statement] of statements.entries()) {
+    const others = remaining.filter((other) => other !== statement && other.Condition === undefined);
+    const isImplied = (action: string): boolean =>
+      others.some(({ Action, Resource }) => covers(Action, action) && covers(Resource, statement.Resource));
+    remaining[index] = { ...statement, Action: [statement.Action].flat().filter((action) => !isImplied(action)) };
+  }
+  return remaining.filter(({ Action }) => Action.length > 0);
+}
+
+/** Splits statements into groups whose members can be merged into one statement. */
+function groupIndependentStatements(statements: readonly Unnamed[]): Unnamed[][] {
+  const groups: Unnamed[][] = [];
+  for (const statement of statements) {
+    const group = groups.find((members) => members.every((member) => areIndependent(statement, member)));
+    if (group === undefined) groups.push([statement]);
+    else group.push(statement);
+  }
+  return groups;
+}
+
 /** Returns whether two statements can be merged because the actions of each never apply to the other's resources. */
 function areIndependent(one: Unnamed, other: Unnamed): boolean {
-  const [first, second] = [findService(one), findService(other)];
+  const first = findService(one);
+  const second = findService(other);
   return first !== undefined && second !== undefined && first !== second;
 }
 

@@ -50,11 +50,11 @@ export function findUncovered(given: unknown, { document }: BoundaryPolicy): rea
     const actions = readList(statement, "Action").map(String);
     const resources = readList(statement, "Resource").map(String);
     const denied = actions.filter((action) => !resources.some((resource) => covers(action, resource)));
-    return resources.flatMap((resource) =>
-      (actions.some((action) => covers(action, resource)) ? denied : actions).map(
-        (action) => `${action} on ${resource}`,
-      ),
-    );
+    return resources.flatMap((resource) => {
+      const isResourceCovered = actions.some((action) => covers(action, resource));
+      const uncoveredActions = isResourceCovered ? denied : actions;
+      return uncoveredActions.map((action) => `${action} on ${resource}`);
+    });
   });
 }
 

@@ -84,7 +84,8 @@ export function findUncoveredTypes(
     const isOurs = /(?:^|\$)palisade:/.test(urn.split("::")[2] ?? "");
     if (module === undefined || (known !== undefined && isOurs)) return false;
     if (known?.prefix === "ec2" || type === "aws:kms/key:Key") return false;
-    return !(known ? [known.prefix] : (PREFIXES[module] ?? [module])).some((service) => services.has(service));
+    const iamPrefixes = known ? [known.prefix] : (PREFIXES[module] ?? [module]);
+    return !iamPrefixes.some((prefix) => services.has(prefix));
   });
   return [...new Set(uncovered.map(({ type }) => type))].sort();
 }

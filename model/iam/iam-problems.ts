@@ -61,7 +61,8 @@ export function findIamProblems(config: StackConfig): readonly Problem[] {
   const { permissionsBoundaryArn, podBoundaryArn, deployBoundaryArn, podPermissions = [] } = config.account;
   const problems: Problem[] = [];
   const checkSize = (path: string, document: object, kind: "managed" | "inline", fix: string): void => {
-    const [size, limit] = [measurePolicy(document), IAM_LIMITS[kind]];
+    const size = measurePolicy(document);
+    const limit = IAM_LIMITS[kind];
     const message = `must fit into an IAM ${kind} policy of ${limit} characters`;
     if (size > limit) problems.push({ path: `palisade:${path}`, message, got: String(size), fix });
   };
@@ -76,14 +77,16 @@ export function findIamProblems(config: StackConfig): readonly Problem[] {
       fix: `set that key too (${spellDocs("docs/guides/iam.md")}), or remove this one`,
     });
   }
-  if (podBoundaryArn !== undefined && [undefined, podBoundaryArn].includes(permissionsBoundaryArn)) {
+  const hasSeparateBoundary = permissionsBoundaryArn !== undefined && permissionsBoundaryArn !== podBoundaryArn;
+  if (podBoundaryArn !== undefined && !hasSeparateBoundary) {
     problems.push({
       path: "palisade:account.podBoundaryArn",
       message: "needs a different policy in account.permissionsBoundaryArn",
       fix: `set both keys (${spellDocs("docs/guides/iam.md")}), or remove this one`,
     });
   }
-  if (["boundary", "pod-boundary"].some((own) => deployBoundaryArn?.endsWith(`:policy/${physicalName(config, own)}`))) {
+  const roleBoundaryNames = [physicalName(config, "boundary"), physicalName(config, "pod-boundary")];
+  if (roleBoundaryNames.some((name) => deployBoundaryArn?.endsWith(`:policy/${name}`))) {
     problems.push({
       path: "palisade:account.deployBoundaryArn",
       message: "is the boundary of the environment's roles, which allows no deployment",

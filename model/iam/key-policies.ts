@@ -169,14 +169,13 @@ export function machineConfigsKeyPolicy(
   const throughLambda = { "kms:ViaService": viaService(config, "lambda") };
   const jobs = [...jobsOf(config), "talosconfig" as const];
   const byRoles = { ArnEquals: { "aws:PrincipalArn": [...roleArns, ...jobs.map((key) => roleArnOf(config, key))] } };
+  const functionArns = (["reconcile", ...jobs] as const).map((key) => functionArn(config, key));
   return keyPolicy(config, [
     secretUse(config, secret, roleArns),
     forProgramToo(config, "VariablesThroughLambda", ["kms:Decrypt", "kms:Encrypt"], {
       StringEquals: {
         ...throughLambda,
-        "kms:EncryptionContext:aws:lambda:FunctionArn": (["reconcile", ...jobs] as const).map((key) =>
-          functionArn(config, key),
-        ),
+        "kms:EncryptionContext:aws:lambda:FunctionArn": functionArns,
       },
       ...byRoles,
     }),

@@ -12,7 +12,8 @@ import { allow, type PolicyDocument, policy } from "./iam-document";
  * and attach volumes only to this cluster's nodes.
  */
 export function volumeDriverPolicy(config: StackConfig): PolicyDocument {
-  const [[tag, value] = ["", ""]] = Object.entries(clusterTags(config));
+  const [clusterTag] = Object.entries(clusterTags(config));
+  const [tag, value] = clusterTag ?? ["", ""];
   const requested = { StringEquals: { [`aws:RequestTag/${tag}`]: value } };
   const owned = { StringEquals: { [`aws:ResourceTag/${tag}`]: value } };
   const volumes = arn(config, "ec2", "volume/*");

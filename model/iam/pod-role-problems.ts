@@ -39,10 +39,11 @@ export function findPodRoleProblems(text: string, isSecret: boolean, limits: Pod
     return [`IAM allows a policy of ${IAM_LIMITS.inline} characters, got ${size}; combine resources with *`];
   const policy = parsePolicy(text);
   if (policy === undefined) return ["its policy is not valid JSON; pass the document as an object"];
-  const describe = (who: string, denied: readonly string[], fix: string): readonly string[] =>
-    denied.length === 0
-      ? []
-      : [`${who} does not allow ${isSecret ? "all of its secret policy" : denied.join(", ")}; ${fix}`];
+  const describe = (deniedBy: string, denied: readonly string[], fix: string): readonly string[] => {
+    if (denied.length === 0) return [];
+    const deniedText = isSecret ? "all of its secret policy" : denied.join(", ");
+    return [`${deniedBy} does not allow ${deniedText}; ${fix}`];
+  };
   const { knownBoundary } = limits;
   const blocked = findBlocked(policy, limits).filter((one) => !onlyWarns(one, limits));
   const listBlocked = (isWanted: (action: string, resource: string) => boolean): readonly string[] =>
@@ -81,7 +82,8 @@ export function findPodRoleProblems(text: string, isSecret: boolean, limits: Pod
 export function findPodRoleWarnings(text: string, isSecret: boolean, limits: PodLimits): readonly string[] {
   const doubtful = findBlocked(parsePolicy(text), limits).filter((one) => onlyWarns(one, limits));
   const denied = doubtful.map(({ action, resource }) => `${action} on ${resource}`).join(", ");
-  const blocked = `the policy of the VPC's S3 endpoint does not allow ${isSecret ? "all of its secret policy" : denied}, so calls work only for a bucket outside ${limits.region}; add the bucket's name to network.workloadBuckets`;
+  const deniedText = isSecret ? "all of its secret policy" : denied;
+  const blocked = `the policy of the VPC's S3 endpoint does not allow ${deniedText}, so calls work only for a bucket outside ${limits.region}; add the bucket's name to network.workloadBuckets`;
   const undeployable = (isSecret ? [] : listUndeployable(parsePolicy(text), limits)).map(
     (arn) =>
       `the deploy role may not create its bucket; add { actions: ["s3:*"], resources: ["${arn}"] } to account.deployPermissions, and run bootstrap`,
@@ -103,26 +105,18 @@ export function describeMissingEntries(text: string, limits: PodLimits): readonl
   const permissions = listPermissions(policy);
   const missing = permissions.filter(({ action, resource }) => isNew || uncovered.includes(`${action} on ${resource}`));
   const blocked = findBlocked(policy, limits).map(({ resource }) => resource);
-  const nest = (key: string, lines: readonly string[]) =>
-    lines.length === 0 ? [] : [`${key}:`, ...lines.map((line) => `  ${line}`)];
-  const list = (pattern: RegExp) =>
-    [...new Set(blocked.flatMap((arn) => pattern.exec(arn)?.[1] ?? []))].map((one) => `- "${one}"`);
-  const allow = (all: readonly Permission[]) =>
-    [...grouped(all, ({ resource }) => resource)].flatMap(([resource, same]) => [
-      `- actions: [${same.map(({ action }) => JSON.stringify(action)).join(", ")}]`,
-      `  resources: [${JSON.stringify(resource)}]`,
-    ]);
+
   const toDeploy = listUndeployable(policy, limits).map((resource) => ({ action: "s3:*", resource }));
-  const account = nest("palisade:account", [
+  const account = nestYaml("palisade:account", [
     ...(isNew ? [`podBoundaryArn: ${permissionsBoundary?.replace(/boundary$/, "pod-boundary")}`] : []),
-    ...nest("deployPermissions", allow(toDeploy)),
-    ...nest("podPermissions", allow(missing)),
+    ...nestYaml("deployPermissions", renderPermissionEntries(toDeploy)),
+    ...nestYaml("podPermissions", renderPermissionEntries(missing)),
   ]);
-  const network = nest("palisade:network", [
-    ...nest("workloadBuckets", list(BUCKET)),
-    ...nest("workloadAccounts", list(/^arn:[^:]+:(?!s3:)[^:]+:[^:]*:(\d{12}):/)),
+  const network = nestYaml("palisade:network", [
+    ...nestYaml("workloadBuckets", renderArnMatches(blocked, BUCKET)),
+    ...nestYaml("workloadAccounts", renderArnMatches(blocked, NON_S3_ACCOUNT_PATTERN)),
   ]);
-  const yaml = nest("config", [...account, ...network]);
+  const yaml = nestYaml("config", [...account, ...network]);
   const lacksProvider = permissions.some(({ resource }) => findBucket(resource, limits)?.lacksProvider);
   // The program may create a bucket that isn't known here, if it is declared after the role or named by an output.
   const hasUnknown = blocked.some((arn) => BUCKET.test(arn) && !findBucket(arn, limits));
@@ -137,6 +131,29 @@ export function describeMissingEntries(text: string, limits: PodLimits): readonl
 }
 
 const BUCKET = /^arn:[^:]+:s3:::([a-z0-9.-]+)(?:\/|$)/;
+
+/** The pattern that captures the account ID in an ARN of any service except S3. */
+const NON_S3_ACCOUNT_PATTERN = /^arn:[^:]+:(?!s3:)[^:]+:[^:]*:(\d{12}):/;
+
+/** Indents YAML lines below a key. Returns no lines, and so no key, if `lines` is empty. */
+function nestYaml(key: string, lines: readonly string[]): readonly string[] {
+  return lines.length === 0 ? [] : [`${key}:`, ...lines.map((line) => `  ${line}`)];
+}
+
+/** Renders the distinct values that the first group of `pattern` captures in the ARNs, as YAML list items. */
+function renderArnMatches(arns: readonly string[], pattern: RegExp): readonly string[] {
+  const values = new Set(arns.flatMap((arn) => pattern.exec(arn)?.[1] ?? []));
+  return [...values].map((value) => `- "${value}"`);
+}
+
+/** Renders permissions as YAML entries for the stack file, with one entry for each resource. */
+function renderPermissionEntries(permissions: readonly Permission[]): readonly string[] {
+  const byResource = grouped(permissions, ({ resource }) => resource);
+  return [...byResource].flatMap(([resource, group]) => [
+    `- actions: [${group.map(({ action }) => JSON.stringify(action)).join(", ")}]`,
+    `  resources: [${JSON.stringify(resource)}]`,
+  ]);
+}
 
 function findBucket(arn: string, { buckets }: PodLimits): TeamBucket | undefined {
   return buckets?.find(({ name }) => name === BUCKET.exec(arn)?.[1]);
