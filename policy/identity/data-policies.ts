@@ -81,21 +81,31 @@ function checkStore(stack: StackView, store: ResourceView): readonly Check[] {
     return [fail("must have a policy that denies requests without TLS and from other accounts")];
   const denials = statements.filter((statement) => deniesEverything(statement, store));
   const isPlainText = (condition: Condition) => isBool(condition, "aws:securetransport", "false");
-  const spared = denials.flatMap(({ conditions }) => sparedCallers(conditions) ?? []);
+  const deniesPlainText = denials.some(({ conditions }) => conditions.length > 0 && conditions.every(isPlainText));
   return [
-    must(
-      denials.some(({ conditions }) => conditions.length > 0 && conditions.every(isPlainText)),
-      "its policy must deny everything without TLS (aws:SecureTransport)",
-    ),
-    spared.length === 0 && isIssuer(stack, store)
-      ? must(statements.every(opensFilesOnly), "its policy may open nothing but named objects for reading")
-      : spared.length === 0
-        ? fail("its policy must deny everything to other accounts (aws:PrincipalAccount)")
-        : checkAccounts(
-            stack,
-            spared.filter((value) => !/^o-[a-z0-9]+$/.test(value)),
-          ),
+    must(deniesPlainText, "its policy must deny everything without TLS (aws:SecureTransport)"),
+    checkOtherAccountsDenied(stack, store, statements, denials),
   ];
+}
+
+/**
+ * Checks that the resource policy of a bucket or secret denies other accounts. The bucket of an OIDC issuer may instead
+ * allow reading named objects. `denials` are those of the statements that deny every action to every principal.
+ */
+function checkOtherAccountsDenied(
+  stack: StackView,
+  store: ResourceView,
+  statements: readonly Statement[],
+  denials: readonly Statement[],
+): Check {
+  const exemptCallers = denials.flatMap(({ conditions }) => sparedCallers(conditions) ?? []);
+  if (exemptCallers.length > 0) {
+    const withoutOrganizationIds = exemptCallers.filter((caller) => !/^o-[a-z0-9]+$/.test(caller));
+    return checkAccounts(stack, withoutOrganizationIds);
+  }
+  if (isIssuer(stack, store))
+    return must(statements.every(opensFilesOnly), "its policy may open nothing but named objects for reading");
+  return fail("its policy must deny everything to other accounts (aws:PrincipalAccount)");
 }
 
 /**
@@ -192,9 +202,8 @@ function sparedCallers(conditions: readonly Condition[]): readonly string[] | un
  */
 function checkNamed(stack: StackView, target: ResourceView): Check {
   const statements = policyOn(stack, target);
-  return statements === "unknown"
-    ? NOT_KNOWN
-    : checkAccounts(stack, statements === "absent" ? [] : statements.flatMap(callersOf));
+  if (statements === "unknown") return NOT_KNOWN;
+  return checkAccounts(stack, statements === "absent" ? [] : statements.flatMap(callersOf));
 }
 
 /** Returns the principals that an Allow statement names, and the values of its conditions on the caller. */

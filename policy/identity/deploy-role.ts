@@ -6,7 +6,7 @@ import { eachRule, inconclusive, must } from "../rule";
 import { spellDocs } from "../spelling";
 import { ENVIRONMENT, isProduction, policyFactsOf } from "../stack/environment";
 import { matchesWildcard } from "../stack/wildcard";
-import { allowStatements, covers, type Statement } from "./iam";
+import { allowStatements, type Condition, covers, type Statement } from "./iam";
 import { escalatingActions, matchesAny } from "./role-permissions";
 
 export const deployBoundary = eachRule({
@@ -55,12 +55,14 @@ export const deployPermissions = eachRule({
 
 /** The IAM actions that grant access to accounts or lift the organization's limits, whichever resource they name. */
 const ORGANIZATION_ACTIONS = [
-  ...["AttachPolicy", "DetachPolicy", "LeaveOrganization", "MoveAccount", "UpdatePolicy"].map(
-    (name) => `organizations:${name}`,
-  ),
-  ...["AttachManagedPolicyToPermissionSet", "CreateAccountAssignment", "PutInlinePolicyToPermissionSet"].map(
-    (name) => `sso:${name}`,
-  ),
+  "organizations:AttachPolicy",
+  "organizations:DetachPolicy",
+  "organizations:LeaveOrganization",
+  "organizations:MoveAccount",
+  "organizations:UpdatePolicy",
+  "sso:AttachManagedPolicyToPermissionSet",
+  "sso:CreateAccountAssignment",
+  "sso:PutInlinePolicyToPermissionSet",
   "identitystore:CreateGroupMembership",
   "sts:AssumeRoot",
 ];
@@ -74,20 +76,25 @@ const WRITES_POLICY = /^iam:(?:(?:Attach|Put)\w+Policy|CreatePolicyVersion|Delet
 /** Returns the actions of an Allow statement with which the deploy role could become an administrator. */
 function listEscalations(statement: Statement): readonly string[] {
   const { resources, conditions } = statement;
-  const reaches = (action: string) =>
-    resources.some((one) =>
-      matchesWildcard(one.split(":")[2] ?? "*", action.replace(/^sts/, "iam").replace(/:.*/, "")),
-    );
-  const isTag = ({ key }: (typeof conditions)[number]) => /:resourcetag\//i.test(key);
-  const widened = { ...statement, resources: ["*"], conditions: conditions.filter((one) => !isTag(one)) };
-  const assumesAny = resources.some((one) => matchesAny(one, "iam::0:role/")) && !conditions.some(isTag);
-  return [
-    ...new Set([
-      ...escalatingActions(statement),
-      ...escalatingActions(widened).filter((action) => WRITES_POLICY.test(action) && reaches(action)),
-      ...[...ORGANIZATION_ACTIONS, ...(assumesAny ? ["sts:AssumeRole"] : [])].filter(
-        (action) => covers(statement, action) && reaches(action),
-      ),
-    ]),
-  ];
+  const isTagCondition = ({ key }: Condition) => /:resourcetag\//i.test(key);
+  const onEveryResource = {
+    ...statement,
+    resources: ["*"],
+    conditions: conditions.filter((condition) => !isTagCondition(condition)),
+  };
+  const policyWrites = escalatingActions(onEveryResource).filter(
+    (action) => WRITES_POLICY.test(action) && hasResourceForAction(statement, action),
+  );
+  const matchesEveryRole =
+    resources.some((pattern) => matchesAny(pattern, "iam::0:role/")) && !conditions.some(isTagCondition);
+  const accountAccess = [...ORGANIZATION_ACTIONS, ...(matchesEveryRole ? ["sts:AssumeRole"] : [])].filter(
+    (action) => covers(statement, action) && hasResourceForAction(statement, action),
+  );
+  return [...new Set([...escalatingActions(statement), ...policyWrites, ...accountAccess])];
+}
+
+/** Returns whether a statement names a resource of the service that an action works on, which is IAM for STS. */
+function hasResourceForAction({ resources }: Statement, action: string): boolean {
+  const service = action.replace(/^sts/, "iam").replace(/:.*/, "");
+  return resources.some((pattern) => matchesWildcard(pattern.split(":")[2] ?? "*", service));
 }

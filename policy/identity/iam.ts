@@ -61,30 +61,37 @@ export function statementsOf(document: Value | undefined): readonly Statement[] 
   // A statement with an unknown or secret value cannot be evaluated, because that value may be "*".
   const isWhole = (one: Value) => typeof one === "object" && one !== null && !hasHidden(one);
   if (statements.length === 0 || !statements.every(isWhole)) return undefined;
-  return statements.map((statement) => {
-    const given = (name: string) => member(statement, name) ?? member(statement, `Not${name}`);
-    const isNot = (name: string) => member(statement, `Not${name}`) !== undefined;
-    const principal = given("Principal");
-    return {
-      effect: member(statement, "Effect") === "Deny" ? "Deny" : "Allow",
-      actions: texts(given("Action")),
-      allBut: isNot("Action"),
-      resources: texts(given("Resource")),
-      allResourcesBut: isNot("Resource"),
-      principals:
-        typeof principal === "string"
-          ? [{ kind: "*", name: principal }]
-          : entriesOf(principal).flatMap(([kind, names]) => texts(names).map((name) => ({ kind, name }))),
-      allPrincipalsBut: isNot("Principal"),
-      conditions: entriesOf(member(statement, "Condition")).flatMap(([operator, keys]) =>
-        entriesOf(keys).map(([key, values]) => ({
-          operator: operator.toLowerCase(),
-          key: key.toLowerCase(),
-          values: texts(values),
-        })),
-      ),
-    };
-  });
+  return statements.map(parseStatement);
+}
+
+function parseStatement(statement: Value): Statement {
+  const getPlainOrNegated = (name: string) => member(statement, name) ?? member(statement, `Not${name}`);
+  const isNegated = (name: string) => member(statement, `Not${name}`) !== undefined;
+  return {
+    effect: member(statement, "Effect") === "Deny" ? "Deny" : "Allow",
+    actions: texts(getPlainOrNegated("Action")),
+    allBut: isNegated("Action"),
+    resources: texts(getPlainOrNegated("Resource")),
+    allResourcesBut: isNegated("Resource"),
+    principals: parsePrincipals(getPlainOrNegated("Principal")),
+    allPrincipalsBut: isNegated("Principal"),
+    conditions: parseConditions(member(statement, "Condition")),
+  };
+}
+
+function parsePrincipals(element: Value | undefined): readonly Principal[] {
+  if (typeof element === "string") return [{ kind: "*", name: element }];
+  return entriesOf(element).flatMap(([kind, names]) => texts(names).map((name) => ({ kind, name })));
+}
+
+function parseConditions(element: Value | undefined): readonly Condition[] {
+  return entriesOf(element).flatMap(([operator, keys]) =>
+    entriesOf(keys).map(([key, values]) => ({
+      operator: operator.toLowerCase(),
+      key: key.toLowerCase(),
+      values: texts(values),
+    })),
+  );
 }
 
 function entriesOf(value: Value | undefined): readonly (readonly [string, Value])[] {

@@ -46,14 +46,14 @@ type Role = ResourceView | "none" | "unknown";
 function checkWorker(stack: StackView, role: Role, controlPlanes: ReadonlySet<Role>): readonly Check[] {
   if (role === "none") return [PASS];
   if (role === "unknown") return [inconclusive("its role is not known or not in the stack")];
-  return [
-    controlPlanes.has(role)
-      ? fail(SHARED)
-      : controlPlanes.has("unknown")
-        ? inconclusive("the role of a control plane is not known, and may be the same")
-        : PASS,
-    reading(stack, role),
-  ];
+  return [checkRoleNotShared(role, controlPlanes), reading(stack, role)];
+}
+
+function checkRoleNotShared(role: ResourceView, controlPlanes: ReadonlySet<Role>): Check {
+  if (controlPlanes.has(role)) return fail(SHARED);
+  if (controlPlanes.has("unknown"))
+    return inconclusive("the role of a control plane is not known, and may be the same");
+  return PASS;
 }
 
 /**

@@ -30,7 +30,11 @@ function listPodRoles(stack: StackView): readonly ResourceView[] {
   const roles = stack.ofType(ROLE).filter(({ urn }) => !isFromStackFile(urn));
   const found = new Set(roles.filter((role) => readTrust(role).some((one) => trustsPods(stack, one))));
   // Iterating over a Set also visits the roles that the loop adds, so it follows chains of roles to their end.
-  for (const caller of found) for (const role of roles) if (trustsRole(role, caller)) found.add(role);
+  for (const caller of found) {
+    for (const role of roles) {
+      if (trustsRole(role, caller)) found.add(role);
+    }
+  }
   return [...found];
 }
 
@@ -70,20 +74,48 @@ function trustsRole(role: ResourceView, caller: ResourceView): boolean {
  * does not show those documents, so this is a selection of the common ones. `permissions-must-be-named` rejects the
  * even broader ones.
  */
-const WIDE_POLICIES: ReadonlySet<string> = new Set(
-  `AWSBackupServiceRolePolicyForBackup AWSBackupServiceRolePolicyForS3Backup AWSCodeBuildAdminAccess
-  AWSCodeBuildDeveloperAccess AWSGlueServiceRole AWSIoTRuleActions AWSLambdaDynamoDBExecutionRole AWSLambdaExecute
-  AWSLambdaInvocation-DynamoDB AWSLambdaKinesisExecutionRole AWSLambdaRole AWSLambdaSQSQueueExecutionRole
-  AWSLambda_ReadOnlyAccess AmazonCognitoReadOnly AmazonDynamoDBFullAccess_v2
-  AmazonDynamoDBFullAccesswithDataPipeline AmazonDynamoDBReadOnlyAccess AmazonEBSCSIDriverPolicy
-  AmazonEC2ReadOnlyAccess AmazonEC2RoleforAWSCodeDeploy AmazonEC2RoleforSSM
-  AmazonElasticFileSystemClientReadOnlyAccess AmazonElasticFileSystemClientReadWriteAccess
-  AmazonElasticMapReduceforEC2Role AmazonGrafanaCloudWatchAccess AmazonKinesisReadOnlyAccess
-  AmazonRDSReadOnlyAccess AmazonS3ReadOnlyAccess AmazonSSMAutomationRole AmazonSSMMaintenanceWindowRole
-  AmazonSSMManagedInstanceCore AmazonSSMReadOnlyAccess AutoScalingNotificationAccessRole
-  CloudWatchLogsReadOnlyAccess CloudWatchReadOnlyAccess DataScientist EC2InstanceConnect ReadOnlyAccess
-  SecurityAudit SupportUser`.split(/\s+/),
-);
+const WIDE_POLICIES: ReadonlySet<string> = new Set([
+  "AWSBackupServiceRolePolicyForBackup",
+  "AWSBackupServiceRolePolicyForS3Backup",
+  "AWSCodeBuildAdminAccess",
+  "AWSCodeBuildDeveloperAccess",
+  "AWSGlueServiceRole",
+  "AWSIoTRuleActions",
+  "AWSLambdaDynamoDBExecutionRole",
+  "AWSLambdaExecute",
+  "AWSLambdaInvocation-DynamoDB",
+  "AWSLambdaKinesisExecutionRole",
+  "AWSLambdaRole",
+  "AWSLambdaSQSQueueExecutionRole",
+  "AWSLambda_ReadOnlyAccess",
+  "AmazonCognitoReadOnly",
+  "AmazonDynamoDBFullAccess_v2",
+  "AmazonDynamoDBFullAccesswithDataPipeline",
+  "AmazonDynamoDBReadOnlyAccess",
+  "AmazonEBSCSIDriverPolicy",
+  "AmazonEC2ReadOnlyAccess",
+  "AmazonEC2RoleforAWSCodeDeploy",
+  "AmazonEC2RoleforSSM",
+  "AmazonElasticFileSystemClientReadOnlyAccess",
+  "AmazonElasticFileSystemClientReadWriteAccess",
+  "AmazonElasticMapReduceforEC2Role",
+  "AmazonGrafanaCloudWatchAccess",
+  "AmazonKinesisReadOnlyAccess",
+  "AmazonRDSReadOnlyAccess",
+  "AmazonS3ReadOnlyAccess",
+  "AmazonSSMAutomationRole",
+  "AmazonSSMMaintenanceWindowRole",
+  "AmazonSSMManagedInstanceCore",
+  "AmazonSSMReadOnlyAccess",
+  "AutoScalingNotificationAccessRole",
+  "CloudWatchLogsReadOnlyAccess",
+  "CloudWatchReadOnlyAccess",
+  "DataScientist",
+  "EC2InstanceConnect",
+  "ReadOnlyAccess",
+  "SecurityAudit",
+  "SupportUser",
+]);
 
 /**
  * Returns a failure for each permission of a pod's IAM role that is too broad. Policy documents that are not known are

@@ -91,11 +91,25 @@ function checkStatement(statement: Statement, path: string): readonly Check[] {
 
 /** The IAM actions that lead to every other permission, directly or through a machine that has it. */
 const ESCALATING = [
-  ...["AddUserToGroup", "AttachGroupPolicy", "AttachRolePolicy", "AttachUserPolicy", "CreateAccessKey"],
-  ...["CreateLoginProfile", "CreatePolicyVersion", "DeleteRolePermissionsBoundary", "DeleteUserPermissionsBoundary"],
-  ...["PassRole", "PutGroupPolicy", "PutRolePermissionsBoundary", "PutRolePolicy", "PutUserPermissionsBoundary"],
-  ...["PutUserPolicy", "SetDefaultPolicyVersion", "UpdateAssumeRolePolicy", "UpdateLoginProfile"],
-].map((name) => `iam:${name}`);
+  "iam:AddUserToGroup",
+  "iam:AttachGroupPolicy",
+  "iam:AttachRolePolicy",
+  "iam:AttachUserPolicy",
+  "iam:CreateAccessKey",
+  "iam:CreateLoginProfile",
+  "iam:CreatePolicyVersion",
+  "iam:DeleteRolePermissionsBoundary",
+  "iam:DeleteUserPermissionsBoundary",
+  "iam:PassRole",
+  "iam:PutGroupPolicy",
+  "iam:PutRolePermissionsBoundary",
+  "iam:PutRolePolicy",
+  "iam:PutUserPermissionsBoundary",
+  "iam:PutUserPolicy",
+  "iam:SetDefaultPolicyVersion",
+  "iam:UpdateAssumeRolePolicy",
+  "iam:UpdateLoginProfile",
+];
 
 /**
  * Returns whether an ARN pattern matches every resource of one type, in whichever partition, region and account. A
@@ -122,7 +136,8 @@ export function escalatingActions(statement: Statement): readonly string[] {
     ({ values }) => !values.some((arn) => WIDE.test(awsPolicyOf(arn) ?? "")),
   );
   const isLimit = (key: string) => /^(?:iam:permissionsboundary|iam:policyarn|(?:aws|iam):resourcetag\/.+)$/.test(key);
-  if ((!allResourcesBut && !resources.some(isAnybody)) || isBoundBy({ conditions }, isLimit)) return [];
+  const appliesToAnyIdentity = allResourcesBut || resources.some(isAnybody);
+  if (!appliesToAnyIdentity || isBoundBy({ conditions }, isLimit)) return [];
   return ESCALATING.filter((action) => covers(statement, action));
 }
 

@@ -155,17 +155,17 @@ export const foreignTrust = eachRule({
   types: [ROLE],
   check: ({ props }, stack) => {
     const own = accountsOf(stack);
-    const check = (statement: Statement): Check => {
-      const accounts = statement.principals.flatMap(({ kind, name }) => (kind === "AWS" && accountOf(name)) || []);
-      if (
-        accounts.every((account) => own.has(account)) ||
-        isBoundBy(statement, (key) => key === "sts:externalid" || key === "aws:principalorgid")
-      )
-        return PASS;
-      return own.size === 0
-        ? inconclusive("assumeRolePolicy names an account, and it is not known whether that is the stack's own")
-        : fail("assumeRolePolicy allows another account without an external id");
-    };
-    return allowStatements(at(props, "assumeRolePolicy"))?.map(check) ?? [NOT_KNOWN];
+    const statements = allowStatements(at(props, "assumeRolePolicy"));
+    return statements?.map((statement) => checkCrossAccountTrust(statement, own)) ?? [NOT_KNOWN];
   },
 });
+
+/** Checks that a trust policy statement admits another account only with an external ID or from an organization. */
+function checkCrossAccountTrust(statement: Statement, ownAccounts: ReadonlySet<string>): Check {
+  const accounts = statement.principals.flatMap(({ kind, name }) => (kind === "AWS" ? (accountOf(name) ?? []) : []));
+  if (accounts.every((account) => ownAccounts.has(account))) return PASS;
+  if (isBoundBy(statement, (key) => key === "sts:externalid" || key === "aws:principalorgid")) return PASS;
+  return ownAccounts.size === 0
+    ? inconclusive("assumeRolePolicy names an account, and it is not known whether that is the stack's own")
+    : fail("assumeRolePolicy allows another account without an external id");
+}

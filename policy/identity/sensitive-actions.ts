@@ -14,144 +14,295 @@ export interface SensitiveActions {
   readonly formats: readonly string[];
 }
 
-function define(prefix: string, noun: string, formats: string, names: string): SensitiveActions {
-  return { actions: names.split(/\s+/).map((name) => `${prefix}:${name}`), noun, formats: formats.split(" ") };
-}
-
 /** The IAM actions that replace a Lambda function's code or configuration, and so can run any code with its role. */
-export const FUNCTION_CODE = define(
-  "lambda",
-  "function",
-  "lambda:function:NAME",
-  "UpdateFunctionCode UpdateFunctionConfiguration",
-);
+export const FUNCTION_CODE: SensitiveActions = {
+  actions: ["lambda:UpdateFunctionCode", "lambda:UpdateFunctionConfiguration"],
+  noun: "function",
+  formats: ["lambda:function:NAME"],
+};
 
 export const SENSITIVE_ACTIONS: readonly SensitiveActions[] = [
-  define(
-    "s3",
-    "bucket",
-    "s3:NAME/NAME",
-    `GetObject GetObjectVersion PutObject DeleteObject DeleteObjectVersion ReplicateObject ReplicateDelete PutObjectAcl
-    PutObjectVersionAcl PutObjectRetention PutObjectLegalHold BypassGovernanceRetention`,
-  ),
-  define(
-    "s3",
-    "bucket",
-    "s3:NAME",
-    `DeleteBucket PutBucketPolicy DeleteBucketPolicy PutBucketAcl PutBucketPublicAccessBlock PutBucketVersioning
-    PutLifecycleConfiguration PutReplicationConfiguration`,
-  ),
-  define(
-    "dynamodb",
-    "table",
-    "dynamodb:table/NAME",
-    `GetItem BatchGetItem Query Scan PutItem UpdateItem DeleteItem BatchWriteItem PartiQLSelect PartiQLInsert
-    PartiQLUpdate PartiQLDelete ExportTableToPointInTime DeleteTable PutResourcePolicy`,
-  ),
-  define("dynamodb", "table", "dynamodb:table/NAME/index/NAME", "Query Scan PartiQLSelect"),
-  define("dynamodb", "table", "dynamodb:table/NAME/stream/NAME", "GetRecords"),
-  define(
-    "sqs",
-    "queue",
-    "sqs:NAME",
-    "ReceiveMessage SendMessage DeleteMessage PurgeQueue DeleteQueue AddPermission SetQueueAttributes",
-  ),
+  {
+    actions: [
+      "s3:GetObject",
+      "s3:GetObjectVersion",
+      "s3:PutObject",
+      "s3:DeleteObject",
+      "s3:DeleteObjectVersion",
+      "s3:ReplicateObject",
+      "s3:ReplicateDelete",
+      "s3:PutObjectAcl",
+      "s3:PutObjectVersionAcl",
+      "s3:PutObjectRetention",
+      "s3:PutObjectLegalHold",
+      "s3:BypassGovernanceRetention",
+    ],
+    noun: "bucket",
+    formats: ["s3:NAME/NAME"],
+  },
+  {
+    actions: [
+      "s3:DeleteBucket",
+      "s3:PutBucketPolicy",
+      "s3:DeleteBucketPolicy",
+      "s3:PutBucketAcl",
+      "s3:PutBucketPublicAccessBlock",
+      "s3:PutBucketVersioning",
+      "s3:PutLifecycleConfiguration",
+      "s3:PutReplicationConfiguration",
+    ],
+    noun: "bucket",
+    formats: ["s3:NAME"],
+  },
+  {
+    actions: [
+      "dynamodb:GetItem",
+      "dynamodb:BatchGetItem",
+      "dynamodb:Query",
+      "dynamodb:Scan",
+      "dynamodb:PutItem",
+      "dynamodb:UpdateItem",
+      "dynamodb:DeleteItem",
+      "dynamodb:BatchWriteItem",
+      "dynamodb:PartiQLSelect",
+      "dynamodb:PartiQLInsert",
+      "dynamodb:PartiQLUpdate",
+      "dynamodb:PartiQLDelete",
+      "dynamodb:ExportTableToPointInTime",
+      "dynamodb:DeleteTable",
+      "dynamodb:PutResourcePolicy",
+    ],
+    noun: "table",
+    formats: ["dynamodb:table/NAME"],
+  },
+  {
+    actions: ["dynamodb:Query", "dynamodb:Scan", "dynamodb:PartiQLSelect"],
+    noun: "table",
+    formats: ["dynamodb:table/NAME/index/NAME"],
+  },
+  { actions: ["dynamodb:GetRecords"], noun: "table", formats: ["dynamodb:table/NAME/stream/NAME"] },
+  {
+    actions: [
+      "sqs:ReceiveMessage",
+      "sqs:SendMessage",
+      "sqs:DeleteMessage",
+      "sqs:PurgeQueue",
+      "sqs:DeleteQueue",
+      "sqs:AddPermission",
+      "sqs:SetQueueAttributes",
+    ],
+    noun: "queue",
+    formats: ["sqs:NAME"],
+  },
   // sns:Publish is not listed, because sending a text message to a phone number needs it on every resource: a phone
   // number has no ARN.
-  define("sns", "topic", "sns:NAME", "Subscribe DeleteTopic AddPermission SetTopicAttributes"),
-  define("kinesis", "stream", "kinesis:stream/NAME", "GetRecords PutRecord PutRecords DeleteStream PutResourcePolicy"),
-  define("firehose", "stream", "firehose:deliverystream/NAME", "PutRecord PutRecordBatch UpdateDestination"),
-  define("kafka-cluster", "topic", "kafka:topic/NAME/NAME/NAME", "ReadData WriteData DeleteTopic"),
-  define(
-    "secretsmanager",
-    "secret",
-    "secretsmanager:secret:NAME",
-    "GetSecretValue PutSecretValue UpdateSecret DeleteSecret PutResourcePolicy DeleteResourcePolicy",
-  ),
-  define(
-    "kms",
-    "key",
-    "kms:key/NAME",
-    "Decrypt ReEncryptFrom Sign CreateGrant PutKeyPolicy DisableKey ScheduleKeyDeletion",
-  ),
-  define(
-    "ssm",
-    "parameter",
-    "ssm:parameter/NAME",
-    "GetParameter GetParameters GetParametersByPath GetParameterHistory PutParameter DeleteParameter DeleteParameters",
-  ),
-  define(
-    "logs",
-    "log group",
-    "logs:log-group:NAME",
-    "FilterLogEvents StartQuery StartLiveTail CreateExportTask PutSubscriptionFilter DeleteLogGroup",
-  ),
-  define("logs", "log group", "logs:log-group:NAME:log-stream:NAME", "GetLogEvents DeleteLogStream"),
-  define("rds-db", "database", "rds-db:dbuser:NAME/NAME", "connect"),
-  define("rds-data", "database", "rds:cluster:NAME", "ExecuteStatement BatchExecuteStatement"),
-  define("rds", "database", "rds:db:NAME", "ModifyDBInstance DeleteDBInstance DownloadDBLogFilePortion"),
-  define("rds", "database", "rds:cluster:NAME", "ModifyDBCluster DeleteDBCluster"),
-  define(
-    "rds",
-    "snapshot",
-    "rds:snapshot:NAME",
-    "ModifyDBSnapshotAttribute RestoreDBInstanceFromDBSnapshot DeleteDBSnapshot",
-  ),
-  define("redshift", "database", "redshift:dbuser:NAME/NAME", "GetClusterCredentials"),
-  define("elasticache", "cache", "elasticache:replicationgroup:NAME elasticache:serverlesscache:NAME", "Connect"),
-  define("es", "domain", "es:domain/NAME", "ESHttpGet ESHttpPost ESHttpPut ESHttpPatch ESHttpDelete"),
-  define(
-    "elasticfilesystem",
-    "file system",
-    "elasticfilesystem:file-system/NAME",
-    "ClientMount ClientWrite ClientRootAccess DeleteFileSystem PutFileSystemPolicy",
-  ),
-  define("ebs", "snapshot", "ec2:snapshot/NAME", "GetSnapshotBlock"),
-  define("ec2", "snapshot", "ec2:snapshot/NAME", "ModifySnapshotAttribute DeleteSnapshot"),
-  define("ec2", "volume", "ec2:volume/NAME", "AttachVolume CreateSnapshot CreateSnapshots DeleteVolume"),
-  define(
-    "cognito-idp",
-    "user pool",
-    "cognito-idp:userpool/NAME",
-    "ListUsers AdminGetUser AdminCreateUser AdminSetUserPassword AdminDeleteUser",
-  ),
+  {
+    actions: ["sns:Subscribe", "sns:DeleteTopic", "sns:AddPermission", "sns:SetTopicAttributes"],
+    noun: "topic",
+    formats: ["sns:NAME"],
+  },
+  {
+    actions: [
+      "kinesis:GetRecords",
+      "kinesis:PutRecord",
+      "kinesis:PutRecords",
+      "kinesis:DeleteStream",
+      "kinesis:PutResourcePolicy",
+    ],
+    noun: "stream",
+    formats: ["kinesis:stream/NAME"],
+  },
+  {
+    actions: ["firehose:PutRecord", "firehose:PutRecordBatch", "firehose:UpdateDestination"],
+    noun: "stream",
+    formats: ["firehose:deliverystream/NAME"],
+  },
+  {
+    actions: ["kafka-cluster:ReadData", "kafka-cluster:WriteData", "kafka-cluster:DeleteTopic"],
+    noun: "topic",
+    formats: ["kafka:topic/NAME/NAME/NAME"],
+  },
+  {
+    actions: [
+      "secretsmanager:GetSecretValue",
+      "secretsmanager:PutSecretValue",
+      "secretsmanager:UpdateSecret",
+      "secretsmanager:DeleteSecret",
+      "secretsmanager:PutResourcePolicy",
+      "secretsmanager:DeleteResourcePolicy",
+    ],
+    noun: "secret",
+    formats: ["secretsmanager:secret:NAME"],
+  },
+  {
+    actions: [
+      "kms:Decrypt",
+      "kms:ReEncryptFrom",
+      "kms:Sign",
+      "kms:CreateGrant",
+      "kms:PutKeyPolicy",
+      "kms:DisableKey",
+      "kms:ScheduleKeyDeletion",
+    ],
+    noun: "key",
+    formats: ["kms:key/NAME"],
+  },
+  {
+    actions: [
+      "ssm:GetParameter",
+      "ssm:GetParameters",
+      "ssm:GetParametersByPath",
+      "ssm:GetParameterHistory",
+      "ssm:PutParameter",
+      "ssm:DeleteParameter",
+      "ssm:DeleteParameters",
+    ],
+    noun: "parameter",
+    formats: ["ssm:parameter/NAME"],
+  },
+  {
+    actions: [
+      "logs:FilterLogEvents",
+      "logs:StartQuery",
+      "logs:StartLiveTail",
+      "logs:CreateExportTask",
+      "logs:PutSubscriptionFilter",
+      "logs:DeleteLogGroup",
+    ],
+    noun: "log group",
+    formats: ["logs:log-group:NAME"],
+  },
+  {
+    actions: ["logs:GetLogEvents", "logs:DeleteLogStream"],
+    noun: "log group",
+    formats: ["logs:log-group:NAME:log-stream:NAME"],
+  },
+  { actions: ["rds-db:connect"], noun: "database", formats: ["rds-db:dbuser:NAME/NAME"] },
+  {
+    actions: ["rds-data:ExecuteStatement", "rds-data:BatchExecuteStatement"],
+    noun: "database",
+    formats: ["rds:cluster:NAME"],
+  },
+  {
+    actions: ["rds:ModifyDBInstance", "rds:DeleteDBInstance", "rds:DownloadDBLogFilePortion"],
+    noun: "database",
+    formats: ["rds:db:NAME"],
+  },
+  { actions: ["rds:ModifyDBCluster", "rds:DeleteDBCluster"], noun: "database", formats: ["rds:cluster:NAME"] },
+  {
+    actions: ["rds:ModifyDBSnapshotAttribute", "rds:RestoreDBInstanceFromDBSnapshot", "rds:DeleteDBSnapshot"],
+    noun: "snapshot",
+    formats: ["rds:snapshot:NAME"],
+  },
+  { actions: ["redshift:GetClusterCredentials"], noun: "database", formats: ["redshift:dbuser:NAME/NAME"] },
+  {
+    actions: ["elasticache:Connect"],
+    noun: "cache",
+    formats: ["elasticache:replicationgroup:NAME", "elasticache:serverlesscache:NAME"],
+  },
+  {
+    actions: ["es:ESHttpGet", "es:ESHttpPost", "es:ESHttpPut", "es:ESHttpPatch", "es:ESHttpDelete"],
+    noun: "domain",
+    formats: ["es:domain/NAME"],
+  },
+  {
+    actions: [
+      "elasticfilesystem:ClientMount",
+      "elasticfilesystem:ClientWrite",
+      "elasticfilesystem:ClientRootAccess",
+      "elasticfilesystem:DeleteFileSystem",
+      "elasticfilesystem:PutFileSystemPolicy",
+    ],
+    noun: "file system",
+    formats: ["elasticfilesystem:file-system/NAME"],
+  },
+  { actions: ["ebs:GetSnapshotBlock"], noun: "snapshot", formats: ["ec2:snapshot/NAME"] },
+  { actions: ["ec2:ModifySnapshotAttribute", "ec2:DeleteSnapshot"], noun: "snapshot", formats: ["ec2:snapshot/NAME"] },
+  {
+    actions: ["ec2:AttachVolume", "ec2:CreateSnapshot", "ec2:CreateSnapshots", "ec2:DeleteVolume"],
+    noun: "volume",
+    formats: ["ec2:volume/NAME"],
+  },
+  {
+    actions: [
+      "cognito-idp:ListUsers",
+      "cognito-idp:AdminGetUser",
+      "cognito-idp:AdminCreateUser",
+      "cognito-idp:AdminSetUserPassword",
+      "cognito-idp:AdminDeleteUser",
+    ],
+    noun: "user pool",
+    formats: ["cognito-idp:userpool/NAME"],
+  },
 
   FUNCTION_CODE,
   // lambda:GetFunction is sensitive because it returns the function's code and environment variables.
-  define(
-    "lambda",
-    "function",
-    "lambda:function:NAME",
-    "InvokeFunction InvokeFunctionUrl GetFunction AddPermission DeleteFunction",
-  ),
-  define("ecr", "repository", "ecr:repository/NAME", "PutImage BatchDeleteImage DeleteRepository SetRepositoryPolicy"),
-  define("ecs", "task definition", "ecs:task-definition/NAME:NAME", "RunTask StartTask"),
-  define("ecs", "service", "ecs:service/NAME/NAME", "UpdateService"),
-  define("codebuild", "project", "codebuild:project/NAME", "StartBuild UpdateProject"),
-  define("cloudformation", "stack", "cloudformation:stack/NAME/NAME", "UpdateStack ExecuteChangeSet DeleteStack"),
-  define("states", "state machine", "states:stateMachine:NAME", "StartExecution StartSyncExecution UpdateStateMachine"),
-  define("glue", "job", "glue:job/NAME", "StartJobRun UpdateJob"),
-  define("ec2", "launch template", "ec2:launch-template/NAME", "CreateLaunchTemplateVersion ModifyLaunchTemplate"),
+  {
+    actions: [
+      "lambda:InvokeFunction",
+      "lambda:InvokeFunctionUrl",
+      "lambda:GetFunction",
+      "lambda:AddPermission",
+      "lambda:DeleteFunction",
+    ],
+    noun: "function",
+    formats: ["lambda:function:NAME"],
+  },
+  {
+    actions: ["ecr:PutImage", "ecr:BatchDeleteImage", "ecr:DeleteRepository", "ecr:SetRepositoryPolicy"],
+    noun: "repository",
+    formats: ["ecr:repository/NAME"],
+  },
+  { actions: ["ecs:RunTask", "ecs:StartTask"], noun: "task definition", formats: ["ecs:task-definition/NAME:NAME"] },
+  { actions: ["ecs:UpdateService"], noun: "service", formats: ["ecs:service/NAME/NAME"] },
+  {
+    actions: ["codebuild:StartBuild", "codebuild:UpdateProject"],
+    noun: "project",
+    formats: ["codebuild:project/NAME"],
+  },
+  {
+    actions: ["cloudformation:UpdateStack", "cloudformation:ExecuteChangeSet", "cloudformation:DeleteStack"],
+    noun: "stack",
+    formats: ["cloudformation:stack/NAME/NAME"],
+  },
+  {
+    actions: ["states:StartExecution", "states:StartSyncExecution", "states:UpdateStateMachine"],
+    noun: "state machine",
+    formats: ["states:stateMachine:NAME"],
+  },
+  { actions: ["glue:StartJobRun", "glue:UpdateJob"], noun: "job", formats: ["glue:job/NAME"] },
+  {
+    actions: ["ec2:CreateLaunchTemplateVersion", "ec2:ModifyLaunchTemplate"],
+    noun: "launch template",
+    formats: ["ec2:launch-template/NAME"],
+  },
   // Reading instance attributes is sensitive because they include user data, which for a worker holds the token with
   // which it joins the cluster.
-  define(
-    "ec2",
-    "instance",
-    "ec2:instance/NAME",
-    "DescribeInstanceAttribute GetLaunchTemplateData ModifyInstanceAttribute TerminateInstances",
-  ),
+  {
+    actions: [
+      "ec2:DescribeInstanceAttribute",
+      "ec2:GetLaunchTemplateData",
+      "ec2:ModifyInstanceAttribute",
+      "ec2:TerminateInstances",
+    ],
+    noun: "instance",
+    formats: ["ec2:instance/NAME"],
+  },
 
-  define("sts", "role", "iam:role/NAME", "AssumeRole"),
-  define(
-    "ssm",
-    "instance",
-    "ec2:instance/NAME ssm:managed-instance/NAME",
-    "StartSession SendCommand CreateAssociation",
-  ),
-  define("ec2-instance-connect", "instance", "ec2:instance/NAME", "SendSSHPublicKey SendSerialConsoleSSHPublicKey"),
-  define("ec2-instance-connect", "endpoint", "ec2:instance-connect-endpoint/NAME", "OpenTunnel"),
-  define("ecs", "task", "ecs:task/NAME/NAME", "ExecuteCommand"),
-  define("eks", "cluster", "eks:cluster/NAME", "CreateAccessEntry"),
+  { actions: ["sts:AssumeRole"], noun: "role", formats: ["iam:role/NAME"] },
+  {
+    actions: ["ssm:StartSession", "ssm:SendCommand", "ssm:CreateAssociation"],
+    noun: "instance",
+    formats: ["ec2:instance/NAME", "ssm:managed-instance/NAME"],
+  },
+  {
+    actions: ["ec2-instance-connect:SendSSHPublicKey", "ec2-instance-connect:SendSerialConsoleSSHPublicKey"],
+    noun: "instance",
+    formats: ["ec2:instance/NAME"],
+  },
+  { actions: ["ec2-instance-connect:OpenTunnel"], noun: "endpoint", formats: ["ec2:instance-connect-endpoint/NAME"] },
+  { actions: ["ecs:ExecuteCommand"], noun: "task", formats: ["ecs:task/NAME/NAME"] },
+  { actions: ["eks:CreateAccessEntry"], noun: "cluster", formats: ["eks:cluster/NAME"] },
 ];
 
 /**
