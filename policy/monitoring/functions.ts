@@ -102,7 +102,8 @@ function isSensitive(name: string, value: Value): Known<boolean> {
   if (typeof value === "string" && value.startsWith("arn:")) return false;
   const words = name.replaceAll(/(?<=[a-z])(?=[A-Z])/g, "_");
   if (SENSITIVE_NAME.test(words) && !REFERENCE_NAME.test(words)) return true;
-  return value === SECRET ? UNKNOWN : typeof value === "string" && secretsIn(value).size > 0;
+  if (value === SECRET) return UNKNOWN;
+  return typeof value === "string" && secretsIn(value).size > 0;
 }
 
 /**
@@ -115,9 +116,8 @@ function permission(resource: ResourceView): Check {
   if (principal !== "*" && !principal.endsWith(".amazonaws.com")) return PASS;
   const source = at(resource.props, "sourceArn");
   const isAnybodys = typeof source === "string" && matchesEveryResource(source) && accountOf(source) === undefined;
-  const sources = [...(isAnybodys ? [] : ["sourceArn"]), "sourceAccount", "principalOrgId"].map((name) =>
-    isGiven(resource, name),
-  );
+  const limitingProperties = [...(isAnybodys ? [] : ["sourceArn"]), "sourceAccount", "principalOrgId"];
+  const sources = limitingProperties.map((name) => isGiven(resource, name));
   if (sources.includes(true)) return PASS;
   if (sources.includes(undefined)) return inconclusive("sourceArn is not known");
   return principal === "*"

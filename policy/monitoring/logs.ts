@@ -38,14 +38,21 @@ const FIELDS = [/\{(?:pkt-)?srcaddr\}/, /\{(?:pkt-)?dstaddr\}/, /\{dstport\}/, /
 function checkFlowLog(stack: StackView, log: ResourceView): readonly Check[] {
   // A flow log without a custom format uses AWS's default format, which has all the required fields.
   const hasFields = (format: Value | undefined) => !format || FIELDS.every((field) => field.test(String(format)));
-  const [group] = ["logDestination", "logGroupName"].flatMap((name) => stack.refer(log, [name], LOG_GROUP).resources);
-  const [bucket] = bucketsAt(stack, { on: log, path: ["logDestination"] }).resources;
   const traffic = log.props["trafficType"];
   return [
     must(traffic === UNKNOWN ? UNKNOWN : traffic === "ALL", "its flow log must record all traffic (trafficType ALL)"),
     property(log, "logFormat", hasFields, "have srcaddr, dstaddr, dstport, protocol and action"),
-    ...(group !== undefined ? checkGroup(group) : bucket !== undefined ? checkBucket(stack, bucket) : [ELSEWHERE]),
+    ...checkFlowLogDestination(stack, log),
   ];
+}
+
+/** Checks the log group or the bucket that a flow log is delivered to. */
+function checkFlowLogDestination(stack: StackView, log: ResourceView): readonly Check[] {
+  const [group] = ["logDestination", "logGroupName"].flatMap((name) => stack.refer(log, [name], LOG_GROUP).resources);
+  const [bucket] = bucketsAt(stack, { on: log, path: ["logDestination"] }).resources;
+  if (group !== undefined) return checkGroup(group);
+  if (bucket !== undefined) return checkBucket(stack, bucket);
+  return [ELSEWHERE];
 }
 
 const ELSEWHERE = inconclusive("its flow log goes to a place that is not in the stack");

@@ -145,7 +145,8 @@ export function isOn({ props }: ResourceView): Known<boolean> {
   const state = at(props, "state");
   // `isEnabled` is deprecated in favor of `state`, but the AWS provider still accepts it.
   if (state === undefined && at(props, "isEnabled") === false) return false;
-  return state === "DISABLED" ? false : isHidden(state) ? UNKNOWN : true;
+  if (state === "DISABLED") return false;
+  return isHidden(state) ? UNKNOWN : true;
 }
 
 /** Indexes the stack's EventBridge targets by the name and region of their rule. */
@@ -208,22 +209,25 @@ function refusalOf(stack: StackView, target: ResourceView): string | undefined {
   const [topic] = stack.refer(target, ["arn"], TOPIC).resources;
   // A target with an IAM role is not checked, because EventBridge then calls like any other principal of the account.
   if (topic === undefined || at(target.props, "roleArn") !== undefined) return undefined;
-  const admits = (resource: ResourceView, action: string) => {
-    const statements = policyOn(stack, resource);
-    const isMeant = (one: Statement) =>
-      one.effect === "Allow" &&
-      covers(one, action) &&
-      // "*" counts only without conditions, because a topic's default policy limits it to the account's principals,
-      // which excludes AWS services.
-      one.principals.some(({ name }) => name === SENDER || (name === "*" && one.conditions.length === 0));
-    return statements === "unknown" || (statements !== "absent" && statements.some(isMeant));
-  };
-  if (!admits(topic, "sns:Publish")) return `topic ${topic.name} does not let ${SENDER} publish`;
+  if (!mayAllowEventBridge(stack, topic, "sns:Publish")) return `topic ${topic.name} does not let ${SENDER} publish`;
   const key = at(topic.props, "kmsMasterKeyId");
   const keys = keysAt(stack, { on: topic, path: ["kmsMasterKeyId"] }).resources;
-  if (key === undefined || (!isAwsKey(key) && keys.every((made) => admits(made, "kms:GenerateDataKey"))))
-    return undefined;
-  return `the key of topic ${topic.name} does not let ${SENDER} encrypt`;
+  if (key === undefined) return undefined;
+  const mayEncrypt =
+    !isAwsKey(key) && keys.every((keyResource) => mayAllowEventBridge(stack, keyResource, "kms:GenerateDataKey"));
+  return mayEncrypt ? undefined : `the key of topic ${topic.name} does not let ${SENDER} encrypt`;
+}
+
+/** Returns whether the resource policy of a topic or KMS key allows EventBridge an action, or is not known. */
+function mayAllowEventBridge(stack: StackView, resource: ResourceView, action: string): boolean {
+  const statements = policyOn(stack, resource);
+  const allowsAction = (statement: Statement) =>
+    statement.effect === "Allow" &&
+    covers(statement, action) &&
+    // The principal "*" counts only without conditions, because a topic's default policy limits it to the account's
+    // principals, which excludes AWS services.
+    statement.principals.some(({ name }) => name === SENDER || (name === "*" && statement.conditions.length === 0));
+  return statements === "unknown" || (statements !== "absent" && statements.some(allowsAction));
 }
 
 /** Checks that the property at `path` names a Lambda function, or an SNS topic that has a subscriber. */

@@ -38,7 +38,9 @@ export function memberOf(event: Sample | undefined, key: string): Sample | undef
 function matchesValue(wanted: Value, found: Sample | undefined): Known<boolean> {
   if (isHidden(wanted)) return UNKNOWN;
   if (!isObject(wanted)) return found === OWN || found === wanted;
-  const [[name = "", value = null] = [], ...others] = Object.entries(wanted);
+  const [firstEntry, ...others] = Object.entries(wanted);
+  const name = firstEntry?.[0] ?? "";
+  const value = firstEntry?.[1] ?? null;
   if (name === "exists") return value === (found !== undefined);
   if (found === undefined) return false;
   if (found === OWN) return true;
@@ -64,7 +66,7 @@ export interface SecurityEvent {
 type Fields = Readonly<Record<string, Sample>>;
 
 /** Wraps a service's own record in the envelope of an EventBridge event. */
-function event(source: string, type: string, detail: Fields): Sample {
+function buildEvent(source: string, type: string, detail: Fields): Sample {
   return { source, "detail-type": type, account: OWN, region: OWN, detail };
 }
 
@@ -100,11 +102,11 @@ const record = (service: string, eventName: string, userIdentity: Fields, more: 
 function call(service: string, eventName: string, userIdentity = SOMEBODY, more: Fields = {}): Sample {
   const readOnly = /^(?:Describe|Get|List|Decrypt)/.test(eventName);
   const detail = record(service, eventName, userIdentity, { eventType: "AwsApiCall", readOnly, ...more });
-  return event(`aws.${service}`, "AWS API Call via CloudTrail", detail);
+  return buildEvent(`aws.${service}`, "AWS API Call via CloudTrail", detail);
 }
 
 function signIn(userIdentity: Fields, mfa: "Yes" | "No"): Sample {
-  return event(
+  return buildEvent(
     "aws.signin",
     "AWS Console Sign In via CloudTrail",
     record("signin", "ConsoleLogin", userIdentity, {
@@ -136,7 +138,7 @@ export const SECURITY_EVENTS: readonly SecurityEvent[] = [
   {
     when: "GuardDuty finds a threat",
     events: [
-      event("aws.guardduty", "GuardDuty Finding", {
+      buildEvent("aws.guardduty", "GuardDuty Finding", {
         accountId: OWN,
         region: OWN,
         type: "UnauthorizedAccess:EC2/MaliciousIPCaller.Custom",

@@ -59,9 +59,10 @@ function has(fields: readonly Field[], name: string, operator: string, holds: (v
  * Returns whether a trail records all management events, including reads and those of KMS. A trail without selectors
  * does so by default.
  */
-export function recordsManagement(trail: ResourceView): Known<boolean> {
-  const selectors = selectorsOf(trail);
-  if (selectors === UNKNOWN || selectors.length === 0) return selectors === UNKNOWN ? UNKNOWN : true;
+export function recordsManagement(cloudTrail: ResourceView): Known<boolean> {
+  const selectors = selectorsOf(cloudTrail);
+  if (selectors === UNKNOWN) return UNKNOWN;
+  if (selectors.length === 0) return true;
   return anyOf(
     selectors.map(
       (fields) => fields.length === 1 && has(fields, "eventCategory", "equals", (one) => one === "Management"),
@@ -73,11 +74,11 @@ export function recordsManagement(trail: ResourceView): Known<boolean> {
  * Returns whether a trail records reads and changes of a bucket's objects. For its own bucket the trail may leave out
  * PutObject, because recording each of its deliveries would cause another event.
  */
-function recordsObjects(stack: StackView, trail: ResourceView, bucket: ResourceView): Known<boolean> {
-  const selectors = selectorsOf(trail);
+function recordsObjects(stack: StackView, cloudTrail: ResourceView, bucket: ResourceView): Known<boolean> {
+  const selectors = selectorsOf(cloudTrail);
   if (selectors === UNKNOWN) return UNKNOWN;
-  const isOwn = bucketsAt(stack, { on: trail, path: ["s3BucketName"] }).resources.includes(bucket);
-  const isNamed = (trail.propertyDependencies["advancedEventSelectors"] ?? []).includes(bucket.urn);
+  const isOwn = bucketsAt(stack, { on: cloudTrail, path: ["s3BucketName"] }).resources.includes(bucket);
+  const isNamed = (cloudTrail.propertyDependencies["advancedEventSelectors"] ?? []).includes(bucket.urn);
   // The selector's values are ARN prefixes, and a prefix that names only a part of the bucket doesn't cover it.
   const isBucket = (prefix: Value) =>
     isHidden(prefix)

@@ -74,10 +74,8 @@ export function checkDestinations(stack: StackView, { destinations = [], segment
           unused.length > 0 &&
           `nothing in ${name} listens on ${unused.join(", ")}/${protocol}; remove it from ${key}.ports`,
       ];
-      return judged(
-        resource.urn,
-        problems.filter((problem) => problem !== false).map((problem) => fail(problem)),
-      );
+      const failures = problems.filter((problem) => problem !== false).map((problem) => fail(problem));
+      return judged(resource.urn, failures);
     });
   });
 }

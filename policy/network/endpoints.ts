@@ -105,10 +105,9 @@ function allowsEverything(statement: Statement): boolean {
     ({ operator, key, values }) =>
       NARROWING.test(key) && !operator.includes("not") && !values.some((value) => /^[*?]+$/.test(value)),
   );
-  return (
-    !isNarrowed &&
-    (principals.length === 0 || namesEverybody(statement)) &&
-    (allBut || actions.some((action) => matchesEveryAction(action) || matchesWholeService(action))) &&
-    (allResourcesBut || resources.some(matchesEveryResource))
-  );
+  const isForEveryPrincipal = principals.length === 0 || namesEverybody(statement);
+  const isForEveryAction =
+    allBut || actions.some((action) => matchesEveryAction(action) || matchesWholeService(action));
+  const isForEveryResource = allResourcesBut || resources.some(matchesEveryResource);
+  return !isNarrowed && isForEveryPrincipal && isForEveryAction && isForEveryResource;
 }

@@ -339,7 +339,7 @@ function partOf(stack: StackView, { kind, resources }: Interfaces): Part | undef
   if (kind === "vpn-clients") return "administration";
   if (kind !== "node") return undefined;
   const roles = resources.map((one) => tagOf(one, "palisade:role")).filter((role) => typeof role === "string");
-  const [role = resources.flatMap(({ urn }) => rolesByConfig(stack).get(urn) ?? [])[0]] = roles;
+  const role = roles[0] ?? resources.flatMap(({ urn }) => rolesByConfig(stack).get(urn) ?? [])[0];
   if (role !== undefined) return PARTS[role];
   return resources.some(isBastion) ? "administration" : undefined;
 }

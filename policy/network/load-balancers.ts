@@ -26,8 +26,8 @@ import {
   TARGET,
   TARGET_GROUP,
 } from "../stack/aws-types";
-import { environmentFacts, isProduction } from "../stack/environment";
-import { oncePerStack, push, type ResourceView, type StackView, tagOf } from "../stack/stack";
+import { type EnvironmentFacts, environmentFacts, isProduction } from "../stack/environment";
+import { oncePerStack, push, type Reference, type ResourceView, type StackView, tagOf } from "../stack/stack";
 import { at, elements, flag, isHidden, type Value } from "../stack/value";
 import { interfacesOf } from "./interfaces";
 import { groupRules } from "./security-group-rules";
@@ -134,7 +134,7 @@ function checkPort(stack: StackView, groups: readonly ResourceView[], port: numb
     traffic: ports("tcp", port, port),
     allowed: "listed networks",
     roles: KUBERNETES_API_CALLERS,
-    blocks: ({ apiClientBlocks }: NonNullable<ReturnType<typeof environmentFacts>>) => apiClientBlocks,
+    blocks: ({ apiClientBlocks }: EnvironmentFacts) => apiClientBlocks,
   };
   return groupRules(stack)
     .filter(({ group }) => group !== undefined && groups.includes(group))
@@ -171,17 +171,7 @@ export const loadBalancerProtection = stackRule({
     const balancers = interfacesOf(stack).filter(({ kind }) => kind === "balancer");
     return [
       ...balancers.flatMap(({ resources: [balancer], subnets }) =>
-        judgedIf(
-          balancer,
-          balancer && [
-            checkZones(stack, balancer, subnets),
-            // Cross-zone balancing is not checked on an Application Load Balancer, where it is always on.
-            (at(balancer.props, "loadBalancerType") ?? "application") === "application"
-              ? PASS
-              : property(balancer, "enableCrossZoneLoadBalancing", isTrue, "be true"),
-            deletable ? PASS : property(balancer, "enableDeletionProtection", isTrue, "be true"),
-          ],
-        ),
+        judgedIf(balancer, balancer && checkBalancerProtection(stack, balancer, subnets, deletable)),
       ),
       ...judgeEach(stack.ofType(TARGET_GROUP), (group) => {
         const isNotOff = (across: Value | undefined) => !/^false$/.test(String(across));
@@ -191,11 +181,27 @@ export const loadBalancerProtection = stackRule({
   },
 });
 
+/** Checks that a load balancer spans several zones, balances across them, and is protected from deletion. */
+function checkBalancerProtection(
+  stack: StackView,
+  balancer: ResourceView,
+  subnets: Reference,
+  deletable: boolean,
+): readonly Check[] {
+  const isApplicationBalancer = (at(balancer.props, "loadBalancerType") ?? "application") === "application";
+  return [
+    checkZones(stack, balancer, subnets),
+    // Cross-zone balancing is not checked on an Application Load Balancer, where it is always on.
+    isApplicationBalancer ? PASS : property(balancer, "enableCrossZoneLoadBalancing", isTrue, "be true"),
+    deletable ? PASS : property(balancer, "enableDeletionProtection", isTrue, "be true"),
+  ];
+}
+
 /**
  * Checks that a load balancer spans at least two zones. Counting its subnets is enough, because AWS accepts only one
  * for each zone. A single-zone environment outside production passes, because it is lost with its zone anyway.
  */
-function checkZones(stack: StackView, { urn }: ResourceView, subnets: ReturnType<StackView["refer"]>): Check {
+function checkZones(stack: StackView, { urn }: ResourceView, subnets: Reference): Check {
   // Database subnets are ignored, because they span two zones even in a single-zone environment.
   const own = stack.ofType(SUBNET).filter((subnet) => tagOf(subnet, "palisade:segment") !== "database");
   const hasOneZone = new Set(own.map(({ props }) => at(props, "availabilityZone"))).size === 1;

@@ -67,11 +67,10 @@ function checkSources(stack: StackView, config: MachineConfig, isKept: boolean):
     .map((source) => {
       const { field, value } = within(source, "subnet");
       const block = parseBlock(value);
-      return must(
+      const isOnlyProvisioning =
         block !== undefined &&
-          own.some((outer) => blockContains(outer, block)) &&
-          !foreign.some((other) => blockContains(block, other) || blockContains(other, block)),
-        `${field} must admit only subnets that the provisioning function has to itself`,
-      );
+        own.some((outer) => blockContains(outer, block)) &&
+        !foreign.some((other) => blockContains(block, other) || blockContains(other, block));
+      return must(isOnlyProvisioning, `${field} must admit only subnets that the provisioning function has to itself`);
     });
 }

@@ -1,7 +1,7 @@
 /** Checks the access methods for users, which must be a Client VPN endpoint or a bastion behind Session Manager. */
 
 import { cidrOf } from "../reachability/network";
-import { opens, opensEverything, ports as portsFrom } from "../reachability/traffic";
+import { opens, opensEverything, ports } from "../reachability/traffic";
 import {
   type Check,
   fail,
@@ -199,10 +199,10 @@ function bastions(stack: StackView, rules: readonly GroupRule[]): readonly Judge
  * Checks that an ingress rule opens neither SSH nor Remote Desktop. A rule that opens every port passes here, because
  * `ingress-must-list-its-ports` evaluates it.
  */
-function checkLogins({ ports, peers }: GroupRule): readonly Check[] {
-  if (peers.length === 0 || opensEverything(ports) === true) return [PASS];
+function checkLogins(rule: GroupRule): readonly Check[] {
+  if (rule.peers.length === 0 || opensEverything(rule.ports) === true) return [PASS];
   return LOGINS.map(({ name, port }) => {
-    const open = opens(ports, portsFrom("tcp", port, port));
+    const open = opens(rule.ports, ports("tcp", port, port));
     if (open === undefined) return inconclusive(`protocol or ports are not known, so ${name} may be open`);
     return must(!open, `opens ${name}; users connect by VPN or Session Manager`);
   });

@@ -62,13 +62,12 @@ function judgeDifference({ network }: Proof, environment: ResourceView, differen
   const flow = `${to} on ${trafficText(traffic)}`;
   const stopped = obstacle(steps);
   const because = stopped === undefined ? "" : `, because of ${stepText(stopped)}`;
-  if (kind === "missing")
-    return certain
-      ? say(fail(`${from} does not reach ${flow}, which the port matrix has${because}`), stopped)
-      : say(
-          inconclusive(`it is not known whether ${from} reaches ${flow}, as the port matrix has it${because}`),
-          stopped,
-        );
+  if (kind === "missing") {
+    const check = certain
+      ? fail(`${from} does not reach ${flow}, which the port matrix has${because}`)
+      : inconclusive(`it is not known whether ${from} reaches ${flow}, as the port matrix has it${because}`);
+    return say(check, stopped);
+  }
   if (!certain) {
     const why = stopped === undefined ? "" : `: ${stepText(stopped)}`;
     return say(inconclusive(`${from} may reach ${flow}, which the port matrix does not have${why}`), stopped);
@@ -129,6 +128,7 @@ function checkPort(network: Network, pairs: readonly Pair[], title: string, traf
   }
   const perhaps = pairs.find(({ outcome }) => overlaps(outcome.can.maybe, traffic));
   if (perhaps === undefined) return PASS;
-  const undecided = obstacle(stepsBetween(network, perhaps, traffic));
-  return inconclusive(`the internet may reach ${title}${undecided === undefined ? "" : `: ${stepText(undecided)}`}`);
+  const unclearStep = obstacle(stepsBetween(network, perhaps, traffic));
+  const explanation = unclearStep === undefined ? "" : `: ${stepText(unclearStep)}`;
+  return inconclusive(`the internet may reach ${title}${explanation}`);
 }

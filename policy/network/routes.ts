@@ -258,5 +258,7 @@ function gatewayExit(value: Value | undefined, gateway: ResourceView | undefined
   if (gateway !== undefined) return gateway.type === VPN_GATEWAY ? "network" : "internet";
   if (typeof value !== "string") return "unknown";
   if (value === "local") return table.isExisting ? "local" : "nowhere";
-  return value.startsWith("igw-") ? "internet" : value.startsWith("vgw-") ? "network" : "unknown";
+  if (value.startsWith("igw-")) return "internet";
+  if (value.startsWith("vgw-")) return "network";
+  return "unknown";
 }

@@ -84,10 +84,9 @@ function checkEgress({ ports, peers }: GroupRule): readonly Check[] {
     if (isOnePort || (peer.kind === "group" && (peer.self || !everything))) return PASS;
     if (peer.kind === "unknown") return inconclusive(`lets out ${much}, and its destination is not known`);
     if (everything) return fail("lets out every protocol or port; list the ports that are needed");
-    return must(
-      !(peer.kind === "block" && peer.block.prefix < WIDEST_PREFIX[peer.block.version] && !isPrivateBlock(peer.block)),
-      "lets out more than one port to any address; name a single port of TCP or UDP",
-    );
+    const isInternet =
+      peer.kind === "block" && peer.block.prefix < WIDEST_PREFIX[peer.block.version] && !isPrivateBlock(peer.block);
+    return must(!isInternet, "lets out more than one port to any address; name a single port of TCP or UDP");
   });
 }
 
@@ -168,8 +167,9 @@ const rulesByOwner = oncePerStack((stack) => {
   const rules = new Map<unknown, GroupRule[]>();
   for (const rule of groupRules(stack)) {
     const id = rule.resource.props["securityGroupId"];
-    const named = typeof id === "string" ? id : stack.refer(rule.resource, ["securityGroupId"], VPC).resources[0];
-    push(rules, rule.group ?? named, rule);
+    const groupIdOrVpc =
+      typeof id === "string" ? id : stack.refer(rule.resource, ["securityGroupId"], VPC).resources[0];
+    push(rules, rule.group ?? groupIdOrVpc, rule);
   }
   return rules;
 });
@@ -232,10 +232,11 @@ type PortFacts = Pick<GivenFacts, "id" | "name" | "since" | "severity" | "refere
 function portRule(facts: PortFacts & GuardedPort): StackRule {
   const { title, traffic, allowed, roles, isScraped, destination, blocks, ...own } = facts;
   const where = destination === undefined ? "" : `, on the group of role ${destination}`;
+  const orListedNetwork = blocks === undefined ? "" : ", or a network that the configuration lists below access";
   return stackRule({
     ...own,
     statement: `Only ${allowed} may reach ${title}`,
-    remediation: `Remove the rule, or make its source the security group of ${roles.join(" or ")}${where}${blocks === undefined ? "" : ", or a network that the configuration lists below access"}.`,
+    remediation: `Remove the rule, or make its source the security group of ${roles.join(" or ")}${where}${orListedNetwork}.`,
     judge: (stack) => groupRules(stack).flatMap((rule) => judgedIf(rule.resource, portChecks(stack, rule, facts))),
   });
 }

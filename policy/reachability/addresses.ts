@@ -21,8 +21,18 @@ const blocksOf = (texts: readonly string[]) => texts.flatMap((text) => parseBloc
  * The ranges that the internet doesn't route: private, shared, link-local, loopback, multicast and reserved networks.
  */
 const NOT_PUBLIC = blocksOf([
-  ...["0.0.0.0/8", "10.0.0.0/8", "100.64.0.0/10", "127.0.0.0/8", "169.254.0.0/16", "172.16.0.0/12", "192.168.0.0/16"],
-  ...["224.0.0.0/3", "::/3", "fc00::/7", "fe80::/10", "ff00::/8"],
+  "0.0.0.0/8",
+  "10.0.0.0/8",
+  "100.64.0.0/10",
+  "127.0.0.0/8",
+  "169.254.0.0/16",
+  "172.16.0.0/12",
+  "192.168.0.0/16",
+  "224.0.0.0/3",
+  "::/3",
+  "fc00::/7",
+  "fe80::/10",
+  "ff00::/8",
 ]);
 
 /** Divides IP addresses into classes, by the narrowest of a set of CIDR blocks that contains each address. */

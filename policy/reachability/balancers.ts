@@ -8,7 +8,7 @@ import { listenersOf } from "../network/load-balancers";
 import { INSTANCE, LOAD_BALANCER, NETWORK_INTERFACE, SCALING_GROUP, TARGET, TARGET_GROUP } from "../stack/aws-types";
 import { oncePerStack, type ResourceView, type StackView } from "../stack/stack";
 import { anyOf, at, flag, isHidden, type Known, UNKNOWN, type Value } from "../stack/value";
-import { CLOSED, either, type Passage, ports, UNDECIDED, uncertain, union } from "./traffic";
+import { CLOSED, either, type Passage, ports, type Traffic, UNDECIDED, uncertain, union } from "./traffic";
 
 const SCALING_ATTACHMENT = "aws:autoscaling/attachment:Attachment";
 
@@ -61,9 +61,16 @@ function passageAt(protocol: Value | undefined, port: Value | undefined): Passag
   const name = typeof protocol === "string" ? protocol.toUpperCase() : "";
   const number = typeof port === "number" || typeof port === "string" ? Number(port) : Number.NaN;
   if (isHidden(protocol) || !Number.isInteger(number) || number < 0 || number > 65535) return UNDECIDED;
-  const [tcp, udp] = [ports("tcp", number, number), ports("udp", number, number)];
-  const all = name === "UDP" || name === "QUIC" ? udp : /^TCP_(?:UDP|QUIC)$/.test(name) ? union(tcp, udp) : tcp;
-  return { sure: all, maybe: all };
+  const traffic = toListenerTraffic(name, number);
+  return { sure: traffic, maybe: traffic };
+}
+
+/** Returns the traffic for one port of a load balancer protocol, such as "TLS" or "TCP_UDP". */
+function toListenerTraffic(protocol: string, port: number): Traffic {
+  const tcp = ports("tcp", port, port);
+  const udp = ports("udp", port, port);
+  if (protocol === "UDP" || protocol === "QUIC") return udp;
+  return /^TCP_(?:UDP|QUIC)$/.test(protocol) ? union(tcp, udp) : tcp;
 }
 
 /**
@@ -80,8 +87,9 @@ function targetGroup(stack: StackView, group: ResourceView, fixed: ReadonlySet<s
   const check = at(props, "healthCheck", "port");
   const sum = (place: Place, portOf: (target: Target) => Passage) =>
     targets.reduce<Passage>((all, target) => {
-      const is = target.is(place);
-      return is === false ? all : either(all, is === true ? portOf(target) : uncertain(portOf(target)));
+      const isTarget = target.is(place);
+      if (isTarget === false) return all;
+      return either(all, isTarget === true ? portOf(target) : uncertain(portOf(target)));
     }, CLOSED);
   const portOf = (target: Target) => target.port ?? props["port"];
   return {

@@ -140,7 +140,8 @@ export class NetworkAcls {
         sure = union(sure, intersection(left.sure, own.sure));
         maybe = union(maybe, intersection(left.maybe, own.maybe));
       }
-      openers.push({ resource: entry.resource, passes: own, ...(entry.allows === false ? { refuses: true } : {}) });
+      const filterRule: Opener = { resource: entry.resource, passes: own };
+      openers.push(entry.allows === false ? { ...filterRule, refuses: true } : filterRule);
       left = { sure: difference(left.sure, own.maybe), maybe: difference(left.maybe, own.sure) };
     }
     return { what, resource: acl, passes: { sure, maybe }, openers, far };
@@ -157,9 +158,22 @@ function isAbout(entry: Entry, direction: Direction, addresses: Addresses, far: 
 }
 
 function separate(rule: ResourceView): Entry {
-  const egress = flag(rule.props["egress"]);
-  const direction = isHidden(egress) ? undefined : egress === true ? "egress" : "ingress";
-  return entryOf(rule, direction, rule.props["ruleNumber"], rule.props["ruleAction"], rule.props);
+  return entryOf(rule, readRuleDirection(rule), rule.props["ruleNumber"], rule.props["ruleAction"], rule.props);
+}
+
+/** Returns the direction of a separate network ACL rule, or undefined if it is not known. */
+function readRuleDirection({ props }: ResourceView): Direction | undefined {
+  const egress = flag(props["egress"]);
+  if (isHidden(egress)) return undefined;
+  return egress === true ? "egress" : "ingress";
+}
+
+/** Returns true for the network ACL action "allow", false for "deny", and undefined for any other value. */
+function parseRuleAction(action: Value | undefined): boolean | undefined {
+  const verb = typeof action === "string" ? action.toLowerCase() : undefined;
+  if (verb === "allow") return true;
+  if (verb === "deny") return false;
+  return undefined;
 }
 
 /**
@@ -167,7 +181,9 @@ function separate(rule: ResourceView): Entry {
  * connection and opens no new one. The protocol is checked too, because other protocols ignore the type and code.
  */
 function isPathMtuRule(rule: Value): boolean {
-  const [protocol, type, code] = ["protocol", "icmpType", "icmpCode"].map((key) => at(rule, key));
+  const protocol = at(rule, "protocol");
+  const type = at(rule, "icmpType");
+  const code = at(rule, "icmpCode");
   return (protocol === "icmp" || protocol === "1") && type === 3 && code === 4;
 }
 
@@ -179,12 +195,11 @@ function entryOf(
   rule: Value,
 ): Entry {
   const texts = ["cidrBlock", "ipv6CidrBlock"].map((key) => at(rule, key)).filter((text) => (text ?? "") !== "");
-  const verb = typeof action === "string" ? action.toLowerCase() : undefined;
   return {
     resource,
     direction,
     number: typeof number === "number" || typeof number === "string" ? Number(number) : undefined,
-    allows: verb === "allow" ? true : verb === "deny" ? false : undefined,
+    allows: parseRuleAction(action),
     passes: isPathMtuRule(rule) ? CLOSED : passageOf(at(rule, "protocol"), at(rule, "fromPort"), at(rule, "toPort")),
     blocks: blocksIn(texts),
   };

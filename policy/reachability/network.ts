@@ -170,7 +170,7 @@ export class Network {
       far: { groups: NO_GROUPS, moreGroups: false, address },
       subnet: subnets.get(address),
     });
-    const callers = [
+    const candidates = [
       ...[...networks].flatMap(([name, blocks]) =>
         blocks.flatMap((block) => addresses.in(block).map((kind) => outsider(name, kind))),
       ),
@@ -178,7 +178,13 @@ export class Network {
       ...addresses
         .in(EVERY_ADDRESS)
         .map((kind) => outsider(addresses.isPublic(kind) ? "internet" : "other-networks", kind)),
-    ].filter(({ address }) => !taken.has(address) && taken.add(address));
+    ];
+    const callers: Outsider[] = [];
+    for (const candidate of candidates) {
+      if (taken.has(candidate.address)) continue;
+      taken.add(candidate.address);
+      callers.push(candidate);
+    }
     // AWS decides which public addresses a service has, so the internet addresses that no rule names stand for them.
     const unnamed = callers.find(({ name }) => name === "internet");
     if (unnamed === undefined) return callers;
@@ -268,13 +274,19 @@ function placesOf(
       const segment = matrix?.segments.get(tagged);
       const isMisplaced = segment !== undefined && !isInTier(subnet, segment);
       const role = isMisplaced ? (resources[0]?.name ?? tagged) : tagged;
-      const [name, own] = kind === "vpn-clients" ? [kind, PEOPLE] : [role, role];
+      const name = kind === "vpn-clients" ? kind : role;
+      const matrixRole = kind === "vpn-clients" ? PEOPLE : role;
       const key = JSON.stringify([
-        ...[name, own, isSingle ? resources[0]?.urn : "", subnet?.urn, String(publicAddress)],
-        ...[guarded.groups?.map(({ urn }) => urn).sort(), guarded.moreGroups],
+        name,
+        matrixRole,
+        isSingle ? resources[0]?.urn : "",
+        subnet?.urn,
+        String(publicAddress),
+        guarded.groups?.map(({ urn }) => urn).sort(),
+        guarded.moreGroups,
       ]);
       const { subnets: _, ...facts } = one;
-      const place: Place = { ...facts, ...guarded, name, role: own, subnet, vpc, owners: [] };
+      const place: Place = { ...facts, ...guarded, name, role: matrixRole, subnet, vpc, owners: [] };
       cached(places, key, () => ({ place, parts: [] })).parts.push(one);
     }
   }

@@ -276,9 +276,10 @@ function routeGate(hop: Hop, subnet: ResourceView | undefined, isOpen: Known<boo
   const isBlackhole = hop.route?.isExisting === true && hop.by !== "";
   if (hop.exit === "nowhere")
     return { ...fixed(what, subnet, false, isBlackhole ? "the route is a blackhole" : "none leads there"), far };
+  const assumedPart = hop.exit === "network" ? "network behind the transit gateway of subnet" : what;
   const gate =
     hop.isAssumed && isOpen === true
-      ? assume(hop.exit === "network" ? "network behind the transit gateway of subnet" : what, subnet)
+      ? assume(assumedPart, subnet)
       : { ...fixed(what, subnet, isOpen, `the route leads to ${viaOf(hop)}`), far };
   return hop.route === undefined ? gate : { ...gate, openers: [{ resource: hop.route, passes: gate.passes }] };
 }
@@ -288,7 +289,8 @@ function leads({ exit, isAssumed }: Hop, isPublic: boolean): Known<boolean> {
   if (isAssumed || exit === "local") return true;
   if (exit === "internet") return isPublic;
   if (exit === "network") return isPublic ? UNKNOWN : true;
-  return exit === "nat" || (exit === "nowhere" ? false : UNKNOWN);
+  if (exit === "nat") return true;
+  return exit === "nowhere" ? false : UNKNOWN;
 }
 
 /**
@@ -356,10 +358,10 @@ export function inwardPaths(network: Network, from: Outsider, to: Spot): readonl
     // A packet from another private network arrives through the transit gateway attachment even if no route leads back.
     const isTransit = hop.by === "transitGatewayId" || (!from.isPublic && hop.exit !== "network");
     const transit = isTransit ? transitOf(network, place, to.address) : NO_TRANSIT;
+    const isFromInternetGateway = from.isPublic && hop.exit !== "network" && hop.exit !== "anywhere";
+    const gatewayName = isFromInternetGateway ? EXITS.internet : viaOf(hop);
     return {
-      via: [from.isPublic && hop.exit !== "network" && hop.exit !== "anywhere" ? EXITS.internet : viaOf(hop)].filter(
-        (name) => name !== "",
-      ),
+      via: gatewayName === "" ? [] : [gatewayName],
       requests: [
         ...arriving(network, place, from.isPublic, hop),
         ...transit.into,

@@ -39,7 +39,8 @@ export function differences(wanted: Wanted, pairs: readonly Pair[]): readonly Di
   const found = new Map<string, Difference>();
   const add = (kind: Difference["kind"], traffic: Traffic, certain: boolean, pair: Pair) => {
     if (isEmpty(traffic)) return;
-    const [from, to] = [nameOf(pair.from), nameOf(pair.to)];
+    const from = nameOf(pair.from);
+    const to = nameOf(pair.to);
     const key = `${kind} ${certain} ${from} ${to}`;
     const before = found.get(key) ?? { pair, shown: traffic, traffic: NONE };
     found.set(key, { ...before, kind, from, to, certain, traffic: union(before.traffic, traffic) });
@@ -116,7 +117,8 @@ export class Wanted {
 
   /** Returns the traffic that the port matrix lists from one host directly to another. */
   between(from: End, to: End): Traffic {
-    const [callers, called] = [this.namesOf(from), this.namesOf(to)];
+    const callers = this.namesOf(from);
+    const called = this.namesOf(to);
     const own = cached(this.known, callers, () => new Map());
     return cached(own, called, () => this.trafficOf(callers.split("\n"), called.split("\n")));
   }

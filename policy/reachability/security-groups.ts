@@ -61,7 +61,9 @@ class RuleIndex {
       const named = namedBy(peer);
       if (named !== undefined) push(this.byGroup, named, rule);
       else if (blocks === undefined) this.others.push(rule);
-      for (const block of blocks ?? []) for (const kind of all.in(block)) push(this.byAddress, kind, rule);
+      for (const block of blocks ?? []) {
+        for (const kind of all.in(block)) push(this.byAddress, kind, rule);
+      }
     }
   }
 

@@ -223,15 +223,24 @@ function stepsOf({ requests, answers, clientPorts }: Path, asked: Traffic, servi
 
 /** Describes what a filter does to some traffic, and finds the rule that is responsible. */
 function step(gate: Gate, traffic: Traffic, answers: boolean, open: boolean, surely: boolean): Omit<Step, "traffic"> {
-  const decides = (opener: Opener) => (opener.refuses === true) !== open && overlaps(opener.passes.maybe, traffic);
+  const decides = (opener: Opener) => {
+    const isAllowRule = opener.refuses !== true;
+    return isAllowRule === open && overlaps(opener.passes.maybe, traffic);
+  };
   return {
     what: gate.what,
     on: gate.resource,
     by: gate.openers.find(decides)?.resource,
     answers,
-    state: gate.isAssumed ? "assumed" : surely ? "open" : open ? "undecided" : "closed",
+    state: toStepState(gate, open, surely),
     ...(gate.reason === undefined || surely ? {} : { reason: gate.reason }),
   };
+}
+
+function toStepState({ isAssumed }: Gate, mayBeOpen: boolean, isCertainlyOpen: boolean): Step["state"] {
+  if (isAssumed) return "assumed";
+  if (isCertainlyOpen) return "open";
+  return mayBeOpen ? "undecided" : "closed";
 }
 
 /**
@@ -265,7 +274,13 @@ function furthest(paths: readonly Path[], traffic: Traffic, serving: boolean): r
  */
 export function openersOf(steps: readonly Step[]): readonly Step[] {
   const seen = new Set<ResourceView>();
-  const opened = steps.filter(({ by, answers }) => by !== undefined && !answers && !seen.has(by) && seen.add(by));
+  const opened: Step[] = [];
+  for (const candidate of steps) {
+    const { by, answers } = candidate;
+    if (by === undefined || answers || seen.has(by)) continue;
+    seen.add(by);
+    opened.push(candidate);
+  }
   const narrow = opened.filter(({ what }) => !what.endsWith("network ACL"));
   return narrow.length > 0 ? narrow : opened;
 }

@@ -163,12 +163,16 @@ export function passageOf(protocol: Value | undefined, from?: Value, to?: Value)
   const name = String(protocol ?? "all").toLowerCase();
   if (name === "all" || name === "-1") return OPEN;
   const number = PROTOCOLS[name] ?? Number(name);
-  if (number !== PROTOCOLS["tcp"] && number !== PROTOCOLS["udp"])
-    return number >= 0 && number < END - OTHERS ? known([OTHERS + number, OTHERS + number + 1]) : OTHER_PROTOCOL;
+  if (number !== PROTOCOLS["tcp"] && number !== PROTOCOLS["udp"]) {
+    // An unrecognized protocol name converts to NaN, which fails both comparisons.
+    const isProtocolNumber = number >= 0 && number < END - OTHERS;
+    return isProtocolNumber ? known([OTHERS + number, OTHERS + number + 1]) : OTHER_PROTOCOL;
+  }
   const kind = number === PROTOCOLS["tcp"] ? "tcp" : "udp";
   const every = known(ports(kind, 0, PORTS - 1));
   if (isHidden(from) || isHidden(to)) return uncertain(every);
-  const [low, high] = [Number(from ?? 0), Number(to ?? PORTS - 1)];
+  const low = Number(from ?? 0);
+  const high = Number(to ?? PORTS - 1);
   // A negative port number opens every port, because AWS reads -1 that way.
   return low >= 0 && high >= 0
     ? known(ports(kind, Math.min(low, high), Math.min(Math.max(low, high), PORTS - 1)))
@@ -262,8 +266,9 @@ export function summed(what: string, resource: ResourceView | undefined, openers
  * open.
  */
 export function fixed(what: string, resource: ResourceView | undefined, isOpen: Known<boolean>, reason: string): Gate {
-  const passes = isOpen === UNKNOWN ? uncertain(OPEN) : isOpen ? OPEN : CLOSED;
-  return { what, resource, passes, openers: [], ...(isOpen === true ? {} : { reason }) };
+  if (isOpen === true) return { what, resource, passes: OPEN, openers: [] };
+  const passes = isOpen === UNKNOWN ? uncertain(OPEN) : CLOSED;
+  return { what, resource, passes, openers: [], reason };
 }
 
 /** Creates a filter that somebody else manages, and that is assumed to allow all traffic. */
@@ -309,11 +314,16 @@ export function outcomeOf({ requests, answers, clientPorts }: Path): Outcome {
   const client = through(answers.filter((gate) => gate.clientPorts === undefined));
   const others = answers.filter((gate) => gate.clientPorts !== undefined);
   const served = requests.some(({ serves }) => serves !== undefined) ? through(requests, true) : sent;
-  const answered = (request: Passage, which: keyof Passage, suffices: (answers: Traffic, ports: Traffic) => boolean) =>
-    suffices(client[which], clientPorts) &&
-    others.every((gate) => suffices(gate.passes[which], gate.clientPorts ?? clientPorts))
-      ? request[which]
-      : intersection(request[which], ONE_WAY);
+  const answered = (
+    request: Passage,
+    which: keyof Passage,
+    suffices: (openForReplies: Traffic, ephemeralPorts: Traffic) => boolean,
+  ) => {
+    const repliesPass =
+      suffices(client[which], clientPorts) &&
+      others.every((gate) => suffices(gate.passes[which], gate.clientPorts ?? clientPorts));
+    return repliesPass ? request[which] : intersection(request[which], ONE_WAY);
+  };
   const any = (back: Traffic) => overlaps(back, EVERY_TCP);
   return {
     can: { sure: answered(sent, "sure", any), maybe: answered(sent, "maybe", any) },
