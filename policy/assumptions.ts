@@ -39,8 +39,8 @@ export function listAssumptions(stack: StackView): readonly Assumption[] {
 }
 
 function listForExistingVpc({ id, subnets }: NonNullable<PolicyFacts["existingVpc"]>): readonly Assumption[] {
-  const isShared = subnets.some(({ tiers }) => tiers.length > 1);
-  return [
+  const hasSharedSubnets = subnets.some(({ tiers }) => tiers.length > 1);
+  const assumptions: Assumption[] = [
     {
       text: `The routes and network ACLs of ${id} allow the flows of the port matrix`,
       policies: [MATRIX],
@@ -68,16 +68,15 @@ function listForExistingVpc({ id, subnets }: NonNullable<PolicyFacts["existingVp
       policies: ["environments-must-have-a-stack-and-network-each"],
       checkedBy: "owner",
     },
-    ...(isShared
-      ? [
-          {
-            text: "Security groups are enough to separate administration from load balancers, which share subnets",
-            policies: ["parts-of-a-cluster-must-be-apart"],
-            checkedBy: "owner" as const,
-          },
-        ]
-      : []),
   ];
+  if (hasSharedSubnets) {
+    assumptions.push({
+      text: "Security groups are enough to separate administration from load balancers, which share subnets",
+      policies: ["parts-of-a-cluster-must-be-apart"],
+      checkedBy: "owner",
+    });
+  }
+  return assumptions;
 }
 
 /** Returns one sentence for each assumption, without a full stop, that includes how to confirm it. */

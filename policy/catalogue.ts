@@ -6,7 +6,7 @@ const GROUPS = ["INF", "CRT", "ACC", "K8S", "MON", "BCK", "CMP"];
 
 /** Distinguishes policy definitions from the other exports of their modules, such as helpers and constants. */
 function isRule(value: unknown): value is Rule {
-  return typeof value === "object" && value !== null && "judge" in value && "remediation" in value;
+  return typeof value === "object" && value !== null && "scope" in value && "remediation" in value;
 }
 
 function placeOf({ id, name }: Rule): string {

@@ -49,7 +49,8 @@ export function isLowered({ level: own }: Pick<RuleFacts, "level">, level: Level
  * name or lower is not deferred. A stricter level for `all` doesn't end the deferral.
  */
 export function isDeferred(rule: RuleFacts, pin: RequirementsVersion, levels: Levels): boolean {
-  return !isEnforced(rule.since, pin) && !levels.policies.has(rule.name) && !isLowered(rule, levelOf(levels, rule));
+  if (isEnforced(rule.since, pin) || levels.policies.has(rule.name)) return false;
+  return !isLowered(rule, levelOf(levels, rule));
 }
 
 export type LevelsOrProblems = Levels | { readonly problems: readonly string[] };

@@ -25,10 +25,13 @@ export function changesOf(rule: Rule, resource: ResourceView, suppressions: Supp
   });
   if (changes.length === 0 || holdsArchive(resource.props)) return [];
   const { id, name: policy } = rule;
-  const isWrong = guarded(resource.urn, () =>
+  const results = guarded(resource.urn, () =>
     rule.scope === "stack" ? rule.judge(new StackView([resource])) : rule.judge(resource),
-  ).some(({ urn, outcome }) => outcome !== "pass" && suppressionOf(suppressions, { id, policy, urn }) === undefined);
-  return isWrong ? changes : [];
+  );
+  const hasOpenFinding = results.some(
+    ({ urn, outcome }) => outcome !== "pass" && suppressionOf(suppressions, { id, policy, urn }) === undefined,
+  );
+  return hasOpenFinding ? changes : [];
 }
 
 /** Returns the changes that the policy proposes for a resource, whether or not the resource needs them. */

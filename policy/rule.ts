@@ -85,8 +85,12 @@ export type Rule = ResourceRule | StackRule;
  */
 export type GivenFacts = Omit<RuleFacts, "level" | "references"> & Partial<Pick<RuleFacts, "level" | "references">>;
 
+interface StackPolicyArgs extends GivenFacts {
+  judge(stack: StackView): readonly Judgement[];
+}
+
 /** Defines a policy that evaluates a whole stack. It is mandatory unless `level` is set. */
-export function stackRule(rule: GivenFacts & Pick<StackRule, "judge">): StackRule {
+export function stackRule(rule: StackPolicyArgs): StackRule {
   const judge = (stack: StackView) => rule.judge(stack).map((judgement) => attachToStack(stack, judgement));
   return { level: "mandatory", references: [], ...rule, judge, scope: "stack" };
 }
@@ -157,9 +161,13 @@ export function judged(urn: string, checks: readonly Check[]): readonly Judgemen
  * that passes is better than an undecided one, which is better than one that fails.
  */
 export function best(candidates: readonly (readonly Check[])[]): readonly Check[] {
-  const worst = (checks: readonly Check[]) =>
-    checks.some(({ outcome }) => outcome === "fail") ? 2 : checks.some(({ outcome }) => outcome !== "pass") ? 1 : 0;
-  return [...candidates].sort((a, b) => worst(a) - worst(b))[0] ?? [];
+  return [...candidates].sort((a, b) => rankWorstOutcome(a) - rankWorstOutcome(b))[0] ?? [];
+}
+
+/** Returns 2 if any check failed, 1 if any is undecided, and 0 if all passed. */
+function rankWorstOutcome(checks: readonly Check[]): number {
+  if (checks.some(({ outcome }) => outcome === "fail")) return 2;
+  return checks.some(({ outcome }) => outcome !== "pass") ? 1 : 0;
 }
 
 /** The result of a check that passed. */

@@ -16,12 +16,24 @@ const NEW_CA = `Replace that CA in palisade:secretsBundle (${spellDocs("docs/gui
 const PATCH = `Correct the patch in talos.patches, talos.workerPatches, controlPlane.patches or workers[].patches (${spellDocs("docs/guides/nodes.md")}).`;
 
 /** The policies that Palisade's machine configurations fail only because of a user's patch. */
-const PATCHED_RULES = `admission-must-keep-its-guards anonymous-requests-must-be-refused audit-log-must-be-kept
-  audit-policy-must-cover-every-request authorization-must-be-by-node-and-role component-arguments-must-be-accepted
-  control-plane-components-must-be-closed kernel-parameters-must-not-be-weakened kubelet-settings-must-be-hardened
-  kubernetes-api-must-speak-current-tls pod-security-must-have-a-cluster-default pods-must-not-administer-the-host
-  system-volumes-must-be-encrypted talos-roles-must-be-enforced unused-features-must-be-off
-  workloads-must-be-isolated-from-the-host`.split(/\s+/);
+const PATCHED_RULES = [
+  "admission-must-keep-its-guards",
+  "anonymous-requests-must-be-refused",
+  "audit-log-must-be-kept",
+  "audit-policy-must-cover-every-request",
+  "authorization-must-be-by-node-and-role",
+  "component-arguments-must-be-accepted",
+  "control-plane-components-must-be-closed",
+  "kernel-parameters-must-not-be-weakened",
+  "kubelet-settings-must-be-hardened",
+  "kubernetes-api-must-speak-current-tls",
+  "pod-security-must-have-a-cluster-default",
+  "pods-must-not-administer-the-host",
+  "system-volumes-must-be-encrypted",
+  "talos-roles-must-be-enforced",
+  "unused-features-must-be-off",
+  "workloads-must-be-isolated-from-the-host",
+];
 
 /** The advice that names the stack file key to change, by policy name. */
 export const STACK_FILE_ADVICE: Readonly<Record<string, string>> = {
@@ -87,7 +99,8 @@ export const COMPONENT_KEYS: Readonly<Record<string, string>> = {
  */
 export function findStackFileAdvice(policy: string, urn: string): string | undefined {
   if (!isFromStackFile(urn)) return undefined;
-  const keys = COMPONENT_KEYS[/:Environment\$palisade:\w+:(\w+)/.exec(urn)?.[1] ?? ""];
+  const component = /:Environment\$palisade:\w+:(\w+)/.exec(urn)?.[1] ?? "";
+  const keys = COMPONENT_KEYS[component];
   const general = RULES.find(({ name }) => name === policy)?.remediation;
   if (policy in STACK_FILE_ADVICE || keys === undefined || general === undefined) return STACK_FILE_ADVICE[policy];
   return `${general} The stack file configures this resource in ${keys}.`;

@@ -21,11 +21,14 @@ export function inheritEntries<Entry extends { readonly urn: string }>(
   if (entries.length === 0) return [];
   const primaries = readPrimaries(project);
   return [...primaries.keys()].flatMap((standby) => {
+    // A Set also iterates over members that are added during the loop, so this follows the whole chain of primaries.
     const family = new Set([standby]);
     for (const member of family) family.add(primaries.get(member) ?? member);
     return entries.flatMap((entry): readonly Entry[] => {
       const [, , stack = "", ...rest] = entry.urn.split(":");
-      if (matchesStars(stack, standby) || ![...family].some((member) => matchesStars(stack, member))) return [];
+      if (matchesStars(stack, standby)) return [];
+      const appliesToPrimary = [...family].some((member) => matchesStars(stack, member));
+      if (!appliesToPrimary) return [];
       return [{ ...entry, urn: ["urn", "pulumi", standby, ...rest].join(":"), inherited: true }];
     });
   });

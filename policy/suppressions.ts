@@ -126,7 +126,9 @@ const declaration = entry.extend({
  */
 function namesResource(urn: string): boolean {
   const [type = "", name = ""] = urn.split("::").slice(1).slice(-2);
-  return (name !== "" && !name.includes("*")) || /(?:^|[$*])[\w-]+:[\w./-]+:\w+$/.test(type);
+  const hasCompleteName = name !== "" && !name.includes("*");
+  const hasCompleteType = /(?:^|[$*])[\w-]+:[\w./-]+:\w+$/.test(type);
+  return hasCompleteName || hasCompleteType;
 }
 
 /**
@@ -173,13 +175,12 @@ export function readSuppressions(
   const document = parseDocument(plain, { lineCounter: lines, schema: "core" });
   const [error] = document.errors;
   if (error !== undefined) {
-    const empty = /^suppressions: *\[ *\]/m.exec(plain);
-    return empty !== null && /^ *- /m.test(plain)
-      ? rejectFile(
-          lines.linePos(empty.index).line,
-          "has entries below an empty list: remove the [] after suppressions:",
-        )
-      : rejectFile(lines.linePos(error.pos[0]).line, "is not YAML");
+    const emptyList = /^suppressions: *\[ *\]/m.exec(plain);
+    if (emptyList !== null && /^ *- /m.test(plain)) {
+      const emptyListLine = lines.linePos(emptyList.index).line;
+      return rejectFile(emptyListLine, "has entries below an empty list: remove the [] after suppressions:");
+    }
+    return rejectFile(lines.linePos(error.pos[0]).line, "is not YAML");
   }
   if (isNothing(document.contents)) return NO_SUPPRESSIONS;
   const list = isMap(document.contents) ? document.contents.get("suppressions", true) : undefined;
@@ -213,7 +214,9 @@ export function readSuppressions(
 
 /** Returns a warning if a suppression expires within `EXPIRY_WARNING_DAYS`, or has expired. */
 function warnOfExpiry({ id, line, expires, deployed }: Suppression, today: string): readonly string[] {
-  if (expires === undefined || (dayNumber(expires) ?? 0) - (dayNumber(today) ?? 0) > WARNING_DAYS) return [];
+  if (expires === undefined) return [];
+  const daysLeft = (dayNumber(expires) ?? 0) - (dayNumber(today) ?? 0);
+  if (daysLeft > WARNING_DAYS) return [];
   const what =
     deployed === undefined
       ? `expires on ${expires}, after which the gate fails`
@@ -251,23 +254,26 @@ function problemsOf(
   today: string,
 ): readonly string[] {
   const meant = rules.filter(({ id, name }) => id === item.id && (item.policy === undefined || item.policy === name));
-  const [created = 0, now = 0] = [item.created, today].map(dayNumber);
-  return [
-    ...(meant.length > 0
-      ? []
-      : [`id, policy: no rule is ${[item.id, item.policy].filter((part) => part !== undefined).join(" ")}`]),
-    // An entry for a whole checklist item stays valid if a later release adds a critical policy to the item. It doesn't
-    // suppress that policy's findings.
-    ...(meant.some(({ severity, since }) => severity === "critical" && (since === DEFAULT_PIN || meant.length === 1))
-      ? [`id: ${item.id} is critical and cannot be suppressed`]
-      : []),
-    ...(created > now ? [`created: ${item.created} is not yet`] : []),
-    ...("public" in item ? findDeclarationProblems(item.policy, item.urn) : findExpiryProblems(item)),
-  ];
+  const problems: string[] = [];
+  if (meant.length === 0) {
+    const given = [item.id, item.policy].filter((part) => part !== undefined).join(" ");
+    problems.push(`id, policy: no rule is ${given}`);
+  }
+  // An entry for a whole checklist item stays valid if a later release adds a critical policy to the item. It doesn't
+  // suppress that policy's findings.
+  const namesCriticalPolicy = meant.some(
+    ({ severity, since }) => severity === "critical" && (since === DEFAULT_PIN || meant.length === 1),
+  );
+  if (namesCriticalPolicy) problems.push(`id: ${item.id} is critical and cannot be suppressed`);
+  const isCreatedInFuture = (dayNumber(item.created) ?? 0) > (dayNumber(today) ?? 0);
+  if (isCreatedInFuture) problems.push(`created: ${item.created} is not yet`);
+  const kindProblems = "public" in item ? findDeclarationProblems(item.policy, item.urn) : findExpiryProblems(item);
+  return [...problems, ...kindProblems];
 }
 
 function findExpiryProblems(item: z.infer<typeof entry>): readonly string[] {
-  const [created = 0, expires = 0] = [item.created, item.expires].map(dayNumber);
+  const created = dayNumber(item.created) ?? 0;
+  const expires = dayNumber(item.expires) ?? 0;
   const held = expires - created;
   return [
     ...(held < 0 ? [`expires: ${item.expires} is before created, ${item.created}`] : []),
@@ -304,11 +310,11 @@ export function suppressionOf(suppressions: Suppressions, finding: Found, stack?
 /** Returns whether an entry still applies to a finding. An expired entry applies only to deployed findings. */
 function isInForce({ deployed }: Suppression, finding: Found): boolean {
   if (deployed === undefined) return true;
-  return deployed.some(
-    ({ urn, policy, message }) =>
-      urn === finding.urn &&
-      (policy === undefined || (policy === finding.policy && (finding.message ?? message) === message)),
-  );
+  return deployed.some(({ urn, policy, message }) => {
+    if (urn !== finding.urn) return false;
+    if (policy === undefined) return true;
+    return policy === finding.policy && (finding.message ?? message) === message;
+  });
 }
 
 /** Returns why an entry with `public: true` cannot apply to the finding's resource, or undefined if it can. */

@@ -46,14 +46,22 @@ export function reachableFlows(stack: StackView): readonly ReachableFlow[] {
   return flowsOf(network, pairs);
 }
 
-function flowsOf(network: Network, pairs: readonly Pair[]): readonly ReachableFlow[] {
-  const found = new Map<string, Ends & { sure: Traffic; maybe: Traffic }>();
+/** The traffic between two ends that is certainly allowed (`sure`), and that is possibly allowed (`maybe`). */
+interface TrafficBetweenEnds extends Ends {
+  readonly sure: Traffic;
+  readonly maybe: Traffic;
+}
+
+/** Merges the traffic of all pairs that have the same names, the same route and the same outside address. */
+function mergeTrafficByEnds(network: Network, pairs: readonly Pair[]): readonly TrafficBetweenEnds[] {
+  const found = new Map<string, TrafficBetweenEnds>();
   for (const pair of pairs) {
     const { sure, maybe } = pair.outcome.can;
     if (isEmpty(maybe)) continue;
     const outsider = outsiderOf(pair);
     const paths = listPaths(network, pair);
-    const [from, to] = [nameOf(pair.from), nameOf(pair.to)];
+    const from = nameOf(pair.from);
+    const to = nameOf(pair.to);
     const via = [...new Set(paths.flatMap((path) => path.via))].sort();
     const key = JSON.stringify([from, to, via, outsider?.address]);
     const before = found.get(key);
@@ -67,8 +75,12 @@ function flowsOf(network: Network, pairs: readonly Pair[]): readonly ReachableFl
       maybe: union(before?.maybe ?? NONE, maybe),
     });
   }
+  return [...found.values()];
+}
+
+function flowsOf(network: Network, pairs: readonly Pair[]): readonly ReachableFlow[] {
   const alike = new Map<string, ReturnType<typeof listed>>();
-  for (const { sure, maybe, ...ends } of found.values()) {
+  for (const { sure, maybe, ...ends } of mergeTrafficByEnds(network, pairs)) {
     for (const one of [...listed(ends, sure, true), ...listed(ends, difference(maybe, sure), false)]) {
       const key = sortKey(one.flow);
       alike.set(key, [...(alike.get(key) ?? []), one]);
@@ -132,7 +144,8 @@ function sortKey({ from, to, protocol, ports, via, certain }: Omit<ReachableFlow
 }
 
 function compare(a: string, b: string): number {
-  return a < b ? -1 : a > b ? 1 : 0;
+  if (a === b) return 0;
+  return a < b ? -1 : 1;
 }
 
 /**
@@ -153,6 +166,7 @@ export function blocksOf(addresses: Addresses, some: ReadonlySet<Kind>, all: rea
     const around = open.at(-1);
     open.push(kind);
     const expected = around !== undefined && some.has(around);
-    return some.has(kind) === expected || block === undefined ? [] : [`${expected ? "not " : ""}${block.text}`];
+    if (some.has(kind) === expected || block === undefined) return [];
+    return [expected ? `not ${block.text}` : block.text];
   });
 }

@@ -40,33 +40,48 @@ export function judge(
   levels: Levels = OWN_LEVELS,
 ): Verdict {
   const correcting = rules.filter((rule) => levelOf(levels, rule) === "remediate");
-  const { corrected, inputs, stack } =
-    correcting.length === 0 ? viewsOf(state) : correctedViews(state, correcting, suppressions);
+  const stateViews = correcting.length === 0 ? viewsOf(state) : correctedViews(state, correcting, suppressions);
+  const { stack } = stateViews;
   const current = updateDigests(suppressions, stack);
   const assumptions = listAssumptions(stack);
   const pin = readPin(stack);
-  const judgedBy = (rule: Rule): Judged => {
-    const level = levelOf(levels, rule);
-    const judgements = level === "disabled" ? [] : judgementsOf(rule, inputs, stack);
-    const findings = findingsOf(rule, level, judgements, current, stack);
-    const remedied = correcting.includes(rule)
-      ? corrected.filter(isCorrectedBy(rule)).map(({ resource }) => resource.urn)
-      : [];
-    const isAssumed = assumptions.some(({ policies }) => policies.includes(rule.name));
-    const result = resultOf(rule, level, judgements, findings, isAssumed);
-    const needsNoSubject = rule.needsNoSubject === true;
-    const evaluated = { needsNoSubject, findings, result: remedied.length === 0 ? result : { ...result, remedied } };
-    return isDeferred(rule, pin, levels) ? defer(evaluated, rule) : evaluated;
-  };
-  const judged = rules.map(judgedBy);
+  const context: EvaluationContext = { ...stateViews, suppressions: current, assumptions, levels, pin };
+  const judged = rules.map((rule) => evaluateOnePolicy(rule, context));
   const found = judged.flatMap(({ findings }) => findings);
+  if (suppressions !== NO_SUPPRESSIONS) judged.push(evaluateOnePolicy(suppressionRule(suppressions), context));
   return verdictOf(
     pin,
-    suppressions === NO_SUPPRESSIONS ? judged : [...judged, judgedBy(suppressionRule(suppressions))],
+    judged,
     findNotEvaluated(stack, state.deployment.resources as readonly PricedResource[], state.reads),
     assumptions,
     [...collectWarnings(stack, current, found), ...warnOfEarlierDigests(suppressions, stack).map(visible)],
   );
+}
+
+/** Everything that the evaluation of one policy needs, apart from the policy. */
+interface EvaluationContext extends Views {
+  readonly suppressions: Suppressions;
+  readonly assumptions: Verdict["assumptions"];
+  readonly levels: Levels;
+  readonly pin: Verdict["requirements"];
+}
+
+/** Evaluates one policy, and applies its enforcement level, the suppressions and the requirements pin. */
+function evaluateOnePolicy(rule: Rule, context: EvaluationContext): Judged {
+  const { corrected, inputs, stack, suppressions, assumptions, levels, pin } = context;
+  const level = levelOf(levels, rule);
+  const judgements = level === "disabled" ? [] : judgementsOf(rule, inputs, stack);
+  const findings = findingsOf(rule, level, judgements, suppressions, stack);
+  const remedied =
+    level === "remediate" ? corrected.filter(isCorrectedBy(rule)).map(({ resource }) => resource.urn) : [];
+  const isAssumed = assumptions.some(({ policies }) => policies.includes(rule.name));
+  const result = resultOf(rule, level, judgements, findings, isAssumed);
+  const evaluated: Judged = {
+    needsNoSubject: rule.needsNoSubject === true,
+    findings,
+    result: remedied.length === 0 ? result : { ...result, remedied },
+  };
+  return isDeferred(rule, pin, levels) ? defer(evaluated, rule) : evaluated;
 }
 
 /** The views of a state that policies evaluate: `inputs` for resource policies, and `stack` for stack policies. */
@@ -164,12 +179,14 @@ function verdictOf(
   const advice = holding.filter(isAdvice);
   const count = (outcome: RuleResult["outcome"]) =>
     holding.filter((result) => result.outcome === outcome && !advice.includes(result)).length;
+  const hasCheckedResources = judged.some(
+    ({ needsNoSubject, result }) => !needsNoSubject && holding.includes(result) && result.checked > 0,
+  );
+  const hasMandatoryFailure = results.some(
+    ({ level, outcome }) => level === "mandatory" && (outcome === "fail" || outcome === "inconclusive"),
+  );
   return {
-    passed:
-      judged.some(({ needsNoSubject, result }) => !needsNoSubject && holding.includes(result) && result.checked > 0) &&
-      results.every(
-        ({ level, outcome }) => level !== "mandatory" || (outcome !== "fail" && outcome !== "inconclusive"),
-      ),
+    passed: hasCheckedResources && !hasMandatoryFailure,
     requirements,
     counts: {
       rules: results.length,

@@ -106,12 +106,13 @@ function runCheck(signal: AbortSignal): Promise<string | Error> {
       process.execPath,
       args,
       { cwd: PROJECT_FOLDER, maxBuffer: 64 * 2 ** 20, signal },
-      (error, stdout, stderr) =>
-        settle(
-          error === null || (error.code === ExitCode.failed && stdout.startsWith("{"))
-            ? stdout
-            : new Error(stderr.trim().split("\n").at(-1) || `it ended with ${error.signal}`),
-        ),
+      (error, stdout, stderr) => {
+        if (error === null) return settle(stdout);
+        const reportsTypeErrors = error.code === ExitCode.failed && stdout.startsWith("{");
+        if (reportsTypeErrors) return settle(stdout);
+        const lastLine = stderr.trim().split("\n").at(-1);
+        return settle(new Error(lastLine || `it ended with ${error.signal}`));
+      },
     );
   });
 }

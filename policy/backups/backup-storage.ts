@@ -86,7 +86,8 @@ function checkExpiry(stack: StackView, bucket: ResourceView): readonly Check[] {
  * never deleted.
  */
 function isAtLeast(days: Value | undefined, least: number): Known<boolean> {
-  return isHidden(days) ? UNKNOWN : days === undefined || Number(days) >= least;
+  if (isHidden(days)) return UNKNOWN;
+  return days === undefined || Number(days) >= least;
 }
 
 export const backupCopies = stackRule({

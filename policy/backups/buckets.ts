@@ -98,12 +98,14 @@ export function lockedDays(stack: StackView, bucket: ResourceView): Known<number
   const days = at(retention, "days");
   const years = at(retention, "years");
   if (isHidden(days) || isHidden(years)) return UNKNOWN;
-  return typeof days === "number" ? days : typeof years === "number" ? years * 365 : undefined;
+  if (typeof days === "number") return days;
+  return typeof years === "number" ? years * 365 : undefined;
 }
 
 export function isLockable(stack: StackView, bucket: ResourceView): Known<boolean> {
   const own = flag(bucket.props["objectLockEnabled"]);
-  return own === true || settingOf(stack, bucket, "objectLock") !== undefined || (isHidden(own) ? UNKNOWN : false);
+  if (own === true || settingOf(stack, bucket, "objectLock") !== undefined) return true;
+  return isHidden(own) ? UNKNOWN : false;
 }
 
 /**

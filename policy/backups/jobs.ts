@@ -108,7 +108,7 @@ function functionAt(stack: StackView, on: ResourceView, path: Path): Work {
 /** Returns the scheduled jobs whose rule, schedule or Lambda function has the given `palisade:purpose` tag. */
 export function jobsFor(stack: StackView, purpose: Purpose): readonly Job[] {
   return jobsOf(stack).filter(({ resource, work }) =>
-    [resource, ...work.map((one) => one.resource)].some((one) => tagOf(one, "palisade:purpose") === purpose),
+    [resource, ...work.map((target) => target.resource)].some((part) => tagOf(part, "palisade:purpose") === purpose),
   );
 }
 
@@ -150,14 +150,15 @@ export function judgeSchedule(
   return judgeBest(stack, purpose, (job) => [
     job.enabled === UNKNOWN ? inconclusive("it is not known whether it is on") : must(job.enabled, "is switched off"),
     must(job.work.length > 0, "has no target, so it runs nothing"),
-    job.hours === undefined
-      ? inconclusive("its schedule cannot be read")
-      : must(
-          job.hours === UNKNOWN ? UNKNOWN : job.hours <= hours,
-          `must run at least every ${hours} hours, without an end date`,
-        ),
+    checkInterval(job, hours),
     ...check(job),
   ]);
+}
+
+function checkInterval(job: Job, maxHours: number): Check {
+  if (job.hours === undefined) return inconclusive("its schedule cannot be read");
+  const isFrequentEnough: Known<boolean> = job.hours === UNKNOWN ? UNKNOWN : job.hours <= maxHours;
+  return must(isFrequentEnough, `must run at least every ${maxHours} hours, without an end date`);
 }
 
 /** Checks every job with the given purpose, and returns the results of the best one, because one good job is enough. */

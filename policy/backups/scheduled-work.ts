@@ -74,12 +74,9 @@ function recipients(work: Work): Check {
       ? inconclusive("its age recipients are not known")
       : fail("has no age recipient, so whoever reads a snapshot has every secret of the cluster");
   if (isHidden(value)) return inconclusive(`${name} is not known`);
-  return must(
-    String(value)
-      .split(/[,\n]/)
-      .every((one) => RECIPIENT.test(one.trim())),
-    `${name} must list age recipients (age1…)`,
-  );
+  const entries = String(value).split(/[,\n]/);
+  const areAllValid = entries.every((entry) => RECIPIENT.test(entry.trim()));
+  return must(areAllValid, `${name} must list age recipients (age1…)`);
 }
 
 const BACKUP_ROLE = "os:etcd:backup";
@@ -101,14 +98,23 @@ export const backupTalosconfig = stackRule({
 });
 
 /** The IAM actions that delete a backup, or that change what protects it. */
-const DESTRUCTIVE = `
-  s3:BypassGovernanceRetention s3:DeleteBucket s3:DeleteBucketPolicy s3:DeleteObject s3:DeleteObjectVersion
-  s3:PutBucketObjectLockConfiguration s3:PutBucketPolicy s3:PutBucketVersioning s3:PutLifecycleConfiguration
-  s3:PutObjectLegalHold s3:PutObjectRetention s3:PutReplicationConfiguration kms:DisableKey kms:PutKeyPolicy
-  kms:ScheduleKeyDeletion
-`
-  .trim()
-  .split(/\s+/);
+const DESTRUCTIVE = [
+  "s3:BypassGovernanceRetention",
+  "s3:DeleteBucket",
+  "s3:DeleteBucketPolicy",
+  "s3:DeleteObject",
+  "s3:DeleteObjectVersion",
+  "s3:PutBucketObjectLockConfiguration",
+  "s3:PutBucketPolicy",
+  "s3:PutBucketVersioning",
+  "s3:PutLifecycleConfiguration",
+  "s3:PutObjectLegalHold",
+  "s3:PutObjectRetention",
+  "s3:PutReplicationConfiguration",
+  "kms:DisableKey",
+  "kms:PutKeyPolicy",
+  "kms:ScheduleKeyDeletion",
+];
 /** Matches the AWS managed policies that allow nothing on buckets and keys. */
 const HARMLESS = /^AWSLambda(?:Basic|VPCAccess)ExecutionRole$/;
 
@@ -185,7 +191,7 @@ export const authorityPin = stackRule({
   severity: "medium",
   remediation: "Export caFingerprints from index.ts; set them as CA_FINGERPRINTS of a monitor of your own.",
   judge: (stack) => {
-    const areFingerprints = (text: string) => text.split(",").every((one) => SHA_256.test(one.trim()));
+    const areFingerprints = (text: string) => text.split(",").every((part) => SHA_256.test(part.trim()));
     const judgements = judgeBest(stack, "certificate-monitor", ({ work }) => [
       // A stack output for the fingerprint isn't required while the fingerprint is hidden, because the engine leaves
       // out an output that isn't known yet.
@@ -197,7 +203,8 @@ export const authorityPin = stackRule({
     // A missing stack output is reported on the environment, because suppressions that were written for commit 27aa7bf
     // expect it there.
     const urn = environmentOf(stack)?.urn;
-    return judgements.map((one) => (urn !== undefined && one.message === NOT_EXPORTED ? { ...one, urn } : one));
+    if (urn === undefined) return judgements;
+    return judgements.map((result) => (result.message === NOT_EXPORTED ? { ...result, urn } : result));
   },
 });
 

@@ -45,7 +45,9 @@ export function findDeclarationProblems(policy: string | undefined, urn: string)
   const type = commonType(path.split("$").at(-1) ?? "");
   const problems =
     types === undefined ? [`policy: must be ${policies.join(" or ")} with public, got ${policy ?? "none"}`] : [];
-  if (name.length !== 1 || [stack, path, ...name].some((part) => part === "" || part.includes("*")))
+  const namesOneResource =
+    name.length === 1 && [stack, path, ...name].every((part) => part !== "" && !part.includes("*"));
+  if (!namesOneResource)
     return [
       ...problems,
       `urn: must name one resource of one stack with public, with * only for the project, got ${urn}`,

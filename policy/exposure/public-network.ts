@@ -106,8 +106,9 @@ function isReportedElsewhere(rule: GroupRule): boolean {
 
 function checkSource(stack: StackView, peer: Peer): Check {
   if (peer.kind === "group" || peer.kind === "external-group") return PASS;
-  const blocks =
-    peer.kind === "block" ? [peer.block] : peer.kind === "unknown" ? undefined : listedBlocks(stack, peer.list);
+  let blocks: readonly Block[] | undefined;
+  if (peer.kind === "block") blocks = [peer.block];
+  else if (peer.kind !== "unknown") blocks = listedBlocks(stack, peer.list);
   if (blocks === undefined) return inconclusive("allows ingress from networks that the stack does not show");
   return must(!blocks.some(isInternet), "allows ingress from the internet");
 }

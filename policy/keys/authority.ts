@@ -19,7 +19,7 @@ import { type Check, fail, inconclusive, judged, judgeEach, must, PASS, stackRul
 import { ROLE, SECRET, SECRET_VERSION, TRAIL } from "../stack/aws-types";
 import { clusterOf } from "../stack/cluster";
 import { oncePerStack, type ResourceView, type StackView, tagOf } from "../stack/stack";
-import { allOf, anyOf, at, isHidden } from "../stack/value";
+import { allOf, anyOf, at, isHidden, type Properties } from "../stack/value";
 import { isAwsKey, keysAt } from "./kms-keys";
 import { secretsIn } from "./plain-secrets";
 
@@ -92,8 +92,8 @@ export const alarmedAuthorityUse = stackRule({
  * reader may use either, and CloudTrail records the one that was used.
  */
 function alarmOnReads(stack: StackView, { props }: ResourceView, rules: ReturnType<typeof rulesFor>): Check {
-  const [name, prefix, arn] = ["name", "namePrefix", "arn"].map((property) => at(props, property));
-  const text = typeof name === "string" ? name : typeof prefix === "string" ? `${prefix}example` : undefined;
+  const text = findSampleName(props);
+  const arn = at(props, "arn");
   if (text === undefined) return inconclusive("its name is not known");
   const ids = [text, ...(typeof arn === "string" ? [arn] : [])];
   // The rules that mention this secret are tried first. If each secret has its own rule, testing every rule for every
@@ -104,6 +104,14 @@ function alarmOnReads(stack: StackView, { props }: ResourceView, rules: ReturnTy
     return near.outcome === "pass" ? near : alarmOn(stack, event, rules);
   });
   return worst(checks);
+}
+
+/** Returns a secret's name, or an example of a name if only `namePrefix` is known. */
+function findSampleName(props: Properties): string | undefined {
+  const name = at(props, "name");
+  if (typeof name === "string") return name;
+  const prefix = at(props, "namePrefix");
+  return typeof prefix === "string" ? `${prefix}example` : undefined;
 }
 
 /** The IAM action that reads a secret. Reading a batch of secrets also needs this permission for each one. */

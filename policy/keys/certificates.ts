@@ -1,7 +1,7 @@
 /**
  * Policies for certificates and private keys: their strength, their lifetime, and the names that they are issued for.
  */
-import { X509Certificate } from "node:crypto";
+import { type KeyObject, X509Certificate } from "node:crypto";
 import { items, type MachineConfig, type Section, within } from "../machine-config/machine-config";
 import { judgeMachineConfigs, machineRule } from "../machine-config/machine-config-judgement";
 import { addressBlock, blockContains } from "../network/block";
@@ -105,18 +105,18 @@ export const authorityKey = machineRule({
   name: "certificate-authority-must-have-a-strong-key",
   since: "0.2.0",
   statement: `The Talos and Kubernetes CAs have keys of ${STRONG_KEYS}`,
-  check: ofAuthorities(({ publicKey }, field) => {
-    const { modulusLength = 0, namedCurve = "" } = publicKey.asymmetricKeyDetails ?? {};
-    const type = publicKey.asymmetricKeyType;
-    const isStrong =
-      type === "rsa"
-        ? modulusLength >= LEAST_RSA_BITS
-        : type === "ec"
-          ? CURVES.includes(namedCurve)
-          : type === "ed25519";
-    return must(isStrong, `${field} has a key that is weaker than ${STRONG_KEYS}`);
-  }),
+  check: ofAuthorities(({ publicKey }, field) =>
+    must(isStrongKey(publicKey), `${field} has a key that is weaker than ${STRONG_KEYS}`),
+  ),
 });
+
+function isStrongKey(publicKey: KeyObject): boolean {
+  const { modulusLength = 0, namedCurve = "" } = publicKey.asymmetricKeyDetails ?? {};
+  const type = publicKey.asymmetricKeyType;
+  if (type === "rsa") return modulusLength >= LEAST_RSA_BITS;
+  if (type === "ec") return CURVES.includes(namedCurve);
+  return type === "ed25519";
+}
 
 const YEAR_HOURS = 366 * 24;
 /** The longest allowed lifetime of a CA, which is the lifetime that talosctl gives one. */

@@ -77,13 +77,15 @@ export const keyRotation = resourceRule({
   ],
   remediate: ({ type, props }) => {
     const rotates = type === KEY && canRotate(props);
-    const [period, window] = [at(props, "rotationPeriodInDays"), at(props, "deletionWindowInDays")];
-    const changes: (Change | false)[] = [
-      rotates && { path: ["enableKeyRotation"], value: true },
-      rotates && Number(period ?? 0) > ROTATION_DAYS && { path: ["rotationPeriodInDays"], value: ROTATION_DAYS },
-      Number(window ?? DELETION_DAYS) < DELETION_DAYS && { path: ["deletionWindowInDays"], value: DELETION_DAYS },
-    ];
-    return changes.filter((change) => change !== false);
+    const period = at(props, "rotationPeriodInDays");
+    const deletionWindow = at(props, "deletionWindowInDays");
+    const changes: Change[] = [];
+    if (rotates) changes.push({ path: ["enableKeyRotation"], value: true });
+    if (rotates && Number(period ?? 0) > ROTATION_DAYS)
+      changes.push({ path: ["rotationPeriodInDays"], value: ROTATION_DAYS });
+    if (Number(deletionWindow ?? DELETION_DAYS) < DELETION_DAYS)
+      changes.push({ path: ["deletionWindowInDays"], value: DELETION_DAYS });
+    return changes;
   },
 });
 

@@ -67,12 +67,18 @@ function search(text: string, depth: number, budget: { bytes: number }, found: S
   for (const word of new Set([text, joined].flatMap((one) => one.split(/[^\w+/=-]+/)))) {
     if (word.length < SHORTEST_ENCODED) continue;
     const bytes = Buffer.from(word.replace(/^.*=(?=[^=])/s, ""), "base64");
-    // Gzip data begins with a two-byte magic number and the compression method.
-    const isPacked = bytes[0] === 0x1f && bytes[1] === 0x8b && bytes[2] === 8;
-    const clear = isPacked ? unpacked(bytes, budget) : isText(bytes) ? bytes.toString("latin1") : "";
-    if (clear === undefined) found.add("unread");
-    else if (clear !== "") search(clear, depth + 1, budget, found);
+    const decoded = toSearchableText(bytes, budget);
+    if (decoded === undefined) found.add("unread");
+    else if (decoded !== "") search(decoded, depth + 1, budget, found);
   }
+}
+
+/** Returns the text in decoded base64, unpacking gzip. Returns "" for binary data, and undefined if unpacking fails. */
+function toSearchableText(bytes: Buffer, budget: { bytes: number }): string | undefined {
+  // Gzip data begins with a two-byte magic number and the compression method.
+  const isGzip = bytes[0] === 0x1f && bytes[1] === 0x8b && bytes[2] === 8;
+  if (isGzip) return unpacked(bytes, budget);
+  return isText(bytes) ? bytes.toString("latin1") : "";
 }
 
 /** Returns whether decoded bytes are text. Words, paths and digests are valid base64 too, but decode to binary data. */
@@ -108,10 +114,20 @@ const IN_SECRETS_MANAGER = ["secretString", "secretStringWo", "secretBinary"];
  * The properties that are readable by everybody who may describe the resource. An unknown value in one of them is
  * undecided, with a few exceptions such as `KNOWN_LATER_PROPERTIES`.
  */
-const EXPOSED = new Set(
-  `content contentBase64 containerDefinitions data binaryData definition environment input templateBody userData
-  userDataBase64 value`.split(/\s+/),
-);
+const EXPOSED = new Set([
+  "content",
+  "contentBase64",
+  "containerDefinitions",
+  "data",
+  "binaryData",
+  "definition",
+  "environment",
+  "input",
+  "templateBody",
+  "userData",
+  "userDataBase64",
+  "value",
+]);
 
 /**
  * The readable properties that may be unknown without being undecided. They can contain values that the same deployment

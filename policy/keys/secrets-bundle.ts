@@ -58,7 +58,8 @@ function checkKeys(stack: StackView, on: ResourceView, bucket: ResourceView): Ch
   const backup = encryptionKeyOf(stack, bucket);
   // If either side uses AWS's own key, the keys differ, because AWS has a separate key for each service.
   if (backup === undefined || isAwsKey(valueAt(place))) return PASS;
-  const [own, others] = [keysAt(stack, place).resources, backup === UNKNOWN ? [] : keysAt(stack, backup).resources];
+  const own = keysAt(stack, place).resources;
+  const others = backup === UNKNOWN ? [] : keysAt(stack, backup).resources;
   if (own.length === 0 || others.length === 0)
     return inconclusive(`it is not known whether bucket ${bucket.name} has the same key`);
   return must(

@@ -7,7 +7,7 @@ import { createHash } from "node:crypto";
 import { DIRECTIONS } from "../kubernetes/network-policies";
 import { eachRule, must } from "../rule";
 import { ROLE, SECURITY_GROUP } from "./aws-types";
-import { allOf, anyOf, at, isHidden, listOf, UNKNOWN, type Value } from "./value";
+import { allOf, anyOf, at, isHidden, type Known, listOf, UNKNOWN, type Value } from "./value";
 
 /** The values that identify a rule, route or IAM policy. */
 type Entry = readonly Value[];
@@ -33,6 +33,12 @@ const DESTINATIONS = "cidrBlock ipv6CidrBlock destinationCidrBlock destinationIp
  */
 function pick(props: Value, keys: string): readonly Value[] {
   return keys.split(/\s+/).flatMap((key) => listOf(at(props, key)).filter((value) => value !== ""));
+}
+
+function isSameEntry(entry: Entry, other: Entry): Known<boolean> {
+  return allOf(
+    entry.map((value, index) => (isHidden(value) || isHidden(other[index]) ? UNKNOWN : value === other[index])),
+  );
 }
 
 const listAs = (kind: string, keys: string) => (props: Value) => pick(props, keys).map((value): Entry => [kind, value]);
@@ -108,15 +114,13 @@ export const additionsRule = eachRule({
   types: Object.keys(CONTAINERS),
   check: (resource, stack) => {
     const container = CONTAINERS[resource.type];
-    if (container === undefined || !/(?:^|\$)palisade:/.test(resource.urn.split("::")[2] ?? "")) return undefined;
+    const isInPalisadeComponent = /(?:^|\$)palisade:/.test(resource.urn.split("::")[2] ?? "");
+    if (container === undefined || !isInPalisadeComponent) return undefined;
     const declared = container.members.flatMap(([type, property, list]) =>
       stack.referrers(resource, `aws:${type}`, property).resources.flatMap(({ props }) => list(props)),
     );
     return container.list(resource.props).map((entry) => {
-      const matches = (other: Entry) =>
-        allOf(
-          entry.map((value, index) => (isHidden(value) || isHidden(other[index]) ? UNKNOWN : value === other[index])),
-        );
+      const matches = (other: Entry) => isSameEntry(entry, other);
       const text = entry.map((value) => (isHidden(value) ? "[secret]" : value)).join(" ");
       const digest = `sha256:${createHash("sha256").update(text).digest("hex").slice(0, 32)}`;
       return { ...must(anyOf(declared.map(matches)), `${text} must be declared in the stack (${digest})`), digest };

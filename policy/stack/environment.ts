@@ -165,7 +165,8 @@ export interface EnvironmentFacts {
  */
 export const environmentFacts = oncePerStack((stack): EnvironmentFacts | undefined => {
   const { adminCidrs, apiAllowListCidrs, disposable: stated, deletionProtection } = policyFactsOf(stack);
-  const [adminBlocks, apiClientBlocks] = [adminCidrs, apiAllowListCidrs].map((texts) => texts && blocksIn(texts));
+  const adminBlocks = adminCidrs && blocksIn(adminCidrs);
+  const apiClientBlocks = apiAllowListCidrs && blocksIn(apiAllowListCidrs);
   if (adminBlocks === undefined || apiClientBlocks === undefined || stated === undefined) return undefined;
   const disposable = stated && !isProduction(environmentOf(stack)?.urn ?? "");
   return { adminBlocks, apiClientBlocks, disposable, deletable: disposable || deletionProtection === false };
@@ -186,12 +187,16 @@ export interface ClusterFacts {
 /** The first minor version of Talos in which the Kubernetes settings have configuration documents of their own. */
 const DOCUMENTS_SINCE = 14;
 
+function selectContract(talosMinor: number): Contract {
+  return talosMinor < DOCUMENTS_SINCE ? "1.13" : "1.14";
+}
+
 export const clusterFacts = oncePerStack((stack): ClusterFacts => {
   const { talosVersion = "", apiEndpoint = "", vpcCidr = "", machineConfigNames, isolated } = policyFactsOf(stack);
   const minor = /^v?1\.(\d+)\./.exec(talosVersion)?.[1];
   const environment = environmentOf(stack);
   return {
-    ...(minor === undefined ? {} : { contract: Number(minor) < DOCUMENTS_SINCE ? "1.13" : "1.14" }),
+    ...(minor === undefined ? {} : { contract: selectContract(Number(minor)) }),
     ...(URL.canParse(apiEndpoint) ? { apiName: new URL(apiEndpoint).hostname } : {}),
     vpcBlock: parseBlock(vpcCidr),
     isolated,

@@ -167,10 +167,11 @@ export const unreadResources = resourceRule({
   severity: "high",
   remediation: "Declare it with the AWS provider's own type; or review what it does, and suppress the finding.",
   check: ({ type, props }) => {
+    if (UNREAD.test(type)) return [inconclusive(ELSEWHERE)];
     const hasIpv6 =
       (type === VPC || type === SUBNET) &&
       ["ipv6CidrBlock", "assignGeneratedIpv6CidrBlock"].some((name) => (props[name] ?? false) !== false);
-    const problem = UNREAD.test(type) ? ELSEWHERE : hasIpv6 ? IPV6 : WAYS_IN.test(type) ? WAY_IN : undefined;
-    return problem === undefined ? undefined : [inconclusive(problem)];
+    if (hasIpv6) return [inconclusive(IPV6)];
+    return WAYS_IN.test(type) ? [inconclusive(WAY_IN)] : undefined;
   },
 });

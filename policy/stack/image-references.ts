@@ -53,7 +53,6 @@ const PUBLIC = ["docker.io", "gcr.io", "ghcr.io", "public.ecr.aws", "quay.io", "
 export function isListed(image: string, elsewhere: boolean): boolean {
   const repository = repositoryOf(image);
   const host = repository.slice(0, repository.indexOf("/"));
-  return (
-    [...REGISTRIES.keys()].some((prefix) => repository.startsWith(prefix)) || (elsewhere && !PUBLIC.includes(host))
-  );
+  const hasAllowedPrefix = [...REGISTRIES.keys()].some((prefix) => repository.startsWith(prefix));
+  return hasAllowedPrefix || (elsewhere && !PUBLIC.includes(host));
 }

@@ -204,7 +204,8 @@ function checkVolume(stack: StackView, resource: ResourceView, path: Path): read
  * default key.
  */
 function checkUnnamedRoot(stack: StackView, resource: ResourceView): readonly Check[] {
-  return [(isEbsEncryptedByDefault(stack, resource) ? checkDefaultKey(stack, resource) : undefined) ?? NO_ROOT];
+  if (!isEbsEncryptedByDefault(stack, resource)) return [NO_ROOT];
+  return [checkDefaultKey(stack, resource) ?? NO_ROOT];
 }
 
 /**

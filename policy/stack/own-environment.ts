@@ -3,6 +3,7 @@ import {
   type Check,
   fail,
   inconclusive,
+  type Judgement,
   judged,
   judgeEach,
   must,
@@ -54,49 +55,69 @@ export const separateEnvironments = stackRule({
   remediation: "Give each environment a stack, with its own state and passphrase, that creates its own VPC.",
   judge: (stack) => {
     if (clusterOf(stack) === undefined) return [];
-    const providers = stack.ofType(AWS_PROVIDER).map((one) => ({ one, accounts: allowedAccounts(one) ?? [] }));
-    const own = providers.find(({ accounts }) => accounts.length > 0)?.accounts ?? [];
-    const stated = policyFactsOf(stack).environment;
-    const tagged = stack.resources.flatMap((resource) => {
-      const tag = ["palisade:environment", "environment", "env"].map((name) => at(resource.props, "tags", name));
-      const [named] = tag.filter((value) => typeof value === "string");
-      return named === undefined ? [] : [{ urn: resource.urn, named }];
-    });
-    const environment = stated ?? tagged[0]?.named;
     return [
-      ...stack
-        .ofType(ENVIRONMENT)
-        .flatMap(({ urn }, place) =>
-          judged(urn, [must(place === 0, "shares a stack, its state and passphrase with another environment")]),
-        ),
-      // All providers must use the first provider's account. Other policies treat the account of every provider as the
-      // stack's own, so a second account would be trusted everywhere.
-      ...providers.flatMap(({ one, accounts }) =>
-        judged(one.urn, [
-          must(
-            accounts.every((account) => own.includes(account)),
-            "works in another account than the stack's first provider",
-          ),
-        ]),
-      ),
-      ...tagged.flatMap(({ urn, named }) =>
-        judged(urn, [must(named === environment, "has the tag of another environment")]),
-      ),
-      ...judgeEach(stack.ofType(SUBNET), (subnet) => [
-        stack.refer(subnet, ["vpcId"], VPC).resources.length > 0
-          ? PASS
-          : inconclusive("is in a VPC that the stack does not create, so others may be in it"),
+      ...evaluateEnvironmentCount(stack),
+      ...evaluateProviderAccounts(stack),
+      ...evaluateEnvironmentTags(stack),
+      ...judgeEach(stack.ofType(SUBNET), (subnet) => [checkOwnVpc(stack, subnet)]),
+      ...judgeEach(stack.ofType("pulumi:pulumi:StackReference"), (reference) => [
+        checkStackReference(stack, reference),
       ]),
-      ...stack.ofType("pulumi:pulumi:StackReference").flatMap(({ urn, props }) => {
-        const name = at(props, "name");
-        const read = String(name).split("/").at(-1) ?? "";
-        if (typeof name !== "string") return judged(urn, [inconclusive("which stack it reads is not known")]);
-        const isOther = read !== stated && WORDS.test(read) && !(isProduction(urn) && isProduction(`::${read}`));
-        return judged(urn, [must(!isOther, "reads the state of another environment")]);
-      }),
     ];
   },
 });
+
+function evaluateEnvironmentCount(stack: StackView): readonly Judgement[] {
+  return stack
+    .ofType(ENVIRONMENT)
+    .flatMap(({ urn }, index) =>
+      judged(urn, [must(index === 0, "shares a stack, its state and passphrase with another environment")]),
+    );
+}
+
+/**
+ * Checks that all AWS providers use the first provider's account. Other policies treat the account of every provider as
+ * the stack's own, so a second account would be trusted everywhere.
+ */
+function evaluateProviderAccounts(stack: StackView): readonly Judgement[] {
+  const providers = stack
+    .ofType(AWS_PROVIDER)
+    .map((provider) => ({ urn: provider.urn, accounts: allowedAccounts(provider) ?? [] }));
+  const ownAccounts = providers.find(({ accounts }) => accounts.length > 0)?.accounts ?? [];
+  return providers.flatMap(({ urn, accounts }) => {
+    const usesOwnAccounts = accounts.every((account) => ownAccounts.includes(account));
+    return judged(urn, [must(usesOwnAccounts, "works in another account than the stack's first provider")]);
+  });
+}
+
+/** Checks that environment tags name the stack's environment or, if that isn't known, the same as the first tag. */
+function evaluateEnvironmentTags(stack: StackView): readonly Judgement[] {
+  const tagged = stack.resources.flatMap((resource) => {
+    const values = ["palisade:environment", "environment", "env"].map((name) => at(resource.props, "tags", name));
+    const [tagValue] = values.filter((value) => typeof value === "string");
+    return tagValue === undefined ? [] : [{ urn: resource.urn, tagValue }];
+  });
+  const environment = policyFactsOf(stack).environment ?? tagged[0]?.tagValue;
+  return tagged.flatMap(({ urn, tagValue }) =>
+    judged(urn, [must(tagValue === environment, "has the tag of another environment")]),
+  );
+}
+
+function checkOwnVpc(stack: StackView, subnet: ResourceView): Check {
+  if (stack.refer(subnet, ["vpcId"], VPC).resources.length > 0) return PASS;
+  return inconclusive("is in a VPC that the stack does not create, so others may be in it");
+}
+
+/** Checks that a StackReference doesn't read a stack whose name suggests another environment. */
+function checkStackReference(stack: StackView, { urn, props }: ResourceView): Check {
+  const name = at(props, "name");
+  if (typeof name !== "string") return inconclusive("which stack it reads is not known");
+  const referencedStack = name.split("/").at(-1) ?? "";
+  const areBothProduction = isProduction(urn) && isProduction(`::${referencedStack}`);
+  const isOtherEnvironment =
+    referencedStack !== policyFactsOf(stack).environment && WORDS.test(referencedStack) && !areBothProduction;
+  return must(!isOtherEnvironment, "reads the state of another environment");
+}
 
 export const ownSecrets = stackRule({
   id: "CRT-03",
@@ -164,13 +185,19 @@ const NAMED = /arn:[\w*-]*:(secretsmanager|kms|s3):[^"\s,\\]+|(?<![\w:/-])alias\
 const NAMING: Readonly<Record<string, string>> = { secretId: "secret", secretArn: "secret", bucket: "bucket" };
 const NAMES_KEY = /^(?:kms(?:Master)?Key(?:Id|Arn)?|targetKeyId)$/;
 
-/** Returns the secrets, keys and buckets that a property's value names, at any depth. */
-function thingsIn(resource: ResourceView, value: Value, path: readonly [string, ...string[]]): readonly NamedThing[] {
+/** Returns "secret", "key" or "bucket" if the whole value at a property path names one, and otherwise undefined. */
+function findReferenceKind(path: readonly string[]): string | undefined {
   const last = path.at(-1) ?? "";
+  if (NAMES_KEY.test(last)) return "key";
   // A replication rule's `destination.account` counts as a bucket reference, because a bucket's name doesn't show which
   // account owns it.
-  const isOwner = last === "account" && path.at(-2) === "destination";
-  const kind = NAMES_KEY.test(last) ? "key" : isOwner ? "bucket" : NAMING[last];
+  if (last === "account" && path.at(-2) === "destination") return "bucket";
+  return NAMING[last];
+}
+
+/** Returns the secrets, keys and buckets that a property's value names, at any depth. */
+function thingsIn(resource: ResourceView, value: Value, path: readonly [string, ...string[]]): readonly NamedThing[] {
+  const kind = findReferenceKind(path);
   const place = path.join(".");
   if (isHidden(value)) {
     const isOwn = (resource.propertyDependencies[path[0]] ?? []).length > 0;

@@ -144,7 +144,8 @@ export class StackView {
       ({ type, props }) =>
         !types.includes(type) && !listStrings(from.props[property]).some((text) => text === props["id"]),
     ).length;
-    const unknown = hidden > candidates.length || others > hiddenIn(from.props[property]) - hidden;
+    const hiddenElsewhere = hiddenIn(from.props[property]) - hidden;
+    const unknown = hidden > candidates.length || others > hiddenElsewhere;
     return { resources: [...resources], external, externalIds: [...externalIds], unknown };
   }
 
@@ -204,7 +205,8 @@ function hiddenIn(value: Value | undefined): number {
 /** Returns the value of a resource's tag, `UNKNOWN` if it is unknown or secret, or undefined if the tag is missing. */
 export function tagOf(resource: ResourceView | undefined, name: string): string | typeof UNKNOWN | undefined {
   const value = at(resource?.props, "tags", name);
-  return isHidden(value) ? UNKNOWN : typeof value === "string" ? value : undefined;
+  if (isHidden(value)) return UNKNOWN;
+  return typeof value === "string" ? value : undefined;
 }
 
 /**

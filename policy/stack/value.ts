@@ -28,12 +28,14 @@ export type Known<T> = T | typeof UNKNOWN;
 
 /** Returns true if any answer is true. Otherwise returns `UNKNOWN` if any answer is unknown, and else false. */
 export function anyOf(answers: readonly Known<boolean>[]): Known<boolean> {
-  return answers.includes(true) || (answers.includes(UNKNOWN) ? UNKNOWN : false);
+  if (answers.includes(true)) return true;
+  return answers.includes(UNKNOWN) ? UNKNOWN : false;
 }
 
 /** Returns false if any answer is false. Otherwise returns `UNKNOWN` if any answer is unknown, and else true. */
 export function allOf(answers: readonly Known<boolean>[]): Known<boolean> {
-  return answers.includes(false) ? false : answers.includes(UNKNOWN) ? UNKNOWN : true;
+  if (answers.includes(false)) return false;
+  return answers.includes(UNKNOWN) ? UNKNOWN : true;
 }
 
 /** The strings with which the engine marks unknown values, on the wire and in a preview's state. */
