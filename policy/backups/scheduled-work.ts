@@ -36,7 +36,7 @@ export const restoreTest = stackRule({
  * Checks the targets of every etcd backup job, so that each faulty job is a finding. A missing job is reported by
  * `etcdBackupScheduledPolicy` instead.
  */
-function judgeBackups(stack: StackView, check: (work: Work) => readonly Check[]): readonly Judgement[] {
+function judgeBackups(stack: StackView, check: (target: Work) => readonly Check[]): readonly Judgement[] {
   return jobsFor(stack, "etcd-backup").flatMap(({ resource, work }) => judged(resource.urn, work.flatMap(check)));
 }
 
