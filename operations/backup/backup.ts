@@ -1,4 +1,7 @@
-/** Writes one backup: the snapshot, the secrets bundle, the signature, and the manifest last. Nothing unencrypted reaches a disk. */
+/**
+ * Writes one etcd backup to S3: the snapshot, the secrets bundle, the signature, and last the manifest. No unencrypted
+ * data is written to a disk.
+ */
 import { createHash, randomBytes } from "node:crypto";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
@@ -14,30 +17,38 @@ import { reasonOf } from "../talos/client";
 import { SnapshotCheck } from "./snapshot-check";
 import type { BackupName, BackupStore, Manifest } from "./store";
 
+/** The settings, keys and clients that `saveBackup` needs. */
 export interface BackupWork {
   readonly about: Pick<Manifest, "environment" | "talos" | "kubernetes">;
   readonly bundle: SecretsBundle;
   readonly recipients: readonly string[];
   readonly secretsRecipients: readonly string[];
-  /** `backups.signers`, or empty. */
+  /** The trusted signers from `backups.signers`. The list is empty if that key is not set. */
   readonly signers: readonly string[];
-  /** Addresses of the control planes, which are tried in turn. */
+  /** The addresses of the control plane nodes, which are tried in turn until one returns a complete snapshot. */
   readonly controlPlanes: readonly string[];
-  /** How far a member's data has come. Rejects if that member shouldn't be saved. */
+  /**
+   * Returns the applied Raft index of the etcd member at this address. Rejects if that member should not be backed up.
+   */
   readonly raftIndexOf: (address: string) => Promise<number>;
+  /** Streams an etcd snapshot from the node at this address. */
   readonly snapshotOf: (address: string) => Bytes;
-  /** Lets the restore test open the snapshot. */
+  /** An additional key for which the snapshot is encrypted, so that the restore test can decrypt it. */
   readonly testKey: KeyService;
   readonly store: BackupStore;
   readonly log: Log;
 }
 
+/** A backup that was just written, with the size of its snapshot and the key that signed it. */
 export interface SavedBackup extends BackupName {
   readonly bytes: number;
   readonly signer: string;
 }
 
-/** Throws a StepError. */
+/**
+ * Takes an etcd snapshot, and writes it to the bucket as an encrypted and signed backup. Throws a `StepError` if that
+ * fails.
+ */
 export async function saveBackup(work: BackupWork, now: Date): Promise<SavedBackup> {
   const { store, log, bundle } = work;
   const backup = await nameOf(store, now);
@@ -61,7 +72,8 @@ export async function saveBackup(work: BackupWork, now: Date): Promise<SavedBack
   await store.write(backup, "signature", JSON.stringify({ signer, signature }));
   await store.write(backup, "manifest", text);
   log({ step: "manifest", what: "done", ...backup, bytes, signer });
-  // The data is safe by now. Failing raises the alarm, so that a wrong key is found before a restore depends on it.
+  // The backup is already stored at this point. Failing raises the backup alarm, so that a wrong key in
+  // `backups.signers` is found before a restore depends on it.
   if (work.signers.length > 0 && !work.signers.includes(signer)) {
     throw new StepError(
       "manifest",
@@ -73,7 +85,7 @@ export async function saveBackup(work: BackupWork, now: Date): Promise<SavedBack
   return { ...backup, bytes, signer };
 }
 
-/** The first whole backup of a month is the monthly one. */
+/** Returns the ID and generation of a new backup. The first complete backup of a month is the monthly backup. */
 async function nameOf(store: BackupStore, now: Date): Promise<BackupName> {
   const time = now.toISOString().replaceAll(/[-:]|\.\d+/g, "");
   const month = time.slice(0, 6);
@@ -81,6 +93,7 @@ async function nameOf(store: BackupStore, now: Date): Promise<BackupName> {
   return { id: `${time}-${randomBytes(2).toString("hex")}`, generation: hasMonthly ? "recent" : "monthly" };
 }
 
+/** Uploads the encrypted snapshot of the first control plane node that returns a complete one. */
 async function saveSnapshot(work: BackupWork, backup: BackupName): Promise<Omit<Manifest["snapshot"], "recipients">> {
   const reasons: string[] = [];
   for (const node of work.controlPlanes) {
@@ -92,7 +105,7 @@ async function saveSnapshot(work: BackupWork, backup: BackupName): Promise<Omit<
       await work.store.write(backup, "snapshot", encrypted);
       return { bytes: check.bytes, sha256: check.sha256, raftIndex };
     } catch (error) {
-      // A problem of AWS would be the same with another control plane.
+      // A `StepError` reports a failure of AWS, which would recur with another control plane node.
       if (error instanceof StepError) throw error;
       work.log({ step: "snapshot", node, what: "failed", reason: reasonOf(error) });
       reasons.push(`${node}: ${reasonOf(error)}`);

@@ -4,7 +4,10 @@ import type { KeyService } from "../../pki/age-stream";
 import { asked } from "../aws-call";
 import { createClient } from "../aws-client";
 
-/** With KMS as a recipient, the restore test needs no stored identity, and the trail shows each snapshot that it opens. */
+/**
+ * Returns an age recipient that wraps and unwraps file keys with a KMS key. With it, the restore test needs no stored
+ * age identity, and CloudTrail records each snapshot that the test decrypts.
+ */
 export function kmsKey(alias: string): KeyService {
   const kms = createClient(KMSClient);
   const key = { KeyId: alias, EncryptionContext: RESTORE_TEST_CONTEXT };

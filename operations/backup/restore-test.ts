@@ -1,4 +1,7 @@
-/** Restores the newest snapshot with etcd's own programs, starts a scratch etcd on it, reads and writes. */
+/**
+ * Tests the newest backup: restores its snapshot with `etcdutl`, starts a temporary etcd on the data, and checks that
+ * reads and writes work.
+ */
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { chmod, copyFile, mkdir, rm, writeFile } from "node:fs/promises";
@@ -13,25 +16,26 @@ import { messageOf, StepError } from "../step-error";
 import type { BackupStore, TestRecord } from "./store";
 import { authenticate, establishTrust } from "./trust";
 
+/** The settings and clients that the restore test needs. */
 export interface RestoreWork {
   readonly store: BackupStore;
   readonly testKey: KeyService;
   readonly environment: string;
-  /** `backups.signers`, or empty. */
+  /** The trusted signers from `backups.signers`. The list is empty if that key is not set. */
   readonly signers: readonly string[];
-  /** The cluster's own quota, which decides whether the restored database has room for a write. */
+  /** The cluster's etcd quota, which determines whether the restored database has room for a write. */
   readonly quotaBytes: number;
   readonly log: Log;
-  /** Folder with `etcd` and `etcdutl`. */
+  /** The folder that contains the `etcd` and `etcdutl` binaries. */
   readonly programs: string;
-  /** A folder for this test alone. It is removed before and after. */
+  /** A temporary folder that only this test uses. It is removed before and after the test. */
   readonly scratch: string;
 }
 
 export interface RestoreResult {
   readonly id: string;
   readonly bytes: number;
-  /** Kubernetes objects in the snapshot. */
+  /** The number of Kubernetes objects in the snapshot. */
   readonly objects: number;
   readonly seconds: number;
 }
@@ -39,7 +43,10 @@ export interface RestoreResult {
 const START_SECONDS = 300;
 const NEXT = `create and test a new backup with ${spellCommand("backups --now --test")}`;
 
-/** Records the outcome for the command status. Throws a StepError. */
+/**
+ * Runs the restore test, and records its outcome in the bucket for the `status` command. Throws a `StepError` if the
+ * test fails.
+ */
 export async function testRestore(work: RestoreWork): Promise<RestoreResult> {
   const record = (state: TestRecord["state"], detail: string): Promise<void> =>
     work.store
@@ -57,15 +64,19 @@ export async function testRestore(work: RestoreWork): Promise<RestoreResult> {
   }
 }
 
-/** It doesn't fall back to an older backup: that the newest is bad is what people need to hear. */
+/**
+ * Restores the newest complete backup into a temporary etcd. It does not fall back to an older backup, because users
+ * need to know when the newest backup is bad.
+ */
 async function restoreNewest(work: RestoreWork): Promise<RestoreResult> {
   const { store, testKey, programs, scratch } = work;
   const start = Date.now();
   const all = await store.list();
-  // A backup with a future date is locked like any other, and would fail every test until it expires.
+  // Backups with a future date are skipped. Such a backup is locked like any other, and would fail every test until it
+  // expires.
   const backup = all.find(({ isWhole, taken }) => isWhole && taken.getTime() <= start);
   if (backup === undefined) throw new StepError("restore", undefined, `${store.bucket} has no complete backup`, NEXT);
-  // Lambda keeps the disk of a run that it has stopped.
+  // The scratch folder may still exist, because Lambda keeps the disk of an invocation that it has stopped.
   await rm(scratch, { recursive: true, force: true });
   await mkdir(scratch, { recursive: true, mode: 0o700 });
   try {
@@ -91,7 +102,10 @@ async function restoreNewest(work: RestoreWork): Promise<RestoreResult> {
   }
 }
 
-/** A function's own files are read-only, and archives don't always keep their modes. */
+/**
+ * Copies a binary to the scratch folder, makes the copy executable, and returns its path. A Lambda function's own files
+ * are read-only, and archives don't always keep file modes.
+ */
 async function executable(programs: string, name: string, scratch: string): Promise<string> {
   const copy = join(scratch, name);
   await copyFile(join(programs, name), copy);
@@ -99,7 +113,10 @@ async function executable(programs: string, name: string, scratch: string): Prom
   return copy;
 }
 
-/** Returns the number of Kubernetes objects. */
+/**
+ * Starts etcd on the restored data, checks that it serves reads and writes, and returns the number of Kubernetes
+ * objects.
+ */
 async function probeEtcd(program: string, { scratch, quotaBytes }: RestoreWork): Promise<number> {
   const url = `http://127.0.0.1:${await freePort()}`;
   const urls = [
@@ -136,7 +153,10 @@ async function probeEtcd(program: string, { scratch, quotaBytes }: RestoreWork):
   }
 }
 
-/** Alarms such as NOSPACE are part of a snapshot, and etcd still serves reads with them. */
+/**
+ * Checks that the restored etcd accepts a write. Reads are not enough, because a snapshot includes alarms such as
+ * NOSPACE, with which etcd still serves reads.
+ */
 async function proveWrite(url: string): Promise<void> {
   const body = JSON.stringify({ key: btoa("/palisade/restore-test"), value: btoa("written") });
   const response = await fetch(`${url}/v3/kv/put`, { method: "POST", body, signal: AbortSignal.timeout(30_000) });
@@ -153,7 +173,7 @@ async function proveWrite(url: string): Promise<void> {
   );
 }
 
-/** Counts the keys below a path. "0" is the character after the slash. */
+/** Counts the etcd keys below a path. The range ends at "0", which is the character after "/" in ASCII. */
 async function count(url: string, path: string): Promise<number> {
   const body = JSON.stringify({ key: btoa(`${path}/`), range_end: btoa(`${path}0`), count_only: true });
   const response = await fetch(`${url}/v3/kv/range`, { method: "POST", body, signal: AbortSignal.timeout(10_000) });
@@ -161,6 +181,7 @@ async function count(url: string, path: string): Promise<number> {
   return Number(((await response.json()) as { readonly count?: string }).count ?? 0);
 }
 
+/** Returns a TCP port that is currently unused on the loopback interface. */
 export async function freePort(): Promise<number> {
   const server = createServer().listen(0, "127.0.0.1");
   await once(server, "listening");

@@ -1,20 +1,29 @@
-/** etcd ends a snapshot with the SHA-256 of everything before. */
+/**
+ * Verifies the checksum of an etcd snapshot. etcd ends each snapshot with the SHA-256 digest of all preceding bytes.
+ */
 import { createHash } from "node:crypto";
 import type { Bytes } from "../../pki/age-stream";
 
 const DIGEST = 32;
 
-/** The data is wrong, so another backup or another control plane may do. */
+/**
+ * Reports that the data of a backup or snapshot is invalid. The caller can try another backup or another control plane
+ * node.
+ */
 export class DamagedError extends Error {
   override readonly name = "DamagedError";
 }
 
+/** Verifies the checksum at the end of an etcd snapshot while the snapshot is streamed, and counts its bytes. */
 export class SnapshotCheck {
   bytes = 0;
-  /** etcd's digest in hexadecimal, once the whole snapshot has passed. */
+  /** The snapshot's SHA-256 digest in hexadecimal. It is empty until the entire snapshot has been verified. */
   sha256 = "";
 
-  /** Passes the bytes on. Throws a DamagedError at the end if they aren't a whole snapshot. */
+  /**
+   * Yields the chunks of `source` unchanged. Throws a `DamagedError` after the last chunk if the checksum does not
+   * match.
+   */
   async *of(source: Bytes): Bytes {
     const hash = createHash("sha256");
     let tail: Uint8Array = new Uint8Array();

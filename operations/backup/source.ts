@@ -1,4 +1,4 @@
-/** Chooses the backup for a restore. */
+/** Finds the bucket that a restore reads from, and chooses a backup in it. */
 import type { StackConfig } from "../../config/schema/schema";
 import { planSecondAccount } from "../../model/backups/second-account";
 import { defined } from "../../model/defined";
@@ -12,31 +12,36 @@ import { DamagedError } from "./snapshot-check";
 import { type Backup, BackupStore, type Manifest } from "./store";
 import { authenticate, establishTrust, SignerConflict, type Trust, UntrustedError } from "./trust";
 
+/** The options that select a backup bucket, and that say how to access and trust it. */
 export interface Place {
   readonly region?: string;
   readonly secondAccount?: true;
-  /** AWS profile for the bucket. */
+  /** The AWS profile with which the bucket is read. */
   readonly profile?: string;
-  /** Trusted in place of `backups.signers`. */
+  /** A signer that is trusted in place of those in `backups.signers`. */
   readonly signer?: string;
 }
 
+/** The options that limit which backups a restore may use. */
 export interface Choice {
+  /** The ID of the requested backup. */
   readonly backup?: string;
-  /** Backups that were taken after this time count as well as `backup`. */
+  /** Backups that were taken after this time are candidates in addition to the requested `backup`. */
   readonly since?: Date;
-  /** Only backups that S3 stored before this time count. */
+  /** Only backups that S3 stored before this time are candidates. */
   readonly before?: Date;
 }
 
+/** The backups in one bucket, with the signers that are trusted for them. */
 export interface Catalog {
   readonly store: BackupStore;
-  /** Newest first. */
+  /** All backups in the bucket, newest first. */
   readonly all: readonly Backup[];
   readonly trust: Trust;
   readonly warnings: readonly string[];
 }
 
+/** An authenticated backup, with its store and the identity that is used to decrypt it. */
 export interface Source {
   readonly store: BackupStore;
   readonly backup: Backup;
@@ -44,10 +49,13 @@ export interface Source {
   readonly decrypter: Decrypter;
 }
 
-/** The bucket can be read, but has no backup that could be restored. */
+/** Reports that the bucket can be read, but has no backup that could be restored. */
 export class NoBackupError extends ExpectedError {}
 
-/** Calls no other region than the bucket's, because the first one may be gone. */
+/**
+ * Returns the store for the backup bucket in the requested region or account. The store calls only the bucket's region,
+ * because the environment's main region may be down.
+ */
 export function storeOf(config: StackConfig, place: Place): BackupStore {
   const second = place.secondAccount && planSecondAccount(config);
   if (place.secondAccount && second === undefined) {
@@ -70,7 +78,7 @@ export function storeOf(config: StackConfig, place: Place): BackupStore {
   });
 }
 
-/** Newest first, and not authenticated. */
+/** Lists the backups in the store, newest first, without authenticating them. */
 function listBackups(
   { account }: StackConfig,
   store: BackupStore,
@@ -83,6 +91,7 @@ function listBackups(
   });
 }
 
+/** Lists the backups in a bucket, determines the trusted signers, and collects warnings for the user. */
 export async function openCatalog(config: StackConfig, place: Place): Promise<Catalog> {
   const store = storeOf(config, place);
   const all = await listBackups(config, store, place);
@@ -102,7 +111,10 @@ export async function openCatalog(config: StackConfig, place: Place): Promise<Ca
   return { store, all, trust, warnings };
 }
 
-/** Calls `read` with authentic backups, newest first, until it throws no DamagedError. Returns that one. */
+/**
+ * Returns the newest candidate backup that is authentic and for which `read` throws no `DamagedError`. Each backup that
+ * is read or skipped is reported to the user.
+ */
 export async function findBackup(
   catalog: Catalog,
   choice: Choice & { readonly decrypter: Decrypter },
@@ -145,10 +157,12 @@ function listCandidates({ store, all }: Catalog, { backup: wanted, since, before
   );
 }
 
+/** Formats the size of a backup's encrypted snapshot, such as "12.3 MiB". */
 export function sizeOf({ bytes }: Backup): string {
   return `${(bytes / 2 ** 20).toFixed(1)} MiB`;
 }
 
+/** Formats the time since `taken` in minutes, hours or days, such as "3 hours". */
 export function ageOf({ taken }: Pick<Backup, "taken">): string {
   const minutes = Math.max(0, Math.floor((Date.now() - taken.getTime()) / 60_000));
   if (minutes < 120) return `${minutes} min`;

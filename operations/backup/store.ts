@@ -1,4 +1,4 @@
-/** Backups in a bucket. docs/guides/backups.md describes the format. */
+/** Lists, reads and writes the backups in an S3 bucket. docs/guides/backups.md describes the format. */
 import { createHash } from "node:crypto";
 import { Readable } from "node:stream";
 import { buffer, text } from "node:stream/consumers";
@@ -20,6 +20,7 @@ import { createClient } from "../aws-client";
 import { diagnose, nameOf } from "../aws-failure";
 import { DamagedError, SnapshotCheck } from "./snapshot-check";
 
+/** The names of the files that a backup consists of. */
 export const FILES = {
   snapshot: "snapshot.db.age",
   secrets: "secrets.yaml.age",
@@ -28,35 +29,37 @@ export const FILES = {
 } as const;
 type File = keyof typeof FILES;
 
+/** The ID and generation of a backup, which together determine its folder in the bucket. */
 export interface BackupName {
-  /** Its time, and a suffix for two at once: "20261224T031500Z-4f2a". */
+  /** The time of the backup, and a random suffix in case two start at once, such as "20261224T031500Z-4f2a". */
   readonly id: string;
   readonly generation: Generation;
 }
 
 interface StoredFile {
-  /** Undefined if the caller may not list versions. */
+  /** The S3 version ID of the file. It is undefined if the caller may not list object versions. */
   readonly version: string | undefined;
   readonly bytes: number;
   readonly stored: Date;
 }
 
+/** A backup as the bucket's listing shows it. It may be incomplete, and has not been authenticated. */
 export interface Backup extends BackupName {
-  /** According to its ID. */
+  /** The time at which the backup was taken, according to its ID. */
   readonly taken: Date;
-  /** According to S3. Replication keeps this time. */
+  /** The time at which S3 stored the last of the snapshot, secrets bundle and manifest. Replication keeps this time. */
   readonly stored: Date;
   readonly files: { readonly [Name in File]?: StoredFile | undefined };
-  /** Of the encrypted snapshot. */
+  /** The size of the encrypted snapshot. */
   readonly bytes: number;
-  /** Whether snapshot, bundle and manifest are there. Replication may deliver them in any order. */
+  /** Whether the snapshot, the secrets bundle and the manifest all exist. Replication may deliver them in any order. */
   readonly isWhole: boolean;
 }
 
 const format1 = z.object({
   version: z.literal(1),
   environment: z.string(),
-  /** Digest of the cluster's ID. */
+  /** A digest of the cluster's ID. */
   cluster: z.string(),
   talos: z.string(),
   kubernetes: z.string(),
@@ -66,32 +69,37 @@ const format1 = z.object({
 const format2 = format1.extend({
   version: z.literal(2),
   id: z.string(),
-  /** The digest is of the encrypted file. */
+  /** Format 2 adds `sha256`, the digest of the encrypted secrets file. */
   secrets: format1.shape.secrets.extend({ sha256: z.string() }),
 });
 export const manifestSchema = z.discriminatedUnion("version", [format1, format2]);
+/** The content of a backup's `manifest.json`, in format 1 (unsigned) or format 2 (signed). */
 export type Manifest = z.infer<typeof manifestSchema>;
 
 const testRecordSchema = z.object({
   at: z.iso.datetime(),
-  /** A run that Lambda stopped stays "started". */
+  /** The state of the restore test. It stays "started" if Lambda stops the invocation. */
   state: z.enum(["started", "passed", "failed"]),
   detail: z.string(),
 });
+/** The outcome of the latest restore test, as it is stored in the bucket. */
 export type TestRecord = z.infer<typeof testRecordSchema>;
 
-/** Limit for files that are read into memory. The largest, the bundle, has about 10 KiB. */
+/** The size limit for files that are read into memory. The largest such file, the secrets bundle, has about 10 KiB. */
 const SMALL_FILE_BYTES = 2 ** 20;
 
-/** With four parts on their way, an upload holds about 50 MiB, and S3's 10,000 parts are ten times etcd's limit. */
+/**
+ * The part size of multipart uploads. With four parts in flight, an upload uses about 50 MiB of memory, and S3's
+ * maximum of 10,000 parts is ten times etcd's size limit.
+ */
 const PART_BYTES = 8 * 1024 * 1024;
-/** Enough for age's header, which has under 2 KiB for each recipient. */
+/** The number of bytes to read for a file's age header, which takes less than 2 KiB for each recipient. */
 const HEAD_BYTES = 256 * 1024;
-/** In a row, without a new byte. */
+/** How often in a row a download is retried without receiving a new byte. */
 const DOWNLOAD_RETRIES = 3;
 const ID = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z-[0-9a-f]{4}$/;
 
-/** Methods reject with a StepError if S3 fails. */
+/** Reads and writes the backups in one S3 bucket. Its methods reject with a `StepError` if an S3 request fails. */
 export class BackupStore {
   readonly bucket: string;
   readonly #s3: S3Client;
@@ -100,15 +108,18 @@ export class BackupStore {
   constructor(bucket: string, where: { readonly region: string; readonly profile?: string }) {
     this.bucket = bucket;
     this.#s3 = createClient(S3Client, where, { attempts: 3, idleSeconds: 10 });
-    // A stream also stands still while its other end, such as a node, is busy.
+    // Transfers get a longer idle timeout, because a stream also pauses while its other end, such as a node, is busy.
     this.#transfers = createClient(S3Client, where, { attempts: 3, idleSeconds: 120 });
   }
 
-  /** Newest first. Each file is written once, so only its first version counts: overwrites and delete markers don't. */
+  /**
+   * Lists the backups, newest first. Each file is written only once, so the first version of each S3 object is used,
+   * and overwrites and delete markers are ignored.
+   */
   async list(generation?: Generation): Promise<readonly Backup[]> {
     const files = new Map<string, StoredFile>();
     await asked("list-backups", undefined, `s3:ListBucketVersions of ${this.bucket}`, async () => {
-      // S3 lists the versions of a key from newest to oldest.
+      // S3 lists the versions of a key from newest to oldest, so the map ends up with the oldest version.
       for await (const one of this.#listVersions(`${BACKUPS}${generation ?? ""}`)) {
         files.set(one.Key ?? "", {
           version: one.VersionId,
@@ -122,7 +133,7 @@ export class BackupStore {
       [...folders]
         .flatMap((folder) => backupIn(folder, files))
         .toSorted((a, b) => b.id.localeCompare(a.id) || a.stored.getTime() - b.stored.getTime())
-        // The same goes for an ID that is used again in the other generation.
+        // If an ID is reused in the other generation, only the backup that was stored first is kept.
         .filter(({ id }, index, all) => id !== all[index - 1]?.id)
     );
   }
@@ -138,14 +149,18 @@ export class BackupStore {
       }
     } catch (error) {
       if (diagnose("", error).kind !== "denied") throw error;
-      // A deploy role of an earlier release lacks the permission, and must still restore.
+      // A deploy role from an earlier release lacks s3:ListBucketVersions but must still be able to restore, so fall
+      // back to the current versions.
       for await (const { Contents = [] } of paginateListObjectsV2({ client: this.#s3 }, query)) {
         yield* Contents.map(({ Key, Size, LastModified }) => ({ Key, Size, LastModified }));
       }
     }
   }
 
-  /** All or nothing. An error of `content` passes as it is. */
+  /**
+   * Uploads one file of a backup, either completely or not at all. An error that the `content` stream throws is
+   * rethrown unchanged.
+   */
   async write(backup: BackupName, file: File, content: Bytes | string): Promise<void> {
     let failure: unknown;
     async function* watched(source: Bytes): Bytes {
@@ -157,14 +172,17 @@ export class BackupStore {
       }
     }
     const Body = typeof content === "string" ? content : Readable.from(watched(content));
-    // A bucket with object lock refuses uploads without a checksum.
+    // The checksum is required, because a bucket with Object Lock rejects uploads without one.
     const params = { Bucket: this.bucket, Key: keyOf(backup, file), Body, ChecksumAlgorithm: "CRC32" } as const;
     await new Upload({ client: this.#transfers, params, partSize: PART_BYTES }).done().catch((error: unknown) => {
       throw failure ?? awsProblem("upload", undefined, `s3:PutObject of ${FILES[file]}`, error);
     });
   }
 
-  /** Continues after a broken connection: a rebuild reads as slowly as it uploads, which can take half an hour. */
+  /**
+   * Streams one file of a backup, and resumes after a broken connection. A rebuild reads the snapshot only as fast as
+   * it uploads it to a node, which can take half an hour.
+   */
   async *read(backup: BackupName & Partial<Backup>, file: File): Bytes {
     const object = { Bucket: this.bucket, Key: keyOf(backup, file), VersionId: backup.files?.[file]?.version };
     const action = `s3:GetObject${object.VersionId ? "Version" : ""} of ${object.Key}`;
@@ -189,7 +207,7 @@ export class BackupStore {
     }
   }
 
-  /** Empty if the file is missing or too large. */
+  /** Returns the text of a backup's manifest or signature, or an empty string if the file is missing or too large. */
   async readText(backup: Backup, file: "manifest" | "signature"): Promise<string> {
     return String(await this.#readSmall(backup, file));
   }
@@ -200,14 +218,20 @@ export class BackupStore {
       : await buffer(this.read(backup, file));
   }
 
-  /** Throws a DamagedError, at the end at the latest, or an AgeError if the file is for somebody else. */
+  /**
+   * Streams the decrypted snapshot of a backup. Throws a `DamagedError` if the data is invalid, at the latest after the
+   * last chunk, or an `AgeError` if the file was encrypted for another identity.
+   */
   async *snapshot(backup: Backup, { snapshot }: Manifest, by: Decrypter | KeyService): Bytes {
     const check = new SnapshotCheck();
     yield* check.of(decrypt(this.read(backup, "snapshot"), "snapshot", by));
     if (check.sha256 !== snapshot.sha256) throw new DamagedError("its snapshot is not the one that its manifest names");
   }
 
-  /** Reads only the start of a snapshot, which shows whether the identity fits. Throws the errors of `snapshot`. */
+  /**
+   * Checks that an age identity can decrypt a backup's snapshot, by reading only the start of the file. Throws the same
+   * errors as `snapshot`.
+   */
   async tryIdentity(backup: Backup, by: Decrypter): Promise<void> {
     let head = Buffer.of();
     for await (const chunk of this.read(backup, "snapshot")) {
@@ -219,7 +243,7 @@ export class BackupStore {
     });
   }
 
-  /** The same as `snapshot`, for the secrets bundle. */
+  /** Streams the decrypted secrets bundle of a backup. Throws the same errors as `snapshot`. */
   async *secrets(backup: Backup, manifest: Manifest, by: Decrypter): Bytes {
     const encrypted = await this.#readSmall(backup, "secrets");
     if (manifest.version !== 1 && createHash("sha256").update(encrypted).digest("hex") !== manifest.secrets.sha256) {
@@ -240,7 +264,7 @@ export class BackupStore {
     );
   }
 
-  /** Undefined if no restore test has left a readable record. */
+  /** Returns the record of the latest restore test, or undefined if the bucket has no readable record. */
   async readTestRecord(): Promise<TestRecord | undefined> {
     try {
       const { Body } = await this.#s3.send(new GetObjectCommand({ Bucket: this.bucket, Key: RESTORE_TEST_RECORD }));
@@ -260,20 +284,26 @@ async function* decrypt(source: Bytes, file: File, by: Decrypter | KeyService): 
   }
 }
 
+/** Converts an age error about a corrupt file into a `DamagedError`, and returns other errors unchanged. */
 function explainDamage(error: unknown, file: File): unknown {
   const isDamaged = error instanceof AgeError && error.about === "file";
   return isDamaged ? new DamagedError(`${FILES[file]} has changed since it was written`) : error;
 }
 
+/** Returns the S3 object key of one file of a backup. */
 export function keyOf({ generation, id }: BackupName, file: File): string {
   return `${BACKUPS}${generation}/${id}/${FILES[file]}`;
 }
 
-/** A stream tells its source in this way that nobody reads any more. */
+/** Checks for an `AbortError`, which a stream passes to its source when the reader has stopped reading. */
 function isAbort(error: unknown): boolean {
   return (error as Error).name === "AbortError";
 }
 
+/**
+ * Returns the backup in a "<generation>/<ID>" folder as a list with one item, or an empty list if the folder is no
+ * backup.
+ */
 function backupIn(folder: string, all: ReadonlyMap<string, StoredFile>): readonly Backup[] {
   const [first, id = ""] = folder.split("/");
   const generation = GENERATIONS.find((one) => one === first);
@@ -288,6 +318,7 @@ function backupIn(folder: string, all: ReadonlyMap<string, StoredFile>): readonl
   return [{ id, generation, taken, stored, files, bytes: files.snapshot?.bytes ?? 0, isWhole: times.length === 3 }];
 }
 
+/** Parses JSON and validates it with a Zod schema. Returns undefined if either step fails. */
 export function parseJson<T>(schema: z.ZodType<T>, text: string): T | undefined {
   try {
     return schema.parse(JSON.parse(text));

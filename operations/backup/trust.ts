@@ -1,27 +1,35 @@
-/** Decides whether a backup was written by the cluster's own function. */
+/** Checks that a backup was written by the cluster's own backup Lambda function. */
 import { z } from "zod";
 import { parseTrustedSigner, signatureSchema, verifyManifest } from "../../pki/backup-signature";
 import { StepError } from "../step-error";
 import { DamagedError } from "./snapshot-check";
 import { type Backup, type BackupStore, type Manifest, manifestSchema, parseJson } from "./store";
 
+/** The criteria that a backup must meet to count as authentic. */
 export interface Trust {
   readonly environment: string;
   readonly signers: readonly string[];
-  /** Whether the user named the signers. Otherwise they come from the bucket. */
+  /** Whether the user named the signers. If not, the signer is taken from the bucket's oldest signature. */
   readonly isPinned: boolean;
-  /** Unsigned backups count only if S3 stored them before this time, in milliseconds. */
+  /** Unsigned backups are accepted only if S3 stored them before this time, in milliseconds since the epoch. */
   readonly unsignedBefore: number;
 }
 
+/** Reports that a backup fails the authenticity checks. */
 export class UntrustedError extends DamagedError {}
-/** The bucket has valid signatures of two keys, and nothing says which is the cluster's. */
+/**
+ * Reports that a backup has a valid signature from another key than the bucket's first signer. No signer is configured,
+ * so it is unknown which key is the cluster's.
+ */
 export class SignerConflict extends UntrustedError {}
 
-/** S3 rejects requests from a clock that is further off. */
+/** The tolerated clock difference. S3 rejects requests from a client whose clock is further off. */
 const CLOCK_SKEW_MS = 15 * 60_000;
 
-/** Without pinned signers, trusts the bucket's oldest signature: a writer cannot choose the time that S3 records. */
+/**
+ * Determines which signers are trusted. If the user has named none, the signer of the bucket's oldest signature is
+ * trusted, because a writer cannot choose the time that S3 records.
+ */
 export async function establishTrust(
   store: BackupStore,
   all: readonly Backup[],
@@ -36,7 +44,12 @@ export async function establishTrust(
   return { environment, signers, isPinned: false, unsignedBefore: signedAt(first) };
 }
 
-/** Throws a DamagedError. `isNamed`: the user asked for this backup, so it may be unsigned or of another environment. */
+/**
+ * Checks that a backup is authentic, and returns its manifest. Throws a `DamagedError` if it is not.
+ *
+ * @param isNamed Whether the user asked for this backup by its ID. It may then be unsigned, or from another
+ * environment.
+ */
 export async function authenticate(
   store: BackupStore,
   backup: Backup,
@@ -49,7 +62,7 @@ export async function authenticate(
   }
   const text = await store.readText(backup, "manifest");
   const version = parseJson(z.object({ version: z.int() }), text)?.version ?? 0;
-  // First, so that a planted version number cannot stop a restore.
+  // The signature is checked before the format version, so that a forged version number cannot stop a restore.
   if (version > 1) await checkSignature(store, backup, text, trust);
   if (version > 2) throw new StepError("download", undefined, `${id} has format ${version}`, "update Palisade");
   const manifest = parseJson(manifestSchema, text);
@@ -61,13 +74,15 @@ export async function authenticate(
     );
   }
   if (manifest.id !== id) throw new UntrustedError(`it is a copy of ${manifest.id} under another ID`);
-  // After a lost region, two environments have the same key.
+  // The signature does not identify the environment, because two environments have the same key after the loss of a
+  // region.
   if (manifest.environment !== trust.environment && !isNamed) {
     throw new UntrustedError(`it is from the environment ${manifest.environment}`);
   }
   return manifest;
 }
 
+/** Checks that the manifest has a valid signature from a signer that was trusted when S3 stored the backup. */
 async function checkSignature(store: BackupStore, backup: Backup, text: string, trust: Trust): Promise<void> {
   const signature = parseJson(signatureSchema, await store.readText(backup, "signature"));
   if (signature === undefined || !verifyManifest(text, signature)) {
@@ -84,9 +99,14 @@ async function checkSignature(store: BackupStore, backup: Backup, text: string, 
   );
 }
 
+/** A backup with the result of its authenticity check. */
 export interface ReviewedBackup extends Backup {
-  /** "none": format 1, and accepted. Absent if it was not checked. */
+  /**
+   * The result of the check, or absent if the backup was not checked. "none" means that the backup is accepted although
+   * it is unsigned (format 1).
+   */
   readonly signature?: "valid" | "none" | "rejected";
+  /** Why the backup was rejected. */
   readonly reason?: string;
 }
 
@@ -94,7 +114,10 @@ export function isAccepted({ signature }: ReviewedBackup): boolean {
   return signature === "valid" || signature === "none";
 }
 
-/** Checks the newest `count` backups, and older ones until one is accepted. Each takes two requests. */
+/**
+ * Authenticates backups in batches of `count`, newest first, until one is accepted. Returns all backups, including the
+ * older ones that were not checked. Checking a backup takes two S3 requests.
+ */
 export async function reviewBackups(
   store: BackupStore,
   all: readonly Backup[],

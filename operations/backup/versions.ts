@@ -1,4 +1,7 @@
-/** The versions that the control plane runs. They differ from the plan while an upgrade is pending or after it failed. */
+/**
+ * Reads the Talos and Kubernetes versions that the control plane nodes run. They differ from the planned versions while
+ * an upgrade is pending or after it has failed.
+ */
 import { z } from "zod";
 import { byRelease, type Releases } from "../../model/control-plane/cluster-target";
 import { joinTrusted, type SecretsBundle } from "../../pki/bundle";
@@ -9,14 +12,17 @@ import { TALOS_PORT, TalosClient } from "../talos/client";
 
 const scheduler = z.object({ image: z.string() });
 
-/** The oldest of each, to which an upgrade can be reverted. Falls back to `planned`: a backup matters more than its label. */
+/**
+ * Returns the oldest running version of Talos and of Kubernetes, to which an upgrade can be reverted. If no node
+ * answers, it returns `planned`, because the backup matters more than the versions in its manifest.
+ */
 export async function readRunningVersions(
   addresses: readonly string[],
   bundle: SecretsBundle,
   planned: Releases,
   log: Log,
 ): Promise<Releases> {
-  // The role for snapshots may not read versions.
+  // A certificate with the role os:reader is needed, because the Talos role for snapshots may not read versions.
   const client = await clientCertificate({
     authority: bundle.certs.os,
     commonName: "palisade-backup",
@@ -36,7 +42,10 @@ export async function readRunningVersions(
   return { talos: pickOldest("talos"), kubernetes: pickOldest("kubernetes") };
 }
 
-/** The scheduler has the API server's version. A reader can get its image, even while etcd has no quorum. */
+/**
+ * Returns the Talos and Kubernetes versions of one node. The Kubernetes version comes from the scheduler's image, which
+ * has the API server's version, and which os:reader can read even while etcd has no quorum.
+ */
 async function readVersions(client: TalosClient): Promise<Releases> {
   const [talos, spec] = await Promise.all([
     client.version(),

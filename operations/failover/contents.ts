@@ -1,4 +1,4 @@
-/** Sorts the contents of an etcd backup by when a failover restores them. */
+/** Groups the Kubernetes objects in an etcd backup by the step of a failover that restores them. */
 import { AWS_ROLE } from "../../model/kubernetes/admission";
 import { DEFAULT_DENY } from "../../model/kubernetes/namespace";
 import { attempt } from "../../pki/attempt";
@@ -19,32 +19,51 @@ import type { ObjectName } from "../kubernetes/objects";
 import type { Pod } from "../kubernetes/pods";
 import { CLAIM_KEYS, decodeClaim, isClaim, type SavedClaim, VOLUME_KEYS } from "../volumes/claims";
 
+/** The Kubernetes objects of an etcd backup, grouped by how a failover treats them. */
 export interface Contents {
-  /** Those that have a PVC or an object to restore. */
+  /** The namespaces that have a PVC or another object to restore. */
   readonly namespaces: readonly ObjectName[];
   readonly claims: readonly SavedClaim[];
-  /** The PVCs of the pods that a controller creates again. Those of Jobs and of bare pods may stay unused. */
+  /**
+   * The EBS-backed PVCs of pods that a controller will create again. PVCs of Jobs and of bare pods are not listed,
+   * because they may stay unused.
+   */
   readonly mounted: readonly ObjectName[];
-  /** They are created before any workload, because Flux and Helm charts look for them. */
+  /** The Secrets to restore. They are created before any workload, because Flux and Helm charts look for them. */
   readonly secrets: readonly ObjectName[];
-  /** What neither Pulumi, Flux nor Argo CD deploys again: objects of kubectl and of the Helm CLI. */
+  /**
+   * The objects that neither Pulumi, Flux nor Argo CD will deploy again, such as those from kubectl and the Helm CLI.
+   */
   readonly objects: readonly ObjectName[];
-  /** The names of each namespace's default deny and pod roles. No pod should start without them. */
+  /**
+   * The names of each namespace's default-deny network policy and pod role objects. No pod should start before they
+   * exist.
+   */
   readonly guards: readonly ObjectName[];
-  /** "<kind> <namespace>/<name>" of what nobody deploys again and Palisade cannot restore. */
+  /**
+   * The objects that no tool will deploy again and that Palisade cannot restore, each as "<kind> <namespace>/<name>".
+   */
   readonly unsupported: readonly string[];
 }
 
 const POD_KEYS = "/registry/pods/";
 const NAMESPACE_KEYS = "/registry/namespaces/";
-/** The records of the control plane, and kinds that are never restored but can fill most of etcd. */
+/**
+ * Matches the etcd keys that are not read: the control plane's own records, and kinds that are never restored but can
+ * fill most of etcd.
+ */
 const IGNORED_KEYS =
   /^\/registry\/(?:(?:events|leases|masterleases|ranges|apiextensions\.k8s\.io)\/|.*\/kube-(?:system|public|node-lease)\/[^/]+$)/;
 const HELM_RELEASE_NAME = "meta.helm.sh/release-name";
-/** EndpointSlices have the addresses of the old cluster's pods. */
+/**
+ * The API group of EndpointSlices. They are not restored, because they have the addresses of the old cluster's pods.
+ */
 const ENDPOINT_GROUP = "discovery.k8s.io/";
 
-/** Without `keys`, which decrypt Secrets, it reads only the PVCs and the names of their namespaces. */
+/**
+ * Reads the objects that a failover restores from an etcd database. `keys` are the encryption keys for Secrets. If it
+ * is undefined, the result has only the PVCs and the names of their namespaces.
+ */
 export async function readContents(
   database: Pick<EtcdDatabase, "readValues">,
   keys: readonly string[] | undefined,
@@ -70,7 +89,8 @@ export async function readContents(
     const { apiVersion, kind, metadata } = object;
     const release = findRelease(object);
     const isSecret = apiVersion === "v1" && kind === "Secret" && !isReleaseRecord(object);
-    // Charts generate passwords, and keep those that exist. A database in a restored volume has the old one.
+    // A chart's Secrets are restored even if the chart is deployed again. Charts generate passwords but keep existing
+    // ones, and a database in a restored volume needs the old password.
     const isChartSecret = isSecret && isOfChart(object);
     const isDeployed = hasDeployer(object) || (release !== undefined && deployedReleases.has(release));
     if ((isDeployed && !isChartSecret) || apiVersion.startsWith(ENDPOINT_GROUP)) continue;
@@ -92,7 +112,10 @@ export async function readContents(
   };
 }
 
-/** Returns the object without what the old cluster assigned to it, or the reason why it is left out. */
+/**
+ * Converts a stored object to a manifest without the fields that the old cluster assigned. Returns the reason instead
+ * if the object is left out.
+ */
 function convertObject(object: StoredObject): ObjectName | string {
   if (object.body.type !== "application/json" && !isConvertible(object)) return UNSUPPORTED;
   const json = attempt(() => convertToJson(object).json as Manifest);
@@ -113,7 +136,10 @@ function describeNamespace(name: string, stored: StoredObject | undefined): Obje
   };
 }
 
-/** Palisade's other objects can differ in the standby, such as the policy for a destination that it lacks. */
+/**
+ * Checks whether an object is Palisade's default-deny network policy or belongs to a pod role. Palisade's other objects
+ * can differ in the standby, which may lack a destination and its network policy, for example.
+ */
 function isGuard(object: StoredObject): boolean {
   const { name, labels = {} } = object.metadata;
   return isOurs(object) && (name === DEFAULT_DENY || Object.keys(AWS_ROLE).some((label) => label in labels));
@@ -124,8 +150,8 @@ function isNamespace({ apiVersion, kind }: StoredObject): boolean {
 }
 
 /**
- * Returns "<namespace>/<name>" of each PVC that a long-running pod of a controller names. The pods of Jobs and workflows
- * have another restart policy.
+ * Returns "<namespace>/<name>" for each PVC that the object mounts, if it is a long-running pod of a controller. The
+ * pods of Jobs and workflows are recognized by their restart policy, which is not `Always`.
  */
 function listServingClaims(object: StoredObject): readonly string[] {
   const { apiVersion, kind, metadata } = object;
@@ -138,7 +164,10 @@ function listServingClaims(object: StoredObject): readonly string[] {
   );
 }
 
-/** Helm doesn't annotate the objects of hooks, and a `helm.v4.Chart` has no release. Most charts set these labels. */
+/**
+ * Checks whether an object belongs to a Helm chart. The labels that most charts set count too, because Helm doesn't
+ * annotate the objects of hooks, and a `helm.v4.Chart` has no release.
+ */
 function isOfChart(object: StoredObject): boolean {
   const { labels = {} } = object.metadata;
   return (
@@ -146,7 +175,7 @@ function isOfChart(object: StoredObject): boolean {
   );
 }
 
-/** Helm keeps each revision of a release in a Secret. */
+/** Checks whether an object is a Secret in which Helm stores a revision of a release. */
 function isReleaseRecord({ kind, metadata }: StoredObject): boolean {
   return kind === "Secret" && metadata.labels?.["owner"] === "helm";
 }

@@ -1,4 +1,7 @@
-/** The steps of `palisade failover`, in their order: cluster, volumes, workloads, DNS. Each can be repeated. */
+/**
+ * Plans the steps of the `failover` command, in this order: cluster, volumes, workloads, DNS. Each step can be
+ * repeated.
+ */
 import type { StandbyStage } from "../../config/schema/standby-schema";
 import { sortGatewayNames } from "../../model/standby";
 import { spellCommand, spellDocs } from "../../policy/spelling";
@@ -17,39 +20,41 @@ import { restoreBeside, restoreObjects } from "./objects";
 import { listUnready } from "./readiness";
 import type { ChosenSources } from "./sources";
 
-/** What the command does for the steps. */
+/** The operations that the `failover` command provides to its steps. */
 export interface FailoverEffects extends Pick<Deployed, "config" | "plan"> {
-  /** It connects at its first request, so after the first deployment. */
+  /** The standby's Kubernetes API. The client connects at its first request, which comes after the first deployment. */
   readonly cluster: Cluster;
   /**
-   * Writes the stage into the stack file, and runs `up`. Rejects with a DeploymentError if that fails. With `adopts`,
-   * Pulumi takes over the declared objects that exist. It records that setting, so the next `up` has one more change.
+   * Writes the stage into the stack file, and runs `up`. Rejects with a `DeploymentError` if `up` fails. With `adopts`,
+   * Pulumi takes over declared objects that already exist. Pulumi records that setting, so the next `up` has one more
+   * change.
    */
   deploy(stage: StandbyStage, options?: { readonly adopts: boolean }): Promise<void>;
-  /** Returns the IDs of the copies by those of the sources. */
+  /** Copies volumes and snapshots into the standby, and returns a map from each source's ID to the ID of its copy. */
   copy(sources: readonly VolumeSource[]): Promise<ReadonlyMap<string, string>>;
   report(text: string): void;
 }
 
+/** The options of the `failover` command that affect its steps. */
 export interface FailoverChoices {
-  /** "<namespace>/<name>" of PVCs that the backup lacks, and that workloads may create. */
+  /** The PVCs that are not in the backup and that workloads may create, each as "<namespace>/<name>". */
   readonly newPvc?: readonly string[];
   readonly ignoreUnready?: true;
-  /** False ends the failover before the DNS records. */
+  /** If false, the failover ends before it writes the DNS records. */
   readonly dns?: boolean;
 }
 
-/** What a failover restores. */
+/** The Kubernetes objects and volumes that a failover restores. */
 export interface Restoration {
-  /** "<environment>/<backup>", for the annotation of restored objects. */
+  /** The origin of the data as "<environment>/<backup>", which is written into an annotation of restored objects. */
   readonly origin: string;
-  /** Says which backup it is, and what is lost. */
+  /** A message that tells the user which backup is restored, and what is lost. */
   readonly description: string;
   readonly contents: Contents;
   readonly volumes: ChosenSources;
 }
 
-/** `up` has run to its end, and failed. */
+/** Reports that `up` ran to its end and failed. */
 export class DeploymentError extends ExpectedError {}
 
 const GUARD = "palisade-failover";
@@ -57,12 +62,18 @@ const READY_MINUTES = 15;
 const REPORT_MILLISECONDS = 30_000;
 const RUNBOOK = spellDocs("docs/runbooks/lost-region.md");
 
-/** Whether a run has started the workloads, and something was still missing or not ready at its end. */
+/**
+ * Checks whether an earlier failover started the workloads, but ended with something missing or not ready. Such a run
+ * leaves its admission policy for PVCs in the cluster.
+ */
 export async function isUnfinished(cluster: Cluster): Promise<boolean> {
   return (await findGuardRecord(cluster, GUARD)) !== undefined;
 }
 
-/** Plans the steps, and changes nothing. `restoration` is undefined if an earlier run has restored everything. */
+/**
+ * Plans the steps of a failover without changing anything. `restoration` is undefined if an earlier run has restored
+ * everything.
+ */
 export function planFailover(
   effects: FailoverEffects,
   restoration: Restoration | undefined,
@@ -118,7 +129,10 @@ export function planFailover(
   };
 }
 
-/** Every run repeats these steps, because Helm deletes a chart's PVCs and Secrets when it uninstalls a failed release. */
+/**
+ * Plans the steps that copy the volumes and create the namespaces, PVCs and Secrets. Every run repeats these steps,
+ * because Helm deletes a chart's PVCs and Secrets when it uninstalls a failed release.
+ */
 function planVolumes(
   effects: FailoverEffects,
   { contents, origin, volumes: { restores } }: Restoration,
@@ -145,7 +159,8 @@ function planVolumes(
         for (const restore of missing) {
           await createClaim(cluster, config.environment, restore, copies.get(restore.source.id));
         }
-        // The others had no data, or the user accepts that they start empty.
+        // PVCs that still don't exist are created empty. They had no data, or the user has accepted that they start
+        // empty.
         const claims = contents.claims.filter(({ storage }) => storage !== "other").map(({ manifest }) => manifest);
         await requireRestored([...claims, ...contents.secrets]);
       },
@@ -153,7 +168,9 @@ function planVolumes(
   ];
 }
 
-/** Returns the PVCs that no earlier run has restored. Rejects if one exists with other data. */
+/**
+ * Returns the PVCs that no earlier run has restored. Rejects if a PVC exists but was not restored in this environment.
+ */
 async function selectMissing(
   { cluster, config, report }: FailoverEffects,
   restores: readonly ClaimRestore[],
@@ -174,7 +191,10 @@ async function selectMissing(
   );
 }
 
-/** The steps add to `notes` what the user must do afterwards. */
+/**
+ * Plans the steps that deploy the workloads and wait for them. The steps add to `notes` what the user must do
+ * afterwards.
+ */
 function planWorkloads(
   effects: FailoverEffects,
   { contents, origin }: Restoration,
@@ -185,7 +205,8 @@ function planWorkloads(
   const { newPvc = [], ignoreUnready, dns } = choices;
   const elsewhere = contents.claims.filter(({ storage }) => storage === "other").map(({ title }) => title);
   const message = `this PVC would be empty. Run ${spellCommand("failover")} again to restore it; if the backup lacks it, correct its name, or add --new-pvc`;
-  // After --ignore-unready the environment is active, and an earlier stage would delete its DNS records.
+  // An environment that is already active, after --ignore-unready, stays active, because an earlier stage would delete
+  // its DNS records.
   const stage = config.standby?.stage === "active" ? "active" : "workloads";
   const outcome = stage === "active" ? "the failover is still unfinished" : "no DNS record was changed";
   const describeStop = (reason: string): string =>
@@ -196,7 +217,7 @@ function planWorkloads(
     hasOwnOutput: true,
     run: async (miss) => {
       await createGuard(cluster, { name: GUARD, claims: { except: [...elsewhere, ...newPvc] }, message });
-      // Pulumi waits for the program's workloads, so one that is not ready fails the run.
+      // Pulumi waits for the program's workloads, so `up` fails if a workload is not ready.
       const runUp = (): Promise<void> =>
         effects.deploy(stage, { adopts: true }).catch((error: unknown) => {
           if (!(error instanceof DeploymentError)) throw error;
@@ -215,7 +236,8 @@ function planWorkloads(
       ? "List the workloads that are not ready"
       : "Wait until the workloads and the gateways are ready",
     run: async (miss) => {
-      // In a move, the user creates some workloads between this run and the one that writes the DNS records.
+      // With --no-dns, unused PVCs are no problem: in a move to a new cluster, the user creates some workloads between
+      // this run and the run that writes the DNS records.
       const mounted = dns === false ? [] : contents.mounted;
       const unready = await awaitReadiness(effects, mounted, ignoreUnready ? 0 : READY_MINUTES);
       for (const problem of unready) miss(problem);
@@ -223,7 +245,7 @@ function planWorkloads(
       for (const object of [...claims, ...contents.secrets, ...contents.objects]) await cluster.linkOwners(object);
       if (isComplete && unready.length === 0) return await deleteGuard(cluster, GUARD);
       if (!ignoreUnready) throw new ExpectedError(describeStop("the cluster does not serve yet"));
-      // The guard may be what keeps a workload from starting on an empty volume.
+      // The PVC guard is left in place, because it may be what keeps a workload from starting on an empty volume.
       notes.unshift(
         "NEW PVCS ARE STILL REJECTED. Fix what FAILED, and run the same command again. To do without the rest, run:",
         `  ${spellCommand("shell", config.environment)} -- kubectl delete validatingadmissionpolicybinding,validatingadmissionpolicy ${GUARD}`,
@@ -233,7 +255,10 @@ function planWorkloads(
   return [deploy, wait];
 }
 
-/** Returns what is still not ready when the time is over. */
+/**
+ * Waits up to `minutes` for the workloads and gateways to become ready. Returns a message for each that is still not
+ * ready.
+ */
 async function awaitReadiness(
   { cluster, plan, report }: FailoverEffects,
   mounted: readonly ObjectName[],
@@ -249,17 +274,18 @@ async function awaitReadiness(
     }
     return unready.length === 0;
   };
-  // The only rejection is that of the time limit.
+  // `waitFor` rejects here only at its time limit, and `unready` then lists the remaining problems.
   await waitFor("the workloads", minutes, isReady).catch(() => undefined);
   return unready;
 }
 
+/** Plans the step that makes the environment active, which writes its DNS records. */
 function planDns({ deploy, config }: FailoverEffects): ProcedureStep {
   const { owned, shared } = sortGatewayNames(config);
   const names = [...owned, ...shared];
   return {
     text: names.length === 0 ? "Mark the environment as active" : `Write the DNS records of ${abridge(names)}`,
-    // The records depend on no workload, so Pulumi writes them even if it then fails because of one.
+    // The DNS records depend on no workload, so Pulumi writes them even if a workload then fails the run.
     run: () =>
       deploy("active").catch((error: unknown) => {
         throw new ExpectedError(`${messageOf(error)}; its output shows whether the records were written`);
@@ -268,6 +294,7 @@ function planDns({ deploy, config }: FailoverEffects): ProcedureStep {
   };
 }
 
+/** Returns the instructions for what the user must still do after the failover. */
 function describeRest({ config }: FailoverEffects): string[] {
   const { environment } = config;
   const { shared, none } = sortGatewayNames(config);

@@ -1,4 +1,4 @@
-/** Creates the objects of a backup that no deployer has a source for, while Pulumi deploys the rest. */
+/** Restores the objects of a backup that Pulumi, Flux and Argo CD have no source for, while Pulumi deploys the rest. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { grouped } from "../../model/grouped";
 import type { Cluster, ObjectName } from "../kubernetes/objects";
@@ -7,7 +7,7 @@ import type { Contents } from "./contents";
 
 const PAUSE_MILLISECONDS = 1_000;
 
-/** Creates those that are missing, and returns a problem for each that the cluster rejects. */
+/** Creates the objects that don't exist yet, and returns an error message for each object that could not be created. */
 export async function restoreObjects(
   cluster: Cluster,
   objects: readonly ObjectName[],
@@ -16,7 +16,7 @@ export async function restoreObjects(
   const problems: string[] = [];
   for (const object of objects) {
     try {
-      // Admission would evaluate an object that exists, and may reject it.
+      // Existing objects are skipped, because admission control would evaluate the create request and might reject it.
       if ((await cluster.findLive(object)) === undefined) await cluster.restore(object, origin);
     } catch (error) {
       const { namespace, name } = object.metadata;
@@ -27,9 +27,10 @@ export async function restoreObjects(
 }
 
 /**
- * Runs `deploy`, and meanwhile restores each namespace as soon as it has its network policies and pod roles. Pulumi waits
- * for its workloads, which may need a database that the Helm CLI installed. Returns the problems that remain afterwards,
- * when the program's CRDs and webhooks exist.
+ * Runs `deploy`, and meanwhile restores the objects of each namespace as soon as it has its network policies and pod
+ * roles. This can't wait until `deploy` ends, because Pulumi waits for its workloads, which may need a database that
+ * the Helm CLI installed. Returns the errors of a final pass after `deploy`, when the program's CRDs and webhooks
+ * exist.
  */
 export async function restoreBeside(
   deploy: () => Promise<void>,
@@ -48,7 +49,7 @@ export async function restoreBeside(
   const restoreEarly = async (): Promise<void> => {
     while (waiting.size > 0 && !ended.signal.aborted) {
       for (const [namespace, own] of waiting) {
-        // The last pass reports what still fails.
+        // Errors are ignored during the deployment, because the final pass reports what still fails.
         if (ended.signal.aborted || !(await hasGuards(namespace).catch(() => false))) continue;
         waiting.delete(namespace);
         await restoreObjects(cluster, own, origin);

@@ -1,4 +1,4 @@
-/** Finds what keeps a cluster from serving its applications. It only reads. */
+/** Finds what keeps a cluster from serving its applications, without changing anything. */
 import type { Plan } from "../../model/plan";
 import { checkGateways } from "../gateways";
 import { isOurs } from "../incidents/export-rules";
@@ -31,8 +31,8 @@ const FLUX_PATHS = {
 };
 
 /**
- * Returns a sentence for each workload, pod, GitOps object and gateway that is not ready, and for each PVC of `mounted`
- * that no pod uses yet. Objects in `kube-system` are ignored.
+ * Returns a message for each workload, pod, GitOps object and gateway that is not ready, and for each PVC in `mounted`
+ * that is not bound yet. Objects in `kube-system` are ignored.
  */
 export async function listUnready(
   cluster: Cluster,
@@ -44,7 +44,7 @@ export async function listUnready(
     if (metadata.namespace !== "kube-system")
       problems.push(`${kind} ${metadata.namespace}/${metadata.name} ${problem}`);
   };
-  // Flux comes first: once it is ready, the workloads that it creates are in the lists below.
+  // Flux is checked first, because once it is ready, the workloads that it creates appear in the lists below.
   for (const [kind, path] of Object.entries(FLUX_PATHS)) {
     for (const object of await cluster.list<FluxObject>(path)) {
       const { message = "not applied yet" } = object.status?.conditions?.find(({ type }) => type === "Ready") ?? {};
@@ -57,19 +57,20 @@ export async function listUnready(
     const { status = "not synced yet" } = application.status?.health ?? {};
     if (status !== "Healthy") add("Application", application, `is ${status}`);
   }
-  // An operator may not have created its pods yet.
+  // An unbound PVC shows that a pod is still missing, for example because an operator has not created it yet.
   for (const claim of mounted) {
     const live = await cluster.findLive<{ readonly status?: { readonly phase: string } }>(claim);
     if (live?.status?.phase !== "Bound") add("PVC", claim, "had a pod in the backup, and has no volume yet");
   }
-  // Only an event says why a controller creates no pod, such as because admission rejects its PVC.
+  // Only an event tells why a controller creates no pod, for example because admission control rejects the pod's PVC.
   const failures = await cluster.list<Event>("/api/v1/events?fieldSelector=reason=FailedCreate");
   for (const kind of WORKLOAD_KINDS) {
     for (const workload of await cluster.list<Workload>(`/apis/apps/v1/${kind.toLowerCase()}s`)) {
       const { desired, ready } = readPodCounts(workload);
       if (ready >= desired) continue;
       const { namespace, name } = workload.metadata;
-      // A Deployment's ReplicaSets begin with its name.
+      // The name is matched as a prefix, because the names of a Deployment's ReplicaSets begin with the Deployment's
+      // name.
       const failure = failures.findLast(
         ({ involvedObject: one }) => one.namespace === namespace && one.name.startsWith(name),
       );
@@ -77,7 +78,8 @@ export async function listUnready(
     }
   }
   const api = await cluster.connect();
-  // Operators such as CloudNativePG create pods without any of those kinds. A Job's pod serves no requests.
+  // Pods are also checked directly, because operators such as CloudNativePG create pods without a Deployment,
+  // StatefulSet or DaemonSet. The pods of Jobs are exempt, because they serve no requests.
   for await (const pod of listPods(api)) {
     const { initContainerStatuses = [], containerStatuses = [], phase } = pod.status;
     const reason = [...initContainerStatuses, ...containerStatuses].find(({ state }) => state?.waiting)?.state?.waiting

@@ -1,4 +1,4 @@
-/** Chooses the data of every PVC in a failover, before anything is created. */
+/** Chooses the EBS volume or snapshot from which a failover restores each PVC, before anything is created. */
 import type { StackConfig } from "../../config/schema/schema";
 import { defined } from "../../model/defined";
 import { ExpectedError } from "../expected-error";
@@ -8,25 +8,26 @@ import { AttachedError, chooseEach, chooseSource, NoSourceError } from "../volum
 import type { SavedClaim } from "../volumes/claims";
 import { findVolumeSource, listVolumeSources, type VolumeSource } from "../volumes/sources";
 
+/** The options that determine from which volumes and snapshots a failover restores PVCs. */
 export interface SourceChoices {
-  /** The primary. Without one, the PVCs' volumes are found by their IDs. */
+  /** The name of the primary environment. If it is undefined, the PVCs' volumes are looked up by their IDs. */
   readonly from: string | undefined;
   readonly region: string;
-  /** The user gives up what was written after the snapshots. */
+  /** Whether to restore from snapshots instead of volumes, which gives up what was written after the snapshots. */
   readonly fromSnapshots: boolean;
-  /** The user accepts that a PVC without a source starts empty. */
+  /** Whether a PVC that has no volume or snapshot may start empty. */
   readonly allowEmpty: boolean;
-  /** IDs of volumes and snapshots, by "<namespace>/<name>". */
+  /** The IDs of the volumes and snapshots that the user named, keyed by the PVC's "<namespace>/<name>". */
   readonly wanted: ReadonlyMap<string, string>;
 }
 
 export interface ChosenSources {
   readonly restores: readonly ClaimRestore[];
-  /** A line for each PVC. */
+  /** The lines that tell the user what happens to each PVC. */
   readonly situation: readonly string[];
 }
 
-/** Rejects with the problems of all PVCs. */
+/** Chooses a volume or snapshot for each EBS-backed PVC. Rejects with one error that lists the problems of all PVCs. */
 export async function chooseSources(
   config: StackConfig,
   claims: readonly SavedClaim[],
@@ -72,7 +73,10 @@ export async function chooseSources(
   };
 }
 
-/** Lists the primary's volumes and snapshots, and those without its tags that the user or a foreign cluster names. */
+/**
+ * Lists the primary's volumes and snapshots, and those without its tags that the user or the PVCs of a foreign cluster
+ * name by ID.
+ */
 async function listSources(
   config: StackConfig,
   claims: readonly SavedClaim[],

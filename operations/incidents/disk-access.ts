@@ -1,4 +1,7 @@
-/** What keeps the evidence on a node's LUKS volumes readable after its instance is terminated. */
+/**
+ * Saves what is needed to read the evidence on a node's LUKS volumes after its instance is terminated: the machine
+ * UUID, or copies of the files.
+ */
 import { createWriteStream, existsSync } from "node:fs";
 import { mkdir, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -12,12 +15,13 @@ import { nodesAt } from "../kubernetes/api";
 import { reasonOf } from "../talos/client";
 import type { NodeNames } from "./machines";
 
-/** A silent node must not delay its isolation for longer. */
+/** The time limit for reading a node's UUID, so that a node that does not answer can't delay its isolation for long. */
 const READ_MILLISECONDS = 15_000;
 
 /**
- * With the key type nodeID, Talos derives the passphrases from the machine's UUID (internal/pkg/encryption/keys).
- * Kubernetes knows it even of a dead node. Returns both answers if they differ, and none if neither can be read.
+ * Reads a node's machine UUID from Talos and from Kubernetes, which knows it even for a dead node. With the key type
+ * nodeID, Talos derives the disk passphrases from this UUID (internal/pkg/encryption/keys). Returns both answers if
+ * they differ, and an empty list if neither can be read.
  */
 export async function readMachineUuids(
   deployed: Pick<Deployed, "session">,
@@ -38,11 +42,15 @@ export async function readMachineUuids(
   const answers = await Promise.all(
     [fromTalos, fromKubernetes].map((read) => Promise.race([read.catch(() => undefined), timeout])),
   );
-  // They come from a suspect node, and go into tags and onto the screen.
+  // Only well-formed UUIDs are returned, because the answers come from a suspect node and go into tags and onto the
+  // screen.
   return [...new Set(answers.map(String).filter((uuid) => /^[0-9a-f-]{32,36}$/i.test(uuid)))];
 }
 
-/** Returns lines for the user. An instance keeps its UUID with a new root volume, so even a node that hung can tell it. */
+/**
+ * Returns lines for the user with the machine UUIDs that unlock the nodes' old disks, or no lines if the disks use TPM
+ * keys. An instance keeps its UUID when it gets a new root volume, so even a node that hung can report it afterwards.
+ */
 export async function describeKeptDisks(deployed: Deployed, nodes: readonly NodeNames[]): Promise<readonly string[]> {
   if (deployed.config.encryption.diskKey === "tpm") return [];
   const describe = async (node: NodeNames): Promise<string> =>
@@ -53,7 +61,10 @@ export async function describeKeptDisks(deployed: Deployed, nodes: readonly Node
   ];
 }
 
-/** Talos ends a complete archive with an error if it left out a socket or a file that vanished (pkg/archiver). */
+/**
+ * Passes an archive through, and writes Talos' error about skipped files to `file` instead of throwing it. Talos ends a
+ * complete archive with that error if it left out a socket or a file that vanished (pkg/archiver).
+ */
 async function* noteSkipped(archive: Bytes, file: string): Bytes {
   try {
     yield* archive;
@@ -63,7 +74,11 @@ async function* noteSkipped(archive: Bytes, file: string): Bytes {
   }
 }
 
-/** For `diskKey: tpm`, whose key ends with the instance. Not /var/lib/kubelet, where PVCs of any size are mounted. */
+/**
+ * Downloads a node's logs, container files and any etcd data as archives into `folder`. This is for `diskKey: tpm`,
+ * where the disk's key is lost with the instance. /var/lib/kubelet is left out, because PVCs of any size are mounted
+ * there.
+ */
 export async function copyFiles(deployed: Deployed, node: NodeNames, folder: string): Promise<void> {
   await mkdir(folder, { recursive: true, mode: 0o700 });
   for (const path of ["/var/log", ...(node.identity === undefined ? [] : ["/var/lib/etcd"]), "/var/lib/containerd"]) {

@@ -1,4 +1,7 @@
-/** Snapshots of an isolated node's disks. A snapshot has its volume's key, so each is copied under the forensics key. */
+/**
+ * Preserves the disks of an isolated node as EBS snapshots. A snapshot is encrypted with its volume's KMS key, so each
+ * snapshot is copied under the forensics key.
+ */
 import type { Snapshot } from "@aws-sdk/client-ec2";
 import { keyAlias } from "../../model/arns";
 import { ISOLATED_TAG } from "../../model/control-plane/cluster-target";
@@ -13,7 +16,10 @@ const VOLUME_TAG = "palisade:volume";
 const UUID_TAG = "palisade:machine-uuid";
 const MINUTES = 120;
 
-/** A snapshot has the data of the moment at which it begins. */
+/**
+ * Starts snapshots of all volumes of an instance, unless it already has evidence snapshots. It does not wait for them
+ * to complete, because a snapshot captures the data at the moment it starts.
+ */
 export async function beginEvidence(machines: Machines, id: string, uuid = ""): Promise<void> {
   const exist = async () => (await snapshotsOf(machines, id, SOURCE, COPY)).length > 0;
   if (await exist()) return;
@@ -25,6 +31,7 @@ export async function beginEvidence(machines: Machines, id: string, uuid = ""): 
   await waitFor(`the snapshots of ${id}`, 1, exist);
 }
 
+/** Waits for the snapshots of an isolated instance, copies each under the forensics key, and deletes the originals. */
 export async function finishEvidence(machines: Machines, id: string): Promise<void> {
   const { config, ec2 } = machines;
   const completed = (wanted: string | undefined) =>
@@ -59,7 +66,7 @@ export async function finishEvidence(machines: Machines, id: string): Promise<vo
   }
 }
 
-/** Empty if the snapshots have none. */
+/** Returns the machine UUID from the tags of an instance's evidence snapshots, or an empty string if they have none. */
 export async function findRecordedUuid(machines: Machines, id: string): Promise<string> {
   return (await snapshotsOf(machines, id, SOURCE, COPY)).map((one) => tagOf(one, UUID_TAG)).find(Boolean) ?? "";
 }

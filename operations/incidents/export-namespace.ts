@@ -1,6 +1,7 @@
 /**
- * Reads a namespace from any Talos cluster's etcd data, for another cluster. An attacker may have written every byte of
- * it. Each object of the namespace ends up either in the result's objects or among those left out, with a reason.
+ * Exports a namespace from the etcd data of any Talos cluster, for use in another cluster. The data is untrusted,
+ * because an attacker may have written every byte of it. Each object of the namespace is either exported, or listed as
+ * omitted with a reason.
  */
 
 import { attempt } from "../../pki/attempt";
@@ -28,17 +29,18 @@ export interface ExportOptions {
 export interface NamespaceExport {
   readonly namespace: string;
   readonly objects: readonly Portable[];
-  /** `name` is "<kind>/<name>". */
+  /** The objects that were not exported, each with its name as "<kind>/<name>" and the reason. */
   readonly omitted: readonly { readonly name: string; readonly reason: string }[];
   readonly claims: readonly SavedClaim[];
 }
 
 const BINDINGS = "/registry/clusterrolebindings/";
 const SECRETS = "/registry/secrets/";
-/** A PVC's name goes into paths of the Kubernetes API. */
+/** Matches a valid PVC name. Names are validated because they become part of Kubernetes API paths. */
 const DNS_NAME = /^[a-z0-9][a-z0-9.-]*$/;
 const UNREADABLE = "Cannot be decoded: damaged, or encrypted with a key that --with-secrets did not get";
 
+/** Reads a namespace from an etcd database, and returns its exportable objects, its PVCs and what was omitted. */
 export async function exportNamespace(
   database: Pick<EtcdDatabase, "readValues">,
   namespace: string,
@@ -48,7 +50,7 @@ export async function exportNamespace(
     (key) => isKeyOfNamespace(key, namespace) || key.startsWith(VOLUME_KEYS) || key.startsWith(BINDINGS),
   );
   const decode = (key: string, value: Buffer): StoredObject | undefined =>
-    // One malformed object must not keep the others from moving.
+    // Decoding errors are ignored, so that one malformed object does not prevent the export of the others.
     attempt(() => decodeStoredObject(key, value, ...keys));
   const read = (key: string): Manifest | undefined =>
     attempt(() => convertToJson(decode(key, values.get(key) as Buffer) as StoredObject).json as Manifest);
@@ -59,7 +61,10 @@ export async function exportNamespace(
   const omitted = [
     { name: `Namespace/${namespace}`, reason: "Its labels set the Pod Security level; declare it in your program" },
   ];
-  /** Returns the reason if the object is left out. Throws if it is malformed. */
+  /**
+   * Adds an object to `objects` or a PVC to the PVC list. Returns the reason if it is not exported, and throws if it is
+   * malformed.
+   */
   const add = (stored: StoredObject): string | undefined => {
     if (stored.metadata.namespace !== namespace) return "Not an object of this namespace";
     const skip = explainSkip(stored);
@@ -67,7 +72,8 @@ export async function exportNamespace(
     if (stored.body.type !== "application/json" && !isConvertible(stored)) return UNSUPPORTED;
     const { json, unknownFields } = convertToJson(stored);
     const object = json as Manifest;
-    // Protobuf lets a field occur twice, and the two decoders need not agree on the result.
+    // The name and namespace are checked again after the conversion, because Protobuf lets a field occur twice, and the
+    // two decoders need not agree on the result.
     if (object.metadata.namespace !== namespace || object.metadata.name !== stored.metadata.name) return UNREADABLE;
     if (isClaim(object)) {
       if (!DNS_NAME.test(object.metadata.name)) return UNREADABLE;
@@ -106,6 +112,7 @@ export async function exportNamespace(
   return { namespace, objects, omitted, claims };
 }
 
+/** Checks whether a ClusterRoleBinding grants permissions to service accounts of the namespace. */
 function hasSubjectIn(binding: Manifest | undefined, namespace: string): boolean {
   return (binding?.subjects ?? []).some(
     (subject) =>

@@ -1,11 +1,14 @@
-/** Which objects may move to another cluster, what is removed from them, and what their reviewer should look at. */
+/**
+ * Decides which Kubernetes objects may move to another cluster, which fields are removed from them, and what a reviewer
+ * should check in them.
+ */
 import { AWS_ROLE } from "../../model/kubernetes/admission";
 import { OURS } from "../../model/kubernetes/object";
 import { isConvertible, type Json } from "../etcd/object-json";
 
 type Strings = Readonly<Record<string, string>>;
 
-/** As a valid object has it. The functions of this file throw on some that are malformed. */
+/** The shape of a valid Kubernetes object. The functions in this file throw on some objects that are malformed. */
 export interface Manifest extends Json {
   readonly apiVersion: string;
   readonly kind: string;
@@ -22,6 +25,7 @@ export interface Manifest extends Json {
   readonly subjects?: readonly { readonly kind: string; readonly name: string; readonly namespace?: string }[];
 }
 
+/** An object that is prepared for another cluster, with notes on what a reviewer should check. */
 export interface Portable {
   readonly manifest: Manifest;
   readonly notes: readonly string[];
@@ -31,25 +35,43 @@ export const WITHOUT_SECRETS = "Create new Secrets, or add --with-secrets";
 export const DEPLOYED = "Deployed by Pulumi, Flux or Argo CD; deploy it from its source";
 export const UNSUPPORTED = "This kind is not exported";
 
-/** Groups of Kubernetes itself have no dot or end in k8s.io. These two are CRDs for applications. */
+/**
+ * Matches the `apiVersion` of a custom resource. Kubernetes' own API groups have no dot or end in k8s.io, except that
+ * gateway.networking.k8s.io and autoscaling.k8s.io are CRDs for applications.
+ */
 const CUSTOM_GROUP = /^(?:(?:gateway\.networking|autoscaling)\.k8s\.io|[^/]+\.[^/]+(?<!\.k8s\.io))\//;
-/** kubectl ignores the namespace of these, and would create them for the whole cluster. */
+/**
+ * Matches kinds that may be cluster-scoped. kubectl ignores their namespace, and would create them for the entire
+ * cluster.
+ */
 const CLUSTER_SCOPED = /^(?:Cluster\w+|CiliumClusterwide\w+|GatewayClass|PersistentVolume)$/;
-/** RBAC, access across namespaces, and what tells Flux or Argo CD to deploy other objects. */
+/**
+ * Matches "<apiVersion> <kind>" of objects that grant permissions: RBAC, access across namespaces, and objects that
+ * tell Flux or Argo CD to deploy others.
+ */
 const GRANTING = /^(?:rbac\.authorization\.k8s\.io\/|\S+\.fluxcd\.io\/|argoproj\.io\/\S+ App|\S+ ReferenceGrant$)/;
-/** Field managers that have a source of their own. Helm uses the name of its binary, such as that of Pulumi's provider. */
+/**
+ * Matches the field managers of tools that deploy from their own source: Pulumi, Flux and Argo CD. Helm uses the name
+ * of its binary as the manager, such as that of Pulumi's provider.
+ */
 const DEPLOYERS = /^(?:pulumi-(?:resource-)?kubernetes|kustomize-controller$|helm-controller$|argocd-controller$)/;
 const BUILT_IN = /^(?:ConfigMap \S+ kube-root-ca\.crt|ServiceAccount \S+ default|Service default kubernetes)$/;
 const HELM_RELEASE = "helm.sh/release.v1";
-/** Far above any real object, and below what overflows the stack of the YAML writer. */
+/**
+ * The nesting limit for exported objects. It is far above any real object, and below what overflows the stack of the
+ * YAML writer.
+ */
 const MAX_DEPTH = 100;
 const TOKENS = ["kubernetes.io/service-account-token", "bootstrap.kubernetes.io/token"];
-/** The first repeats the object, with whatever was removed from it. */
+/**
+ * Matches the annotations that are removed. `last-applied-configuration` repeats the object, including the fields that
+ * were removed from it.
+ */
 const STALE_ANNOTATIONS =
   /^(?:kubectl\.kubernetes\.io\/last-applied-configuration|deployment\.kubernetes\.io\/revision)$/;
 const ROLE_ANNOTATIONS = /^(?:eks\.amazonaws\.com\/role-arn|iam\.amazonaws\.com\/role)$/;
 
-/** By the name of a field at any depth, if it has a value. */
+/** The notes for a reviewer, by field name. A note applies if a matching field has a value at any depth of `spec`. */
 const FIELD_NOTES: readonly (readonly [RegExp, string])[] = [
   [/^(?:host(?:Path|Network|PID|IPC|Port)|privileged|allowPrivilegeEscalation)$/, "has access to its node"],
   [/^(?:tolerations|nodeSelector|nodeAffinity)$/, "chooses nodes; check labels, zones and taints"],
@@ -59,7 +81,10 @@ const FIELD_NOTES: readonly (readonly [RegExp, string])[] = [
   [/^(?:externalIPs|externalName|loadBalancerIP)$/, "redirects traffic"],
 ];
 
-/** Returns why the object is left out, or undefined. `isTrusted`: Palisade itself creates it, from a signed backup. */
+/**
+ * Returns why an object is not exported, or undefined if it is. `isTrusted` skips the checks for hostile objects, for
+ * when Palisade itself creates the object from a signed backup.
+ */
 export function explainOmission(
   object: Manifest,
   {
@@ -80,27 +105,34 @@ export function explainOmission(
   return !withRbac && isGranting(object) ? "Grants permissions; add --with-rbac" : undefined;
 }
 
-/** Returns why the object must not be in a file for kubectl, if an attacker may have written it. */
+/**
+ * Returns why an object that an attacker may have written must not be put into a file for kubectl, or undefined if it
+ * may.
+ */
 function explainDanger(object: Manifest): string | undefined {
   const { kind } = object;
-  // Operators have namespaced kinds with such names too, but no snapshot can prove a kind's scope.
+  // Some operators have namespaced kinds with such names. They are omitted too, because a snapshot cannot prove a
+  // kind's scope.
   if (CLUSTER_SCOPED.test(kind)) return "Its kind may be cluster-scoped";
   if (kind.endsWith("List") || Object.keys(object).some((key) => key.toLowerCase() === "items"))
     return "kubectl would apply its items as objects of their own";
   return isTooDeep(object) ? `Nested more than ${MAX_DEPTH} levels deep` : undefined;
 }
 
-/** Whether Palisade has created the object, such as the quota and the network policies of a namespace. */
+/** Checks whether Palisade created the object, as it does the quota and the network policies of a namespace. */
 export function isOurs({ metadata }: Pick<Manifest, "metadata">): boolean {
   return Object.entries(OURS).every(([label, value]) => metadata.labels?.[label] === value);
 }
 
-/** Whether Pulumi, Flux or Argo CD has written the object. */
+/** Checks whether Pulumi, Flux or Argo CD has written the object, according to its field managers. */
 export function hasDeployer({ metadata }: Pick<Manifest, "metadata">): boolean {
   return metadata.managedFields?.some(({ manager = "" }) => DEPLOYERS.test(manager)) === true;
 }
 
-/** Removes what the old cluster has assigned: UIDs, owners, finalizers, addresses, nodes and tokens. */
+/**
+ * Returns a copy of an object without what the old cluster assigned to it (UIDs, owners, finalizers, addresses, nodes
+ * and tokens), and notes for its reviewer.
+ */
 export function prepareObject(object: Manifest, withRbac: boolean, unknownFields: readonly string[]): Portable {
   const { apiVersion, kind, metadata, ...content } = structuredClone(object);
   const notes = unknownFields.map((field) => `lacks a field that this Palisade does not know (${field})`);
@@ -142,7 +174,10 @@ export function prepareObject(object: Manifest, withRbac: boolean, unknownFields
   return { manifest: { apiVersion, kind, metadata: kept, ...content }, notes: [...new Set(notes)] };
 }
 
-/** An admission policy gives pods the IAM role that a ConfigMap with the label AWS_ROLE names. */
+/**
+ * Checks whether an object grants permissions. That includes a ConfigMap with the label `AWS_ROLE`, because an
+ * admission policy gives pods the IAM role that it names.
+ */
 function isGranting({ apiVersion, kind, metadata: { labels = {} } }: Manifest): boolean {
   return GRANTING.test(`${apiVersion} ${kind}`) || Object.keys(AWS_ROLE).some((label) => label in labels);
 }
@@ -158,6 +193,7 @@ function describeGrant({ roleRef, subjects = [] }: Manifest): string {
   return `grants ${roleRef.kind} ${roleRef.name} to ${names.join(", ") || "nobody"}`;
 }
 
+/** Yields every field of a JSON value at any depth, with the object or array that contains it. */
 function* walk(node: unknown): Iterable<readonly [parent: Json, key: string, value: unknown]> {
   if (typeof node !== "object" || node === null) return;
   for (const [key, value] of Object.entries(node)) {

@@ -1,4 +1,4 @@
-/** `npm run isolate`: takes a suspect node out of the cluster, and keeps it for an investigation. */
+/** Plans the `isolate` command, which takes a suspect node out of the cluster and keeps it for an investigation. */
 
 import { join } from "node:path";
 import { ISOLATED_TAG } from "../../model/control-plane/cluster-target";
@@ -22,16 +22,19 @@ export interface IsolateOptions {
   readonly discardDisk?: true;
 }
 
-/** How the node's files can be read when it is gone. */
+/** The means by which a node's files can be read after the node is terminated. */
 interface DiskAccess {
-  /** Empty if unknown. */
+  /** The machine UUID that unlocks the disk, or an empty string if it is unknown or the disk has a TPM key. */
   readonly uuid: string;
   readonly note: string;
-  /** Only with a TPM key. */
+  /** The step that copies the node's files. It exists only if the disk has a TPM key. */
   readonly copy?: ProcedureStep;
 }
 
-/** Copies of files go below `folder`. */
+/**
+ * Plans the steps that isolate a node, or with `--end` those that terminate an isolated node. Copies of the node's
+ * files are saved below `folder`.
+ */
 export async function planIsolation(
   deployed: Deployed,
   name: string,
@@ -40,7 +43,7 @@ export async function planIsolation(
 ): Promise<Procedure> {
   const { environment } = deployed.config;
   const machines = new Machines(deployed.config);
-  // Rejects invalid tags before the first step.
+  // Building the tags throws if they are invalid, so this call rejects invalid tags before the first step.
   machines.tags("snapshot", {});
   if (options.end) {
     const isolated = named(await new Quarantine(machines).nodes(), name, `isolated node of ${environment}`);
@@ -81,6 +84,7 @@ async function planDiskAccess(
   };
 }
 
+/** Returns the node that `name` refers to, or throws an error that lists the valid nodes. */
 function named<T extends NodeNames>(nodes: readonly T[], name: string, kind: string): T {
   const node = nodes.find((one) => isCalled(one, name));
   if (node !== undefined) return node;
@@ -88,13 +92,14 @@ function named<T extends NodeNames>(nodes: readonly T[], name: string, kind: str
   throw new ExpectedError(`node: matches no ${kind}, got ${JSON.stringify(name)}; ${fix}`);
 }
 
+/** Checks whether etcd keeps its quorum without this control plane node. */
 export async function hasQuorumWithout(deployed: Deployed, { address, identity }: Machine): Promise<boolean> {
   const { nodes, members = [] } = await observe(await deployed.session());
   if (members.length === 0) {
     const inside = await seenFromInside(deployed);
     return inside.filter((node) => node.identity !== identity && node.state === "voting").length > inside.length / 2;
   }
-  // A member that is cut off from the others still answers, but knows no leader.
+  // A member counts only if it has a leader, because a member that is cut off from the others still answers.
   const others = nodes.filter(
     (node) => node.target.address !== address && isVoting(node, members) && hasLeader(node.etcd),
   );
@@ -155,7 +160,10 @@ function isolation(
   };
 }
 
-/** The node may have been the leader, and etcd refuses changes for some seconds after an election. */
+/**
+ * Removes a node's member from etcd. It retries, because the node may have been the leader, and etcd rejects changes
+ * for some seconds after an election.
+ */
 async function removeMember(deployed: Deployed, { address }: Machine): Promise<void> {
   const session = await deployed.session();
   await waitFor(`etcd to remove the member; check the others with ${spellCommand("reconcile --look")}`, 1, async () => {
@@ -172,7 +180,10 @@ async function removeMember(deployed: Deployed, { address }: Machine): Promise<v
   });
 }
 
-/** The load balancer sends requests to a control plane that is cut off until its health checks fail. */
+/**
+ * Cordons a node and deletes its pods. It retries, because the load balancer sends requests to an isolated control
+ * plane node until its health checks fail.
+ */
 async function movePods(deployed: Deployed, { address }: Machine): Promise<void> {
   const session = await deployed.session();
   await waitFor(`the Kubernetes API; check it with ${spellCommand("reconcile --look")}`, 2, async () => {
@@ -187,6 +198,9 @@ async function movePods(deployed: Deployed, { address }: Machine): Promise<void>
   });
 }
 
+/**
+ * Plans the steps that end an isolation: they complete the snapshots, terminate the instance and remove its quarantine.
+ */
 function ending(machines: Machines, node: NodeNames, disk?: DiskAccess): Procedure {
   const keepEvidence = async () => {
     if ((await machines.all()).some(({ id }) => id === node.id)) await beginEvidence(machines, node.id, disk?.uuid);

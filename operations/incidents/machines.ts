@@ -1,4 +1,4 @@
-/** An environment's nodes in EC2. */
+/** Finds and manages the EC2 instances of an environment's nodes. */
 import { AutoScalingClient, DetachInstancesCommand } from "@aws-sdk/client-auto-scaling";
 import { EC2, type Filter, type ResourceType, type TagSpecification } from "@aws-sdk/client-ec2";
 import type { StackConfig } from "../../config/schema/schema";
@@ -9,25 +9,28 @@ import { createClient, PATIENT } from "../aws-client";
 import { ExpectedError } from "../expected-error";
 import { waitFor } from "./procedure";
 
-/** What people may call a node by. */
+/** The identifiers by which a user can refer to a node. */
 export interface NodeNames {
   readonly id: string;
   readonly address: string;
-  /** Only control planes have one. */
+  /** The identity of a control plane node. It is undefined for a worker. */
   readonly identity: string | undefined;
 }
 
+/** The EC2 instance of a node. */
 export interface Machine extends NodeNames {
   readonly vpc: string;
-  /** Its Auto Scaling group. */
+  /** The name of the instance's Auto Scaling group, if it is in one. */
   readonly group: string | undefined;
   readonly isIsolated: boolean;
 }
 
+/** Names a node for messages, such as "worker (i-0abc, 10.0.1.5)". */
 export function titleOf({ id, address, identity }: NodeNames): string {
   return `${identity === undefined ? "worker" : `control plane node ${identity}`} (${id}, ${address})`;
 }
 
+/** Checks whether `name` is the node's address, instance ID, host name or control plane identity. */
 export function isCalled({ id, address, identity }: NodeNames, name: string): boolean {
   const host = `ip-${address.replaceAll(".", "-")}`;
   return (
@@ -37,18 +40,20 @@ export function isCalled({ id, address, identity }: NodeNames, name: string): bo
   );
 }
 
-/** The commands with which a person terminates a protected instance. */
+/** Returns the AWS CLI commands with which a user terminates an instance that has termination protection. */
 export function terminating(id: string): string {
   return `aws ec2 modify-instance-attribute --no-disable-api-termination --instance-id ${id}; aws ec2 terminate-instances --instance-ids ${id}`;
 }
 
+/** Converts a map of filter names and values to the `Filters` parameter of an EC2 request. */
 export function filters(values: Readonly<Record<string, string | readonly string[]>>): { Filters: Filter[] } {
   return { Filters: Object.entries(values).map(([Name, value]) => ({ Name, Values: [value].flat() })) };
 }
 
+/** Lists, detaches, terminates and resets the EC2 instances of one environment's nodes. */
 export class Machines {
   readonly config: StackConfig;
-  /** Its errors name the action, and say what to do. */
+  /** An EC2 client whose errors name the failed action and tell the user what to do. */
   readonly ec2: EC2;
 
   constructor(config: StackConfig) {
@@ -57,17 +62,18 @@ export class Machines {
     this.ec2 = createClient(EC2, config.account, { ...PATIENT, explain });
   }
 
-  /** Filters for resources of this environment. */
+  /** Returns EC2 filters that match this environment's resources, combined with the given filters. */
   own(values: Parameters<typeof filters>[0] = {}): { Filters: Filter[] } {
     return filters({ "tag:palisade:environment": this.config.environment, ...values });
   }
 
+  /** Returns the `TagSpecifications` for a new resource: the environment's base tags, and those in `more`. */
   tags(type: ResourceType, more: Readonly<Record<string, string>>): { TagSpecifications: TagSpecification[] } {
     const Tags = Object.entries({ ...baseTags(this.config), ...more }).map(([Key, Value]) => ({ Key, Value }));
     return { TagSpecifications: [{ ResourceType: type, Tags }] };
   }
 
-  /** Control planes first. */
+  /** Lists the environment's nodes whose instances are in one of these states, control plane nodes first. */
   async all(states: readonly string[] = ["pending", "running", "stopping", "stopped"]): Promise<readonly Machine[]> {
     const { Reservations = [] } = await this.ec2.describeInstances(
       this.own({ "tag:palisade:role": ["control-plane", "worker"], "instance-state-name": states }),
@@ -84,7 +90,10 @@ export class Machines {
       .toSorted((one, other) => titleOf(one).localeCompare(titleOf(other)));
   }
 
-  /** Its group then starts another one, and no longer terminates this one. */
+  /**
+   * Detaches an instance from its Auto Scaling group, which then launches a replacement and no longer terminates this
+   * instance.
+   */
   async detach({ id, group }: Machine): Promise<void> {
     const command = new DetachInstancesCommand({
       AutoScalingGroupName: group,
@@ -99,6 +108,10 @@ export class Machines {
       });
   }
 
+  /**
+   * Terminates an instance and waits until it is gone. For a control plane node, it first turns termination protection
+   * off.
+   */
   async terminate(id: string): Promise<void> {
     const find = async (states?: readonly string[]) => (await this.all(states)).find((one) => one.id === id);
     const machine = await find();
@@ -113,8 +126,8 @@ export class Machines {
   }
 
   /**
-   * Restarts an instance with a disk as it was at its launch, and keeps the old one. That works if Talos doesn't
-   * answer, and the instance stays the one that Pulumi knows.
+   * Restarts an instance with a root volume in its launch state, and keeps the old volume. This works even if Talos
+   * doesn't answer, and the instance keeps the ID that is in Pulumi's state.
    */
   async renewDisk(id: string): Promise<void> {
     const tasks = async () =>

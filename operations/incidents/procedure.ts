@@ -1,29 +1,38 @@
-/** The response to an incident, as steps that can be shown before they are taken. */
+/**
+ * Defines a procedure: the response to an incident, as a list of steps that can be shown to the user before they run.
+ */
 import { setTimeout as sleep } from "node:timers/promises";
 import { ExpectedError } from "../expected-error";
 
+/** The planned steps of a command, with the text that is shown before and after they run. */
 export interface Procedure {
-  /** Paragraphs for the person who decides. */
+  /** The paragraphs that describe the situation to the user, who decides whether to run the steps. */
   readonly situation: readonly string[];
   readonly steps: readonly ProcedureStep[];
-  /** Paragraphs, and commands, which begin with a space and aren't wrapped. */
+  /** The paragraphs and commands that are shown after the steps. A command begins with a space, and isn't wrapped. */
   readonly afterwards: readonly string[];
-  /** It writes what `up` writes too, so they must not overlap. */
+  /** Whether the procedure must not run at the same time as `up`, because both write to the same resources. */
   readonly isExclusive?: true;
 }
 
-/** It looks at what is done already, so it may be repeated. */
+/** One step of a procedure. A step checks what is already done, so it can safely be repeated. */
 export interface ProcedureStep {
   readonly text: string;
-  /** `miss` reports a part that failed. The others go on, and the command exits with 1. */
+  /**
+   * Runs the step. The callback reports a part of it that failed: the remaining work continues, and the command exits
+   * with 1.
+   */
   readonly run: (miss: (problem: string) => void) => Promise<unknown>;
-  /** Later steps are worth taking even if this one fails. */
+  /** Whether the later steps still run if this step fails. */
   readonly isIndependent?: true;
-  /** The step runs a program that writes to the terminal, so no seconds are counted there. */
+  /** Whether the step runs a program that writes to the terminal. The elapsed seconds are then not displayed. */
   readonly hasOwnOutput?: true;
 }
 
-/** Asks until there is an answer, less often as time passes. Throws ExpectedError with `what` when the time is over. */
+/**
+ * Polls until the callback returns something other than undefined or false, and returns that value. The pauses grow as
+ * time passes. After `minutes`, it throws an `ExpectedError` that names `what` it waited for.
+ */
 export async function waitFor<T>(
   what: string,
   minutes: number,

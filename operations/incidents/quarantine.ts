@@ -1,4 +1,7 @@
-/** Cuts a node off. Its own security group is made first and deleted last, and its tags say which node that was. */
+/**
+ * Cuts a node off from the network. The node's quarantine security group is created first and deleted last, and the
+ * group's tags record which node it belongs to.
+ */
 import type { IpPermission, NetworkAcl, NetworkAclEntry, SecurityGroup } from "@aws-sdk/client-ec2";
 import { ISOLATED_TAG } from "../../model/control-plane/cluster-target";
 import { defined } from "../../model/defined";
@@ -9,9 +12,13 @@ import { TALOS_PORT } from "../talos/client";
 import { filters, type Machine, type Machines, type NodeNames } from "./machines";
 import { waitFor } from "./procedure";
 
-/** The plan's own entries of network ACLs begin here, and the lowest number wins. */
+/**
+ * The rule number at which the plan's own network ACL entries begin. Quarantine entries use lower numbers, which take
+ * precedence.
+ */
 const PLANNED_RULES = 100;
 
+/** Manages the security groups and network ACL entries that isolate nodes. */
 export class Quarantine {
   readonly #machines: Machines;
 
@@ -19,7 +26,7 @@ export class Quarantine {
     this.#machines = machines;
   }
 
-  /** Also those that are terminated already. */
+  /** Lists the nodes that have a quarantine security group, including those that are already terminated. */
   async nodes(): Promise<readonly NodeNames[]> {
     return (await this.#groups("quarantine")).map((group) => ({
       id: tagOf(group, ISOLATED_TAG) ?? "",
@@ -28,7 +35,7 @@ export class Quarantine {
     }));
   }
 
-  /** Allows no new connection. */
+  /** Moves a node into its own security group without rules, which allows no new connection. */
   async enter({ id, address, identity, vpc }: Machine): Promise<void> {
     const { ec2, config } = this.#machines;
     if ((await this.#groupOf(id)) === undefined) {
@@ -45,7 +52,7 @@ export class Quarantine {
       });
     }
     const { GroupId = "", IpPermissionsEgress = [] } = await waitFor("the security group", 1, () => this.#groupOf(id));
-    // A new group allows all outgoing traffic.
+    // The default egress rule is removed, because a new security group allows all outgoing traffic.
     if (IpPermissionsEgress.length > 0) {
       await ec2.revokeSecurityGroupEgress({
         GroupId,
@@ -56,7 +63,10 @@ export class Quarantine {
     await ec2.modifyInstanceAttribute({ InstanceId: id, Groups: [GroupId] });
   }
 
-  /** Security groups let open connections go on. ACLs don't, but they only see packets that leave a subnet. */
+  /**
+   * Cuts a node's open connections with deny entries in the network ACLs. Security groups let open connections
+   * continue. Network ACLs don't, but they apply only to packets that leave a subnet.
+   */
   async cutConnections({ address }: NodeNames, miss: (problem: string) => void): Promise<void> {
     for (const { NetworkAclId, Entries = [] } of await this.#acls()) {
       if (Entries.some((entry) => isDenial(entry, address))) continue;
@@ -87,7 +97,10 @@ export class Quarantine {
       await ec2.authorizeSecurityGroupEgress({ ...talosRule(admin, own), ...tags });
   }
 
-  /** Only after the instance is terminated. A control plane's interface stays, for the next instance. */
+  /**
+   * Removes a node's quarantine security group and network ACL entries. Call it only after the instance is terminated.
+   * A control plane node's network interface stays for the next instance, and gets its usual security group back.
+   */
   async lift({ id, address, identity }: NodeNames): Promise<void> {
     const { ec2 } = this.#machines;
     const [own, [admin], [usual]] = await Promise.all([
@@ -119,17 +132,19 @@ export class Quarantine {
     return (await this.#groups("quarantine")).find((group) => tagOf(group, ISOLATED_TAG) === instance);
   }
 
-  /** Of every segment but the administrators'. */
+  /** Lists the environment's network ACLs of every subnet tier except the management tier, which administrators use. */
   async #acls(): Promise<readonly NetworkAcl[]> {
     const { NetworkAcls = [] } = await this.#machines.ec2.describeNetworkAcls(this.#machines.own());
     return NetworkAcls.filter((acl) => ![undefined, "management"].includes(tagOf(acl, "palisade:segment")));
   }
 }
 
+/** Checks whether a network ACL entry is the quarantine's deny entry for this address. */
 function isDenial({ CidrBlock, RuleAction, RuleNumber = PLANNED_RULES }: NetworkAclEntry, address: string): boolean {
   return RuleNumber < PLANNED_RULES && RuleAction === "deny" && CidrBlock === `${address}/32`;
 }
 
+/** Checks whether any of the security group rules refers to the given security group. */
 function names(rules: readonly IpPermission[] | undefined, { GroupId }: SecurityGroup): boolean {
   return (rules ?? []).some(({ UserIdGroupPairs = [] }) => UserIdGroupPairs.some((pair) => pair.GroupId === GroupId));
 }

@@ -1,6 +1,7 @@
 /**
- * Gives a full etcd room on its running nodes. Replacing them cannot: a new node needs a write to register. Nor can
- * deleting objects: Kubernetes needs a write to compact their history.
+ * Plans the `raise-quota` command, which raises the quota of a full etcd on its running nodes. Replacing the nodes
+ * would not work, because a new node needs a write to register. Deleting objects would not work either, because
+ * Kubernetes needs a write to compact their history.
  */
 import type { ControlPlaneTarget } from "../../model/control-plane/cluster-target";
 import { FULL_ETCD_RUNBOOK } from "../../model/monitoring/health";
@@ -17,7 +18,10 @@ import { Machines } from "./machines";
 import { type Procedure, waitFor } from "./procedure";
 
 const GIB = 2 ** 30;
-/** Above the largest planned quota, the restore test still handles this. */
+/**
+ * How much is added to the stack file's etcd quota. The restore test can still handle this much above the largest
+ * planned quota.
+ */
 const HEADROOM_GIB = 0.5;
 
 export async function planQuotaRaise(deployed: Deployed): Promise<Procedure> {
@@ -40,7 +44,7 @@ export async function planQuotaRaise(deployed: Deployed): Promise<Procedure> {
   };
 }
 
-/** Throws ExpectedError unless it is safe to reboot a member and to disarm etcd's alarms. */
+/** Throws an `ExpectedError` unless it is safe to reboot a member and to disarm etcd's alarms. */
 export function checkQuotaRaise(seen: Observation, bytes: number): void {
   const problems = seen.nodes.flatMap((node) => {
     const name = `control plane node ${node.target.identity}`;
@@ -55,6 +59,9 @@ export function checkQuotaRaise(seen: Observation, bytes: number): void {
   if (problems.length > 0) throw new ExpectedError(problems.join("\n"));
 }
 
+/**
+ * Reboots one control plane node with the new quota unless it already has it, and waits until all members are healthy.
+ */
 async function raiseOnNode(
   deployed: Deployed,
   { address, identity }: ControlPlaneTarget,
@@ -65,7 +72,7 @@ async function raiseOnNode(
   await pauseHealing(session, "raise-quota");
   const seen = await observe(session);
   checkQuotaRaise(seen, bytes);
-  // Staged, so that the node reports the new quota only when etcd runs with it.
+  // The configuration is staged for the next boot, so that the node reports the new quota only when etcd runs with it.
   await session.withTalos(address, async (talos) =>
     talos.stageConfiguration(setQuota(await talos.configuration(), bytes)),
   );

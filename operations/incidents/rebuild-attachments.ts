@@ -1,6 +1,7 @@
 /**
- * Finds and repairs the differences between restored VolumeAttachments and EC2. Kubernetes never notices them: the
- * external-attacher compares the two only for drivers with the capability LIST_VOLUMES, which the EBS driver lacks.
+ * Finds and repairs the differences between restored VolumeAttachments and EC2. Kubernetes never notices these
+ * differences, because the external-attacher compares the two only for drivers with the capability LIST_VOLUMES, which
+ * the EBS driver lacks.
  *
  * Each repair deletes a VolumeAttachment, so that the EBS driver makes the call to EC2 and the deploy role needs no
  * permission for it. The attach/detach controller checks its VolumeAttachments once a minute, and then attaches the
@@ -12,24 +13,36 @@ import { ask, type KubernetesApi } from "../kubernetes/api";
 import type { TalosClient } from "../talos/client";
 import { ATTACHMENTS, type ClusterVolume, NODE_ID, type Storage, type VolumeAttachment } from "./rebuild-storage";
 
-/** With this finalizer, the external-attacher detaches the volume when the VolumeAttachment is deleted. */
+/** The finalizer that causes the external-attacher to detach the volume when its VolumeAttachment is deleted. */
 const FINALIZER = "external-attacher/ebs-csi-aws-com";
-/** Marks a VolumeAttachment that exists only to be deleted, so that the next run finishes an interrupted one. */
+/**
+ * The annotation of a VolumeAttachment that exists only to be deleted. It lets the next run finish an interrupted
+ * detachment.
+ */
 const DETACH = "palisade/detach";
 
 type Host = Storage["hosts"][number];
 
+/** A difference between where a volume is attached and where Kubernetes expects it. */
 export type Mismatch =
-  /** A VolumeAttachment says that the volume is attached, and EC2 says that it isn't. `host` is absent if it is gone. */
+  /**
+   * A VolumeAttachment reports the volume as attached, but EC2 does not. `host` is undefined if the instance is gone.
+   */
   | { readonly kind: "stale"; readonly attachment: VolumeAttachment; readonly host: Host | undefined }
   /** EC2 has attached the volume to a node where Kubernetes doesn't expect it. */
   | { readonly kind: "forgotten"; readonly attachment: VolumeAttachment | undefined; readonly host: Host }
-  /** A pod needs a volume that an isolated node or an instance outside the cluster holds. Those are never touched. */
+  /**
+   * A pod needs a volume that is attached to an isolated node or an instance outside the cluster. A rebuild never
+   * touches those instances.
+   */
   | { readonly kind: "held"; readonly instance: string }
-  /** Kubernetes and the EBS driver are at work. */
+  /** Kubernetes and the EBS driver are still attaching or detaching the volume. */
   | { readonly kind: "pending"; readonly reason: string };
 
-/** Returns nothing if Kubernetes and EC2 agree, and the volume is attached to the nodes of its pods. */
+/**
+ * Lists the attachment mismatches of one volume. The list is empty if Kubernetes and EC2 agree, and the volume is
+ * attached to the nodes of its pods.
+ */
 export function findMismatches(volume: ClusterVolume, hosts: readonly Host[]): readonly Mismatch[] {
   const findHost = (node: string | undefined): Host | undefined => hosts.find((host) => host.node === node);
   const findInstance = ({ spec, metadata }: VolumeAttachment): string =>
@@ -53,8 +66,8 @@ export function findMismatches(volume: ClusterVolume, hosts: readonly Host[]): r
       mismatches.push({ kind: "pending", reason });
     } else if (status?.attached === true && !volume.instances.includes(instance)) {
       const host = hosts.find(({ id }) => id === instance);
-      // Until Kubernetes has collected the pods of a node that is gone, it would attach the volume there again, and
-      // then wait six minutes for that node to unmount it.
+      // If the node is gone, the repair waits until Kubernetes has garbage-collected its pods. Kubernetes would
+      // otherwise attach the volume there again, and then wait six minutes for that node to unmount it.
       if (host !== undefined || !volume.pods.some((pod) => pod.spec.nodeName === spec.nodeName))
         mismatches.push({ kind: "stale", attachment, host });
     }
@@ -72,25 +85,29 @@ function quote(error: { readonly message?: string } | undefined): string {
   return error?.message === undefined ? "" : ` (${error.message})`;
 }
 
+/** The mount points and the running pods of a node, as Talos reports them. */
 export interface NodeUse {
   readonly mounts: readonly string[];
   readonly pods: Awaited<ReturnType<TalosClient["pods"]>>;
 }
 
 /**
- * Says why the node may still write to the volume. The Node's `volumesInUse` can't tell: a restarted kubelet omits
- * what `volumesAttached` doesn't list (`updateReconstructedFromNodeStatus` in its volume manager).
+ * Returns why a node may still write to the volume, or undefined if it does not use the volume. The Node's
+ * `volumesInUse` is not reliable for this, because a restarted kubelet omits what `volumesAttached` doesn't list
+ * (`updateReconstructedFromNodeStatus` in its volume manager).
  */
 export function findUse(volume: ClusterVolume, { mounts, pods }: NodeUse, storage: Storage): string | undefined {
   const isMount = (path: string): boolean => {
     if (path.endsWith(`/${EBS_DRIVER}/${hash(volume.id)}/globalmount`)) return true;
     if (path.endsWith(`/kubernetes.io~csi/${volume.persistentVolume}/mount`)) return true;
-    // The path of a raw block volume has only its PersistentVolume's name, so an unknown name may be this volume's.
+    // The path of a raw block volume contains only its PersistentVolume's name, so an unknown name may belong to this
+    // volume.
     const name = /\/kubernetes\.io\/csi\/volumeDevices\/publish\/([^/]+)\//.exec(path)?.[1];
     return name !== undefined && (storage.handles.get(name) ?? volume.id) === volume.id;
   };
   if (mounts.some(isMount)) return "it is still mounted";
-  // The kubelet unmounts the volumes of an unknown pod without waiting for its containers, which keep their own mounts.
+  // A pod that Kubernetes doesn't know may still use the volume. The kubelet unmounts such a pod's volumes without
+  // waiting for its containers, which keep their own mounts.
   const known = new Set(
     storage.pods.map(({ metadata }) => metadata.annotations?.["kubernetes.io/config.mirror"] ?? metadata.uid),
   );
@@ -98,7 +115,7 @@ export function findUse(volume: ClusterVolume, { mounts, pods }: NodeUse, storag
   return unknown && `the pod ${unknown.name} still runs there, unknown to Kubernetes`;
 }
 
-/** Deletes this VolumeAttachment, and not a later one of the same name. */
+/** Deletes a VolumeAttachment. A precondition on its UID protects a later VolumeAttachment with the same name. */
 export async function deleteAttachment(api: KubernetesApi, { metadata }: VolumeAttachment): Promise<void> {
   const content = { preconditions: { uid: metadata.uid } };
   const { status } = await ask(api, "DELETE", `${ATTACHMENTS}/${metadata.name}`, { type: "application/json", content });
@@ -107,8 +124,9 @@ export async function deleteAttachment(api: KubernetesApi, { metadata }: VolumeA
 }
 
 /**
- * Has the EBS driver detach a volume that has no VolumeAttachment, and perhaps no PersistentVolume. The name is the one
- * that Kubernetes would choose (`getAttachmentName`), so nothing happens if a pod has just asked for the volume there.
+ * Causes the EBS driver to detach a volume that has no VolumeAttachment, and perhaps no PersistentVolume, by creating a
+ * VolumeAttachment and deleting it. It gets the name that Kubernetes would choose (`getAttachmentName`), so nothing
+ * happens if a pod has just requested the volume on that node.
  */
 export async function detachVolume(api: KubernetesApi, id: string, node: string, instance: string): Promise<void> {
   const content = {

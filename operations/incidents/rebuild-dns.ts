@@ -1,17 +1,17 @@
 /**
- * Keeps DNS up while a running control plane is rebuilt. Without the API, nothing takes a dead CoreDNS pod out of its
- * Service, and in a new cluster both pods can be on control plane nodes.
+ * Keeps cluster DNS available while a running control plane is rebuilt. While the Kubernetes API is down, nothing
+ * removes a dead CoreDNS pod from its Service, and in a new cluster both CoreDNS pods can be on control plane nodes.
  */
 import { addressOfNode, allNodes, type KubernetesApi } from "../kubernetes/api";
 import { beginCancelableDrain, cancelDrain, drain } from "../kubernetes/drain";
 import type { Pod } from "../kubernetes/pods";
 
-/** The disruption budget lets one pod move at a time. */
+/** The time limit for moving all CoreDNS pods. Their disruption budget lets only one pod move at a time. */
 const MOVE_SECONDS = 60;
 
 /**
- * Evicts CoreDNS from the nodes at these addresses, and rejects if a pod stays there. It uncordons them again, because
- * the rebuild may still stop.
+ * Evicts CoreDNS from the nodes at these addresses, unless the cluster has no other nodes, and rejects if a pod stays
+ * there. It uncordons the nodes afterwards, because the rebuild may still stop.
  */
 export async function moveDnsToWorkers(api: KubernetesApi, addresses: readonly string[]): Promise<void> {
   if ((await allNodes(api)).every((node) => addresses.includes(addressOfNode(node) ?? ""))) return;

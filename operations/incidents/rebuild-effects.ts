@@ -1,4 +1,4 @@
-/** Carries out the decisions of a rebuild with AWS, Talos and Kubernetes. */
+/** Implements the operations of a rebuild with calls to AWS, Talos and Kubernetes. */
 import { status as grpcStatus } from "@grpc/grpc-js";
 import { releasesOf } from "../../model/add-ons/plan";
 import { functionName } from "../../model/arns";
@@ -30,26 +30,38 @@ import { repairVolumes } from "./rebuild-volumes";
 import { restartWatchers } from "./rebuild-watchers";
 
 const UPLOAD_ATTEMPTS = 3;
-/** Each call is cheap on the open connection, and the API is down until one succeeds. */
+/**
+ * The longest pause between checks for the static pods. It is short because each call is cheap on the open connection,
+ * and the Kubernetes API is down until a check succeeds.
+ */
 const STATIC_POD_POLL_MILLISECONDS = 100;
 const PROGRESS_MILLISECONDS = 30_000;
-/** A session's certificates are valid for 15 minutes, most of which must remain for the step that gets it. */
+/**
+ * How long a session is reused. Its certificates are valid for 15 minutes, most of which must remain for the step that
+ * gets the session.
+ */
 const SESSION_MILLISECONDS = 30_000;
 
-/** Shares sessions between the steps, and doesn't depend on the marker's bucket. */
+/**
+ * Adapts a deployed environment for a rebuild, so that the steps share sessions and don't depend on the bucket with the
+ * marker that shows that the cluster exists.
+ */
 export function adaptToRebuild(given: Deployed): Deployed {
   const dependencies = { ...given.dependencies, cloud: new CloudAssumingMarker(given.target) };
   return { ...given, dependencies, session: reuseSession(() => Session.open(given.target, dependencies)) };
 }
 
-/** `deployed` comes from `adaptToRebuild`. `from` is the environment of the backup, if that is another one. */
+/**
+ * Returns the operations that `planRebuild` uses on a real cluster. `deployed` must come from `adaptToRebuild`. `from`
+ * is the backup's environment, if that is not this one.
+ */
 export function createRebuildEffects(
   deployed: Deployed,
   storage: Backups & Pick<RebuildEffects, "keep">,
   from?: string,
 ): RebuildEffects {
   const machines = new Machines(deployed.config);
-  // Now, so that an invalid key stops the rebuild before its first step.
+  // The Helm releases are read now, so that an invalid add-on key stops the rebuild before its first step.
   const addOns = releasesOf(deployed.plan.addOns).map(({ namespace }) => namespace);
   const log = (what: string): void => deployed.dependencies.log({ step: "look", what });
   return {
@@ -88,6 +100,7 @@ export function createRebuildEffects(
   };
 }
 
+/** Wraps `open` so that it returns the previous session while that session is recent. */
 function reuseSession(open: () => Promise<Session>): () => Promise<Session> {
   let last: { readonly session: Session; readonly opened: number } | undefined;
   return async () => {
@@ -106,18 +119,25 @@ async function moveDns({ session, target }: Deployed): Promise<void> {
   );
 }
 
-/** Nodes in maintenance mode drop this machine's packets, and each observation of all nodes would wait for them. */
+/**
+ * Returns a session for only one node. Nodes in maintenance mode drop this machine's packets, so each observation of
+ * all nodes would wait for them.
+ */
 async function openOneNode(deployed: Deployed, address: string): Promise<Session> {
   return (await deployed.session()).narrowTo(address);
 }
 
-/** Rejects if the function can't do its part. Every observation calls it, so that shows before any disk is replaced. */
+/**
+ * Runs a rebuild step in the reconcile Lambda function, and rejects if the function can't do its part. Every
+ * observation calls the function, so such a failure shows before any disk is replaced.
+ */
 async function callFunction(
   { invoke, plan, target, dependencies }: Deployed,
   step: RebuildStep,
 ): Promise<ClusterStatus> {
   const answer = (await invoke(plan.reconcile.name, { request: "rebuild", step })) as ClusterStatus;
-  // The function of an earlier release doesn't know the request, and the nodes of that release admit this machine.
+  // The Lambda function of an earlier release doesn't know this request. The step then runs here, because the nodes of
+  // that release accept connections from this machine.
   const status = answer.problem?.step === "request" ? await takeRebuildStep(step, target, dependencies) : answer;
   if (status.problem === undefined) return status;
   const { message, next } = status.problem;
@@ -127,7 +147,11 @@ async function callFunction(
   return status;
 }
 
-/** From this machine, a node in maintenance mode and a broken tunnel both look like a dead node. */
+/**
+ * Combines this machine's observation of the nodes with the reconcile Lambda function's, and throws if only the
+ * function reaches a configured node. From this machine, a node in maintenance mode and a broken tunnel both look like
+ * a dead node.
+ */
 export function mergeViews(seen: Observation, { controlPlanes }: ClusterStatus): Observation {
   const unreached: string[] = [];
   const nodes = seen.nodes.map((node) => {
@@ -142,7 +166,11 @@ export function mergeViews(seen: Observation, { controlPlanes }: ClusterStatus):
   );
 }
 
-/** Without the marker the Lambda function would start an empty etcd on empty nodes, unless the bucket fails for it too. */
+/**
+ * Writes the marker that shows that the cluster exists. Without it, the reconcile Lambda function would start an empty
+ * etcd on the wiped nodes. A failed write is ignored if the function would not start etcd anyway, as when the bucket
+ * fails for it too.
+ */
 export async function ensureMarker({ session, invoke, plan }: Deployed): Promise<void> {
   await (await session()).records.recordFirstMember([]).catch(async (error: unknown) => {
     const { cluster } = (await invoke(plan.reconcile.name, { request: "look" })) as ClusterStatus;
@@ -150,7 +178,11 @@ export async function ensureMarker({ session, invoke, plan }: Deployed): Promise
   });
 }
 
-/** From this machine, because AWS must not get the identity that decrypts backups. Talos can't resume an upload. */
+/**
+ * Configures an empty control plane node, uploads the snapshot to it, and returns its address. The upload runs on this
+ * machine, because AWS must not get the identity that decrypts backups. A failed upload starts over, because Talos
+ * can't resume it.
+ */
 async function upload(deployed: Deployed, snapshot: Snapshot, log: RebuildEffects["log"]): Promise<string> {
   const { identity } = await waitFor("an empty control plane node; read their consoles", 10, async () =>
     (await callFunction(deployed, "configure")).controlPlanes.find(({ state }) => state === "configured"),
@@ -165,7 +197,7 @@ async function upload(deployed: Deployed, snapshot: Snapshot, log: RebuildEffect
       async () => (await observe(session)).nodes.find(({ isReadyForEtcd }) => isReadyForEtcd),
     );
     try {
-      // Talos accepts gzip, but doesn't document it.
+      // The last attempt is uncompressed, because Talos accepts gzip but doesn't document it.
       const options = { gzip: attempt < UPLOAD_ATTEMPTS };
       await session.withTalos(target.address, (talos) => talos.uploadSnapshot(reportProgress(snapshot, log), options));
       session.log({ step: "upload", node: target.identity, what: "done" });
@@ -188,34 +220,41 @@ async function* reportProgress(snapshot: Snapshot, log: RebuildEffects["log"]): 
   }
 }
 
+/** Starts etcd on a node from the uploaded snapshot, and waits until it reports its members. */
 export async function bootstrapFromSnapshot(session: Session, address: string): Promise<void> {
   const start = (): Promise<void> =>
     session
       .withTalos(address, (talos) => talos.bootstrap({ recoverEtcd: true }))
       .catch((error: unknown) => {
-        // Talos stops etcd first, which can outlast the call while the image is being pulled.
+        // A timeout is tolerated, because Talos stops etcd first, which can outlast the call while the image is being
+        // pulled.
         if (codeOf(error) !== grpcStatus.DEADLINE_EXCEEDED) throw error;
         session.log({ step: "bootstrap", what: "failed", reason: reasonOf(error) });
       });
   await start();
   await waitFor(`etcd; ${adviseOnEtcd(address)}`, 10, async () => {
     if ((await observe(session)).members !== undefined) return true;
-    // In any other state, a second call could interrupt the restore.
+    // The bootstrap is repeated only if etcd is stopped. In any other state, a second call could interrupt the restore.
     if (isEtcdStopped(await session.withTalos(address, (talos) => talos.services()).catch(() => []))) await start();
     return false;
   });
 }
 
-/** A kubelet asks Talos for static pods at its start, and then only every 20 seconds (`httpCheckFrequency`). */
+/**
+ * Speeds up the start of the API server by restarting the kubelet once the static pods exist. A kubelet asks Talos for
+ * static pods at its start, and then only every 20 seconds (`httpCheckFrequency`).
+ */
 async function startApiServer(session: Session, address: string): Promise<void> {
   await session.withTalos(address, async (talos) => {
     const hasPods = async () => (await talos.listResources("k8s", "StaticPods.kubernetes.talos.dev")).length > 0;
     await waitFor("the static pods", 0.5, hasPods, STATIC_POD_POLL_MILLISECONDS);
-    // One that is still pulling its image asks when it starts.
+    // Only a running kubelet is restarted. A kubelet that is still pulling its image asks for the static pods when it
+    // starts.
     if ((await talos.services()).some(({ id, state }) => id === "kubelet" && state === "Running"))
       await talos.restartService("kubelet");
   });
-  // Clients come first: each joining member copies the whole database from this one, and its old Node must be deleted.
+  // The API comes up before the other members join, so that clients are served first. Each joining member copies the
+  // entire database from this node, and its old Node must be deleted.
   await waitFor("the Kubernetes API", 0.5, () => session.readyKubernetes());
 }
 
@@ -228,7 +267,11 @@ async function joinOthers(deployed: Deployed): Promise<void> {
   });
 }
 
-/** A kubelet registers only at its start, and the backup doesn't know nodes that came later. Pods keep running. */
+/**
+ * Deletes the Nodes whose instances are gone, restarts kubelets and the workloads that watch the API, and returns lines
+ * for the user. A kubelet registers only at its start, and the backup lacks the nodes that were created later. Pods
+ * keep running while their kubelet restarts.
+ */
 async function restartClients(
   deployed: Deployed,
   addOns: readonly string[],
@@ -245,7 +288,8 @@ async function restartClients(
     else await remove(api, nodePath(node.metadata.name));
   }
   for (const machine of machines.filter(({ isIsolated }) => !isIsolated)) {
-    // A control plane's kubelet is new, and a restart would interrupt its API server.
+    // Registered control plane nodes are skipped, because their kubelet is new, and a restart would interrupt their API
+    // server.
     if (machine.identity !== undefined && registered.has(machine.address)) continue;
     await session
       .withTalos(machine.address, (talos) => talos.restartService("kubelet"))
@@ -263,7 +307,10 @@ async function restartClients(
   ];
 }
 
-/** Reads prove too little: a snapshot of a full etcd carries the NOSPACE alarm, which rejects only writes. */
+/**
+ * Checks that Kubernetes accepts a write, by creating and deleting a ConfigMap. Reads are not enough, because a
+ * snapshot of a full etcd includes the NOSPACE alarm, which rejects only writes.
+ */
 async function proveWrite(deployed: Deployed): Promise<void> {
   const session = await deployed.session();
   const path = "/api/v1/namespaces/kube-system/configmaps";
@@ -274,7 +321,7 @@ async function proveWrite(deployed: Deployed): Promise<void> {
     if (api === undefined) return false;
     const { status } = await ask(api, "POST", path, { type: "application/json", content });
     reason = `status ${status}`;
-    // Also after a conflict with what an interrupted run has left.
+    // The ConfigMap is also deleted after a conflict, because an interrupted run may have left it behind.
     await remove(api, `${path}/${content.metadata.name}`);
     return status === 201;
   };

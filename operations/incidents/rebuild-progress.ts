@@ -1,16 +1,27 @@
-/** How far a rebuild came. It is a tag of the control plane instances, so it needs neither S3 nor the same workstation. */
+/**
+ * Records how far a rebuild has come. The record is a tag on the control plane instances, so resuming needs neither S3
+ * nor the same workstation.
+ */
 import type { Instance } from "@aws-sdk/client-ec2";
 import { tagOf } from "../aws-call";
 import type { Machines } from "./machines";
 
 const TAG = "palisade:rebuild";
-/** An abandoned rebuild must not choose the backup for a later incident. */
+/**
+ * How long a progress record stays valid. It expires so that an abandoned rebuild does not choose the backup for a
+ * later incident.
+ */
 const VALID_MILLISECONDS = 24 * 3_600_000;
-/** Longer than a rebuild waits for new disks. */
+/**
+ * How long a record of the stage `wiping` means that a wipe is in progress. This is longer than a rebuild waits for new
+ * disks.
+ */
 const WIPE_MILLISECONDS = 20 * 60_000;
 
 /**
- * - `chosen`: the backup is selected, so a later run doesn't take the one that saves the unwanted data
+ * The stages of a rebuild, in order:
+ *
+ * - `chosen`: the backup is selected, so that a later run doesn't restore the newer backup of the unwanted data
  * - `wiping`: the old data is saved or discarded, and may be gone from some nodes
  * - `wiped`: no node has data
  * - `started`: etcd may have been started from the backup, and may have accepted writes
@@ -20,10 +31,13 @@ const STAGES = ["chosen", "wiping", "wiped", "started"] as const;
 export interface Progress {
   readonly at: Date;
   readonly stage: (typeof STAGES)[number];
-  /** ID of the backup that is being restored. */
+  /** The ID of the backup that is being restored. */
   readonly backup: string;
 }
 
+/**
+ * Returns the newest progress record of the control plane instances, or undefined if there is none or it has expired.
+ */
 export async function readProgress(machines: Machines): Promise<Progress | undefined> {
   const values = (await listControlPlanes(machines)).map((instance) => tagOf(instance, TAG) ?? "");
   const [time = "", word, backup] = values.toSorted().at(-1)?.split(" ") ?? [];
@@ -32,11 +46,13 @@ export async function readProgress(machines: Machines): Promise<Progress | undef
   return isRecent && stage !== undefined && backup !== undefined ? { at, stage, backup } : undefined;
 }
 
+/** Checks whether an instance has a rebuild progress record that has not expired. */
 export function isRebuilding(instance: Instance): boolean {
   const [time = ""] = tagOf(instance, TAG)?.split(" ") ?? [];
   return Date.now() - Date.parse(time) < VALID_MILLISECONDS;
 }
 
+/** Checks whether a rebuild has recently begun to replace the disks, according to the instance's progress record. */
 export function isWiping(instance: Instance): boolean {
   const [time = "", stage] = tagOf(instance, TAG)?.split(" ") ?? [];
   return stage === "wiping" && Date.now() - Date.parse(time) < WIPE_MILLISECONDS;

@@ -1,4 +1,7 @@
-/** Turns backups, files and the data of nodes into snapshots that a rebuild can restore. Each is read in full first. */
+/**
+ * Turns backups, files and the data of nodes into etcd snapshots that a rebuild can restore. Each snapshot is read
+ * completely before it is used.
+ */
 
 import { status } from "@grpc/grpc-js";
 import type { StackConfig } from "../../config/schema/schema";
@@ -14,7 +17,10 @@ import type { Session } from "../reconcile/session";
 import { codeOf } from "../talos/client";
 import { isServing, type Snapshot } from "./rebuild-source";
 
-/** Begins the ID of a snapshot that is in no bucket. The rest is from its digest, so it is the same on every machine. */
+/**
+ * The ID prefix of a snapshot that is in no bucket. The rest of the ID comes from the snapshot's digest, so the ID is
+ * the same on every machine.
+ */
 export const FILE_PREFIX = "file-";
 
 const DATABASE = "/var/lib/etcd/member/snap/db";
@@ -22,6 +28,9 @@ const ROOT_CA = "/registry/configmaps/kube-system/kube-root-ca.crt";
 const TOKENS = "/registry/secrets/kube-system/bootstrap-token-";
 const API_SERVER = "/registry/pods/kube-system/kube-apiserver-";
 
+/**
+ * Returns the snapshot of a backup in the form that a rebuild restores. Nothing is downloaded until `read` is called.
+ */
 export function describeBackup({ store, backup, manifest, decrypter }: Source): Snapshot {
   return {
     id: backup.id,
@@ -33,18 +42,25 @@ export function describeBackup({ store, backup, manifest, decrypter }: Source): 
   };
 }
 
-/** Checks the manifest and the identity, without the download of the snapshot, which can take minutes. */
+/**
+ * Checks that a backup fits this cluster and that the age identity can decrypt it. It does not download the entire
+ * snapshot, which can take minutes.
+ */
 export async function checkBackup(config: StackConfig, cluster: string, source: Source): Promise<void> {
   rejectUnusable(config, source.backup.id, source.manifest.cluster === cluster, source.manifest.kubernetes);
   await source.store.tryIdentity(source.backup, source.decrypter);
 }
 
+/** Checks that a backup fits this cluster, and downloads its snapshot to verify the checksum. */
 export async function verifyBackup(config: StackConfig, cluster: string, source: Source): Promise<void> {
   rejectUnusable(config, source.backup.id, source.manifest.cluster === cluster, source.manifest.kubernetes);
   await ReadableStream.from(describeBackup(source).read()).pipeTo(new WritableStream());
 }
 
-/** A file has no manifest, so its objects have to show the cluster (by `authority`, the Kubernetes CA) and the version. */
+/**
+ * Opens an etcd snapshot file, and checks that it fits this cluster. A file has no manifest, so the cluster and the
+ * Kubernetes version are derived from its objects. `kubernetesCa` is the cluster's CA certificate.
+ */
 export async function openFile(
   config: StackConfig,
   authority: string,
@@ -61,7 +77,8 @@ export async function openFile(
     (value) => /kube-apiserver:v(\d+\.\d+\.\d+)/.exec(String(value))?.[1] ?? [],
   );
   const [newest = config.kubernetes.version] = versions.toSorted((a, b) => minorOf(b) - minorOf(a));
-  // A file from before a rotation or renewal has another certificate.
+  // The encryption keys of Secrets also identify the cluster, because a file from before a rotation or renewal has
+  // another CA certificate.
   const isOwn =
     compact(values.get(ROOT_CA)).includes(compact(authority)) ||
     [...values.values()].some((value) => isEncryptedWith(value, secretboxKeys));
@@ -69,7 +86,10 @@ export async function openFile(
   return await describeDatabase(database, `file ${name}`);
 }
 
-/** A member that restarts without a quorum serves no snapshot, but Talos can read its database file. */
+/**
+ * Copies a node's etcd data to this process. A member that restarts without a quorum serves no snapshot, so in that
+ * case its database file is read through Talos.
+ */
 export async function copyData(session: Session, node: NodeObservation): Promise<Snapshot> {
   const title = `data of control plane node ${node.target.identity}`;
   session.log({ step: "look", what: `copying the ${title}` });
@@ -80,7 +100,10 @@ export async function copyData(session: Session, node: NodeObservation): Promise
   return await describeDatabase(database, title);
 }
 
-/** Changes with every transaction of the node's database. Undefined if the node has none. */
+/**
+ * Returns the header of a node's etcd database file, which changes with every transaction. Returns undefined if the
+ * node has no database.
+ */
 export function readStamp(session: Session, { target, isReadyForEtcd }: NodeObservation): Promise<string | undefined> {
   return session.withTalos(target.address, async (talos) => {
     let head = Buffer.alloc(0);
@@ -90,7 +113,8 @@ export function readStamp(session: Session, { target, isReadyForEtcd }: NodeObse
         if (head.length >= META_BYTES) break;
       }
     } catch (error) {
-      // Earlier in the boot, the file is missing because its volume isn't mounted yet.
+      // A missing file means no data only once the node is ready for etcd. Earlier in the boot, the file's volume isn't
+      // mounted yet.
       if (isReadyForEtcd && codeOf(error) === status.NOT_FOUND) return undefined;
       throw error;
     }
@@ -108,6 +132,10 @@ async function describeDatabase(database: EtcdDatabase, title: string): Promise<
   };
 }
 
+/**
+ * Throws unless the snapshot is from this cluster, and from the configured minor version of Kubernetes or the one
+ * before.
+ */
 function rejectUnusable(config: StackConfig, name: string, isOwn: boolean, kubernetes: string): void {
   if (!isOwn) {
     throw new ExpectedError(

@@ -1,4 +1,7 @@
-/** Decides which data a rebuild restores: a backup, or that of an etcd member that outlived the quorum. */
+/**
+ * Decides which data a rebuild restores: a backup, or the data of an etcd member that has survived the loss of the
+ * quorum.
+ */
 import type { Bytes } from "../../pki/age-stream";
 import { NoBackupError } from "../backup/source";
 import { ExpectedError } from "../expected-error";
@@ -6,10 +9,11 @@ import type { NodeObservation, Observation } from "../reconcile/observation";
 import { messageOf } from "../step-error";
 import type { Progress } from "./rebuild-progress";
 
+/** The value of `--backup` that selects the data of a surviving etcd member. */
 export const SURVIVOR = "survivor";
 
 export interface RebuildOptions {
-  /** An ID, or SURVIVOR. */
+  /** The ID of the backup to restore, or "survivor" for the data of a surviving etcd member. */
   readonly backup?: string;
   readonly region?: string;
   readonly from?: string;
@@ -19,61 +23,70 @@ export interface RebuildOptions {
   readonly discardUnsaved?: true;
 }
 
-/** Verified etcd data. */
+/** A verified etcd snapshot that a rebuild can restore. */
 export interface Snapshot {
   readonly id: string;
-  /** For messages, such as "file etcd.db". */
+  /** The snapshot's name in messages, such as "file etcd.db". */
   readonly title: string;
-  /** Only known for backups. */
+  /** The time at which the snapshot was taken. It is known only for backups. */
   readonly taken?: Date;
   readonly bytes: number;
   readonly raftIndex: number;
   read(): Bytes;
 }
 
-/** A member that has data without a quorum. */
+/** An etcd member that still has its data after the quorum was lost. */
 export interface Survivor {
   readonly node: NodeObservation;
   readonly raftIndex: number;
-  /** Its database file, if it serves no snapshot. */
+  /** A copy of the member's database file, which is set if the member serves no snapshot. */
   readonly copy?: Snapshot;
 }
 
 /**
- * Returns the newest undamaged backup, or throws a NoBackupError. With `id`, only that backup or file counts, and any
- * backups that were taken after `since`.
+ * A function that returns the newest undamaged backup, or throws a `NoBackupError`. With `id`, it considers only that
+ * backup or file, and any backups that were taken after `since`.
  */
 export type LoadBackup = (id?: string, since?: Date) => Promise<Snapshot>;
 
+/** The functions with which a rebuild reads backups. */
 export interface Backups {
   readonly load: LoadBackup;
-  /** What the newest authentic manifest says. Its snapshot isn't verified. Throws a NoBackupError if there is none. */
+  /**
+   * Returns the metadata of the newest authentic manifest, without verifying its snapshot. Throws a `NoBackupError` if
+   * there is none.
+   */
   describeNewest(): Promise<Pick<Snapshot, "id" | "taken" | "raftIndex">>;
 }
 
-/** A learner serves no snapshot. */
+/** Checks whether a node's etcd member can serve a snapshot. It must be running, and not be a learner. */
 export function isServing({ etcd }: NodeObservation): boolean {
   return etcd?.isLearner === false;
 }
 
+/** Returns the applied Raft index of a node's etcd member, or -1 if it is unknown. */
 export function getRaftIndex(node: NodeObservation | undefined): number {
   return Number(node?.etcd?.raftAppliedIndex ?? -1);
 }
 
-/** Without a quorum, the serving member that has come furthest. */
+/**
+ * Returns the node with the highest Raft index among those that can serve a snapshot, or undefined if etcd has a
+ * quorum.
+ */
 export function findSurvivor({ nodes, members }: Observation): NodeObservation | undefined {
   if (members !== undefined) return undefined;
   return nodes.filter(isServing).toSorted((a, b) => getRaftIndex(b) - getRaftIndex(a))[0];
 }
 
-/** Returns undefined for the survivor's data. */
+/** Returns the backup that a rebuild restores, or undefined if it restores the surviving member's data. */
 export async function chooseSource(
   { load, describeNewest }: Backups,
   survivor: Survivor | undefined,
   { backup, from, region, secondAccount, before }: RebuildOptions,
   progress: Progress | undefined,
 ): Promise<Snapshot | undefined> {
-  // What an interrupted wipe has left is unwanted, or behind the member that was saved.
+  // After an interrupted wipe, the recorded backup is restored. Data that is left on the nodes is unwanted, or older
+  // than that of the member that was saved.
   if (progress?.stage === "wiping" || progress?.stage === "wiped") return await load(progress.backup);
   if (backup !== undefined && backup !== SURVIVOR) return await load(backup);
   const restored = progress?.stage === "started" ? progress.at : undefined;
@@ -95,10 +108,11 @@ export async function chooseSource(
     );
   };
   const described = await describeNewest().catch(explain);
-  // Only a backup that may be restored is worth its download.
+  // The newest backup is downloaded only if it is ahead of the survivor, because it would not be restored otherwise.
   const newest = described && described.raftIndex > survivor.raftIndex ? await load().catch(explain) : undefined;
   if (newest === undefined || survivor.raftIndex >= newest.raftIndex) return undefined;
-  // A restore resets the Raft index, so a lower index doesn't prove older data.
+  // The survivor wins over a backup from before the last restore. A restore resets the Raft index, so a lower index
+  // doesn't prove older data.
   if (restored !== undefined && newest.taken !== undefined && newest.taken < restored) return undefined;
   throw new ExpectedError(
     `${name}: has Raft index ${survivor.raftIndex}, and the newest backup has ${newest.raftIndex}. The node's data is newer if the cluster was restored after that backup, and older otherwise; choose with --backup ${SURVIVOR} or --backup ${newest.id}`,

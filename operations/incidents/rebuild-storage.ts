@@ -11,7 +11,10 @@ import { readOrigin } from "../volumes/sources";
 import type { Machine, Machines } from "./machines";
 
 export const ATTACHMENTS = "/apis/storage.k8s.io/v1/volumeattachments";
-/** The external-attacher writes the instance's ID there before it attaches a volume. */
+/**
+ * The annotation of a VolumeAttachment in which the external-attacher records the instance's ID before it attaches the
+ * volume.
+ */
 export const NODE_ID = "csi.alpha.kubernetes.io/node-id";
 
 export interface VolumeAttachment {
@@ -32,41 +35,48 @@ export interface VolumeAttachment {
   };
 }
 
-/** A volume that has a PersistentVolume, or that the cluster's EBS driver has created. */
+/** An EBS volume that has a PersistentVolume, or that the cluster's EBS driver has created. */
 export interface ClusterVolume {
   readonly id: string;
   /**
-   * - `known`: it has a PersistentVolume
-   * - `orphaned`: it has none
+   * How the EBS volume relates to the cluster:
+   *
+   * - `known`: the volume has a PersistentVolume
+   * - `orphaned`: the volume has no PersistentVolume
    * - `missing`: only the PersistentVolume exists
-   * - `foreign`: it belongs to another cluster, so IAM denies it to this cluster's EBS driver
+   * - `foreign`: the volume belongs to another cluster, so IAM denies it to this cluster's EBS driver
    */
   readonly kind: "known" | "orphaned" | "missing" | "foreign";
-  /** "<namespace>/<name>" of the PVC that it has, or had. */
+  /** The PVC that the volume has or had, as "<namespace>/<name>". */
   readonly pvc: string | undefined;
   readonly isBound: boolean;
   readonly persistentVolume: string | undefined;
-  /** The IDs of the instances to which EC2 has attached it. */
+  /** The IDs of the instances to which EC2 has attached the volume. */
   readonly instances: readonly string[];
   readonly attachments: readonly VolumeAttachment[];
-  /** The scheduled pods that use it. */
+  /** The scheduled pods that use the volume. */
   readonly pods: readonly Pod[];
 }
 
+/** The volumes, instances and pods of a cluster at one moment. */
 export interface Storage {
   readonly volumes: readonly ClusterVolume[];
-  /** The instances, each with the name of its Node if it has registered. */
+  /** The cluster's EC2 instances, each with the name of its Node if it has registered. */
   readonly hosts: readonly (Machine & { readonly node: string | undefined })[];
   readonly pods: readonly Pod[];
-  /** The volume handles of all CSI drivers, by the name of their PersistentVolume. */
+  /** The volume handles of all CSI drivers, keyed by the name of their PersistentVolume. */
   readonly handles: ReadonlyMap<string, string | undefined>;
 }
 
-/** A Node has no provider ID until the cloud controller has initialized it. */
+/**
+ * Checks whether a Kubernetes Node belongs to an EC2 instance. It compares addresses if the Node has no provider ID,
+ * which is the case until the cloud controller has initialized it.
+ */
 export function isNodeOf(node: KubernetesNode, { id, address }: Machine): boolean {
   return node.spec?.providerID?.endsWith(`/${id}`) ?? addressOfNode(node) === address;
 }
 
+/** Reads the cluster's volumes, attachments, nodes and pods from Kubernetes and EC2, and matches them up. */
 export async function readStorage(api: KubernetesApi, machines: Machines): Promise<Storage> {
   const persistentVolumes = await list<PersistentVolume>(api, VOLUMES);
   const attachments = await list<VolumeAttachment>(api, ATTACHMENTS);
@@ -126,11 +136,15 @@ export async function readStorage(api: KubernetesApi, machines: Machines): Promi
   return { volumes: [...known, ...orphans], hosts, pods, handles };
 }
 
+/** Checks whether the tags of an EBS volume mark it as owned by some Kubernetes cluster. */
 function hasOwner({ Tags = [] }: Volume): boolean {
   return Tags.some(({ Key, Value }) => Key?.startsWith("kubernetes.io/cluster/") && Value === "owned");
 }
 
-/** The PVCs that a pod needs on its node. That of an ephemeral volume is named after the pod and the volume. */
+/**
+ * Returns the PVCs that a scheduled pod needs, as "<namespace>/<name>". The PVC of an ephemeral volume is named after
+ * the pod and the volume.
+ */
 function listClaims({ metadata, spec: { nodeName, volumes = [] } }: Pod): readonly string[] {
   if (nodeName === undefined) return [];
   return volumes

@@ -1,4 +1,7 @@
-/** A restore rolls Kubernetes' record of volumes back, but not EBS. This makes the two agree, and reports the rest. */
+/**
+ * Repairs volume attachments after a rebuild, and reports what it can't repair. An etcd restore rolls back Kubernetes'
+ * record of the volumes, but not EBS.
+ */
 import { spellCommand, spellDocs } from "../../policy/spelling";
 import type { Deployed } from "../deployed";
 import { messageOf } from "../step-error";
@@ -15,27 +18,33 @@ import {
 } from "./rebuild-attachments";
 import { type ClusterVolume, readStorage, type Storage } from "./rebuild-storage";
 
-/** A node's new add-on pods must start before it can unmount, and Kubernetes retries with pauses of minutes. */
+/**
+ * The time limit for repairing attachments. A node's new add-on pods must start before it can unmount a volume, and
+ * Kubernetes retries with pauses of minutes.
+ */
 const REPAIR_MILLISECONDS = 10 * 60_000;
 const ROUND_MILLISECONDS = 5_000;
 const RUNBOOK = spellDocs("docs/runbooks/lost-quorum.md#volumes");
 
-/** Why a volume isn't where it belongs, as the rest of a sentence about it, and the command that helps. */
+/** The reason why a volume isn't attached where it belongs, and the command that helps the user with it. */
 interface Obstacle {
+  /** The rest of a sentence whose subject is the volume, such as "is attached to ...". */
   readonly reason: string;
   readonly command: string;
-  /** Waiting doesn't help. */
+  /** Whether the obstacle is permanent, so that waiting doesn't help. */
   readonly isFinal?: true;
 }
 
+/** The state that one round of repairs works with. */
 interface Round {
   readonly storage: Storage;
   inspect(address: string): Promise<NodeUse>;
 }
 
 /**
- * Returns lines for the user, and calls `miss` if a volume stays in the wrong place. A missing volume is no failure: every
- * volume is missing after a restore of another environment's backup, which `from` names.
+ * Moves each volume to the node of its pod, and returns a report for the user. It reports a failure if a volume stays
+ * in the wrong place. A missing volume is no failure, because every volume is missing after a restore of another
+ * environment's backup, which `from` names.
  */
 export async function repairVolumes(
   deployed: Deployed,
@@ -46,7 +55,7 @@ export async function repairVolumes(
   const stuck = volumes.flatMap((volume) => {
     const obstacle = obstacles.get(volume.id);
     if (obstacle === undefined) return [];
-    // Indented lines aren't wrapped, so each clause gets its own.
+    // Each clause of the reason gets its own line, because indented lines aren't wrapped.
     const details = [...obstacle.reason.split(/(?<=,) (?=and |which |the node of )/), obstacle.command];
     return [describe(volume), ...details.map((line) => `    ${line}`)];
   });
@@ -72,6 +81,7 @@ function describe({ id, pvc, persistentVolume }: ClusterVolume): string {
   return `  ${id}  ${pvc ?? persistentVolume ?? ""}`.trimEnd();
 }
 
+/** Returns the `restore-volume` command for a missing, foreign or orphaned volume, or nothing if no PVC needs it. */
 function listRestoreCommands(
   environment: string,
   { id, kind, pvc, isBound }: ClusterVolume,
@@ -86,13 +96,17 @@ function listRestoreCommands(
   ];
   if (kind === "orphaned") return restore("--source", id);
   if (kind === "foreign") return restore("--source", id, "--profile", "ADMINISTRATOR");
-  // The PVC got another volume after the backup, which is newer than any snapshot of the missing one.
+  // An orphaned volume of the same PVC was created after the backup, so it is newer than any snapshot of the missing
+  // volume.
   const successor = namesakes.find((other) => other.kind === "orphaned");
   if (successor !== undefined) return restore("--source", successor.id);
   return from === undefined ? restore() : restore("--from", from, "--profile", "ADMINISTRATOR");
 }
 
-/** A volume is done once it has been seen in the right place: in a busy cluster, some volume is always on the move. */
+/**
+ * Repairs attachments in rounds, until no obstacle can be resolved by waiting or the time is over. A volume is done
+ * once it has been seen in the right place, because in a busy cluster some volume is always moving.
+ */
 async function repairAttachments(
   deployed: Deployed,
 ): Promise<{ readonly volumes: readonly ClusterVolume[]; readonly obstacles: ReadonlyMap<string, Obstacle> }> {
@@ -110,12 +124,12 @@ async function repairAttachments(
       if (volume.kind === "missing" || volume.kind === "foreign" || open?.has(volume.id) === false) continue;
       const found: Obstacle[] = [];
       for (const mismatch of findMismatches(volume, storage.hosts)) {
-        // EC2's answers are eventually consistent, so only what two rounds in a row show is repaired.
+        // A mismatch is repaired only if two rounds in a row show it, because EC2's answers are eventually consistent.
         const key = JSON.stringify([volume.id, mismatch]);
         seen.add(key);
         found.push(await repair(deployed, round, volume, mismatch, earlier.has(key)));
       }
-      // The first mismatch causes the others.
+      // Only the first obstacle is reported, because the first mismatch causes the others.
       const [obstacle] = found;
       if (obstacle === undefined) continue;
       obstacles.set(volume.id, obstacle);
@@ -130,7 +144,10 @@ async function repairAttachments(
   }
 }
 
-/** The API server may miss a request while every client of the restored cluster lists its objects again. */
+/**
+ * Reads the state of the volumes, and retries for two minutes. The API server may miss a request while every client of
+ * the restored cluster lists its objects again.
+ */
 async function readPatiently(deployed: Deployed, machines: Machines): Promise<Storage> {
   let reason = "no API server is ready";
   const read = async (): Promise<Storage | undefined> => {
@@ -147,7 +164,10 @@ async function readPatiently(deployed: Deployed, machines: Machines): Promise<St
   });
 }
 
-/** Asks each node only once, however many volumes it has. */
+/**
+ * Returns a function that reads a node's pods and mounts. It asks each node only once, however many volumes the node
+ * has.
+ */
 function inspectOnce(deployed: Deployed): Round["inspect"] {
   const answers = new Map<string, Promise<NodeUse>>();
   const inspect = async (address: string): Promise<NodeUse> =>
@@ -162,7 +182,10 @@ function inspectOnce(deployed: Deployed): Round["inspect"] {
   };
 }
 
-/** Takes the next step if the mismatch is confirmed and the step is safe. Returns what is in the way now. */
+/**
+ * Repairs a mismatch if it is confirmed and the repair is safe. Returns the obstacle that currently keeps the volume
+ * from its place.
+ */
 async function repair(
   deployed: Deployed,
   { storage, inspect }: Round,
@@ -190,7 +213,8 @@ async function repair(
       (found) => findUse(volume, found, storage),
       (error: unknown) => `the node does not answer (${reasonOf(error)})`,
     );
-    // A stopped instance releases no volume, but a terminated one does, and its Auto Scaling group replaces it.
+    // The advice is to terminate the instance, because a stopped instance releases no volume. Its Auto Scaling group
+    // then replaces it.
     const command = `aws ec2 terminate-instances --instance-ids ${host.id}`;
     if (use !== undefined) return { reason: `${state}, and ${use}`, command };
     if (attachment === undefined && host.node === undefined)

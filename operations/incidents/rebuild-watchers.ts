@@ -1,6 +1,7 @@
 /**
- * Talos restores etcd without a revision bump (its BootstrapRequest has no such field), so resource versions go back, and
- * whatever watches the API keeps a cache of the abandoned state until it restarts.
+ * Restarts the workloads that watch the Kubernetes API after a rebuild. Talos restores etcd without a revision bump
+ * (its BootstrapRequest has no such field), so resource versions go back, and each watcher keeps a cache of the
+ * abandoned state until it restarts.
  */
 import { allNodes, ask, type Conditioned, isReady, type KubernetesApi, list } from "../kubernetes/api";
 import { listPods, mountsToken, type Pod } from "../kubernetes/pods";
@@ -10,9 +11,15 @@ const RESTARTED_AT = "kubectl.kubernetes.io/restartedAt";
 const IN_SYSTEM = "/apis/apps/v1/namespaces/kube-system";
 const CILIUM_AGENTS = `${IN_SYSTEM}/daemonsets/cilium`;
 const CILIUM_OPERATOR = `${IN_SYSTEM}/deployments/cilium-operator`;
-/** Envoy gets its configuration from the agent, and its restart would only fail requests. */
+/**
+ * The API path of Cilium's Envoy, which is not restarted. Envoy gets its configuration from the agent, so a restart
+ * would only fail requests.
+ */
 const ENVOY = `${IN_SYSTEM}/daemonsets/cilium-envoy`;
-/** The rollout of a large cluster takes longer, and the other workloads can't keep their stale caches until then. */
+/**
+ * The time limit for the rollout of Cilium's agents. It takes longer in a large cluster, but the other workloads can't
+ * keep their stale caches until then.
+ */
 const AGENT_MINUTES = 5;
 
 /**
@@ -44,14 +51,15 @@ export async function restartWatchers(
     if (!isRestarted) left.push(...pods);
     return isRestarted;
   };
-  // An agent that is stale or starting learns of no new pod. If CoreDNS were replaced meanwhile, every lookup would fail.
+  // Cilium restarts first, because an agent that is stale or starting learns of no new pod. If CoreDNS were replaced
+  // meanwhile, every DNS lookup would fail.
   await restartOnce(CILIUM_OPERATOR);
   if (await restartOnce(CILIUM_AGENTS)) await awaitAgents(api, time);
   for (const path of podsByWorkload.keys()) await restartOnce(path);
   return left;
 }
 
-/** Waits until each Ready node has a ready agent from the restart at `time`, or until the time limit. */
+/** Waits until each Ready node has a ready Cilium agent from the restart at `time`, or until the time limit. */
 async function awaitAgents(api: KubernetesApi, time: string): Promise<void> {
   const areRestarted = async (): Promise<boolean> => {
     const agents = await list<Pod & Conditioned>(
@@ -66,6 +74,9 @@ async function awaitAgents(api: KubernetesApi, time: string): Promise<void> {
   await waitFor("Cilium's agents", AGENT_MINUTES, () => areRestarted().catch(() => false)).catch(() => undefined);
 }
 
+/**
+ * Returns the API path of the Deployment, StatefulSet or DaemonSet that controls a pod, or undefined if there is none.
+ */
 function findWorkload({ namespace, labels = {}, ownerReferences = [] }: Pod["metadata"]): string | undefined {
   const { kind, name = "" } = ownerReferences.find(({ controller }) => controller) ?? {};
   const format = (resource: string, owner: string): string =>
@@ -77,11 +88,14 @@ function findWorkload({ namespace, labels = {}, ownerReferences = [] }: Pod["met
     : undefined;
 }
 
-/** As `kubectl rollout restart` does. Returns whether that replaces the pods. */
+/**
+ * Starts a rolling restart of a workload, as `kubectl rollout restart` does. Returns whether that replaces its pods.
+ */
 async function restart(api: KubernetesApi, path: string, time: string): Promise<boolean> {
   const annotations = { [RESTARTED_AT]: time };
   const content = { spec: { template: { metadata: { annotations } } } };
-  // An admission webhook may be down, which must not keep the other workloads from restarting.
+  // A failed request is tolerated, so that an admission webhook that is down does not keep the other workloads from
+  // restarting.
   const answer = await ask(api, "PATCH", path, { type: "application/merge-patch+json", content }).catch(
     () => undefined,
   );

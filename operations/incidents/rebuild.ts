@@ -1,4 +1,7 @@
-/** The decisions of `palisade rebuild`, which starts etcd again from a snapshot. It saves what exists first, and resumes an interrupted run. */
+/**
+ * Plans the `rebuild` command, which starts etcd again from a snapshot. A rebuild first saves the existing data, and it
+ * can resume an interrupted run.
+ */
 
 import { spellCommand, spellDocs } from "../../policy/spelling";
 import { ageOf } from "../backup/source";
@@ -22,46 +25,50 @@ import {
   type Survivor,
 } from "./rebuild-source";
 
-/** Everything that a rebuild reads or changes. */
+/** The operations through which a rebuild reads and changes the cluster. */
 export interface RebuildEffects extends Backups {
   readonly environment: string;
   readonly hasBackups: boolean;
   log(text: string): void;
-  /** Rejects if a node only seems dead from this machine. */
+  /**
+   * Returns the state of the control plane nodes. Rejects if a node seems dead only because this machine can't reach
+   * it.
+   */
   observe(): Promise<Observation>;
   readProgress(): Promise<Progress | undefined>;
   recordProgress(stage: Progress["stage"], id: string): Promise<void>;
   clearProgress(): Promise<void>;
-  /** Moves CoreDNS off a control plane that still works. It never rejects. */
+  /** Moves CoreDNS off the control plane nodes while the cluster still works. It never rejects. */
   moveDns(): Promise<void>;
-  /** Backs up the running etcd, or a survivor that serves snapshots, to the bucket. Returns the ID. */
+  /** Backs up the running etcd, or a surviving member that serves snapshots, to the bucket. Returns the backup's ID. */
   takeBackup(survivor?: NodeObservation): Promise<string>;
-  /** Copies a node's data to this process. */
+  /** Copies a node's etcd data to this process. */
   copyData(node: NodeObservation): Promise<Snapshot>;
-  /** Writes a copy to an encrypted file, where `load` finds it. Returns the path. */
+  /** Writes a copy of etcd's data to an encrypted file, where `load` finds it. Returns the file's path. */
   keep(copy: Snapshot): Promise<string>;
-  /** Changes whenever the node's database does. Undefined if the node has none. */
+  /** Returns a value that changes whenever the node's etcd database does, or undefined if the node has no database. */
   readStamp(node: NodeObservation): Promise<string | undefined>;
-  /** Rejects unless it is certain that the reconcile function won't start an empty etcd. */
+  /** Ensures that the reconcile Lambda function won't start an empty etcd, and rejects if that is not certain. */
   ensureMarker(): Promise<void>;
   wipe(instance: string): Promise<void>;
   /** Configures one node, uploads the snapshot, and returns the node's address. */
   upload(snapshot: Snapshot): Promise<string>;
   bootstrap(address: string): Promise<void>;
   joinOthers(): Promise<void>;
-  /** This and the next return lines for the user. */
+  /** Restarts kubelets and the workloads that watch the Kubernetes API. Returns lines for the user. */
   restartClients(miss: (problem: string) => void, isRestored: boolean): Promise<readonly string[]>;
+  /** Moves each volume to the node of its pod. Returns lines for the user. */
   repairVolumes(miss: (problem: string) => void): Promise<readonly string[]>;
   proveWrite(): Promise<void>;
 }
 
-/** The database of a node that serves no snapshot. */
+/** The copied etcd database of a node that serves no snapshot. */
 interface Disk extends Survivor {
   readonly copy: Snapshot;
   readonly stamp: string;
 }
 
-/** Changes nothing. */
+/** Plans the steps of a rebuild. It inspects the nodes and verifies the chosen backup, but changes nothing. */
 export async function planRebuild(effects: RebuildEffects, options: RebuildOptions): Promise<Procedure> {
   const [seen, recorded] = await Promise.all([effects.observe(), effects.readProgress()]);
   rejectUnfit(effects.environment, seen);
@@ -79,13 +86,17 @@ export async function planRebuild(effects: RebuildEffects, options: RebuildOptio
   ].toSorted((a, b) => b.raftIndex - a.raftIndex);
   const [survivor] = survivors;
   const canSave = hasQuorum || survivor !== undefined;
-  // What an earlier run saved doesn't count: etcd may have had a quorum again since.
+  // Data that an earlier run saved doesn't excuse a node that does not answer, because etcd may have had a quorum again
+  // since.
   if (!isWiped && !canSave && !options.discardUnsaved) rejectSilent(seen);
   const chosen = await chooseSource(effects, survivor, options, progress);
 
   const notes: string[] = [];
   let source = chosen;
-  /** A survivor's data is read back from where it was saved, as a later run will when the disk is gone. */
+  /**
+   * Returns the snapshot to restore. A survivor's data is saved first and read back from there, as a later run would do
+   * when the disk is gone.
+   */
   const getSource = async (): Promise<Snapshot> => {
     source ??= await effects.load(
       await saveData(effects, survivor, notes).catch(suggest("--backup with an ID, and --discard-unsaved")),
@@ -95,7 +106,7 @@ export async function planRebuild(effects: RebuildEffects, options: RebuildOptio
   const save: ProcedureStep = {
     text: `Back up the data of ${hasQuorum ? "etcd" : nameNodes(survivors.map(({ node }) => node))}`,
     run: async () => {
-      // Before the backup, so that no more writes come between it and the wipe.
+      // CoreDNS moves before the backup, so that the move adds no writes between the backup and the wipe.
       if (hasQuorum) await effects.moveDns();
       const { id } = await getSource();
       if (chosen !== undefined && progress?.stage !== "wiping") await effects.recordProgress("chosen", id);
@@ -146,6 +157,7 @@ export async function planRebuild(effects: RebuildEffects, options: RebuildOptio
   };
 }
 
+/** Returns the messages that tell the user which data is restored, and which is lost. */
 function describeLoss(chosen: Snapshot | undefined, survivor: Survivor | undefined): readonly string[] {
   const owner = survivor && nameNodes([survivor.node]);
   if (chosen === undefined) {
@@ -164,6 +176,7 @@ function describeLoss(chosen: Snapshot | undefined, survivor: Survivor | undefin
   ];
 }
 
+/** Copies the etcd database files of the configured nodes that serve no snapshot. */
 async function copyDisks(
   effects: RebuildEffects,
   seen: Observation,
@@ -175,7 +188,7 @@ async function copyDisks(
       const stamp = await effects.readStamp(node);
       if (stamp === undefined) continue;
       const copy = await effects.copyData(node);
-      // A file that changed while it was read may be inconsistent.
+      // The file's header is compared again, because a file that changed while it was read may be inconsistent.
       if ((await effects.readStamp(node)) !== stamp) throw new Error("etcd is writing to it");
       disks.push({ node, copy, stamp, raftIndex: copy.raftIndex });
     } catch (error) {
@@ -186,6 +199,7 @@ async function copyDisks(
   return disks;
 }
 
+/** Throws if the database file of a node that serves no snapshot has changed since it was copied. */
 async function rejectChanged(effects: RebuildEffects, now: Observation, disks: readonly Disk[]): Promise<void> {
   for (const node of listNotServing(now)) {
     const saved = disks.find((disk) => disk.node.target.identity === node.target.identity);
@@ -194,7 +208,10 @@ async function rejectChanged(effects: RebuildEffects, now: Observation, disks: r
   }
 }
 
-/** Saves a survivor, or else the running etcd: to the bucket if that works, and otherwise to a file. Returns the ID. */
+/**
+ * Saves the data of a survivor, or else of the running etcd. It goes to the bucket if that works, and otherwise to a
+ * file. Returns the ID of the backup or file.
+ */
 async function saveData(effects: RebuildEffects, survivor: Survivor | undefined, notes: string[]): Promise<string> {
   let copy = survivor?.copy;
   if (copy === undefined) {
@@ -214,17 +231,24 @@ async function saveData(effects: RebuildEffects, survivor: Survivor | undefined,
   return copy.id;
 }
 
+/** Returns an error handler that rethrows with the advice to add the given options. */
 function suggest(override: string): (cause: unknown) => never {
   return (cause) => {
     throw new ExpectedError(`${messageOf(cause)}. To do without this data, add ${override}`, { cause });
   };
 }
 
+/**
+ * Returns the handler for a failure to save data. It logs the failure with `--discard-unsaved`, and throws otherwise.
+ */
 function discardOrThrow(effects: RebuildEffects, { discardUnsaved }: RebuildOptions): (error: unknown) => void {
   return discardUnsaved ? (error) => effects.log(`NOT SAVED: ${messageOf(error)}`) : suggest("--discard-unsaved");
 }
 
-/** A silent node counts as lost only if another member's data is saved. */
+/**
+ * Throws if a control plane node does not answer. Such a node may have the newest data, so it counts as lost only if
+ * another member's data is saved.
+ */
 function rejectSilent(seen: Observation): void {
   const silent = listUsable(seen).filter(({ talos }) => talos === "silent");
   if (silent.length === 0) return;
@@ -233,6 +257,10 @@ function rejectSilent(seen: Observation): void {
   );
 }
 
+/**
+ * Throws if the instances don't allow a rebuild: one is left over from a scale-down or is not running, or none is
+ * usable.
+ */
 function rejectUnfit(environment: string, seen: Observation): void {
   const unplanned = (seen.unplanned ?? []).flatMap(({ id, isIsolated }) => (isIsolated ? [] : id));
   if (unplanned.length > 0) {
@@ -254,7 +282,10 @@ function rejectUnfit(environment: string, seen: Observation): void {
   }
 }
 
-/** `restored` is the backup from which an earlier run started etcd. */
+/**
+ * Plans only the final steps, for a cluster whose etcd has a quorum. `restored` is the ID of the backup from which an
+ * earlier run started etcd, if any.
+ */
 function planFinish(effects: RebuildEffects, seen: Observation, restored: string | undefined): Procedure {
   const note =
     restored === undefined
@@ -269,11 +300,11 @@ function planFinish(effects: RebuildEffects, seen: Observation, restored: string
 }
 
 /**
- * The steps add what they find to `notes`. Without a restore there is no backup: the data may be damaged, and the next run
- * would take the newest backup.
+ * Plans the steps after etcd has started, which add what they find to `notes`. They take a backup only after a restore:
+ * otherwise the data may be damaged, and the next run would choose that backup as the newest.
  */
 function planLastSteps(effects: RebuildEffects, isRestored: boolean, notes: string[]): readonly ProcedureStep[] {
-  // After any failure the record stays, because the user will run the same command again.
+  // After any failure the progress record is kept, because the user will run the same command again.
   let isComplete = true;
   const track =
     (miss: (problem: string) => void) =>
@@ -292,7 +323,7 @@ function planLastSteps(effects: RebuildEffects, isRestored: boolean, notes: stri
       run: async (miss) => notes.push(...(await effects.restartClients(track(miss), isRestored))),
     },
     { text: "Check that Kubernetes accepts a write", run: (miss) => effects.proveWrite().catch(track(miss)) },
-    // Applications are down until their volumes have moved, so the backup waits for that.
+    // Volumes are repaired before the backup is taken, because applications are down until their volumes have moved.
     {
       text: "Compare the volumes with EBS, and move each to the node of its pod",
       run: (miss) => effects.repairVolumes(track(miss)).then((lines) => notes.push(...lines), track(miss)),
@@ -312,6 +343,7 @@ function appendToLastStep(steps: readonly ProcedureStep[], work: () => Promise<v
   return steps.map((step) => (step === steps.at(-1) ? { ...step, run: (miss) => step.run(miss).then(work) } : step));
 }
 
+/** Returns one sentence that gives the state of each control plane node. */
 function statesOf(seen: Observation): string {
   const words = {
     absent: "has no instance",
@@ -326,7 +358,10 @@ function statesOf(seen: Observation): string {
     .join(", ")}.`;
 }
 
-/** An isolated control plane is evidence, and can't reach the others. */
+/**
+ * Lists the control plane nodes that have an instance and are not isolated. An isolated node is evidence, and can't
+ * reach the others.
+ */
 function listUsable({ nodes }: Observation): readonly NodeObservation[] {
   return nodes.filter(({ instance }) => instance !== undefined && instance.isIsolated !== true);
 }

@@ -1,4 +1,7 @@
-/** `palisade restore-namespace`: creates the objects and PVCs of one namespace that a snapshot has and the cluster lacks. It changes no existing object. */
+/**
+ * Plans the `restore-namespace` command, which creates the objects and PVCs of one namespace that an etcd snapshot has
+ * and the cluster lacks. It changes no existing object.
+ */
 
 import { spellCommand } from "../../policy/spelling";
 import type { Deployed } from "../deployed";
@@ -21,7 +24,7 @@ import { checkOwnVolume } from "../volumes/restore";
 import { listVolumeSources } from "../volumes/sources";
 import type { Procedure, ProcedureStep } from "./procedure";
 
-/** Records of the past, and what would run a second time. */
+/** The kinds that are never restored, because they only record the past or would run a second time. */
 const SKIPPED = [
   "v1 Event",
   "v1 Pod",
@@ -29,21 +32,27 @@ const SKIPPED = [
   "batch/v1 Job",
   "coordination.k8s.io/v1 Lease",
   "cilium.io/v2 CiliumEndpoint",
-  // Its content binds only to the old UID. With a PVC as its source, it would take a new snapshot under the old name.
+  // A VolumeSnapshot's content binds only to the old UID. With a PVC as its source, a restored VolumeSnapshot would
+  // take a new snapshot under the old name.
   "snapshot.storage.k8s.io/v1 VolumeSnapshot",
 ];
-/** A controller would create these again without their contents, such as the password of a database in a volume. */
+/**
+ * The kinds that are restored even if a controller owns them. The controller would recreate them without their
+ * contents, such as the password of a database in a volume.
+ */
 const WITH_DATA = [`v1 ${CLAIM_KIND}`, "v1 Secret"];
-/** Their objects start no pods and create no PVCs. */
+/** Matches the API versions whose restored objects start no pods and create no PVCs. */
 const PASSIVE = /^(?:v1$|(?:policy|cilium\.io|(?:networking|rbac\.authorization)\.k8s\.io)\/)/;
 
+/** The restorable contents of one namespace in an etcd snapshot. */
 export interface SavedNamespace {
-  /** The Namespace comes first. */
+  /** The objects to restore, beginning with the Namespace itself. */
   readonly objects: readonly StoredObject[];
-  /** The PVCs among them, with their volumes. */
+  /** The PVCs among `objects`, with what is known about their volumes. */
   readonly claims: readonly SavedClaim[];
 }
 
+/** Reads the restorable objects of a namespace from an etcd database. */
 export async function readNamespace(
   database: Pick<EtcdDatabase, "readValues">,
   namespace: string,
@@ -59,11 +68,12 @@ export async function readNamespace(
   return { objects: [first, ...objects], claims };
 }
 
-/** Whether this key of etcd has the Namespace or one of its objects. */
+/** Checks whether an etcd key stores the Namespace itself or one of its objects. */
 export function isKeyOfNamespace(key: string, namespace: string): boolean {
   return key === `/registry/namespaces/${namespace}` || key.split("/").slice(3).at(-2) === namespace;
 }
 
+/** Returns the decoded Namespace object, or throws if the snapshot lacks it or it was being deleted. */
 export function requireNamespace(
   values: ReadonlyMap<string, Buffer>,
   namespace: string,
@@ -78,17 +88,20 @@ export function requireNamespace(
   );
 }
 
-/** Why no cluster should get this object from a snapshot, if so. */
+/** Returns why an object should never be restored from a snapshot, or undefined if it may be. */
 export function explainSkip({ apiVersion, kind, metadata }: StoredObject): string | undefined {
   if (metadata.deletionTimestamp !== undefined) return "Was being deleted";
   const controller = metadata.ownerReferences?.find((owner) => owner.controller);
-  // The PVC of a generic ephemeral volume ends with its pod.
+  // A PVC that a pod owns is not restored, because it belongs to a generic ephemeral volume, which ends with its pod.
   const hasData = WITH_DATA.includes(`${apiVersion} ${kind}`) && controller?.kind !== "Pod";
   if (controller !== undefined && !hasData) return "Owned by a controller";
   return SKIPPED.includes(`${apiVersion} ${kind}`) ? "A record of the past, or would run a second time" : undefined;
 }
 
-/** `withoutVolumes`: restores no PVC that had data, and still restores the workloads. */
+/**
+ * Plans the steps that create the missing objects of a namespace. With `withoutVolumes`, the workloads are restored,
+ * but no PVC that had data.
+ */
 export async function planNamespaceRestore(
   deployed: Deployed,
   namespace: string,
@@ -98,7 +111,8 @@ export async function planNamespaceRestore(
   const { environment } = deployed.config;
   const cluster = new Cluster(deployed);
   const live = await cluster.find<Partial<StoredObject>>(`/api/v1/namespaces/${namespace}`);
-  // Its objects would count as existing, and vanish a moment later.
+  // A namespace that is being deleted is rejected, because its objects would count as existing and vanish a moment
+  // later.
   if (live?.metadata?.deletionTimestamp !== undefined) {
     throw new ExpectedError(
       `namespace ${namespace}: is still being deleted; run this again when it is gone (kubectl describe namespace ${namespace} shows what is left)`,
@@ -128,7 +142,8 @@ export async function planNamespaceRestore(
       if (problems.length > 0) miss("workloads and custom resources are not restored while PVCs are missing");
     },
   };
-  // A StatefulSet or an operator would replace a missing PVC with an empty one.
+  // Workloads are created only if no PVC is left to restore, because a StatefulSet or an operator would replace a
+  // missing PVC with an empty one.
   const workloadStep: ProcedureStep = {
     text: `Create ${active.length} workloads and custom resources`,
     run: async (miss) => {
@@ -170,17 +185,21 @@ async function chooseSources({ config }: Deployed, cluster: Cluster, claims: rea
   );
 }
 
-/** Sends the object as etcd had it, so that kinds and fields that Palisade doesn't know come back too. */
+/**
+ * Creates an object from the bytes that etcd stored, so that kinds and fields that Palisade doesn't know are restored
+ * too.
+ */
 async function create(cluster: Cluster, object: StoredObject): Promise<void> {
   const collection = await cluster.requireCollection(object);
   const { type, content } = object.body;
   const post = async (): Promise<unknown> => {
     if (object.metadata.ownerReferences === undefined) return await cluster.send("POST", collection, content, type);
-    // The garbage collector would delete an object whose owners have new UIDs. A dry run converts it to JSON to remove them.
+    // Owner references are removed, because the garbage collector would delete an object whose owners have new UIDs. A
+    // dry run converts the object to JSON for that.
     const json = await cluster.send<{ readonly metadata: object }>("POST", `${collection}?dryRun=All`, content, type);
     return await cluster.send("POST", collection, { ...json, metadata: { ...json.metadata, ownerReferences: [] } });
   };
-  // Kubernetes itself creates some objects in a new namespace.
+  // A conflict is ignored, because Kubernetes itself creates some objects in a new namespace.
   await post().catch(ignoreStatus(409));
 }
 

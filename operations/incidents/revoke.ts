@@ -1,4 +1,7 @@
-/** `npm run revoke`: Talos has no list of revoked certificates, so the CA that signed them is replaced. The join tokens change with it. */
+/**
+ * Plans the `revoke` command. Talos has no certificate revocation list, so the command replaces the CA that signed the
+ * certificates. The join tokens change with the CA.
+ */
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { SecretsManager } from "@aws-sdk/client-secrets-manager";
@@ -21,17 +24,20 @@ import { type Machine, Machines, titleOf } from "./machines";
 import { type Procedure, waitFor } from "./procedure";
 import { atStage, type Rotation, type Stage } from "./rotation";
 
-/** Label of the version of the bundle's secret that has both CAs until the rotation is over. */
+/**
+ * The Secrets Manager staging label of the version of the bundle's secret that has both CAs until the rotation is over.
+ */
 const PENDING = "PALISADE_ROTATION";
-/** Through the bastion, each node needs a session of its own. */
+/** How many workers are changed in parallel. Through the bastion, each node needs its own session. */
 const WORKERS_AT_ONCE = 5;
 
-/** Where the first talosconfig of the new CA goes. */
+/** The file to which the first talosconfig from the new CA is written. */
 export interface TalosconfigFile {
   readonly path: string;
   write(text: string): void;
 }
 
+/** Plans the steps that replace the Talos CA and the join tokens, or that continue an interrupted replacement. */
 export async function planRevocation(
   deployed: Deployed,
   stored: Omit<Stored, "secrets">,
@@ -85,19 +91,24 @@ async function revokeInKubernetes(deployed: Deployed, miss: (problem: string) =>
   }
 }
 
+/** The secrets bundle, with the ARN of its secret and a client for Secrets Manager. */
 interface Stored {
   readonly secrets: SecretsManager;
   readonly arn: string;
   readonly bundle: SecretsBundle;
 }
 
+/** Replaces the Talos CA in stages, in Secrets Manager and on the nodes. */
 class Revocation {
   readonly #deployed: Deployed;
   readonly #stored: Stored;
   readonly #rotation: Rotation;
-  /** ID of the pending version. */
+  /** The ID of the secret's version that records the pending rotation, once it is stored. */
   #version: string | undefined;
-  /** Workers that failed. They don't hold up the later stages. */
+  /**
+   * The instance IDs of the workers on which a stage failed. Later stages skip these workers, so that they cause no
+   * delay.
+   */
   readonly #missed = new Set<string>();
 
   private constructor(deployed: Deployed, stored: Stored, rotation: Rotation, version: string | undefined) {
@@ -107,6 +118,7 @@ class Revocation {
     this.#version = version;
   }
 
+  /** Resumes the pending rotation that is stored in Secrets Manager, or else generates a new CA. */
   static async open(deployed: Deployed, { arn, bundle }: Omit<Stored, "secrets">): Promise<Revocation> {
     const secrets = createClient(SecretsManager, deployed.target);
     const pending = await asked("incident", undefined, "secretsmanager:GetSecretValue", () =>
@@ -116,7 +128,7 @@ class Revocation {
       }),
     );
     const begun = pending?.SecretString === undefined ? undefined : (JSON.parse(pending.SecretString) as Rotation);
-    // Not if all keys have been rotated since: it would bring a dropped CA back.
+    // A pending rotation is not resumed if all keys have been rotated since, because it would bring a dropped CA back.
     if (begun !== undefined && [begun.old.key, begun.next.key].includes(bundle.certs.os.key))
       return new Revocation(deployed, { secrets, arn, bundle }, begun, pending?.VersionId);
     const next = await certificateAuthority({ algorithm: "Ed25519", organization: "talos", now: anHourAgo() });
@@ -131,7 +143,11 @@ class Revocation {
     this.#version ??= await this.#put(this.#stored.arn, JSON.stringify(this.#rotation), PENDING);
   }
 
-  /** Stored configurations first, so that the function always trusts the nodes. Workers last: they get their certificates from control planes. */
+  /**
+   * Moves all nodes that are not isolated to a stage of the rotation. The stored configurations change first, so that
+   * the Lambda function always trusts the nodes. Workers change last, because they get their certificates from control
+   * plane nodes.
+   */
   async advance(stage: Stage, miss: (problem: string) => void): Promise<void> {
     const { target, dependencies, config } = this.#deployed;
     const { arn, bundle } = this.#stored;
@@ -167,6 +183,7 @@ class Revocation {
     await Promise.all(Array.from({ length: WORKERS_AT_ONCE }, takeTurns));
   }
 
+  /** Writes a talosconfig from the new CA, and removes the label of the pending rotation from the secret. */
   async end(file: TalosconfigFile): Promise<void> {
     const { next } = this.#rotation;
     const {
@@ -190,8 +207,9 @@ class Revocation {
   }
 
   /**
-   * The trustd token changes with the issuer, so the old one never gets a certificate from the new CA. Running nodes
-   * keep their old bootstrap token: they have joined, and a change would restart their Kubernetes components.
+   * Returns a machine configuration at a stage of the rotation. The trustd token changes together with the issuer, so
+   * that the old token never gets a certificate from the new CA. Running nodes keep their old bootstrap token, because
+   * they have already joined, and a change would restart their Kubernetes components.
    */
   #rotate(text: string, stage: Stage, role: "control-plane" | "worker"): string {
     const staged = atStage(text, this.#rotation, stage, role);
@@ -200,7 +218,10 @@ class Revocation {
       : setToken(staged, "machine", deriveJoinTokens(this.#rotation.next.key).trustdToken);
   }
 
-  /** Changes the configuration that the node runs, which may be older than the stored one. */
+  /**
+   * Moves one node to a stage of the rotation. It edits the configuration that the node runs, which may be older than
+   * the stored configuration.
+   */
   async #advanceNode(node: Machine, stage: Stage): Promise<void> {
     const { old, next } = this.#rotation;
     const both = old.crt + next.crt;
@@ -223,9 +244,9 @@ class Revocation {
       (await accepts(next, stage === "accept" ? both : next.crt)) && !(stage === "drop" && (await accepts(old)));
     await waitFor("the change to take effect", 2, isInEffect);
     if (stage === "drop") {
-      // Talos checks a certificate only at the handshake.
+      // The Talos API is restarted to close open connections, because Talos checks a certificate only at the handshake.
       await this.#call(node, next, next.crt, (talos) => talos.restartApi());
-      // By then the old process accepts no connection, so an answer comes from its successor.
+      // After this pause the old process accepts no connection, so an answer comes from the restarted Talos API.
       await sleep(2_000);
       await waitFor("the Talos API to restart", 2, isInEffect);
     }
@@ -248,6 +269,7 @@ class Revocation {
   }
 }
 
+/** Issues a Talos client certificate with the role os:admin that is valid for one hour. */
 function administrator(authority: CertificateAndKey): Promise<CertificateAndKey> {
   return clientCertificate({
     authority,
@@ -258,7 +280,10 @@ function administrator(authority: CertificateAndKey): Promise<CertificateAndKey>
   });
 }
 
-/** This machine's clock may be ahead of the nodes'. */
+/**
+ * Returns the time from which a new CA is valid. It is in the past, because this machine's clock may be ahead of the
+ * nodes' clocks.
+ */
 function anHourAgo(): Date {
   return new Date(Date.now() - 3_600_000);
 }

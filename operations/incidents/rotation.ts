@@ -1,16 +1,20 @@
 /**
- * The stages in which Talos replaces the CA of its API, as changes to a machine configuration. `talosctl rotate-ca` has
- * the same ones. It can't be used: it calls nodes through each other, which the firewall forbids, and it can't resume.
+ * Edits a machine configuration for each stage of replacing the Talos API's CA. `talosctl rotate-ca` has the same
+ * stages, but can't be used: it calls nodes through each other, which the firewall forbids, and it can't resume.
  */
 import { type Document, parseAllDocuments } from "yaml";
 import type { CertificateAndKey } from "../../pki/bundle";
 
+/** The old and the new CA of the Talos API during a rotation. */
 export interface Rotation {
   readonly old: CertificateAndKey;
   readonly next: CertificateAndKey;
 }
 
-/** The new CA is accepted; it issues the nodes' certificates; the old one is dropped. */
+/**
+ * A stage of a CA rotation. Nodes first accept the new CA, then it issues their certificates, and then the old CA is
+ * dropped.
+ */
 export type Stage = "accept" | "issue" | "drop";
 
 interface Trust {
@@ -18,7 +22,11 @@ interface Trust {
   readonly acceptedCAs?: readonly { readonly crt: string }[];
 }
 
-/** Never goes back: returns the same text if the configuration has reached the stage. `role` must not come from the node, which could claim the key. */
+/**
+ * Returns the machine configuration at the given stage of the rotation. A configuration that has reached or passed the
+ * stage is returned unchanged. `role` must not come from the node, because a worker could claim to be a control plane
+ * node and get the CA's key.
+ */
 export function atStage(text: string, { old, next }: Rotation, stage: Stage, role: "control-plane" | "worker"): string {
   const documents = parseAllDocuments(text) as Document[];
   const main = documents.find((document) => document.has("machine"));

@@ -1,4 +1,4 @@
-/** Creates a PVC that gets its data from a kept volume or from a snapshot. */
+/** Creates a PVC that gets its data from a kept EBS volume or from an EBS snapshot. */
 import { createHash, randomUUID } from "node:crypto";
 import { countGiB, EBS_DRIVER } from "../../model/kubernetes/volume-classes";
 import type { Plan } from "../../model/plan";
@@ -13,8 +13,11 @@ export const VOLUMES = "/api/v1/persistentvolumes";
 const SNAPSHOT_GROUP = "snapshot.storage.k8s.io";
 
 /**
- * Creates the PVC. `copy` is the ID of the source's copy, if the environment may not use the source itself.
- * `environment` is recorded with the source, because a restored etcd has the annotations of another environment.
+ * Creates a PVC from its source volume or snapshot. A PVC with a kept volume is bound when this returns.
+ *
+ * @param environment The environment's name. It is recorded with the source's ID, because a restored etcd has the
+ * annotations of another environment.
+ * @param copy The ID of the source's copy, if the environment may not use the source itself.
  */
 export async function createClaim(
   cluster: Cluster,
@@ -48,8 +51,9 @@ export async function createClaim(
 }
 
 /**
- * Keeps the request if the source can satisfy it, because Helm and Pulumi could not apply their manifest to a PVC with
- * another one. EBS rounds a request such as 500Mi up. A volume from a snapshot can be larger, but a kept one can't.
+ * Returns the PVC with a storage request that its source can satisfy. The request is kept if possible, because Helm and
+ * Pulumi could not apply their manifest to a PVC with a different request. EBS rounds a request such as 500Mi up to
+ * whole GiB. A volume that is created from a snapshot can be larger than its source, but a kept volume can't.
  */
 export function sizeClaim(manifest: Claim, { sizeGiB }: VolumeSource, isKeptVolume: boolean): Claim {
   const { resources } = manifest.spec;
@@ -74,7 +78,10 @@ function withSpec(manifest: Claim, spec: Claim["spec"]): Claim {
   return { ...manifest, spec: { ...manifest.spec, ...spec } };
 }
 
-/** The resource version makes this fail if the volume has been bound in the meantime. */
+/**
+ * Reserves an existing PersistentVolume for the PVC. The patch includes the resource version, so that it fails if the
+ * volume has been bound in the meantime.
+ */
 function reserveVolume(cluster: Cluster, { metadata }: PersistentVolume, claim: Claim): Promise<PersistentVolume> {
   const { namespace, name } = claim.metadata;
   return cluster.send("PATCH", `${VOLUMES}/${metadata.name}`, {
@@ -83,7 +90,9 @@ function reserveVolume(cluster: Cluster, { metadata }: PersistentVolume, claim: 
   });
 }
 
-/** Creates the PersistentVolume of a volume that etcd doesn't know, such as one that is newer than a restored backup. */
+/**
+ * Creates a PersistentVolume for an EBS volume that has none, such as a volume that is newer than a restored backup.
+ */
 async function createVolume(
   cluster: Cluster,
   name: string,
@@ -112,14 +121,17 @@ async function createVolume(
   });
 }
 
-/** Creates the VolumeSnapshot through which the EBS driver reads a snapshot for the PVC. */
+/**
+ * Creates the VolumeSnapshot and VolumeSnapshotContent through which the EBS driver reads an EBS snapshot for the PVC.
+ */
 async function createSnapshot(cluster: Cluster, name: string, snapshotHandle: string, claim: Claim): Promise<void> {
   const { namespace } = claim.metadata;
   const apiVersion = `${SNAPSHOT_GROUP}/v1`;
   const snapshots = `/apis/${apiVersion}/namespaces/${namespace}/volumesnapshots`;
   const contents = `/apis/${apiVersion}/volumesnapshotcontents`;
   type Found = { readonly spec: { readonly source: { readonly volumeSnapshotContentName: string } } };
-  // A content outlives its VolumeSnapshot and never binds to another, so each VolumeSnapshot names a new one.
+  // Each VolumeSnapshot names a new VolumeSnapshotContent, because a content outlives its VolumeSnapshot and never
+  // binds to another.
   const { spec } =
     (await cluster.find<Found>(`${snapshots}/${name}`)) ??
     (await cluster.send<Found>("POST", snapshots, {
@@ -128,8 +140,9 @@ async function createSnapshot(cluster: Cluster, name: string, snapshotHandle: st
       metadata: { name },
       spec: { source: { volumeSnapshotContentName: `${RESTORED}${randomUUID()}` } },
     }));
-  // The provisioner rejects a request below this size. The snapshot controller only fills in a missing one, with EBS'
-  // whole GiB (updateSnapshotStatus in external-snapshotter 8).
+  // `restoreSize` is set to the PVC's request, because the provisioner rejects a smaller request. The snapshot
+  // controller fills it in only if it is missing, and would use EBS' whole GiB (updateSnapshotStatus in
+  // external-snapshotter 8).
   const restoreSize = claim.spec.resources?.requests?.storage;
   await cluster.send("PATCH", `${snapshots}/${name}/status`, { status: { restoreSize } });
   const content = spec.source.volumeSnapshotContentName;

@@ -5,26 +5,30 @@ import { ExpectedError } from "../expected-error";
 import type { SavedClaim } from "./claims";
 import type { VolumeSource } from "./sources";
 
+/** A PVC, and the volume or snapshot from which it is restored. */
 export interface ClaimRestore {
   readonly claim: SavedClaim;
   readonly source: VolumeSource;
 }
 
-/** Returns why a volume can't be used, or undefined. */
+/** A function that returns why an EBS volume can't be used for a restore, or undefined if it can. */
 export type CheckVolume = (volume: VolumeSource) => string | undefined;
 
-/** The PVC has neither a volume nor a snapshot. */
+/** Reports that a PVC has neither a usable volume nor a completed snapshot. */
 export class NoSourceError extends ExpectedError {}
 
-/** The PVC's volume has newer data than any snapshot, but can't be moved yet. */
+/**
+ * Reports that a PVC's volume is still attached. The volume has newer data than any snapshot, but can't be moved yet.
+ */
 export class AttachedError extends ExpectedError {}
 
-/** The prefix of the PersistentVolumes and VolumeSnapshots that a restore creates. */
+/** The name prefix of the PersistentVolumes and VolumeSnapshots that a restore creates. */
 export const RESTORED = "restored-";
 
 /**
- * Returns the wanted source, or else the PVC's volume, or else its newest snapshot. A PVC whose volume is known gets only
- * that volume's data, and none of an earlier or later PVC with the same name.
+ * Chooses the source of a PVC: the one whose ID is `wanted`, or else the PVC's volume, or else its newest snapshot. If
+ * the PVC's volume is known, only that volume's data is considered, and not the data of an earlier or later PVC with
+ * the same name.
  */
 export function chooseSource(
   sources: readonly VolumeSource[],
@@ -47,7 +51,7 @@ export function chooseSource(
   }
   const { title } = claim;
   const own = selectOwn(sources, claim);
-  // A snapshot would silently lose what was written since.
+  // An attached volume is an error, because falling back to a snapshot would silently lose what was written since.
   const attached = own.find((one) => one.state === "in-use" && checkVolume(one) === undefined);
   if (attached !== undefined) {
     throw new AttachedError(
@@ -61,7 +65,8 @@ export function chooseSource(
       `${title}: has no kept volume and no completed snapshot; check --from and --region (${listing})`,
     );
   }
-  // A controller may have created the PVC again, empty.
+  // If several PersistentVolumes had this PVC's name, the user must choose, because a controller may have recreated the
+  // PVC empty.
   if (new Set(usable.map(({ persistentVolume }) => persistentVolume)).size > 1) {
     throw new ExpectedError(
       `${title}: several volumes had this name, and the newest may be empty; choose with --source (${listing})`,
@@ -70,9 +75,10 @@ export function chooseSource(
   return chosen;
 }
 
+/** The sources that were chosen for several PVCs, and the errors of the PVCs that got none. */
 export interface Choices {
   readonly restores: readonly ClaimRestore[];
-  /** The sentences of `describeChoice`. */
+  /** The messages from `describeChosenSource`, which tell the user what each PVC gets. */
   readonly situation: readonly string[];
   readonly failures: readonly { readonly claim: SavedClaim; readonly error: ExpectedError }[];
 }
@@ -97,12 +103,14 @@ export function chooseEach(
   return { restores, situation, failures };
 }
 
+/** Returns the volumes and snapshots that belong to a PVC. */
 function selectOwn(
   sources: readonly VolumeSource[],
   { title, persistentVolume, volumeId }: Parameters<typeof chooseSource>[1],
 ): readonly VolumeSource[] {
   const volume = sources.find(({ id }) => id === volumeId);
-  // The tags name the PersistentVolume that the driver created, even if a restore has given the volume another one.
+  // The volume's tags take precedence. They name the PersistentVolume that the driver created, even if a restore has
+  // since given the volume another PersistentVolume.
   const tagged = volume?.persistentVolume ?? (persistentVolume?.startsWith(RESTORED) ? undefined : persistentVolume);
   return sources.filter(
     (source) =>
@@ -111,8 +119,9 @@ function selectOwn(
 }
 
 /**
- * Returns a sentence that says what the PVC gets, and one for each of its volumes that may have newer data. The time of a
- * snapshot in a backup region is that of the copy, which starts after the original is complete.
+ * Returns a message that names the source of the PVC, and a warning for each of the PVC's other volumes, which may have
+ * newer data. For a snapshot in a backup region, the age is that of the copy, which starts after the original is
+ * complete.
  */
 export function describeChoice(
   sources: readonly VolumeSource[],

@@ -1,4 +1,7 @@
-/** PVCs as an etcd backup or a running cluster has them, without their binding to a volume. */
+/**
+ * Reads PVCs from an etcd backup or a running cluster, and removes their binding to a volume so that they can be
+ * created again.
+ */
 import { defined } from "../../model/defined";
 import { attempt } from "../../pki/attempt";
 import type { EtcdDatabase } from "../etcd/database";
@@ -8,6 +11,7 @@ import { ExpectedError } from "../expected-error";
 
 type Strings = Readonly<Record<string, string>>;
 
+/** The fields of a PersistentVolumeClaim that a restore reads or writes. */
 export interface Claim {
   readonly apiVersion: string;
   readonly kind: string;
@@ -40,12 +44,15 @@ export interface PersistentVolume {
   readonly status?: { readonly phase: string };
 }
 
+/** A PVC that can be created again, with what is known about the volume that it had. */
 export interface SavedClaim {
-  /** "<namespace>/<name>". */
+  /** The PVC's name as "<namespace>/<name>". */
   readonly title: string;
-  /** The PVC without a volume or a data source. */
+  /** The PVC's manifest, without a volume name or a data source. */
   readonly manifest: Claim;
-  /** Where its data was: on EBS, on a volume of another driver, or nowhere, because no pod had used it yet. */
+  /**
+   * Where the PVC's data was: on EBS, on a volume of another driver, or nowhere, because no pod had used the PVC yet.
+   */
   readonly storage: "ebs" | "other" | "none";
   readonly persistentVolume?: string;
   readonly volumeId?: string;
@@ -55,7 +62,7 @@ export interface SavedClaim {
 export const CLAIM_KIND = "PersistentVolumeClaim";
 export const CLAIM_KEYS = "/registry/persistentvolumeclaims/";
 export const VOLUME_KEYS = "/registry/persistentvolumes/";
-/** What the scheduler and the volume controllers write while they bind a PVC. */
+/** Matches the annotations that the scheduler and the volume controllers write while they bind a PVC. */
 const BINDING_ANNOTATION =
   /^(?:pv\.kubernetes\.io\/|volume\.kubernetes\.io\/|volume\.beta\.kubernetes\.io\/storage-prov)/;
 
@@ -63,11 +70,15 @@ export function isClaim({ apiVersion, kind }: Pick<StoredObject, "apiVersion" | 
   return apiVersion === "v1" && kind === CLAIM_KIND;
 }
 
+/** Returns the Kubernetes API path of the PVCs in a namespace. */
 export function locateClaims(namespace: string): string {
   return `/api/v1/namespaces/${namespace}/persistentvolumeclaims`;
 }
 
-/** Keeps the labels, annotations and owners by which Helm, Pulumi and operators recognize their PVC. */
+/**
+ * Converts a PVC and its PersistentVolume to a `SavedPvc`. It keeps the labels, annotations and owners by which Helm,
+ * Pulumi and operators recognize their PVC.
+ */
 export function describeClaim(claim: Claim, volume: PersistentVolume | undefined): SavedClaim {
   const { name, namespace, labels, annotations = {}, ownerReferences } = claim.metadata;
   const { accessModes, storageClassName, volumeAttributesClassName, volumeMode, resources } = claim.spec;
@@ -79,7 +90,7 @@ export function describeClaim(claim: Claim, volume: PersistentVolume | undefined
     spec: defined({ accessModes, storageClassName, volumeAttributesClassName, volumeMode, resources }),
   };
   const { csi, awsElasticBlockStore: inTree } = volume?.spec ?? {};
-  // The in-tree plugin writes aws://ZONE/ID.
+  // The volume ID may follow a slash, because the in-tree EBS plugin writes it as aws://ZONE/ID.
   const volumeId = /(?<=^|\/)vol-[0-9a-f]+$/.exec(csi?.volumeHandle ?? inTree?.volumeID ?? "")?.[0];
   const { volumeName: persistentVolume, dataSource } = claim.spec;
   let storage: SavedClaim["storage"] = "ebs";
@@ -93,7 +104,7 @@ export function describeClaim(claim: Claim, volume: PersistentVolume | undefined
   };
 }
 
-/** `values`: entries of etcd, which include the PersistentVolumes. */
+/** Decodes a PVC from etcd, and looks up its PersistentVolume in `values`, a map of etcd keys to values. */
 export function decodeClaim(stored: StoredObject, values: ReadonlyMap<string, Buffer>): SavedClaim {
   const claim = convertToJson(stored).json as unknown as Claim;
   const key = `${VOLUME_KEYS}${claim.spec.volumeName}`;
@@ -102,7 +113,7 @@ export function decodeClaim(stored: StoredObject, values: ReadonlyMap<string, Bu
   return describeClaim(claim, volume as PersistentVolume | undefined);
 }
 
-/** `title` is "<namespace>/<name>". */
+/** Reads one PVC from an etcd database, and throws if it is not there. `title` is "<namespace>/<name>". */
 export async function readClaim(database: Pick<EtcdDatabase, "readValues">, title: string): Promise<SavedClaim> {
   const key = `${CLAIM_KEYS}${title}`;
   const values = await database.readValues((one) => one === key || one.startsWith(VOLUME_KEYS));

@@ -1,4 +1,7 @@
-/** Copies volumes and snapshots of another environment or region, with the only key and tag that the EBS driver may use. */
+/**
+ * Copies EBS volumes and snapshots from another environment or region. The copies get the only KMS key and tag that
+ * this environment's EBS driver may use.
+ */
 import { EBS } from "@aws-sdk/client-ebs";
 import type { EC2, Snapshot, TagSpecification } from "@aws-sdk/client-ec2";
 import { KMS } from "@aws-sdk/client-kms";
@@ -13,12 +16,13 @@ import { connectEc2, filterByTags, type VolumePlace, type VolumeSource } from ".
 
 type Report = (text: string) => void;
 
+/** A batch of EBS snapshots to create: either snapshots of volumes, or copies of snapshots. */
 interface Job {
-  /** What the snapshots are called in messages. */
+  /** The plural noun for the snapshots in messages. */
   readonly noun: string;
-  /** Their tag, whose value is the ID of their origin. */
+  /** The key of the tag in which each snapshot records the ID of its origin. */
   readonly tag: string;
-  /** The snapshots that have been started, by the ID of their origin. */
+  /** The IDs of the snapshots that have been started, keyed by the ID of their origin. */
   readonly started: Map<string, string>;
   readonly advice: string;
   list(): Promise<readonly Snapshot[]>;
@@ -30,12 +34,15 @@ const COPY_KEY = "palisade:copy-key";
 const SNAPSHOT_OF = "palisade:snapshot-of";
 const MINUTES = 12 * 60;
 const REPORT_MILLISECONDS = 30_000;
-/** EC2 copies 20 snapshots at a time into a region, and limits the rate of requests and of snapshots of one volume. */
+/**
+ * Matches the errors after which a request is retried later. EC2 copies 20 snapshots at a time into a region, and
+ * limits the rate of requests and of snapshots of one volume.
+ */
 const BUSY = /^(?:(?:Resource|Request|ConcurrentSnapshot)Limit|SnapshotCreationPerVolumeRate)Exceeded$/;
 
 /**
- * Copies all sources side by side, and returns the IDs of the copies by those of the sources. It reuses the copies of an
- * earlier run. If the source is a volume, a new snapshot must first prove that nothing was written since.
+ * Copies all sources in parallel, and returns a map from each source's ID to the ID of its copy. Copies from an earlier
+ * run are reused. If the source is a volume, a new snapshot must first prove that nothing was written since that copy.
  */
 export async function copySources(
   config: StackConfig,
@@ -65,15 +72,19 @@ export async function copySources(
   return new Map(sources.map(({ id }) => [id, copies.get(getSnapshot(id)) ?? ""]));
 }
 
-/** Returns false if EBS doesn't answer, or if the identity lacks ebs:ListChangedBlocks. That only costs another copy. */
+/**
+ * Checks whether two snapshots of a volume have identical data. Returns false if EBS doesn't answer or the identity
+ * lacks ebs:ListChangedBlocks, which only costs another copy.
+ */
 function haveSameBlocks(ebs: EBS, FirstSnapshotId: string, SecondSnapshotId: string): Promise<boolean> {
-  // The limit is the smallest that EBS accepts. The client reads on past empty pages.
+  // 100 is the smallest `MaxResults` that EBS accepts. The client continues past empty pages.
   return ebs.listChangedBlocks({ FirstSnapshotId, SecondSnapshotId, MaxResults: 100 }).then(
     ({ ChangedBlocks }) => ChangedBlocks?.length === 0,
     () => false,
   );
 }
 
+/** Returns the job that takes snapshots of volumes in their own region. */
 function describeSnapshotJob(config: StackConfig, region: string, profile: string | undefined): Job {
   const client = connectEc2(region, profile);
   return {
@@ -86,15 +97,16 @@ function describeSnapshotJob(config: StackConfig, region: string, profile: strin
   };
 }
 
-/** Returns the ID of the environment's key for volumes. */
+/** Returns the ID of the environment's KMS key for volumes. */
 async function findKey(config: StackConfig, profile: string | undefined): Promise<string> {
   const kms = createClient(KMS, { region: config.account.region, profile });
   return (await kms.describeKey({ KeyId: keyAlias(config, "volumes") })).KeyMetadata?.KeyId ?? "";
 }
 
 /**
- * A copy names no PVC, or its old data would look like the newest snapshot. It names its key, because it outlives a
- * destroyed environment, whose successor has the same alias.
+ * Returns the job that copies snapshots into the environment's region, encrypted with its KMS key. A copy's tags name
+ * no PVC, because its old data would otherwise look like the PVC's newest snapshot. They do name the key's ID, because
+ * a copy outlives a destroyed environment, whose successor has the same key alias.
  */
 function describeCopyJob(config: StackConfig, SourceRegion: string, profile: string | undefined, key: string): Job {
   const tags = { ...clusterTags(config), [COPY_KEY]: key };
@@ -116,7 +128,10 @@ function describeCopyJob(config: StackConfig, SourceRegion: string, profile: str
   };
 }
 
-/** Starts as many snapshots as EC2 accepts, and waits for all. Returns their IDs by those of their origins. */
+/**
+ * Creates a snapshot of each origin, as many at a time as EC2 accepts, and waits for all. Returns a map from each
+ * origin's ID to the ID of its snapshot.
+ */
 async function complete(origins: readonly string[], job: Job, report: Report): Promise<ReadonlyMap<string, string>> {
   if (origins.length === 0) return new Map();
   const { noun, started } = job;
@@ -149,6 +164,7 @@ async function complete(origins: readonly string[], job: Job, report: Report): P
   return started;
 }
 
+/** Turns an EC2 rate or concurrency limit into a result without a snapshot ID, and rethrows other errors. */
 function ignoreBusy(error: unknown): { readonly SnapshotId?: undefined } {
   if (BUSY.test(nameOf((error as { readonly original?: unknown }).original))) return {};
   throw error;

@@ -1,4 +1,7 @@
-/** Rolls an existing PVC back: deletes it with its pods, and keeps its volume. Its controllers need not be stopped. */
+/**
+ * Plans the steps that roll an existing PVC back: they delete the PVC and its pods, and keep its volume. The pods'
+ * controllers need not be stopped.
+ */
 import { createHash } from "node:crypto";
 import { spellCommand } from "../../policy/spelling";
 import { type ProcedureStep, waitFor } from "../incidents/procedure";
@@ -7,12 +10,12 @@ import { VOLUMES } from "./binding";
 import { createGuard, deleteGuard, findGuardRecord } from "./claim-guard";
 import { locateClaims, type SavedClaim } from "./claims";
 
-/** What outlives the PVC, so that an interrupted run can continue. */
+/** The record of a PVC's replacement. It outlives the PVC, so that an interrupted run can continue. */
 export interface Replacement {
   readonly claim: SavedClaim;
   /** The UID of the PVC that is replaced. */
   readonly uid: string;
-  /** The ID of the volume or snapshot. */
+  /** The ID of the volume or snapshot from which the new PVC is restored. */
   readonly source: string;
 }
 
@@ -24,6 +27,7 @@ interface Pod {
   };
 }
 
+/** Returns the record of an interrupted replacement of this PVC, or undefined if there is none. */
 export function findReplacement(cluster: Cluster, title: string): Promise<Replacement | undefined> {
   return findGuardRecord(cluster, nameGuard(title));
 }
@@ -62,7 +66,7 @@ function nameGuard(title: string): string {
   return `palisade-replace-${createHash("sha256").update(title).digest("hex").slice(0, 16)}`;
 }
 
-/** Only a pod that has a node keeps a PVC from being deleted. */
+/** Lists the scheduled pods that use the PVC. Only a pod that has a node keeps a PVC from being deleted. */
 async function listPods(cluster: Cluster, { manifest: { metadata } }: SavedClaim): Promise<readonly Pod[]> {
   const pods = await cluster.list<Pod>(`/api/v1/namespaces/${metadata.namespace}/pods`);
   return pods.filter(
@@ -70,6 +74,7 @@ async function listPods(cluster: Cluster, { manifest: { metadata } }: SavedClaim
   );
 }
 
+/** Deletes the old PVC and its pods, after setting the reclaim policy of its PersistentVolume to Retain. */
 async function deleteClaim(cluster: Cluster, { claim, uid }: Replacement): Promise<void> {
   const { namespace, name } = claim.manifest.metadata;
   const path = `${locateClaims(namespace)}/${name}`;
@@ -82,7 +87,7 @@ async function deleteClaim(cluster: Cluster, { claim, uid }: Replacement): Promi
   const volume = `${VOLUMES}/${old.spec.volumeName}`;
   if (old.spec.volumeName && (await cluster.find(volume)))
     await cluster.send("PATCH", volume, { spec: { persistentVolumeReclaimPolicy: "Retain" } });
-  // The PVC goes first, because the scheduler gives no node to a pod whose PVC is being deleted.
+  // The PVC is deleted before its pods, because the scheduler assigns no node to a new pod whose PVC is being deleted.
   await cluster.delete(path, { preconditions: { uid } });
   await waitFor(`the pods of ${claim.title} to stop; delete the Node of one that is unreachable`, 10, async () => {
     for (const { metadata } of await listPods(cluster, claim)) {

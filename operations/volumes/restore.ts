@@ -1,4 +1,6 @@
-/** `palisade restore-volume`: creates a PVC from a kept volume or a snapshot. It deletes no volume. */
+/**
+ * Plans the `restore-volume` command, which creates a PVC from a kept EBS volume or a snapshot. It deletes no volume.
+ */
 import type { StackConfig } from "../../config/schema/schema";
 import { VOLUME_CLASS } from "../../model/kubernetes/volume-classes";
 import { spellCommand, spellDocs } from "../../policy/spelling";
@@ -15,7 +17,7 @@ import { findVolumeSource, listVolumeSources, type VolumePlace, type VolumeSourc
 
 export interface RestoreVolumeOptions extends VolumePlace {
   readonly source?: string;
-  /** Another name for the new PVC. */
+  /** The name of the new PVC, if it differs from the original's. */
   readonly as?: string;
   readonly replace?: true;
   readonly storageClass?: string;
@@ -29,7 +31,12 @@ interface LiveClaim extends Claim {
 
 const RUNBOOK = spellDocs("docs/guides/backups.md#restore-a-pvc");
 
-/** `pvc` is "<namespace>/<name>", with valid names. `saved` is that PVC in an etcd backup. */
+/**
+ * Plans the steps that restore one PVC.
+ *
+ * @param pvc The PVC as "<namespace>/<name>". The caller must have validated both names.
+ * @param saved The same PVC as an etcd backup has it.
+ */
 export async function planVolumeRestore(
   deployed: Deployed,
   pvc: string,
@@ -87,7 +94,7 @@ export async function planVolumeRestore(
   const uid = unfinished?.uid ?? existing?.metadata.uid;
   const replacement = uid === undefined ? undefined : await planReplacement(cluster, { claim, uid, source: source.id });
   if (replacement === undefined) {
-    // Quotas and admission policies answer before anything is copied.
+    // A dry run lets quotas and admission policies reject the PVC before anything is copied.
     await cluster.send("POST", `${locateClaims(namespace)}?dryRun=All`, sizeClaim(claim.manifest, source, isReused));
   }
 
@@ -133,20 +140,21 @@ export async function planVolumeRestore(
   };
 }
 
-/** Returns why a volume of the environment itself can't be bound to the PVC `title`. */
+/** Returns a function that explains why one of the environment's own volumes can't be bound to the PVC `title`. */
 export function checkOwnVolume(volumes: readonly PersistentVolume[], title: string, claimExists = false): CheckVolume {
   return (volume) => {
-    // Its tags, and so those of its later snapshots, would name the wrong PVC.
+    // A volume can't move to another PVC, because its tags, and those of its later snapshots, would name the wrong PVC.
     if (volume.pvc !== title) return `can only be restored as ${volume.pvc}`;
     const { metadata, spec, status } = volumes.find((one) => one.spec.csi?.volumeHandle === volume.id) ?? {};
-    // Kubernetes releases a volume a moment after its PVC is deleted.
+    // A volume that is still bound to the deleted PVC of this name is usable, because Kubernetes releases it a moment
+    // after the deletion.
     const hasClaim = claimExists || `${spec?.claimRef?.namespace}/${spec?.claimRef?.name}` !== title;
     if (status?.phase === "Bound" && hasClaim) return "is bound to a PVC";
     return metadata?.deletionTimestamp && "has a PersistentVolume that is being deleted";
   };
 }
 
-/** An existing PVC is no error if an earlier run has created it. */
+/** Returns a procedure without steps if an earlier run has restored the existing PVC, and throws otherwise. */
 function acceptRestored(
   environment: string,
   title: string,
@@ -165,7 +173,7 @@ function acceptRestored(
 
 /**
  * Returns the PVC to create. Its settings come from the options, the original PVC, or the kept PersistentVolume. A PVC
- * with another name gets none of the original's labels, which would make an operator adopt it.
+ * with another name gets none of the original's labels, because they would cause an operator to adopt it.
  */
 function completeClaim(
   name: Claim["metadata"],
@@ -185,7 +193,10 @@ function completeClaim(
   return { ...original, storage: "ebs", title: `${name.namespace}/${name.name}`, manifest };
 }
 
-/** Looks for a source without the environment's tags. That needs a profile, because the deploy role could not copy it. */
+/**
+ * Looks up a requested volume or snapshot that lacks the environment's tags. The lookup requires `--profile`, because
+ * the deploy role could not copy such a source.
+ */
 async function findUnlisted(
   config: StackConfig,
   listed: readonly VolumeSource[],
