@@ -80,11 +80,8 @@ async function restoreNewest(work: RestoreWork): Promise<RestoreResult> {
   await rm(scratch, { recursive: true, force: true });
   await mkdir(scratch, { recursive: true, mode: 0o700 });
   try {
-    const manifest = await authenticate(
-      store,
-      backup,
-      await establishTrust(store, all, work.environment, work.signers),
-    );
+    const trust = await establishTrust(store, all, work.environment, work.signers);
+    const manifest = await authenticate(store, backup, trust);
     await writeFile(join(scratch, "snapshot.db"), store.snapshot(backup, manifest, testKey));
     const etcdutl = await executable(programs, "etcdutl", scratch);
     await promisify(execFile)(etcdutl, ["snapshot", "restore", "snapshot.db", "--data-dir=data"], {

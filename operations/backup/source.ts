@@ -137,9 +137,8 @@ export async function findBackup(
         );
       }
       if (!(error instanceof DamagedError)) throw error;
-      tell(
-        `${backup.id} is ${error instanceof UntrustedError ? "rejected" : "damaged"}, and is not used: ${error.message}`,
-      );
+      const state = error instanceof UntrustedError ? "rejected" : "damaged";
+      tell(`${backup.id} is ${state}, and is not used: ${error.message}`);
     }
   }
   throw new NoBackupError(`${store.bucket}: no valid backup is left; try another --backup, or a copy with --region`);
@@ -148,7 +147,7 @@ export async function findBackup(
 function listCandidates({ store, all }: Catalog, { backup: wanted, since, before }: Choice): readonly Backup[] {
   const found = all
     .filter(({ isWhole, stored }) => isWhole && (before === undefined || stored < before))
-    .filter(({ id, taken }) => id === (wanted ?? id) || (since !== undefined && taken > since));
+    .filter(({ id, taken }) => wanted === undefined || id === wanted || (since !== undefined && taken > since));
   if (found.length > 0) return found;
   const which = wanted === undefined ? "" : ` ${JSON.stringify(wanted)}`;
   const when = before === undefined ? "" : ` from before ${before.toISOString()}`;
@@ -166,5 +165,6 @@ export function sizeOf({ bytes }: Backup): string {
 export function ageOf({ taken }: Pick<Backup, "taken">): string {
   const minutes = Math.max(0, Math.floor((Date.now() - taken.getTime()) / 60_000));
   if (minutes < 120) return `${minutes} min`;
-  return minutes < 48 * 60 ? `${Math.floor(minutes / 60)} hours` : `${Math.floor(minutes / (24 * 60))} days`;
+  if (minutes < 48 * 60) return `${Math.floor(minutes / 60)} hours`;
+  return `${Math.floor(minutes / (24 * 60))} days`;
 }

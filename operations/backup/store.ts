@@ -187,7 +187,8 @@ export class BackupStore {
     const object = { Bucket: this.bucket, Key: keyOf(backup, file), VersionId: backup.files?.[file]?.version };
     const action = `s3:GetObject${object.VersionId ? "Version" : ""} of ${object.Key}`;
     let etag: string | undefined;
-    for (let received = 0, retries = 0; ; retries += 1) {
+    let received = 0;
+    for (let retries = 0; ; retries += 1) {
       const rest = received === 0 ? {} : { Range: `bytes=${received}-`, IfMatch: etag };
       const { Body, ETag } = await asked("download", undefined, action, () =>
         this.#transfers.send(new GetObjectCommand({ ...object, ...rest })),
@@ -213,9 +214,9 @@ export class BackupStore {
   }
 
   async #readSmall(backup: Backup, file: File): Promise<Buffer> {
-    return (backup.files[file]?.bytes ?? Infinity) > SMALL_FILE_BYTES
-      ? Buffer.of()
-      : await buffer(this.read(backup, file));
+    const bytes = backup.files[file]?.bytes;
+    if (bytes === undefined || bytes > SMALL_FILE_BYTES) return Buffer.of();
+    return await buffer(this.read(backup, file));
   }
 
   /**

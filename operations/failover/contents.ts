@@ -83,21 +83,7 @@ export async function readContents(
   });
   const claims = current.filter(isClaim).map((object) => decodeClaim(object, values));
   const inUse = new Set(stored.flatMap(listServingClaims));
-  const deployedReleases = new Set(current.filter(hasDeployer).flatMap((object) => findRelease(object) ?? []));
-  const result = { secrets: [] as ObjectName[], objects: [] as ObjectName[], unsupported: [] as string[] };
-  for (const object of current.filter((one) => !isClaim(one) && !isOurs(one))) {
-    const { apiVersion, kind, metadata } = object;
-    const release = findRelease(object);
-    const isSecret = apiVersion === "v1" && kind === "Secret" && !isReleaseRecord(object);
-    // A chart's Secrets are restored even if the chart is deployed again. Charts generate passwords but keep existing
-    // ones, and a database in a restored volume needs the old password.
-    const isChartSecret = isSecret && isOfChart(object);
-    const isDeployed = hasDeployer(object) || (release !== undefined && deployedReleases.has(release));
-    if ((isDeployed && !isChartSecret) || apiVersion.startsWith(ENDPOINT_GROUP)) continue;
-    const manifest = convertObject(object);
-    if (manifest === UNSUPPORTED) result.unsupported.push(`${kind} ${metadata.namespace}/${metadata.name}`);
-    else if (typeof manifest !== "string") result[isSecret ? "secrets" : "objects"].push(manifest);
-  }
+  const result = groupObjectsToRestore(current);
   const used = [...claims.map(({ manifest }) => manifest), ...result.secrets, ...result.objects];
   return {
     ...result,
@@ -110,6 +96,32 @@ export async function readContents(
     ),
     guards: current.filter(isGuard).map(({ apiVersion, kind, metadata }) => ({ apiVersion, kind, metadata })),
   };
+}
+
+/** Groups the objects that no tool deploys again into Secrets, other objects, and those that can't be restored. */
+function groupObjectsToRestore(
+  current: readonly StoredObject[],
+): Pick<Contents, "secrets" | "objects" | "unsupported"> {
+  const deployedReleases = new Set(current.filter(hasDeployer).flatMap((object) => findRelease(object) ?? []));
+  const secrets: ObjectName[] = [];
+  const objects: ObjectName[] = [];
+  const unsupported: string[] = [];
+  for (const object of current.filter((candidate) => !isClaim(candidate) && !isOurs(candidate))) {
+    const { apiVersion, kind, metadata } = object;
+    const release = findRelease(object);
+    const isSecret = apiVersion === "v1" && kind === "Secret" && !isReleaseRecord(object);
+    // A chart's Secrets are restored even if the chart is deployed again. Charts generate passwords but keep existing
+    // ones, and a database in a restored volume needs the old password.
+    const isChartSecret = isSecret && isOfChart(object);
+    const isDeployed = hasDeployer(object) || (release !== undefined && deployedReleases.has(release));
+    if ((isDeployed && !isChartSecret) || apiVersion.startsWith(ENDPOINT_GROUP)) continue;
+    const manifest = convertObject(object);
+    if (manifest === UNSUPPORTED) unsupported.push(`${kind} ${metadata.namespace}/${metadata.name}`);
+    if (typeof manifest === "string") continue;
+    if (isSecret) secrets.push(manifest);
+    else objects.push(manifest);
+  }
+  return { secrets, objects, unsupported };
 }
 
 /**

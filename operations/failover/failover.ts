@@ -97,8 +97,6 @@ export function planFailover(
       `--no-dns: ${environment} is active already, so every up writes its DNS records; leave it out`,
     );
   }
-  const { description, contents, volumes } = restoration;
-  const { secrets, objects, unsupported } = contents;
   const isWaiting = effects.config.standby?.stage === "waiting";
   const deployCluster: ProcedureStep = {
     text: `Deploy the cluster of ${environment}, without workloads and DNS records`,
@@ -106,19 +104,7 @@ export function planFailover(
     hasOwnOutput: true,
   };
   return {
-    situation: [
-      description,
-      ...volumes.situation,
-      ...(isWaiting ? [] : ["An earlier run has started the workloads. ONLY WHAT IS MISSING IS RESTORED."]),
-      ...(secrets.length + objects.length === 0
-        ? []
-        : [
-            `Secrets from the backup: ${secrets.length}. Other objects, of kubectl and the Helm CLI: ${objects.length}.`,
-          ]),
-      ...(unsupported.length === 0
-        ? []
-        : [`These cannot be restored; create them yourself: ${unsupported.join(", ")}`]),
-    ],
+    situation: describeRestoration(restoration, isWaiting),
     steps: [
       ...(isWaiting ? [deployCluster] : []),
       ...planVolumes(effects, restoration),
@@ -127,6 +113,22 @@ export function planFailover(
     ],
     afterwards,
   };
+}
+
+/** Returns the messages that tell the user what the failover restores, and what it can't restore. */
+function describeRestoration({ description, contents, volumes }: Restoration, isWaiting: boolean): readonly string[] {
+  const { secrets, objects, unsupported } = contents;
+  const messages = [description, ...volumes.situation];
+  if (!isWaiting) messages.push("An earlier run has started the workloads. ONLY WHAT IS MISSING IS RESTORED.");
+  if (secrets.length + objects.length > 0) {
+    messages.push(
+      `Secrets from the backup: ${secrets.length}. Other objects, of kubectl and the Helm CLI: ${objects.length}.`,
+    );
+  }
+  if (unsupported.length > 0) {
+    messages.push(`These cannot be restored; create them yourself: ${unsupported.join(", ")}`);
+  }
+  return messages;
 }
 
 /**

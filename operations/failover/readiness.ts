@@ -48,9 +48,11 @@ export async function listUnready(
   for (const [kind, path] of Object.entries(FLUX_PATHS)) {
     for (const object of await cluster.list<FluxObject>(path)) {
       const { message = "not applied yet" } = object.status?.conditions?.find(({ type }) => type === "Ready") ?? {};
-      if (!object.spec.suspend) {
-        if (!isReady(object)) add(kind, object, `is not ready (${message})`);
-      } else if (isOurs(object)) add(kind, object, "is suspended, as by a pipeline that deploys the stage waiting");
+      const isSuspended = object.spec.suspend;
+      if (!isSuspended && !isReady(object)) add(kind, object, `is not ready (${message})`);
+      if (isSuspended && isOurs(object)) {
+        add(kind, object, "is suspended, as by a pipeline that deploys the stage waiting");
+      }
     }
   }
   for (const application of await cluster.list<ArgoApplication>("/apis/argoproj.io/v1alpha1/applications")) {
@@ -82,8 +84,8 @@ export async function listUnready(
   // StatefulSet or DaemonSet. The pods of Jobs are exempt, because they serve no requests.
   for await (const pod of listPods(api)) {
     const { initContainerStatuses = [], containerStatuses = [], phase } = pod.status;
-    const reason = [...initContainerStatuses, ...containerStatuses].find(({ state }) => state?.waiting)?.state?.waiting
-      ?.reason;
+    const waitingContainer = [...initContainerStatuses, ...containerStatuses].find(({ state }) => state?.waiting);
+    const reason = waitingContainer?.state?.waiting?.reason;
     const isExempt = pod.metadata.deletionTimestamp || pod.metadata.ownerReferences?.some(({ kind }) => kind === "Job");
     if (!isExempt && !isReady(pod as Conditioned)) add("Pod", pod, `is not ready (${reason ?? phase})`);
   }

@@ -45,7 +45,8 @@ export async function chooseSources(
   const problems = [...wanted.keys()]
     .filter((title) => !withData.some((claim) => claim.title === title))
     .map((title) => `--source: the backup has no PVC ${title} with an EBS volume; check the name`);
-  const [attached, missing] = [[] as string[], [] as string[]];
+  const attached: string[] = [];
+  const missing: string[] = [];
   for (const { claim, error } of failures) {
     if (error instanceof AttachedError) attached.push(claim.title);
     else if (error instanceof NoSourceError) missing.push(claim.title);

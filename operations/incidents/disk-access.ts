@@ -81,7 +81,8 @@ async function* noteSkipped(archive: Bytes, file: string): Bytes {
  */
 export async function copyFiles(deployed: Deployed, node: NodeNames, folder: string): Promise<void> {
   await mkdir(folder, { recursive: true, mode: 0o700 });
-  for (const path of ["/var/log", ...(node.identity === undefined ? [] : ["/var/lib/etcd"]), "/var/lib/containerd"]) {
+  const etcdPaths = node.identity === undefined ? [] : ["/var/lib/etcd"];
+  for (const path of ["/var/log", ...etcdPaths, "/var/lib/containerd"]) {
     const file = join(folder, `${path.slice(1).replaceAll("/", "-")}.tar.gz`);
     if (existsSync(file)) continue;
     const session = await deployed.session();

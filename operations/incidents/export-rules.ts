@@ -145,16 +145,33 @@ export function prepareObject(object: Manifest, withRbac: boolean, unknownFields
   if (CUSTOM_GROUP.test(apiVersion))
     notes.push("is a custom resource, which its controller acts on with its own permissions");
   else if (kind === "ServiceAccount") delete content["secrets"];
-  else if (kind === "Service") {
-    for (const key of ["clusterIPs", "ipFamilies", "healthCheckNodePort"]) delete spec[key];
-    if (spec["clusterIP"] !== "None") delete spec["clusterIP"];
-    for (const port of (spec["ports"] ?? []) as readonly Json[]) delete port["nodePort"];
-    if (["NodePort", "LoadBalancer"].includes(String(spec["type"]))) notes.push(`is exposed as a ${spec["type"]}`);
-    if (!spec["selector"] && !spec["externalName"]) notes.push("has no selector, and its endpoints do not move");
-  }
+  else if (kind === "Service") notes.push(...prepareServiceSpec(spec));
   if (kind.endsWith("NetworkPolicy")) notes.push("may allow traffic that the namespace denies by default");
   if (isGranting(object)) notes.push(describeGrant(object));
   if (object.type === HELM_RELEASE) notes.push("is a Helm release, whose manifests a rollback would apply unreviewed");
+  prepareNestedFields(spec, notes);
+  const { name, namespace, labels } = metadata;
+  const kept = {
+    ...({ name, namespace } as Manifest["metadata"]),
+    ...(labels && { labels }),
+    ...(annotations.length > 0 && { annotations: Object.fromEntries(annotations) }),
+  };
+  return { manifest: { apiVersion, kind, metadata: kept, ...content }, notes: [...new Set(notes)] };
+}
+
+/** Deletes the addresses and ports that the old cluster assigned from a Service's `spec`, and returns review notes. */
+function prepareServiceSpec(spec: Json): readonly string[] {
+  for (const key of ["clusterIPs", "ipFamilies", "healthCheckNodePort"]) delete spec[key];
+  if (spec["clusterIP"] !== "None") delete spec["clusterIP"];
+  for (const port of (spec["ports"] ?? []) as readonly Json[]) delete port["nodePort"];
+  const notes: string[] = [];
+  if (["NodePort", "LoadBalancer"].includes(String(spec["type"]))) notes.push(`is exposed as a ${spec["type"]}`);
+  if (!spec["selector"] && !spec["externalName"]) notes.push("has no selector, and its endpoints do not move");
+  return notes;
+}
+
+/** Deletes `nodeName` from each pod spec within `spec`, and adds a note for each field that a reviewer should check. */
+function prepareNestedFields(spec: Json, notes: string[]): void {
   for (const [parent, key, value] of walk(spec)) {
     if (key === "nodeName" && "containers" in parent) {
       delete parent[key];
@@ -165,13 +182,6 @@ export function prepareObject(object: Manifest, withRbac: boolean, unknownFields
     const [, note] = FIELD_NOTES.find(([pattern]) => pattern.test(key)) ?? [];
     if (note !== undefined && value) notes.push(`${key}${typeof value === "string" ? ` ${value}` : ""}: ${note}`);
   }
-  const { name, namespace, labels } = metadata;
-  const kept = {
-    ...({ name, namespace } as Manifest["metadata"]),
-    ...(labels && { labels }),
-    ...(annotations.length > 0 && { annotations: Object.fromEntries(annotations) }),
-  };
-  return { manifest: { apiVersion, kind, metadata: kept, ...content }, notes: [...new Set(notes)] };
 }
 
 /**

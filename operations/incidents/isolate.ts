@@ -97,7 +97,8 @@ export async function hasQuorumWithout(deployed: Deployed, { address, identity }
   const { nodes, members = [] } = await observe(await deployed.session());
   if (members.length === 0) {
     const inside = await seenFromInside(deployed);
-    return inside.filter((node) => node.identity !== identity && node.state === "voting").length > inside.length / 2;
+    const otherVoters = inside.filter((node) => node.identity !== identity && node.state === "voting");
+    return otherVoters.length > inside.length / 2;
   }
   // A member counts only if it has a leader, because a member that is cut off from the others still answers.
   const others = nodes.filter(
@@ -188,12 +189,10 @@ async function movePods(deployed: Deployed, { address }: Machine): Promise<void>
   const session = await deployed.session();
   await waitFor(`the Kubernetes API; check it with ${spellCommand("reconcile --look")}`, 2, async () => {
     const api = await session.readyKubernetes();
-    return (
-      api &&
-      (await abandon(api, address).then(
-        () => true,
-        () => false,
-      ))
+    if (api === undefined) return undefined;
+    return await abandon(api, address).then(
+      () => true,
+      () => false,
     );
   });
 }

@@ -141,9 +141,8 @@ export class Machines {
     const task = begun ?? (await this.ec2.createReplaceRootVolumeTask(request)).ReplaceRootVolumeTask;
     const fix = `if the instance is broken, terminate it: ${terminating(id)}`;
     await waitFor(`the new disk of ${id}; ${fix}`, 15, async () => {
-      const state = (await tasks()).find(
-        (one) => one.ReplaceRootVolumeTaskId === task?.ReplaceRootVolumeTaskId,
-      )?.TaskState;
+      const current = (await tasks()).find((one) => one.ReplaceRootVolumeTaskId === task?.ReplaceRootVolumeTaskId);
+      const state = current?.TaskState;
       if (state?.startsWith("fail")) throw new ExpectedError(`EC2 could not give ${id} a new disk; ${fix}`);
       return state === "succeeded";
     });

@@ -44,13 +44,28 @@ export type Mismatch =
  * attached to the nodes of its pods.
  */
 export function findMismatches(volume: ClusterVolume, hosts: readonly Host[]): readonly Mismatch[] {
-  const findHost = (node: string | undefined): Host | undefined => hosts.find((host) => host.node === node);
-  const findInstance = ({ spec, metadata }: VolumeAttachment): string =>
-    findHost(spec.nodeName)?.id ?? metadata.annotations?.[NODE_ID] ?? "";
+  return [
+    ...findUnexpectedInstances(volume, hosts),
+    ...findStaleAttachments(volume, hosts),
+    ...findPendingAttachments(volume, hosts),
+  ];
+}
+
+function findHost(hosts: readonly Host[], node: string | undefined): Host | undefined {
+  return hosts.find((host) => host.node === node);
+}
+
+/** Returns the ID of the instance that a VolumeAttachment refers to, or an empty string if it is unknown. */
+function findInstanceId({ spec, metadata }: VolumeAttachment, hosts: readonly Host[]): string {
+  return findHost(hosts, spec.nodeName)?.id ?? metadata.annotations?.[NODE_ID] ?? "";
+}
+
+/** Finds the instances to which EC2 has attached the volume although Kubernetes doesn't expect it there. */
+function findUnexpectedInstances(volume: ClusterVolume, hosts: readonly Host[]): readonly Mismatch[] {
   const mismatches: Mismatch[] = [];
   for (const instance of volume.instances) {
     const host = hosts.find(({ id }) => id === instance);
-    const attachment = volume.attachments.find((one) => findInstance(one) === instance);
+    const attachment = volume.attachments.find((one) => findInstanceId(one, hosts) === instance);
     if (volume.pods.some(({ spec }) => spec.nodeName === host?.node)) continue;
     if (attachment !== undefined && attachment.metadata.annotations?.[DETACH] === undefined) continue;
     if (host === undefined || host.isIsolated) {
@@ -58,9 +73,15 @@ export function findMismatches(volume: ClusterVolume, hosts: readonly Host[]): r
     } else if (attachment?.metadata.deletionTimestamp === undefined)
       mismatches.push({ kind: "forgotten", attachment, host });
   }
+  return mismatches;
+}
+
+/** Finds the VolumeAttachments that are still being deleted, or that report an attachment that EC2 doesn't have. */
+function findStaleAttachments(volume: ClusterVolume, hosts: readonly Host[]): readonly Mismatch[] {
+  const mismatches: Mismatch[] = [];
   for (const attachment of volume.attachments) {
     const { metadata, spec, status } = attachment;
-    const instance = findInstance(attachment);
+    const instance = findInstanceId(attachment, hosts);
     if (metadata.deletionTimestamp !== undefined) {
       const reason = `is not yet detached from ${spec.nodeName}${quote(status?.detachError)}`;
       mismatches.push({ kind: "pending", reason });
@@ -72,9 +93,15 @@ export function findMismatches(volume: ClusterVolume, hosts: readonly Host[]): r
         mismatches.push({ kind: "stale", attachment, host });
     }
   }
+  return mismatches;
+}
+
+/** Finds the pods to whose nodes the volume is not attached yet. */
+function findPendingAttachments(volume: ClusterVolume, hosts: readonly Host[]): readonly Mismatch[] {
+  const mismatches: Mismatch[] = [];
   for (const { metadata, spec } of volume.pods) {
     const { status } = volume.attachments.find((one) => one.spec.nodeName === spec.nodeName) ?? {};
-    if (status?.attached === true && volume.instances.includes(findHost(spec.nodeName)?.id ?? "")) continue;
+    if (status?.attached === true && volume.instances.includes(findHost(hosts, spec.nodeName)?.id ?? "")) continue;
     const reason = `is not yet attached to ${spec.nodeName}, the node of the pod ${metadata.name}`;
     mismatches.push({ kind: "pending", reason: reason + quote(status?.attachError) });
   }

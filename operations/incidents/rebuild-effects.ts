@@ -69,8 +69,13 @@ export function createRebuildEffects(
     environment: deployed.config.environment,
     hasBackups: deployed.plan.backups !== undefined,
     log,
-    observe: async () =>
-      mergeViews(...(await Promise.all([deployed.session().then(observe), callFunction(deployed, "look")]))),
+    observe: async () => {
+      const [fromThisMachine, fromLambda] = await Promise.all([
+        deployed.session().then(observe),
+        callFunction(deployed, "look"),
+      ]);
+      return mergeViews(fromThisMachine, fromLambda);
+    },
     readProgress: () => readProgress(machines),
     recordProgress: (stage, id) => recordProgress(machines, stage, id),
     clearProgress: () => clearProgress(machines),
@@ -210,7 +215,8 @@ async function upload(deployed: Deployed, snapshot: Snapshot, log: RebuildEffect
 }
 
 async function* reportProgress(snapshot: Snapshot, log: RebuildEffects["log"]): Bytes {
-  let [sent, reported] = [0, Date.now()];
+  let sent = 0;
+  let reported = Date.now();
   for await (const chunk of snapshot.read()) {
     yield chunk;
     sent += chunk.length;
@@ -234,8 +240,9 @@ export async function bootstrapFromSnapshot(session: Session, address: string): 
   await start();
   await waitFor(`etcd; ${adviseOnEtcd(address)}`, 10, async () => {
     if ((await observe(session)).members !== undefined) return true;
+    const services = await session.withTalos(address, (talos) => talos.services()).catch(() => []);
     // The bootstrap is repeated only if etcd is stopped. In any other state, a second call could interrupt the restore.
-    if (isEtcdStopped(await session.withTalos(address, (talos) => talos.services()).catch(() => []))) await start();
+    if (isEtcdStopped(services)) await start();
     return false;
   });
 }

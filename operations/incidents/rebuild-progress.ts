@@ -41,7 +41,8 @@ export interface Progress {
 export async function readProgress(machines: Machines): Promise<Progress | undefined> {
   const values = (await listControlPlanes(machines)).map((instance) => tagOf(instance, TAG) ?? "");
   const [time = "", word, backup] = values.toSorted().at(-1)?.split(" ") ?? [];
-  const [at, stage] = [new Date(time), STAGES.find((one) => one === word)];
+  const at = new Date(time);
+  const stage = STAGES.find((one) => one === word);
   const isRecent = Date.now() - at.getTime() < VALID_MILLISECONDS;
   return isRecent && stage !== undefined && backup !== undefined ? { at, stage, backup } : undefined;
 }

@@ -142,7 +142,8 @@ function rejectUnusable(config: StackConfig, name: string, isOwn: boolean, kuber
       `${name}: is from a cluster with other secrets, so ${config.environment} could not read it; move its applications with failover instead (${spellDocs("docs/runbooks/new-cluster.md")})`,
     );
   }
-  if (![0, 1].includes(minorOf(config.kubernetes.version) - minorOf(kubernetes))) {
+  const minorVersionsBehind = minorOf(config.kubernetes.version) - minorOf(kubernetes);
+  if (minorVersionsBehind !== 0 && minorVersionsBehind !== 1) {
     throw new ExpectedError(
       `${name}: is from Kubernetes ${kubernetes}, which cannot be restored to ${config.kubernetes.version}; use another backup, or an environment with that version`,
     );

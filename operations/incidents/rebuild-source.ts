@@ -97,7 +97,8 @@ export async function chooseSource(
         `--backup ${SURVIVOR}: no etcd member has outlived a lost quorum; name a backup, or omit the option`,
       );
   }
-  if (survivor === undefined || (from ?? region ?? secondAccount ?? before) !== undefined)
+  const hasBackupOptions = (from ?? region ?? secondAccount ?? before) !== undefined;
+  if (survivor === undefined || hasBackupOptions)
     return await load(progress?.backup, before === undefined ? restored : undefined);
 
   const name = `control plane node ${survivor.node.target.identity}`;

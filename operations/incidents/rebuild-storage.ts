@@ -94,6 +94,10 @@ export async function readStorage(api: KubernetesApi, machines: Machines): Promi
   const byId = new Map(existing.map((volume) => [volume.VolumeId, volume]));
   const isOwn = (volume: Volume): boolean =>
     Object.entries(clusterTags(machines.config)).every(([key, value]) => tagOf(volume, key) === value);
+  const classify = (volume: Volume | undefined): ClusterVolume["kind"] => {
+    if (volume === undefined) return "missing";
+    return !isOwn(volume) && hasOwner(volume) ? "foreign" : "known";
+  };
   const locate = (id: string): Pick<ClusterVolume, "id" | "instances" | "attachments"> => ({
     id,
     instances: (byId.get(id)?.Attachments ?? []).flatMap(({ State, InstanceId = "" }) =>
@@ -106,14 +110,13 @@ export async function readStorage(api: KubernetesApi, machines: Machines): Promi
   });
   const known = persistentVolumes.flatMap(({ metadata, spec: { csi, claimRef }, status }): ClusterVolume[] => {
     if (csi?.driver !== EBS_DRIVER) return [];
-    const volume = byId.get(csi.volumeHandle);
-    const isForeign = volume !== undefined && !isOwn(volume) && hasOwner(volume);
+    const kind = classify(byId.get(csi.volumeHandle));
     const isBound = status?.phase === "Bound";
     const pvc = claimRef && `${claimRef.namespace}/${claimRef.name}`;
     return [
       {
         ...locate(csi.volumeHandle),
-        kind: volume === undefined ? "missing" : isForeign ? "foreign" : "known",
+        kind,
         pvc,
         isBound,
         persistentVolume: metadata.name,

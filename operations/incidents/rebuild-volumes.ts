@@ -139,7 +139,8 @@ async function repairAttachments(
     }
     if (Date.now() >= end || [...obstacles.values()].every(({ isFinal }) => isFinal))
       return { volumes: storage.volumes, obstacles };
-    [open, earlier] = [obstacles, seen];
+    open = obstacles;
+    earlier = seen;
     await new Promise((resolve) => setTimeout(resolve, ROUND_MILLISECONDS));
   }
 }

@@ -36,7 +36,8 @@ export async function restartWatchers(
   for await (const { metadata, spec } of listPods(api)) {
     const hasToken = mountsToken(spec);
     if (!(hasToken && isRestored) && !addOnNamespaces.includes(metadata.namespace)) continue;
-    const [path, name] = [findWorkload(metadata), `${metadata.namespace}/${metadata.name}`];
+    const path = findWorkload(metadata);
+    const name = `${metadata.namespace}/${metadata.name}`;
     if (path !== undefined) podsByWorkload.set(path, [...(podsByWorkload.get(path) ?? []), name]);
     else if (hasToken) left.push(name);
   }

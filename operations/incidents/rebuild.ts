@@ -72,7 +72,8 @@ interface Disk extends Survivor {
 export async function planRebuild(effects: RebuildEffects, options: RebuildOptions): Promise<Procedure> {
   const [seen, recorded] = await Promise.all([effects.observe(), effects.readProgress()]);
   rejectUnfit(effects.environment, seen);
-  const progress = [undefined, SURVIVOR, recorded?.backup].includes(options.backup) ? recorded : undefined;
+  const namesAnotherBackup = ![undefined, SURVIVOR, recorded?.backup].includes(options.backup);
+  const progress = namesAnotherBackup ? undefined : recorded;
   const hasQuorum = seen.members !== undefined;
   if (hasQuorum && progress?.stage === "started") return planFinish(effects, seen, progress.backup);
   if (hasQuorum && !options.replaceRunning) return planFinish(effects, seen, undefined);
@@ -110,8 +111,12 @@ export async function planRebuild(effects: RebuildEffects, options: RebuildOptio
       if (hasQuorum) await effects.moveDns();
       const { id } = await getSource();
       if (chosen !== undefined && progress?.stage !== "wiping") await effects.recordProgress("chosen", id);
-      for (const one of hasQuorum ? [undefined] : survivors.slice(chosen === undefined ? 1 : 0)) {
-        await saveData(effects, one, notes).catch(discardOrThrow(effects, options));
+      // If the first survivor's data is what is restored, `getSource` has already saved it.
+      const unsavedSurvivors = chosen === undefined ? survivors.slice(1) : survivors;
+      // For `saveData`, undefined stands for the running etcd.
+      const toSave = hasQuorum ? [undefined] : unsavedSurvivors;
+      for (const member of toSave) {
+        await saveData(effects, member, notes).catch(discardOrThrow(effects, options));
       }
     },
   };
@@ -168,9 +173,10 @@ function describeLoss(chosen: Snapshot | undefined, survivor: Survivor | undefin
     return [`The data of ${owner} is restored. ${lost}`];
   }
   const { title, taken } = chosen;
+  const cutoff = taken === undefined ? "THAT FILE" : `${taken.toISOString()} (${ageOf({ taken })} ago)`;
   return [
     `The ${title} is verified.`,
-    `WHAT WAS WRITTEN TO KUBERNETES AFTER ${taken === undefined ? "THAT FILE" : `${taken.toISOString()} (${ageOf({ taken })} ago)`} WILL BE LOST.`,
+    `WHAT WAS WRITTEN TO KUBERNETES AFTER ${cutoff} WILL BE LOST.`,
     ...(owner === undefined ? [] : [`The data of ${owner} is saved, but NOT restored.`]),
     "Volumes keep their current data. Deleted ones stay deleted, and newer ones lose their PVCs.",
   ];
@@ -353,9 +359,8 @@ function statesOf(seen: Observation): string {
     learning: "runs etcd but does not vote",
     voting: "votes",
   };
-  return `Control plane nodes: ${clusterStatusOf(seen)
-    .controlPlanes.map(({ identity, state }) => `${identity} ${words[state]}`)
-    .join(", ")}.`;
+  const states = clusterStatusOf(seen).controlPlanes.map(({ identity, state }) => `${identity} ${words[state]}`);
+  return `Control plane nodes: ${states.join(", ")}.`;
 }
 
 /**

@@ -230,9 +230,11 @@ class Revocation {
         () => true,
         () => false,
       );
-    const signer = await waitFor("Talos to answer", 0.5, async () =>
-      (await accepts(next)) ? next : (await accepts(old)) && old,
-    );
+    const findAcceptedCa = async (): Promise<CertificateAndKey | false> => {
+      if (await accepts(next)) return next;
+      return (await accepts(old)) ? old : false;
+    };
+    const signer = await waitFor<CertificateAndKey>("Talos to answer", 0.5, findAcceptedCa);
     await this.#call(node, signer, both, async (talos) => {
       const text = await talos.configuration();
       const changed = this.#rotate(text, stage, node.identity === undefined ? "worker" : "control-plane");
@@ -240,8 +242,11 @@ class Revocation {
     }).catch((error: unknown) => {
       throw new ExpectedError(`Talos failed: ${reasonOf(error)}`);
     });
-    const isInEffect = async (): Promise<boolean> =>
-      (await accepts(next, stage === "accept" ? both : next.crt)) && !(stage === "drop" && (await accepts(old)));
+    const isInEffect = async (): Promise<boolean> => {
+      const trustedCas = stage === "accept" ? both : next.crt;
+      if (!(await accepts(next, trustedCas))) return false;
+      return stage !== "drop" || !(await accepts(old));
+    };
     await waitFor("the change to take effect", 2, isInEffect);
     if (stage === "drop") {
       // The Talos API is restarted to close open connections, because Talos checks a certificate only at the handshake.

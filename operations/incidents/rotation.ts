@@ -32,25 +32,26 @@ export function atStage(text: string, { old, next }: Rotation, stage: Stage, rol
   const main = documents.find((document) => document.has("machine"));
   if (main === undefined) throw new Error("the configuration has no section machine");
   const { ca, acceptedCAs = [] } = (main.toJS() as { readonly machine: Trust }).machine;
-  const is =
-    (authority: CertificateAndKey) =>
-    ({ crt }: Trust["ca"]) =>
-      atob(crt).trim() === authority.crt.trim();
-  const issues = is(next)(ca);
+  const isOld = (entry: Trust["ca"]): boolean => hasCertificate(entry, old);
+  const isNext = (entry: Trust["ca"]): boolean => hasCertificate(entry, next);
+  const issues = isNext(ca);
   const reached = {
-    accept: issues || acceptedCAs.some(is(next)),
+    accept: issues || acceptedCAs.some(isNext),
     issue: issues,
-    drop: issues && !acceptedCAs.some(is(old)),
+    drop: issues && !acceptedCAs.some(isOld),
   };
   if (reached[stage]) return text;
-  const others = acceptedCAs.filter((one) => !is(old)(one) && !is(next)(one));
-  const accepted = [
-    ...others,
-    ...{ accept: [next], issue: [old], drop: [] }[stage].map(({ crt }) => ({ crt: btoa(crt) })),
-  ];
+  const others = acceptedCAs.filter((entry) => !isOld(entry) && !isNext(entry));
+  const acceptedByStage = { accept: [next], issue: [old], drop: [] };
+  const accepted = [...others, ...acceptedByStage[stage].map(({ crt }) => ({ crt: btoa(crt) }))];
   if (accepted.length > 0) main.setIn(["machine", "acceptedCAs"], accepted);
   else main.deleteIn(["machine", "acceptedCAs"]);
   if (stage !== "accept")
     main.setIn(["machine", "ca"], { crt: btoa(next.crt), key: role === "control-plane" ? btoa(next.key) : "" });
   return documents.map((document) => document.toString({ lineWidth: 0, directives: false })).join("---\n");
+}
+
+/** Checks whether a base64-encoded entry of a machine configuration is the certificate of this CA. */
+function hasCertificate(entry: Trust["ca"], ca: CertificateAndKey): boolean {
+  return atob(entry.crt).trim() === ca.crt.trim();
 }

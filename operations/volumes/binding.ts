@@ -29,7 +29,8 @@ export async function createClaim(
   const id = copy ?? source.id;
   const isKeptVolume = id.startsWith("vol-");
   const manifest = sizeClaim(claim.manifest, source, isKeptVolume);
-  const name = `${RESTORED}${createHash("sha256").update([environment, claim.title, id].join()).digest("hex").slice(0, 16)}`;
+  const digest = createHash("sha256").update([environment, claim.title, id].join()).digest("hex");
+  const name = `${RESTORED}${digest.slice(0, 16)}`;
   if (!isKeptVolume) {
     await createSnapshot(cluster, name, id, manifest);
     const dataSource = { apiGroup: SNAPSHOT_GROUP, kind: "VolumeSnapshot", name };

@@ -112,10 +112,9 @@ function selectOwn(
   // The volume's tags take precedence. They name the PersistentVolume that the driver created, even if a restore has
   // since given the volume another PersistentVolume.
   const tagged = volume?.persistentVolume ?? (persistentVolume?.startsWith(RESTORED) ? undefined : persistentVolume);
-  return sources.filter(
-    (source) =>
-      source === volume || (source.pvc === title && source.persistentVolume === (tagged ?? source.persistentVolume)),
-  );
+  const hasMatchingTags = (source: VolumeSource): boolean =>
+    source.pvc === title && (tagged === undefined || source.persistentVolume === tagged);
+  return sources.filter((source) => source === volume || hasMatchingTags(source));
 }
 
 /**

@@ -63,7 +63,8 @@ export async function copySources(
   }
   const ebs = createClient(EBS, { region, profile });
   for (const one of earlier) {
-    const [volume, id] = [tagOf(one, SNAPSHOT_OF) ?? "", one.SnapshotId ?? ""];
+    const volume = tagOf(one, SNAPSHOT_OF) ?? "";
+    const id = one.SnapshotId ?? "";
     const newest = snapshots.get(volume);
     if (newest === undefined || job.started.has(newest) || !job.started.has(id)) continue;
     if (await haveSameBlocks(ebs, id, newest)) snapshots.set(volume, id);
@@ -154,9 +155,8 @@ async function complete(origins: readonly string[], job: Job, report: Report): P
     const done = origins.length - pending.length;
     if (done !== last.done || Date.now() - last.time >= REPORT_MILLISECONDS) {
       const slowest = Math.min(...pending.map((one) => Number.parseInt(one?.Progress || "0", 10)));
-      report(
-        `${done} of ${origins.length} ${noun} are complete${pending.length === 0 ? "" : `, and the slowest is at ${slowest}%`}`,
-      );
+      const detail = pending.length === 0 ? "" : `, and the slowest is at ${slowest}%`;
+      report(`${done} of ${origins.length} ${noun} are complete${detail}`);
       last = { done, time: Date.now() };
     }
     return pending.length === 0;

@@ -111,20 +111,21 @@ export async function planVolumeRestore(
     run: () => createClaim(cluster, environment, { claim, source }, copy),
   };
   const undo = `  ${spellCommand("restore-volume", environment, title, "--replace --source")} ${original?.volumeId}`;
+  const situation = describeChoice(listed, pvc, source).map((sentence) => `${sentence}.`);
+  if (isForeign) situation.push(`It belongs to ${unlisted ? "another cluster" : from}, in ${region}.`);
+  if (isForeign && source.pvc !== pvc) {
+    situation.push(
+      `Its tags do not name ${pvc}. Check the ID: the pods of ${namespace} will be able to read its data.`,
+    );
+  }
+  if (original === undefined && options.as === undefined) {
+    situation.push(
+      "The PVC gets no labels or annotations, so Helm and operators will not adopt it. To take them from a backup, add --identity.",
+    );
+  }
+  const canUndo = replacement !== undefined && listed.some(({ id }) => id === original?.volumeId) && !isForeign;
   return {
-    situation: [
-      ...describeChoice(listed, pvc, source).map((sentence) => `${sentence}.`),
-      ...(isForeign ? [`It belongs to ${unlisted ? "another cluster" : from}, in ${region}.`] : []),
-      ...(isForeign && source.pvc !== pvc
-        ? [`Its tags do not name ${pvc}. Check the ID: the pods of ${namespace} will be able to read its data.`]
-        : []),
-      ...(original === undefined && options.as === undefined
-        ? [
-            "The PVC gets no labels or annotations, so Helm and operators will not adopt it. To take them from a backup, add --identity.",
-          ]
-        : []),
-      ...(replacement?.situation ?? []),
-    ],
+    situation: [...situation, ...(replacement?.situation ?? [])],
     steps: [
       ...(isForeign ? [copyStep] : []),
       ...(replacement === undefined ? [createStep] : [...replacement.before, createStep, replacement.after]),
@@ -133,9 +134,7 @@ export async function planVolumeRestore(
       isReused
         ? `Its pod needs a worker in ${source.zone}.`
         : "The PVC is Pending until a pod uses it. The EBS driver then creates the volume in the pod's zone. Start the pod before the snapshot expires.",
-      ...(replacement && listed.some(({ id }) => id === original?.volumeId) && !isForeign
-        ? ["To return to the former volume:", undo]
-        : []),
+      ...(canUndo ? ["To return to the former volume:", undo] : []),
     ],
   };
 }
@@ -162,7 +161,8 @@ function acceptRestored(
   wanted: string | undefined,
 ): Procedure {
   const [restoredIn, id] = existing.metadata.annotations?.[RESTORED_FROM]?.split("/") ?? [];
-  if (restoredIn !== environment || id !== (wanted ?? id) || existing.metadata.deletionTimestamp) {
+  const hasOtherSource = wanted !== undefined && id !== wanted;
+  if (restoredIn !== environment || hasOtherSource || existing.metadata.deletionTimestamp) {
     throw new ExpectedError(
       `${title}: the PVC exists; add --replace to roll it back, or --as NAME to restore beside it (${RUNBOOK})`,
     );
