@@ -1,4 +1,4 @@
-/** `palisade ami`: finds or creates the AMI of an input, and prints or pins it. */
+/** The `ami` command reuses or creates a custom Talos AMI, prints it, and with `--pin` writes it to the stack file. */
 import { createHash } from "node:crypto";
 import { closeSync } from "node:fs";
 import { EC2 } from "@aws-sdk/client-ec2";
@@ -27,9 +27,10 @@ import { editStack, listMisfits, loadStack, type PinnedImage, PLACEHOLDER_ID, ty
 import { encodeContents, SHA256_TAG } from "./tags";
 import { createUefiData } from "./uefi-data";
 
-/** Of EC2 resources. */
+/** The maximum number of tags on an EC2 resource. */
 const MAX_TAGS = 50;
 
+/** Runs the `ami` command for an environment, and returns the exit code. */
 export async function createAmi(environment: string, options: AmiOptions): Promise<number> {
   const stack = loadStack(environment, options.config);
   const key = options.kmsKey ?? DEFAULT_KEY;
@@ -59,7 +60,10 @@ export async function createAmi(environment: string, options: AmiOptions): Promi
   return ExitCode.passed;
 }
 
-/** Looking up an AWS managed key by its alias creates it if the account has none yet. */
+/**
+ * Returns the ARN of the KMS key that encrypts the snapshot, and throws unless it is an enabled symmetric key. Looking
+ * up an AWS managed key by its alias creates the key if the account has none yet.
+ */
 async function findKey({ plan }: Stack, key: string): Promise<string> {
   const found = await connect(KMS, plan.account).describeKey({ KeyId: key }).catch(ignoreMissing);
   const { Arn, KeyState, KeySpec } = found?.KeyMetadata ?? {};
@@ -69,6 +73,7 @@ async function findKey({ plan }: Stack, key: string): Promise<string> {
   );
 }
 
+/** Throws if the new AMI lacks an extension that its nodes need, or if `--pin` could not write it to the stack file. */
 function checkFit(stack: Stack, target: Target, image: PinnedImage, willPin: boolean): void {
   const problems = listMisfits(stack.config, target, image).map(
     ({ wrong }) => `${target.key}: the new AMI ${wrong}; add that extension`,
@@ -81,9 +86,11 @@ function checkFit(stack: Stack, target: Target, image: PinnedImage, willPin: boo
   if (problems.length > 0) throw new ExpectedError(problems.join("\n"));
 }
 
+/** Returns the ID of the AMI that was created from the same input, or else publishes a new AMI and returns its ID. */
 async function findOrPublish(stack: Stack, request: Resolved, keyArn: string): Promise<string> {
   const ec2 = connect(EC2, stack.plan.account);
-  // A schematic and a release identify a download, but only its content identifies a file.
+  // A local file is unpacked first, because the AMI's name depends on the file's content. A download is identified by
+  // its schematic and release, so it can wait until no AMI is found.
   let prepared = "file" in request.source ? await prepareDisk(request) : undefined;
   try {
     const name = nameImage(stack, request, keyArn, prepared?.disk.digest);
@@ -110,7 +117,10 @@ async function findOrPublish(stack: Stack, request: Resolved, keyArn: string): P
   }
 }
 
-/** The digest leaves out the release: `upgrade` looks for the AMI whose name differs only in that. */
+/**
+ * Builds the AMI's name, which ends in a digest of the input. The digest leaves out the Talos release, because
+ * `upgrade` looks for the AMI whose name differs only in the release.
+ */
 function nameImage({ config }: Stack, { contents, certificate }: Resolved, keyArn: string, disk = ""): string {
   const { version, architecture, schematic, extensions, tpm = false } = contents;
   const input = [schematic, disk, extensions, tpm, certificate?.fingerprint256, keyArn];
@@ -118,6 +128,7 @@ function nameImage({ config }: Stack, { contents, certificate }: Resolved, keyAr
   return `${physicalName(config)}-talos-${version}-${architecture}-${digest}`;
 }
 
+/** Uploads the prepared disk, registers it as a tagged AMI, and returns the AMI's ID. A signal cancels the upload. */
 async function publish(
   { config, plan }: Stack,
   { contents, certificate }: Resolved,
@@ -149,7 +160,10 @@ async function publish(
   return id;
 }
 
-/** Returns warnings: what is still wrong with the stack file, such as the AMI of another pool. */
+/**
+ * Writes the AMI to the stack file. Returns warnings about overridden settings of Pulumi.yaml, and about what is still
+ * wrong with the stack file, such as the AMI of another pool.
+ */
 async function pin(stack: Stack, target: Target, image: PinnedImage): Promise<readonly string[]> {
   const edited = editStack(stack, target, image);
   if (edited === undefined) throw new ExpectedError(`${stack.name}: cannot be edited; set ${target.key} as printed`);
@@ -165,6 +179,7 @@ async function pin(stack: Stack, target: Target, image: PinnedImage): Promise<re
   }
 }
 
+/** Lists what the user has to run or set next so that the nodes use the AMI. */
 function listNextSteps({ config }: Stack, request: Resolved, options: AmiOptions, id: string): readonly string[] {
   const run = (command: string): string => spellCommand(command, config.environment);
   const { contents, target } = request;

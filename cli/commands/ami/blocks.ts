@@ -1,16 +1,16 @@
 /**
- * Chooses the blocks to upload. A block that an encrypted snapshot lacks reads as random data, not as zeros
- * (github.com/awslabs/coldsnap/issues/395). So a block of zeros is skipped only where nothing can expect to read it:
- * outside the partitions, and in the free space of a file system.
+ * Chooses the blocks of a disk image to upload. A block that an encrypted snapshot lacks reads as random data, not as
+ * zeros (github.com/awslabs/coldsnap/issues/395). So a block of zeros is skipped only where nothing can expect to read
+ * it: outside the partitions, and in the free space of a file system.
  */
 import { BLOCK_BYTES, type Disk, type Range, readDisk } from "./disk";
 import { Fat } from "./fat";
 import type { Partition } from "./partitions";
 import type { Unpacked } from "./unpack";
 
-/** The indexes, in ascending order. */
+/** Returns the indexes of the disk's blocks that must be uploaded, in ascending order. */
 export function chooseBlocks(disk: Unpacked, partitions: readonly Partition[]): readonly number[] {
-  // Partition tables and boot code are at the two ends.
+  // Both ends of the disk are always uploaded, because they contain the partition tables and the boot code.
   const ends = [
     { start: 0, end: Math.min(...partitions.map(({ start }) => start)) },
     { start: Math.max(0, disk.bytes - BLOCK_BYTES), end: disk.bytes },
@@ -25,7 +25,7 @@ export function chooseBlocks(disk: Unpacked, partitions: readonly Partition[]): 
   return [...chosen].sort((one, other) => one - other);
 }
 
-/** `holes` are in ascending order. */
+/** Returns the parts of a byte range that lie outside the holes. The holes must be in ascending order. */
 function subtract(whole: Range, holes: readonly Range[]): readonly Range[] {
   const starts = [whole.start, ...holes.map(({ end }) => end)];
   return starts
@@ -34,8 +34,9 @@ function subtract(whole: Range, holes: readonly Range[]): readonly Range[] {
 }
 
 /**
- * Each allocation group of XFS 5 has a tree of its free extents (xfs_format.h in Linux). In a new file system the tree
- * is one leaf. Any other group, and any other file system, counts as full.
+ * Lists the free byte ranges of an XFS 5 file system. Each allocation group has a tree of its free extents
+ * (xfs_format.h in Linux), which is a single leaf in a new file system. A group with a deeper tree, and any other file
+ * system, counts as full.
  */
 function listFreeXfs(disk: Disk, { start }: Range): readonly Range[] {
   const superblock = readDisk(disk, start, 512);

@@ -1,4 +1,7 @@
-/** What a Talos disk boots, from its EFI partition. Names and paths are those of Talos' bootloader package. */
+/**
+ * Reads the boot loader and the kernel from the EFI partition of a Talos disk, and compares them with the requested
+ * AMI. The names and paths are those of Talos' bootloader package.
+ */
 import type { X509Certificate } from "node:crypto";
 import { render } from "../../../config/read/secret-text";
 import type { ImageContents } from "../../../config/schema/image-contents";
@@ -7,6 +10,7 @@ import { type Disk, describeDamage } from "./disk";
 import { Fat, type FatFile } from "./fat";
 import type { Partition } from "./partitions";
 
+/** A description of the boot loaders and the kernel on a Talos disk. */
 export interface BootFiles {
   readonly architecture: ImageContents["architecture"];
   readonly hasBiosLoader: boolean;
@@ -14,16 +18,18 @@ export interface BootFiles {
   readonly kernel?: Kernel;
 }
 
+/** The Talos release, platform and signatures that a unified kernel image contains. */
 interface Kernel {
   readonly version: string | undefined;
   readonly platform: string | undefined;
-  /** The Authenticode signatures, which contain their certificates. */
+  /** The kernel's Authenticode signatures, which contain their certificates. */
   readonly signatures: Buffer;
 }
 
 const LOADERS = { amd64: "bootx64.efi", arm64: "bootaa64.efi" } as const;
 const MAX_PART = 64 * 1024;
 
+/** Reads the architecture, boot loaders and kernel of a disk. Throws `ExpectedError` if it is not a Talos disk. */
 export function readBootFiles(disk: Disk, partitions: readonly Partition[]): BootFiles {
   const find = (label: string): Partition | undefined => partitions.find(({ name }) => name === label);
   const efi = find("EFI");
@@ -40,7 +46,7 @@ export function readBootFiles(disk: Disk, partitions: readonly Partition[]): Boo
   return { architecture, hasBiosLoader, ...(file && { kernel: readKernel(disk, fat, file) }) };
 }
 
-/** A unified kernel image is a PE32+ program with os-release and the command line as sections. */
+/** Reads a unified kernel image, which is a PE32+ program with os-release and the kernel command line as sections. */
 function readKernel(disk: Disk, fat: Fat, file: FatFile): Kernel {
   const read = (position: number, length: number): Buffer => fat.read(file, position, Math.min(length, MAX_PART));
   const header = read(read(0x3c, 4).readUInt32LE(), MAX_PART);
@@ -60,7 +66,10 @@ function readKernel(disk: Disk, fat: Fat, file: FatFile): Kernel {
   };
 }
 
-/** Why nodes could not boot the disk as `contents` describes it. The firmware verifies the signature itself. */
+/**
+ * Lists the reasons why nodes could not boot the disk as `contents` describes it. For Secure Boot, this only checks
+ * that the kernel's signatures contain the certificate, because the firmware verifies the signature itself.
+ */
 export function listMismatches(
   { architecture, kernel }: BootFiles,
   contents: ImageContents,

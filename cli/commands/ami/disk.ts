@@ -1,27 +1,32 @@
-/** A raw disk image in a file, read at any position. */
+/** Reads bytes at any position of a raw disk image file. */
 import { readSync } from "node:fs";
 import { ExpectedError } from "../../lib/exit";
 
-/** The only block size of the EBS direct APIs. */
+/** The size of a snapshot block. The EBS direct APIs support no other size. */
 export const BLOCK_BYTES = 512 * 1024;
 export const GIB = 1024 ** 3;
 
-/** Bytes of the disk. `end` is exclusive. */
+/** A range of bytes on a disk. `end` is exclusive. */
 export interface Range {
   readonly start: number;
   readonly end: number;
 }
 
+/** An open file that contains a raw disk image. */
 export interface Disk {
-  /** For messages: the file or URL that it came from. */
+  /** The file name or URL that the image came from, which error messages show. */
   readonly name: string;
   readonly descriptor: number;
   readonly bytes: number;
 }
 
-/** No table or header of a boot disk is larger, so a damaged length cannot exhaust the memory. */
+/**
+ * The limit for a single read, so that a damaged length field cannot exhaust the memory. No table or header of a boot
+ * disk is larger.
+ */
 const MAX_READ = 64 * 1024 ** 2;
 
+/** Reads `length` bytes at `position`. Throws `ExpectedError` if the range is too large or ends outside the disk. */
 export function readDisk(disk: Disk, position: number, length: number): Buffer {
   if (length > MAX_READ || position + length > disk.bytes) throw describeDamage(disk, "a table points outside it");
   const buffer = Buffer.alloc(length);
@@ -29,6 +34,7 @@ export function readDisk(disk: Disk, position: number, length: number): Buffer {
   return buffer;
 }
 
+/** Creates the error for a truncated or damaged disk image. */
 export function describeDamage({ name }: Pick<Disk, "name">, what: string): ExpectedError {
   return new ExpectedError(`${name}: is truncated or damaged (${what}); download or build it again`);
 }

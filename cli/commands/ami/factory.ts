@@ -1,4 +1,4 @@
-/** A client of Image Factory's HTTP API (github.com/siderolabs/image-factory). */
+/** Calls the HTTP API of Talos' Image Factory (github.com/siderolabs/image-factory). */
 import { createHash } from "node:crypto";
 import { parse } from "yaml";
 import { z } from "zod";
@@ -11,11 +11,13 @@ import { attempt } from "../../../pki/attempt";
 import { ExpectedError } from "../../lib/exit";
 import type { Source } from "./unpack";
 
+/** The ID of an Image Factory schematic, and the system extensions that the schematic adds to an image. */
 export interface Schematic {
   readonly id: string;
   readonly extensions: readonly string[];
 }
 
+/** A stream of a disk image, with its size in bytes if that is known. */
 export interface Download extends Source {
   readonly bytes: number | undefined;
 }
@@ -30,7 +32,10 @@ const schematicSchema = z.object({
     .nullable(),
 });
 
-/** Also finds what does not belong in an AMI, before a file is sent to a public service. */
+/**
+ * Parses a schematic's YAML and returns its extensions, or a fault. Settings that don't belong in an AMI are faults
+ * too, so that they are found before the file is sent to a public service.
+ */
 export function readSchematic(text: string): Pick<Schematic, "extensions"> | Fault {
   const { data } = schematicSchema.safeParse(parseOrIgnore(text));
   if (data === undefined) {
@@ -48,11 +53,15 @@ function parseOrIgnore(text: string): unknown {
   return attempt(() => parse(text, { logLevel: "error" }));
 }
 
-/** TLS is what authenticates an image, so plain HTTP is only for this machine. */
+/**
+ * Returns whether a URL uses HTTPS, or plain HTTP to this machine. TLS is what authenticates an image, so plain HTTP to
+ * another host is not allowed.
+ */
 export function isProtected({ protocol, hostname }: URL): boolean {
   return protocol === "https:" || (protocol === "http:" && ["127.0.0.1", "[::1]", "localhost"].includes(hostname));
 }
 
+/** A client that registers schematics with an Image Factory, and downloads disk images from it. */
 export class Factory {
   readonly #base: string;
 
@@ -60,7 +69,7 @@ export class Factory {
     this.#base = url.replace(/\/+$/, "");
   }
 
-  /** Returns the ID. The same schematic always gets the same one. */
+  /** Registers a schematic with the factory, and returns its ID. The same schematic always gets the same ID. */
   async createSchematic(text: string): Promise<string> {
     const request = { method: "POST", body: text, headers: { "content-type": "application/yaml" } };
     const reply = parseOrIgnore(await this.#readText("schematics", request));
@@ -69,7 +78,9 @@ export class Factory {
     return data.id;
   }
 
-  /** An ID is the SHA-256 of the schematic as the factory returns it. */
+  /**
+   * Downloads a schematic, and verifies it against its ID, which is the SHA-256 of the text that the factory returns.
+   */
   async getSchematic(id: string): Promise<Schematic> {
     const text = await this.#readText(`schematics/${id}`);
     if (createHash("sha256").update(text).digest("hex") !== id) {
@@ -84,7 +95,10 @@ export class Factory {
     return this.#readText("secureboot/signing-cert.pem");
   }
 
-  /** Undefined if the factory has no checksums: without the Enterprise edition it answers 402, older ones 400. */
+  /**
+   * Returns the SHA-256 that the factory publishes for an image, or undefined if it publishes no checksums. A factory
+   * without the Enterprise edition answers with status 402, and older versions with 400.
+   */
   async getChecksum(contents: ImageContents): Promise<string | undefined> {
     const path = `${locateImage(contents)}.sha256`;
     const response = await this.#request(path, {}, [400, 402, 404]);
@@ -119,7 +133,10 @@ export class Factory {
     });
   }
 
-  /** Node gives up after five minutes without data. */
+  /**
+   * Sends a request to the factory, and throws on an error status that is not in `tolerated`. It sets no timeout,
+   * because Node gives up after five minutes without data.
+   */
   async #request(path: string, request: RequestInit = {}, tolerated: readonly number[] = []): Promise<Response> {
     const url = `${this.#base}/${path}`;
     const response = await fetch(url, request).catch((error: unknown) => {
@@ -150,7 +167,10 @@ export class Factory {
   }
 }
 
-/** The factory compresses as the name says. Node reads gzip without another program. */
+/**
+ * Returns the path of a disk image on the factory. The file extension selects the compression, and gzip is used because
+ * Node reads it without another program.
+ */
 function locateImage({ schematic, version, architecture, secureBoot }: ImageContents): string {
   return `image/${schematic}/${version}/aws-${architecture}${secureBoot ? "-secureboot" : ""}.raw.gz`;
 }

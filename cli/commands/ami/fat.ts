@@ -1,8 +1,12 @@
-/** Reads files and free space of a FAT32 file system (Microsoft's FAT specification), as on the EFI partition. */
+/**
+ * Reads the files and the free space of a FAT32 file system, such as that of the EFI partition. The layout follows
+ * Microsoft's FAT specification.
+ */
 import { type Disk, describeDamage, type Range, readDisk } from "./disk";
 
+/** A file or folder in a FAT32 file system, with the number of its first cluster. */
 export interface FatFile {
-  /** In lower case. */
+  /** The name of the file or folder, in lower case. */
   readonly name: string;
   readonly cluster: number;
 }
@@ -10,16 +14,17 @@ export interface FatFile {
 const END_OF_CHAIN = 0x0ffffff8;
 const [ENTRY_BYTES, LONG_NAME, DELETED] = [32, 0x0f, 0xe5];
 
+/** A read-only view of a FAT32 file system on a disk image. */
 export class Fat {
   readonly #disk: Disk;
   readonly #table: Buffer;
   readonly #dataStart: number;
   readonly #clusterBytes: number;
-  /** Clusters are numbered from 2 to just below this. */
+  /** The first cluster number that is out of range. Valid clusters are numbered from 2. */
   readonly #limit: number;
   readonly #root: number;
 
-  /** Undefined for another file system. */
+  /** Opens the file system of a partition. Returns undefined if the file system is not FAT32. */
   static open(disk: Disk, { start }: Range): Fat | undefined {
     const boot = readDisk(disk, start, 512);
     return boot.toString("latin1", 82, 87) === "FAT32" ? new Fat(disk, start, boot) : undefined;
@@ -38,6 +43,7 @@ export class Fat {
     if (this.#clusterBytes === 0) throw this.#describeDamage();
   }
 
+  /** Lists the byte ranges of the free clusters, in ascending order. */
   listFree(): readonly Range[] {
     const ranges: Range[] = [];
     for (let cluster = 2; cluster < this.#limit; cluster++) {
@@ -48,7 +54,7 @@ export class Fat {
     return ranges;
   }
 
-  /** Empty if the folder is missing. */
+  /** Lists the entries of the folder at a path. The list is empty if the folder is missing. */
   list(...path: readonly string[]): readonly FatFile[] {
     return path.reduce((files, folder) => {
       const found = files.find(({ name }) => name === folder);
@@ -56,7 +62,7 @@ export class Fat {
     }, this.#readFolder(this.#root));
   }
 
-  /** Shorter if the file's last cluster ends before. */
+  /** Reads `length` bytes of a file from `position`. The result is shorter if the file's last cluster ends earlier. */
   read({ cluster }: Pick<FatFile, "cluster">, position: number, length: number): Buffer {
     const size = this.#clusterBytes;
     const clusters = this.#listChain(cluster).slice(Math.floor(position / size), Math.ceil((position + length) / size));
@@ -65,7 +71,7 @@ export class Fat {
   }
 
   #readFolder(cluster: number): readonly FatFile[] {
-    // The specification allows 65,536 entries.
+    // The FAT specification allows at most 65,536 entries in a folder.
     const data = this.read({ cluster }, 0, 65_536 * ENTRY_BYTES);
     const files: FatFile[] = [];
     let longName = "";
@@ -79,7 +85,8 @@ export class Fat {
       }
       const shortName = [text("latin1", 0, 8).trim(), text("latin1", 8, 11).trim()].filter(Boolean).join(".");
       const first = entry.readUInt16LE(20) * 0x10000 + entry.readUInt16LE(26);
-      // The volume's label has no cluster, and Talos' is "EFI", like the folder.
+      // An entry without a cluster is skipped, because it may be the volume label. Talos' label is "EFI", which is also
+      // the name of a folder.
       if (first !== 0) files.push({ name: (longName.split("\0")[0] || shortName).toLowerCase(), cluster: first });
       longName = "";
     }

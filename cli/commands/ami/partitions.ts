@@ -1,15 +1,19 @@
-/** Reads a GUID partition table (UEFI specification, chapter 5). */
+/** Reads the GUID partition table of a disk image (UEFI specification, chapter 5). */
 import { crc32 } from "node:zlib";
 import { ExpectedError } from "../../lib/exit";
 import { type Disk, describeDamage, type Range, readDisk } from "./disk";
 
+/** The name and byte range of a partition. */
 export interface Partition extends Range {
   readonly name: string;
 }
 
 const SECTOR = 512;
 
-/** The table's backup is in the disk's last sector, so a disk with both copies is complete. */
+/**
+ * Returns the partitions of a disk, after verifying both copies of the partition table. The backup copy is in the
+ * disk's last sector, so a disk that has both is not truncated.
+ */
 export function readPartitions(disk: Disk): readonly Partition[] {
   if (!hasHeader(disk, SECTOR)) {
     throw new ExpectedError(
@@ -38,6 +42,7 @@ function hasHeader(disk: Disk, position: number): boolean {
   return disk.bytes >= position + SECTOR && readDisk(disk, position, 8).toString("latin1") === "EFI PART";
 }
 
+/** Reads and verifies one copy of the partition table. Returns its entries, and the byte offset of the other copy. */
 function readTable(disk: Disk, position: number): { readonly other: number; readonly entries: readonly Buffer[] } {
   const header = readDisk(disk, position, SECTOR);
   const damage = describeDamage(disk, "a partition table has a wrong checksum");
@@ -51,6 +56,7 @@ function readTable(disk: Disk, position: number): { readonly other: number; read
   return { other: readOffset(header, 32), entries };
 }
 
+/** Reads a 64-bit sector number, and converts it to a byte offset. */
 function readOffset(buffer: Buffer, at: number): number {
   return Number(buffer.readBigUInt64LE(at)) * SECTOR;
 }

@@ -1,4 +1,7 @@
-/** The IAM policy of `ami`. It is not the deploy role's: whoever has it decides what nodes boot. */
+/**
+ * Builds the IAM policy that the `ami` command needs. These permissions are kept out of the deploy role, because
+ * whoever has them decides what the nodes boot.
+ */
 
 import { arnPartition } from "../../../config/schema/regions";
 import type { StackConfig } from "../../../config/schema/schema";
@@ -7,12 +10,19 @@ import type { PolicyDocument, Statement } from "../../../model/iam/iam-document"
 import { clusterTags } from "../../../model/names";
 import { VERSION_TAG } from "./tags";
 
-/** Every principal of the account may use this key through EC2, and so may Auto Scaling. */
+/**
+ * The KMS key that encrypts an AMI's snapshot by default. Every principal of the account may use this AWS managed key
+ * through EC2, and so may Auto Scaling.
+ */
 export const DEFAULT_KEY = "alias/aws/ebs";
 
-/** As in "Control access to EBS direct APIs using IAM" in the EBS User Guide. */
+/**
+ * The KMS actions that writing an encrypted snapshot needs, as listed under "Control access to EBS direct APIs using
+ * IAM" in the EBS User Guide.
+ */
 const KEY_USE = ["CreateGrant", "Decrypt", "Encrypt", "GenerateDataKey*", "ReEncrypt*"].map((name) => `kms:${name}`);
 
+/** Builds the IAM policy for creating an environment's AMIs. `key` is the ID, ARN or alias of the KMS key. */
 export function buildAmiPolicy(config: StackConfig, key: string): PolicyDocument {
   const { account, environment } = config;
   const { id, region } = account;
@@ -24,7 +34,8 @@ export function buildAmiPolicy(config: StackConfig, key: string): PolicyDocument
   const byAlias = alias === undefined ? undefined : { "ForAnyValue:StringEquals": { "kms:ResourceAliases": alias } };
   const tagged = (kind: "Request" | "Resource"): Statement["Condition"] => ({
     StringEquals: { [`aws:${kind}Tag/${ENVIRONMENT_TAG}`]: environment },
-    // Any snapshot can be given the first two tags, but those of the cluster's volumes cannot lose theirs.
+    // Any snapshot can be given the environment tag and the version tag. So the cluster tag must also be absent, which
+    // excludes the snapshots of the cluster's volumes, because they cannot lose that tag.
     Null: {
       [`aws:${kind}Tag/${VERSION_TAG}`]: "false",
       ...Object.fromEntries(Object.keys(clusterTags(config)).map((tag) => [`aws:${kind}Tag/${tag}`, "true"])),

@@ -1,4 +1,4 @@
-/** Reads or downloads the disk image, and checks all of it. */
+/** Reads or downloads the disk image for an AMI, and checks the whole image before anything is uploaded. */
 import { createHash, type X509Certificate } from "node:crypto";
 import { closeSync, createReadStream, statSync } from "node:fs";
 import { visible } from "../../../config/read/visible-text";
@@ -17,21 +17,26 @@ import { formatMiB, trackProgress } from "./progress";
 import type { Request } from "./request";
 import { type Unpacked, unpack } from "./unpack";
 
+/** A request for an AMI, completed with the schematic and the signing certificate from Image Factory. */
 export interface Resolved extends Request {
-  /** With Secure Boot. */
+  /** The certificate that signed the kernel. It is set only for Secure Boot. */
   readonly certificate: X509Certificate | undefined;
 }
 
+/** An unpacked and checked disk image, with the indexes of the blocks to upload. */
 export interface Prepared {
-  /** The caller closes it. */
+  /** The unpacked disk image. The caller must close its file descriptor. */
   readonly disk: Unpacked;
-  /** Of the download, or of the file if --sha256 asks for it. */
+  /** The SHA-256 of the download. A local file is hashed only if `--sha256` is given. */
   readonly sha256: string | undefined;
   readonly boot: BootFiles;
   readonly blocks: readonly number[];
 }
 
-/** Adds what only the factory knows: the schematic's ID and extensions, and the certificate. */
+/**
+ * Completes a request with data from Image Factory: the schematic's ID and extensions, and the signing certificate. A
+ * request for a local file is returned unchanged.
+ */
 export async function resolveRequest(request: Request): Promise<Resolved> {
   const { source, contents } = request;
   if ("file" in source) return request;
@@ -51,6 +56,10 @@ export async function resolveRequest(request: Request): Promise<Resolved> {
   return { ...request, contents: complete, certificate };
 }
 
+/**
+ * Downloads or reads the disk image, unpacks it, and checks its digest, partitions and boot files. Throws
+ * `ExpectedError` if the image is damaged or doesn't match the request.
+ */
 export async function prepareDisk(request: Resolved): Promise<Prepared> {
   const { source, contents, certificate, target } = request;
   const factory = "file" in source ? undefined : new Factory(request.factory);
@@ -59,7 +68,7 @@ export async function prepareDisk(request: Resolved): Promise<Prepared> {
   const { name, chunks, bytes } =
     "file" in source ? openFile(source.file) : await new Factory(request.factory).download(contents);
   const show = trackProgress(factory === undefined ? "Reading" : "Downloading", bytes);
-  // Hashing takes most of the time for a raw file.
+  // A local file is hashed only if `--sha256` is given, because hashing takes most of the time for a raw file.
   const hash = (factory ?? request.sha256) === undefined ? undefined : createHash("sha256");
   async function* read(): AsyncIterable<Uint8Array> {
     let done = 0;

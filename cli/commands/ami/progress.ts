@@ -1,11 +1,14 @@
-/** Progress of a transfer, on standard error. */
+/** Prints the progress of a download or upload on standard error. */
 import { progress, tell } from "../../lib/terminal";
 
 export function formatMiB(bytes: number): string {
   return `${Math.ceil(bytes / 1024 ** 2)} MiB`;
 }
 
-/** A terminal gets one line that changes, and a log one line for each quarter. The result takes the bytes so far. */
+/**
+ * Returns a function that takes the number of bytes transferred so far, and prints the progress. A terminal gets one
+ * line that is updated in place, and a log gets one line for each quarter of the total.
+ */
 export function trackProgress(verb: string, total: number | undefined): (done: number) => void {
   let [shownAt, quarters] = [0, 0];
   return (done) => {

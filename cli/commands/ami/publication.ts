@@ -1,4 +1,7 @@
-/** Uploads a disk through the EBS direct APIs, registers it as an AMI, and removes both unless that succeeds. */
+/**
+ * Uploads a disk as a snapshot through the EBS direct APIs, and registers the snapshot as an AMI. If a step fails, the
+ * snapshot and the AMI are removed again.
+ */
 import { createHash } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { EBS } from "@aws-sdk/client-ebs";
@@ -13,6 +16,7 @@ import { tell } from "../../lib/terminal";
 import { BLOCK_BYTES, type Disk, GIB, readDisk } from "./disk";
 import { trackProgress } from "./progress";
 
+/** The disk to upload, and the settings of the AMI to register. */
 export interface Publish {
   readonly name: string;
   readonly contents: ImageContents;
@@ -21,24 +25,28 @@ export interface Publish {
   readonly bootMode: BootModeValues;
   readonly uefiData: string | undefined;
   readonly disk: Disk;
-  /** Indexes in ascending order. */
+  /** The indexes of the disk's blocks to upload, in ascending order. */
   readonly blocks: readonly number[];
 }
 
-/** Blocks in flight, which are all that is in memory. */
+/** The number of blocks that are uploaded in parallel. No other blocks are kept in memory. */
 const CONCURRENCY = 8;
-/** EBS cancels a snapshot after this long without a block, also if the process is killed. It is the minimum. */
+/**
+ * The time without a new block after which EBS cancels the snapshot, even if this process was killed. EBS allows no
+ * shorter time.
+ */
 const IDLE_MINUTES = 10;
 const WAIT_MINUTES = 30;
 const ROOT_DEVICE = "/dev/xvda";
 
-/** An account has at most one AMI of a name in a region. */
+/** Finds the account's own AMI with this name. An account has at most one AMI of a name in a region. */
 export async function findOwnImage(ec2: EC2, name: string): Promise<Ami | undefined> {
   const Filters = [{ Name: "name", Values: [name] }];
   const { Images = [] } = await ec2.describeImages({ Owners: ["self"], Filters, IncludeDisabled: true });
   return Images.find(({ State }) => State !== "deregistered");
 }
 
+/** A running upload and registration of one AMI, which can be cancelled. */
 export class Publication {
   readonly #ebs: EBS;
   readonly #ec2: EC2;
@@ -48,7 +56,7 @@ export class Publication {
   #imageId: string | undefined;
   readonly result: Promise<string>;
 
-  /** Starts at once. `result` is the AMI's ID, and rejects only after the cleanup. */
+  /** Starts the upload at once. `result` resolves to the AMI's ID, and rejects only after the cleanup. */
   constructor(account: { readonly region: string }, request: Publish) {
     this.#ebs = connect(EBS, account);
     this.#ec2 = connect(EC2, account);
@@ -59,7 +67,10 @@ export class Publication {
     });
   }
 
-  /** A call that creates something is not aborted, because its ID is needed to remove it. */
+  /**
+   * Stops the upload, and waits for the cleanup. A running call that creates a snapshot or an AMI is not aborted,
+   * because the cleanup needs the ID that it returns.
+   */
   async cancel(): Promise<void> {
     this.#stop.abort();
     await this.result.catch(() => undefined);
@@ -97,7 +108,10 @@ export class Publication {
     return imageId;
   }
 
-  /** Returns the SHA-256 of the blocks' SHA-256s, with which EBS verifies that it has them all. */
+  /**
+   * Uploads the blocks to the snapshot. Returns the SHA-256 of the blocks' SHA-256 digests, with which EBS verifies
+   * that it has received every block.
+   */
   async #upload(SnapshotId: string): Promise<string> {
     const { disk, blocks } = this.#request;
     const show = trackProgress("Uploading", blocks.length * BLOCK_BYTES);
@@ -108,7 +122,8 @@ export class Publication {
       const BlockData = Buffer.alloc(BLOCK_BYTES);
       while (next < blocks.length && !failed.signal.aborted) {
         this.#stop.signal.throwIfAborted();
-        // Nothing is awaited between taking a block and adding its checksum, so they are added in order.
+        // The total checksum needs the blocks in order, so nothing is awaited between taking a block and adding its
+        // digest.
         const BlockIndex = blocks[next++] ?? 0;
         const position = BlockIndex * BLOCK_BYTES;
         readDisk(disk, position, Math.min(BLOCK_BYTES, disk.bytes - position)).copy(BlockData.fill(0));
@@ -155,7 +170,7 @@ export class Publication {
       this.#imageId = ImageId;
       return ImageId;
     } catch (error) {
-      // The name may be taken by an attempt whose response was lost, or by another run with the same input.
+      // The AMI's name may be taken by an attempt whose response was lost, or by another run with the same input.
       const found = await findOwnImage(this.#ec2, name).catch(() => undefined);
       if (found?.ImageId === undefined) throw error;
       if (found.BlockDeviceMappings?.some(({ Ebs }) => Ebs?.SnapshotId === SnapshotId)) this.#imageId = found.ImageId;
@@ -164,10 +179,14 @@ export class Publication {
     }
   }
 
+  /**
+   * Polls a snapshot or an AMI until it has the wanted state. Throws if it reaches another state, or stays pending too
+   * long.
+   */
   async #await(id: string, wanted: string, look: () => Promise<readonly (string | undefined)[]>): Promise<void> {
     const end = Date.now() + WAIT_MINUTES * 60_000;
     for (;;) {
-      // EC2 is eventually consistent, and may not know the ID yet.
+      // A missing resource counts as pending, because EC2 is eventually consistent and may not list a new ID yet.
       const [state = "pending", reason] = (await look().catch(ignoreMissing)) ?? [];
       this.#stop.signal.throwIfAborted();
       if (state === wanted) return;
@@ -180,6 +199,7 @@ export class Publication {
     }
   }
 
+  /** Removes the AMI and the snapshot that this upload created. If that fails, it prints the command to remove them. */
   async #remove(): Promise<void> {
     const [ImageId, SnapshotId] = [this.#imageId, this.#snapshotId];
     [this.#imageId, this.#snapshotId] = [undefined, undefined];

@@ -1,4 +1,4 @@
-/** Validates the options of `ami`, before any download or call to AWS. */
+/** Validates the options of the `ami` command, before any download or call to AWS. */
 import type { X509Certificate } from "node:crypto";
 import { accessSync, constants, statSync } from "node:fs";
 import { readFileText } from "../../../config/read/file-text";
@@ -15,6 +15,7 @@ import { codeOf } from "../../lib/system";
 import { isProtected, readSchematic } from "./factory";
 import { findTarget, type Stack, type Target } from "./stack";
 
+/** The command line options of the `ami` command. */
 export interface AmiOptions extends ConfigOption {
   readonly extension?: readonly string[];
   readonly schematic?: string;
@@ -32,9 +33,10 @@ export interface AmiOptions extends ConfigOption {
   readonly printPolicy?: true;
 }
 
+/** The validated options of the `ami` command: which AMI to create, from which source, and for which nodes. */
 export interface Request {
   readonly target: Target;
-  /** Without what the factory adds. */
+  /** The contents of the AMI, still without the schematic ID and the extensions that Image Factory reports. */
   readonly contents: ImageContents;
   readonly source: { readonly file: string } | { readonly id: string } | { readonly text: string };
   readonly factory: string;
@@ -42,9 +44,10 @@ export interface Request {
   readonly certificate: X509Certificate | undefined;
 }
 
+/** Records a problem with an option. It returns undefined, so that a caller can return its result. */
 type Reject = (option: string, wrong: string, fix: string, got?: string) => undefined;
 
-/** Throws ExpectedError with every problem. */
+/** Validates the options, and returns the request for an AMI. Throws one `ExpectedError` that lists every problem. */
 export function readRequest(options: AmiOptions, stack: Stack): Request {
   const { talos, workers, encryption, environment } = stack.config;
   const { file, schematic, extension, factory = "https://factory.talos.dev", signingCert } = options;
@@ -78,7 +81,7 @@ export function readRequest(options: AmiOptions, stack: Stack): Request {
     reject("--schematic", `cannot be combined with ${file === undefined ? "--extension" : "--file"}`, "keep one");
   }
 
-  // Other extensions or another release don't take away a protection.
+  // The current AMI's TPM and Secure Boot carry over, so that changing extensions or the release doesn't turn them off.
   const tpm = options.tpm ?? (encryption.diskKey === "tpm" || target?.current?.tpm === true);
   const secureBoot = options.secureBoot ?? (tpm || signingCert !== undefined || target?.current?.secureBoot === true);
   const certificate = signingCert === undefined ? undefined : readCertificate(signingCert, reject);
@@ -98,6 +101,10 @@ export function readRequest(options: AmiOptions, stack: Stack): Request {
   return { target, contents, source, factory, sha256, certificate };
 }
 
+/**
+ * Chooses where the image comes from: a local file, a schematic ID, or the text of a schematic. Without `--file`,
+ * `--extension` or `--schematic`, it is the schematic of the nodes' current AMI.
+ */
 function chooseSource(
   { file, schematic, extension }: AmiOptions,
   { config }: Stack,
@@ -114,7 +121,8 @@ function chooseSource(
     }
   }
   if (extension !== undefined) {
-    // As in the official AMIs. Sorted, because the order is part of the schematic's ID.
+    // The ECR extension is always added, as in the official AMIs. The names are sorted, because their order affects the
+    // schematic's ID.
     const officialExtensions = [...new Set([...extension, ECR_EXTENSION])].sort();
     return { text: JSON.stringify({ customization: { systemExtensions: { officialExtensions } } }) };
   }

@@ -1,4 +1,4 @@
-/** The stack file as `ami` reads and edits it. */
+/** Loads the stack file for the `ami` command, and writes a new AMI into its text. */
 import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { ConfigError } from "../../../config/error";
@@ -21,34 +21,39 @@ import { callersPath, PROJECT_FOLDER } from "../../lib/root";
 import { applyEdits, type Edit, type Edited, isSameValue, readValue } from "../upgrade/stack-edits";
 import type { StackSource } from "../upgrade/step";
 
+/** A loaded stack file with its text and its path, so that the `ami` command can edit it. */
 export interface Stack extends StackSource {
   readonly file: string;
 }
 
-/** The nodes that the AMI is for. */
+/** The nodes that a new AMI is for: those that use `talos.image`, or one worker pool. */
 export interface Target {
-  /** "talos.image" or "workers[gpu].image". */
+  /** The stack file key of the nodes' AMI, such as "talos.image" or "workers[gpu].image". */
   readonly key: string;
   readonly path: Edit["path"];
   readonly poolIndex?: number;
   readonly architecture: ImageContents["architecture"];
+  /** The size of the smallest root volume of these nodes, which the disk image must fit into. */
   readonly volumeGiB: number;
-  /** The record of the AMI that they have now. */
+  /** The contents that the stack file records for the nodes' current AMI, if it records any. */
   readonly current: ImageContents | undefined;
-  /** Whether they have an AMI of their own whose extensions nothing tells. */
+  /** Whether the nodes have a custom AMI whose extensions don't follow from `talos.schematic`. */
   readonly isUnknown: boolean;
 }
 
+/** An AMI's ID and contents, in the form in which `--pin` writes them to the stack file. */
 export interface PinnedImage {
   readonly id: string;
   readonly contents: ImageContents;
 }
 
+/** The AMI ID that is used for validation while the real AMI doesn't exist yet. */
 export const PLACEHOLDER_ID = "ami-00000000";
 
 /**
- * This command is the fix for an AMI that is missing or doesn't fit. So `config` has no records, and a pool that needs
- * its own AMI gets a placeholder. `stackFile` is as written. Throws ConfigError for every other problem.
+ * Loads a stack file, and tolerates AMIs that are missing or don't fit, because the `ami` command is the fix for those.
+ * The returned `config` therefore has no `image.contents`, and a pool that needs its own AMI gets a placeholder.
+ * `stackFile` keeps the values as written. Throws `ConfigError` for every other problem.
  */
 export function loadStack(environment: string, config: string | undefined): Stack {
   const file = config === undefined ? join(PROJECT_FOLDER, `Pulumi.${environment}.yaml`) : callersPath(config);
@@ -78,12 +83,18 @@ export function loadStack(environment: string, config: string | undefined): Stac
   return { ...checkedEnvironment({ ...stackFile, values }), stackFile, file, name, text: readFileSync(file, "utf8") };
 }
 
-/** Undefined if it is missing or no JSON, which the check of the configuration reports. */
+/**
+ * Returns a top-level section of the stack file, or undefined if it is missing or is not JSON. The validation of the
+ * configuration reports those cases.
+ */
 function readSection(stackFile: StackFile, section: string): unknown {
   return attempt(() => readValue(stackFile, [section])) ?? undefined;
 }
 
-/** Undefined if there is no such pool. */
+/**
+ * Describes the nodes of the named worker pool, or without a name the nodes that use `talos.image`. Returns undefined
+ * if no pool has that name.
+ */
 export function findTarget({ config, stackFile }: Stack, name: string | undefined): Target | undefined {
   const { talos, workers, controlPlane } = config;
   const readRecord = (path: Edit["path"]): ImageContents | undefined =>
@@ -116,7 +127,7 @@ export function findTarget({ config, stackFile }: Stack, name: string | undefine
   };
 }
 
-/** What the gate would say of this AMI for these nodes. */
+/** Lists the problems that the gate would report if the target nodes used this AMI. */
 export function listMisfits(config: StackConfig, { poolIndex }: Target, image: PinnedImage): readonly Finding[] {
   return checkImageContents({
     ...config,
@@ -125,7 +136,10 @@ export function listMisfits(config: StackConfig, { poolIndex }: Target, image: P
   });
 }
 
-/** Undefined unless the result has this image, and nothing else has changed, as it would through a YAML alias. */
+/**
+ * Returns the stack file's text with the AMI set for the target nodes. Returns undefined if the edit doesn't set the
+ * AMI, or if it also changes other node settings, as it would through a YAML alias.
+ */
 export function editStack(stack: Stack, { path }: Target, image: PinnedImage): Edited | undefined {
   const { name, stackFile } = stack;
   if (isSameValue(readValue(stackFile, path), image)) return { text: stack.text, overridden: [] };

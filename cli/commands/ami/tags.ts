@@ -1,19 +1,21 @@
-/** The record of an AMI's contents in its tags. Only the account that owns the AMI can read them. */
+/** Writes and reads the tags that record an AMI's contents. Only the account that owns an AMI can read its tags. */
 import type { Image as Ami } from "@aws-sdk/client-ec2";
 import type { ImageContents } from "../../../config/schema/image-contents";
 import { imageContentsSchema } from "../../../config/schema/text-schema";
 import { tagOf } from "../../../operations/aws-call";
 
 export const VERSION_TAG = "palisade:talos-version";
-/** Of the file or download. */
+/** The tag with the SHA-256 of the file or download that an AMI was created from. */
 export const SHA256_TAG = "palisade:source-sha256";
 const [ARCHITECTURE, SCHEMATIC] = ["palisade:architecture", "palisade:schematic"];
 const [EXTENSIONS, FEATURES] = ["palisade:extensions", "palisade:features"];
 const NONE = "none";
 
+/** Converts an AMI's contents, such as its Talos release and extensions, to tags. */
 export function encodeContents(contents: ImageContents): Readonly<Record<string, string>> {
   const { version, architecture, schematic, extensions, secureBoot, tpm } = contents;
-  // The EBS direct API allows 255 characters in a value, so a long list continues in further tags.
+  // A long list of extensions is split over several tags, because the EBS direct API allows only 255 characters in a
+  // tag's value.
   const lists = extensions && (extensions.join(" ").match(/\S.{0,254}(?= |$)/g) ?? [NONE]);
   return {
     [VERSION_TAG]: version,
@@ -24,7 +26,7 @@ export function encodeContents(contents: ImageContents): Readonly<Record<string,
   };
 }
 
-/** Undefined for an AMI that `palisade ami` has not created. */
+/** Reads an AMI's contents from its tags. Returns undefined for an AMI that the `ami` command has not created. */
 export function decodeContents(ami: Ami): ImageContents | undefined {
   const lists = (ami.Tags ?? []).filter(({ Key }) => Key?.startsWith(`${EXTENSIONS}-`));
   const names = lists.flatMap(({ Value = NONE }) => (Value === NONE ? [] : Value.split(" ")));
@@ -39,7 +41,10 @@ export function decodeContents(ami: Ami): ImageContents | undefined {
   }).data;
 }
 
-/** The fields in which a stack file's record differs from the AMI's. What one of them omits is unknown. */
+/**
+ * Lists the fields in which the contents recorded in a stack file differ from those of the actual AMI. A schematic or
+ * list of extensions that either side omits is unknown, and doesn't count as a difference.
+ */
 export function listDifferences(pinned: ImageContents, actual: ImageContents): readonly (keyof ImageContents)[] {
   const flatten = ({ extensions, secureBoot = false, tpm = false, ...rest }: ImageContents) => ({
     ...rest,

@@ -1,23 +1,31 @@
 /**
- * The UEFI variable store of an AMI with Secure Boot, in the format of AWS' python-uefivars. As in Talos'
- * secureboot/database package, the signing certificate is the platform key, the key exchange key and the only entry
- * of db.
+ * Builds the UEFI variable store of an AMI with Secure Boot, in the format of AWS' python-uefivars. As in Talos'
+ * secureboot/database package, the signing certificate is the platform key, the key exchange key and the only entry of
+ * the signature database (db).
  */
 import { createHash, type X509Certificate } from "node:crypto";
 import { deflateSync } from "node:zlib";
 
-/** GUIDs of the UEFI specification, in their byte order. */
+/** The next three constants are GUIDs from the UEFI specification, in the byte order in which UEFI stores them. */
 const GLOBAL_VARIABLE = Buffer.from("61dfe48bca93d211aa0d00e098032b8c", "hex");
 const SECURITY_DATABASE = Buffer.from("cbb219d73a3d9645a3bcdad00e67656f", "hex");
 const CERT_X509 = Buffer.from("a159c0a5e494a74a87b5ab155c2bf072", "hex");
 
-/** Non-volatile, accessible at boot and at run time, and with time-based authenticated writes. */
+/**
+ * The attribute flags of each UEFI variable: non-volatile, accessible at boot and at run time, and with time-based
+ * authenticated writes.
+ */
 const ATTRIBUTES = 0x27;
 
-/** A zlib header that names AWS' preset dictionary by its Adler-32. A stream need not refer to its dictionary. */
+/**
+ * A zlib header that names AWS' preset dictionary by its Adler-32 checksum. The data is compressed without that
+ * dictionary, which is valid because a stream need not refer to it.
+ */
 const ZLIB_HEADER = Buffer.from("78f96bb7d9f7", "hex");
 
-/** In base64, as RegisterImage takes it. */
+/**
+ * Builds the UEFI variable store that trusts a signing certificate. Returns it in base64, as RegisterImage takes it.
+ */
 export function createUefiData({ raw }: X509Certificate): string {
   const signature = Buffer.concat([createHash("sha256").update(raw).digest().subarray(0, 16), raw]);
   const list = Buffer.concat([CERT_X509, ...[28 + signature.length, 0, signature.length].map(encode32), signature]);

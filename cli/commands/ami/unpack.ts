@@ -1,4 +1,4 @@
-/** Decompresses a disk image into a sparse file, so that all of it is checked before the upload starts. */
+/** Decompresses a disk image into a sparse file, so that the whole image can be checked before the upload starts. */
 import { spawn } from "node:child_process";
 import { createHash, randomUUID } from "node:crypto";
 import { once } from "node:events";
@@ -10,14 +10,16 @@ import { createGunzip } from "node:zlib";
 import { ExpectedError } from "../../lib/exit";
 import { BLOCK_BYTES, type Disk, describeDamage } from "./disk";
 
+/** The bytes of a disk image, which may be compressed, and the file name or URL that they come from. */
 export interface Source {
   readonly name: string;
-  /** Throws ExpectedError if it cannot be read to its end. */
+  /** The image's bytes. The iteration throws `ExpectedError` if the image cannot be read to its end. */
   readonly chunks: AsyncIterable<Uint8Array>;
 }
 
+/** A decompressed disk image in a temporary file. */
 export interface Unpacked extends Disk {
-  /** Of the disk's content, however it was compressed. */
+  /** A digest of the disk's content, which doesn't depend on how the image was compressed. */
   readonly digest: string;
   /** The indexes of the blocks that are not all zeros. */
   readonly filled: ReadonlySet<number>;
@@ -29,7 +31,11 @@ type Sink = (chunks: Chunks) => Promise<void>;
 const MAGIC = { gzip: "1f8b", xz: "fd377a585a00", zstd: "28b52ffd" } as const;
 const ZEROS = Buffer.alloc(BLOCK_BYTES);
 
-/** The caller closes the descriptor. `maxBytes`: of the smallest volume that must hold the disk. */
+/**
+ * Decompresses a disk image into a temporary file. The caller must close the returned descriptor.
+ *
+ * @param maxBytes The size of the smallest volume that the disk must fit into.
+ */
 export async function unpack({ name, chunks }: Source, maxBytes: number): Promise<Unpacked> {
   const descriptor = openScratchFile();
   const content = createHash("sha256");
@@ -69,7 +75,7 @@ export async function unpack({ name, chunks }: Source, maxBytes: number): Promis
   }
 }
 
-/** The file has no name once it is open, so nothing is left however the process ends. */
+/** Opens a temporary file and unlinks it at once, so that nothing is left behind however the process ends. */
 function openScratchFile(): number {
   const path = join(tmpdir(), `palisade-ami-${randomUUID()}`);
   try {
@@ -96,7 +102,7 @@ function describeScratchError(error: unknown): ExpectedError {
   return new ExpectedError(`${tmpdir()}: cannot hold the unpacked image (${code}); free some space, or set TMPDIR`);
 }
 
-/** Enough to tell the format. */
+/** Reads at least the first six bytes of a stream, which are enough to detect the compression format. */
 async function readHead(iterator: AsyncIterator<Uint8Array>): Promise<Buffer> {
   let head = Buffer.alloc(0);
   while (head.length < 6) {
@@ -107,7 +113,7 @@ async function readHead(iterator: AsyncIterator<Uint8Array>): Promise<Buffer> {
   return head;
 }
 
-/** Yields the same buffer again and again. Only the last block may be short. */
+/** Splits a stream into snapshot blocks, of which only the last may be short. Every block reuses the same buffer. */
 async function* splitBlocks(chunks: Chunks): AsyncIterable<Buffer> {
   const block = Buffer.alloc(BLOCK_BYTES);
   let used = 0;
@@ -123,7 +129,10 @@ async function* splitBlocks(chunks: Chunks): AsyncIterable<Buffer> {
   if (used > 0) yield block.subarray(0, used);
 }
 
-/** Each of the formats ends with a checksum, which its decompressor verifies. */
+/**
+ * Decompresses xz, zstd or gzip data into `write`, and passes other data on unchanged. Each of these formats ends with
+ * a checksum, which its decompressor verifies.
+ */
 async function decompress(name: string, magic: string, chunks: Chunks, write: Sink): Promise<void> {
   if (magic.startsWith(MAGIC.xz)) return runDecompressor("xz", name, chunks, write);
   if (magic.startsWith(MAGIC.zstd)) return runDecompressor("zstd", name, chunks, write);
@@ -133,7 +142,7 @@ async function decompress(name: string, magic: string, chunks: Chunks, write: Si
   });
 }
 
-/** Node 20 has neither format. */
+/** Decompresses with the external program `xz` or `zstd`, because Node 20 supports neither format. */
 async function runDecompressor(program: string, name: string, chunks: Chunks, write: Sink): Promise<void> {
   const child = spawn(program, ["--decompress", "--stdout"], { stdio: ["pipe", "pipe", "ignore"] });
   await once(child, "spawn").catch(() => {
@@ -142,7 +151,7 @@ async function runDecompressor(program: string, name: string, chunks: Chunks, wr
   const closed = once(child, "close");
   const results = await Promise.allSettled([pipeline(chunks, child.stdin), write(child.stdout)]);
   const [code] = await closed;
-  // A broken pipe only follows from another failure.
+  // An `ExpectedError` is reported first, because a broken pipe is only the consequence of another failure.
   for (const result of results) {
     if (result.status === "rejected" && result.reason instanceof ExpectedError) throw result.reason;
   }
