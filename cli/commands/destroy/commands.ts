@@ -1,4 +1,4 @@
-/** `palisade destroy`: arguments, options and help. */
+/** Declares the arguments, options and help text of the `destroy` command. */
 import type { Command } from "commander";
 import { spellCommand, spellDocs } from "../../../policy/spelling";
 import { ENVIRONMENT } from "../../lib/options";

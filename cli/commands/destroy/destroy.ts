@@ -1,4 +1,7 @@
-/** `palisade destroy`. Pulumi stops only when it reaches an obstacle, so this looks for them before anything is gone. */
+/**
+ * The `destroy` command deletes a disposable environment. Pulumi stops only when it reaches an obstacle such as a
+ * protected resource, so the command looks for obstacles before anything is deleted.
+ */
 import { EC2, paginateDescribeSnapshots, paginateDescribeVolumes } from "@aws-sdk/client-ec2";
 import type { StackConfig } from "../../../config/schema/schema";
 import { ENVIRONMENT_TAG, keyRegions } from "../../../model/deploy-role/grant";
@@ -27,13 +30,15 @@ export type DestroyOptions = MfaOptions & Readonly<Partial<Record<"yes" | "previ
 const GUIDE = spellDocs("docs/guides/removal.md");
 const DELETION_PROTECTION = /^(?:disableApiTermination|enableDeletionProtection|deletionProtection(?:Enabled)?)$/;
 
+/** Runs `pulumi destroy` as the deploy role, lists what still costs money, and returns the exit code. */
 export async function destroy(environment: string, options: DestroyOptions): Promise<number> {
   const { config } = loadForOperation({ environment });
   if (!config.protection.disposable) return reject([`${environment} is protected: protection.disposable is not true`]);
   rejectOtherBackend(config);
   const { id, region } = config.account;
   const regions = keyRegions(config);
-  // Pulumi takes any option from such a variable, and would check or delete something else than was confirmed.
+  // Pulumi reads any option from a `PULUMI_OPTION_*` variable. These variables are removed, because Pulumi could
+  // otherwise check or delete something other than what the user confirmed.
   for (const name of Object.keys(process.env)) if (name.startsWith("PULUMI_OPTION_")) delete process.env[name];
   const caller = await withProgress(requireCaller(config.account));
   await requirePulumi();
@@ -67,9 +72,10 @@ export async function destroy(environment: string, options: DestroyOptions): Pro
     const command = ["pulumi", "destroy", "--stack", environment, ...flags] as const;
     const code = await runAsRole({ command, session, region, variables: backend.variables });
     if (options.previewOnly) return code;
-    // After Ctrl-C, Pulumi 3.259 can exit with 0 and say that the resources have been deleted.
+    // The state is read again, because after Ctrl-C Pulumi 3.259 can exit with 0 and report that the resources have
+    // been deleted.
     if (code !== 0 || (await readState()).resources?.length) {
-      // The next run's state may no longer have them.
+      // What outlasts the destroy is printed now, because the state of the next run may no longer have these resources.
       for (const kept of resources.flatMap(describeKept)) tell(kept, "Stays in any case: ");
       tell(
         `The destroy is unfinished, so ${environment} still costs money. To continue: ${spellCommand("destroy", environment)}`,
@@ -94,6 +100,7 @@ export async function destroy(environment: string, options: DestroyOptions): Pro
   return ExitCode.passed;
 }
 
+/** Describes what remains of a resource after the destroy: the resource itself, a final snapshot, or backup copies. */
 function describeKept({ type, urn, retainOnDelete, outputs = {} }: StateResource): readonly string[] {
   const { finalSnapshotIdentifier: name, skipFinalSnapshot, backupCopy } = outputs;
   if (retainOnDelete && !type.startsWith("kubernetes:"))
@@ -102,6 +109,7 @@ function describeKept({ type, urn, retainOnDelete, outputs = {} }: StateResource
   return backupCopy ? ["the copies of the backups in the second account"] : [];
 }
 
+/** Returns a warning if deleting a resource affects other environments, or fails unless the resource is empty. */
 function describeRisks({ type, urn, external, retainOnDelete, outputs = {} }: StateResource): readonly string[] {
   if (external || retainOnDelete) return [];
   if (type === "aws:guardduty/detector:Detector")
@@ -113,6 +121,7 @@ function describeRisks({ type, urn, external, retainOnDelete, outputs = {} }: St
     : [];
 }
 
+/** Prints why nothing was deleted, and returns the exit code. */
 function reject(obstacles: readonly string[]): number {
   tell("Nothing was deleted:");
   for (const obstacle of obstacles) tell(obstacle, "- ");
@@ -120,9 +129,11 @@ function reject(obstacles: readonly string[]): number {
   return ExitCode.notJudged;
 }
 
+/** Lists the reasons why a destroy must not start, most of them with their fix. */
 function listObstacles(environment: string, state: ExportedState["deployment"], pvcs: readonly string[]): string[] {
   const { resources = [], pending_operations: pending = [] } = state;
-  // After a failed first deployment the output is missing, and `protect` decides.
+  // The environment's `disposable` output is missing after a failed first deployment. In that case the `protect` option
+  // of each resource decides.
   if (resources.some(({ type, outputs }) => type === ENVIRONMENT && outputs?.["disposable"] === false)) {
     return [`${environment} is deployed as protected, although its stack file has protection.disposable`];
   }
@@ -146,13 +157,16 @@ function listObstacles(environment: string, state: ExportedState["deployment"], 
   return kinds.flatMap(([what, names, fix]) => (names.length === 0 ? [] : `${what}: ${firstNames(names, 10)}; ${fix}`));
 }
 
-/** What the EBS driver creates has the cluster's tag, and all else the environment's. */
+/**
+ * Returns two EC2 tag filters: first for the cluster's tag, which is on what the EBS CSI driver creates, and then for
+ * the environment's tag, which is on everything else.
+ */
 function listQueries(config: StackConfig) {
   const tags = Object.entries({ ...clusterTags(config), [ENVIRONMENT_TAG]: config.environment });
   return tags.map(([key, value]) => ({ Filters: [{ Name: `tag:${key}`, Values: [value] }] }));
 }
 
-/** Those for which the volume guard would stop the destroy. */
+/** Lists the PVCs that have EBS volumes, because the volume guard would stop the destroy for them. */
 async function listPvcs(config: StackConfig, client: EC2): Promise<readonly string[]> {
   const volumes = await collect(
     paginateDescribeVolumes({ client }, { ...listQueries(config)[0] }),
@@ -164,6 +178,7 @@ async function listPvcs(config: StackConfig, client: EC2): Promise<readonly stri
   });
 }
 
+/** Returns a line that lists the environment's EBS volumes and snapshots in a region, or nothing if it has none. */
 async function describeStorage(config: StackConfig, client: EC2, region: string): Promise<readonly string[]> {
   const lookups = listQueries(config).flatMap((query) => [
     collect(paginateDescribeVolumes({ client }, { ...query }), (page) => page.Volumes?.map((one) => one.VolumeId)),
