@@ -1,4 +1,4 @@
-/** `npm run recover`: arguments, options and help. */
+/** Declares the arguments, options and help text of the `recover` command. */
 import type { Command } from "commander";
 import { spellCommand } from "../../../policy/spelling";
 import { collected, ENVIRONMENT, nonEmpty } from "../../lib/options";

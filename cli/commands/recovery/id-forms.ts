@@ -1,4 +1,7 @@
-/** Checks the ids that AWS commands printed. An id in the wrong form belongs to another type of resource, or isn't an id. */
+/**
+ * Validates the resource IDs that the user copied from AWS CLI output into `--found`. A value in the wrong form belongs
+ * to another type of resource, or is not an ID.
+ */
 import { visible } from "../../../config/read/visible-text";
 import { AWS_TYPES } from "../../../model/aws/services";
 import { ExpectedError } from "../../lib/exit";
@@ -6,10 +9,13 @@ import { LOOKUPS } from "./lookups";
 import type { PendingOperation } from "./pending";
 import { ID_PLACEHOLDER } from "./steps";
 
-/** What the AWS CLI prints for a missing value. */
+/** The words that the AWS CLI prints for a missing value. */
 const NOTHING: ReadonlySet<string> = new Set(["None", "null"]);
 
-/** Throws ExpectedError if the wanted resource can't have this id. */
+/**
+ * Returns the resource ID in the text that a lookup command printed. Throws `ExpectedError` if the pending resource
+ * can't have this ID.
+ */
 export function printedId({ type, label, id: expected }: PendingOperation, printed: string): string {
   const where = visible(label);
   if (printed === ID_PLACEHOLDER || NOTHING.has(printed)) {
@@ -29,7 +35,8 @@ export function printedId({ type, label, id: expected }: PendingOperation, print
       `${where}: is not an id of this type, got ${visible(id)}; use what its command prints, such as ${known.example}`,
     );
   }
-  // For types without a command, nothing else is known about their ids.
+  // This last check only rejects empty IDs, spaces and control characters, because nothing else is known about the IDs
+  // of types without a lookup command.
   if (/[\s\p{Cc}\p{Cf}]/u.test(id) || id === "") {
     throw new ExpectedError(`${where}: is not an id, got ${JSON.stringify(visible(id))}; use one id without spaces`);
   }

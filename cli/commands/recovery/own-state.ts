@@ -1,4 +1,4 @@
-/** Reads the state of an environment for a recovery. */
+/** Reads the Pulumi state for the `recover` command, and checks that it belongs to the environment. */
 import { visible } from "../../../config/read/visible-text";
 import { type ExportedState, ownerOf } from "../../../model/state";
 import { EXPORT_AGAIN, EXPORT_COMMAND, type ExportError, exportState } from "../../../operations/state";
@@ -8,7 +8,10 @@ import { inputName } from "../../lib/input-text";
 import { projectName } from "../../lib/project";
 import { PROJECT_FOLDER } from "../../lib/root";
 
-/** Reads from the user's own backend, or from `file` ("-" for standard input). Throws ExpectedError if it isn't this environment's state. */
+/**
+ * Reads the state from the user's own backend, or from `file` ("-" for standard input). Throws `ExpectedError` if the
+ * state belongs to another project or stack.
+ */
 export async function readState(environment: string, file: string | undefined): Promise<ExportedState> {
   const name = file === undefined ? EXPORT_COMMAND : inputName(file);
   const state = file === undefined ? await exportedBy(environment) : readExport(file);
@@ -40,7 +43,10 @@ function exportedBy(stack: string): Promise<ExportedState> {
   });
 }
 
-/** URNs of all resources, because a state that was merged by hand may have resources of another stack anywhere. */
+/**
+ * Lists the URNs of all resources, including pending ones. All are checked, because a state that was merged by hand may
+ * have resources of another stack anywhere.
+ */
 function urnsOf({ deployment }: ExportedState): readonly string[] {
   const pending = (deployment.pending_operations ?? []).map(({ resource }) => resource);
   return [...(deployment.resources ?? []), ...pending].map(({ urn }) => urn);

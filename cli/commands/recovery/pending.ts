@@ -1,41 +1,47 @@
-/** Explains each pending operation in a state, and how to find out what came of it. */
+/** Describes each pending operation in a Pulumi state, with the command that shows whether it created its resource. */
 import { defined } from "../../../model/defined";
 import type { PropertyMap } from "../../../model/state";
 import { type ExportedState, readProviderUrn, type StateOperation, type StateResource } from "../../../model/state";
 import { type Place, placeOf } from "../../offline/aws-resource-model";
 import { LOOKUPS, type Lookup, MissingInput, valueAt } from "./lookups";
 
+/** What an interrupted operation may have left behind, which decides how the state is repaired. */
 export type Meaning =
-  /** The resource may exist or not. Only the cloud knows. */
+  /** The resource may or may not exist, so the user has to look for it in the cloud. */
   | "unknown"
-  /** The provider had answered, so the pending operation has the id. */
+  /** The resource exists. The provider had already answered, so the pending operation has the resource's ID. */
   | "made"
-  /** It left nothing behind. */
+  /** The operation left nothing behind, so it is only removed from the state. */
   | "cleared"
-  /** The next run repeats it. */
+  /** The operation is not a creation, and the next run repeats it. */
   | "again";
 
+/** An operation that an interrupted Pulumi run left unfinished, with what the user needs to resolve it. */
 export interface PendingOperation {
   readonly urn: string;
   readonly type: string;
-  /** A short name such as "aws:ec2/vpc:Vpc::network", or the URN if the short name isn't unique. */
+  /** The resource's short name, such as "aws:ec2/vpc:Vpc::network", or its URN if the short name isn't unique. */
   readonly label: string;
   readonly operation: string;
   readonly meaning: Meaning;
-  /** The provider's id, if it is known or follows from the inputs. */
+  /** The resource's ID at its provider, if the ID is known or follows from the inputs. */
   readonly id?: string;
-  /** Arguments for the AWS CLI. Missing for a type without a lookup. */
+  /** The AWS CLI arguments that look for the resource. They are missing for a type without a lookup. */
   readonly command?: readonly string[];
   readonly note?: string;
-  /** The AWS account for the command. */
+  /** The AWS account in which to run the lookup command. */
   readonly account?: string;
-  /** Ids that the state already has for the same identity, such as that of the resource being replaced. They aren't the wanted one. */
+  /**
+   * The IDs that the state already has for resources with the same identifying inputs, such as the resource being
+   * replaced. The lookup may print them too, but they are not the ID of the pending resource.
+   */
   readonly known: readonly string[];
 }
 
-/** Packages whose resources exist only as values in the state. */
+/** The Pulumi packages whose resources exist only as values in the state. */
 const IN_STATE_ALONE: ReadonlySet<string> = new Set(["random", "tls", "pulumi"]);
 
+/** Describes each pending operation in a state. */
 export function pendingOperations(state: ExportedState): readonly PendingOperation[] {
   const operations = state.deployment.pending_operations ?? [];
   const labels = operations.map(({ resource }) => shortOf(resource));
@@ -66,7 +72,10 @@ function described(
   return { ...shared, meaning: "unknown", ...lookedUp(state, resource, lookup) };
 }
 
-/** If a command can't be built, a note says why, so that the other commands are still printed. */
+/**
+ * Builds the lookup command for a pending resource. If the command can't be built, the result is a note with the reason
+ * instead of an error, so that the commands for other resources are still printed.
+ */
 function lookedUp(state: ExportedState, resource: StateResource, lookup: Lookup) {
   const inputs = resource.inputs ?? {};
   const place = placeFor(state, resource);
@@ -85,14 +94,20 @@ function lookedUp(state: ExportedState, resource: StateResource, lookup: Lookup)
   }
 }
 
-/** Region and account of the resource's provider, which it names as "<urn of the provider>::<its id>". */
+/**
+ * Returns the region and account of a resource's provider, or undefined if the provider is not in the state. A resource
+ * refers to its provider as "<URN of the provider>::<its ID>".
+ */
 export function placeFor({ deployment }: ExportedState, { provider = "" }: StateResource): Place | undefined {
   const urn = readProviderUrn(provider);
   const settings = deployment.resources?.find((resource) => resource.urn === urn)?.inputs;
   return settings === undefined ? undefined : placeOf(settings);
 }
 
-/** A predecessor that is already deleted doesn't count, because the new resource may have its name. */
+/**
+ * Lists the IDs of the resources in the state that have the same type and identifying inputs as a pending resource. A
+ * predecessor that is already deleted doesn't count, because the new resource may have its name.
+ */
 function sameIdentity(
   { deployment }: ExportedState,
   { urn, type, inputs = {} }: StateResource,
@@ -106,7 +121,10 @@ function sameIdentity(
     .flatMap(({ id }) => id ?? []);
 }
 
-/** Includes the region, because names are unique only within one. */
+/**
+ * Returns a key for comparing resources, built from their identifying inputs. The key includes the region, because
+ * names are unique only within a region.
+ */
 export function identityText(inputs: PropertyMap, identity: readonly string[]): string {
   return JSON.stringify(["region", ...identity].map((path) => valueAt(inputs, path) ?? null));
 }

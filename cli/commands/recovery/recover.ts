@@ -1,4 +1,7 @@
-/** `npm run recover -- <environment>`: shows what an interrupted run left behind, and how to repair it. It changes neither the stack nor the cloud. */
+/**
+ * The `recover` command shows what an interrupted Pulumi run left behind, and how to repair the state. It changes
+ * neither the stack nor the cloud.
+ */
 
 import { visible } from "../../../config/read/visible-text";
 import { ExitCode, ExpectedError } from "../../lib/exit";
@@ -11,18 +14,24 @@ import { repaired } from "./repair";
 import { renderReport } from "./report";
 import { recoverySteps } from "./steps";
 
+/** The command line options of the `recover` command. */
 export interface RecoverOptions {
-  /** An exported state; "-" for standard input. By default the Pulumi CLI exports it. */
+  /** The file with an exported state, or "-" for standard input. By default, the Pulumi CLI exports the state. */
   readonly state?: string;
   readonly json?: boolean;
-  /** A new file for the repaired state. */
+  /** The new file to which the repaired state is written. */
   readonly output?: string;
-  /** "NAME=ID". */
+  /** The pending resources that exist, each as "NAME=ID". */
   readonly found?: readonly string[];
+  /** The names of the pending resources that don't exist. */
   readonly absent?: readonly string[];
 }
 
-/** Exit codes: 0 nothing is pending, or the repaired state was written; 1 something is pending; 2 the state could not be read. */
+/**
+ * Prints the pending operations and the steps to repair them, or with `-o` writes the repaired state. Returns the exit
+ * code: 0 if nothing is pending or the repaired state was written, and 1 if something is pending. It throws if the
+ * state cannot be read, which gives exit code 2.
+ */
 export async function recover(environment: string, options: RecoverOptions): Promise<number> {
   const { state: file, output, json = false, absent = [] } = options;
   if (output === undefined && (options.found !== undefined || absent.length > 0)) {
@@ -41,7 +50,7 @@ export async function recover(environment: string, options: RecoverOptions): Pro
   }
   if (pending.length === 0) throw new ExpectedError("-o: nothing is pending, so there is nothing to repair");
   const repair = repaired(state, pending, { found, absent }, printedId);
-  // Secrets may be in plain text, because the state may have been exported with --show-secrets.
+  // The repaired state counts as unencrypted, because an export with `--show-secrets` has its secrets in plain text.
   writeNewFile(output, `${JSON.stringify(repair.state, null, 4)}\n`, { encrypted: false });
   const { adopted, cleared } = repair;
   const lines = [
@@ -52,7 +61,10 @@ export async function recover(environment: string, options: RecoverOptions): Pro
   return ExitCode.passed;
 }
 
-/** Throws ExpectedError if a name has two ids. Otherwise the last one would silently win. */
+/**
+ * Parses the `--found` options into a map from name to ID. Throws `ExpectedError` if a name is given twice, because the
+ * last ID would otherwise silently win.
+ */
 function answers(texts: readonly string[]): ReadonlyMap<string, string> {
   const found = new Map<string, string>();
   for (const [name, id] of texts.map(answer)) {
@@ -66,7 +78,7 @@ function answers(texts: readonly string[]): ReadonlyMap<string, string> {
   return found;
 }
 
-/** Splits at the first "=", because ids may contain one and names may not. */
+/** Splits "NAME=ID" at the first "=", because an ID may contain that character and a name may not. */
 function answer(text: string): readonly [name: string, id: string] {
   const at = text.indexOf("=");
   if (at < 1 || at === text.length - 1) {

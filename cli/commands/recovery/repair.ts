@@ -1,8 +1,10 @@
 /**
- * Builds a state without pending operations: it adopts the resources that were created, and clears the rest.
+ * Builds a state without pending operations. It adopts the resources that were created, and clears the other
+ * operations.
  *
- * `pulumi refresh --import-pending-creates` should do the same, but in CLI 3.259.0 it doesn't. It marks the operation as an import, and the refresh
- * then drops it, so the next run creates the resource a second time (measured with test/rigs/mock-cloud; nothing in pkg/v3 reads that mark).
+ * `pulumi refresh --import-pending-creates` should do the same, but in CLI 3.259.0 it doesn't. It marks the operation
+ * as an import, and the refresh then drops the operation, so the next run creates the resource a second time. This was
+ * measured with test/rigs/mock-cloud, and nothing in Pulumi's pkg/v3 reads that mark.
  */
 import { visible } from "../../../config/read/visible-text";
 import { type ExportedState, readProviderUrn, type StateResource } from "../../../model/state";
@@ -12,20 +14,26 @@ import type { PendingOperation } from "./pending";
 import { ID_PLACEHOLDER } from "./steps";
 import { rejectTakenId } from "./taken-ids";
 
+/** The results of the lookup commands, which the user passes with `--found` and `--absent`. */
 export interface Answers {
-  /** The id that the AWS command printed, by label or URN. */
+  /** The IDs that the lookup commands printed, by the resource's label or URN. */
   readonly found: ReadonlyMap<string, string>;
-  /** Labels or URNs for which the command printed nothing. */
+  /** The labels or URNs of the resources for which the lookup command printed nothing. */
   readonly absent: readonly string[];
 }
 
+/** A repaired state, with the URNs of the adopted resources and of the cleared operations. */
 export interface Repair {
   readonly state: ExportedState;
   readonly adopted: readonly string[];
   readonly cleared: readonly string[];
 }
 
-/** Throws ExpectedError if an answer is missing, superfluous, or names another resource. A guess could create or delete a resource too many. */
+/**
+ * Returns the state with the found resources adopted and without pending operations. Throws `ExpectedError` if an
+ * answer is missing, is superfluous, or names another resource, because a guess could create or delete one resource too
+ * many.
+ */
 export function repaired(
   state: ExportedState,
   pending: readonly PendingOperation[],
@@ -46,7 +54,7 @@ export function repaired(
   const before = (deployment.resources ?? []).map((one) => {
     const successor = adopted.get(one.urn);
     if (successor === undefined) return one;
-    // The replaced resource still exists, and the next run deletes it.
+    // The replaced resource still exists, so it is marked for deletion by the next run.
     if (one.pendingReplacement !== true) return { ...one, delete: true };
     added.delete(one.urn);
     return successor;
@@ -58,6 +66,7 @@ export function repaired(
   };
 }
 
+/** Returns the ID of the resource that a pending creation left behind, or undefined if there is nothing to adopt. */
 function answered(
   operation: PendingOperation,
   { found, absent }: Answers,
@@ -81,6 +90,7 @@ function answered(
   return idOf(operation, printed);
 }
 
+/** Throws if `--found` or `--absent` names something that is not a pending creation. */
 function refuseStrangers(pending: readonly PendingOperation[], { found, absent }: Answers): void {
   const creations = pending.filter(({ operation }) => operation === "creating");
   const names = new Set(creations.flatMap(({ urn, label }) => [urn, label]));
@@ -92,7 +102,10 @@ function refuseStrangers(pending: readonly PendingOperation[], { found, absent }
   }
 }
 
-/** Adds the components of the adopted resources if the state lacks them too. Components have no id. */
+/**
+ * Returns the resources to adopt, by URN: those with an ID in `ids`, and the pending components that they refer to and
+ * that the state lacks too. Components have no ID.
+ */
 function withComponents(state: ExportedState, ids: ReadonlyMap<string, string>): Map<string, StateResource> {
   const creations = new Map(
     (state.deployment.pending_operations ?? [])
@@ -121,6 +134,7 @@ function withComponents(state: ExportedState, ids: ReadonlyMap<string, string>):
   return adopted;
 }
 
+/** Lists the URNs that a resource refers to: its parent, its provider and its dependencies. */
 function referencesOf({ parent, provider, dependencies = [], propertyDependencies = {} }: StateResource) {
   const providerUrn = provider && readProviderUrn(provider);
   return [parent, providerUrn, ...dependencies, ...Object.values(propertyDependencies).flat()].filter(
@@ -128,7 +142,9 @@ function referencesOf({ parent, provider, dependencies = [], propertyDependencie
   );
 }
 
-/** Pulumi accepts a state only if each resource comes after those that it depends on. */
+/**
+ * Sorts resources so that each comes after those that it depends on, because Pulumi accepts no other order in a state.
+ */
 function inOrder(resources: readonly StateResource[]): readonly StateResource[] {
   const byUrn = new Map(resources.map((resource) => [resource.urn, resource]));
   const ordered = new Set<StateResource>();

@@ -1,4 +1,7 @@
-/** Prints a stack's pending operations and the steps of the repair, for a tired person at three in the morning. */
+/**
+ * Renders the output of the `recover` command: a stack's pending operations and the steps of the repair. The text is
+ * written for a tired reader in the middle of an incident.
+ */
 import { visible } from "../../../config/read/visible-text";
 import { broken, heading, paint, shellLine, table } from "../../lib/terminal";
 import type { Meaning, PendingOperation } from "./pending";
@@ -21,6 +24,7 @@ const LOCK = [
   "then run pulumi cancel. It stops no run, and two at once would damage the state.",
 ];
 
+/** Renders the pending operations, their lookup commands, and the numbered steps of the repair. */
 export function renderReport(
   environment: string,
   pending: readonly PendingOperation[],

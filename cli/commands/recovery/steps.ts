@@ -1,19 +1,24 @@
-/** The steps that repair a stack after an interrupted run, with their commands. */
+/** Lists the steps that repair a stack after an interrupted run, with their commands. */
 import { spellCommand } from "../../../policy/spelling";
 import type { PendingOperation } from "./pending";
 
+/** One step of the repair of a state, with the commands that the user runs for it. */
 export interface Step {
   /** The purpose of the commands. */
   readonly why: string;
   readonly commands: readonly (readonly string[])[];
 }
 
-/** Marks the place for an id in a printed command. */
+/** The word in a printed command that the user replaces with a resource's ID. */
 export const ID_PLACEHOLDER = "ID";
 
 const BEFORE = "../before.json";
 const REPAIRED = "../repaired.json";
 
+/**
+ * Lists the steps that resolve the pending operations. A refresh is enough if no operation can have left a resource
+ * behind.
+ */
 export function recoverySteps(environment: string, pending: readonly PendingOperation[]): readonly Step[] {
   if (pending.length === 0) return [];
   const stack = ["-s", environment];

@@ -1,11 +1,19 @@
-/** Ids that already belong to a resource. If two URNs had the same id, replacing one resource would delete the other. */
+/**
+ * Rejects a found ID that already belongs to another resource. If two URNs had the same ID, replacing one resource
+ * would delete the other.
+ */
 import { visible } from "../../../config/read/visible-text";
 import type { ExportedState, StateResource } from "../../../model/state";
 import { ExpectedError } from "../../lib/exit";
 import { regionOf } from "./lookups";
 import { type PendingOperation, placeFor } from "./pending";
 
-/** Throws ExpectedError if the id is taken, also by the predecessor, which has the same URN. `adopted`: ids by URN. */
+/**
+ * Throws `ExpectedError` if a resource of the same type and region already has the ID. That includes the resource being
+ * replaced, although it has the same URN.
+ *
+ * @param adopted The IDs that this repair has already adopted, by URN.
+ */
 export function rejectTakenId(
   state: ExportedState,
   adopted: ReadonlyMap<string, string>,
@@ -21,7 +29,7 @@ export function rejectTakenId(
     kept !== "" &&
     sameId(kept, id) &&
     (region === undefined || (regionFor(state, one) ?? region) === region);
-  // A predecessor that is already deleted may pass on its name.
+  // A predecessor that is already deleted doesn't own its ID any more, because the new resource may reuse its name.
   const isGone = (one: StateResource) => one.pendingReplacement && one.urn === operation.urn && operation.id === id;
   const owner =
     resources.find((one) => isOwner(one, one.id) && !isGone(one))?.urn ??
@@ -33,7 +41,10 @@ export function rejectTakenId(
   );
 }
 
-/** The importer of a Client VPN association takes "endpoint,association", but the state has only the association. */
+/**
+ * Returns whether an ID in the state and a found ID name the same resource. The importer of a Client VPN association
+ * takes "endpoint,association", but the state has only the association.
+ */
 function sameId(kept: string, given: string): boolean {
   return kept === given || given.endsWith(`,${kept}`);
 }
