@@ -1,4 +1,4 @@
-/** The section with every item of the checklist, its rules, and their findings. */
+/** Renders the section of the HTML report that shows every checklist item, its policies, and their findings. */
 
 import { grouped } from "../../../model/grouped";
 import { resourceName } from "../../../model/state";
@@ -11,7 +11,7 @@ import { type Content, html, type Markup } from "./markup";
 import { evidenceText } from "./proof-section";
 import { badge, type Section, table } from "./section";
 
-/** How many findings of a rule are shown. The others are only counted. */
+/** The maximum number of findings that are shown for one policy. The others are only counted. */
 const SHOWN = 20;
 
 export function checklistSection(groups: readonly ReportedGroup[]): Section {
@@ -31,6 +31,7 @@ function row(item: ReportedItem): readonly Content[] {
   return [item.id, html`<p class="statement">${item.statement}</p>${said(item)}`, badge(item.result)];
 }
 
+/** Renders an item's policies and required evidence, or the reason why the item is not supported. */
 function said({ rules, evidence, unsupported }: ReportedItem): Content {
   if (unsupported !== undefined) return html`<p class="rule">${unsupported}.</p>`;
   return [
@@ -41,7 +42,12 @@ function said({ rules, evidence, unsupported }: ReportedItem): Content {
   ];
 }
 
-/** `apart`: shows the rule's own result, because the item has other rules or evidence too. */
+/**
+ * Renders one policy with its references, findings and assumptions.
+ *
+ * @param showsOwnResult Adds the policy's own result unless it passed, for an item that has other policies or evidence
+ * too.
+ */
 function ruleText(
   { policy, checked, result, findings, references, assumptions }: ReportedRule,
   apart: boolean,
@@ -50,7 +56,10 @@ function ruleText(
   return html`<p class="rule"><code>${policy}</code> ${looked}${apart && result !== "passed" ? html`: ${badge(result)}` : ""}${referenceText(references)}</p>${result === "advice" ? adviceText(findings) : findingList(findings)}${describeAssumptions(assumptions).map((text) => html`<p class="remedy">Assumed: ${text}.</p>`)}`;
 }
 
-/** "CIS 1.12 1.2.6, 1.2.7; AWS FSBP EC2.9, EC2.15". CIS controls have their numbers in the latest benchmark. */
+/**
+ * Renders a policy's references, grouped by catalogue, such as "CIS 1.12 1.2.6, 1.2.7; AWS FSBP EC2.9, EC2.15". CIS
+ * controls get their numbers in the latest benchmark.
+ */
 function referenceText(references: readonly string[]): Content {
   const controls = references.flatMap((reference): readonly (readonly [string, string])[] => {
     const named = cisReference(reference);
@@ -66,7 +75,7 @@ function referenceText(references: readonly string[]): Content {
   return texts.length === 0 ? [] : html` <span class="references">${texts.join("; ")}</span>`;
 }
 
-/** Shows a rule's advice once for all its resources. */
+/** Renders the advice of an advisory policy once, followed by the resources that it applies to. */
 function adviceText(findings: readonly ReportedFinding[]): Markup {
   const names = [...new Set(findings.map(({ urn }) => resourceName(urn)))];
   return html`<p class="remedy">${findings[0]?.remediation ?? ""} This applies to ${firstNames(names, SHOWN)}.</p>`;
@@ -82,7 +91,9 @@ function findingList(findings: readonly ReportedFinding[]): Content {
   )}${findings.length > SHOWN ? html`<li>and ${findings.length - SHOWN} more</li>` : []}</ul><p class="remedy">${remedies.join(" ")}</p>`;
 }
 
-/** Identifies findings that are shown together, with all their resources. */
+/**
+ * Returns the key by which findings are grouped. Findings with the same key are shown once, with all their resources.
+ */
 function saidOf({ outcome, message, suppression }: ReportedFinding): string {
   return JSON.stringify([outcome, message, suppression]);
 }

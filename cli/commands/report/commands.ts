@@ -1,10 +1,10 @@
-/** `npm run report`: arguments, options and help. */
+/** Declares the arguments, options and help text of the `report` command. */
 import { type Command, Option } from "commander";
 import { spellCommand } from "../../../policy/spelling";
 import { CONFIG, ENVIRONMENT_OR_STATE, nonEmpty, type SourceOptions, STATE, sourceOf } from "../../lib/options";
 import type { ReportFormat } from "./report";
 
-/** The file for each format if the user names none. */
+/** The default output file for each report format. */
 const FILES: Readonly<Record<ReportFormat, string>> = { html: "palisade-report.html", oscal: "palisade-report.json" };
 
 interface ReportOptions extends SourceOptions {

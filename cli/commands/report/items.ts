@@ -1,4 +1,7 @@
-/** The result of each item of the checklist, from its rules and the evidence that it needs. An item only passes if all its rules that apply have passed. */
+/**
+ * Computes the result of each checklist item from its policies and from the evidence that it needs. An item passes only
+ * if all of its policies that apply have passed.
+ */
 
 import { defined } from "../../../model/defined";
 import type { Assumption } from "../../../policy/assumptions";
@@ -15,7 +18,7 @@ import { spellCommand } from "../../../policy/spelling";
 import type { FindingSuppression, RuleResult } from "../../evaluate/verdict";
 import type { GateReport, ReportedFinding } from "../gate/report";
 
-/** From worst to best. An item has the worst result of its rules. */
+/** The possible results of a checklist item, from worst to best. An item gets the worst result of its policies. */
 export const RESULTS = [
   "failed",
   "undecided",
@@ -31,25 +34,31 @@ export const RESULTS = [
   "passed",
 ] as const;
 
+/** The result that the compliance report shows for a checklist item or for one of its policies. */
 export type ItemResult = (typeof RESULTS)[number];
 
+/** A policy as the compliance report shows it, with its result, findings and assumptions. */
 export interface ReportedRule extends RuleResult {
   readonly result: ItemResult;
   readonly findings: readonly ReportedFinding[];
-  /** Controls in other catalogues with the same requirement. */
+  /** The controls in other catalogues, such as the CIS benchmark, that have the same requirement as this policy. */
   readonly references: readonly string[];
   readonly assumptions: readonly Assumption[];
 }
 
+/** A checklist item as the compliance report shows it, with its result and its policies. */
 export interface ReportedItem extends ChecklistItem {
   readonly result: ItemResult;
   readonly rules: readonly ReportedRule[];
-  /** Its command is complete, and names the environment. */
+  /**
+   * The evidence that the user must provide for this item. Its command, if any, is complete and names the environment.
+   */
   readonly evidence?: Evidence;
-  /** Why no environment can meet it. */
+  /** The reason why no environment can meet this item, if Palisade doesn't support it. */
   readonly unsupported?: string;
 }
 
+/** A group of checklist items as the compliance report shows it. */
 export interface ReportedGroup extends Pick<ChecklistGroup, "id" | "title"> {
   readonly items: readonly ReportedItem[];
 }
@@ -64,6 +73,7 @@ const OUTCOMES: Readonly<Record<RuleResult["outcome"], ItemResult>> = {
   disabled: "lowered",
 };
 
+/** Returns the groups of the checklist, with the result of each item according to the gate's report. */
 export function reportedGroups(
   report: Pick<GateReport, "stack" | "rules" | "findings" | "assumptions">,
 ): readonly ReportedGroup[] {
@@ -94,7 +104,8 @@ function reportedItem(item: ChecklistItem, all: readonly ReportedRule[], environ
   const unsupported = UNSUPPORTED[item.id];
   if (unsupported !== undefined) return { ...item, result: "unsupported", rules, unsupported };
   const judged = [...rules.map(({ result }) => result), ...(evidence === undefined ? [] : ["evidence" as const])];
-  // A rule that applies to nothing doesn't change the result of the others, unless it is essential.
+  // A policy that applies to no resource doesn't affect the item's result if there are other results, unless the policy
+  // is essential.
   const isUnseen = rules.some(({ policy, result }) => result === "no-subject" && ESSENTIAL_POLICIES.has(policy));
   const others = judged.filter((result) => isUnseen || result !== "no-subject");
   const results = others.length > 0 ? others : judged;
@@ -113,13 +124,13 @@ function resultOf({ level, outcome, lowered, deferred }: RuleResult): ItemResult
   return level === "advisory" && (result === "failed" || result === "undecided") ? "advice" : result;
 }
 
-/** The reasons, owners and last days for which findings are accepted, each once. */
+/** Lists the distinct suppressions of some findings, each with its reason, owner and expiry date. */
 export function suppressionsOf(findings: readonly ReportedFinding[]): readonly FindingSuppression[] {
   const all = findings.flatMap(({ suppression }) => suppression ?? []);
   return [...new Map(all.map((suppression) => [JSON.stringify(suppression), suppression])).values()];
 }
 
-/** How many items have each result. */
+/** Counts how many checklist items have each result. */
 export function countsOf(items: readonly Pick<ReportedItem, "result">[]): Readonly<Record<ItemResult, number>> {
   const count = (result: ItemResult) => items.filter((item) => item.result === result).length;
   return Object.fromEntries(RESULTS.map((result) => [result, count(result)])) as Record<ItemResult, number>;

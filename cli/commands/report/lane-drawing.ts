@@ -1,9 +1,15 @@
-/** Draws each lane of the port matrix as a vertical line through the rows of the picture. A dot marks a source, and a label with the port marks a destination. */
+/**
+ * Draws each lane (a group of port matrix flows) as a vertical line through the rows of the network diagram. A dot
+ * marks a source, and a label with the port marks a destination.
+ */
 import { type Lane, portText } from "./lanes";
 import { html, type Markup } from "./markup";
 import type { PictureRow } from "./network-rows";
 
-/** A lane in the picture: flows of the port matrix, or a way in for people, which needs no port of the environment. */
+/**
+ * A vertical line in the network diagram. It shows flows of the port matrix, or an access method for users, which needs
+ * no open port in the environment.
+ */
 export interface DrawnLane {
   readonly title: readonly string[];
   readonly labels: readonly string[];
@@ -12,7 +18,7 @@ export interface DrawnLane {
   readonly to: readonly PictureRow["key"][];
 }
 
-/** A row with its position in the picture, in SVG units. */
+/** A row of the network diagram with its vertical position and height, in SVG units. */
 export interface PlacedRow extends PictureRow {
   readonly top: number;
   readonly height: number;
@@ -21,6 +27,7 @@ export interface PlacedRow extends PictureRow {
 const LINE = 13;
 const DOT = 18;
 const PADDING = 14;
+/** The height of one line of a lane's title, in SVG units. */
 export const TITLE_LINE = 12;
 
 const COLOURS: Readonly<Record<string, DrawnLane["colour"]>> = {
@@ -35,11 +42,12 @@ const COLOURS: Readonly<Record<string, DrawnLane["colour"]>> = {
   kubespan: "overlay",
 };
 
+/** Chooses the title, port labels and colour with which a lane is drawn. */
 export function drawnLane({ from, to, services }: Lane): DrawnLane {
   const [first] = services;
   const names = services.map(({ service }) => service);
   return {
-    // If there are several services, there is only room for the first word of each.
+    // The title of a lane with several services has room only for the first word of each service.
     title:
       names.length === 1 ? (names[0] ?? "").split("-") : [...new Set(names.map((name) => name.split("-")[0] ?? ""))],
     labels: services.map(portText),
@@ -49,7 +57,7 @@ export function drawnLane({ from, to, services }: Lane): DrawnLane {
   };
 }
 
-/** The height that a row needs for its marks in these lanes. */
+/** Returns the height that a row needs for its dots and port labels in these lanes. */
 export function heightFor(key: PictureRow["key"], lanes: readonly DrawnLane[]): number {
   const heights = lanes.map(({ from, to, labels }) => {
     const label = to.includes(key) ? labels.length * LINE + 6 : 0;
@@ -58,12 +66,13 @@ export function heightFor(key: PictureRow["key"], lanes: readonly DrawnLane[]): 
   return Math.max(0, ...heights) + PADDING;
 }
 
-/** The width of a character in the widest font that a reader may have, and the space beside a label and between lanes. */
+/** The width of a character in the widest font that a reader may have, in SVG units. */
 const CHARACTER = 6.8;
+/** The space beside a label's text, and between lanes. */
 const ROOM = 8;
 const NARROWEST = 48;
 
-/** The width of a lane. */
+/** Returns the width that a lane needs for its title and its port labels. */
 export function widthOf({ title, labels }: DrawnLane): number {
   const words = Math.max(...title.map(({ length }) => length)) * CHARACTER;
   return Math.max(NARROWEST, words + ROOM, markWidth(labels) + ROOM);
@@ -73,7 +82,7 @@ function markWidth(labels: readonly string[]): number {
   return Math.max(NARROWEST - ROOM, Math.max(...labels.map(({ length }) => length)) * CHARACTER + ROOM);
 }
 
-/** `x`: the middle of the lane. */
+/** Draws a lane's line with its dots and port labels. `x` is the horizontal center of the lane. */
 export function drawLane(lane: DrawnLane, rows: readonly PlacedRow[], x: number): Markup {
   const own = rows.filter(({ key }) => lane.from.includes(key) || lane.to.includes(key));
   const marks = own.map((row) => marksOf(lane, row));
@@ -86,13 +95,16 @@ export function drawLane(lane: DrawnLane, rows: readonly PlacedRow[], x: number)
   )}</g>`;
 }
 
+/** Draws a lane's title, one word on each line, with the last line at `bottom`. */
 export function drawTitle({ title, colour }: DrawnLane, x: number, bottom: number): Markup {
   return html`<g class="title ${colour}">${title.map(
     (word, place) => html`<text x="${x}" y="${bottom - (title.length - 1 - place) * TITLE_LINE}">${word}</text>`,
   )}</g>`;
 }
 
-/** The vertical positions of a row's dot and label. If the row has both, the dot is above the label. */
+/**
+ * Returns the vertical positions of a lane's dot and label in one row. If the row has both, the dot is above the label.
+ */
 function marksOf({ from, to, labels }: DrawnLane, { key, top, height }: PlacedRow) {
   const middle = top + height / 2;
   const both = from.includes(key) && to.includes(key);

@@ -1,17 +1,22 @@
-/** Combines flows of the port matrix into lanes. In a lane, every source can reach every destination. */
+/**
+ * Groups the flows of the port matrix into lanes, which the network diagram draws as vertical lines. In a lane, every
+ * source can reach every destination.
+ */
 
 import { grouped } from "../../../model/grouped";
 import type { Flow } from "../../../model/network/ports";
 
+/** A source or destination of a flow in the port matrix. */
 export type Peer = Flow["to"];
 
+/** A group of port matrix flows in which every source can reach every destination on every listed service. */
 export interface Lane {
   readonly from: readonly Peer[];
   readonly to: readonly Peer[];
   readonly services: readonly Pick<Flow, "service" | "protocol" | "fromPort" | "toPort">[];
 }
 
-/** Combines flows with the same ends, in the order of the matrix. */
+/** Groups flows with the same sources and destinations into lanes, in the order of the port matrix. */
 export function lanesOf(flows: readonly Flow[]): readonly Lane[] {
   const destinations = [...grouped(flows, ({ service, to }) => `${service} ${to}`).values()].map((same) => ({
     flow: same[0],
@@ -31,7 +36,7 @@ function endsOf(peers: readonly Peer[]): string {
   return [...peers].sort().join(" ");
 }
 
-/** "6443", "2379-2380" or "8472/udp". Without a protocol it is TCP. */
+/** Formats a flow's ports, such as "6443", "2379-2380" or "8472/udp". The protocol is left out for TCP. */
 export function portText({ fromPort, toPort, protocol }: Lane["services"][number]): string {
   const ports = fromPort === toPort ? String(fromPort) : `${fromPort}-${toPort}`;
   return protocol === "tcp" ? ports : `${ports}/${protocol}`;

@@ -1,7 +1,10 @@
-/** Builds HTML and SVG, and escapes every value, so that names in a stack can't become markup. */
+/** Builds HTML and SVG, and escapes every inserted value, so that names in a stack can't become markup. */
 import { visible } from "../../../config/read/visible-text";
 
-/** Use `html` to create markup with values, because this constructor doesn't escape them. */
+/**
+ * HTML or SVG text that is inserted without escaping. Use the `html` template to create markup that contains values,
+ * because this constructor doesn't escape them.
+ */
 export class Markup {
   readonly text: string;
 
@@ -10,9 +13,10 @@ export class Markup {
   }
 }
 
+/** A value that the `html` template can insert. */
 export type Content = string | number | Markup | readonly Content[];
 
-/** A template for markup. It escapes text, joins lists, and inserts other markup as it is. */
+/** Builds markup from a template literal. It escapes text, joins lists, and inserts other markup unchanged. */
 export function html(parts: TemplateStringsArray, ...values: readonly Content[]): Markup {
   return new Markup(parts.map((part, place) => part + textOf(values[place] ?? "")).join(""));
 }

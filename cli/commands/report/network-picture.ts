@@ -1,6 +1,7 @@
 /**
- * Draws an environment's network. Rows are the parts of the network, with the subnets of each zone, and lanes are the allowed connections. There is a wide
- * picture for screens and paper, and the same in parts for phones. The page's style sheet shows one of the two.
+ * Draws an environment's network as an SVG diagram. Rows are the parts of the network, with the subnets of each zone,
+ * and vertical lanes are the allowed connections. There is one wide diagram for screens and paper, and the same content
+ * split into narrow diagrams for phones. The page's style sheet shows one of the two.
  */
 import type { Plan } from "../../../model/plan";
 import {
@@ -19,21 +20,23 @@ import { contentsOf, type PictureRow, rowsOf } from "./network-rows";
 
 const ROW = 46;
 const LINE = 14;
-/** Space between rows of different segments. */
+/** The vertical space between rows of different subnet tiers. */
 const GAP = 8;
 const BORDER = 26;
 
 interface Form {
-  /** Width of the rows' names and of each zone. A `zone` of 0 leaves out the zones. */
+  /** The width of the column with the rows' names. */
   readonly names: number;
+  /** The width of each zone's column. A width of 0 leaves out the zones. */
   readonly zone: number;
 }
 
 const WIDE: Form = { names: 180, zone: 116 };
 const NARROW: Form = { names: 100, zone: 0 };
-/** The width of a phone with 320 pixels, without the page's margins. */
+/** The width of a narrow diagram, which fits a phone screen of 320 pixels inside the page's margins. */
 const NARROW_WIDTH = 292;
 
+/** Draws the network diagram of an environment, in its wide and its narrow layout. */
 export function networkPicture(plan: Plan): Markup {
   const rows = rowsOf(plan);
   const lanes = [...waysIn(plan), ...lanesOf(plan.flows).map(drawnLane)];
@@ -44,7 +47,7 @@ export function networkPicture(plan: Plan): Markup {
   })}</div>`;
 }
 
-/** Divides the lanes into parts that fit on a phone. */
+/** Divides the lanes into groups that each fit on a phone screen. */
 function parts(lanes: readonly DrawnLane[]): readonly (readonly DrawnLane[])[] {
   const found: DrawnLane[][] = [];
   let left = 0;
@@ -59,7 +62,10 @@ function parts(lanes: readonly DrawnLane[]): readonly (readonly DrawnLane[])[] {
   return found;
 }
 
-/** People connect through AWS services, so no port of the environment is open for them. */
+/**
+ * Returns a lane for each of Session Manager and Client VPN that is enabled. The port matrix has no flows for them,
+ * because users connect through AWS services and need no open port in the environment.
+ */
 function waysIn({ access }: Plan): readonly DrawnLane[] {
   const way = (title: readonly string[], label: string): DrawnLane => ({
     title,
@@ -107,7 +113,7 @@ function svg(id: string, width: number, height: number, plan: Plan, content: Con
 ${content}</svg>`;
 }
 
-/** Places the rows from top to bottom, each as high as its marks and subnets need. */
+/** Positions the rows from top to bottom, and makes each as high as its dots, labels and subnets need. */
 function place(
   plan: Plan,
   rows: readonly PictureRow[],
@@ -131,12 +137,13 @@ function place(
   return placed;
 }
 
+/** Returns the number of text lines in the fullest subnet of a tier, including the line with the CIDR block. */
 function mostLines(plan: Plan, segment: NonNullable<PictureRow["segment"]>): number {
   const subnets = plan.network.segments.find(({ name }) => name === segment)?.subnets ?? [];
   return 1 + Math.max(0, ...subnets.map(({ zoneKey }) => contentsOf(plan, segment, zoneKey).length));
 }
 
-/** The border of the VPC. Lines that cross it lead in or out. */
+/** Draws the border of the VPC. A lane that crosses the border is a connection into or out of the VPC. */
 function border({ network }: Plan, rows: readonly PlacedRow[], width: number): Content {
   const inside = rows.filter(({ segment }) => segment !== undefined);
   const [first] = inside;
@@ -147,7 +154,7 @@ function border({ network }: Plan, rows: readonly PlacedRow[], width: number): C
 <text class="vpc-name" x="12" y="${top + 13}">${network.vpcId ?? "VPC"} ${network.vpcCidr}</text>`;
 }
 
-/** The background for all rows of a segment. */
+/** Draws the background of a whole subnet tier if the row is the tier's first, and otherwise a line above the row. */
 function band(row: PlacedRow, above: PlacedRow | undefined, rows: readonly PlacedRow[], width: number): Content {
   if (row.segment === undefined) return html`<line class="row" x1="0" x2="${width}" y1="${row.top}" y2="${row.top}"/>`;
   if (above?.segment === row.segment)

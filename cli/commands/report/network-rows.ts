@@ -1,4 +1,4 @@
-/** The rows of the network's picture, and the contents of each zone. */
+/** Lists the rows of the network diagram, and the contents of each subnet. */
 
 import { hasCentralEgress } from "../../../model/network/central-egress";
 import { ROLE_SEGMENTS, type Role } from "../../../model/network/ports";
@@ -7,12 +7,13 @@ import type { Plan } from "../../../model/plan";
 import { firstNames } from "../../lib/render/findings";
 import type { Peer } from "./lanes";
 
+/** A horizontal row of the network diagram, which stands for a source or destination of traffic. */
 export interface PictureRow {
-  /** A peer of the port matrix, "people", or a segment without a role. */
+  /** Identifies the row: a peer of the port matrix, "people" for users, or a subnet tier that contains no peer. */
   readonly key: Peer | "people" | SegmentName;
   readonly title: string;
   readonly note: string;
-  /** Missing for rows outside the VPC. */
+  /** The subnet tier that the row belongs to. It is missing for rows outside the VPC. */
   readonly segment?: SegmentName;
 }
 
@@ -28,7 +29,10 @@ const NOTES: Readonly<Record<Role, string>> = {
   endpoint: "AWS services",
 };
 
-/** First the clients outside the VPC, then the VPC by segment, then the destinations outside. */
+/**
+ * Lists the rows of the network diagram from top to bottom: the clients outside the VPC, then the VPC by subnet tier,
+ * then the destinations outside the VPC.
+ */
 export function rowsOf(plan: Plan): readonly PictureRow[] {
   const { flows, facts, access, network } = plan;
   const gateway = hasCentralEgress(network) ? "transit gateway" : "NAT";
@@ -53,7 +57,10 @@ export function rowsOf(plan: Plan): readonly PictureRow[] {
   ];
 }
 
-/** The declared destinations in a segment, or outside the VPC. Hosts are in the row of the internet. */
+/**
+ * Lists a row for each of the stack file's destinations in a subnet tier, or outside the VPC if the tier is undefined.
+ * Destinations that are host names get no row, because they belong to the internet's row.
+ */
 function listDestinationRows({ flows }: Plan, segment: SegmentName | undefined): readonly PictureRow[] {
   return [...new Map(flows.map(({ to, destination }) => [to, destination]))].flatMap(([key, destination]) =>
     destination === undefined || key === "internet" || destination.segment !== segment
@@ -89,7 +96,7 @@ function segmentRows(
   return [{ key: segment, title: segment, note: segment === "public" ? "no node" : "gateway's interfaces", segment }];
 }
 
-/** Lists what is in a subnet, one line for each thing. */
+/** Lists what is in a tier's subnet in one zone, such as nodes or a NAT gateway, with one line for each entry. */
 export function contentsOf(plan: Plan, segment: SegmentName, zoneKey: string): readonly string[] {
   const { network, controlPlane, workers, access, endpoints, apiLoadBalancers } = plan;
   switch (segment) {

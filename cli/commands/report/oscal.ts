@@ -1,6 +1,6 @@
 /**
- * The verdict as OSCAL 1.1 assessment results. Each item of the checklist is a finding, which is only satisfied if the item has passed. Each rule is an
- * observation, and each accepted finding is a risk.
+ * Builds the compliance report as OSCAL 1.1 assessment results. Each checklist item becomes an OSCAL finding, which is
+ * satisfied only if the item has passed. Each policy becomes an observation, and each suppression a risk.
  */
 import { createHash } from "node:crypto";
 import { describeAssumptions } from "../../../policy/assumptions";
@@ -12,12 +12,14 @@ import { describePin, OWN_CHECKLIST, RESULT_NAMES, type ReportSubject } from "./
 
 const OSCAL_VERSION = "1.1.3";
 
-/** The namespace for this document's UUIDs. It was chosen at random. */
+/** The namespace for the UUIDs in the OSCAL document. It was chosen at random. */
 const NAMESPACE = "6f0d4c52-3b0e-4c38-9a55-0f6f4f9c6a1e";
 
 /**
- * `version`: Palisade's version. UUIDs are derived from the names of stack, item and rule, so that later runs use the same ones. UUIDs of the run itself also
- * depend on the time.
+ * Builds the OSCAL assessment results for a stack. UUIDs are derived from the names of the stack, item and policy, so
+ * that later runs use the same UUIDs. Those of the result and its observations also depend on the time.
+ *
+ * @param version Palisade's version.
  */
 export function assessmentResults({ report, made }: ReportSubject, version: string) {
   const { stack, from } = report;
@@ -146,7 +148,7 @@ function describeRisk({ id, statement }: ReportedRule, { owner, expires }: Findi
     title: `${id} is open`,
     statement: `Not met yet: ${statement}. ${owner} has suppressed this until ${expires}.`,
     status: "open",
-    // It is accepted until the end of the last day.
+    // A suppression applies until the end of its expiry day.
     deadline: `${expires}T23:59:59Z`,
   };
 }
@@ -155,7 +157,7 @@ function controlId({ id }: Pick<ReportedItem, "id">): string {
   return id.toLowerCase();
 }
 
-/** Why an item has its result. */
+/** Explains why a checklist item has its result. */
 function reasonOf({ result, rules, evidence, unsupported }: ReportedItem): string {
   if (unsupported !== undefined) return `Not supported: ${unsupported}.`;
   if (result === "passed") return "All its policies passed.";
@@ -180,17 +182,20 @@ function saidBy({ findings }: ReportedRule): string {
     .join("\n");
 }
 
-/** The schema allows no empty lists and no empty texts. */
+/**
+ * Returns an object with one property, or an empty object if the value is empty, because the OSCAL schema allows no
+ * empty lists or strings.
+ */
 function filled(name: string, values: string | readonly unknown[]): object {
   return values.length === 0 ? {} : { [name]: values };
 }
 
-/** Titles must be a single line. */
+/** Collapses white space into single spaces, because OSCAL titles must be a single line. */
 function line(text: string): string {
   return text.replace(/\s+/g, " ");
 }
 
-/** A version 5 UUID, which is always the same for the same names. */
+/** Derives a version 5 UUID, which is always the same for the same names. */
 function uuidOf(names: readonly string[]): string {
   const space = Buffer.from(NAMESPACE.replaceAll("-", ""), "hex");
   const bytes = createHash("sha1").update(space).update(JSON.stringify(names)).digest().subarray(0, 16);

@@ -1,4 +1,7 @@
-/** The report as a single HTML page, without scripts or requests. It also works on phones, in dark mode and on paper. */
+/**
+ * Renders the compliance report as a single HTML page, without scripts or network requests. The page also works on
+ * phones, in dark mode and on paper.
+ */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { ROOT } from "../../lib/root";

@@ -1,4 +1,7 @@
-/** The sections about an environment's plan: the network, the port matrix, and the configuration of the nodes. */
+/**
+ * Renders the sections of the HTML report that come from an environment's plan: the network, the port matrix, the
+ * hardening of the nodes, and the expected results of kube-bench.
+ */
 
 import { expectedResults, KUBE_BENCH_KINDS } from "../../../model/add-ons/kube-bench-results";
 import { grouped } from "../../../model/grouped";
@@ -60,6 +63,10 @@ export function portSection(plan: Plan): Section {
   };
 }
 
+/**
+ * Renders a warning that routes are assumed and not checked, for an existing VPC or for egress through a transit
+ * gateway.
+ */
 function warnOfOthers({ network }: Plan): Content {
   if (network.vpcId === undefined && !hasCentralEgress(network)) return [];
   const what =
@@ -94,7 +101,10 @@ export function hardeningSection({ machines }: Plan): Section {
   };
 }
 
-/** What kube-bench will report for these nodes, so that readers can tell false failures from real ones. */
+/**
+ * Builds the section with the results that kube-bench will report for these nodes, so that readers can tell false
+ * failures from real ones.
+ */
 export function kubeBenchSection({ machines }: Plan): Section {
   const { contract, scrapedComponents } = machines.cluster;
   const expected = expectedResults("1.12", contract, scrapedComponents);

@@ -1,4 +1,7 @@
-/** The section about what people still have to prove: evidence with its age limit, and accepted findings. */
+/**
+ * Renders the section of the HTML report about what users still have to prove: assumptions about the network, evidence
+ * with its age limit, suppressed findings, and undecided items.
+ */
 import { describeAssumptions } from "../../../policy/assumptions";
 import type { Evidence } from "../../../policy/checklist/evidence";
 import { count } from "../../lib/render/findings";
@@ -48,7 +51,9 @@ function undecidedText(items: readonly ReportedItem[]): Content {
   return html`<p>Undecided, or without a rule yet. Check these yourself: ${undecided.map(({ id }) => id).join(", ")}.</p>`;
 }
 
-/** "Document: report on the last drill". The caller shows how old it may be. */
+/**
+ * Renders a piece of required evidence, such as "Document: report on the last drill". The caller adds its age limit.
+ */
 export function evidenceText({ kind, what, command }: Evidence): Markup {
   const name = kind === "document" ? "Document" : "Run";
   return html`${name}: ${what}${command === undefined ? "" : html` (<code>${command}</code>)`}`;

@@ -1,4 +1,7 @@
-/** `npm run report`: writes the verdict on an environment or an exported state, as a web page for people or as OSCAL for their tools. */
+/**
+ * The `report` command evaluates the policies for an environment or an exported state, and writes a compliance report
+ * as a web page or as OSCAL.
+ */
 import { visible } from "../../../config/read/visible-text";
 import { defined } from "../../../model/defined";
 import { RULES } from "../../../policy/catalogue";
@@ -17,7 +20,10 @@ import { gateReport } from "../gate/report";
 
 export type ReportFormat = "html" | "oscal";
 
-/** Returns the exit code: 0 passed, 1 failed. The report is written in both cases. Throws ExpectedError or ConfigError if the stack can't be judged. */
+/**
+ * Writes the compliance report, and returns the exit code: 0 if the gate passed, and 1 if it failed. The report is
+ * written in both cases. Throws `ExpectedError` or `ConfigError` if the stack can't be evaluated.
+ */
 export async function report(source: StackSource, format: ReportFormat, out: string): Promise<number> {
   const made = new Date();
   const { stack, from, state, reported, levels, disposable, plan } = await subjectOf(source).finally(progressDone);

@@ -1,17 +1,21 @@
-/** Parts that several sections of the report share. */
+/** Defines the types, wording, badges and tables that several sections of the compliance report share. */
 import type { Plan } from "../../../model/plan";
 import type { GateReport } from "../gate/report";
 import type { ItemResult } from "./items";
 import { type Content, html, type Markup } from "./markup";
 
-/** The stack that the report is about. */
+/** The data from which a compliance report is built: the gate's results, the plan, and the time of creation. */
 export interface ReportSubject {
   readonly report: GateReport;
-  /** Missing for an exported state. Then the report has no network, port matrix or machine configurations. */
+  /**
+   * The environment's plan. It is missing for an exported state, whose report then has no network, port matrix or
+   * machine configurations.
+   */
   readonly plan?: Plan;
   readonly made: Date;
 }
 
+/** A section of the HTML report. Its `id` is the anchor that the navigation links to. */
 export interface Section {
   readonly id: string;
   readonly title: string;
@@ -21,10 +25,12 @@ export interface Section {
 export const OWN_CHECKLIST =
   "The checklist is Palisade's own. It is not an industry standard or a certification. Policies evaluate the resources of this stack, not the running system or anything outside the stack.";
 
+/** Returns the sentences that state which version of Palisade's requirements the stack is pinned to. */
 export function describePin({ requirements }: Pick<GateReport, "requirements">): string {
   return `The stack enforces Palisade's requirements of ${requirements}. This report attests none of a later version.`;
 }
 
+/** The label that the report shows for each result of an item or policy. */
 export const RESULT_NAMES: Readonly<Record<ItemResult, string>> = {
   failed: "failed",
   undecided: "undecided",
@@ -40,7 +46,7 @@ export const RESULT_NAMES: Readonly<Record<ItemResult, string>> = {
   passed: "passed",
 };
 
-/** The same after a number, as in "2 with advice". */
+/** The label for each result when it follows a number, as in "2 with advice". */
 export const COUNTED_NAMES: Readonly<Record<ItemResult, string>> = {
   ...RESULT_NAMES,
   lowered: "lowered in this environment",
@@ -55,9 +61,10 @@ export function badge(result: ItemResult): Markup {
 }
 
 /**
- * A table that a phone shows row by row. It needs explicit ARIA roles, because browsers stop treating it as a table when CSS changes its layout.
+ * Renders a table that a phone shows row by row. It has explicit ARIA roles, because browsers stop treating it as a
+ * table when CSS changes its layout.
  *
- * @param groups Each group of rows has a heading, unless that is empty.
+ * @param groups The groups of rows, each with its heading. An empty heading is left out.
  */
 export function table(
   kind: "checklist" | "reference",

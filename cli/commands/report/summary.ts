@@ -1,4 +1,4 @@
-/** The top of the page: the verdict, what was judged, and the results of the checklist by group. */
+/** Renders the top of the HTML report: the gate's result, what was evaluated, and the checklist's results by group. */
 
 import { describeNotEvaluated } from "../../evaluate/not-evaluated";
 import { tallyOf } from "../../evaluate/verdict";
